@@ -52,3 +52,12 @@ export const VOLUME_OPERATIONS_MAX = 256
 
 /** Entries of one answer of `extents`: some 100 KiB. */
 export const VOLUME_EXTENTS_MAX = 4_096
+
+/** Characters of a path at a `Place`: with a suffix it is still a name that any disk takes. */
+export const PLACE_PATH_LENGTH_MAX = 240
+
+/** Bytes of a file at a `Place`, which is held in memory whole. */
+export const PLACE_FILE_BYTES_MAX = 1_048_576
+
+/** Files by which one creation knows its folder: each is a request. */
+export const PLACE_BESIDE_MAX = 8

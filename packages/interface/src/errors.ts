@@ -400,3 +400,68 @@ export class VolumeClosedError extends CodedError<'ERR_VOLUME_CLOSED'> {
     this.volume = volume
   }
 }
+
+/** The place gave no answer, or none that says what happened. */
+export class PlaceUnavailableError extends CodedError<'ERR_PLACE_UNAVAILABLE'> {
+  override get name(): 'PlaceUnavailableError' {
+    return 'PlaceUnavailableError'
+  }
+  readonly code = 'ERR_PLACE_UNAVAILABLE'
+
+  constructor(place: string, why: string, options?: ErrorOptions) {
+    super(`place ${place} is not available: ${why}`, options)
+  }
+}
+
+/** The place does not take the log-in, or does not allow this. */
+export class PlaceDeniedError extends CodedError<'ERR_PLACE_DENIED'> {
+  override get name(): 'PlaceDeniedError' {
+    return 'PlaceDeniedError'
+  }
+  readonly code = 'ERR_PLACE_DENIED'
+
+  constructor(place: string, why: string, options?: ErrorOptions) {
+    super(`place ${place} refuses: ${why}`, options)
+  }
+}
+
+/** The place has no room. */
+export class PlaceFullError extends CodedError<'ERR_PLACE_FULL'> {
+  override get name(): 'PlaceFullError' {
+    return 'PlaceFullError'
+  }
+  readonly code = 'ERR_PLACE_FULL'
+
+  constructor(place: string, options?: ErrorOptions) {
+    super(`place ${place} is full`, options)
+  }
+}
+
+/** A file by which a folder is known is missing or differs. */
+export class PlaceChangedError extends CodedError<'ERR_PLACE_CHANGED'> {
+  override get name(): 'PlaceChangedError' {
+    return 'PlaceChangedError'
+  }
+  readonly code = 'ERR_PLACE_CHANGED'
+  readonly path: string
+
+  constructor(place: string, path: string, options?: ErrorOptions) {
+    super(
+      `place ${place} does not have ${path} as it was: not mounted, emptied or restored`,
+      options,
+    )
+    this.path = path
+  }
+}
+
+/** This object was disposed. */
+export class PlaceClosedError extends CodedError<'ERR_PLACE_CLOSED'> {
+  override get name(): 'PlaceClosedError' {
+    return 'PlaceClosedError'
+  }
+  readonly code = 'ERR_PLACE_CLOSED'
+
+  constructor(place: string, options?: ErrorOptions) {
+    super(`place ${place} is closed`, options)
+  }
+}

@@ -33,5 +33,9 @@ export type {
   MemoryTransportsDeps,
   MemoryTransportsInit,
 } from './testing/message-transport-memory.ts'
+export { createMemoryPlace } from './testing/memory-place.ts'
+export type { MemoryPlaceCall, MemoryPlaceInit } from './testing/memory-place.ts'
+export { placeCases } from './testing/place-cases.ts'
+export type { PlaceSetup } from './testing/place-cases.ts'
 export { vmPortCases } from './testing/vm-port-cases.ts'
 export type { VmPortSetup } from './testing/vm-port-setup.ts'

@@ -34,6 +34,11 @@ const errors = [
   new api.VolumeCorruptError('v', 4_096, { cause }),
   new api.VolumeReadOnlyError('v', { cause }),
   new api.VolumeClosedError('v', { cause }),
+  new api.PlaceUnavailableError('p', 'why', { cause }),
+  new api.PlaceDeniedError('p', 'why', { cause }),
+  new api.PlaceFullError('p', { cause }),
+  new api.PlaceChangedError('p', 'path', { cause }),
+  new api.PlaceClosedError('p', { cause }),
 ]
 
 it('classes, exports and the table of the README agree', () => {
@@ -63,6 +68,6 @@ it('each says what happened and keeps its cause', () => {
   expect(errors[16]).toMatchObject({ resumeRevision: 6n })
   expect(errors[17]).toMatchObject({ leaseId: 3n })
   expect(errors[20]).toMatchObject({ fencing: 7n })
-  for (const error of errors.slice(21)) expect(error).toMatchObject({ volume: 'v' })
+  for (const error of errors.slice(21, 27)) expect(error).toMatchObject({ volume: 'v' })
   expect(errors[24]).toMatchObject({ offset: 4_096 })
 })

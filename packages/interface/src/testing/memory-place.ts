@@ -1,0 +1,76 @@
+import type { AbortOptions } from '../base.ts'
+import { PlaceChangedError, PlaceClosedError } from '../errors.ts'
+import { checkPlaceCall } from '../place.ts'
+import type { Place } from '../place.ts'
+
+export interface MemoryPlaceCall {
+  readonly type: 'create' | 'read' | 'write' | 'remove'
+  readonly path: string
+}
+
+export interface MemoryPlaceInit {
+  /**
+   * What the place keeps, by path. Users of one place share it; a test may empty or restore it.
+   * @default a new map
+   */
+  readonly files?: Map<string, Uint8Array>
+  /**
+   * Faults: stands between each call and `perform`, which carries it out at once. It may wait
+   * before or after, reject before or after, or perform when its caller has long given up.
+   */
+  readonly around?: <T>(call: MemoryPlaceCall, perform: () => T) => Promise<T>
+}
+
+const NAME = 'memory:'
+
+/** One user's view of a place in this process. */
+export function createMemoryPlace(init: MemoryPlaceInit = {}): Place {
+  const { files = new Map<string, Uint8Array>(), around } = init
+  let isClosed = false
+
+  async function run<T>(call: MemoryPlaceCall, { signal }: AbortOptions, perform: () => T) {
+    if (isClosed) throw new PlaceClosedError(NAME)
+    signal?.throwIfAborted()
+    if (around === undefined) return perform()
+    const aborted = Promise.withResolvers<never>()
+    const abort = (): void => aborted.reject(signal?.reason)
+    signal?.addEventListener('abort', abort)
+    try {
+      return await Promise.race([around(call, perform), aborted.promise])
+    } finally {
+      signal?.removeEventListener('abort', abort)
+    }
+  }
+
+  return {
+    async create(path, data, options = {}) {
+      checkPlaceCall(path, data, options.beside)
+      return run({ type: 'create', path }, options, () => {
+        const changed = options.beside?.find((known) => !isSame(known.data, files.get(known.path)))
+        if (changed !== undefined) throw new PlaceChangedError(NAME, changed.path)
+        if (files.has(path)) return false
+        files.set(path, new Uint8Array(data))
+        return true
+      })
+    },
+    async read(path, options = {}) {
+      checkPlaceCall(path)
+      return run({ type: 'read', path }, options, () => files.get(path)?.slice())
+    },
+    async write(path, data, options = {}) {
+      checkPlaceCall(path, data)
+      await run({ type: 'write', path }, options, () => files.set(path, new Uint8Array(data)))
+    },
+    async remove(path, options = {}) {
+      checkPlaceCall(path)
+      await run({ type: 'remove', path }, options, () => files.delete(path))
+    },
+    async [Symbol.asyncDispose]() {
+      isClosed = true
+    },
+  }
+}
+
+function isSame(known: Uint8Array, found: Uint8Array | undefined): boolean {
+  return known.length === found?.length && known.every((byte, at) => byte === found[at])
+}
