@@ -48,7 +48,7 @@ export default {
       {
         pathNot: [
           '^packages/$1/src/(?:core/|(?:constants|errors|wire)[.]ts$)',
-          '^packages/interface/',
+          '^packages/interface/src/(?:index|errors)[.]ts$',
           '^packages/[^/]+/src/core[.]ts$', // another package's cores
         ],
       },
@@ -74,6 +74,7 @@ export default {
         pathNot: [
           '^packages/$1/',
           '^packages/[^/]+/src/(?:index|core|disposal|events|testing)[.]ts$',
+          '^packages/interface/src/(?:errors|serial|system)[.]ts$',
         ],
       },
     ),

@@ -65,9 +65,6 @@ importers:
       '@mycelium/volume':
         specifier: workspace:^
         version: link:../volume
-      main-event:
-        specifier: ^1.0.5
-        version: 1.0.5
     devDependencies:
       '@mycelium/gateway':
         specifier: workspace:^
@@ -158,9 +155,6 @@ importers:
       '@mycelium/interface':
         specifier: workspace:^
         version: link:../interface
-      main-event:
-        specifier: ^1.0.5
-        version: 1.0.5
     devDependencies:
       '@mycelium/identity':
         specifier: workspace:^
@@ -189,9 +183,6 @@ importers:
       cborg:
         specifier: ^6.1.5
         version: 6.1.5
-      main-event:
-        specifier: ^1.0.5
-        version: 1.0.5
       uint8arrays:
         specifier: ^6.1.1
         version: 6.1.1
@@ -237,7 +228,11 @@ importers:
         specifier: 4.10.2
         version: 4.10.2
 
-  packages/interface: {}
+  packages/interface:
+    dependencies:
+      main-event:
+        specifier: ^1.0.5
+        version: 1.0.5
 
   packages/lease:
     dependencies:
@@ -250,9 +245,6 @@ importers:
       cborg:
         specifier: ^6.1.5
         version: 6.1.5
-      main-event:
-        specifier: ^1.0.5
-        version: 1.0.5
     devDependencies:
       '@mycelium/simulator':
         specifier: workspace:^
@@ -373,9 +365,6 @@ importers:
       '@mycelium/interface':
         specifier: workspace:^
         version: link:../interface
-      main-event:
-        specifier: ^1.0.5
-        version: 1.0.5
     devDependencies:
       '@mycelium/identity':
         specifier: workspace:^
@@ -398,9 +387,6 @@ importers:
       cborg:
         specifier: ^6.1.5
         version: 6.1.5
-      main-event:
-        specifier: ^1.0.5
-        version: 1.0.5
       ws:
         specifier: ^8.23.2
         version: 8.23.2

@@ -59,7 +59,7 @@ const breakages: Readonly<Record<string, readonly Breakage[]>> = {
     [
       'deep import',
       shell('deep'),
-      append("import '../../interface/src/errors.ts'"),
+      append("import '../../interface/src/base.ts'"),
       'no-deep-import',
     ],
     ['core imports node:', core('node'), append("import 'node:fs'"), /core-is-pure.*broken-node/],

@@ -154,7 +154,8 @@ function* linesOfNames(): Iterable<SurfaceLine> {
   const sources = globSync('packages/*/src/**/*.ts', { cwd: root })
     .map((file) => readFileSync(join(root, file), 'utf8'))
     .join('\n')
-  const codes = [...sources.matchAll(/\bcode(?:: string)? = '(ERR_\w+)'/g)].map(([, code]) => code)
+  const declared = /(?:\bcode(?:: string)? =|\bkind = \{[^}]*\bcode:) '(ERR_\w+)'/g
+  const codes = [...sources.matchAll(declared)].map(([, code]) => code)
   for (const code of new Set([...codes, ...EXIT_CODES.keys()])) {
     yield { text: `${code} ends with ${exitCodeOf(Object.assign(new Error(), { code }))}` }
   }

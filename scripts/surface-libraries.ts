@@ -144,6 +144,7 @@ class Declarations {
           continue
         }
         lines.push(...linesOf(name, declaration, this.#given.has(declaration)))
+        lines.push(...this.#inheritedByError(name, declaration))
         for (const found of this.#reachedFrom(declaration)) {
           if (known.has(found)) continue
           known.add(found)
@@ -152,6 +153,23 @@ class Declarations {
       }
     }
     return sortLines(lines)
+  }
+
+  /** What a class has from `KnownError`, in the lines of a class that declares it by itself. */
+  #inheritedByError(name: string, declaration: ts.Node): readonly SurfaceLine[] {
+    if (!ts.isClassDeclaration(declaration)) return []
+    const base = declaration.heritageClauses?.[0]?.types[0]?.expression
+    if (base === undefined || textOf(base) !== 'KnownError') return []
+    const checker = this.#checker
+    const typeOf = (member: string): string | undefined => {
+      const symbol = checker.getTypeAtLocation(declaration).getProperty(member)
+      return symbol && checker.typeToString(checker.getTypeOfSymbol(symbol)).replaceAll('"', "'")
+    }
+    return [
+      { text: `${name}: class extends CodedError<${typeOf('code')}>` },
+      { text: `${name}.get name(): ${typeOf('name')}` },
+      { text: `${name}.readonly code = ${typeOf('code')}` },
+    ]
   }
 
   /** Types and constants of the same package that a declaration names. */

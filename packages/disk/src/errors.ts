@@ -1,11 +1,8 @@
-import { CodedError } from '@mycelium/interface'
+import { KnownError } from '@mycelium/interface/errors'
 
 /** Others could read or replace what lies there, or it is no ordinary file or folder. */
-export class UnsafePathError extends CodedError<'ERR_DISK_UNSAFE_PATH'> {
-  override get name(): 'UnsafePathError' {
-    return 'UnsafePathError'
-  }
-  readonly code = 'ERR_DISK_UNSAFE_PATH'
+export class UnsafePathError extends KnownError<typeof UnsafePathError> {
+  static readonly kind = { name: 'UnsafePathError', code: 'ERR_DISK_UNSAFE_PATH' } as const
   readonly path: string
   /** What is wrong with it, for people. */
   readonly reason: string
@@ -18,11 +15,8 @@ export class UnsafePathError extends CodedError<'ERR_DISK_UNSAFE_PATH'> {
 }
 
 /** A folder could not be flushed: nobody knows which of two names a restart will find. */
-export class FolderSyncError extends CodedError<'ERR_DISK_FOLDER_SYNC'> {
-  override get name(): 'FolderSyncError' {
-    return 'FolderSyncError'
-  }
-  readonly code = 'ERR_DISK_FOLDER_SYNC'
+export class FolderSyncError extends KnownError<typeof FolderSyncError> {
+  static readonly kind = { name: 'FolderSyncError', code: 'ERR_DISK_FOLDER_SYNC' } as const
   readonly folder: string
 
   /** @param options - with the system's error as `cause` */

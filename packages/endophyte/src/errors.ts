@@ -1,13 +1,10 @@
-import { CodedError } from '@mycelium/interface'
+import { KnownError } from '@mycelium/interface/errors'
 
 // ---- QMP and QEMU ------------------------------------------------------------------------------
 
 /** QEMU refused a command. */
-export class QmpError extends CodedError<'ERR_ENDOPHYTE_QMP'> {
-  override get name(): 'QmpError' {
-    return 'QmpError'
-  }
-  readonly code = 'ERR_ENDOPHYTE_QMP'
+export class QmpError extends KnownError<typeof QmpError> {
+  static readonly kind = { name: 'QmpError', code: 'ERR_ENDOPHYTE_QMP' } as const
   readonly command: string
   /** QEMU's own class, as `GenericError` or `CommandNotFound`. */
   readonly qmpClass: string
@@ -25,11 +22,8 @@ export class QmpError extends CodedError<'ERR_ENDOPHYTE_QMP'> {
 
 /** The QMP connection ended, or QEMU sent what no QEMU sends. Whether the command was carried out
  * is not known. */
-export class QmpLostError extends CodedError<'ERR_ENDOPHYTE_QMP_LOST'> {
-  override get name(): 'QmpLostError' {
-    return 'QmpLostError'
-  }
-  readonly code = 'ERR_ENDOPHYTE_QMP_LOST'
+export class QmpLostError extends KnownError<typeof QmpLostError> {
+  static readonly kind = { name: 'QmpLostError', code: 'ERR_ENDOPHYTE_QMP_LOST' } as const
   readonly reason: string
   constructor(reason: string, options?: ErrorOptions) {
     super(`connection to QEMU lost: ${reason}`, options)
@@ -38,11 +32,8 @@ export class QmpLostError extends CodedError<'ERR_ENDOPHYTE_QMP_LOST'> {
 }
 
 /** Too many QMP commands without a reply. Nothing was sent. */
-export class QmpBusyError extends CodedError<'ERR_ENDOPHYTE_QMP_BUSY'> {
-  override get name(): 'QmpBusyError' {
-    return 'QmpBusyError'
-  }
-  readonly code = 'ERR_ENDOPHYTE_QMP_BUSY'
+export class QmpBusyError extends KnownError<typeof QmpBusyError> {
+  static readonly kind = { name: 'QmpBusyError', code: 'ERR_ENDOPHYTE_QMP_BUSY' } as const
   readonly pendingMax: number
   constructor(pendingMax: number, options?: ErrorOptions) {
     super(`more than ${pendingMax} QMP commands would wait for their replies`, options)
@@ -51,11 +42,8 @@ export class QmpBusyError extends CodedError<'ERR_ENDOPHYTE_QMP_BUSY'> {
 }
 
 /** There is no QEMU for this architecture. */
-export class NoQemuError extends CodedError<'ERR_ENDOPHYTE_NO_QEMU'> {
-  override get name(): 'NoQemuError' {
-    return 'NoQemuError'
-  }
-  readonly code = 'ERR_ENDOPHYTE_NO_QEMU'
+export class NoQemuError extends KnownError<typeof NoQemuError> {
+  static readonly kind = { name: 'NoQemuError', code: 'ERR_ENDOPHYTE_NO_QEMU' } as const
   readonly binary: string
   /** The command to type. */
   readonly fix: string
@@ -71,11 +59,8 @@ export class NoQemuError extends CodedError<'ERR_ENDOPHYTE_NO_QEMU'> {
 }
 
 /** QEMU is too old. */
-export class QemuVersionError extends CodedError<'ERR_ENDOPHYTE_QEMU_VERSION'> {
-  override get name(): 'QemuVersionError' {
-    return 'QemuVersionError'
-  }
-  readonly code = 'ERR_ENDOPHYTE_QEMU_VERSION'
+export class QemuVersionError extends KnownError<typeof QemuVersionError> {
+  static readonly kind = { name: 'QemuVersionError', code: 'ERR_ENDOPHYTE_QEMU_VERSION' } as const
   readonly binary: string
   readonly found: string
   readonly needed: string
@@ -94,11 +79,8 @@ export class QemuVersionError extends CodedError<'ERR_ENDOPHYTE_QEMU_VERSION'> {
 }
 
 /** This build of QEMU lacks something that replication needs. */
-export class QemuFeatureError extends CodedError<'ERR_ENDOPHYTE_QEMU_FEATURE'> {
-  override get name(): 'QemuFeatureError' {
-    return 'QemuFeatureError'
-  }
-  readonly code = 'ERR_ENDOPHYTE_QEMU_FEATURE'
+export class QemuFeatureError extends KnownError<typeof QemuFeatureError> {
+  static readonly kind = { name: 'QemuFeatureError', code: 'ERR_ENDOPHYTE_QEMU_FEATURE' } as const
   readonly binary: string
   readonly missing: readonly string[]
   constructor(
@@ -112,11 +94,8 @@ export class QemuFeatureError extends CodedError<'ERR_ENDOPHYTE_QEMU_FEATURE'> {
 }
 
 /** QEMU did not start. */
-export class QemuStartError extends CodedError<'ERR_ENDOPHYTE_QEMU_START'> {
-  override get name(): 'QemuStartError' {
-    return 'QemuStartError'
-  }
-  readonly code = 'ERR_ENDOPHYTE_QEMU_START'
+export class QemuStartError extends KnownError<typeof QemuStartError> {
+  static readonly kind = { name: 'QemuStartError', code: 'ERR_ENDOPHYTE_QEMU_START' } as const
   /** The end of what QEMU printed; may be empty. */
   readonly output: string
   constructor(
@@ -130,33 +109,24 @@ export class QemuStartError extends CodedError<'ERR_ENDOPHYTE_QEMU_START'> {
 }
 
 /** QEMU is gone, or was stopped, or was not started yet. */
-export class QemuClosedError extends CodedError<'ERR_ENDOPHYTE_CLOSED'> {
-  override get name(): 'QemuClosedError' {
-    return 'QemuClosedError'
-  }
-  readonly code = 'ERR_ENDOPHYTE_CLOSED'
+export class QemuClosedError extends KnownError<typeof QemuClosedError> {
+  static readonly kind = { name: 'QemuClosedError', code: 'ERR_ENDOPHYTE_CLOSED' } as const
   constructor(what: string, options?: ErrorOptions) {
     super(what, options)
   }
 }
 
 /** Somebody else paused the guest (or it shut down): it is not ours to continue. */
-export class QemuPausedError extends CodedError<'ERR_ENDOPHYTE_PAUSED'> {
-  override get name(): 'QemuPausedError' {
-    return 'QemuPausedError'
-  }
-  readonly code = 'ERR_ENDOPHYTE_PAUSED'
+export class QemuPausedError extends KnownError<typeof QemuPausedError> {
+  static readonly kind = { name: 'QemuPausedError', code: 'ERR_ENDOPHYTE_PAUSED' } as const
   constructor(options?: ErrorOptions) {
     super('the guest was paused by somebody else and stays paused until they continue it', options)
   }
 }
 
 /** QEMU could not save or load the state of the machine. */
-export class MachineStateError extends CodedError<'ERR_ENDOPHYTE_MACHINE_STATE'> {
-  override get name(): 'MachineStateError' {
-    return 'MachineStateError'
-  }
-  readonly code = 'ERR_ENDOPHYTE_MACHINE_STATE'
+export class MachineStateError extends KnownError<typeof MachineStateError> {
+  static readonly kind = { name: 'MachineStateError', code: 'ERR_ENDOPHYTE_MACHINE_STATE' } as const
   readonly doing: 'save' | 'load'
   readonly reason: string
   constructor(
@@ -170,11 +140,8 @@ export class MachineStateError extends CodedError<'ERR_ENDOPHYTE_MACHINE_STATE'>
 }
 
 /** A migration stream is not what QEMU writes. */
-export class MigrationStreamError extends CodedError<'ERR_ENDOPHYTE_STREAM'> {
-  override get name(): 'MigrationStreamError' {
-    return 'MigrationStreamError'
-  }
-  readonly code = 'ERR_ENDOPHYTE_STREAM'
+export class MigrationStreamError extends KnownError<typeof MigrationStreamError> {
+  static readonly kind = { name: 'MigrationStreamError', code: 'ERR_ENDOPHYTE_STREAM' } as const
   readonly reason: string
   constructor(reason: string, options?: ErrorOptions) {
     super(`not a migration stream: ${reason}`, options)
@@ -183,21 +150,18 @@ export class MigrationStreamError extends CodedError<'ERR_ENDOPHYTE_STREAM'> {
 }
 
 /** What comes from the guest's network card is not what QEMU writes; the card is of no use. */
-export class NetworkStreamError extends CodedError<'ERR_ENDOPHYTE_NETWORK_STREAM'> {
-  override get name(): 'NetworkStreamError' {
-    return 'NetworkStreamError'
-  }
-  readonly code = 'ERR_ENDOPHYTE_NETWORK_STREAM'
+export class NetworkStreamError extends KnownError<typeof NetworkStreamError> {
+  static readonly kind = {
+    name: 'NetworkStreamError',
+    code: 'ERR_ENDOPHYTE_NETWORK_STREAM',
+  } as const
 }
 
 // ---- Guard and roles ----------------------------------------------------------------------------
 
 /** The guard executable is not there; `tried` are the places. */
-export class GuardMissingError extends CodedError<'ERR_ENDOPHYTE_NO_GUARD'> {
-  override get name(): 'GuardMissingError' {
-    return 'GuardMissingError'
-  }
-  readonly code = 'ERR_ENDOPHYTE_NO_GUARD'
+export class GuardMissingError extends KnownError<typeof GuardMissingError> {
+  static readonly kind = { name: 'GuardMissingError', code: 'ERR_ENDOPHYTE_NO_GUARD' } as const
   readonly tried: readonly string[]
 
   /** @param machine - platform and architecture */
@@ -208,11 +172,8 @@ export class GuardMissingError extends CodedError<'ERR_ENDOPHYTE_NO_GUARD'> {
 }
 
 /** The guard did not start what it should guard; the message ends with what it said. */
-export class GuardStartError extends CodedError<'ERR_ENDOPHYTE_GUARD_START'> {
-  override get name(): 'GuardStartError' {
-    return 'GuardStartError'
-  }
-  readonly code = 'ERR_ENDOPHYTE_GUARD_START'
+export class GuardStartError extends KnownError<typeof GuardStartError> {
+  static readonly kind = { name: 'GuardStartError', code: 'ERR_ENDOPHYTE_GUARD_START' } as const
 
   constructor(why: string, options?: ErrorOptions) {
     super(`the guard could not start its program: ${why}`, options)
@@ -220,43 +181,28 @@ export class GuardStartError extends CodedError<'ERR_ENDOPHYTE_GUARD_START'> {
 }
 
 /** A device state or a difference of one does not fit together. */
-export class StateError extends CodedError<'ERR_ENDOPHYTE_STATE'> {
-  override get name(): 'StateError' {
-    return 'StateError'
-  }
-  readonly code = 'ERR_ENDOPHYTE_STATE'
+export class StateError extends KnownError<typeof StateError> {
+  static readonly kind = { name: 'StateError', code: 'ERR_ENDOPHYTE_STATE' } as const
 }
 
 /** The record that stands with a VM's lease is not one of this version. */
-export class RecordError extends CodedError<'ERR_ENDOPHYTE_RECORD'> {
-  override get name(): 'RecordError' {
-    return 'RecordError'
-  }
-  readonly code = 'ERR_ENDOPHYTE_RECORD'
+export class RecordError extends KnownError<typeof RecordError> {
+  static readonly kind = { name: 'RecordError', code: 'ERR_ENDOPHYTE_RECORD' } as const
 }
 
 /** A backup that is not in the in-sync set, or holds no complete epoch, does not take over. */
-export class NotInSyncError extends CodedError<'ERR_ENDOPHYTE_NOT_IN_SYNC'> {
-  override get name(): 'NotInSyncError' {
-    return 'NotInSyncError'
-  }
-  readonly code = 'ERR_ENDOPHYTE_NOT_IN_SYNC'
+export class NotInSyncError extends KnownError<typeof NotInSyncError> {
+  static readonly kind = { name: 'NotInSyncError', code: 'ERR_ENDOPHYTE_NOT_IN_SYNC' } as const
 }
 
 /** The guest was to go on elsewhere, and goes on where it was. */
-export class NotMovedError extends CodedError<'ERR_ENDOPHYTE_NOT_MOVED'> {
-  override get name(): 'NotMovedError' {
-    return 'NotMovedError'
-  }
-  readonly code = 'ERR_ENDOPHYTE_NOT_MOVED'
+export class NotMovedError extends KnownError<typeof NotMovedError> {
+  static readonly kind = { name: 'NotMovedError', code: 'ERR_ENDOPHYTE_NOT_MOVED' } as const
 }
 
 /** A guest has booted on a machine that this backup's QEMU was not started as. */
-export class OtherMachineError extends CodedError<'ERR_ENDOPHYTE_OTHER_MACHINE'> {
-  override get name(): 'OtherMachineError' {
-    return 'OtherMachineError'
-  }
-  readonly code = 'ERR_ENDOPHYTE_OTHER_MACHINE'
+export class OtherMachineError extends KnownError<typeof OtherMachineError> {
+  static readonly kind = { name: 'OtherMachineError', code: 'ERR_ENDOPHYTE_OTHER_MACHINE' } as const
   /** What the guest has, as QEMU calls it. */
   readonly machineType: string
 
@@ -270,25 +216,16 @@ export class OtherMachineError extends CodedError<'ERR_ENDOPHYTE_OTHER_MACHINE'>
 }
 
 /** The guest ended: it shut down, it panicked, or its QEMU is gone. */
-export class GuestEndedError extends CodedError<'ERR_ENDOPHYTE_GUEST_ENDED'> {
-  override get name(): 'GuestEndedError' {
-    return 'GuestEndedError'
-  }
-  readonly code = 'ERR_ENDOPHYTE_GUEST_ENDED'
+export class GuestEndedError extends KnownError<typeof GuestEndedError> {
+  static readonly kind = { name: 'GuestEndedError', code: 'ERR_ENDOPHYTE_GUEST_ENDED' } as const
 }
 
 /** The lease on the VM is lost: its guest was stopped. */
-export class VmLeaseLostError extends CodedError<'ERR_ENDOPHYTE_LEASE_LOST'> {
-  override get name(): 'VmLeaseLostError' {
-    return 'VmLeaseLostError'
-  }
-  readonly code = 'ERR_ENDOPHYTE_LEASE_LOST'
+export class VmLeaseLostError extends KnownError<typeof VmLeaseLostError> {
+  static readonly kind = { name: 'VmLeaseLostError', code: 'ERR_ENDOPHYTE_LEASE_LOST' } as const
 }
 
 /** The disk of a VM cannot be used, or what is said about it does not fit together. */
-export class DiskError extends CodedError<'ERR_ENDOPHYTE_DISK'> {
-  override get name(): 'DiskError' {
-    return 'DiskError'
-  }
-  readonly code = 'ERR_ENDOPHYTE_DISK'
+export class DiskError extends KnownError<typeof DiskError> {
+  static readonly kind = { name: 'DiskError', code: 'ERR_ENDOPHYTE_DISK' } as const
 }

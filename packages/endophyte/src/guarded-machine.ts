@@ -1,7 +1,7 @@
 import { Duplex } from 'node:stream'
+import { TypedTarget } from '@mycelium/interface/events'
 import type { HeldLease } from '@mycelium/lease'
 import { createRegion, type Region } from '@mycelium/ram'
-import { TypedEventEmitter } from 'main-event'
 import { cpuModelOf } from './core/qemu-probe.ts'
 import { joinStream } from './core/migration-stream.ts'
 import type {
@@ -26,8 +26,6 @@ import type { QemuProbe } from './qemu/probe.ts'
 import { createQemu, type Qemu } from './qemu/qemu.ts'
 import type { QemuExit, QemuProcess, QemuSpawner, QemuUser } from './qemu/spawner.ts'
 import { sweepVcpuQuotas, VcpuQuota } from './vcpu-quota.ts'
-
-type Events = { [Name in keyof MachineEvents]: CustomEvent<MachineEvents[Name]> }
 
 /** Kernel and first file system of a guest; readable by everybody. */
 export interface GuestFiles {
@@ -102,7 +100,7 @@ export class GuardedMachines implements Disposable {
   }
 }
 
-class GuardedMachine extends TypedEventEmitter<Events> implements Machine {
+class GuardedMachine extends TypedTarget<MachineEvents> implements Machine {
   readonly region: Region
   readonly accelerator: string
   readonly machineType: string
@@ -279,26 +277,26 @@ class GuardedMachine extends TypedEventEmitter<Events> implements Machine {
 
   #forward(): void {
     this.#qemu.addEventListener('console', ({ detail }) => {
-      this.safeDispatchEvent('console', { detail: { lines: [detail.line] } })
+      this.emit('console', { lines: [detail.line] })
     })
     this.#qemu.addEventListener('frames', ({ detail }) => {
-      this.safeDispatchEvent('frames', { detail })
+      this.emit('frames', detail)
     })
     this.#qemu.addEventListener('unplugged', ({ detail }) => {
-      this.safeDispatchEvent('unplugged', { detail: { reason: detail.error.message } })
+      this.emit('unplugged', { reason: detail.error.message })
     })
     for (const name of ['paused', 'resumed', 'reset'] as const) {
       this.#qemu.addEventListener(name, () => {
-        this.safeDispatchEvent(name, { detail: {} })
+        this.emit(name, {})
       })
     }
     this.#qemu.addEventListener('shutdown', ({ detail }) => {
       this.disk?.stopping(new Promise(() => {})) // there is no capture to wait for
-      this.safeDispatchEvent('shutdown', { detail: { cause: detail.reason } })
+      this.emit('shutdown', { cause: detail.reason })
     })
     this.#qemu.addEventListener('exited', ({ detail }) => {
       const reason = detail.signal ?? `exit code ${detail.code ?? 'unknown'}`
-      this.safeDispatchEvent('exited', { detail: { reason } })
+      this.emit('exited', { reason })
     })
   }
 

@@ -1,6 +1,6 @@
 import type { NodeId } from '@mycelium/interface'
+import { TypedTarget } from '@mycelium/interface/events'
 import type { Region } from '@mycelium/ram'
-import { TypedEventEmitter } from 'main-event'
 import { ActiveVm } from './active.ts'
 import { BackupVm, type TakenOver } from './backup.ts'
 import { holdsAll } from './core/disk-state.ts'
@@ -21,8 +21,6 @@ import { giveBack } from './give-back.ts'
 import type { Machine } from './machine.ts'
 import { regain } from './regain.ts'
 
-type Events = { [Name in keyof EndophyteEvents]: CustomEvent<EndophyteEvents[Name]> }
-
 /** What makes the machine is not the host's business. */
 export type VmHostDeps = Omit<EndophyteHostDeps, 'machine'>
 
@@ -30,7 +28,7 @@ export type VmHostDeps = Omit<EndophyteHostDeps, 'machine'>
 export type CreateMachine = (role: QemuRole, region?: Region) => Machine
 
 /** One VM on one host, in whatever role it has at the moment. */
-export class VmHost extends TypedEventEmitter<Events> implements EndophyteHost {
+export class VmHost extends TypedTarget<EndophyteEvents> implements EndophyteHost {
   readonly #deps: VmHostDeps
   readonly #config: VmConfig
   readonly #createMachine: CreateMachine
@@ -238,10 +236,6 @@ export class VmHost extends TypedEventEmitter<Events> implements EndophyteHost {
 
   async [Symbol.asyncDispose](): Promise<void> {
     await this.stop()
-  }
-
-  emit<Name extends keyof EndophyteEvents>(name: Name, detail: EndophyteEvents[Name]): void {
-    this.safeDispatchEvent(name, { detail })
   }
 
   /** From backup to active, if it comes to that. */

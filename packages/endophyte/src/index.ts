@@ -8,12 +8,12 @@ import type {
   AbortOptions,
   BulkChannelProvider,
   Clock,
-  EventSource,
   FencingEpoch,
   FencingLeases,
   LeaseInit,
   MonotonicMs,
   NodeId,
+  TypedEvents,
   VmPort,
 } from '@mycelium/interface'
 import type { HeldLease } from '@mycelium/lease'
@@ -285,7 +285,7 @@ export interface StartOptions {
 }
 
 /** One VM on one host, active or backup. */
-export interface EndophyteHost extends AsyncDisposable, EventSource<EndophyteEvents> {
+export interface EndophyteHost extends AsyncDisposable, TypedEvents<EndophyteEvents> {
   /** Settles when the VM does not run or wait here any more: with the reason, or with nothing after
    * `stop`. */
   readonly ended: Promise<Error | undefined>

@@ -1,16 +1,14 @@
 /** A guest without QEMU: a counter in a region of this process, printed and sent tick by tick. */
 import { randomFillSync } from 'node:crypto'
+import { TypedTarget } from '@mycelium/interface/events'
 import type { HeldLease } from '@mycelium/lease'
 import { createRegion, PAGE_BYTES, type Region } from '@mycelium/ram'
-import { TypedEventEmitter } from 'main-event'
 import { QemuClosedError, QemuPausedError } from '../src/errors.ts'
 import type { Heirs } from '../src/index.ts'
 import type { DiskInit } from '../src/core/qemu-command.ts'
 import { GuestDisk } from '../src/disk/guest-disk.ts'
 import type { Machine, MachineEvents, StoppedState } from '../src/machine.ts'
 import { frameOf, numbersIn } from './number-frames.ts'
-
-type Events = { [Name in keyof MachineEvents]: CustomEvent<MachineEvents[Name]> }
 
 export const PAGES = 64
 const HEAD = new TextEncoder().encode('head of a machine without QEMU')
@@ -23,7 +21,7 @@ const placeOnDisk = (page: number): number => page * (DISK_BYTES / PAGES)
  * At each tick the guest counts on, writes the count to both ends of a page, and prints it. Device
  * state is the count. A guest that was loaded compares both with what it finds.
  */
-export class MemoryMachine extends TypedEventEmitter<Events> implements Machine {
+export class MemoryMachine extends TypedTarget<MachineEvents> implements Machine {
   readonly region: Region
   readonly pid = process.pid
   readonly writerPid = undefined
@@ -200,31 +198,31 @@ export class MemoryMachine extends TypedEventEmitter<Events> implements Machine 
     if (this.#phase === 'gone') return
     this.#phase = 'gone'
     clearInterval(this.#timer)
-    this.safeDispatchEvent('exited', { detail: { reason } })
+    this.emit('exited', { reason })
   }
 
   pauseByOther(): void {
     this.#phase = 'paused by other'
-    this.safeDispatchEvent('paused', { detail: {} })
+    this.emit('paused', {})
   }
 
   resumeByOther(): void {
     this.#phase = 'running'
-    this.safeDispatchEvent('resumed', { detail: {} })
+    this.emit('resumed', {})
   }
 
   shutDown(): void {
     this.print('last words')
     this.#phase = 'paused by other'
-    this.safeDispatchEvent('shutdown', { detail: { cause: 'guest-shutdown' } })
+    this.emit('shutdown', { cause: 'guest-shutdown' })
   }
 
   reset(): void {
-    this.safeDispatchEvent('reset', { detail: {} })
+    this.emit('reset', {})
   }
 
   print(line: string): void {
-    this.safeDispatchEvent('console', { detail: { lines: [line] } })
+    this.emit('console', { lines: [line] })
   }
 
   /** At its next tick the guest writes noise into every page, between the counts. */
@@ -253,7 +251,7 @@ export class MemoryMachine extends TypedEventEmitter<Events> implements Machine 
     view.setFloat64(PAGE_BYTES - 8, count)
     this.#writeToDisk(page, count)
     if (!this.isSilent) this.print(`tick ${count}`)
-    this.safeDispatchEvent('frames', { detail: { frames: frameOf(count) } })
+    this.emit('frames', { frames: frameOf(count) })
   }
 
   #words(page: number): readonly number[] {

@@ -1,11 +1,9 @@
-import { CodedError, type NodeId } from '@mycelium/interface'
+import type { NodeId } from '@mycelium/interface'
+import { KnownError } from '@mycelium/interface/errors'
 
 /** The peer of a channel does not keep the protocol of streams; the channel is given up. */
-export class StreamFrameError extends CodedError<'ERR_ENDPOINTS_FRAME'> {
-  override get name(): 'StreamFrameError' {
-    return 'StreamFrameError'
-  }
-  readonly code = 'ERR_ENDPOINTS_FRAME'
+export class StreamFrameError extends KnownError<typeof StreamFrameError> {
+  static readonly kind = { name: 'StreamFrameError', code: 'ERR_ENDPOINTS_FRAME' } as const
 
   constructor(what: string, options?: ErrorOptions) {
     super(`malformed frame of a stream: ${what}`, options)
@@ -22,11 +20,8 @@ const REFUSALS: Readonly<Record<string, string>> = {
 }
 
 /** The instance does not take the stream; nothing was sent on. */
-export class StreamRefusedError extends CodedError<'ERR_ENDPOINTS_REFUSED'> {
-  override get name(): 'StreamRefusedError' {
-    return 'StreamRefusedError'
-  }
-  readonly code = 'ERR_ENDPOINTS_REFUSED'
+export class StreamRefusedError extends KnownError<typeof StreamRefusedError> {
+  static readonly kind = { name: 'StreamRefusedError', code: 'ERR_ENDPOINTS_REFUSED' } as const
   readonly node: NodeId
   /** `unknown-service`, `not-allowed`, `unreachable`, `busy` or `aborted`. */
   readonly why: string
@@ -43,11 +38,8 @@ export class StreamRefusedError extends CodedError<'ERR_ENDPOINTS_REFUSED'> {
 }
 
 /** An open stream is over before its end: its other end or its channel gave it up. */
-export class StreamResetError extends CodedError<'ERR_ENDPOINTS_RESET'> {
-  override get name(): 'StreamResetError' {
-    return 'StreamResetError'
-  }
-  readonly code = 'ERR_ENDPOINTS_RESET'
+export class StreamResetError extends KnownError<typeof StreamResetError> {
+  static readonly kind = { name: 'StreamResetError', code: 'ERR_ENDPOINTS_RESET' } as const
   readonly node: NodeId
 
   constructor(node: NodeId, options?: ErrorOptions) {
@@ -57,11 +49,8 @@ export class StreamResetError extends CodedError<'ERR_ENDPOINTS_RESET'> {
 }
 
 /** No healthy instance of the service is known, or none that was not tried. */
-export class NoInstanceError extends CodedError<'ERR_ENDPOINTS_NO_INSTANCE'> {
-  override get name(): 'NoInstanceError' {
-    return 'NoInstanceError'
-  }
-  readonly code = 'ERR_ENDPOINTS_NO_INSTANCE'
+export class NoInstanceError extends KnownError<typeof NoInstanceError> {
+  static readonly kind = { name: 'NoInstanceError', code: 'ERR_ENDPOINTS_NO_INSTANCE' } as const
   readonly service: string
 
   constructor(service: string, options?: ErrorOptions) {
@@ -71,11 +60,8 @@ export class NoInstanceError extends CodedError<'ERR_ENDPOINTS_NO_INSTANCE'> {
 }
 
 /** An instance was not connected, or did not become healthy, in time. */
-export class InstanceTimeoutError extends CodedError<'ERR_ENDPOINTS_TIMEOUT'> {
-  override get name(): 'InstanceTimeoutError' {
-    return 'InstanceTimeoutError'
-  }
-  readonly code = 'ERR_ENDPOINTS_TIMEOUT'
+export class InstanceTimeoutError extends KnownError<typeof InstanceTimeoutError> {
+  static readonly kind = { name: 'InstanceTimeoutError', code: 'ERR_ENDPOINTS_TIMEOUT' } as const
   readonly service: string
   readonly timeoutMs: number
 
@@ -87,11 +73,8 @@ export class InstanceTimeoutError extends CodedError<'ERR_ENDPOINTS_TIMEOUT'> {
 }
 
 /** A bound is reached: streams of one channel, or clients that wait for an instance. */
-export class EndpointFullError extends CodedError<'ERR_ENDPOINTS_FULL'> {
-  override get name(): 'EndpointFullError' {
-    return 'EndpointFullError'
-  }
-  readonly code = 'ERR_ENDPOINTS_FULL'
+export class EndpointFullError extends KnownError<typeof EndpointFullError> {
+  static readonly kind = { name: 'EndpointFullError', code: 'ERR_ENDPOINTS_FULL' } as const
   readonly max: number
 
   constructor(what: string, max: number, options?: ErrorOptions) {
@@ -106,11 +89,8 @@ export interface ListenErrorOptions extends ErrorOptions {
 }
 
 /** The local address cannot be listened on. */
-export class EndpointListenError extends CodedError<'ERR_ENDPOINTS_LISTEN'> {
-  override get name(): 'EndpointListenError' {
-    return 'EndpointListenError'
-  }
-  readonly code = 'ERR_ENDPOINTS_LISTEN'
+export class EndpointListenError extends KnownError<typeof EndpointListenError> {
+  static readonly kind = { name: 'EndpointListenError', code: 'ERR_ENDPOINTS_LISTEN' } as const
   readonly address: string
   /** Somebody else has it. */
   readonly isInUse: boolean
@@ -124,11 +104,8 @@ export class EndpointListenError extends CodedError<'ERR_ENDPOINTS_LISTEN'> {
 }
 
 /** The endpoint, or the serving end, was stopped. */
-export class EndpointClosedError extends CodedError<'ERR_ENDPOINTS_CLOSED'> {
-  override get name(): 'EndpointClosedError' {
-    return 'EndpointClosedError'
-  }
-  readonly code = 'ERR_ENDPOINTS_CLOSED'
+export class EndpointClosedError extends KnownError<typeof EndpointClosedError> {
+  static readonly kind = { name: 'EndpointClosedError', code: 'ERR_ENDPOINTS_CLOSED' } as const
 
   constructor(what: string, options?: ErrorOptions) {
     super(`${what} is stopped`, options)

@@ -1,11 +1,8 @@
-import { CodedError } from '@mycelium/interface'
+import { KnownError } from '@mycelium/interface/errors'
 
 /** None of the addresses can be listened on: in use, not of this machine, or not allowed. */
-export class FabricListenError extends CodedError<'ERR_FABRIC_LISTEN'> {
-  override get name(): 'FabricListenError' {
-    return 'FabricListenError'
-  }
-  readonly code = 'ERR_FABRIC_LISTEN'
+export class FabricListenError extends KnownError<typeof FabricListenError> {
+  static readonly kind = { name: 'FabricListenError', code: 'ERR_FABRIC_LISTEN' } as const
   readonly addresses: readonly string[]
   /** Somebody else listens there. */
   readonly isInUse: boolean
@@ -25,11 +22,8 @@ function reasonsIn(text: string): string {
 }
 
 /** The fabric was stopped; it has one life. */
-export class FabricStoppedError extends CodedError<'ERR_FABRIC_STOPPED'> {
-  override get name(): 'FabricStoppedError' {
-    return 'FabricStoppedError'
-  }
-  readonly code = 'ERR_FABRIC_STOPPED'
+export class FabricStoppedError extends KnownError<typeof FabricStoppedError> {
+  static readonly kind = { name: 'FabricStoppedError', code: 'ERR_FABRIC_STOPPED' } as const
 
   constructor(options?: ErrorOptions) {
     super('the fabric was stopped', options)
@@ -37,11 +31,8 @@ export class FabricStoppedError extends CodedError<'ERR_FABRIC_STOPPED'> {
 }
 
 /** A stream of messages that breaks the rules: it is reset, what it carried is lost. */
-export class FabricFrameError extends CodedError<'ERR_FABRIC_FRAME'> {
-  override get name(): 'FabricFrameError' {
-    return 'FabricFrameError'
-  }
-  readonly code = 'ERR_FABRIC_FRAME'
+export class FabricFrameError extends KnownError<typeof FabricFrameError> {
+  static readonly kind = { name: 'FabricFrameError', code: 'ERR_FABRIC_FRAME' } as const
 
   constructor(why: string, options?: ErrorOptions) {
     super(`bad frame: ${why}`, options)
@@ -49,11 +40,11 @@ export class FabricFrameError extends CodedError<'ERR_FABRIC_FRAME'> {
 }
 
 /** A capability record that is not one. */
-export class FabricCapabilitiesError extends CodedError<'ERR_FABRIC_CAPABILITIES'> {
-  override get name(): 'FabricCapabilitiesError' {
-    return 'FabricCapabilitiesError'
-  }
-  readonly code = 'ERR_FABRIC_CAPABILITIES'
+export class FabricCapabilitiesError extends KnownError<typeof FabricCapabilitiesError> {
+  static readonly kind = {
+    name: 'FabricCapabilitiesError',
+    code: 'ERR_FABRIC_CAPABILITIES',
+  } as const
   readonly field: string
 
   constructor(field: string, why: string, options?: ErrorOptions) {

@@ -6,7 +6,7 @@ import {
   VmPortFencedError,
   type VmPortEvents,
 } from '@mycelium/interface'
-import { TypedEventEmitter } from 'main-event'
+import { TypedTarget } from '@mycelium/interface/events'
 import { AGREEMENT_MS_MAX, FLUSH_MS_MAX, RECONNECT_MS, RECONNECT_MS_MAX } from './constants.ts'
 import { passingFrames } from './core/frame-batch.ts'
 import { HostPort, type HostPortInput } from './core/host-port.ts'
@@ -14,10 +14,8 @@ import { FrameSender } from './frame-sender.ts'
 import type { GatewaysVmPort, VmPortDeps, VmPortInit } from './index.ts'
 import { decodeGatewayMessage, encodeHostMessage, purposeOf } from './wire.ts'
 
-type Events = { [Name in keyof VmPortEvents]: CustomEvent<VmPortEvents[Name]> }
-
 /** Keeps a channel to each gateway. The I/O shell of {@link HostPort}. */
-export class ChannelVmPort extends TypedEventEmitter<Events> implements GatewaysVmPort {
+export class ChannelVmPort extends TypedTarget<VmPortEvents> implements GatewaysVmPort {
   readonly #deps: VmPortDeps
   readonly #vm: string
   readonly #core = new HostPort<NodeId>()
@@ -189,7 +187,7 @@ export class ChannelVmPort extends TypedEventEmitter<Events> implements Gateways
           break
         case 'fenced':
           this.#fenced = new VmPortFencedError(this.#vm, effect.fencing)
-          this.safeDispatchEvent('fenced', { detail: { fencing: effect.fencing } })
+          this.emit('fenced', { fencing: effect.fencing })
       }
     }
   }

@@ -1,19 +1,13 @@
-import { CodedError } from '@mycelium/interface'
+import { KnownError } from '@mycelium/interface/errors'
 
 /** A host or a gateway sent what none of this version sends; the channel is given up. */
-export class GatewayMessageError extends CodedError<'ERR_GATEWAY_MESSAGE'> {
-  override get name(): 'GatewayMessageError' {
-    return 'GatewayMessageError'
-  }
-  readonly code = 'ERR_GATEWAY_MESSAGE'
+export class GatewayMessageError extends KnownError<typeof GatewayMessageError> {
+  static readonly kind = { name: 'GatewayMessageError', code: 'ERR_GATEWAY_MESSAGE' } as const
 }
 
 /** No such VM has a port at this gateway. */
-export class NoPortError extends CodedError<'ERR_GATEWAY_NO_PORT'> {
-  override get name(): 'NoPortError' {
-    return 'NoPortError'
-  }
-  readonly code = 'ERR_GATEWAY_NO_PORT'
+export class NoPortError extends KnownError<typeof NoPortError> {
+  static readonly kind = { name: 'NoPortError', code: 'ERR_GATEWAY_NO_PORT' } as const
 
   constructor(vm: string, options?: ErrorOptions) {
     super(`${vm} has no port at this gateway`, options)
@@ -21,11 +15,8 @@ export class NoPortError extends CodedError<'ERR_GATEWAY_NO_PORT'> {
 }
 
 /** The native part could not be loaded; `cause` holds what the loader said. */
-export class AddonMissingError extends CodedError<'ERR_GATEWAY_NO_ADDON'> {
-  override get name(): 'AddonMissingError' {
-    return 'AddonMissingError'
-  }
-  readonly code = 'ERR_GATEWAY_NO_ADDON'
+export class AddonMissingError extends KnownError<typeof AddonMissingError> {
+  static readonly kind = { name: 'AddonMissingError', code: 'ERR_GATEWAY_NO_ADDON' } as const
 
   constructor(path: string, options?: ErrorOptions) {
     super(`no native addon at ${path}`, options)
@@ -33,11 +24,8 @@ export class AddonMissingError extends CodedError<'ERR_GATEWAY_NO_ADDON'> {
 }
 
 /** The system gives no TAP interface. */
-export class TapError extends CodedError<'ERR_GATEWAY_TAP'> {
-  override get name(): 'TapError' {
-    return 'TapError'
-  }
-  readonly code = 'ERR_GATEWAY_TAP'
+export class TapError extends KnownError<typeof TapError> {
+  static readonly kind = { name: 'TapError', code: 'ERR_GATEWAY_TAP' } as const
   /** What the system says. */
   readonly reason: string
   /** What to do about it. */
@@ -54,11 +42,8 @@ export class TapError extends CodedError<'ERR_GATEWAY_TAP'> {
 }
 
 /** There is no passt(1) here. */
-export class PasstMissingError extends CodedError<'ERR_GATEWAY_NO_PASST'> {
-  override get name(): 'PasstMissingError' {
-    return 'PasstMissingError'
-  }
-  readonly code = 'ERR_GATEWAY_NO_PASST'
+export class PasstMissingError extends KnownError<typeof PasstMissingError> {
+  static readonly kind = { name: 'PasstMissingError', code: 'ERR_GATEWAY_NO_PASST' } as const
 
   constructor(options?: ErrorOptions) {
     super('passt is not installed. To do: sudo apt-get install passt', options)

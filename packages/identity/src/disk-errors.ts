@@ -1,11 +1,8 @@
-import { CodedError } from '@mycelium/interface'
+import { KnownError } from '@mycelium/interface/errors'
 
 /** Another process, or another object of this one, uses the folder. */
-export class IdentityLockedError extends CodedError<'ERR_IDENTITY_LOCKED'> {
-  override get name(): 'IdentityLockedError' {
-    return 'IdentityLockedError'
-  }
-  readonly code = 'ERR_IDENTITY_LOCKED'
+export class IdentityLockedError extends KnownError<typeof IdentityLockedError> {
+  static readonly kind = { name: 'IdentityLockedError', code: 'ERR_IDENTITY_LOCKED' } as const
   readonly folder: string
   constructor(folder: string, options?: ErrorOptions) {
     super(`${folder} is in use by another process`, options)
@@ -14,11 +11,11 @@ export class IdentityLockedError extends CodedError<'ERR_IDENTITY_LOCKED'> {
 }
 
 /** Others could read or replace the secrets that lie there, or it is no ordinary file or folder. */
-export class IdentityUnsafePathError extends CodedError<'ERR_IDENTITY_UNSAFE_PATH'> {
-  override get name(): 'IdentityUnsafePathError' {
-    return 'IdentityUnsafePathError'
-  }
-  readonly code = 'ERR_IDENTITY_UNSAFE_PATH'
+export class IdentityUnsafePathError extends KnownError<typeof IdentityUnsafePathError> {
+  static readonly kind = {
+    name: 'IdentityUnsafePathError',
+    code: 'ERR_IDENTITY_UNSAFE_PATH',
+  } as const
   readonly path: string
   constructor(path: string, what: string, options?: ErrorOptions) {
     super(`${path} is not safe to use: ${what}`, options)
@@ -27,11 +24,8 @@ export class IdentityUnsafePathError extends CodedError<'ERR_IDENTITY_UNSAFE_PAT
 }
 
 /** What was durable is not there any more, or was changed. Nothing was repaired or deleted. */
-export class IdentityDamagedError extends CodedError<'ERR_IDENTITY_DAMAGED'> {
-  override get name(): 'IdentityDamagedError' {
-    return 'IdentityDamagedError'
-  }
-  readonly code = 'ERR_IDENTITY_DAMAGED'
+export class IdentityDamagedError extends KnownError<typeof IdentityDamagedError> {
+  static readonly kind = { name: 'IdentityDamagedError', code: 'ERR_IDENTITY_DAMAGED' } as const
   readonly path: string
   /** In bytes. */
   readonly offset: number
@@ -43,11 +37,8 @@ export class IdentityDamagedError extends CodedError<'ERR_IDENTITY_DAMAGED'> {
 }
 
 /** The disk did not take it. */
-export class IdentityWriteError extends CodedError<'ERR_IDENTITY_WRITE'> {
-  override get name(): 'IdentityWriteError' {
-    return 'IdentityWriteError'
-  }
-  readonly code = 'ERR_IDENTITY_WRITE'
+export class IdentityWriteError extends KnownError<typeof IdentityWriteError> {
+  static readonly kind = { name: 'IdentityWriteError', code: 'ERR_IDENTITY_WRITE' } as const
   readonly path: string
   /** Nobody knows what a restart will find, and nothing more is written until then. */
   readonly doubt: boolean
@@ -63,11 +54,8 @@ export class IdentityWriteError extends CodedError<'ERR_IDENTITY_WRITE'> {
 }
 
 /** The bound on what is kept is reached. */
-export class IdentityFullError extends CodedError<'ERR_IDENTITY_FULL'> {
-  override get name(): 'IdentityFullError' {
-    return 'IdentityFullError'
-  }
-  readonly code = 'ERR_IDENTITY_FULL'
+export class IdentityFullError extends KnownError<typeof IdentityFullError> {
+  static readonly kind = { name: 'IdentityFullError', code: 'ERR_IDENTITY_FULL' } as const
   readonly what: string
   readonly max: number
   constructor(what: string, max: number, options?: ErrorOptions) {
@@ -78,66 +66,54 @@ export class IdentityFullError extends CodedError<'ERR_IDENTITY_FULL'> {
 }
 
 /** The store or log was closed before. */
-export class IdentityClosedError extends CodedError<'ERR_IDENTITY_CLOSED'> {
-  override get name(): 'IdentityClosedError' {
-    return 'IdentityClosedError'
-  }
-  readonly code = 'ERR_IDENTITY_CLOSED'
+export class IdentityClosedError extends KnownError<typeof IdentityClosedError> {
+  static readonly kind = { name: 'IdentityClosedError', code: 'ERR_IDENTITY_CLOSED' } as const
   constructor(what: string, options?: ErrorOptions) {
     super(`the ${what} is closed`, options)
   }
 }
 
 /** Not a key file of the kind that was asked for. */
-export class KeyFileForeignError extends CodedError<'ERR_IDENTITY_KEY_FOREIGN'> {
-  override get name(): 'KeyFileForeignError' {
-    return 'KeyFileForeignError'
-  }
-  readonly code = 'ERR_IDENTITY_KEY_FOREIGN'
+export class KeyFileForeignError extends KnownError<typeof KeyFileForeignError> {
+  static readonly kind = { name: 'KeyFileForeignError', code: 'ERR_IDENTITY_KEY_FOREIGN' } as const
   constructor(what: string, options?: ErrorOptions) {
     super(`this is another file: ${what}`, options)
   }
 }
 
 /** A key file whose bytes changed since it was written. */
-export class KeyFileDamagedError extends CodedError<'ERR_IDENTITY_KEY_DAMAGED'> {
-  override get name(): 'KeyFileDamagedError' {
-    return 'KeyFileDamagedError'
-  }
-  readonly code = 'ERR_IDENTITY_KEY_DAMAGED'
+export class KeyFileDamagedError extends KnownError<typeof KeyFileDamagedError> {
+  static readonly kind = { name: 'KeyFileDamagedError', code: 'ERR_IDENTITY_KEY_DAMAGED' } as const
   constructor(what: string, options?: ErrorOptions) {
     super(`the key file is damaged: ${what}`, options)
   }
 }
 
 /** The key file is encrypted, and no passphrase was given. */
-export class PassphraseMissingError extends CodedError<'ERR_IDENTITY_PASSPHRASE_MISSING'> {
-  override get name(): 'PassphraseMissingError' {
-    return 'PassphraseMissingError'
-  }
-  readonly code = 'ERR_IDENTITY_PASSPHRASE_MISSING'
+export class PassphraseMissingError extends KnownError<typeof PassphraseMissingError> {
+  static readonly kind = {
+    name: 'PassphraseMissingError',
+    code: 'ERR_IDENTITY_PASSPHRASE_MISSING',
+  } as const
   constructor(options?: ErrorOptions) {
     super('the key file is encrypted: its passphrase is needed', options)
   }
 }
 
 /** The key file is whole, but was encrypted with another passphrase. */
-export class PassphraseWrongError extends CodedError<'ERR_IDENTITY_PASSPHRASE_WRONG'> {
-  override get name(): 'PassphraseWrongError' {
-    return 'PassphraseWrongError'
-  }
-  readonly code = 'ERR_IDENTITY_PASSPHRASE_WRONG'
+export class PassphraseWrongError extends KnownError<typeof PassphraseWrongError> {
+  static readonly kind = {
+    name: 'PassphraseWrongError',
+    code: 'ERR_IDENTITY_PASSPHRASE_WRONG',
+  } as const
   constructor(options?: ErrorOptions) {
     super('wrong passphrase, or somebody changed the file', options)
   }
 }
 
 /** The audit log is not the one that this node wrote. Nothing was repaired or deleted. */
-export class AuditDamagedError extends CodedError<'ERR_IDENTITY_AUDIT_DAMAGED'> {
-  override get name(): 'AuditDamagedError' {
-    return 'AuditDamagedError'
-  }
-  readonly code = 'ERR_IDENTITY_AUDIT_DAMAGED'
+export class AuditDamagedError extends KnownError<typeof AuditDamagedError> {
+  static readonly kind = { name: 'AuditDamagedError', code: 'ERR_IDENTITY_AUDIT_DAMAGED' } as const
   readonly path: string
   readonly offset: number
   constructor(path: string, offset: number, what: string, options?: ErrorOptions) {
@@ -148,22 +124,22 @@ export class AuditDamagedError extends CodedError<'ERR_IDENTITY_AUDIT_DAMAGED'> 
 }
 
 /** The bytes are no backup of an identity, or damaged, or of a newer version. */
-export class BackupForeignError extends CodedError<'ERR_IDENTITY_BACKUP_FOREIGN'> {
-  override get name(): 'BackupForeignError' {
-    return 'BackupForeignError'
-  }
-  readonly code = 'ERR_IDENTITY_BACKUP_FOREIGN'
+export class BackupForeignError extends KnownError<typeof BackupForeignError> {
+  static readonly kind = {
+    name: 'BackupForeignError',
+    code: 'ERR_IDENTITY_BACKUP_FOREIGN',
+  } as const
   constructor(why: string, options?: ErrorOptions) {
     super(`this is no backup of an identity that can be read: ${why}`, options)
   }
 }
 
 /** A backup takes the place of nobody who is a member already. */
-export class BackupNotEmptyError extends CodedError<'ERR_IDENTITY_BACKUP_NOT_EMPTY'> {
-  override get name(): 'BackupNotEmptyError' {
-    return 'BackupNotEmptyError'
-  }
-  readonly code = 'ERR_IDENTITY_BACKUP_NOT_EMPTY'
+export class BackupNotEmptyError extends KnownError<typeof BackupNotEmptyError> {
+  static readonly kind = {
+    name: 'BackupNotEmptyError',
+    code: 'ERR_IDENTITY_BACKUP_NOT_EMPTY',
+  } as const
   constructor(options?: ErrorOptions) {
     super('this node is a member of a network already: leave it first', options)
   }

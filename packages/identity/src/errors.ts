@@ -1,60 +1,39 @@
-import { CodedError } from '@mycelium/interface'
+import { KnownError } from '@mycelium/interface/errors'
 import type { NetworkId, RefusalReason } from './core/model.ts'
 
 /** A document is malformed: truncated, not canonical CBOR, a field is missing or out of bounds. */
-export class DocumentError extends CodedError<'ERR_IDENTITY_DOCUMENT'> {
-  override get name(): 'DocumentError' {
-    return 'DocumentError'
-  }
-  readonly code = 'ERR_IDENTITY_DOCUMENT'
+export class DocumentError extends KnownError<typeof DocumentError> {
+  static readonly kind = { name: 'DocumentError', code: 'ERR_IDENTITY_DOCUMENT' } as const
 }
 
 /** A well-formed document that is not signed by those who have to sign it. */
-export class SignatureError extends CodedError<'ERR_IDENTITY_SIGNATURE'> {
-  override get name(): 'SignatureError' {
-    return 'SignatureError'
-  }
-  readonly code = 'ERR_IDENTITY_SIGNATURE'
+export class SignatureError extends KnownError<typeof SignatureError> {
+  static readonly kind = { name: 'SignatureError', code: 'ERR_IDENTITY_SIGNATURE' } as const
 }
 
 /** A text that is not the id of a node with an Ed25519 key. */
-export class NodeIdError extends CodedError<'ERR_IDENTITY_NODE_ID'> {
-  override get name(): 'NodeIdError' {
-    return 'NodeIdError'
-  }
-  readonly code = 'ERR_IDENTITY_NODE_ID'
+export class NodeIdError extends KnownError<typeof NodeIdError> {
+  static readonly kind = { name: 'NodeIdError', code: 'ERR_IDENTITY_NODE_ID' } as const
 }
 
 /** A text that is not a token, or only a part of one. */
-export class TokenError extends CodedError<'ERR_IDENTITY_TOKEN'> {
-  override get name(): 'TokenError' {
-    return 'TokenError'
-  }
-  readonly code = 'ERR_IDENTITY_TOKEN'
+export class TokenError extends KnownError<typeof TokenError> {
+  static readonly kind = { name: 'TokenError', code: 'ERR_IDENTITY_TOKEN' } as const
 }
 
 /** A token whose time has passed. */
-export class TokenExpiredError extends CodedError<'ERR_IDENTITY_TOKEN_EXPIRED'> {
-  override get name(): 'TokenExpiredError' {
-    return 'TokenExpiredError'
-  }
-  readonly code = 'ERR_IDENTITY_TOKEN_EXPIRED'
+export class TokenExpiredError extends KnownError<typeof TokenExpiredError> {
+  static readonly kind = { name: 'TokenExpiredError', code: 'ERR_IDENTITY_TOKEN_EXPIRED' } as const
 }
 
 /** A token of another network than the one that this node is a member of. */
-export class TokenForeignError extends CodedError<'ERR_IDENTITY_TOKEN_FOREIGN'> {
-  override get name(): 'TokenForeignError' {
-    return 'TokenForeignError'
-  }
-  readonly code = 'ERR_IDENTITY_TOKEN_FOREIGN'
+export class TokenForeignError extends KnownError<typeof TokenForeignError> {
+  static readonly kind = { name: 'TokenForeignError', code: 'ERR_IDENTITY_TOKEN_FOREIGN' } as const
 }
 
 /** A peer was refused, or refused us, before its connection was worth anything. */
-export class HandshakeRefusedError extends CodedError<'ERR_IDENTITY_REFUSED'> {
-  override get name(): 'HandshakeRefusedError' {
-    return 'HandshakeRefusedError'
-  }
-  readonly code = 'ERR_IDENTITY_REFUSED'
+export class HandshakeRefusedError extends KnownError<typeof HandshakeRefusedError> {
+  static readonly kind = { name: 'HandshakeRefusedError', code: 'ERR_IDENTITY_REFUSED' } as const
   readonly reason: RefusalReason
   /** The peer refused us; a stranger is not told why, and reads it as `wrong-network`. */
   readonly isByPeer: boolean
@@ -67,11 +46,8 @@ export class HandshakeRefusedError extends CodedError<'ERR_IDENTITY_REFUSED'> {
 }
 
 /** No network yet: nothing can be proved to a peer. */
-export class NotMemberError extends CodedError<'ERR_IDENTITY_NOT_MEMBER'> {
-  override get name(): 'NotMemberError' {
-    return 'NotMemberError'
-  }
-  readonly code = 'ERR_IDENTITY_NOT_MEMBER'
+export class NotMemberError extends KnownError<typeof NotMemberError> {
+  static readonly kind = { name: 'NotMemberError', code: 'ERR_IDENTITY_NOT_MEMBER' } as const
 
   constructor(options?: ErrorOptions) {
     super('this node is a member of no network: create one, or join one with a token', options)
@@ -79,11 +55,11 @@ export class NotMemberError extends CodedError<'ERR_IDENTITY_NOT_MEMBER'> {
 }
 
 /** This node is a member already: it would have to leave first. */
-export class MemberAlreadyError extends CodedError<'ERR_IDENTITY_MEMBER_ALREADY'> {
-  override get name(): 'MemberAlreadyError' {
-    return 'MemberAlreadyError'
-  }
-  readonly code = 'ERR_IDENTITY_MEMBER_ALREADY'
+export class MemberAlreadyError extends KnownError<typeof MemberAlreadyError> {
+  static readonly kind = {
+    name: 'MemberAlreadyError',
+    code: 'ERR_IDENTITY_MEMBER_ALREADY',
+  } as const
   readonly network: NetworkId
 
   constructor(network: NetworkId, options?: ErrorOptions) {
@@ -93,11 +69,8 @@ export class MemberAlreadyError extends CodedError<'ERR_IDENTITY_MEMBER_ALREADY'
 }
 
 /** Only an authority may do this, and this node is none. */
-export class NotAuthorityError extends CodedError<'ERR_IDENTITY_NOT_AUTHORITY'> {
-  override get name(): 'NotAuthorityError' {
-    return 'NotAuthorityError'
-  }
-  readonly code = 'ERR_IDENTITY_NOT_AUTHORITY'
+export class NotAuthorityError extends KnownError<typeof NotAuthorityError> {
+  static readonly kind = { name: 'NotAuthorityError', code: 'ERR_IDENTITY_NOT_AUTHORITY' } as const
 
   constructor(options?: ErrorOptions) {
     super('this node is no authority of its network', options)
@@ -105,11 +78,8 @@ export class NotAuthorityError extends CodedError<'ERR_IDENTITY_NOT_AUTHORITY'> 
 }
 
 /** Not enough authorities signed: they cannot be reached, or they do not want to. */
-export class ThresholdError extends CodedError<'ERR_IDENTITY_THRESHOLD'> {
-  override get name(): 'ThresholdError' {
-    return 'ThresholdError'
-  }
-  readonly code = 'ERR_IDENTITY_THRESHOLD'
+export class ThresholdError extends KnownError<typeof ThresholdError> {
+  static readonly kind = { name: 'ThresholdError', code: 'ERR_IDENTITY_THRESHOLD' } as const
   readonly signed: number
   readonly needed: number
 
@@ -121,11 +91,8 @@ export class ThresholdError extends CodedError<'ERR_IDENTITY_THRESHOLD'> {
 }
 
 /** None of the nodes that a token names admitted its holder. */
-export class JoinError extends CodedError<'ERR_IDENTITY_JOIN'> {
-  override get name(): 'JoinError' {
-    return 'JoinError'
-  }
-  readonly code = 'ERR_IDENTITY_JOIN'
+export class JoinError extends KnownError<typeof JoinError> {
+  static readonly kind = { name: 'JoinError', code: 'ERR_IDENTITY_JOIN' } as const
   /** What the node that was reached last said; absent: none was reached. */
   readonly reason: RefusalReason | undefined
 
@@ -136,9 +103,6 @@ export class JoinError extends CodedError<'ERR_IDENTITY_JOIN'> {
 }
 
 /** A peer did not keep to the membership protocol, or does not do what it was asked for. */
-export class ExchangeError extends CodedError<'ERR_IDENTITY_EXCHANGE'> {
-  override get name(): 'ExchangeError' {
-    return 'ExchangeError'
-  }
-  readonly code = 'ERR_IDENTITY_EXCHANGE'
+export class ExchangeError extends KnownError<typeof ExchangeError> {
+  static readonly kind = { name: 'ExchangeError', code: 'ERR_IDENTITY_EXCHANGE' } as const
 }

@@ -1,4 +1,5 @@
 import type { Clock, Logger, NodeId, Random } from '@mycelium/interface'
+import type { Serial } from '@mycelium/interface/serial'
 import type { Admission } from './admission.ts'
 import type { Authority } from './authority.ts'
 import type { HandshakeHost, HandshakePeer, Refusal } from './connection-encrypter.ts'
@@ -24,7 +25,6 @@ import type { Joining } from './joining.ts'
 import type { MembershipEvents, MembershipInit, MemberSession } from './membership.ts'
 import type { ServiceHost } from './membership-service.ts'
 import type { MemberRecords, NetworkRecords } from './network-records.ts'
-import type { Serial } from './serial.ts'
 import type { Session, Sessions } from './sessions.ts'
 import { areEqual } from './wire.ts'
 

@@ -1,6 +1,7 @@
 import type { ConnectionEncrypter } from '@libp2p/interface'
 import type { Clock, Logger, NodeId, Random } from '@mycelium/interface'
-import { TypedEventEmitter } from 'main-event'
+import { TypedTarget } from '@mycelium/interface/events'
+import { Serial } from '@mycelium/interface/serial'
 import { Admission } from './admission.ts'
 import { Authority } from './authority.ts'
 import { gatherSignatures } from './co-signing.ts'
@@ -45,7 +46,6 @@ import type {
 import { Libp2pMembershipService } from './membership-service.ts'
 import type { MembershipComponents, MembershipService } from './membership-service.ts'
 import type { MemberRecords, NetworkRecords } from './network-records.ts'
-import { Serial } from './serial.ts'
 import { Sessions } from './sessions.ts'
 import { areEqual } from './wire.ts'
 
@@ -56,12 +56,10 @@ export interface MemberNodeDeps extends MembershipDeps {
   readonly records: NetworkRecords
 }
 
-type Events = { [Type in keyof MembershipEvents]: CustomEvent<MembershipEvents[Type]> }
-
 const SILENT: Logger = { log: () => undefined }
 const NEUTRAL: TrustSource = { historyOf: () => undefined, consensusOf: () => undefined }
 
-export class MemberNode extends TypedEventEmitter<Events> implements Membership {
+export class MemberNode extends TypedTarget<MembershipEvents> implements Membership {
   readonly #deps: MemberNodeDeps
   readonly #records: NetworkRecords
   readonly #versions: { readonly min: number; readonly max: number }
@@ -119,7 +117,7 @@ export class MemberNode extends TypedEventEmitter<Events> implements Membership 
       versions: this.#versions,
       approve: init.approve ?? (() => true),
       emit: (type, detail) => {
-        this.dispatchEvent(new CustomEvent(type, { detail }))
+        this.emit(type, detail)
       },
       peers: () => this.#peersForJoiner(),
       spread: (envelopes, from) => {
@@ -220,9 +218,7 @@ export class MemberNode extends TypedEventEmitter<Events> implements Membership 
       const network = await this.#founding.found(proposal)
       this.#deps.audit?.append({ event: 'network:founded', node: this.node, detail: { network } })
       const { nodeType } = this.#member().own
-      this.dispatchEvent(
-        new CustomEvent('member:admitted', { detail: { node: this.node, nodeType } }),
-      )
+      this.emit('member:admitted', { node: this.node, nodeType })
       return network
     })
   }
@@ -315,7 +311,7 @@ export class MemberNode extends TypedEventEmitter<Events> implements Membership 
     this.#deps.audit?.append({ event: 'certificate:renewed', node: this.node })
     this.#service?.proveAgain()
     const { certificate } = verdict
-    this.dispatchEvent(new CustomEvent('certificate:renewed', { detail: { certificate } }))
+    this.emit('certificate:renewed', { certificate })
   }
 
   async leave(): Promise<boolean> {

@@ -1,5 +1,6 @@
 import type { ConnectionEncrypter } from '@libp2p/interface'
-import type { AbortOptions, Clock, EventSource, Logger, NodeId, Random } from '@mycelium/interface'
+import type { AbortOptions, Clock, Logger, NodeId, Random, TypedEvents } from '@mycelium/interface'
+import { createSystemClock, createSystemRandom } from '@mycelium/interface/system'
 import type { AuditSink } from './core/audit-entry.ts'
 import type { CoSignRequest } from './core/co-sign.ts'
 import type {
@@ -20,7 +21,6 @@ import { MemberNode } from './member-node.ts'
 import type { MembershipComponents, MembershipService } from './membership-service.ts'
 import { NetworkRecords } from './network-records.ts'
 import type { IdentityStore } from './store.ts'
-import { createSystemClock, createSystemRandom } from './system.ts'
 
 export interface MembershipDeps {
   /** Where the identity is kept. The membership disposes of it. */
@@ -158,7 +158,7 @@ export interface MembershipEvents {
 }
 
 /** A node's identity, and its place in a network. */
-export interface Membership extends EventSource<MembershipEvents>, AsyncDisposable {
+export interface Membership extends TypedEvents<MembershipEvents>, AsyncDisposable {
   readonly node: NodeId
   readonly publicKey: Uint8Array
   /** What all members know; absent: member of no network. */

@@ -1,10 +1,11 @@
 import type { AbortOptions } from '@mycelium/interface'
+import { Serial } from '@mycelium/interface/serial'
 import { IdentityClosedError, IdentityFullError } from './disk-errors.ts'
 import { FACT_BYTES_MAX, RECORD_BYTES_MAX, STORE_CALLS_MAX } from './store.ts'
 
 /** One call after the other, as the contract of a store says. */
 export class StoreCalls {
-  #last: Promise<unknown> = Promise.resolve()
+  readonly #serial = new Serial()
   #count = 0
   #closed: Promise<void> | undefined
 
@@ -15,22 +16,19 @@ export class StoreCalls {
       throw new IdentityFullError('calls of one store at once', STORE_CALLS_MAX)
     }
     this.#count++
-    const before = this.#last
-    const { promise, resolve } = Promise.withResolvers<void>()
-    this.#last = promise
-    try {
-      await before
-      signal?.throwIfAborted()
-      return await body()
-    } finally {
-      this.#count--
-      resolve()
-    }
+    return await this.#serial.run(async () => {
+      try {
+        signal?.throwIfAborted()
+        return await body()
+      } finally {
+        this.#count--
+      }
+    })
   }
 
   /** Idempotent. `release` runs after the last call. */
   close(release: () => Promise<void>): Promise<void> {
-    return (this.#closed ??= this.#last.then(release))
+    return (this.#closed ??= this.#serial.run(release))
   }
 }
 

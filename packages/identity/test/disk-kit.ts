@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { createInterface } from 'node:readline'
 import type { Clock, Random } from '@mycelium/interface'
-import { createSystemClock, createSystemRandom } from '../src/system.ts'
+import { createSystemClock, createSystemRandom } from '@mycelium/interface/system'
 
 export const clock: Clock = createSystemClock()
 export const random: Random = createSystemRandom()

@@ -33,7 +33,7 @@ const bare = (cell = ''): string => cell.replaceAll('`', '')
 describe('the errors', () => {
   it('are all exported, named as their classes, and in the table with their codes', () => {
     const source = `${read('src/errors.ts')}${read('src/disk-errors.ts')}`
-    const codes = [...source.matchAll(/class (\w+) extends CodedError<'(\w+)'>/g)].map(
+    const codes = [...source.matchAll(/class (\w+) extends [^']*'\1',\s+code: '(\w+)'/g)].map(
       ([, name = '', code]) => {
         const ErrorClass: unknown = Object.entries(identity).find(([key]) => key === name)?.[1]
         expect(ErrorClass, name).toBeTypeOf('function')

@@ -1,12 +1,9 @@
-import { CodedError } from '@mycelium/interface'
+import { KnownError } from '@mycelium/interface/errors'
 import { type ImportHint, Refusal } from './core/refusal.ts'
 
 /** The image of the demo guest could not be made. */
-export class GuestImageError extends CodedError<'ERR_IMAGES_GUEST'> {
-  override get name(): 'GuestImageError' {
-    return 'GuestImageError'
-  }
-  readonly code = 'ERR_IMAGES_GUEST'
+export class GuestImageError extends KnownError<typeof GuestImageError> {
+  static readonly kind = { name: 'GuestImageError', code: 'ERR_IMAGES_GUEST' } as const
   readonly reason: string
   /** What to do, as a command where there is one. */
   readonly fix: string
@@ -18,11 +15,8 @@ export class GuestImageError extends CodedError<'ERR_IMAGES_GUEST'> {
 }
 
 /** There is no C compiler for the guest's load program. */
-export class NoCompilerError extends CodedError<'ERR_IMAGES_NO_COMPILER'> {
-  override get name(): 'NoCompilerError' {
-    return 'NoCompilerError'
-  }
-  readonly code = 'ERR_IMAGES_NO_COMPILER'
+export class NoCompilerError extends KnownError<typeof NoCompilerError> {
+  static readonly kind = { name: 'NoCompilerError', code: 'ERR_IMAGES_NO_COMPILER' } as const
   readonly compiler: string
   readonly fix: string
   constructor(
@@ -39,11 +33,8 @@ export class NoCompilerError extends CodedError<'ERR_IMAGES_NO_COMPILER'> {
 // ---- Store --------------------------------------------------------------------------------------
 
 /** What should be imported is broken, or does what no image may do. */
-export class ImageRefusedError extends CodedError<'ERR_IMAGES_REFUSED'> {
-  override get name(): 'ImageRefusedError' {
-    return 'ImageRefusedError'
-  }
-  readonly code = 'ERR_IMAGES_REFUSED'
+export class ImageRefusedError extends KnownError<typeof ImageRefusedError> {
+  static readonly kind = { name: 'ImageRefusedError', code: 'ERR_IMAGES_REFUSED' } as const
   /** Of the file, or the name in a registry. */
   readonly path: string
   readonly reason: string
@@ -68,11 +59,8 @@ export class ImageRefusedError extends CodedError<'ERR_IMAGES_REFUSED'> {
 export type PullProblem = 'login' | 'missing' | 'plain-http' | 'unreached' | 'passing' | 'answer'
 
 /** A registry did not give an image. */
-export class ImagePullError extends CodedError<'ERR_IMAGES_PULL'> {
-  override get name(): 'ImagePullError' {
-    return 'ImagePullError'
-  }
-  readonly code = 'ERR_IMAGES_PULL'
+export class ImagePullError extends KnownError<typeof ImagePullError> {
+  static readonly kind = { name: 'ImagePullError', code: 'ERR_IMAGES_PULL' } as const
   readonly image: string
   readonly problem: PullProblem
   readonly reason: string
@@ -88,11 +76,8 @@ export class ImagePullError extends CodedError<'ERR_IMAGES_PULL'> {
 }
 
 /** The store has an image of this name. */
-export class ImageExistsError extends CodedError<'ERR_IMAGES_EXISTS'> {
-  override get name(): 'ImageExistsError' {
-    return 'ImageExistsError'
-  }
-  readonly code = 'ERR_IMAGES_EXISTS'
+export class ImageExistsError extends KnownError<typeof ImageExistsError> {
+  static readonly kind = { name: 'ImageExistsError', code: 'ERR_IMAGES_EXISTS' } as const
   readonly image: string
   constructor(image: string, options?: ErrorOptions) {
     super(`there is an image ${image} already`, options)
@@ -101,11 +86,8 @@ export class ImageExistsError extends CodedError<'ERR_IMAGES_EXISTS'> {
 }
 
 /** The store has no image of this name. */
-export class ImageMissingError extends CodedError<'ERR_IMAGES_MISSING'> {
-  override get name(): 'ImageMissingError' {
-    return 'ImageMissingError'
-  }
-  readonly code = 'ERR_IMAGES_MISSING'
+export class ImageMissingError extends KnownError<typeof ImageMissingError> {
+  static readonly kind = { name: 'ImageMissingError', code: 'ERR_IMAGES_MISSING' } as const
   readonly image: string
   constructor(image: string, options?: ErrorOptions) {
     super(`there is no image ${image}`, options)
@@ -114,11 +96,8 @@ export class ImageMissingError extends CodedError<'ERR_IMAGES_MISSING'> {
 }
 
 /** The image would take more than the store may. */
-export class StoreFullError extends CodedError<'ERR_IMAGES_FULL'> {
-  override get name(): 'StoreFullError' {
-    return 'StoreFullError'
-  }
-  readonly code = 'ERR_IMAGES_FULL'
+export class StoreFullError extends KnownError<typeof StoreFullError> {
+  static readonly kind = { name: 'StoreFullError', code: 'ERR_IMAGES_FULL' } as const
   readonly neededBytes: number
   readonly freeBytes: number
   constructor(
@@ -133,11 +112,8 @@ export class StoreFullError extends CodedError<'ERR_IMAGES_FULL'> {
 }
 
 /** Another has the store open, here or in another process. */
-export class StoreLockedError extends CodedError<'ERR_IMAGES_LOCKED'> {
-  override get name(): 'StoreLockedError' {
-    return 'StoreLockedError'
-  }
-  readonly code = 'ERR_IMAGES_LOCKED'
+export class StoreLockedError extends KnownError<typeof StoreLockedError> {
+  static readonly kind = { name: 'StoreLockedError', code: 'ERR_IMAGES_LOCKED' } as const
   readonly folder: string
   constructor(folder: string, options?: ErrorOptions) {
     super(`the images in ${folder} are in use by another process`, options)
@@ -146,11 +122,8 @@ export class StoreLockedError extends CodedError<'ERR_IMAGES_LOCKED'> {
 }
 
 /** A file of the store is missing, or not what the store wrote. */
-export class StoreDamagedError extends CodedError<'ERR_IMAGES_DAMAGED'> {
-  override get name(): 'StoreDamagedError' {
-    return 'StoreDamagedError'
-  }
-  readonly code = 'ERR_IMAGES_DAMAGED'
+export class StoreDamagedError extends KnownError<typeof StoreDamagedError> {
+  static readonly kind = { name: 'StoreDamagedError', code: 'ERR_IMAGES_DAMAGED' } as const
   readonly path: string
   constructor(path: string, options?: ErrorOptions) {
     super(`${path} is missing or damaged: remove its images and import them again`, options)
@@ -159,11 +132,8 @@ export class StoreDamagedError extends CodedError<'ERR_IMAGES_DAMAGED'> {
 }
 
 /** The store was stopped. */
-export class StoreClosedError extends CodedError<'ERR_IMAGES_CLOSED'> {
-  override get name(): 'StoreClosedError' {
-    return 'StoreClosedError'
-  }
-  readonly code = 'ERR_IMAGES_CLOSED'
+export class StoreClosedError extends KnownError<typeof StoreClosedError> {
+  static readonly kind = { name: 'StoreClosedError', code: 'ERR_IMAGES_CLOSED' } as const
   constructor(options?: ErrorOptions) {
     super('the store of images was closed', options)
   }

@@ -50,6 +50,16 @@ export interface EventSource<Events extends object> {
     options?: { readonly once?: boolean; readonly signal?: AbortSignal },
   ): void
 }
+/**
+ * The events of what a library makes, as those of libp2p. Contracts that others implement ask for
+ * no more than {@link EventSource}.
+ */
+export interface TypedEvents<Events extends object> extends EventSource<Events> {
+  removeEventListener<T extends keyof Events & string>(
+    type: T,
+    listener: (event: { readonly detail: Events[T] }) => void,
+  ): void
+}
 /** One case of a compliance suite, free of any test runner: `it(c.name, () => c.run(setup))`. */
 export interface ComplianceCase<Setup> {
   readonly name: string

@@ -6,12 +6,42 @@ export abstract class CodedError<Code extends string = string> extends Error {
   abstract readonly code: Code
 }
 
-/** The peer's process died, or the gap outlived the grace time: what was in flight is in doubt. */
-export class BulkSessionLostError extends CodedError<'ERR_BULK_SESSION_LOST'> {
-  override get name(): 'BulkSessionLostError' {
-    return 'BulkSessionLostError'
+/** A class of errors that all have one name and one code. */
+export interface KnownErrorClass {
+  readonly kind: { readonly name: string; readonly code: string }
+}
+
+/**
+ * The base of a class for one cause, which says its name and its code in one line:
+ *
+ * ```ts
+ * class FullError extends KnownError<typeof FullError> {
+ *   static readonly kind = { name: 'FullError', code: 'ERR_FULL' } as const
+ * }
+ * ```
+ *
+ * The name is spelt out because a minifier renames classes. This is no function that makes a class
+ * because `isolatedDeclarations` allows no call after `extends`.
+ */
+export abstract class KnownError<Class extends KnownErrorClass> extends CodedError<
+  Class['kind']['code']
+> {
+  readonly code: Class['kind']['code'] = kindOf(this).code
+
+  /** No field: the first line of `stack` is written before fields are set. */
+  override get name(): Class['kind']['name'] {
+    return kindOf(this).name
   }
-  readonly code = 'ERR_BULK_SESSION_LOST'
+}
+
+function kindOf(error: Error): KnownErrorClass['kind'] {
+  // The prototype of `KnownError` itself has none, and is asked by whoever inspects it.
+  return (error.constructor as Partial<KnownErrorClass>).kind ?? { name: 'KnownError', code: '' }
+}
+
+/** The peer's process died, or the gap outlived the grace time: what was in flight is in doubt. */
+export class BulkSessionLostError extends KnownError<typeof BulkSessionLostError> {
+  static readonly kind = { name: 'BulkSessionLostError', code: 'ERR_BULK_SESSION_LOST' } as const
   readonly remote: NodeId
   readonly purpose: string
 
@@ -23,11 +53,8 @@ export class BulkSessionLostError extends CodedError<'ERR_BULK_SESSION_LOST'> {
 }
 
 /** The channel, or its sending half, was closed by this side or the other. */
-export class BulkClosedError extends CodedError<'ERR_BULK_CLOSED'> {
-  override get name(): 'BulkClosedError' {
-    return 'BulkClosedError'
-  }
-  readonly code = 'ERR_BULK_CLOSED'
+export class BulkClosedError extends KnownError<typeof BulkClosedError> {
+  static readonly kind = { name: 'BulkClosedError', code: 'ERR_BULK_CLOSED' } as const
 
   constructor(purpose: string, options?: ErrorOptions) {
     super(`channel ${purpose} is closed`, options)
@@ -35,11 +62,8 @@ export class BulkClosedError extends CodedError<'ERR_BULK_CLOSED'> {
 }
 
 /** `receive` or `source` was used before: a channel has one consumer. */
-export class BulkConsumedError extends CodedError<'ERR_BULK_CONSUMED'> {
-  override get name(): 'BulkConsumedError' {
-    return 'BulkConsumedError'
-  }
-  readonly code = 'ERR_BULK_CONSUMED'
+export class BulkConsumedError extends KnownError<typeof BulkConsumedError> {
+  static readonly kind = { name: 'BulkConsumedError', code: 'ERR_BULK_CONSUMED' } as const
 
   constructor(purpose: string, options?: ErrorOptions) {
     super(`channel ${purpose} already has its one consumer`, options)
@@ -47,11 +71,8 @@ export class BulkConsumedError extends CodedError<'ERR_BULK_CONSUMED'> {
 }
 
 /** More calls of `send` wait for room than the channel keeps. */
-export class BulkQueueFullError extends CodedError<'ERR_BULK_QUEUE_FULL'> {
-  override get name(): 'BulkQueueFullError' {
-    return 'BulkQueueFullError'
-  }
-  readonly code = 'ERR_BULK_QUEUE_FULL'
+export class BulkQueueFullError extends KnownError<typeof BulkQueueFullError> {
+  static readonly kind = { name: 'BulkQueueFullError', code: 'ERR_BULK_QUEUE_FULL' } as const
   readonly waitingMax: number
 
   constructor(purpose: string, waitingMax: number, options?: ErrorOptions) {
@@ -61,11 +82,8 @@ export class BulkQueueFullError extends CodedError<'ERR_BULK_QUEUE_FULL'> {
 }
 
 /** The peer called `abort`. */
-export class BulkAbortedError extends CodedError<'ERR_BULK_ABORTED'> {
-  override get name(): 'BulkAbortedError' {
-    return 'BulkAbortedError'
-  }
-  readonly code = 'ERR_BULK_ABORTED'
+export class BulkAbortedError extends KnownError<typeof BulkAbortedError> {
+  static readonly kind = { name: 'BulkAbortedError', code: 'ERR_BULK_ABORTED' } as const
   readonly remote: NodeId
 
   constructor(remote: NodeId, purpose: string, options?: ErrorOptions) {
@@ -75,11 +93,8 @@ export class BulkAbortedError extends CodedError<'ERR_BULK_ABORTED'> {
 }
 
 /** No connection to the peer could be made. */
-export class BulkUnreachableError extends CodedError<'ERR_BULK_UNREACHABLE'> {
-  override get name(): 'BulkUnreachableError' {
-    return 'BulkUnreachableError'
-  }
-  readonly code = 'ERR_BULK_UNREACHABLE'
+export class BulkUnreachableError extends KnownError<typeof BulkUnreachableError> {
+  static readonly kind = { name: 'BulkUnreachableError', code: 'ERR_BULK_UNREACHABLE' } as const
   readonly remote: NodeId
 
   constructor(remote: NodeId, why: string, options?: ErrorOptions) {
@@ -89,11 +104,8 @@ export class BulkUnreachableError extends CodedError<'ERR_BULK_UNREACHABLE'> {
 }
 
 /** The peer answered and did not want the channel: no listener for the purpose, or not allowed. */
-export class BulkRefusedError extends CodedError<'ERR_BULK_REFUSED'> {
-  override get name(): 'BulkRefusedError' {
-    return 'BulkRefusedError'
-  }
-  readonly code = 'ERR_BULK_REFUSED'
+export class BulkRefusedError extends KnownError<typeof BulkRefusedError> {
+  static readonly kind = { name: 'BulkRefusedError', code: 'ERR_BULK_REFUSED' } as const
   readonly remote: NodeId
   readonly purpose: string
 
@@ -105,11 +117,11 @@ export class BulkRefusedError extends CodedError<'ERR_BULK_REFUSED'> {
 }
 
 /** The message was surely not delivered: no connection, or no room in the queue of the peer. */
-export class TransportUnreachableError extends CodedError<'ERR_TRANSPORT_UNREACHABLE'> {
-  override get name(): 'TransportUnreachableError' {
-    return 'TransportUnreachableError'
-  }
-  readonly code = 'ERR_TRANSPORT_UNREACHABLE'
+export class TransportUnreachableError extends KnownError<typeof TransportUnreachableError> {
+  static readonly kind = {
+    name: 'TransportUnreachableError',
+    code: 'ERR_TRANSPORT_UNREACHABLE',
+  } as const
   readonly remote: NodeId
 
   constructor(remote: NodeId, why: string, options?: ErrorOptions) {
@@ -119,11 +131,8 @@ export class TransportUnreachableError extends CodedError<'ERR_TRANSPORT_UNREACH
 }
 
 /** No answer came: the peer may have had the question, and may have acted on it. */
-export class TransportLostError extends CodedError<'ERR_TRANSPORT_LOST'> {
-  override get name(): 'TransportLostError' {
-    return 'TransportLostError'
-  }
-  readonly code = 'ERR_TRANSPORT_LOST'
+export class TransportLostError extends KnownError<typeof TransportLostError> {
+  static readonly kind = { name: 'TransportLostError', code: 'ERR_TRANSPORT_LOST' } as const
   readonly remote: NodeId
 
   constructor(remote: NodeId, why: string, options?: ErrorOptions) {
@@ -133,11 +142,8 @@ export class TransportLostError extends CodedError<'ERR_TRANSPORT_LOST'> {
 }
 
 /** The peer had the question and said no. */
-export class TransportRefusedError extends CodedError<'ERR_TRANSPORT_REFUSED'> {
-  override get name(): 'TransportRefusedError' {
-    return 'TransportRefusedError'
-  }
-  readonly code = 'ERR_TRANSPORT_REFUSED'
+export class TransportRefusedError extends KnownError<typeof TransportRefusedError> {
+  static readonly kind = { name: 'TransportRefusedError', code: 'ERR_TRANSPORT_REFUSED' } as const
   readonly remote: NodeId
   /**
    * `code` of what the peer's handler threw, or `ERR_TRANSPORT_HANDLER` where that had none,
@@ -153,11 +159,8 @@ export class TransportRefusedError extends CodedError<'ERR_TRANSPORT_REFUSED'> {
 }
 
 /** Surely not executed: no connection to the state, no majority, or too much already waits. */
-export class KeyValueUnavailableError extends CodedError<'ERR_KV_UNAVAILABLE'> {
-  override get name(): 'KeyValueUnavailableError' {
-    return 'KeyValueUnavailableError'
-  }
-  readonly code = 'ERR_KV_UNAVAILABLE'
+export class KeyValueUnavailableError extends KnownError<typeof KeyValueUnavailableError> {
+  static readonly kind = { name: 'KeyValueUnavailableError', code: 'ERR_KV_UNAVAILABLE' } as const
 
   constructor(why: string, options?: ErrorOptions) {
     super(`the state cannot be asked: ${why}`, options)
@@ -165,11 +168,11 @@ export class KeyValueUnavailableError extends CodedError<'ERR_KV_UNAVAILABLE'> {
 }
 
 /** Perhaps executed, perhaps not: read before relying on either. */
-export class KeyValueOutcomeUnknownError extends CodedError<'ERR_KV_OUTCOME_UNKNOWN'> {
-  override get name(): 'KeyValueOutcomeUnknownError' {
-    return 'KeyValueOutcomeUnknownError'
-  }
-  readonly code = 'ERR_KV_OUTCOME_UNKNOWN'
+export class KeyValueOutcomeUnknownError extends KnownError<typeof KeyValueOutcomeUnknownError> {
+  static readonly kind = {
+    name: 'KeyValueOutcomeUnknownError',
+    code: 'ERR_KV_OUTCOME_UNKNOWN',
+  } as const
 
   constructor(why: string, options?: ErrorOptions) {
     super(`whether it was executed is unknown: ${why}`, options)
@@ -177,11 +180,8 @@ export class KeyValueOutcomeUnknownError extends CodedError<'ERR_KV_OUTCOME_UNKN
 }
 
 /** A read or a watch needs a revision whose history is no longer kept. */
-export class KeyValueCompactedError extends CodedError<'ERR_KV_COMPACTED'> {
-  override get name(): 'KeyValueCompactedError' {
-    return 'KeyValueCompactedError'
-  }
-  readonly code = 'ERR_KV_COMPACTED'
+export class KeyValueCompactedError extends KnownError<typeof KeyValueCompactedError> {
+  static readonly kind = { name: 'KeyValueCompactedError', code: 'ERR_KV_COMPACTED' } as const
   /** The oldest revision that can be read, and watched from. */
   readonly compactRevision: Revision
 
@@ -192,11 +192,11 @@ export class KeyValueCompactedError extends CodedError<'ERR_KV_COMPACTED'> {
 }
 
 /** A read names a revision above the newest. */
-export class KeyValueFutureRevisionError extends CodedError<'ERR_KV_FUTURE_REVISION'> {
-  override get name(): 'KeyValueFutureRevisionError' {
-    return 'KeyValueFutureRevisionError'
-  }
-  readonly code = 'ERR_KV_FUTURE_REVISION'
+export class KeyValueFutureRevisionError extends KnownError<typeof KeyValueFutureRevisionError> {
+  static readonly kind = {
+    name: 'KeyValueFutureRevisionError',
+    code: 'ERR_KV_FUTURE_REVISION',
+  } as const
   /** The newest when it was asked. */
   readonly newestRevision: Revision
 
@@ -210,11 +210,8 @@ export class KeyValueFutureRevisionError extends CodedError<'ERR_KV_FUTURE_REVIS
 export type KeyValueTooLargeWhat = 'key' | 'value' | 'transaction' | 'compares' | 'mutations'
 
 /** More bytes, or more compares or mutations, than the contract allows. */
-export class KeyValueTooLargeError extends CodedError<'ERR_KV_TOO_LARGE'> {
-  override get name(): 'KeyValueTooLargeError' {
-    return 'KeyValueTooLargeError'
-  }
-  readonly code = 'ERR_KV_TOO_LARGE'
+export class KeyValueTooLargeError extends KnownError<typeof KeyValueTooLargeError> {
+  static readonly kind = { name: 'KeyValueTooLargeError', code: 'ERR_KV_TOO_LARGE' } as const
   /** `key` also stands for the prefix and the bounds of a range. */
   readonly what: KeyValueTooLargeWhat
   readonly got: number
@@ -229,11 +226,8 @@ export class KeyValueTooLargeError extends CodedError<'ERR_KV_TOO_LARGE'> {
 }
 
 /** The caller may not do this. */
-export class KeyValueDeniedError extends CodedError<'ERR_KV_DENIED'> {
-  override get name(): 'KeyValueDeniedError' {
-    return 'KeyValueDeniedError'
-  }
-  readonly code = 'ERR_KV_DENIED'
+export class KeyValueDeniedError extends KnownError<typeof KeyValueDeniedError> {
+  static readonly kind = { name: 'KeyValueDeniedError', code: 'ERR_KV_DENIED' } as const
 
   constructor(why: string, options?: ErrorOptions) {
     super(`not allowed: ${why}`, options)
@@ -241,11 +235,8 @@ export class KeyValueDeniedError extends CodedError<'ERR_KV_DENIED'> {
 }
 
 /** The reader of a watch was so slow that too much waited for it. */
-export class KeyValueWatchSlowError extends CodedError<'ERR_KV_WATCH_SLOW'> {
-  override get name(): 'KeyValueWatchSlowError' {
-    return 'KeyValueWatchSlowError'
-  }
-  readonly code = 'ERR_KV_WATCH_SLOW'
+export class KeyValueWatchSlowError extends KnownError<typeof KeyValueWatchSlowError> {
+  static readonly kind = { name: 'KeyValueWatchSlowError', code: 'ERR_KV_WATCH_SLOW' } as const
   /** A new watch from here goes on without gap after the last batch that was read. */
   readonly resumeRevision: Revision
 
@@ -256,11 +247,11 @@ export class KeyValueWatchSlowError extends CodedError<'ERR_KV_WATCH_SLOW'> {
 }
 
 /** A put or a keep-alive names a time-to-live lease that does not exist, or no more. */
-export class KeyValueLeaseNotFoundError extends CodedError<'ERR_KV_LEASE_NOT_FOUND'> {
-  override get name(): 'KeyValueLeaseNotFoundError' {
-    return 'KeyValueLeaseNotFoundError'
-  }
-  readonly code = 'ERR_KV_LEASE_NOT_FOUND'
+export class KeyValueLeaseNotFoundError extends KnownError<typeof KeyValueLeaseNotFoundError> {
+  static readonly kind = {
+    name: 'KeyValueLeaseNotFoundError',
+    code: 'ERR_KV_LEASE_NOT_FOUND',
+  } as const
   readonly leaseId: bigint
 
   constructor(leaseId: bigint, options?: ErrorOptions) {
@@ -270,11 +261,8 @@ export class KeyValueLeaseNotFoundError extends CodedError<'ERR_KV_LEASE_NOT_FOU
 }
 
 /** The quota of the state is reached: only what does not make it larger goes on. */
-export class KeyValueFullError extends CodedError<'ERR_KV_FULL'> {
-  override get name(): 'KeyValueFullError' {
-    return 'KeyValueFullError'
-  }
-  readonly code = 'ERR_KV_FULL'
+export class KeyValueFullError extends KnownError<typeof KeyValueFullError> {
+  static readonly kind = { name: 'KeyValueFullError', code: 'ERR_KV_FULL' } as const
 
   constructor(why: string, options?: ErrorOptions) {
     super(`the state is full: ${why}`, options)
@@ -282,11 +270,8 @@ export class KeyValueFullError extends CodedError<'ERR_KV_FULL'> {
 }
 
 /** This side was closed. */
-export class KeyValueClosedError extends CodedError<'ERR_KV_CLOSED'> {
-  override get name(): 'KeyValueClosedError' {
-    return 'KeyValueClosedError'
-  }
-  readonly code = 'ERR_KV_CLOSED'
+export class KeyValueClosedError extends KnownError<typeof KeyValueClosedError> {
+  static readonly kind = { name: 'KeyValueClosedError', code: 'ERR_KV_CLOSED' } as const
 
   constructor(options?: ErrorOptions) {
     super('the key-value state is closed', options)
@@ -294,11 +279,8 @@ export class KeyValueClosedError extends CodedError<'ERR_KV_CLOSED'> {
 }
 
 /** The network of a VM belongs to a host with a newer lease: the guest must not run here. */
-export class VmPortFencedError extends CodedError<'ERR_VM_PORT_FENCED'> {
-  override get name(): 'VmPortFencedError' {
-    return 'VmPortFencedError'
-  }
-  readonly code = 'ERR_VM_PORT_FENCED'
+export class VmPortFencedError extends KnownError<typeof VmPortFencedError> {
+  static readonly kind = { name: 'VmPortFencedError', code: 'ERR_VM_PORT_FENCED' } as const
   /** The newer epoch. */
   readonly fencing: FencingEpoch
 
@@ -309,11 +291,8 @@ export class VmPortFencedError extends CodedError<'ERR_VM_PORT_FENCED'> {
 }
 
 /** A newer epoch writes to the volume: this writer never will again. */
-export class VolumeFencedError extends CodedError<'ERR_VOLUME_FENCED'> {
-  override get name(): 'VolumeFencedError' {
-    return 'VolumeFencedError'
-  }
-  readonly code = 'ERR_VOLUME_FENCED'
+export class VolumeFencedError extends KnownError<typeof VolumeFencedError> {
+  static readonly kind = { name: 'VolumeFencedError', code: 'ERR_VOLUME_FENCED' } as const
   /** The id of the volume. */
   readonly volume: string
 
@@ -324,11 +303,8 @@ export class VolumeFencedError extends CodedError<'ERR_VOLUME_FENCED'> {
 }
 
 /** There is no room for what was to be written. */
-export class VolumeFullError extends CodedError<'ERR_VOLUME_FULL'> {
-  override get name(): 'VolumeFullError' {
-    return 'VolumeFullError'
-  }
-  readonly code = 'ERR_VOLUME_FULL'
+export class VolumeFullError extends KnownError<typeof VolumeFullError> {
+  static readonly kind = { name: 'VolumeFullError', code: 'ERR_VOLUME_FULL' } as const
   /** The id of the volume. */
   readonly volume: string
 
@@ -339,11 +315,8 @@ export class VolumeFullError extends CodedError<'ERR_VOLUME_FULL'> {
 }
 
 /** What holds the volume failed, or did when un-flushed writes were to be made durable. */
-export class VolumeIoError extends CodedError<'ERR_VOLUME_IO'> {
-  override get name(): 'VolumeIoError' {
-    return 'VolumeIoError'
-  }
-  readonly code = 'ERR_VOLUME_IO'
+export class VolumeIoError extends KnownError<typeof VolumeIoError> {
+  static readonly kind = { name: 'VolumeIoError', code: 'ERR_VOLUME_IO' } as const
   /** The id of the volume. */
   readonly volume: string
 
@@ -354,11 +327,8 @@ export class VolumeIoError extends CodedError<'ERR_VOLUME_IO'> {
 }
 
 /** What is stored is not what was written. */
-export class VolumeCorruptError extends CodedError<'ERR_VOLUME_CORRUPT'> {
-  override get name(): 'VolumeCorruptError' {
-    return 'VolumeCorruptError'
-  }
-  readonly code = 'ERR_VOLUME_CORRUPT'
+export class VolumeCorruptError extends KnownError<typeof VolumeCorruptError> {
+  static readonly kind = { name: 'VolumeCorruptError', code: 'ERR_VOLUME_CORRUPT' } as const
   /** The id of the volume. */
   readonly volume: string
   /** Of the first block found so, in bytes. */
@@ -372,11 +342,8 @@ export class VolumeCorruptError extends CodedError<'ERR_VOLUME_CORRUPT'> {
 }
 
 /** The volume was opened without a writer. */
-export class VolumeReadOnlyError extends CodedError<'ERR_VOLUME_READ_ONLY'> {
-  override get name(): 'VolumeReadOnlyError' {
-    return 'VolumeReadOnlyError'
-  }
-  readonly code = 'ERR_VOLUME_READ_ONLY'
+export class VolumeReadOnlyError extends KnownError<typeof VolumeReadOnlyError> {
+  static readonly kind = { name: 'VolumeReadOnlyError', code: 'ERR_VOLUME_READ_ONLY' } as const
   /** The id of the volume. */
   readonly volume: string
 
@@ -387,11 +354,8 @@ export class VolumeReadOnlyError extends CodedError<'ERR_VOLUME_READ_ONLY'> {
 }
 
 /** This object was disposed. */
-export class VolumeClosedError extends CodedError<'ERR_VOLUME_CLOSED'> {
-  override get name(): 'VolumeClosedError' {
-    return 'VolumeClosedError'
-  }
-  readonly code = 'ERR_VOLUME_CLOSED'
+export class VolumeClosedError extends KnownError<typeof VolumeClosedError> {
+  static readonly kind = { name: 'VolumeClosedError', code: 'ERR_VOLUME_CLOSED' } as const
   /** The id of the volume. */
   readonly volume: string
 
@@ -402,11 +366,8 @@ export class VolumeClosedError extends CodedError<'ERR_VOLUME_CLOSED'> {
 }
 
 /** The place gave no answer, or none that says what happened. */
-export class PlaceUnavailableError extends CodedError<'ERR_PLACE_UNAVAILABLE'> {
-  override get name(): 'PlaceUnavailableError' {
-    return 'PlaceUnavailableError'
-  }
-  readonly code = 'ERR_PLACE_UNAVAILABLE'
+export class PlaceUnavailableError extends KnownError<typeof PlaceUnavailableError> {
+  static readonly kind = { name: 'PlaceUnavailableError', code: 'ERR_PLACE_UNAVAILABLE' } as const
 
   constructor(place: string, why: string, options?: ErrorOptions) {
     super(`place ${place} is not available: ${why}`, options)
@@ -414,11 +375,8 @@ export class PlaceUnavailableError extends CodedError<'ERR_PLACE_UNAVAILABLE'> {
 }
 
 /** The place does not take the log-in, or does not allow this. */
-export class PlaceDeniedError extends CodedError<'ERR_PLACE_DENIED'> {
-  override get name(): 'PlaceDeniedError' {
-    return 'PlaceDeniedError'
-  }
-  readonly code = 'ERR_PLACE_DENIED'
+export class PlaceDeniedError extends KnownError<typeof PlaceDeniedError> {
+  static readonly kind = { name: 'PlaceDeniedError', code: 'ERR_PLACE_DENIED' } as const
 
   constructor(place: string, why: string, options?: ErrorOptions) {
     super(`place ${place} refuses: ${why}`, options)
@@ -426,11 +384,8 @@ export class PlaceDeniedError extends CodedError<'ERR_PLACE_DENIED'> {
 }
 
 /** The place has no room. */
-export class PlaceFullError extends CodedError<'ERR_PLACE_FULL'> {
-  override get name(): 'PlaceFullError' {
-    return 'PlaceFullError'
-  }
-  readonly code = 'ERR_PLACE_FULL'
+export class PlaceFullError extends KnownError<typeof PlaceFullError> {
+  static readonly kind = { name: 'PlaceFullError', code: 'ERR_PLACE_FULL' } as const
 
   constructor(place: string, options?: ErrorOptions) {
     super(`place ${place} is full`, options)
@@ -438,11 +393,8 @@ export class PlaceFullError extends CodedError<'ERR_PLACE_FULL'> {
 }
 
 /** A file by which a folder is known is missing or differs. */
-export class PlaceChangedError extends CodedError<'ERR_PLACE_CHANGED'> {
-  override get name(): 'PlaceChangedError' {
-    return 'PlaceChangedError'
-  }
-  readonly code = 'ERR_PLACE_CHANGED'
+export class PlaceChangedError extends KnownError<typeof PlaceChangedError> {
+  static readonly kind = { name: 'PlaceChangedError', code: 'ERR_PLACE_CHANGED' } as const
   readonly path: string
 
   constructor(place: string, path: string, options?: ErrorOptions) {
@@ -455,11 +407,8 @@ export class PlaceChangedError extends CodedError<'ERR_PLACE_CHANGED'> {
 }
 
 /** This object was disposed. */
-export class PlaceClosedError extends CodedError<'ERR_PLACE_CLOSED'> {
-  override get name(): 'PlaceClosedError' {
-    return 'PlaceClosedError'
-  }
-  readonly code = 'ERR_PLACE_CLOSED'
+export class PlaceClosedError extends KnownError<typeof PlaceClosedError> {
+  static readonly kind = { name: 'PlaceClosedError', code: 'ERR_PLACE_CLOSED' } as const
 
   constructor(place: string, options?: ErrorOptions) {
     super(`place ${place} is closed`, options)

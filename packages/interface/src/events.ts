@@ -1,26 +1,22 @@
 /**
- * For what has events as {@link EventSource} describes them. Apart from the contracts, which ask
+ * For what has events as {@link TypedEvents} describes them. Apart from the contracts, which ask
  * nothing of where they run: this needs `EventTarget`.
  *
  * @packageDocumentation
  */
-import type { EventSource } from './base.ts'
+import { TypedEventEmitter } from 'main-event'
+import type { TypedEvents } from './base.ts'
 
-/** A target of an {@link EventSource}: the base of a class that has events. */
-export class TypedTarget<Events extends object> implements EventSource<Events> {
-  readonly #target: EventTarget = new EventTarget()
+/**
+ * The class of libp2p, with a type that offers callers no way to dispatch. The bare `EventTarget`
+ * of Node would not do: after a garbage collection, `signal` removes only the last listener.
+ */
+const Listened: new <Events extends object>() => TypedEvents<Events> = TypedEventEmitter as never
 
-  addEventListener<Type extends keyof Events & string>(
-    type: Type,
-    listener: (event: { readonly detail: Events[Type] }) => void,
-    options?: { readonly once?: boolean; readonly signal?: AbortSignal },
-  ): void {
-    // What is dispatched under a type has the detail of that type: see `emit`.
-    this.#target.addEventListener(type, listener as unknown as (event: Event) => void, options)
-  }
-
-  /** Only the owner emits: a caller cannot forge an event. */
+/** The base of every class that has events. `Events` maps their types to their `detail`. */
+export class TypedTarget<Events extends object> extends Listened<Events> {
+  /** Calls the listeners at once. Only the owner emits. */
   protected emit<Type extends keyof Events & string>(type: Type, detail: Events[Type]): void {
-    this.#target.dispatchEvent(new CustomEvent(type, { detail }))
+    EventTarget.prototype.dispatchEvent.call(this, new CustomEvent(type, { detail }))
   }
 }

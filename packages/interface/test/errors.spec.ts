@@ -1,5 +1,5 @@
 import { readFileSync } from 'node:fs'
-import { expect, it } from 'vitest'
+import { expect, expectTypeOf, it } from 'vitest'
 import * as api from '../src/index.ts'
 import type { NodeId } from '../src/index.ts'
 
@@ -49,7 +49,9 @@ it('classes, exports and the table of the README agree', () => {
   }))
   expect(rows).toEqual(errors.map(({ code, name }) => ({ code, name })))
   const classes = Object.keys(api).filter((name) => name.endsWith('Error'))
-  expect(classes.toSorted()).toEqual([...rows.map(({ name }) => name), 'CodedError'].toSorted())
+  expect(classes.toSorted()).toEqual(
+    [...rows.map(({ name }) => name), 'CodedError', 'KnownError'].toSorted(),
+  )
 })
 
 it('each says what happened and keeps its cause', () => {
@@ -70,4 +72,16 @@ it('each says what happened and keeps its cause', () => {
   expect(errors[20]).toMatchObject({ fencing: 7n })
   for (const error of errors.slice(21, 27)) expect(error).toMatchObject({ volume: 'v' })
   expect(errors[24]).toMatchObject({ offset: 4_096 })
+})
+
+it('a class says name and code once, whatever it or one that extends it is called', () => {
+  class Minified extends api.KnownError<typeof Minified> {
+    static readonly kind = { name: 'FullError', code: 'ERR_FULL' } as const
+  }
+  class Special extends Minified {}
+  const error = new Special('no room')
+  expect(error.stack).toMatch(/^FullError: no room\n/)
+  expect(JSON.stringify(error)).toBe('{"code":"ERR_FULL"}')
+  expectTypeOf(error.name).toEqualTypeOf<'FullError'>()
+  expectTypeOf(error.code).toEqualTypeOf<'ERR_FULL'>()
 })

@@ -27,8 +27,8 @@ it('the table of limits says what they are', () => {
   expect(limits.toSorted()).toEqual(constants.toSorted())
 })
 
-it('it has no dependencies, as it says', () => {
-  expect(readme).toMatch(/## Dependencies\n\nNone\.\n/)
-  const manifest = JSON.parse(read('../package.json')) as Record<string, unknown>
-  expect(Object.keys(manifest).filter((key) => /dependencies/i.test(key))).toEqual([])
+it('it has one dependency, as it says', () => {
+  expect(readme).toMatch(/## Dependencies\n[^]*`main-event`/)
+  const { dependencies } = JSON.parse(read('../package.json')) as { dependencies: object }
+  expect(Object.keys(dependencies)).toEqual(['main-event'])
 })

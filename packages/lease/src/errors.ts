@@ -1,11 +1,8 @@
-import { CodedError } from '@mycelium/interface'
+import { KnownError } from '@mycelium/interface/errors'
 
 /** Another holds the lease, and the caller did not want to wait. */
-export class LeaseHeldError extends CodedError<'ERR_LEASE_HELD'> {
-  override get name(): 'LeaseHeldError' {
-    return 'LeaseHeldError'
-  }
-  readonly code = 'ERR_LEASE_HELD'
+export class LeaseHeldError extends KnownError<typeof LeaseHeldError> {
+  static readonly kind = { name: 'LeaseHeldError', code: 'ERR_LEASE_HELD' } as const
   readonly lease: string
 
   constructor(lease: string, options?: ErrorOptions) {
@@ -15,11 +12,8 @@ export class LeaseHeldError extends CodedError<'ERR_LEASE_HELD'> {
 }
 
 /** Holder or record changed since the expected version: read the view and decide anew. */
-export class LeaseChangedError extends CodedError<'ERR_LEASE_CHANGED'> {
-  override get name(): 'LeaseChangedError' {
-    return 'LeaseChangedError'
-  }
-  readonly code = 'ERR_LEASE_CHANGED'
+export class LeaseChangedError extends KnownError<typeof LeaseChangedError> {
+  static readonly kind = { name: 'LeaseChangedError', code: 'ERR_LEASE_CHANGED' } as const
   readonly lease: string
 
   constructor(lease: string, options?: ErrorOptions) {
@@ -29,11 +23,8 @@ export class LeaseChangedError extends CodedError<'ERR_LEASE_CHANGED'> {
 }
 
 /** The grantor cannot be reached or cannot make it durable: it has no effect. */
-export class LeaseUnavailableError extends CodedError<'ERR_LEASE_UNAVAILABLE'> {
-  override get name(): 'LeaseUnavailableError' {
-    return 'LeaseUnavailableError'
-  }
-  readonly code = 'ERR_LEASE_UNAVAILABLE'
+export class LeaseUnavailableError extends KnownError<typeof LeaseUnavailableError> {
+  static readonly kind = { name: 'LeaseUnavailableError', code: 'ERR_LEASE_UNAVAILABLE' } as const
   readonly lease: string
 
   constructor(lease: string, options?: ErrorOptions) {
@@ -43,11 +34,11 @@ export class LeaseUnavailableError extends CodedError<'ERR_LEASE_UNAVAILABLE'> {
 }
 
 /** The change may or may not have happened: read the view before relying on either. */
-export class LeaseOutcomeUnknownError extends CodedError<'ERR_LEASE_OUTCOME_UNKNOWN'> {
-  override get name(): 'LeaseOutcomeUnknownError' {
-    return 'LeaseOutcomeUnknownError'
-  }
-  readonly code = 'ERR_LEASE_OUTCOME_UNKNOWN'
+export class LeaseOutcomeUnknownError extends KnownError<typeof LeaseOutcomeUnknownError> {
+  static readonly kind = {
+    name: 'LeaseOutcomeUnknownError',
+    code: 'ERR_LEASE_OUTCOME_UNKNOWN',
+  } as const
   readonly lease: string
 
   constructor(lease: string, options?: ErrorOptions) {
@@ -57,11 +48,8 @@ export class LeaseOutcomeUnknownError extends CodedError<'ERR_LEASE_OUTCOME_UNKN
 }
 
 /** The lease is over; `loss` says how. Final. */
-export class LeaseLostError extends CodedError<'ERR_LEASE_LOST'> {
-  override get name(): 'LeaseLostError' {
-    return 'LeaseLostError'
-  }
-  readonly code = 'ERR_LEASE_LOST'
+export class LeaseLostError extends KnownError<typeof LeaseLostError> {
+  static readonly kind = { name: 'LeaseLostError', code: 'ERR_LEASE_LOST' } as const
   readonly lease: string
   /** `expired`, `refused`, `transferred`, `released` or `abandoned` (disposed). */
   readonly loss: string
@@ -74,11 +62,8 @@ export class LeaseLostError extends CodedError<'ERR_LEASE_LOST'> {
 }
 
 /** A bound of the grantor is reached: names, or those who wait for or watch one lease. */
-export class LeaseFullError extends CodedError<'ERR_LEASE_FULL'> {
-  override get name(): 'LeaseFullError' {
-    return 'LeaseFullError'
-  }
-  readonly code = 'ERR_LEASE_FULL'
+export class LeaseFullError extends KnownError<typeof LeaseFullError> {
+  static readonly kind = { name: 'LeaseFullError', code: 'ERR_LEASE_FULL' } as const
   readonly lease: string
 
   constructor(lease: string, options?: ErrorOptions) {
@@ -88,11 +73,8 @@ export class LeaseFullError extends CodedError<'ERR_LEASE_FULL'> {
 }
 
 /** The client or server was stopped. */
-export class LeaseClosedError extends CodedError<'ERR_LEASE_CLOSED'> {
-  override get name(): 'LeaseClosedError' {
-    return 'LeaseClosedError'
-  }
-  readonly code = 'ERR_LEASE_CLOSED'
+export class LeaseClosedError extends KnownError<typeof LeaseClosedError> {
+  static readonly kind = { name: 'LeaseClosedError', code: 'ERR_LEASE_CLOSED' } as const
 
   constructor(what: string, options?: ErrorOptions) {
     super(`the ${what} is stopped`, options)
@@ -100,11 +82,8 @@ export class LeaseClosedError extends CodedError<'ERR_LEASE_CLOSED'> {
 }
 
 /** A frame of the other side is malformed. */
-export class LeaseFrameError extends CodedError<'ERR_LEASE_FRAME'> {
-  override get name(): 'LeaseFrameError' {
-    return 'LeaseFrameError'
-  }
-  readonly code = 'ERR_LEASE_FRAME'
+export class LeaseFrameError extends KnownError<typeof LeaseFrameError> {
+  static readonly kind = { name: 'LeaseFrameError', code: 'ERR_LEASE_FRAME' } as const
 
   constructor(what: string, options?: ErrorOptions) {
     super(`malformed lease frame: ${what}`, options)
@@ -112,11 +91,8 @@ export class LeaseFrameError extends CodedError<'ERR_LEASE_FRAME'> {
 }
 
 /** The log of the lease server is damaged where it was durable: it must not be guessed at. */
-export class LeaseLogCorruptError extends CodedError<'ERR_LEASE_LOG_CORRUPT'> {
-  override get name(): 'LeaseLogCorruptError' {
-    return 'LeaseLogCorruptError'
-  }
-  readonly code = 'ERR_LEASE_LOG_CORRUPT'
+export class LeaseLogCorruptError extends KnownError<typeof LeaseLogCorruptError> {
+  static readonly kind = { name: 'LeaseLogCorruptError', code: 'ERR_LEASE_LOG_CORRUPT' } as const
   readonly path: string
   /** Where the damage begins, in bytes. */
   readonly offset: number
@@ -129,11 +105,11 @@ export class LeaseLogCorruptError extends CodedError<'ERR_LEASE_LOG_CORRUPT'> {
 }
 
 /** Another lease server uses the folder. */
-export class LeaseFolderLockedError extends CodedError<'ERR_LEASE_FOLDER_LOCKED'> {
-  override get name(): 'LeaseFolderLockedError' {
-    return 'LeaseFolderLockedError'
-  }
-  readonly code = 'ERR_LEASE_FOLDER_LOCKED'
+export class LeaseFolderLockedError extends KnownError<typeof LeaseFolderLockedError> {
+  static readonly kind = {
+    name: 'LeaseFolderLockedError',
+    code: 'ERR_LEASE_FOLDER_LOCKED',
+  } as const
   readonly folder: string
 
   constructor(folder: string, options?: ErrorOptions) {
@@ -143,11 +119,8 @@ export class LeaseFolderLockedError extends CodedError<'ERR_LEASE_FOLDER_LOCKED'
 }
 
 /** A record could not be written. `doubt`: it may be found after a restart all the same. */
-export class LeaseLogWriteError extends CodedError<'ERR_LEASE_LOG_WRITE'> {
-  override get name(): 'LeaseLogWriteError' {
-    return 'LeaseLogWriteError'
-  }
-  readonly code = 'ERR_LEASE_LOG_WRITE'
+export class LeaseLogWriteError extends KnownError<typeof LeaseLogWriteError> {
+  static readonly kind = { name: 'LeaseLogWriteError', code: 'ERR_LEASE_LOG_WRITE' } as const
   readonly path: string
   readonly doubt: boolean
 

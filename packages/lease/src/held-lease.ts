@@ -1,13 +1,13 @@
-import { TypedEventEmitter } from 'main-event'
 import type {
   AbortOptions,
   Clock,
-  EventSource,
   FencingEpoch,
   FencingLease,
   MonotonicMs,
   NodeId,
+  TypedEvents,
 } from '@mycelium/interface'
+import { TypedTarget } from '@mycelium/interface/events'
 import { LEASE_RECORD_BYTES_MAX } from './core/lease-messages.ts'
 import type { LeaseRefusal, LeaseReply, LeaseRequest } from './core/lease-messages.ts'
 import { LeaseHolder } from './core/lease-holder.ts'
@@ -36,10 +36,8 @@ export interface HeldLeaseEvents {
 }
 
 /** A fencing lease of the lease server, and what a guard needs to give it back. */
-export interface HeldLease extends FencingLease {
-  readonly addEventListener: EventSource<{
-    renewed: { readonly validUntil: MonotonicMs }
-  }>['addEventListener']
+export interface HeldLease
+  extends FencingLease, TypedEvents<{ renewed: { readonly validUntil: MonotonicMs } }> {
   /** What, sent to the lease server's socket, releases this lease: secret. About 200 bytes. */
   releaseMessage(): Uint8Array
 }
@@ -76,17 +74,17 @@ export function refusalError(name: string, why: LeaseRefusal): Error {
 }
 
 /** Carries out what the core of a lease says, and shows it to the holder as a lease. */
-export class LeaseDriver {
+export class LeaseDriver extends TypedTarget<{ renewed: HeldLeaseEvents['renewed']['detail'] }> {
   readonly #host: HeldLeaseHost
   readonly #core: LeaseHolder
   readonly #config: LeaseHolderConfig
   readonly #acquired = Promise.withResolvers<HeldLease>()
   readonly #lost = new AbortController()
-  readonly #events = new TypedEventEmitter<HeldLeaseEvents>()
   #change: PromiseWithResolvers<FencingEpoch> | undefined
   #cancelTimer: (() => void) | undefined
 
   constructor(host: HeldLeaseHost, config: LeaseHolderConfig) {
+    super()
     this.#host = host
     this.#config = config
     this.#core = new LeaseHolder(config, () => host.nextId())
@@ -148,7 +146,7 @@ export class LeaseDriver {
         this.#acquired.resolve(this.#face(effect.epoch))
         break
       case 'valid':
-        this.#events.safeDispatchEvent('renewed', { detail: { validUntil: effect.validUntil } })
+        this.emit('renewed', { validUntil: effect.validUntil })
         break
       case 'refused':
         this.#acquired.reject(refusalError(this.name, effect.why))
@@ -178,9 +176,8 @@ export class LeaseDriver {
       get validUntil(): MonotonicMs {
         return core.validUntil
       },
-      addEventListener: (type, listener, options): void => {
-        this.#events.addEventListener(type, listener, options)
-      },
+      addEventListener: this.addEventListener.bind(this),
+      removeEventListener: this.removeEventListener.bind(this),
       releaseMessage: () =>
         withLength(encodeLeaseClientFrame({ id: GUARD_REQUEST_ID, request: release })),
       update: async (record, options): Promise<void> => {

@@ -1,11 +1,8 @@
-import { CodedError } from '@mycelium/interface'
+import { KnownError } from '@mycelium/interface/errors'
 
 /** Another server listens in the folder. */
-export class NbdFolderLockedError extends CodedError<'ERR_NBD_FOLDER_LOCKED'> {
-  override get name(): 'NbdFolderLockedError' {
-    return 'NbdFolderLockedError'
-  }
-  readonly code = 'ERR_NBD_FOLDER_LOCKED'
+export class NbdFolderLockedError extends KnownError<typeof NbdFolderLockedError> {
+  static readonly kind = { name: 'NbdFolderLockedError', code: 'ERR_NBD_FOLDER_LOCKED' } as const
   readonly folder: string
 
   constructor(folder: string, options?: ErrorOptions) {
@@ -15,11 +12,8 @@ export class NbdFolderLockedError extends CodedError<'ERR_NBD_FOLDER_LOCKED'> {
 }
 
 /** The server was stopped. */
-export class NbdClosedError extends CodedError<'ERR_NBD_CLOSED'> {
-  override get name(): 'NbdClosedError' {
-    return 'NbdClosedError'
-  }
-  readonly code = 'ERR_NBD_CLOSED'
+export class NbdClosedError extends KnownError<typeof NbdClosedError> {
+  static readonly kind = { name: 'NbdClosedError', code: 'ERR_NBD_CLOSED' } as const
 
   constructor(options?: ErrorOptions) {
     super('the server is stopped', options)

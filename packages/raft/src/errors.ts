@@ -1,11 +1,8 @@
-import { CodedError } from '@mycelium/interface'
+import { KnownError } from '@mycelium/interface/errors'
 
 /** Something that Raft rules out has happened: data was lost, or the program has a fault. */
-export class InvariantError extends CodedError<'ERR_RAFT_INVARIANT'> {
-  override get name(): string {
-    return 'InvariantError'
-  }
-  readonly code = 'ERR_RAFT_INVARIANT'
+export class InvariantError extends KnownError<typeof InvariantError> {
+  static readonly kind = { name: 'InvariantError', code: 'ERR_RAFT_INVARIANT' as const }
 }
 
 /** The leader knows that this member has acknowledged what its log lacks: its disk was put back to
@@ -17,11 +14,11 @@ export class LogBehindError extends InvariantError {
 }
 
 /** The proposal was not taken, and is in no log. Try again later, perhaps elsewhere. */
-export class ProposalDroppedError extends CodedError<'ERR_RAFT_PROPOSAL_DROPPED'> {
-  override get name(): string {
-    return 'ProposalDroppedError'
+export class ProposalDroppedError extends KnownError<typeof ProposalDroppedError> {
+  static readonly kind = {
+    name: 'ProposalDroppedError',
+    code: 'ERR_RAFT_PROPOSAL_DROPPED' as const,
   }
-  readonly code = 'ERR_RAFT_PROPOSAL_DROPPED'
   readonly reason:
     | 'no-leader'
     | 'transferring'
@@ -38,11 +35,11 @@ export class ProposalDroppedError extends CodedError<'ERR_RAFT_PROPOSAL_DROPPED'
 }
 
 /** Nobody here knows any more what becomes of the proposal: it may be agreed on, now or later. */
-export class ProposalUnknownError extends CodedError<'ERR_RAFT_PROPOSAL_UNKNOWN'> {
-  override get name(): string {
-    return 'ProposalUnknownError'
+export class ProposalUnknownError extends KnownError<typeof ProposalUnknownError> {
+  static readonly kind = {
+    name: 'ProposalUnknownError',
+    code: 'ERR_RAFT_PROPOSAL_UNKNOWN' as const,
   }
-  readonly code = 'ERR_RAFT_PROPOSAL_UNKNOWN'
 
   constructor(options?: ErrorOptions) {
     super('the member ceased to lead before it knew what became of the proposal', options)
@@ -50,11 +47,8 @@ export class ProposalUnknownError extends CodedError<'ERR_RAFT_PROPOSAL_UNKNOWN'
 }
 
 /** The question when the state may be read was dropped: ask again. */
-export class ReadDroppedError extends CodedError<'ERR_RAFT_READ_DROPPED'> {
-  override get name(): string {
-    return 'ReadDroppedError'
-  }
-  readonly code = 'ERR_RAFT_READ_DROPPED'
+export class ReadDroppedError extends KnownError<typeof ReadDroppedError> {
+  static readonly kind = { name: 'ReadDroppedError', code: 'ERR_RAFT_READ_DROPPED' as const }
 
   constructor(options?: ErrorOptions) {
     super('the read was dropped: too many wait, or the member does not run', options)
@@ -62,37 +56,28 @@ export class ReadDroppedError extends CodedError<'ERR_RAFT_READ_DROPPED'> {
 }
 
 /** A change that makes no sense in the present configuration, or comes too early. */
-export class MembershipChangeError extends CodedError<'ERR_RAFT_MEMBERSHIP_CHANGE'> {
-  override get name(): string {
-    return 'MembershipChangeError'
+export class MembershipChangeError extends KnownError<typeof MembershipChangeError> {
+  static readonly kind = {
+    name: 'MembershipChangeError',
+    code: 'ERR_RAFT_MEMBERSHIP_CHANGE' as const,
   }
-  readonly code = 'ERR_RAFT_MEMBERSHIP_CHANGE'
 }
 
 /** Bytes that no encoder of ours has written: too long, cut off, not canonical, out of range. */
-export class WireError extends CodedError<'ERR_RAFT_WIRE'> {
-  override get name(): string {
-    return 'WireError'
-  }
-  readonly code = 'ERR_RAFT_WIRE'
+export class WireError extends KnownError<typeof WireError> {
+  static readonly kind = { name: 'WireError', code: 'ERR_RAFT_WIRE' as const }
 }
 
 /** A piece of a long message was not taken: it does not follow the one before, there is too much
  * under way, or it is for another group. The sender sees the code, and begins anew later. */
-export class StreamError extends CodedError<'ERR_RAFT_STREAM'> {
-  override get name(): string {
-    return 'StreamError'
-  }
-  readonly code = 'ERR_RAFT_STREAM'
+export class StreamError extends KnownError<typeof StreamError> {
+  static readonly kind = { name: 'StreamError', code: 'ERR_RAFT_STREAM' as const }
 }
 
 /** A log on disk is damaged where a crash cannot have done it. It must not be used: entries that
  * were acknowledged may be lost. The member returns as a new one, with an empty folder. */
-export class LogCorruptError extends CodedError<'ERR_RAFT_LOG_CORRUPT'> {
-  override get name(): string {
-    return 'LogCorruptError'
-  }
-  readonly code = 'ERR_RAFT_LOG_CORRUPT'
+export class LogCorruptError extends KnownError<typeof LogCorruptError> {
+  static readonly kind = { name: 'LogCorruptError', code: 'ERR_RAFT_LOG_CORRUPT' as const }
   readonly file: string
   /** Of the first byte that does not fit. */
   readonly offset: number
@@ -105,11 +90,8 @@ export class LogCorruptError extends CodedError<'ERR_RAFT_LOG_CORRUPT'> {
 }
 
 /** A file of a log is missing. As {@link LogCorruptError}: the log must not be used. */
-export class LogIncompleteError extends CodedError<'ERR_RAFT_LOG_INCOMPLETE'> {
-  override get name(): string {
-    return 'LogIncompleteError'
-  }
-  readonly code = 'ERR_RAFT_LOG_INCOMPLETE'
+export class LogIncompleteError extends KnownError<typeof LogIncompleteError> {
+  static readonly kind = { name: 'LogIncompleteError', code: 'ERR_RAFT_LOG_INCOMPLETE' as const }
   /** What is missing. */
   readonly file: string
 
@@ -120,11 +102,8 @@ export class LogIncompleteError extends CodedError<'ERR_RAFT_LOG_INCOMPLETE'> {
 }
 
 /** A file lies in the folder of a log and does not belong there: a copy, or another member's. */
-export class LogForeignError extends CodedError<'ERR_RAFT_LOG_FOREIGN'> {
-  override get name(): string {
-    return 'LogForeignError'
-  }
-  readonly code = 'ERR_RAFT_LOG_FOREIGN'
+export class LogForeignError extends KnownError<typeof LogForeignError> {
+  static readonly kind = { name: 'LogForeignError', code: 'ERR_RAFT_LOG_FOREIGN' as const }
   readonly file: string
 
   constructor(file: string, why: string) {
@@ -134,11 +113,8 @@ export class LogForeignError extends CodedError<'ERR_RAFT_LOG_FOREIGN'> {
 }
 
 /** A file of a log has a format that this version of the program does not know. */
-export class LogVersionError extends CodedError<'ERR_RAFT_LOG_VERSION'> {
-  override get name(): string {
-    return 'LogVersionError'
-  }
-  readonly code = 'ERR_RAFT_LOG_VERSION'
+export class LogVersionError extends KnownError<typeof LogVersionError> {
+  static readonly kind = { name: 'LogVersionError', code: 'ERR_RAFT_LOG_VERSION' as const }
   readonly file: string
   readonly version: number
 
@@ -150,11 +126,8 @@ export class LogVersionError extends CodedError<'ERR_RAFT_LOG_VERSION'> {
 }
 
 /** Another process, or another part of this one, has the log open. */
-export class LogLockedError extends CodedError<'ERR_RAFT_LOG_LOCKED'> {
-  override get name(): string {
-    return 'LogLockedError'
-  }
-  readonly code = 'ERR_RAFT_LOG_LOCKED'
+export class LogLockedError extends KnownError<typeof LogLockedError> {
+  static readonly kind = { name: 'LogLockedError', code: 'ERR_RAFT_LOG_LOCKED' as const }
   readonly folder: string
 
   constructor(folder: string) {
@@ -164,11 +137,8 @@ export class LogLockedError extends CodedError<'ERR_RAFT_LOG_LOCKED'> {
 }
 
 /** A path is not what a log may lie in: not a folder or file of this user alone. */
-export class LogUnsafePathError extends CodedError<'ERR_RAFT_LOG_UNSAFE_PATH'> {
-  override get name(): string {
-    return 'LogUnsafePathError'
-  }
-  readonly code = 'ERR_RAFT_LOG_UNSAFE_PATH'
+export class LogUnsafePathError extends KnownError<typeof LogUnsafePathError> {
+  static readonly kind = { name: 'LogUnsafePathError', code: 'ERR_RAFT_LOG_UNSAFE_PATH' as const }
   readonly path: string
 
   constructor(path: string, why: string, options?: ErrorOptions) {
@@ -179,11 +149,8 @@ export class LogUnsafePathError extends CodedError<'ERR_RAFT_LOG_UNSAFE_PATH'> {
 
 /** The disk failed to read or to write. What it was told last is in doubt, so a log that it was
  * told is not used any more; opened again, it holds all that was called back. */
-export class DiskError extends CodedError<'ERR_RAFT_DISK'> {
-  override get name(): string {
-    return 'DiskError'
-  }
-  readonly code = 'ERR_RAFT_DISK'
+export class DiskError extends KnownError<typeof DiskError> {
+  static readonly kind = { name: 'DiskError', code: 'ERR_RAFT_DISK' as const }
   readonly path: string
 
   constructor(path: string, options?: ErrorOptions) {
@@ -193,11 +160,8 @@ export class DiskError extends CodedError<'ERR_RAFT_DISK'> {
 }
 
 /** No room on the disk, or no more of it for this user. */
-export class DiskFullError extends CodedError<'ERR_RAFT_DISK_FULL'> {
-  override get name(): string {
-    return 'DiskFullError'
-  }
-  readonly code = 'ERR_RAFT_DISK_FULL'
+export class DiskFullError extends KnownError<typeof DiskFullError> {
+  static readonly kind = { name: 'DiskFullError', code: 'ERR_RAFT_DISK_FULL' as const }
   readonly path: string
 
   constructor(path: string, options?: ErrorOptions) {

@@ -2,12 +2,12 @@
 import type {
   AbortOptions,
   Clock,
-  EventSource,
   Logger,
   MessageTransport,
   NodeId,
   Random,
   Startable,
+  TypedEvents,
 } from '@mycelium/interface'
 import type {
   CapturedSnapshot,
@@ -118,7 +118,7 @@ export interface RaftMemberStats {
 }
 
 /** One member of a group. One life: `start`, then `stop`. */
-export interface RaftMember<Result> extends Startable, EventSource<RaftMemberEvents> {
+export interface RaftMember<Result> extends Startable, TypedEvents<RaftMemberEvents> {
   /** `<node>/<disk>`. */
   readonly id: RaftId
   /** Aborts when the member has failed: its disk, or the state machine threw. */

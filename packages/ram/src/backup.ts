@@ -1,5 +1,6 @@
 import type { BulkChannel, FencingEpoch } from '@mycelium/interface'
-import { TypedEventEmitter } from 'main-event'
+import { TypedTarget } from '@mycelium/interface/events'
+import { Serial } from '@mycelium/interface/serial'
 import { loadAddon, type NativeImage, type RamAddon } from './addon.ts'
 import { CHUNK_BYTES_MAX, HASHES_PER_MESSAGE, PAGE_BYTES } from './constants.ts'
 import { BackupCore, type BackupEffect, type BackupInput } from './core/backup.ts'
@@ -23,14 +24,11 @@ import { resolveName } from './primary-config.ts'
 import { giveBack } from './give-back.ts'
 import { ImageFiller } from './image-filler.ts'
 import { nativeOf } from './region.ts'
-import { Serial } from './serial.ts'
 import { unpack } from './compression.ts'
 import { type Address, decodeMessage, encodeMessage } from './wire.ts'
 
-type Events = { [Name in keyof RamBackupEvents]: CustomEvent<RamBackupEvents[Name]> }
-
 /** The I/O shell around {@link BackupCore}. */
-export class BackupReplica extends TypedEventEmitter<Events> implements RamBackup {
+export class BackupReplica extends TypedTarget<RamBackupEvents> implements RamBackup {
   readonly #deps: RamBackupDeps
   readonly #init: RamBackupInit
   readonly #addon: RamAddon
@@ -151,7 +149,7 @@ export class BackupReplica extends TypedEventEmitter<Events> implements RamBacku
     if (this.#channel !== channel) return
     this.#channel = undefined
     await this.#work.run(() => this.#step({ type: 'detached' }))
-    this.safeDispatchEvent('detached', { detail: { ...(reason && { reason }) } })
+    this.emit('detached', { ...(reason && { reason }) })
   }
 
   async #receive(channel: BulkChannel, bytes: Uint8Array): Promise<void> {
@@ -241,7 +239,7 @@ export class BackupReplica extends TypedEventEmitter<Events> implements RamBacku
       case 'refuse': {
         const { code, text } = effect
         await this.#send({ type: 'refuse', ...this.#address(), code, text })
-        this.safeDispatchEvent('refused', { detail: { code, text } })
+        this.emit('refused', { code, text })
         return
       }
       case 'applied': {
@@ -252,7 +250,7 @@ export class BackupReplica extends TypedEventEmitter<Events> implements RamBacku
           ...(mismatchPages !== undefined && { mismatchPages }),
         }
         await this.#handOver(epoch)
-        this.safeDispatchEvent('applied', { detail: epoch })
+        this.emit('applied', epoch)
         return
       }
     }

@@ -1,11 +1,8 @@
-import { CodedError } from '@mycelium/interface'
+import { KnownError } from '@mycelium/interface/errors'
 
 /** The native part could not be loaded; `cause` holds what the loader said. */
-export class AddonMissingError extends CodedError<'ERR_RAM_NO_ADDON'> {
-  override get name(): 'AddonMissingError' {
-    return 'AddonMissingError'
-  }
-  readonly code = 'ERR_RAM_NO_ADDON'
+export class AddonMissingError extends KnownError<typeof AddonMissingError> {
+  static readonly kind = { name: 'AddonMissingError', code: 'ERR_RAM_NO_ADDON' } as const
   readonly root: string
 
   /** @param machine - platform and architecture */
@@ -16,83 +13,53 @@ export class AddonMissingError extends CodedError<'ERR_RAM_NO_ADDON'> {
 }
 
 /** A message of a peer is malformed: truncated, of a wrong length, with a flipped bit. */
-export class FrameError extends CodedError<'ERR_RAM_FRAME'> {
-  override get name(): 'FrameError' {
-    return 'FrameError'
-  }
-  readonly code = 'ERR_RAM_FRAME'
+export class FrameError extends KnownError<typeof FrameError> {
+  static readonly kind = { name: 'FrameError', code: 'ERR_RAM_FRAME' } as const
 }
 
 /** A well-formed message that must not come now: another epoch, a gap, a wrong count. */
-export class OrderError extends CodedError<'ERR_RAM_ORDER'> {
-  override get name(): 'OrderError' {
-    return 'OrderError'
-  }
-  readonly code = 'ERR_RAM_ORDER'
+export class OrderError extends KnownError<typeof OrderError> {
+  static readonly kind = { name: 'OrderError', code: 'ERR_RAM_ORDER' } as const
 }
 
 /** The peer replicates another region, or one of another size. */
-export class RegionError extends CodedError<'ERR_RAM_REGION'> {
-  override get name(): 'RegionError' {
-    return 'RegionError'
-  }
-  readonly code = 'ERR_RAM_REGION'
+export class RegionError extends KnownError<typeof RegionError> {
+  static readonly kind = { name: 'RegionError', code: 'ERR_RAM_REGION' } as const
 }
 
 /** An epoch builds on one that this backup does not hold. */
-export class BaseError extends CodedError<'ERR_RAM_BASE'> {
-  override get name(): 'BaseError' {
-    return 'BaseError'
-  }
-  readonly code = 'ERR_RAM_BASE'
+export class BaseError extends KnownError<typeof BaseError> {
+  static readonly kind = { name: 'BaseError', code: 'ERR_RAM_BASE' } as const
 }
 
 /** A sender with an older fencing epoch than one seen before. */
-export class FencedError extends CodedError<'ERR_RAM_FENCED'> {
-  override get name(): 'FencedError' {
-    return 'FencedError'
-  }
-  readonly code = 'ERR_RAM_FENCED'
+export class FencedError extends KnownError<typeof FencedError> {
+  static readonly kind = { name: 'FencedError', code: 'ERR_RAM_FENCED' } as const
 }
 
 /** The image after an epoch would not be the one its sender has; nothing was applied. */
-export class ImageError extends CodedError<'ERR_RAM_IMAGE'> {
-  override get name(): 'ImageError' {
-    return 'ImageError'
-  }
-  readonly code = 'ERR_RAM_IMAGE'
+export class ImageError extends KnownError<typeof ImageError> {
+  static readonly kind = { name: 'ImageError', code: 'ERR_RAM_IMAGE' } as const
 }
 
 /** `onApplied` threw; `cause` is what it threw. The epoch is not held. */
-export class RejectedError extends CodedError<'ERR_RAM_REJECTED'> {
-  override get name(): 'RejectedError' {
-    return 'RejectedError'
-  }
-  readonly code = 'ERR_RAM_REJECTED'
+export class RejectedError extends KnownError<typeof RejectedError> {
+  static readonly kind = { name: 'RejectedError', code: 'ERR_RAM_REJECTED' } as const
 }
 
 /** The backup holds no complete epoch. */
-export class NotPromotableError extends CodedError<'ERR_RAM_NOT_PROMOTABLE'> {
-  override get name(): 'NotPromotableError' {
-    return 'NotPromotableError'
-  }
-  readonly code = 'ERR_RAM_NOT_PROMOTABLE'
+export class NotPromotableError extends KnownError<typeof NotPromotableError> {
+  static readonly kind = { name: 'NotPromotableError', code: 'ERR_RAM_NOT_PROMOTABLE' } as const
 }
 
 /** A method was called after `stop` or, on a backup, after `promote`. */
-export class RamClosedError extends CodedError<'ERR_RAM_CLOSED'> {
-  override get name(): 'RamClosedError' {
-    return 'RamClosedError'
-  }
-  readonly code = 'ERR_RAM_CLOSED'
+export class RamClosedError extends KnownError<typeof RamClosedError> {
+  static readonly kind = { name: 'RamClosedError', code: 'ERR_RAM_CLOSED' } as const
 }
 
 /** The other side refused; `remoteCode` is its error code. */
-export class RefusedError extends CodedError<'ERR_RAM_REFUSED'> {
-  override get name(): 'RefusedError' {
-    return 'RefusedError'
-  }
-  readonly code = 'ERR_RAM_REFUSED'
+export class RefusedError extends KnownError<typeof RefusedError> {
+  static readonly kind = { name: 'RefusedError', code: 'ERR_RAM_REFUSED' } as const
   readonly remoteCode: string
 
   constructor(remoteCode: string, message: string) {
@@ -102,9 +69,6 @@ export class RefusedError extends CodedError<'ERR_RAM_REFUSED'> {
 }
 
 /** Native memory, tracking or encoding failed; `cause` is the system's error. */
-export class MemoryError extends CodedError<'ERR_RAM_MEMORY'> {
-  override get name(): 'MemoryError' {
-    return 'MemoryError'
-  }
-  readonly code = 'ERR_RAM_MEMORY'
+export class MemoryError extends KnownError<typeof MemoryError> {
+  static readonly kind = { name: 'MemoryError', code: 'ERR_RAM_MEMORY' } as const
 }

@@ -8,10 +8,10 @@ import type {
   BulkChannel,
   Clock,
   CodedError,
-  EventSource,
   FencingEpoch,
   NodeId,
   Startable,
+  TypedEvents,
 } from '@mycelium/interface'
 import type { TrackerTierName } from './addon.ts'
 import { BackupReplica } from './backup.ts'
@@ -241,7 +241,7 @@ export interface RamPrimaryEvents {
 }
 
 /** Sends the epochs of one region to its backups. */
-export interface RamPrimary extends Startable, EventSource<RamPrimaryEvents> {
+export interface RamPrimary extends Startable, TypedEvents<RamPrimaryEvents> {
   /** @throws {RamClosedError} before `start` */
   readonly tracker: TrackerInfo
   /** Takes over `channel`, whose remote must be no backup yet. At most 16 backups.
@@ -319,7 +319,7 @@ export interface RamBackupEvents {
 }
 
 /** Holds a copy of a region: a complete epoch at any time after the first. */
-export interface RamBackup extends AsyncDisposable, EventSource<RamBackupEvents> {
+export interface RamBackup extends AsyncDisposable, TypedEvents<RamBackupEvents> {
   /** The last complete epoch, none while the image is being filled. */
   readonly applied: Version | undefined
   /** Highest fencing epoch seen. */

@@ -1,3 +1,4 @@
+import { Serial } from '@mycelium/interface/serial'
 import type {
   EncodedChunk,
   EncodingCounts,
@@ -10,7 +11,6 @@ import { MemoryError, RamClosedError } from './errors.ts'
 import type { EncodedBytes, EncodingStats, Region, TrackerInfo } from './index.ts'
 import type { PrimaryConfig } from './primary-config.ts'
 import { nativeOf } from './region.ts'
-import { Serial } from './serial.ts'
 
 interface Native {
   readonly tracker: NativeTracker

@@ -1,5 +1,5 @@
 import type { AbortOptions, BulkChannel, NodeId } from '@mycelium/interface'
-import { TypedEventEmitter } from 'main-event'
+import { TypedTarget } from '@mycelium/interface/events'
 import { loadAddon, type RamAddon } from './addon.ts'
 import {
   BACKUPS_MAX,
@@ -34,15 +34,13 @@ import { PageSource } from './page-source.ts'
 import { checkCompression, type PrimaryConfig, resolvePrimaryInit } from './primary-config.ts'
 import { decodeMessage, type RamMessage } from './wire.ts'
 
-type Events = { [Name in keyof RamPrimaryEvents]: CustomEvent<RamPrimaryEvents[Name]> }
-
 interface Settlers {
   resolve(acknowledgement: Acknowledgement): void
   reject(reason: Error): void
 }
 
 /** The I/O shell around {@link PrimaryCore}. */
-export class PrimaryReplicator extends TypedEventEmitter<Events> implements RamPrimary {
+export class PrimaryReplicator extends TypedTarget<RamPrimaryEvents> implements RamPrimary {
   readonly #deps: RamPrimaryDeps
   readonly #config: PrimaryConfig
   readonly #addon: RamAddon
@@ -309,7 +307,7 @@ export class PrimaryReplicator extends TypedEventEmitter<Events> implements RamP
   #perform(effect: PrimaryEffect): Promise<void> | undefined {
     switch (effect.type) {
       case 'phase':
-        this.#emit('backup:phase', { id: effect.backup, phase: effect.phase })
+        this.emit('backup:phase', { id: effect.backup, phase: effect.phase })
         return undefined
       case 'acknowledged':
         this.#acknowledge(effect)
@@ -319,7 +317,7 @@ export class PrimaryReplicator extends TypedEventEmitter<Events> implements RamP
         const channel = this.#channels.get(id)
         this.#channels.delete(id)
         channel?.abort(reason)
-        this.#emit('backup:lost', { id, reason })
+        this.emit('backup:lost', { id, reason })
         return undefined
       }
       case 'offer':
@@ -371,7 +369,7 @@ export class PrimaryReplicator extends TypedEventEmitter<Events> implements RamP
     }
     this.#settlers?.resolve(acknowledgement)
     this.#settlers = undefined
-    this.#emit('acknowledged', acknowledgement)
+    this.emit('acknowledged', acknowledgement)
   }
 
   async #fill(
@@ -437,12 +435,8 @@ export class PrimaryReplicator extends TypedEventEmitter<Events> implements RamP
     const effects = this.#core.step({ type: 'lost', backup: id })
     // Whoever hears of it may attach the same backup again at once, and must hear of it before an
     // epoch counts as acknowledged without it.
-    this.#emit('backup:lost', { id, reason })
+    this.emit('backup:lost', { id, reason })
     void this.#performAll(effects)
-  }
-
-  #emit<Name extends keyof RamPrimaryEvents>(name: Name, detail: RamPrimaryEvents[Name]): void {
-    this.safeDispatchEvent(name, { detail })
   }
 }
 

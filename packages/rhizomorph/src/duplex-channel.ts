@@ -11,7 +11,7 @@ import {
   type NodeId,
   type Random,
 } from '@mycelium/interface'
-import { TypedEventEmitter } from 'main-event'
+import { TypedTarget } from '@mycelium/interface/events'
 import type { ChannelConfig } from './channel-config.ts'
 import { ChannelLink } from './channel-link.ts'
 import { type ChannelIdentity, ChannelLinks, type ChannelPath } from './channel-links.ts'
@@ -32,15 +32,13 @@ import { MessagePool } from './message-pool.ts'
 import { ReceiveQueue } from './receive-queue.ts'
 import { SendTicket } from './send-ticket.ts'
 
-type Events = { [Type in keyof LinkedChannelEvents]: CustomEvent<LinkedChannelEvents[Type]> }
-
 export interface DuplexChannelDeps {
   readonly clock: Clock
   readonly random: Random
 }
 
 /** The I/O shell of a {@link Session}: streams, one timer, promises and events. */
-export class DuplexChannel extends TypedEventEmitter<Events> implements LinkedChannel {
+export class DuplexChannel extends TypedTarget<LinkedChannelEvents> implements LinkedChannel {
   readonly local: NodeId
   readonly remote: NodeId
   readonly purpose: string
@@ -371,13 +369,13 @@ export class DuplexChannel extends TypedEventEmitter<Events> implements LinkedCh
         return this.#opened.resolve()
       case 'link-up':
       case 'link-down':
-        this.safeDispatchEvent(effect.type, { detail: effect })
+        this.emit(effect.type, effect)
         return
       case 'suspended':
-        this.safeDispatchEvent('suspended', { detail: { since: effect.since } })
+        this.emit('suspended', { since: effect.since })
         return
       case 'resumed':
-        this.safeDispatchEvent('resumed', { detail: { gapMs: effect.gapMs } })
+        this.emit('resumed', { gapMs: effect.gapMs })
         return
       case 'over':
         return this.#finish(effect.end, effect.unreleased)
@@ -459,7 +457,7 @@ export class DuplexChannel extends TypedEventEmitter<Events> implements LinkedCh
     this.#links.letGo(this.#session, this.#deps.clock)
     for (const ticket of unreleased) ticket.release()
     const reason = end.by === 'abort' ? this.#abortReason : error
-    this.safeDispatchEvent('closed', { detail: reason === undefined ? {} : { reason } })
+    this.emit('closed', reason === undefined ? {} : { reason })
     if (failed) this.#over.reject(this.#refusal)
     else this.#over.resolve()
   }

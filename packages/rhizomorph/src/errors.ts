@@ -1,19 +1,16 @@
-import { CodedError } from '@mycelium/interface'
+import { CodedError, KnownError } from '@mycelium/interface/errors'
 
 /** What came over a link is malformed, or of another protocol; the link is given up. */
-export class FrameError extends CodedError<'ERR_RHIZOMORPH_FRAME'> {
-  override get name(): 'FrameError' {
-    return 'FrameError'
-  }
-  readonly code = 'ERR_RHIZOMORPH_FRAME'
+export class FrameError extends KnownError<typeof FrameError> {
+  static readonly kind = { name: 'FrameError', code: 'ERR_RHIZOMORPH_FRAME' } as const
 }
 
 /** The folder of the sockets is open to others, or another process uses the same name. */
-export class SocketFolderError extends CodedError<'ERR_RHIZOMORPH_SOCKET_FOLDER'> {
-  override get name(): 'SocketFolderError' {
-    return 'SocketFolderError'
-  }
-  readonly code = 'ERR_RHIZOMORPH_SOCKET_FOLDER'
+export class SocketFolderError extends KnownError<typeof SocketFolderError> {
+  static readonly kind = {
+    name: 'SocketFolderError',
+    code: 'ERR_RHIZOMORPH_SOCKET_FOLDER',
+  } as const
   readonly folder: string
 
   constructor(folder: string, why: string, options?: ErrorOptions) {
@@ -23,11 +20,8 @@ export class SocketFolderError extends CodedError<'ERR_RHIZOMORPH_SOCKET_FOLDER'
 }
 
 /** Whoever answered at the address of a node proved another key than the pinned one. */
-export class PeerKeyError extends CodedError<'ERR_RHIZOMORPH_PEER_KEY'> {
-  override get name(): 'PeerKeyError' {
-    return 'PeerKeyError'
-  }
-  readonly code = 'ERR_RHIZOMORPH_PEER_KEY'
+export class PeerKeyError extends KnownError<typeof PeerKeyError> {
+  static readonly kind = { name: 'PeerKeyError', code: 'ERR_RHIZOMORPH_PEER_KEY' } as const
   readonly node: string
 
   constructor(node: string, options?: ErrorOptions) {
@@ -37,19 +31,13 @@ export class PeerKeyError extends CodedError<'ERR_RHIZOMORPH_PEER_KEY'> {
 }
 
 /** The first words on a connection are no proof, or a wrong one; the connection is closed. */
-export class LinkProofError extends CodedError<'ERR_RHIZOMORPH_LINK_PROOF'> {
-  override get name(): 'LinkProofError' {
-    return 'LinkProofError'
-  }
-  readonly code = 'ERR_RHIZOMORPH_LINK_PROOF'
+export class LinkProofError extends KnownError<typeof LinkProofError> {
+  static readonly kind = { name: 'LinkProofError', code: 'ERR_RHIZOMORPH_LINK_PROOF' } as const
 }
 
 /** A question about links, or the answer to one, is malformed. */
-export class IntroductionError extends CodedError<'ERR_RHIZOMORPH_INTRODUCTION'> {
-  override get name(): 'IntroductionError' {
-    return 'IntroductionError'
-  }
-  readonly code = 'ERR_RHIZOMORPH_INTRODUCTION'
+export class IntroductionError extends KnownError<typeof IntroductionError> {
+  static readonly kind = { name: 'IntroductionError', code: 'ERR_RHIZOMORPH_INTRODUCTION' } as const
 }
 
 /** Why a node does not introduce. */

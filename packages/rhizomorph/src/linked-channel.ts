@@ -1,4 +1,4 @@
-import type { BulkChannel, BulkChannelEvents, EventSource } from '@mycelium/interface'
+import type { BulkChannel, BulkChannelEvents, TypedEvents } from '@mycelium/interface'
 import type { FailedPath, LinkReport } from './core/session-types.ts'
 
 /** One link of a channel, as it is now. */
@@ -20,10 +20,10 @@ export interface LinkedChannelEvents extends BulkChannelEvents {
   'link-down': { readonly link: number; readonly path: number; readonly why: string }
 }
 
-type WithoutEvents = Omit<BulkChannel, keyof EventSource<BulkChannelEvents>>
+type WithoutEvents = Omit<BulkChannel, keyof TypedEvents<BulkChannelEvents>>
 
 /** A channel over up to 16 links that tells about each of them. */
-export interface LinkedChannel extends WithoutEvents, EventSource<LinkedChannelEvents> {
+export interface LinkedChannel extends WithoutEvents, TypedEvents<LinkedChannelEvents> {
   /** This end opened it. */
   readonly isOpener: boolean
   /** Every link over which messages flow now, oldest first. */

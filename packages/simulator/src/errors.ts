@@ -1,11 +1,9 @@
-import { CodedError, type MonotonicMs } from '@mycelium/interface'
+import type { MonotonicMs } from '@mycelium/interface'
+import { KnownError } from '@mycelium/interface/errors'
 
 /** A simulation goes on without end, or waits for what cannot happen any more. */
-export class SimulationStuckError extends CodedError<'ERR_SIMULATION_STUCK'> {
-  override get name(): 'SimulationStuckError' {
-    return 'SimulationStuckError'
-  }
-  readonly code = 'ERR_SIMULATION_STUCK'
+export class SimulationStuckError extends KnownError<typeof SimulationStuckError> {
+  static readonly kind = { name: 'SimulationStuckError', code: 'ERR_SIMULATION_STUCK' } as const
   /** Virtual time. */
   readonly at: MonotonicMs
 
@@ -16,11 +14,8 @@ export class SimulationStuckError extends CodedError<'ERR_SIMULATION_STUCK'> {
 }
 
 /** A simulated disk has no room. Nothing was written. */
-export class DiskFullError extends CodedError<'ERR_SIMULATION_DISK_FULL'> {
-  override get name(): 'DiskFullError' {
-    return 'DiskFullError'
-  }
-  readonly code = 'ERR_SIMULATION_DISK_FULL'
+export class DiskFullError extends KnownError<typeof DiskFullError> {
+  static readonly kind = { name: 'DiskFullError', code: 'ERR_SIMULATION_DISK_FULL' } as const
 
   constructor(capacityBytes: number) {
     super(`the disk is full: it has ${capacityBytes} bytes`)
@@ -28,11 +23,8 @@ export class DiskFullError extends CodedError<'ERR_SIMULATION_DISK_FULL'> {
 }
 
 /** A seed violated what must hold; `cause` says what. The message says how to repeat it. */
-export class SimulationFailedError extends CodedError<'ERR_SIMULATION_FAILED'> {
-  override get name(): 'SimulationFailedError' {
-    return 'SimulationFailedError'
-  }
-  readonly code = 'ERR_SIMULATION_FAILED'
+export class SimulationFailedError extends KnownError<typeof SimulationFailedError> {
+  static readonly kind = { name: 'SimulationFailedError', code: 'ERR_SIMULATION_FAILED' } as const
   readonly seed: number
   /** One line for a shell, in the root of the checkout. */
   readonly reproduce: string

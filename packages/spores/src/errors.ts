@@ -1,19 +1,13 @@
-import { CodedError } from '@mycelium/interface'
+import { KnownError } from '@mycelium/interface/errors'
 
 /** Bytes that no encoder of ours has written: too long, cut off, not canonical, out of range. */
-export class SporesWireError extends CodedError<'ERR_SPORES_WIRE'> {
-  override get name(): 'SporesWireError' {
-    return 'SporesWireError'
-  }
-  readonly code = 'ERR_SPORES_WIRE'
+export class SporesWireError extends KnownError<typeof SporesWireError> {
+  static readonly kind = { name: 'SporesWireError', code: 'ERR_SPORES_WIRE' } as const
 }
 
 /** What stands at a place of the state is no record, or one of another place or network. */
-export class SporesRecordError extends CodedError<'ERR_SPORES_RECORD'> {
-  override get name(): 'SporesRecordError' {
-    return 'SporesRecordError'
-  }
-  readonly code = 'ERR_SPORES_RECORD'
+export class SporesRecordError extends KnownError<typeof SporesRecordError> {
+  static readonly kind = { name: 'SporesRecordError', code: 'ERR_SPORES_RECORD' } as const
   /** Where it stands. */
   readonly key: string
 
@@ -24,11 +18,8 @@ export class SporesRecordError extends CodedError<'ERR_SPORES_RECORD'> {
 }
 
 /** The folder holds a group already: a second one would be a second truth. */
-export class PrimaryExistsError extends CodedError<'ERR_SPORES_EXISTS'> {
-  override get name(): 'PrimaryExistsError' {
-    return 'PrimaryExistsError'
-  }
-  readonly code = 'ERR_SPORES_EXISTS'
+export class PrimaryExistsError extends KnownError<typeof PrimaryExistsError> {
+  static readonly kind = { name: 'PrimaryExistsError', code: 'ERR_SPORES_EXISTS' } as const
   readonly folder: string
 
   /** @param group - absent: it is being made just now */
@@ -40,11 +31,8 @@ export class PrimaryExistsError extends CodedError<'ERR_SPORES_EXISTS'> {
 }
 
 /** A backup that is cut off, changed, or none. */
-export class BackupDamagedError extends CodedError<'ERR_SPORES_BACKUP_DAMAGED'> {
-  override get name(): 'BackupDamagedError' {
-    return 'BackupDamagedError'
-  }
-  readonly code = 'ERR_SPORES_BACKUP_DAMAGED'
+export class BackupDamagedError extends KnownError<typeof BackupDamagedError> {
+  static readonly kind = { name: 'BackupDamagedError', code: 'ERR_SPORES_BACKUP_DAMAGED' } as const
 
   constructor(why: string, options?: ErrorOptions) {
     super(`the backup cannot be used: ${why}`, options)
@@ -52,11 +40,8 @@ export class BackupDamagedError extends CodedError<'ERR_SPORES_BACKUP_DAMAGED'> 
 }
 
 /** The leader does not do what was asked of it; the message says why. */
-export class PrimaryRefusedError extends CodedError<'ERR_SPORES_REFUSED'> {
-  override get name(): 'PrimaryRefusedError' {
-    return 'PrimaryRefusedError'
-  }
-  readonly code = 'ERR_SPORES_REFUSED'
+export class PrimaryRefusedError extends KnownError<typeof PrimaryRefusedError> {
+  static readonly kind = { name: 'PrimaryRefusedError', code: 'ERR_SPORES_REFUSED' } as const
 
   constructor(reason: string) {
     super(`refused: ${reason}`)
@@ -64,11 +49,8 @@ export class PrimaryRefusedError extends CodedError<'ERR_SPORES_REFUSED'> {
 }
 
 /** This node keeps no part of the state, so it cannot give it. */
-export class NotKeeperError extends CodedError<'ERR_SPORES_NOT_KEEPER'> {
-  override get name(): 'NotKeeperError' {
-    return 'NotKeeperError'
-  }
-  readonly code = 'ERR_SPORES_NOT_KEEPER'
+export class NotKeeperError extends KnownError<typeof NotKeeperError> {
+  static readonly kind = { name: 'NotKeeperError', code: 'ERR_SPORES_NOT_KEEPER' } as const
 
   constructor() {
     super('this node keeps no part of the state')

@@ -1,11 +1,9 @@
-import { CodedError, type NodeId } from '@mycelium/interface'
+import type { NodeId } from '@mycelium/interface'
+import { KnownError } from '@mycelium/interface/errors'
 
 /** A module that is no task: it is malformed, imports something, or demands without bound. */
-export class TaskModuleError extends CodedError<'ERR_TASKS_MODULE'> {
-  override get name(): 'TaskModuleError' {
-    return 'TaskModuleError'
-  }
-  readonly code = 'ERR_TASKS_MODULE'
+export class TaskModuleError extends KnownError<typeof TaskModuleError> {
+  static readonly kind = { name: 'TaskModuleError', code: 'ERR_TASKS_MODULE' } as const
   readonly why: string
 
   constructor(why: string, options?: ErrorOptions) {
@@ -27,11 +25,8 @@ const LIMIT_UNITS: Readonly<Record<TaskLimit, string>> = {
 }
 
 /** The task is larger than its own memory, the runner, or every worker allows. */
-export class TaskLimitError extends CodedError<'ERR_TASKS_LIMIT'> {
-  override get name(): 'TaskLimitError' {
-    return 'TaskLimitError'
-  }
-  readonly code = 'ERR_TASKS_LIMIT'
+export class TaskLimitError extends KnownError<typeof TaskLimitError> {
+  static readonly kind = { name: 'TaskLimitError', code: 'ERR_TASKS_LIMIT' } as const
   readonly what: TaskLimit
   readonly got: number
   readonly max: number
@@ -50,11 +45,8 @@ export interface TaskLimitExcess {
 }
 
 /** The module trapped, or broke the rules of its exports: the same input does it again. */
-export class TaskTrapError extends CodedError<'ERR_TASKS_TRAP'> {
-  override get name(): 'TaskTrapError' {
-    return 'TaskTrapError'
-  }
-  readonly code = 'ERR_TASKS_TRAP'
+export class TaskTrapError extends KnownError<typeof TaskTrapError> {
+  static readonly kind = { name: 'TaskTrapError', code: 'ERR_TASKS_TRAP' } as const
   readonly why: string
 
   constructor(why: string, options?: ErrorOptions) {
@@ -64,11 +56,8 @@ export class TaskTrapError extends CodedError<'ERR_TASKS_TRAP'> {
 }
 
 /** The task ran for longer than it may, and was ended. */
-export class TaskTimeoutError extends CodedError<'ERR_TASKS_TIMEOUT'> {
-  override get name(): 'TaskTimeoutError' {
-    return 'TaskTimeoutError'
-  }
-  readonly code = 'ERR_TASKS_TIMEOUT'
+export class TaskTimeoutError extends KnownError<typeof TaskTimeoutError> {
+  static readonly kind = { name: 'TaskTimeoutError', code: 'ERR_TASKS_TIMEOUT' } as const
   readonly timeoutMs: number
 
   constructor(timeoutMs: number, options?: ErrorOptions) {
@@ -78,11 +67,8 @@ export class TaskTimeoutError extends CodedError<'ERR_TASKS_TIMEOUT'> {
 }
 
 /** The thread died under the task, as of the memory that its engine needed. */
-export class TaskCrashedError extends CodedError<'ERR_TASKS_CRASHED'> {
-  override get name(): 'TaskCrashedError' {
-    return 'TaskCrashedError'
-  }
-  readonly code = 'ERR_TASKS_CRASHED'
+export class TaskCrashedError extends KnownError<typeof TaskCrashedError> {
+  static readonly kind = { name: 'TaskCrashedError', code: 'ERR_TASKS_CRASHED' } as const
 
   constructor(why: string, options?: ErrorOptions) {
     super(`the thread of the task died: ${why}`, options)
@@ -90,11 +76,8 @@ export class TaskCrashedError extends CodedError<'ERR_TASKS_CRASHED'> {
 }
 
 /** More tasks, or more bytes of theirs, wait than may. */
-export class TaskQueueFullError extends CodedError<'ERR_TASKS_QUEUE_FULL'> {
-  override get name(): 'TaskQueueFullError' {
-    return 'TaskQueueFullError'
-  }
-  readonly code = 'ERR_TASKS_QUEUE_FULL'
+export class TaskQueueFullError extends KnownError<typeof TaskQueueFullError> {
+  static readonly kind = { name: 'TaskQueueFullError', code: 'ERR_TASKS_QUEUE_FULL' } as const
 
   constructor(what: string, max: number, options?: ErrorOptions) {
     super(`no room for another task: ${max} ${what} wait`, options)
@@ -102,11 +85,8 @@ export class TaskQueueFullError extends CodedError<'ERR_TASKS_QUEUE_FULL'> {
 }
 
 /** The runner, the service or the dispatcher was stopped. */
-export class TasksClosedError extends CodedError<'ERR_TASKS_CLOSED'> {
-  override get name(): 'TasksClosedError' {
-    return 'TasksClosedError'
-  }
-  readonly code = 'ERR_TASKS_CLOSED'
+export class TasksClosedError extends KnownError<typeof TasksClosedError> {
+  static readonly kind = { name: 'TasksClosedError', code: 'ERR_TASKS_CLOSED' } as const
 
   constructor(what: string, options?: ErrorOptions) {
     super(`the ${what} was stopped`, options)
@@ -114,11 +94,8 @@ export class TasksClosedError extends CodedError<'ERR_TASKS_CLOSED'> {
 }
 
 /** Nobody who may and can compute the task came in time. */
-export class TaskUnplacedError extends CodedError<'ERR_TASKS_UNPLACED'> {
-  override get name(): 'TaskUnplacedError' {
-    return 'TaskUnplacedError'
-  }
-  readonly code = 'ERR_TASKS_UNPLACED'
+export class TaskUnplacedError extends KnownError<typeof TaskUnplacedError> {
+  static readonly kind = { name: 'TaskUnplacedError', code: 'ERR_TASKS_UNPLACED' } as const
   readonly deadlineMs: number
 
   constructor(deadlineMs: number, options?: ErrorOptions) {
@@ -135,11 +112,8 @@ export interface TaskAttempt {
 }
 
 /** Workers were tried, and none gave a result in time. */
-export class TaskFailedError extends CodedError<'ERR_TASKS_FAILED'> {
-  override get name(): 'TaskFailedError' {
-    return 'TaskFailedError'
-  }
-  readonly code = 'ERR_TASKS_FAILED'
+export class TaskFailedError extends KnownError<typeof TaskFailedError> {
+  static readonly kind = { name: 'TaskFailedError', code: 'ERR_TASKS_FAILED' } as const
   readonly attempts: readonly TaskAttempt[]
 
   constructor(attempts: readonly TaskAttempt[], options?: ErrorOptions) {
@@ -150,11 +124,8 @@ export class TaskFailedError extends CodedError<'ERR_TASKS_FAILED'> {
 }
 
 /** The other end of a channel breaks the protocol; the channel is given up. */
-export class TaskFrameError extends CodedError<'ERR_TASKS_FRAME'> {
-  override get name(): 'TaskFrameError' {
-    return 'TaskFrameError'
-  }
-  readonly code = 'ERR_TASKS_FRAME'
+export class TaskFrameError extends KnownError<typeof TaskFrameError> {
+  static readonly kind = { name: 'TaskFrameError', code: 'ERR_TASKS_FRAME' } as const
 
   constructor(why: string, options?: ErrorOptions) {
     super(`bad frame: ${why}`, options)

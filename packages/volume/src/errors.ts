@@ -1,11 +1,8 @@
-import { CodedError } from '@mycelium/interface'
+import { KnownError } from '@mycelium/interface/errors'
 
 /** Another has the volume open, here or in another process. */
-export class VolumeLockedError extends CodedError<'ERR_VOLUME_LOCKED'> {
-  override get name(): 'VolumeLockedError' {
-    return 'VolumeLockedError'
-  }
-  readonly code = 'ERR_VOLUME_LOCKED'
+export class VolumeLockedError extends KnownError<typeof VolumeLockedError> {
+  static readonly kind = { name: 'VolumeLockedError', code: 'ERR_VOLUME_LOCKED' } as const
   readonly folder: string
 
   constructor(folder: string, options?: ErrorOptions) {
@@ -15,11 +12,8 @@ export class VolumeLockedError extends CodedError<'ERR_VOLUME_LOCKED'> {
 }
 
 /** There is no volume, and no size was given to make one. */
-export class VolumeNotFoundError extends CodedError<'ERR_VOLUME_NOT_FOUND'> {
-  override get name(): 'VolumeNotFoundError' {
-    return 'VolumeNotFoundError'
-  }
-  readonly code = 'ERR_VOLUME_NOT_FOUND'
+export class VolumeNotFoundError extends KnownError<typeof VolumeNotFoundError> {
+  static readonly kind = { name: 'VolumeNotFoundError', code: 'ERR_VOLUME_NOT_FOUND' } as const
   readonly folder: string
 
   constructor(folder: string, options?: ErrorOptions) {
@@ -29,11 +23,8 @@ export class VolumeNotFoundError extends CodedError<'ERR_VOLUME_NOT_FOUND'> {
 }
 
 /** What says how a volume is kept cannot be read, or is of another version. */
-export class VolumeFormatError extends CodedError<'ERR_VOLUME_FORMAT'> {
-  override get name(): 'VolumeFormatError' {
-    return 'VolumeFormatError'
-  }
-  readonly code = 'ERR_VOLUME_FORMAT'
+export class VolumeFormatError extends KnownError<typeof VolumeFormatError> {
+  static readonly kind = { name: 'VolumeFormatError', code: 'ERR_VOLUME_FORMAT' } as const
   readonly path: string
 
   constructor(path: string, why: string, options?: ErrorOptions) {

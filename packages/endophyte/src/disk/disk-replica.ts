@@ -1,5 +1,6 @@
 import { diskRefusalOf } from '@mycelium/disk'
 import type { BulkChannel, FencingEpoch } from '@mycelium/interface'
+import { Serial } from '@mycelium/interface/serial'
 import type { DiskMap } from '../core/disk-map.ts'
 import {
   DiskReplicaCore,
@@ -22,7 +23,7 @@ export class DiskReplica {
   /** Of the active at the other end. */
   #fencing: FencingEpoch = 0n
   /** One thing at a time, also across a change of channel. */
-  #last: Promise<unknown> = Promise.resolve()
+  readonly #serial = new Serial()
 
   /** @param isMemoryWhole - whether the memory here is that of an epoch */
   constructor(folder: DiskFolder, isMemoryWhole: () => boolean) {
@@ -44,7 +45,7 @@ export class DiskReplica {
   attach(channel: BulkChannel): BulkChannel {
     this.#channel = channel
     const { memory } = new SharedChannel(channel, (bytes) =>
-      this.#inTurn(async () => {
+      this.#serial.run(async () => {
         if (this.#channel === channel) await this.#receive(channel, bytes)
       }),
     )
@@ -53,19 +54,13 @@ export class DiskReplica {
 
   /** The memory is that of `epoch` now. Resolves when the disk is too, durably. */
   async applied(epoch: number): Promise<void> {
-    await this.#inTurn(() => this.#step({ type: 'applied', epoch }))
+    await this.#serial.run(() => this.#step({ type: 'applied', epoch }))
   }
 
   /** The guest will run here: the disk stays what it is. */
   async promote(): Promise<void> {
     this.#channel = undefined
-    await this.#inTurn(() => this.#step({ type: 'promoted' }))
-  }
-
-  #inTurn<T>(work: () => Promise<T>): Promise<T> {
-    const result = this.#last.then(work)
-    this.#last = result.catch(() => {})
-    return result
+    await this.#serial.run(() => this.#step({ type: 'promoted' }))
   }
 
   async #receive(channel: BulkChannel, bytes: Uint8Array): Promise<void> {

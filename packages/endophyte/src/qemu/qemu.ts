@@ -1,8 +1,8 @@
 import { open, type FileHandle } from 'node:fs/promises'
 import { fstatSync, readSync } from 'node:fs'
 import type { Duplex } from 'node:stream'
-import { TypedEventEmitter } from 'main-event'
-import type { AbortOptions, EventSource } from '@mycelium/interface'
+import type { AbortOptions, TypedEvents } from '@mycelium/interface'
+import { TypedTarget } from '@mycelium/interface/events'
 import { ConsoleLines } from '../core/console-lines.ts'
 import { cutHead, STATE_BYTES_MAX } from '../core/migration-stream.ts'
 import {
@@ -89,7 +89,7 @@ export interface SavedState {
  * with `ERR_ENDOPHYTE_QMP_LOST` if QEMU ends meanwhile, and with `ERR_ENDOPHYTE_QMP` if it refuses.
  * At most one of `stopAndSaveState`, `cont`, `saveHead` and `load` may be under way at a time.
  */
-export interface Qemu extends EventSource<QemuEvents>, AsyncDisposable {
+export interface Qemu extends TypedEvents<QemuEvents>, AsyncDisposable {
   /** @throws {QemuClosedError} `ERR_ENDOPHYTE_CLOSED`: not started, or stopped */
   readonly pid: number
   /** For everything else. Its `stop` and `cont` count as somebody else's. */
@@ -147,8 +147,6 @@ export interface Qemu extends EventSource<QemuEvents>, AsyncDisposable {
   stop(): Promise<void>
 }
 
-type EventMap = { [Name in keyof QemuEvents]: CustomEvent<QemuEvents[Name]> }
-
 /** What QEMU printed, from its end, for the error that says why it did not start. */
 const OUTPUT_BYTES_MAX = 4_096
 /** 100 GB/s: the default of 128 MiB/s would stretch the saving of the head. */
@@ -159,7 +157,7 @@ export function createQemu(deps: QemuDeps, init: QemuInit): Qemu {
   return new ProcessQemu(deps, init)
 }
 
-class ProcessQemu extends TypedEventEmitter<EventMap> implements Qemu {
+class ProcessQemu extends TypedTarget<QemuEvents> implements Qemu {
   readonly exited: Promise<QemuExit>
   readonly #deps: QemuDeps
   readonly #init: QemuInit
@@ -411,37 +409,37 @@ class ProcessQemu extends TypedEventEmitter<EventMap> implements Qemu {
       const wasPaused = this.#paused === 'by-other'
       // A guest that shut down right before we paused it cannot be continued.
       this.#paused = ours && !wasPaused ? 'by-us' : 'by-other'
-      if (!ours && !wasPaused) this.safeDispatchEvent('paused', { detail: {} })
+      if (!ours && !wasPaused) this.emit('paused', {})
     })
     qmp.addEventListener('RESUME', () => {
       const ours = this.#expects.resume
       this.#expects.resume = false
       this.#paused = 'no'
-      if (!ours) this.safeDispatchEvent('resumed', { detail: {} })
+      if (!ours) this.emit('resumed', {})
     })
     qmp.addEventListener('SHUTDOWN', ({ detail: { guest, reason } }) => {
       this.#paused = 'by-other' // a STOP follows, which is not one more piece of news
-      this.safeDispatchEvent('shutdown', { detail: { guest, reason } })
+      this.emit('shutdown', { guest, reason })
     })
     qmp.addEventListener('RESET', ({ detail: { guest, reason } }) => {
-      this.safeDispatchEvent('reset', { detail: { guest, reason } })
+      this.emit('reset', { guest, reason })
     })
     qmp.addEventListener('GUEST_PANICKED', ({ detail: { action } }) => {
-      this.safeDispatchEvent('panicked', { detail: { action } })
+      this.emit('panicked', { action })
     })
   }
 
   #listenToConsole(socket: Duplex | undefined): void {
     const lines = new ConsoleLines()
     socket?.on('data', (bytes: Uint8Array) => {
-      for (const line of lines.push(bytes)) this.safeDispatchEvent('console', { detail: { line } })
+      for (const line of lines.push(bytes)) this.emit('console', { line })
     })
   }
 
   #plugIn(cable: Duplex): void {
     this.#card = new NetworkCard(cable, {
-      onFrames: (frames) => this.safeDispatchEvent('frames', { detail: { frames } }),
-      onBroken: (error) => this.safeDispatchEvent('unplugged', { detail: { error } }),
+      onFrames: (frames) => this.emit('frames', { frames }),
+      onBroken: (error) => this.emit('unplugged', { error }),
     })
   }
 
@@ -477,7 +475,7 @@ class ProcessQemu extends TypedEventEmitter<EventMap> implements Qemu {
     await this.#state?.close()
     // What nobody reads would never see its end.
     for (const socket of this.#process?.sockets ?? []) socket?.resume().end()
-    this.safeDispatchEvent('exited', { detail: exit })
+    this.emit('exited', exit)
     this.#resolveExited(exit)
   }
 

@@ -1,6 +1,6 @@
 import type { Duplex } from 'node:stream'
-import { TypedEventEmitter } from 'main-event'
-import type { AbortOptions, EventSource } from '@mycelium/interface'
+import type { AbortOptions, TypedEvents } from '@mycelium/interface'
+import { TypedTarget } from '@mycelium/interface/events'
 import {
   QMP_PENDING_MAX,
   QmpSession,
@@ -29,7 +29,7 @@ export interface QmpClientDeps {
  * are settled. All promises reject with `ERR_ENDOPHYTE_QMP_LOST` when the connection ends, and with
  * `ERR_ENDOPHYTE_QMP` when QEMU refuses the command.
  */
-export interface QmpClient extends EventSource<QmpEvents>, AsyncDisposable {
+export interface QmpClient extends TypedEvents<QmpEvents>, AsyncDisposable {
   /** QEMU's version, from its greeting. */
   readonly version: QmpVersion
   /** Settles when the connection has ended, with the reason. Never rejects. */
@@ -53,8 +53,6 @@ export interface QmpClient extends EventSource<QmpEvents>, AsyncDisposable {
   /** Closes the connection; QEMU lives on. Idempotent. */
   close(): Promise<void>
 }
-
-type EventMap = { [Name in keyof QmpEvents]: CustomEvent<QmpEvents[Name]> }
 
 const EVENTS: ReadonlySet<string> = new Set<keyof QmpEvents>([
   'STOP',
@@ -102,7 +100,7 @@ export async function connectQmp(
   }
 }
 
-class SocketQmpClient extends TypedEventEmitter<EventMap> implements QmpClient {
+class SocketQmpClient extends TypedTarget<QmpEvents> implements QmpClient {
   readonly greeted: Promise<void>
   readonly closed: Promise<QmpLostError>
   readonly #socket: Duplex
@@ -249,7 +247,7 @@ class SocketQmpClient extends TypedEventEmitter<EventMap> implements QmpClient {
   /** Events of other names are QEMU's business. The data's shape is QEMU's promise (qapi). */
   #dispatch({ name, data, unixMs }: QmpEventRecord): void {
     if (!EVENTS.has(name)) return
-    this.dispatchEvent(new CustomEvent(name, { detail: { ...data, unixMs } }))
+    this.emit(name as keyof QmpEvents, { ...data, unixMs })
   }
 }
 

@@ -1,5 +1,5 @@
 import type { Clock } from '@mycelium/interface'
-import { createSystemClock } from '../../src/system.ts'
+import { createSystemClock } from '@mycelium/interface/system'
 
 /** Real time, with leaps on demand: what waits for a time that was leapt over happens at once. */
 export interface ShiftedClock extends Clock {

@@ -13,6 +13,7 @@ import {
   syncFolder,
 } from '@mycelium/disk'
 import type { AbortOptions } from '@mycelium/interface'
+import { Serial } from '@mycelium/interface/serial'
 import { Refusal } from '../core/refusal.ts'
 import {
   filesOf,
@@ -136,8 +137,8 @@ interface StoreParts extends Required<ImageStoreInit> {
 class FolderStore implements ImageStore {
   readonly #parts: StoreParts
   #images: StoreManifest
-  /** Settles when the change before has ended, however it did. */
-  #last: Promise<unknown> = Promise.resolve()
+  /** One change at a time. */
+  readonly #serial = new Serial()
   #stopped: Promise<void> | undefined
 
   constructor(parts: StoreParts, images: StoreManifest) {
@@ -217,7 +218,7 @@ class FolderStore implements ImageStore {
   }
 
   async stop(): Promise<void> {
-    this.#stopped ??= this.#last.then(() => this.#parts.release())
+    this.#stopped ??= this.#serial.run(() => this.#parts.release())
     await this.#stopped
   }
 
@@ -238,9 +239,7 @@ class FolderStore implements ImageStore {
 
   async #inTurn<Value>(change: () => Promise<Value>): Promise<Value> {
     if (this.#stopped) throw new StoreClosedError()
-    const changed = this.#last.then(change)
-    this.#last = changed.catch(() => undefined)
-    return await changed
+    return await this.#serial.run(change)
   }
 
   get #freeBytes(): number {

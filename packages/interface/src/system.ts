@@ -1,5 +1,5 @@
 import { randomBytes, randomInt } from 'node:crypto'
-import type { Clock, Random } from '@mycelium/interface'
+import type { Clock, Random } from './base.ts'
 
 /** Longest wait of `setTimeout`; a longer one would fire at once. */
 const TIMEOUT_MS_MAX: number = 2 ** 31 - 1

@@ -2,7 +2,7 @@
 export class Serial {
   #last: Promise<unknown> = Promise.resolve()
 
-  run<T>(work: () => Promise<T>): Promise<T> {
+  run<T>(work: () => Promise<T> | T): Promise<T> {
     const result = this.#last.then(work)
     // The failure is the caller's; what follows runs all the same.
     this.#last = result.catch(() => {})

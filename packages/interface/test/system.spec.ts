@@ -1,5 +1,5 @@
-import { describe, expect, it } from 'vitest'
 import { createSystemClock, createSystemRandom } from '../src/system.ts'
+import { describe, expect, it } from 'vitest'
 
 describe('the clock of the system', () => {
   const clock = createSystemClock()
