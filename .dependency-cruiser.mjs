@@ -31,6 +31,15 @@ const notSideways = layers.map((names, index) =>
   ),
 )
 
+/** Files whose types may go in a circle, each with its reason. */
+const circlesOfTypes = [
+  // One state machine, cut by role to be read: the functions of a role work on the whole object,
+  // and an interface of what they use would repeat the class.
+  '^packages/raft/src/core/(?:raft|leader|follower)[.]ts$',
+  // Until their types have files of their own.
+  '^packages/(?:node|fabric/sim)/',
+]
+
 export default {
   forbidden: [
     ...notUpward,
@@ -99,9 +108,21 @@ export default {
     rule('not-to-unresolvable', 'The import leads nowhere.', {}, { couldNotResolve: true }),
     rule(
       'no-circular',
-      'Only types may go in a circle.',
+      'Values never go in a circle.',
       {},
       { circular: true, viaOnly: { dependencyTypesNot: ['type-only'] } },
+    ),
+    rule(
+      'no-circle-of-types',
+      'Give the types that both sides need a file of their own.',
+      { pathNot: circlesOfTypes },
+      { circular: true },
+    ),
+    rule(
+      'not-to-own-index',
+      'index.ts hands on: import from the file that declares it.',
+      { path: '^packages/([^/]+)/src/' },
+      { path: '^packages/$1/src/index[.]ts$' },
     ),
   ],
   options: {

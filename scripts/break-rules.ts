@@ -77,6 +77,18 @@ const breakages: Readonly<Record<string, readonly Breakage[]>> = {
     ],
     ['circle', shell('circle'), append("import './broken-circle.ts'"), 'no-circular'],
     [
+      'circle of types',
+      shell('types'),
+      append("import type { A as B } from './broken-types.ts'\nexport type A = B[]"),
+      /no-circle-of-types.*broken-types/,
+    ],
+    [
+      'source imports its index',
+      shell('index'),
+      append("import type { Region } from './index.ts'\nexport type A = Region"),
+      /not-to-own-index.*broken-index/,
+    ],
+    [
       'source imports a test',
       shell('test'),
       append("import '../test/broken.spec.ts'"),

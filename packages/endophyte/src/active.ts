@@ -20,8 +20,8 @@ import {
   QmpLostError,
   VmLeaseLostError,
 } from './errors.ts'
-import type { EndophyteEvents, EndophyteStats, VmConfig } from './index.ts'
 import { giveBack, within } from './give-back.ts'
+import type { EndophyteEvents, EndophyteStats, VmConfig } from './host-types.ts'
 import type { Machine } from './machine.ts'
 import { OutputCommit } from './output-commit.ts'
 import { PeerDialer } from './peer-dialer.ts'

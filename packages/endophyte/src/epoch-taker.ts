@@ -6,7 +6,7 @@ import {
   encodeStateDifference,
 } from './core/state-difference.ts'
 import { QemuPausedError } from './errors.ts'
-import type { EpochReport } from './index.ts'
+import type { EpochReport } from './host-types.ts'
 import type { Machine } from './machine.ts'
 
 export interface EpochTakerDeps {

@@ -18,9 +18,8 @@ import {
   type GuardedProcess,
   spawnGuarded,
 } from './guard.ts'
-import type { Heirs } from './index.ts'
 import { KeptFile } from './kept-file.ts'
-import type { Machine, MachineEvents, StoppedState } from './machine.ts'
+import type { Heirs, Machine, MachineEvents, StoppedState } from './machine.ts'
 import { Preload } from './preload.ts'
 import type { QemuProbe } from './qemu/probe.ts'
 import { createQemu, type Qemu } from './qemu/qemu.ts'

@@ -10,7 +10,7 @@ import {
 } from '@mycelium/ram'
 import { CONVERGE_MS, INTENSITY_STEP, LOOK_MS, LOOKS_PART_MAX } from './constants.ts'
 import { Convergence } from './core/convergence.ts'
-import type { EndophyteEvents, VmConfig } from './index.ts'
+import type { EndophyteEvents, VmConfig } from './host-types.ts'
 import type { Brake } from './machine.ts'
 import type { OutputCommit } from './output-commit.ts'
 import { sleep } from './sleep.ts'

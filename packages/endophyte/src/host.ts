@@ -8,17 +8,17 @@ import type { QemuRole } from './core/qemu-command.ts'
 import { decodeVmRecord, encodeVmRecord } from './core/vm-record.ts'
 import type { LastEpoch } from './epoch-loop.ts'
 import { GuestEndedError, NotInSyncError, NotMovedError } from './errors.ts'
+import { giveBack } from './give-back.ts'
 import type {
   EndophyteEvents,
   EndophyteHost,
   EndophyteHostDeps,
   EndophyteStats,
-  Heirs,
   StartOptions,
   VmConfig,
-} from './index.ts'
-import { giveBack } from './give-back.ts'
+} from './host-types.ts'
 import type { Machine } from './machine.ts'
+import type { Heirs } from './machine.ts'
 import { regain } from './regain.ts'
 
 /** What makes the machine is not the host's business. */

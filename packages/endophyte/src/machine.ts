@@ -5,8 +5,8 @@
 import type { EventSource } from '@mycelium/interface'
 import type { HeldLease } from '@mycelium/lease'
 import type { Region } from '@mycelium/ram'
-import type { Heirs } from './index.ts'
 import type { GuestDisk } from './disk/guest-disk.ts'
+import type { SocketPlace } from './guard.ts'
 
 export interface MachineEvents {
   /** Lines of the guest's serial console, without their ends. */
@@ -84,4 +84,12 @@ export interface Machine extends EventSource<MachineEvents>, Brake, AsyncDisposa
   stop(): Promise<void>
   /** Ends it as disposing does, but leaves its RAM, as it is, to the caller. */
   leaveRegion(): Promise<Region>
+}
+
+/** Whoever can give a lease back for a host that has died. */
+export interface Heirs {
+  /** Where they listen: at most 16. Each gets the sealed message over a connection of its own. */
+  readonly places: readonly SocketPlace[]
+  /** Encrypts the message, for whoever reads it can give the lease back; adds at most 256 bytes. */
+  seal(message: Uint8Array): Uint8Array
 }

@@ -17,7 +17,7 @@ import {
   type VmRecord,
 } from './core/vm-record.ts'
 import { NotMovedError } from './errors.ts'
-import type { EndophyteEvents } from './index.ts'
+import type { EndophyteEvents } from './host-types.ts'
 import { sleep } from './sleep.ts'
 import type { StatusLines } from './status-lines.ts'
 

@@ -3,7 +3,7 @@ import { TRANSIENT_REFUSALS } from './backup.ts'
 import type { TakenOver } from './backup.ts'
 import { RECONNECT_MS } from './constants.ts'
 import { decodeVmRecord } from './core/vm-record.ts'
-import type { HeldLeases, VmConfig } from './index.ts'
+import type { HeldLeases, VmConfig } from './host-types.ts'
 import { sleep } from './sleep.ts'
 
 /**

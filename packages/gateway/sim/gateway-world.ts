@@ -5,7 +5,6 @@ import type { World } from '@mycelium/simulator'
 import { FRAME_BYTES_MIN } from '../src/constants.ts'
 import { type FrameBatch, LENGTH_BYTES, readBatch, selectFrames } from '../src/core/frame-batch.ts'
 import type { GatewayMessage, GatewayPort, HostMessage } from '../src/core/gateway-port.ts'
-import type { HostNode } from './gateway-host.ts'
 
 /** `number` counts the frames that one life of the guest sent, or those from outside (life 0). */
 export interface FrameName {
@@ -65,13 +64,19 @@ export interface Faults {
   arrivalMs: number | undefined
 }
 
+/** A host, as far as others look at it. */
+interface NamedHost {
+  readonly id: string
+  readonly held: Image | undefined
+}
+
 /** Who runs the guest, and who may after it. Updates are atomic: `endophyte` simulates them. */
 export class Authority {
   fencing = 0n
-  record: ReadonlySet<HostNode> = new Set()
+  record: ReadonlySet<NamedHost> = new Set()
 
   /** @returns false: a newer lease was granted */
-  update(fencing: bigint, record: readonly HostNode[]): boolean {
+  update(fencing: bigint, record: readonly NamedHost[]): boolean {
     if (fencing !== this.fencing) return false
     this.record = new Set(record)
     return true

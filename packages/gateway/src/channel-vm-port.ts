@@ -11,7 +11,7 @@ import { AGREEMENT_MS_MAX, FLUSH_MS_MAX, RECONNECT_MS, RECONNECT_MS_MAX } from '
 import { passingFrames } from './core/frame-batch.ts'
 import { HostPort, type HostPortInput } from './core/host-port.ts'
 import { FrameSender } from './frame-sender.ts'
-import type { GatewaysVmPort, VmPortDeps, VmPortInit } from './index.ts'
+import type { GatewaysVmPort, VmPortDeps, VmPortInit } from './vm-port-types.ts'
 import { decodeGatewayMessage, encodeHostMessage, purposeOf } from './wire.ts'
 
 /** Keeps a channel to each gateway. The I/O shell of {@link HostPort}. */

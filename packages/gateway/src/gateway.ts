@@ -2,7 +2,13 @@ import type { BulkChannel } from '@mycelium/interface'
 import { VMS_MAX } from './constants.ts'
 import { type FrameBatch, passingFrames, selectFrames } from './core/frame-batch.ts'
 import { NoPortError } from './errors.ts'
-import type { Gateway, GatewayDeps, GatewayInit, GatewayVm, GatewayVmStats } from './index.ts'
+import type {
+  Gateway,
+  GatewayDeps,
+  GatewayInit,
+  GatewayVm,
+  GatewayVmStats,
+} from './gateway-types.ts'
 import { ServedVm } from './served-vm.ts'
 import { purposeOf } from './wire.ts'
 

@@ -4,7 +4,7 @@ import { createServer, type Socket } from 'node:net'
 import type { Clock, Logger } from '@mycelium/interface'
 import { LENGTH_BYTES, wholeFrames } from './core/frame-batch.ts'
 import { arpFrame } from './core/ethernet.ts'
-import type { PasstGuest, PasstInit } from './passt.ts'
+import type { PasstGuest, PasstInit } from './passt-types.ts'
 
 export const PASST = 'passt'
 /** After its end, or while one of its ports is taken: so soon it is tried again. */

@@ -10,7 +10,7 @@ import {
 import { type GuestAddresses, isFromGuest } from './core/source-guard.ts'
 import { TokenBucket } from './core/token-bucket.ts'
 import { FrameSender } from './frame-sender.ts'
-import type { GatewayVm, GatewayVmStats } from './index.ts'
+import type { GatewayVm, GatewayVmStats } from './gateway-types.ts'
 import { decodeHostMessage, encodeGatewayMessage } from './wire.ts'
 
 export interface ServedVmDeps {

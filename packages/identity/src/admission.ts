@@ -18,7 +18,7 @@ import { encodeToken, tokenKeyOf } from './core/token.ts'
 import type { PeerAddresses, Welcome } from './core/welcome.ts'
 import { NotAuthorityError, NotMemberError, ThresholdError } from './errors.ts'
 import { unixSecondsOf } from './handshake-run.ts'
-import type { CreatedToken, CreateTokenInit, TokenInfo } from './membership.ts'
+import type { CreatedToken, CreateTokenInit, TokenInfo } from './membership-types.ts'
 import type { MemberRecords, NetworkRecords, TokenRecord } from './network-records.ts'
 import { areEqual, bytesOfText, textOf } from './wire.ts'
 

@@ -17,7 +17,7 @@ import { networkIdOf, publicKeyOf } from './core/ids.ts'
 import type { Crypto, NetworkId, Signer, UnixSeconds } from './core/model.ts'
 import { createSigner } from './crypto.ts'
 import { DocumentError } from './errors.ts'
-import type { CreateNetworkInit } from './membership.ts'
+import type { CreateNetworkInit } from './membership-types.ts'
 import type { NetworkRecords } from './network-records.ts'
 import { areEqual, encodeCanonical } from './wire.ts'
 

@@ -120,7 +120,7 @@ export type {
   MembershipInit,
   MembershipStatus,
   TokenInfo,
-} from './membership.ts'
+} from './membership-types.ts'
 export { HANDSHAKE_PROTOCOL } from './connection-encrypter.ts'
 export type { EncrypterComponents } from './connection-encrypter.ts'
 export type { CoSignRequest } from './core/co-sign.ts'

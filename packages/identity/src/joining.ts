@@ -1,7 +1,7 @@
 import type { JoinToken, NetworkId, RefusalReason, UnixSeconds } from './core/model.ts'
 import { decodeToken, isTokenExpired } from './core/token.ts'
 import { JoinError, MemberAlreadyError, TokenExpiredError, TokenForeignError } from './errors.ts'
-import type { JoinInit } from './membership.ts'
+import type { JoinInit } from './membership-types.ts'
 
 /** A token that is being shown, and what was said to it. */
 export interface Joining {

@@ -31,6 +31,8 @@ import { fetchIsolationKeys } from './isolation-keys.ts'
 import { dialIssuers, readToken } from './joining.ts'
 import type { Joining } from './joining.ts'
 import { describeSession, MemberHost } from './member-host.ts'
+import { Libp2pMembershipService } from './membership-service.ts'
+import type { MembershipComponents, MembershipService } from './membership-service.ts'
 import type {
   CreatedToken,
   CreateNetworkInit,
@@ -42,9 +44,7 @@ import type {
   MembershipInit,
   MembershipStatus,
   TokenInfo,
-} from './membership.ts'
-import { Libp2pMembershipService } from './membership-service.ts'
-import type { MembershipComponents, MembershipService } from './membership-service.ts'
+} from './membership-types.ts'
 import type { MemberRecords, NetworkRecords } from './network-records.ts'
 import { Sessions } from './sessions.ts'
 import { areEqual } from './wire.ts'

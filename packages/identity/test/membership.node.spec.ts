@@ -1,6 +1,6 @@
 import { afterEach, describe, expect, test } from 'vitest'
 import { SESSION_MARGIN_MS, SESSION_MS } from '../src/constants.ts'
-import type { CreateTokenInit } from '../src/membership.ts'
+import type { CreateTokenInit } from '../src/membership-types.ts'
 import { createMemoryDisk } from '../src/testing/memory-store.ts'
 import { dial, isConnected, startNode, until } from './kit/libp2p-node.ts'
 import type { TestNode, TestNodeInit } from './kit/libp2p-node.ts'

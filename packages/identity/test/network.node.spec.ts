@@ -1,7 +1,7 @@
 import { afterEach, describe, expect, test } from 'vitest'
 import type { NetworkId } from '../src/core/model.ts'
 import { JoinError } from '../src/errors.ts'
-import type { CreateTokenInit } from '../src/membership.ts'
+import type { CreateTokenInit } from '../src/membership-types.ts'
 import { dial, isConnected, startNode, until } from './kit/libp2p-node.ts'
 import type { TestNode, TestNodeInit } from './kit/libp2p-node.ts'
 

@@ -2,6 +2,13 @@ import type { BulkChannel, FencingEpoch } from '@mycelium/interface'
 import { TypedTarget } from '@mycelium/interface/events'
 import { Serial } from '@mycelium/interface/serial'
 import { loadAddon, type NativeImage, type RamAddon } from './addon.ts'
+import type {
+  AppliedEpoch,
+  RamBackup,
+  RamBackupDeps,
+  RamBackupEvents,
+  RamBackupInit,
+} from './backup-types.ts'
 import { CHUNK_BYTES_MAX, HASHES_PER_MESSAGE, PAGE_BYTES } from './constants.ts'
 import { BackupCore, type BackupEffect, type BackupInput } from './core/backup.ts'
 import type { Version } from './core/epoch.ts'
@@ -13,13 +20,6 @@ import {
   RamClosedError,
   RejectedError,
 } from './errors.ts'
-import type {
-  AppliedEpoch,
-  RamBackup,
-  RamBackupDeps,
-  RamBackupEvents,
-  RamBackupInit,
-} from './index.ts'
 import { resolveName } from './primary-config.ts'
 import { giveBack } from './give-back.ts'
 import { ImageFiller } from './image-filler.ts'

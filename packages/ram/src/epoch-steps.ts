@@ -1,6 +1,6 @@
 import { OrderError } from './errors.ts'
-import type { Checkpoint, EpochAttachment, EpochCapture } from './index.ts'
 import type { PageSource } from './page-source.ts'
+import type { Checkpoint, EpochAttachment, EpochCapture } from './primary-types.ts'
 
 /** What was captured of one epoch. */
 export interface Captured {

@@ -2,7 +2,7 @@ import type { EncodedChunk } from './addon.ts'
 import { pack } from './compression.ts'
 import { ATTACHMENT_BYTES_MAX, HASHES_PER_MESSAGE, HEAD_BYTES } from './constants.ts'
 import { type Attachment, type EpochName, NO_ATTACHMENT, type Version } from './core/epoch.ts'
-import type { EpochAttachment } from './index.ts'
+import type { EpochAttachment } from './primary-types.ts'
 import { type Address, encodeMessage, type Hasher, type OfferMode, writeHead } from './wire.ts'
 
 /** What is being sent as the current epoch. */

@@ -8,8 +8,9 @@ import type {
 } from './addon.ts'
 import { CHUNK_BYTES_MAX } from './constants.ts'
 import { MemoryError, RamClosedError } from './errors.ts'
-import type { EncodedBytes, EncodingStats, Region, TrackerInfo } from './index.ts'
 import type { PrimaryConfig } from './primary-config.ts'
+import type { EncodedBytes, EncodingStats, TrackerInfo } from './primary-types.ts'
+import type { Region } from './region-types.ts'
 import { nativeOf } from './region.ts'
 
 interface Native {

@@ -1,5 +1,5 @@
 import type { TrackerTierName } from './addon.ts'
-import type { RamPrimaryInit } from './index.ts'
+import type { RamPrimaryInit } from './primary-types.ts'
 
 /** What a primary was asked for, checked and complete. */
 export interface PrimaryConfig {

@@ -16,6 +16,8 @@ import { type Captured, EpochSteps } from './epoch-steps.ts'
 import { attachmentsOf, differenceBytes, EpochWriter, type OutgoingEpoch } from './epoch-writer.ts'
 import { OrderError, RamClosedError, RegionError } from './errors.ts'
 import { FillSender } from './fill-sender.ts'
+import { PageSource } from './page-source.ts'
+import { checkCompression, type PrimaryConfig, resolvePrimaryInit } from './primary-config.ts'
 import type {
   Acknowledgement,
   BackupStatus,
@@ -29,9 +31,7 @@ import type {
   RamPrimaryInit,
   RamPrimaryStats,
   TrackerInfo,
-} from './index.ts'
-import { PageSource } from './page-source.ts'
-import { checkCompression, type PrimaryConfig, resolvePrimaryInit } from './primary-config.ts'
+} from './primary-types.ts'
 import { decodeMessage, type RamMessage } from './wire.ts'
 
 interface Settlers {

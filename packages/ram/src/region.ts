@@ -2,7 +2,7 @@ import type { Clock, MonotonicMs, UnixMs } from '@mycelium/interface'
 import { loadAddon, type NativeMemory } from './addon.ts'
 import { PAGE_BYTES, REGION_BYTES_MAX } from './constants.ts'
 import { RamClosedError } from './errors.ts'
-import type { Region, RegionInit } from './index.ts'
+import type { Region, RegionInit } from './region-types.ts'
 
 /** A region with its native side, for the other files of this package. */
 export class MemoryRegion implements Region {

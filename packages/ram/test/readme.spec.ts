@@ -47,7 +47,7 @@ describe('the errors', () => {
 
 describe('the events', () => {
   it('in the table are those of the types', () => {
-    const source = read('src/index.ts')
+    const source = read('src/primary-types.ts') + read('src/backup-types.ts')
     const eventsOf = (name: string): string[] => {
       const [, rest = ''] = source.split(`export interface ${name} {`)
       const [body = ''] = rest.split('\n}')

@@ -3,7 +3,6 @@ import {
   KeyValueOutcomeUnknownError,
   KeyValueUnavailableError,
 } from '../errors.ts'
-import type { MemoryWatch } from './key-value-memory-watch.ts'
 
 /** Calls of one client under way; one more is unavailable. */
 const CALLS_MAX = 4_096
@@ -14,11 +13,18 @@ export interface CallOptions {
   readonly signal: AbortSignal | undefined
 }
 
+/** What a link tells the watches that go through it. */
+interface LinkedWatch {
+  feed(): void
+  cutOff(): void
+  end(): void
+}
+
 /** What connects one client with the state: calls, their answers, and watches. */
 export class MemoryKeyValueLink {
   readonly #rejects: boolean
   readonly #calls = new Set<Call>()
-  readonly #watches = new Set<MemoryWatch>()
+  readonly #watches = new Set<LinkedWatch>()
   #isConnected = true
   #isClosed = false
 
@@ -57,11 +63,11 @@ export class MemoryKeyValueLink {
     }
   }
 
-  addWatch(watch: MemoryWatch): void {
+  addWatch(watch: LinkedWatch): void {
     this.#watches.add(watch)
   }
 
-  deleteWatch(watch: MemoryWatch): void {
+  deleteWatch(watch: LinkedWatch): void {
     this.#watches.delete(watch)
   }
 

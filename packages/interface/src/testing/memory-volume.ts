@@ -6,7 +6,7 @@ import {
   VolumeIoError,
   VolumeReadOnlyError,
 } from '../errors.ts'
-import type { MemoryBlocks, VolumeOperation } from './memory-disk.ts'
+import type { MemoryBlocks, VolumeOperation } from './memory-blocks.ts'
 import { concat, partsOf } from './memory-outbox.ts'
 
 type Range = readonly [offset: number, length: number]
