@@ -26,7 +26,7 @@ interface Opening {
 interface OpenSegment {
   readonly number: number
   readonly file: FileHandle
-  readonly bytes: Buffer
+  readonly bytes: Buffer<ArrayBuffer>
 }
 
 /** Everything of a {@link SegmentedLog} that lies on the disk. */
@@ -65,6 +65,7 @@ export async function recoverLog(
     const tornBytes = await cutOff(current, { found, segmentBytes })
     await sweep(folder, { files, writer })
     for (const one of open.splice(0)) {
+      release(one)
       if (one !== current && one !== spare) await one.file.close()
     }
     return { storage, writer, current: current.file, spare: spare?.file, tornBytes }
@@ -86,11 +87,22 @@ async function readSegments(
     const segment = await openSegment(folder, number)
     if (segment === undefined) throw new LogIncompleteError(segmentName(number), 'it was there')
     open.push({ number, ...segment })
-    if (open.length > 2) await open.shift()?.file.close()
+    for (const old of open.splice(0, open.length - 2)) {
+      release(old)
+      await old.file.close()
+    }
     await onDisk(join(folder, segmentName(number)), () => segment.file.datasync())
     reader.add(number, segment.bytes)
   }
   return reader.finish()
+}
+
+/**
+ * Gives its memory back now: an idle process collects no garbage, and would keep two segments.
+ * What was decoded from it is copied.
+ */
+function release({ bytes }: OpenSegment): void {
+  bytes.buffer.transfer(0)
 }
 
 /** The newest that can be read; `undefined`: there is none. */
@@ -145,10 +157,11 @@ async function cutOff(
 
 /** Where the zeros begin that go up to the end. */
 function endOf(bytes: Buffer, from: number): number {
+  const zeros = Buffer.alloc(ALIGNMENT)
   for (let end = bytes.length; end > from; end -= ALIGNMENT) {
     const piece = bytes.subarray(Math.max(from, end - ALIGNMENT), end)
-    const last = piece.findLastIndex((byte) => byte !== 0)
-    if (last !== -1) return end - piece.length + last + 1
+    if (piece.equals(zeros.subarray(0, piece.length))) continue
+    return end - piece.length + piece.findLastIndex((byte) => byte !== 0) + 1
   }
   return from
 }

@@ -77,7 +77,7 @@ export async function createSegment(
 export async function openSegment(
   folder: string,
   number: number,
-): Promise<{ readonly file: FileHandle; readonly bytes: Buffer } | undefined> {
+): Promise<{ readonly file: FileHandle; readonly bytes: Buffer<ArrayBuffer> } | undefined> {
   const file = await openPrivateFile(join(folder, segmentName(number)))
   if (file === undefined) return undefined
   try {

@@ -42,6 +42,16 @@ describe('a log on disk', () => {
     expect(log.storage.entries(4, 5, Infinity)).toEqual([entryOf(4, 9, 3)])
   })
 
+  it('keeps no segment in memory that it has read', async () => {
+    using folder = makeFolder()
+    const segmentBytes = 4 * 2 ** 20
+    await (await open(folder, { segmentBytes, start: START }))[Symbol.asyncDispose]()
+    const before = process.memoryUsage().arrayBuffers
+    await using log = await open(folder, { segmentBytes })
+    expect(process.memoryUsage().arrayBuffers - before).toBeLessThan(segmentBytes / 2)
+    expect(log.storage.snapshot()).toEqual(START)
+  })
+
   it('without a start waits to be added, by a snapshot of the leader', async () => {
     using folder = makeFolder()
     {
