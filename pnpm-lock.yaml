@@ -331,9 +331,9 @@ importers:
       fast-check:
         specifier: 4.10.2
         version: 4.10.2
-      tsup:
-        specifier: 9.0.0
-        version: 9.0.0(jiti@2.7.0)(postcss@8.5.33)(typescript@7.1.2)(yaml@2.9.1)
+      rolldown:
+        specifier: 1.2.19
+        version: 1.2.19
       ws:
         specifier: 8.23.2
         version: 8.23.2
@@ -514,6 +514,9 @@ importers:
       publint:
         specifier: 0.3.25
         version: 0.3.25
+      tsup:
+        specifier: 9.0.0
+        version: 9.0.0(jiti@2.7.0)(postcss@8.5.33)(typescript@6.0.3)(yaml@2.9.1)
       typedoc:
         specifier: 0.28.20
         version: 0.28.20(typescript@6.0.3)
@@ -6334,7 +6337,7 @@ snapshots:
 
   tslib@2.9.1: {}
 
-  tsup@9.0.0(jiti@2.7.0)(postcss@8.5.33)(typescript@7.1.2)(yaml@2.9.1):
+  tsup@9.0.0(jiti@2.7.0)(postcss@8.5.33)(typescript@6.0.3)(yaml@2.9.1):
     dependencies:
       bundle-require: 5.1.0(esbuild@0.28.2)
       cac: 7.1.0
@@ -6355,7 +6358,7 @@ snapshots:
       tree-kill: 1.2.2
     optionalDependencies:
       postcss: 8.5.33
-      typescript: 7.1.2
+      typescript: 6.0.3
     transitivePeerDependencies:
       - jiti
       - tsx

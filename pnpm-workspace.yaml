@@ -15,6 +15,7 @@ publicHoistPattern:
   - pnpm
   - prettier
   - publint
+  - rolldown
   - tsup
   - typedoc
   - typescript

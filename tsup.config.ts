@@ -1,6 +1,5 @@
 import { existsSync, readFileSync } from 'node:fs'
 import { defineConfig, type Options } from 'tsup'
-import { common, node } from './tsup.node.config.ts'
 
 /** Libraries: bundled from their own sources; everything imported by name stays an import. */
 const libraries = [
@@ -33,12 +32,16 @@ function entries(name: string): string[] {
     .map((file) => `packages/${name}/${file.slice('./'.length)}`)
 }
 
-export default defineConfig([
-  ...libraries.map((name): Options => ({
-    ...common,
+export default defineConfig(
+  libraries.map((name): Options => ({
+    format: 'esm',
+    platform: 'node',
+    target: 'node22',
+    sourcemap: true,
+    dts: false, // declarations come from `tsc -b`
+    clean: false, // would delete them
     entry: entries(name),
     outDir: `packages/${name}/dist`,
     skipNodeModulesBundle: true,
   })),
-  node,
-])
+)

@@ -1,6 +1,6 @@
 /**
  * Writes THIRD-PARTY-NOTICES.txt of the packages that ship compiled or bundled code of others: the
- * licences ask for it. What the bundle holds is read from its source map.
+ * licences ask for it. What the bundle holds is read from its source maps.
  */
 import { execFileSync } from 'node:child_process'
 import { globSync, readFileSync, writeFileSync } from 'node:fs'
@@ -81,8 +81,9 @@ function statedIn(manifest: string): string {
 
 /** What is bundled into the command. */
 function bundled(): readonly Notice[] {
-  const map = readFileSync(join(root, 'packages/node/dist/cli.js.map'), 'utf8')
-  const { sources } = JSON.parse(map) as { readonly sources: readonly string[] }
+  const sources = globSync(join(root, 'packages/node/dist/parts/*.map')).flatMap(
+    (map) => (JSON.parse(readFileSync(map, 'utf8')) as { readonly sources: string[] }).sources,
+  )
   const found = new Map<string, string>()
   for (const source of sources) {
     const [path, name] =

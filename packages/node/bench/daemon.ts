@@ -1,7 +1,8 @@
 /**
  * The bundled daemon of a network of one node: memory when idle, beside a bare Node process and
  * beside `serf` (Debian has it) if that is installed; and the time from its start until its admin
- * socket answers, beside a bare Node process that serves HTTP on a socket.
+ * socket answers, beside a bare Node process that serves HTTP on a socket; and the processor time
+ * of commands, beside a Node that does nothing.
  */
 import { type ChildProcess, execFileSync, spawn, spawnSync } from 'node:child_process'
 import { once } from 'node:events'
@@ -15,6 +16,10 @@ import { fileURLToPath } from 'node:url'
 const SAMPLES = 5
 /** What a start leaves behind is gone by then. */
 const IDLE_MS = 5_000
+/** Of a command in one sample: Linux counts processor time in ticks. */
+const RUNS = 10
+const TICK_MS = 10
+const COMMANDS = [['--version'], ['status'], ['vm', 'list']] as const
 const LOOK_MS = 5
 const START_MS_MAX = 60_000
 
@@ -50,12 +55,20 @@ async function until(child: ChildProcess, look: () => Promise<boolean>): Promise
 interface Sample {
   readonly startMs: number
   readonly rssBytes: number
+  /** Without pages of files, mostly Node's own, which processes share. */
+  readonly ownBytes: number
+}
+
+interface Steps {
+  readonly look: () => Promise<boolean>
+  readonly isReady?: () => Promise<boolean>
+  /** While it still runs. */
+  readonly afterwards?: () => void
 }
 
 async function measure(
   [program = '', ...args]: readonly string[],
-  look: () => Promise<boolean>,
-  isReady: () => Promise<boolean> = look,
+  { look, isReady = look, afterwards }: Steps,
 ): Promise<Sample> {
   const child = spawn(program, args, { stdio: 'ignore' })
   try {
@@ -63,13 +76,31 @@ async function measure(
     await until(child, isReady)
     await delay(IDLE_MS)
     const status = readFileSync(`/proc/${child.pid}/status`, 'utf8')
-    const [, kibibytes] = /^VmRSS:\s+(\d+) kB$/m.exec(status) ?? []
-    return { startMs, rssBytes: Number(kibibytes) * 1_024 }
+    const bytes = (name: string): number =>
+      Number(new RegExp(`^${name}:\\s+(\\d+) kB$`, 'm').exec(status)?.[1]) * 1_024
+    afterwards?.()
+    return { startMs, rssBytes: bytes('VmRSS'), ownBytes: bytes('RssAnon') }
   } finally {
     const exited = child.exitCode === null ? once(child, 'exit') : undefined
     child.kill('SIGTERM')
     await exited
   }
+}
+
+/** Of the children that have ended, in user and kernel mode: `cutime` and `cstime` of proc(5). */
+function childrenMs(): number {
+  const stat = readFileSync('/proc/self/stat', 'latin1')
+  const [user, kernel] = stat
+    .slice(stat.lastIndexOf(')') + 2)
+    .split(' ')
+    .slice(13)
+  return (Number(user) + Number(kernel)) * TICK_MS
+}
+
+function processorMs(args: readonly string[]): number {
+  const before = childrenMs()
+  for (let run = 0; run < RUNS; run++) execFileSync(process.execPath, args, { stdio: 'ignore' })
+  return (childrenMs() - before) / RUNS
 }
 
 function quantile(samples: readonly number[], share: number): number {
@@ -89,19 +120,21 @@ function figure(what: Compared, ours: readonly number[], peer: readonly number[]
   return { ...what, samples, ours: quantile(ours, 0.5), oursSpread, peer: quantile(peer, 0.5) }
 }
 
-async function measureDaemon(folder: string): Promise<Sample> {
+async function measureDaemon(folder: string, afterwards: () => void): Promise<Sample> {
   const socket = join(folder, 'mycelium.sock')
   const command = [process.execPath, bin, 'up', '--data-dir', folder, '--config-dir', folder]
-  return await measure(
-    [...command, '--listen', '/ip4/127.0.0.1/tcp/0'],
-    () => answers(socket, '/livez'),
-    () => answers(socket, '/readyz'),
-  )
+  return await measure([...command, '--listen', '/ip4/127.0.0.1/tcp/0'], {
+    look: () => answers(socket, '/livez'),
+    isReady: () => answers(socket, '/readyz'),
+    afterwards,
+  })
 }
 
 async function measureBare(folder: string): Promise<Sample> {
   const socket = join(folder, 'bare.sock')
-  const sample = await measure([process.execPath, '-e', BARE, socket], () => answers(socket, '/'))
+  const sample = await measure([process.execPath, '-e', BARE, socket], {
+    look: () => answers(socket, '/'),
+  })
   rmSync(socket, { force: true }) // it does not clean up
   return sample
 }
@@ -110,10 +143,11 @@ async function measureBare(folder: string): Promise<Sample> {
 async function measureSerf(): Promise<Sample> {
   const rpc = '127.0.0.1:17373'
   const args = ['agent', '-bind=127.0.0.1:17946', `-rpc-addr=${rpc}`, '-node=bench']
-  return await measure(['serf', ...args], () => {
+  const look = (): Promise<boolean> => {
     const { status } = spawnSync('serf', ['members', `-rpc-addr=${rpc}`], { stdio: 'ignore' })
     return Promise.resolve(status === 0)
-  })
+  }
+  return await measure(['serf', ...args], { look })
 }
 
 export async function bench(): Promise<readonly object[]> {
@@ -124,11 +158,18 @@ export async function bench(): Promise<readonly object[]> {
   const ours: Sample[] = []
   const bare: Sample[] = []
   const serf: Sample[] = []
+  const commands = COMMANDS.map((words) => ({ words, ms: new Array<number>() }))
+  const nothing: number[] = []
+  const runCommands = (): void => {
+    for (const { words, ms } of commands)
+      ms.push(processorMs([bin, ...words, '--data-dir', folder]))
+    nothing.push(processorMs(['-e', '0']))
+  }
   try {
     const init = ['init', '--name', 'bench', '--data-dir', folder, '--config-dir', folder]
     execFileSync(process.execPath, [bin, ...init], { stdio: 'ignore' })
     for (let sample = 0; sample < SAMPLES; sample++) {
-      ours.push(await measureDaemon(folder))
+      ours.push(await measureDaemon(folder, runCommands))
       bare.push(await measureBare(folder))
       if (hasSerf) serf.push(await measureSerf())
     }
@@ -137,6 +178,8 @@ export async function bench(): Promise<readonly object[]> {
   }
   const megabytes = (samples: readonly Sample[]): number[] =>
     samples.map(({ rssBytes }) => rssBytes / 1e6)
+  const own = (samples: readonly Sample[]): number[] =>
+    samples.map(({ ownBytes }) => ownBytes / 1e6)
   const starts = (samples: readonly Sample[]): number[] => samples.map(({ startMs }) => startMs)
   const memory = { name: 'idle daemon, resident', unit: 'MB' }
   const start = { name: 'start until the admin socket answers', unit: 'ms' }
@@ -144,6 +187,11 @@ export async function bench(): Promise<readonly object[]> {
   return [
     figure({ ...memory, peerName }, megabytes(ours), megabytes(bare)),
     ...(hasSerf ? [figure({ ...memory, peerName: 'serf' }, megabytes(ours), megabytes(serf))] : []),
+    figure({ name: 'idle daemon, anonymous', unit: 'MB', peerName }, own(ours), own(bare)),
     figure({ ...start, peerName }, starts(ours), starts(bare)),
+    ...commands.map(({ words, ms }) => {
+      const name = `processor time of mycelium ${words.join(' ')}`
+      return figure({ name, unit: 'ms', peerName: 'bare Node' }, ms, nothing)
+    }),
   ]
 }

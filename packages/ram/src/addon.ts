@@ -1,4 +1,3 @@
-import { createRequire } from 'node:module'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { AddonMissingError } from './errors.ts'
@@ -177,14 +176,15 @@ export interface NativeImage {
  */
 const root = fileURLToPath(new URL('..', import.meta.url))
 
-const loadFile = createRequire(import.meta.url)
-
 let addon: RamAddon | undefined
 
 /** Loads on first use: no work at import. */
 export function loadAddon(): RamAddon {
+  if (addon !== undefined) return addon
   try {
-    addon ??= loadFile(join(root, `prebuilds/linux-${process.arch}/ram.node`)) as RamAddon
+    const module = { exports: {} }
+    process.dlopen(module, join(root, `prebuilds/linux-${process.arch}/ram.node`))
+    addon = module.exports as RamAddon
     return addon
   } catch (cause) {
     throw new AddonMissingError(root, `${process.platform}-${process.arch}`, { cause })

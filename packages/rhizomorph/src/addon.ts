@@ -1,4 +1,3 @@
-import { createRequire } from 'node:module'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 
@@ -63,8 +62,6 @@ export interface LinksAddon {
 /** The folder that holds `prebuilds/`: right from src/, from dist/ and from a bundle's dist/. */
 const root = fileURLToPath(new URL('..', import.meta.url))
 
-const loadFile = createRequire(import.meta.url)
-
 let addon: LinksAddon | false | undefined
 
 /**
@@ -74,7 +71,9 @@ let addon: LinksAddon | false | undefined
 export function loadLinksAddon(): LinksAddon | undefined {
   if (addon === undefined) {
     try {
-      addon = loadFile(join(root, `prebuilds/linux-${process.arch}/links.node`)) as LinksAddon
+      const module = { exports: {} }
+      process.dlopen(module, join(root, `prebuilds/linux-${process.arch}/links.node`))
+      addon = module.exports as LinksAddon
     } catch {
       addon = false
     }

@@ -1,0 +1,23 @@
+/**
+ * For `--import` before a copy of the built program: an update comes when its first part is read.
+ * `UPDATE=removes` takes its files away, `UPDATE=overwrites` writes into the pack as `cp` does.
+ */
+import { readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { dirname, join } from 'node:path'
+import vm from 'node:vm'
+
+const dist = dirname(process.argv[1] ?? '')
+const { compileFunction } = vm
+let isUpdated = false
+
+function update(): void {
+  const pack = join(dist, 'cli.pack')
+  if (process.env['UPDATE'] === 'overwrites') writeFileSync(pack, readFileSync(pack).subarray(1))
+  else for (const folder of [dist, join(dist, '../prebuilds')]) rmSync(folder, { recursive: true })
+  isUpdated = true
+}
+
+vm.compileFunction = (...args) => {
+  if (!isUpdated) update()
+  return compileFunction(...args)
+}

@@ -1,0 +1,37 @@
+import { spawnSync, type SpawnSyncReturns } from 'node:child_process'
+import { cpSync, existsSync, mkdtempSync, rmSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { afterEach, beforeEach, describe, expect, it } from 'vitest'
+import { BUNDLE, NO_CACHE } from './bundle.ts'
+
+const UPDATED = new URL('programs/updated.ts', import.meta.url).href
+let folder: string
+
+beforeEach(() => {
+  folder = mkdtempSync(join(tmpdir(), 'mycelium-update-'))
+  for (const name of ['package.json', 'dist/bin.js', 'dist/cli.pack', 'prebuilds']) {
+    cpSync(join(BUNDLE, '../..', name), join(folder, name), { recursive: true })
+  }
+})
+afterEach(() => rmSync(folder, { recursive: true }))
+
+/** It loads many parts late, and an addon. */
+function doctor(update: 'removes' | 'overwrites'): SpawnSyncReturns<string> {
+  const args = ['--import', UPDATED, join(folder, 'dist/bin.js'), 'doctor', '--data-dir', folder]
+  const env = { ...NO_CACHE, PATH: '', UPDATE: update }
+  return spawnSync(process.execPath, args, { encoding: 'utf8', env })
+}
+
+describe('a program that runs during an update', () => {
+  it('loads its own parts and addons when their files are gone', () => {
+    expect(doctor('removes').stdout).toMatch(/dirty pages .*found by/)
+    expect(existsSync(join(folder, 'prebuilds'))).toBe(false)
+  })
+
+  it('runs nothing of a file that was written over', () => {
+    const { status, stderr } = doctor('overwrites')
+    expect(stderr).toContain('cli.pack was written over while this program ran')
+    expect(status).toBe(1)
+  })
+})
