@@ -34,6 +34,12 @@ export const published: readonly Manifest[] = globSync('packages/*/package.json'
 /** Bound on one program: they are small. */
 const PROGRAM_TIMEOUT_MS = 60_000
 
+interface RunOptions {
+  readonly cwd: string
+  readonly env?: NodeJS.ProcessEnv
+  readonly timeoutMs?: number
+}
+
 export class Installed {
   readonly folder: string = mkdtempSync(join(tmpdir(), 'installed-'))
   /** For programs that use the packages. */
@@ -77,7 +83,7 @@ export class Installed {
   async run(
     command: string,
     args: readonly string[],
-    { cwd, env }: { readonly cwd: string; readonly env?: NodeJS.ProcessEnv },
+    { cwd, env, timeoutMs = PROGRAM_TIMEOUT_MS }: RunOptions,
   ): Promise<void> {
     const child = spawn(command, args, {
       cwd,
@@ -93,7 +99,7 @@ export class Installed {
       }
     }
     const output = Promise.all([text(child.stdout), text(child.stderr)])
-    const timeout = setTimeout(() => end('SIGKILL'), PROGRAM_TIMEOUT_MS)
+    const timeout = setTimeout(() => end('SIGKILL'), timeoutMs)
     const [code, signal] = (await once(child, 'exit')) as [number | null, string | null]
     end('SIGTERM')
     const printed = await output // until the last one has ended

@@ -1,6 +1,9 @@
-import { readFileSync } from 'node:fs'
+/** The README and the pages under docs/ say what the command does. */
+import { globSync, readFileSync } from 'node:fs'
+import { join } from 'node:path'
 import { expect, it } from 'vitest'
-import { run } from '../src/cli.ts'
+import { parse as parseYaml } from 'yaml'
+import { createProgram, parse, run } from '../src/cli.ts'
 import { BODY_BYTES_MAX } from '../src/admin/server.ts'
 import { COMMANDS } from '../src/command.ts'
 import { KEY_BYTES_MAX } from '../src/commands/key-text.ts'
@@ -26,13 +29,26 @@ import { SOCKET_BYTES_MAX } from '../src/paths.ts'
 import { AUDIT_ENTRIES_MAX } from '../src/support-bundle.ts'
 
 const count = (number: number): string => number.toLocaleString('en-US')
-const readme = readFileSync(new URL('../README.md', import.meta.url), 'utf8')
+const root = join(import.meta.dirname, '../../..')
+const read = (path: string): string => readFileSync(join(root, path), 'utf8')
+const page = (name: string): string => read(`docs/${name}.md`)
+const pages = globSync(['README.md', 'packages/node/README.md', 'docs/*.md'], { cwd: root })
+  .map(read)
+  .join('\n')
 
-it('classes and the table of the README agree', () => {
-  const rows = [...readme.matchAll(/^\| `(ERR_\w+)` +\| `(\w+)` +\|/gm)].map(([, code, name]) => ({
-    code,
-    name,
-  }))
+/** What stands in the fenced blocks of a language, on all pages. */
+function blocksOf(language: string): string[] {
+  const blocks = [...pages.matchAll(/^```(\w*)[^\n]*\n(.*?)^```$/gms)]
+  return blocks.filter(([, name]) => name === language).map(([, , code = '']) => code)
+}
+
+it('classes and the table of errors agree', () => {
+  const rows = [...page('errors-and-limits').matchAll(/^\| `(ERR_\w+)` +\| `(\w+)` +\|/gm)].map(
+    ([, code, name]) => ({
+      code,
+      name,
+    }),
+  )
   const samples = [
     new errors.UsageError('what'),
     new errors.ConflictError('why'),
@@ -52,32 +68,26 @@ it('classes and the table of the README agree', () => {
 })
 
 it('every code that has an exit code is in the table of some package', () => {
-  const read = (path: string): string => readFileSync(new URL(path, import.meta.url), 'utf8')
-  const codes = [...read('../src/exit-codes.ts').matchAll(/'(ERR_\w+)'/g)].map(([, code]) => code)
-  const packages = [
-    'node',
-    'endophyte',
-    'images',
-    'ram',
-    'identity',
-    'fabric',
-    'interface',
-    'lease',
-    'spores',
-    'endpoints',
-    'tasks',
-  ].map((name) => read(`../../${name}/README.md`))
+  const codes = [...read('packages/node/src/exit-codes.ts').matchAll(/'(ERR_\w+)'/g)].map(
+    ([, code]) => code,
+  )
+  const tables = [
+    page('errors-and-limits'),
+    ...globSync('packages/*/README.md', { cwd: root }).map(read),
+  ]
   expect(codes.length).toBeGreaterThan(5)
   for (const code of codes) {
     expect(
-      packages.some((text) => new RegExp(`^\\| \`${code}\` +\\|`, 'm').test(text)),
+      tables.some((text) => new RegExp(`^\\| \`${code}\` +\\|`, 'm').test(text)),
       code,
     ).toBe(true)
   }
 })
 
-it('the README has the exit codes of errors of the shared state', () => {
-  const rows = [...readme.matchAll(/^\| `(ERR_KV_\w+)` \| (\d) \|/gm)].map(([, ...row]) => row)
+it('the pages have the exit codes of errors of the shared state', () => {
+  const rows = [...page('errors-and-limits').matchAll(/^\| `(ERR_KV_\w+)` \| (\d) \|/gm)].map(
+    ([, ...row]) => row,
+  )
   expect(rows.length).toBeGreaterThan(5)
   for (const [code, exitCode] of rows) {
     const error = Object.assign(new Error('what'), { code })
@@ -85,27 +95,50 @@ it('the README has the exit codes of errors of the shared state', () => {
   }
 })
 
-it('the README has the options of the drill of memory, with their defaults', async () => {
-  let help = ''
-  const write = (text: string): void => void (help += text)
-  await run(['drill', 'memory', '--help'], { stdout: { write }, stderr: { write } })
-  const [, list = ''] = help.split(/^(?:Global )?Options:$/m)
-  const told = list
-    .split(/^ {2}(?=-)/m)
-    .slice(1)
-    .filter((text) => !text.startsWith('-h'))
-    .map((text) => ({
-      option: /^(--\S+ <.*?>)/.exec(text)?.[1],
-      byDefault: /default:\s+"?([^")]*)/.exec(text)?.[1]?.replaceAll(/\s+/g, ' ') ?? '',
+it('tables of options have all of their command, with the defaults', async () => {
+  const tables = [...pages.matchAll(/^#+ Options of `(.*)`\n\n((?:\|.*\n)+)/gm)]
+  expect(tables.map(([, command]) => command)).toContain('drill memory')
+  for (const [, command = '', table = ''] of tables) {
+    const [, list = ''] = (await helpOf(...command.split(' '))).split(/^(?:Global )?Options:$/m)
+    const told = list
+      .split(/^ {2}(?=-)/m)
+      .slice(1)
+      .filter((text) => !/^(?:-h|--data-dir|--config-dir)/.test(text))
+      .map((text) => ({
+        option: /^--\S+(?: <.*?>)?/.exec(text)?.[0],
+        byDefault: /default:\s+"?([^")]*)/.exec(text)?.[1]?.replaceAll(/\s+/g, ' ') ?? '',
+      }))
+    const rows = [...table.matchAll(/^\| `(--.*?)` \|(.*?)\|/gm)].map(([, option, text = '']) => ({
+      option,
+      byDefault: text.replaceAll('`', '').trim(),
     }))
-  const rows = [...readme.matchAll(/^\| `(--\S+ <.*?>)` \|(.*?)\|/gm)].map(
-    ([, option, text = '']) => ({ option, byDefault: text.replaceAll('`', '').trim() }),
-  )
-  expect(rows).toEqual(told)
+    expect(rows, command).toEqual(told)
+  }
 })
 
-it('the limits in the README are the constants', () => {
-  const [, chapter = ''] = readme.split('\n## Limits\n')
+it('the parser accepts every command line that the pages show', async () => {
+  const inBlocks = blocksOf('sh')
+    .join('')
+    .replaceAll(/#.*/g, '')
+    .matchAll(/(?<=^| )mycelium (?:-- )?([^\n|&<>;]+)/gm)
+  const inText = pages.matchAll(/`(?:npm run mycelium --|mycelium) ([^`]+)`/g)
+  const lines = new Set([...inBlocks, ...inText].map(([, line = '']) => line.trim()))
+  expect(lines.size).toBeGreaterThan(50)
+  const silent = { write: (): void => {} }
+  for (const line of lines) {
+    const program = createProgram({ stdout: silent, stderr: silent }, () => () => Promise.resolve())
+    await expect.soft(parse(program, line.split(/ +/)), line).resolves.toBeUndefined()
+  }
+})
+
+it('every configuration that the pages show is valid', () => {
+  const shown = blocksOf('yaml').filter((code) => !code.startsWith('apiVersion:'))
+  expect(shown).not.toEqual([])
+  for (const code of shown) expect(CONFIG_SCHEMA.safeParse(parseYaml(code)).error).toBeUndefined()
+})
+
+it('the limits on their page are the constants', () => {
+  const [, chapter = ''] = page('errors-and-limits').split('\n## Limits\n')
   const [table = ''] = chapter.split('\n## ')
   const rows = [...table.matchAll(/^\| (.+) \| (.+) \|$/gm)].slice(2).map(([, ...row]) => row)
   expect(rows).toEqual([
@@ -144,23 +177,20 @@ it('the limits in the README are the constants', () => {
   ])
 })
 
-it('the README says how much memory a guest needs', async () => {
-  let help = ''
-  const write = (text: string): void => void (help += text)
-  await run(['drill', 'memory', '--help'], { stdout: { write }, stderr: { write } })
+it('the pages say how much memory a guest needs', async () => {
+  const help = await helpOf('drill', 'memory')
   const least = /--memory <MiB> +the guest's memory, (\d+) or more/.exec(help)?.[1]
-  expect(readme).toContain(
+  expect(page('drills')).toContain(
     `at least ${least} and ${GUEST_OVERHEAD_MIB} more than the working set |`,
   )
 })
 
-it('the README has what a dev network proposes, in words that work there', () => {
-  const [, block = ''] = /```sh\n(mycelium up --dev\n.*?)```/s.exec(readme) ?? []
+it('the pages have what a dev network proposes, in words that work there', () => {
+  const [, block = ''] = /```sh\n(mycelium up --dev\n.*?)```/s.exec(page('first-network')) ?? []
   const commands = devLines({ hasVms: true }, (text) => text).join('\n')
   const [proposed = ''] = /mycelium vm create .*?(?= *#)/.exec(commands) ?? []
   expect(block).toContain(`\n${proposed} `)
-  const root = readFileSync(new URL('../../../README.md', import.meta.url), 'utf8')
-  expect(root).toContain(`\n${proposed.replace('mycelium', 'npm run mycelium --')} `)
+  expect(read('README.md')).toContain(`\n${proposed.replace('mycelium', 'npm run mycelium --')} `)
 })
 
 async function helpOf(...path: string[]): Promise<string> {
@@ -175,7 +205,7 @@ const commandsIn = (help: string): string[] =>
     .map(([, name = '']) => name)
     .filter((name) => name !== 'help')
 
-it('the README has every command, in the words of its help', async () => {
+it('the pages have every command, in the words of its help', async () => {
   const told: string[] = []
   for (const name of commandsIn(await helpOf())) {
     const parts = commandsIn(await helpOf(name))
@@ -185,12 +215,14 @@ it('the README has every command, in the words of its help', async () => {
       told.push(`| \`${[...path, ...operands].join(' ')}\` | ${text.replaceAll('\n', ' ')} |`)
     }
   }
-  const [, rest = ''] = readme.split('\n| command | what it does |\n| --- | --- |\n')
+  const [, rest = ''] = page('command-line').split('\n| command | what it does |\n| --- | --- |\n')
   expect(rest.split('\n\n')[0]?.split('\n')).toEqual(told)
 })
 
-it('the README has every key of the configuration, with its default', () => {
-  const [, rest = ''] = readme.split('\n| key | default | what it is |\n| --- | --- | --- |\n')
+it('the pages have every key of the configuration, with its default', () => {
+  const [, rest = ''] = page('configuration').split(
+    '\n| key | default | what it is |\n| --- | --- | --- |\n',
+  )
   const rows = [...(rest.split('\n\n')[0] ?? '').matchAll(/^\| `(\w+)` \| `(.*?)` \|/gm)]
   const defaults = Object.entries(CONFIG_SCHEMA.parse({}))
   expect(rows.map(([, key, value]) => [key, value])).toEqual(
@@ -201,7 +233,7 @@ it('the README has every key of the configuration, with its default', () => {
 /** Of these all need a daemon but the one that needs none. */
 const GROUPS = /^(bench|endpoint|links|log|kv|members|vm|image|lease)\..*/
 
-it('the README says which commands need a daemon, and which need that none runs', () => {
+it('the pages say which commands need a daemon, and which need that none runs', () => {
   const wanting = (where: 'daemon' | 'offline'): string[] => {
     const names = Object.entries(COMMANDS).filter(([, command]) => command.where === where)
     return [
@@ -213,7 +245,7 @@ it('the README says which commands need a daemon, and which need that none runs'
     ].sort()
   }
   const [, daemon = '', offline = ''] =
-    /through it if one runs\. (.*?) need one; (.*?) need that none runs\./.exec(readme) ?? []
+    /^\| must run \|(.*)\n\| must not run \|(.*)/m.exec(page('command-line')) ?? []
   const named = (text: string): string[] =>
     [...text.matchAll(/`(.*?)`/g)].map(([, name = '']) => name)
   expect(named(daemon)).toEqual(wanting('daemon'))
