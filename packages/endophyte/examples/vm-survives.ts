@@ -12,7 +12,6 @@ import { guestKernelArguments, prepareGuestImage } from '@mycelium/images'
 import type { NodeId } from '@mycelium/interface'
 import { createLeaseClient, createLeaseServer } from '@mycelium/lease'
 import { createBoottimeClock } from '@mycelium/ram'
-import { createSystemRandom } from '@mycelium/identity'
 import { createUnixChannels } from '@mycelium/rhizomorph'
 
 const clock = createBoottimeClock()
@@ -32,8 +31,7 @@ const started: { stop(): Promise<void> }[] = [server]
 
 async function makeHost(name: string, ...peers: string[]): Promise<EndophyteHost> {
   const self = name as NodeId
-  const deps = { clock, random: createSystemRandom() }
-  const channels = createUnixChannels(deps, { local: self, folder: join(folder, 'channels') })
+  const channels = createUnixChannels({}, { local: self, folder: join(folder, 'channels') })
   const leases = createLeaseClient({ clock }, { self, socketPath: server.socketPath })
   await channels.start()
   const config = { vm: 'demo', self, peers: peers as NodeId[], intervalMs: 50, ttlMs: 2_000 }

@@ -158,6 +158,7 @@ export interface EndophyteEvents {
 export interface EndophyteHostDeps {
   readonly leases: HeldLeases
   readonly channels: BulkChannelProvider
+  /** CLOCK_BOOTTIME, as the guard's and that of `leases`. @default `createBoottimeClock()` */
   readonly clock: Clock
   /**
    * Where the guest's network card is plugged in; each host of the VM has one of its own. Stays the

@@ -4,8 +4,10 @@
  *
  * @packageDocumentation
  */
+import type { Defaulted } from '@mycelium/interface'
+import { withClock } from '@mycelium/interface/system'
 import { LEASE_TTL_MS_MAX, LEASE_TTL_MS_MIN } from '@mycelium/lease/core'
-import { createPacer } from '@mycelium/ram'
+import { createBoottimeClock, createPacer } from '@mycelium/ram'
 import { INTERVAL_MS_MAX, INTERVAL_MS_MIN } from './constants.ts'
 import { GuardedMachines } from './guarded-machine.ts'
 import type { EndophyteHost, EndophyteHostDeps, VmConfig } from './host-types.ts'
@@ -108,7 +110,10 @@ export type {
 } from './host-types.ts'
 
 /** @throws {RangeError} a number of `config` is out of range */
-export function createEndophyteHost(deps: EndophyteHostDeps, config: VmConfig): EndophyteHost {
+export function createEndophyteHost(
+  deps: Defaulted<EndophyteHostDeps>,
+  config: VmConfig,
+): EndophyteHost {
   const { ttlMs } = config
   for (const name of ['intervalMs', 'outputIntervalMs'] as const) {
     const value = config[name]
@@ -117,7 +122,9 @@ export function createEndophyteHost(deps: EndophyteHostDeps, config: VmConfig): 
   checkMs('ttlMs', ttlMs, LEASE_TTL_MS_MIN, LEASE_TTL_MS_MAX)
   createPacer(config) // throws now what it would throw when this host becomes active
   const machines = new GuardedMachines(deps.machine)
-  const host = new VmHost(deps, config, (role, region) => machines.create(role, region))
+  const host = new VmHost(withClock(deps, createBoottimeClock), config, (role, region) =>
+    machines.create(role, region),
+  )
   void host.ended.then(() => machines[Symbol.dispose]())
   return host
 }

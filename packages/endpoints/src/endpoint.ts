@@ -1,5 +1,13 @@
 import { createServer, type Server, type Socket } from 'node:net'
-import type { BulkChannelProvider, Clock, Logger, Startable, NodeId } from '@mycelium/interface'
+import type {
+  BulkChannelProvider,
+  Clock,
+  Defaulted,
+  Logger,
+  NodeId,
+  Startable,
+} from '@mycelium/interface'
+import { withClock } from '@mycelium/interface/system'
 import { type Instance, InstanceTable, type InstanceView } from './core/instance-table.ts'
 import {
   checkInstances,
@@ -56,8 +64,8 @@ export interface Endpoint extends Startable {
  * @throws {TypeError} a name or a choice in `init` is malformed
  * @throws {RangeError} a bound in `init` is out of its range
  */
-export function createEndpoint(deps: EndpointDeps, init: EndpointInit): Endpoint {
-  return new VirtualEndpoint(deps, init)
+export function createEndpoint(deps: Defaulted<EndpointDeps>, init: EndpointInit): Endpoint {
+  return new VirtualEndpoint(withClock(deps), init)
 }
 
 class VirtualEndpoint implements Endpoint {

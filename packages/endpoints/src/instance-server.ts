@@ -3,10 +3,12 @@ import type {
   BulkChannel,
   BulkChannelProvider,
   Clock,
+  Defaulted,
   Logger,
   NodeId,
   Startable,
 } from '@mycelium/interface'
+import { withClock } from '@mycelium/interface/system'
 import { PURPOSE_PREFIX_DEFAULT, STREAMS_MAX } from './constants.ts'
 import { checkInteger, checkService } from './check-arguments.ts'
 import type { ResetCode } from './core/mux-types.ts'
@@ -54,8 +56,11 @@ export interface InstanceServer extends Startable {
  * @throws {TypeError} the name of a service is malformed
  * @throws {RangeError} a bound is out of its range
  */
-export function serveInstances(deps: InstanceServerDeps, init: InstanceServerInit): InstanceServer {
-  return new ChannelInstances(deps, init)
+export function serveInstances(
+  deps: Defaulted<InstanceServerDeps>,
+  init: InstanceServerInit,
+): InstanceServer {
+  return new ChannelInstances(withClock(deps), init)
 }
 
 export const CHANNELS_MAX_DEFAULT = 256

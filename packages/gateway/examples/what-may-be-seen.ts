@@ -3,12 +3,9 @@ import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { createGateway, createVmPort, type Segment } from '@mycelium/gateway'
-import { createSystemClock, createSystemRandom } from '@mycelium/identity'
 import type { NodeId } from '@mycelium/interface'
 import { createUnixChannels } from '@mycelium/rhizomorph'
 
-const clock = createSystemClock()
-const deps = { clock, random: createSystemRandom() }
 const folder = await mkdtemp(join(tmpdir(), 'gateway-')) // mode 0700
 const [host, edge] = ['host' as NodeId, 'edge' as NodeId]
 
@@ -24,16 +21,16 @@ const segment: Segment = {
 }
 
 // On the machine that clients reach.
-const there = createUnixChannels(deps, { local: edge, folder })
+const there = createUnixChannels({}, { local: edge, folder })
 await there.start()
 const guest = { vm: 'shop', mac: '52:54:00:00:00:01', addresses: ['10.77.0.2'] }
-const gateway = createGateway({ channels: there, segment, clock }, { vms: [guest] })
+const gateway = createGateway({ channels: there, segment }, { vms: [guest] })
 await gateway.start()
 
 // On a host of the VM; `createEndophyteHost` of @mycelium/endophyte does this with a real guest.
-const here = createUnixChannels(deps, { local: host, folder })
+const here = createUnixChannels({}, { local: host, folder })
 await here.start()
-const port = createVmPort({ channels: here, clock }, { vm: 'shop', gateways: [edge] })
+const port = createVmPort({ channels: here }, { vm: 'shop', gateways: [edge] })
 await port.activate({ fencing: 1n }) // hosts with older leases are refused from now on
 
 const frame = new Uint8Array(4 + 42) // "10.77.0.2 is at 52:54:00:00:00:01", behind its length

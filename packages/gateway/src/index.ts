@@ -5,6 +5,8 @@
  *
  * @packageDocumentation
  */
+import type { Defaulted } from '@mycelium/interface'
+import { withClock } from '@mycelium/interface/system'
 import { ChannelVmPort } from './channel-vm-port.ts'
 import type { Gateway, GatewayDeps, GatewayInit } from './gateway-types.ts'
 import { SegmentGateway } from './gateway.ts'
@@ -35,8 +37,8 @@ export type {
 } from './gateway-types.ts'
 
 /** @throws {RangeError} an address is malformed, a VM named twice, or there are too many */
-export function createGateway(deps: GatewayDeps, init: GatewayInit): Gateway {
-  return new SegmentGateway(deps, init)
+export function createGateway(deps: Defaulted<GatewayDeps>, init: GatewayInit): Gateway {
+  return new SegmentGateway(withClock(deps), init)
 }
 
 /**
@@ -44,6 +46,6 @@ export function createGateway(deps: GatewayDeps, init: GatewayInit): Gateway {
  *
  * @throws {RangeError} `init.gateways` names none
  */
-export function createVmPort(deps: VmPortDeps, init: VmPortInit): GatewaysVmPort {
-  return new ChannelVmPort(deps, init)
+export function createVmPort(deps: Defaulted<VmPortDeps>, init: VmPortInit): GatewaysVmPort {
+  return new ChannelVmPort(withClock(deps), init)
 }

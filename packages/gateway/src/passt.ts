@@ -1,5 +1,7 @@
 import { spawnSync } from 'node:child_process'
 import { networkInterfaces } from 'node:os'
+import type { Defaulted } from '@mycelium/interface'
+import { withClock } from '@mycelium/interface/system'
 import { askedInArp, ipv4Target, isTo, parseIpv4, parseMac } from './core/ethernet.ts'
 import { passingFrames, selectFrames } from './core/frame-batch.ts'
 import { PasstMissingError } from './errors.ts'
@@ -24,9 +26,9 @@ function ownAddresses(): ReadonlySet<string> {
  * @throws {PasstMissingError} `ERR_GATEWAY_NO_PASST`
  * @throws {RangeError} a value of `init` is malformed
  */
-export function openPasst(deps: PasstDeps, init: PasstInit): PasstSegment {
+export function openPasst(deps: Defaulted<PasstDeps>, init: PasstInit): PasstSegment {
   if (!hasPasst()) throw new PasstMissingError()
-  return new PasstGateway(deps, init)
+  return new PasstGateway(withClock(deps), init)
 }
 
 /** Whether {@link openPasst} finds its program. */

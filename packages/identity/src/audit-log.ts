@@ -8,7 +8,8 @@ import {
   replaceFile,
   writeAll,
 } from '@mycelium/disk'
-import type { Clock, Logger, Random } from '@mycelium/interface'
+import type { Clock, Defaulted, Logger, Random } from '@mycelium/interface'
+import { withClockAndRandom } from '@mycelium/interface/system'
 import { AUDIT_HEAD_NAME, AUDIT_SEGMENT_BYTES_MAX, segmentPath } from './audit-files.ts'
 import { findTail } from './audit-tail.ts'
 import type { OpenSegment } from './audit-tail.ts'
@@ -96,7 +97,11 @@ export interface AuditLog extends AuditSink, AsyncDisposable {
  * @throws {AuditDamagedError} what was signed is not there any more, or the log is of another key
  * @throws {IdentityWriteError}
  */
-export async function createAuditLog(deps: AuditLogDeps, init: AuditLogInit): Promise<AuditLog> {
+export async function createAuditLog(
+  given: Defaulted<AuditLogDeps>,
+  init: AuditLogInit,
+): Promise<AuditLog> {
+  const deps = withClockAndRandom(given)
   const { bytesMax = BYTES_MAX, segmentBytes = SEGMENT_BYTES } = init
   if (segmentBytes > AUDIT_SEGMENT_BYTES_MAX) {
     throw new RangeError(`segmentBytes: at most ${AUDIT_SEGMENT_BYTES_MAX} (got ${segmentBytes})`)

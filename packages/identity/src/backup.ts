@@ -6,6 +6,7 @@
  */
 import { createCipheriv, createDecipheriv } from 'node:crypto'
 import type { AbortOptions, Random } from '@mycelium/interface'
+import { createSystemRandom } from '@mycelium/interface/system'
 import { FACTS_MAX } from './constants.ts'
 import { Fields } from './core/fields.ts'
 import { BackupForeignError, BackupNotEmptyError, PassphraseWrongError } from './disk-errors.ts'
@@ -34,7 +35,10 @@ const BACKUP_BYTES_MAX: number = 2 ** 27
  * @param passphrase - 1..1,024 bytes of UTF-8 after NFKC
  */
 export async function packIdentity(
-  { store, random }: { readonly store: IdentityStore; readonly random: Random },
+  {
+    store,
+    random = createSystemRandom(),
+  }: { readonly store: IdentityStore; readonly random?: Random },
   { passphrase }: { readonly passphrase: string },
   options: AbortOptions = {},
 ): Promise<Uint8Array> {

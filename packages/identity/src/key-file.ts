@@ -8,6 +8,7 @@
  */
 import { createCipheriv, createDecipheriv, createHash } from 'node:crypto'
 import type { AbortOptions, Random } from '@mycelium/interface'
+import { createSystemRandom } from '@mycelium/interface/system'
 import { KEY_BYTES } from './constants.ts'
 import { Fields } from './core/fields.ts'
 import {
@@ -64,7 +65,7 @@ export interface OpenedKey extends KeyFileInfo {
  * @throws {RangeError} a length or cost out of bounds
  */
 export async function sealKeyFile(
-  { random }: { readonly random: Random },
+  { random = createSystemRandom() }: { readonly random?: Random },
   { kind, seed, passphrase, costLog2 = COST_LOG2 }: SealKeyInit,
   options: AbortOptions = {},
 ): Promise<Uint8Array> {

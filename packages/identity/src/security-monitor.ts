@@ -1,4 +1,5 @@
-import type { Clock } from '@mycelium/interface'
+import type { Clock, Defaulted } from '@mycelium/interface'
+import { withClock } from '@mycelium/interface/system'
 import type { AuditEntry, AuditSink } from './core/audit-entry.ts'
 import { ALL_SOURCES, SecurityMonitorCore, securityCauseOf } from './core/security-monitor.ts'
 import type { SecurityEvent, SecurityFinding, SecurityMetrics } from './core/security-monitor.ts'
@@ -24,8 +25,8 @@ export interface SecurityMonitor extends AuditSink {
   stop(): void
 }
 
-export function createSecurityMonitor(deps: SecurityMonitorDeps): SecurityMonitor {
-  return new EntryMonitor(deps)
+export function createSecurityMonitor(deps: Defaulted<SecurityMonitorDeps>): SecurityMonitor {
+  return new EntryMonitor(withClock(deps))
 }
 
 class EntryMonitor implements SecurityMonitor {

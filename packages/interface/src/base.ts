@@ -31,6 +31,9 @@ export interface Random {
   /** An independent stream; the same name from the same parent gives the same stream. */
   fork(name: string): Random
 }
+/** Dependencies as a factory takes them: without `clock` or `random`, it uses the system's. */
+export type Defaulted<Deps> = Omit<Deps, 'clock' | 'random'> &
+  Partial<Pick<Deps, keyof Deps & ('clock' | 'random')>>
 export interface Logger {
   log(level: 'trace' | 'debug' | 'info' | 'warn' | 'error', event: string, fields?: object): void
 }

@@ -1,10 +1,18 @@
+/**
+ * The clocks and the random source of the machine: what factories take where they are given none.
+ *
+ * @packageDocumentation
+ */
 import { randomBytes, randomInt } from 'node:crypto'
-import type { Clock, Random } from './base.ts'
+import { uptime } from 'node:os'
+import type { Clock, MonotonicMs, Random } from './base.ts'
 
 /** Longest wait of `setTimeout`; a longer one would fire at once. */
 const TIMEOUT_MS_MAX: number = 2 ** 31 - 1
 /** Of `randomInt`, and of the contract. */
 const BOUND_MAX: number = 2 ** 32
+/** Linux tells its uptime in hundredths of a second. */
+const UPTIME_STEP_MS = 10
 
 /**
  * Time by `performance.now()`, for programs without another {@link Clock}. It stands still while
@@ -12,7 +20,32 @@ const BOUND_MAX: number = 2 ** 32
  * Timers keep the process alive until they are cancelled.
  */
 export function createSystemClock(): Clock {
-  const now = (): number => performance.now()
+  return createClockOver(() => performance.now())
+}
+
+/**
+ * Time since the machine started, its sleep included: a lease must run out meanwhile. On Linux it
+ * is at most 20 ms behind CLOCK_BOOTTIME, without native code.
+ *
+ * @param uptimeSeconds - asked at most once in a millisecond, for it reads a file
+ */
+export function createUptimeClock(uptimeSeconds: () => number = uptime): Clock {
+  let offsetMs = -Infinity
+  let askedAt: number | undefined
+  return createClockOver(() => {
+    // The wall clock moves in a sleep.
+    const unixMs = Date.now()
+    if (unixMs !== askedAt) {
+      askedAt = unixMs
+      const foundMs = uptimeSeconds() * 1_000 - performance.now()
+      if (foundMs > offsetMs + UPTIME_STEP_MS) offsetMs = foundMs
+    }
+    return performance.now() + offsetMs
+  })
+}
+
+/** A clock with the timers of Node, whose time is told by `now`. */
+export function createClockOver(now: () => MonotonicMs): Clock {
   return {
     now,
     unixMs: () => Date.now(),
@@ -43,4 +76,24 @@ export function createSystemRandom(): Random {
     fork: () => random,
   }
   return random
+}
+
+type WithClock<Deps> = Deps & { readonly clock: Clock }
+type WithClockAndRandom<Deps> = WithClock<Deps> & { readonly random: Random }
+
+/** `deps` itself where it has a clock, else a copy with one. */
+export function withClock<Deps extends { readonly clock?: Clock }>(
+  deps: Deps,
+  createClock: () => Clock = createSystemClock,
+): WithClock<Deps> {
+  return deps.clock === undefined ? { ...deps, clock: createClock() } : (deps as WithClock<Deps>)
+}
+
+/** As {@link withClock}, and with a random source. */
+export function withClockAndRandom<
+  Deps extends { readonly clock?: Clock; readonly random?: Random },
+>(deps: Deps, createClock?: () => Clock): WithClockAndRandom<Deps> {
+  const timed = withClock(deps, createClock)
+  if (timed.random !== undefined) return timed as WithClockAndRandom<Deps>
+  return { ...timed, random: createSystemRandom() }
 }

@@ -1,5 +1,11 @@
-import { createSystemClock, createSystemRandom } from '../src/system.ts'
+import { uptime } from 'node:os'
 import { describe, expect, it } from 'vitest'
+import {
+  createSystemClock,
+  createSystemRandom,
+  createUptimeClock,
+  withClockAndRandom,
+} from '../src/system.ts'
 
 describe('the clock of the system', () => {
   const clock = createSystemClock()
@@ -46,4 +52,36 @@ describe('chance of the system', () => {
   it.each([0, -1, 1.5, 2 ** 32 + 1, Number.NaN])('refuses the bound %d', (bound) => {
     expect(() => random.below(bound)).toThrow(RangeError)
   })
+})
+
+describe('the clock of the uptime', () => {
+  it('counts from the start of the machine', () => {
+    const beforeMs = uptime() * 1_000
+    expect(createUptimeClock().now()).toBeGreaterThanOrEqual(beforeMs)
+  })
+
+  it('counts a sleep, and never goes back', async () => {
+    let seconds = 5
+    let asked = 0
+    const clock = createUptimeClock(() => {
+      asked++
+      return seconds
+    })
+    clock.now()
+    seconds = 3_600
+    await expect.poll(() => clock.now()).toBeGreaterThanOrEqual(3_600_000)
+    seconds = 5
+    asked = 0
+    while (asked === 0) expect(clock.now()).toBeGreaterThanOrEqual(3_600_000)
+  })
+})
+
+it('dependencies keep what they have, and get what they lack', () => {
+  const given = { clock: createSystemClock(), random: createSystemRandom() }
+  expect(withClockAndRandom(given)).toBe(given)
+  expect(withClockAndRandom({ clock: given.clock }).clock).toBe(given.clock)
+  expect(withClockAndRandom({ random: given.random }).random).toBe(given.random)
+  const { clock, random } = withClockAndRandom({}, () => given.clock)
+  expect(clock).toBe(given.clock)
+  expect(random.bytes(3)).toHaveLength(3)
 })

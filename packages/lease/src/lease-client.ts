@@ -4,11 +4,13 @@ import type { Duplex } from 'node:stream'
 import type {
   AbortOptions,
   Clock,
+  Defaulted,
   FencingLeases,
   LeaseInit,
   LeaseView,
   NodeId,
 } from '@mycelium/interface'
+import { createUptimeClock, withClock } from '@mycelium/interface/system'
 import {
   LEASE_NAME_BYTES_MAX,
   LEASE_NODE_BYTES_MAX,
@@ -41,13 +43,13 @@ const ANY_NAME = 'any'
 export const REQUESTS_MAX = 256
 
 export interface LeaseClientOverDeps {
-  /** CLOCK_BOOTTIME. */
+  /** Must go on while the machine sleeps. @default `createUptimeClock()` */
   readonly clock: Clock
   readonly link: LeaseLinkFactory
 }
 
 export interface LeaseClientDeps {
-  /** CLOCK_BOOTTIME. */
+  /** Must go on while the machine sleeps. @default `createUptimeClock()` */
   readonly clock: Clock
   /**
    * Begins a connection; the stream says `connect` when it stands.
@@ -106,8 +108,11 @@ export interface LeaseClient extends FencingLeases, AsyncDisposable {
  *
  * @throws {RangeError} `self`, `socketPath` or a time is out of range
  */
-export function createLeaseClient(deps: LeaseClientDeps, init: LeaseClientInit): LeaseClient {
-  const { clock, connect = (to: string) => connectSocket(to) } = deps
+export function createLeaseClient(
+  deps: Defaulted<LeaseClientDeps>,
+  init: LeaseClientInit,
+): LeaseClient {
+  const { clock, connect = (to: string) => connectSocket(to) } = withClock(deps, createUptimeClock)
   const path = socketPathOf(init.socketPath)
   const link: LeaseLinkFactory = (handlers) => new UnixLink(clock, () => connect(path), handlers)
   return new LinkedLeaseClient({ clock, link }, init)
@@ -119,10 +124,10 @@ export function createLeaseClient(deps: LeaseClientDeps, init: LeaseClientInit):
  * @throws {RangeError} `self` or a time is out of range
  */
 export function createLeaseClientOver(
-  deps: LeaseClientOverDeps,
+  deps: Defaulted<LeaseClientOverDeps>,
   init: LeaseClientOverInit,
 ): LeaseClient {
-  return new LinkedLeaseClient(deps, init)
+  return new LinkedLeaseClient(withClock(deps, createUptimeClock), init)
 }
 
 /** What may be asked any number of times: again whenever the connection comes back. */

@@ -3,7 +3,8 @@ import { createServer } from 'node:net'
 import type { Server, Socket } from 'node:net'
 import { join } from 'node:path'
 import { lockFolder } from '@mycelium/disk'
-import type { Clock, Logger, Startable } from '@mycelium/interface'
+import type { Clock, Defaulted, Logger, Startable } from '@mycelium/interface'
+import { createUptimeClock, withClock } from '@mycelium/interface/system'
 import { DurableGate } from './core/durable-gate.ts'
 import type { OutwardEffect } from './core/durable-gate.ts'
 import { LeaseTable } from './core/lease-table.ts'
@@ -20,7 +21,7 @@ export const CONNECTIONS_MAX = 256
 export const GATED_MAX = 4096
 
 export interface LeaseServerDeps {
-  /** CLOCK_BOOTTIME. */
+  /** Must go on while the machine sleeps. @default `createUptimeClock()` */
   readonly clock: Clock
   readonly logger?: Logger
 }
@@ -42,8 +43,11 @@ export interface LeaseServer extends Startable {
  *
  * @throws {RangeError} the socket's path is too long for a unix socket
  */
-export function createLeaseServer(deps: LeaseServerDeps, init: LeaseServerInit): LeaseServer {
-  return new UnixLeaseServer(deps, init)
+export function createLeaseServer(
+  deps: Defaulted<LeaseServerDeps>,
+  init: LeaseServerInit,
+): LeaseServer {
+  return new UnixLeaseServer(withClock(deps, createUptimeClock), init)
 }
 
 /** Whose a key of the table is. */

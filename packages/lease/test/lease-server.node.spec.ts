@@ -5,7 +5,7 @@ import { once } from 'node:events'
 import { appendFileSync, mkdtempSync, rmSync, statSync, writeFileSync } from 'node:fs'
 import { connect } from 'node:net'
 import type { Socket } from 'node:net'
-import { tmpdir } from 'node:os'
+import { tmpdir, uptime } from 'node:os'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import type { NodeId } from '@mycelium/interface'
@@ -376,4 +376,14 @@ describe('a client', () => {
     })
     assert.ok(await seen)
   })
+})
+
+test('without a clock a lease counts in the uptime, which goes on in sleep', async () => {
+  const beforeMs = uptime() * 1_000
+  await using server = createLeaseServer({}, { folder })
+  await server.start()
+  const init = { self: 'ann' as NodeId, unavailableAfterMs: UNAVAILABLE_AFTER_MS }
+  await using client = createLeaseClient({}, { ...init, socketPath: socketPath() })
+  const lease = await client.acquire('name', { ttlMs: TTL_MS_LONG, record: empty })
+  assert.ok(lease.validUntil > beforeMs)
 })

@@ -1,6 +1,7 @@
 /** The shell of a member: time, disk and network around a {@link RaftDriver}. */
-import type { AbortOptions, Logger, NodeId } from '@mycelium/interface'
+import type { AbortOptions, Defaulted, Logger, NodeId } from '@mycelium/interface'
 import { TypedTarget } from '@mycelium/interface/events'
+import { withClockAndRandom } from '@mycelium/interface/system'
 import { RaftDriver } from './core/driver.ts'
 import type { DriverPorts, DriverState, ProposalOutcome, ReadOutcome } from './core/driver-ports.ts'
 import { type RaftStatus, RawNode } from './core/raw-node.ts'
@@ -26,10 +27,13 @@ const NOBODY: DriverState = { role: 'follower', leader: undefined, term: 0 }
 
 /** @throws {RangeError} something in `init` is out of its range */
 export function createRaftMember<Result>(
-  deps: RaftMemberDeps<Result>,
+  deps: Defaulted<RaftMemberDeps<Result>>,
   init: RaftMemberInit,
 ): RaftMember<Result> {
-  return new Member(deps, resolveMemberInit(init, deps.transport.messageBytesMax))
+  return new Member(
+    withClockAndRandom(deps),
+    resolveMemberInit(init, deps.transport.messageBytesMax),
+  )
 }
 
 type Action<Result> = (driver: RaftDriver<Result>, now: number) => void

@@ -4,13 +4,15 @@
  *
  * @packageDocumentation
  */
-import type { Clock, CodedError } from '@mycelium/interface'
+import type { Clock, CodedError, Defaulted } from '@mycelium/interface'
+import { createClockOver, withClock } from '@mycelium/interface/system'
+import { loadAddon } from './addon.ts'
 import type { RamBackup, RamBackupDeps, RamBackupInit } from './backup-types.ts'
 import { BackupReplica } from './backup.ts'
 import type { RamPrimary, RamPrimaryDeps, RamPrimaryInit } from './primary-types.ts'
 import { PrimaryReplicator } from './primary.ts'
 import type { AdoptInit, Region, RegionInit } from './region-types.ts'
-import { BoottimeClock, makeRegion, mapRegion } from './region.ts'
+import { makeRegion, mapRegion } from './region.ts'
 
 export { shimPath } from './shim.ts'
 export type { TrackerTierName } from './addon.ts'
@@ -96,15 +98,19 @@ export function adoptRegion(init: AdoptInit): Region {
 
 /** The machine's CLOCK_BOOTTIME, which goes on in suspend. @throws `ERR_RAM_NO_ADDON` */
 export function createBoottimeClock(): Clock {
-  return new BoottimeClock()
+  const addon = loadAddon()
+  return createClockOver(() => addon.boottimeMs())
 }
 
 /**
  * Makes the sending side. `start` opens the tracker and copies the region once, while the writer
  * runs; it rejects with `ERR_RAM_MEMORY` if the writer's memory cannot be tracked.
  */
-export function createPrimary(deps: RamPrimaryDeps, init: RamPrimaryInit = {}): RamPrimary {
-  return new PrimaryReplicator(deps, init)
+export function createPrimary(
+  deps: Defaulted<RamPrimaryDeps>,
+  init: RamPrimaryInit = {},
+): RamPrimary {
+  return new PrimaryReplicator(withClock(deps), init)
 }
 
 /** Makes the receiving side. @throws {AddonMissingError} `ERR_RAM_NO_ADDON` */

@@ -1,4 +1,3 @@
-import type { Clock, MonotonicMs, UnixMs } from '@mycelium/interface'
 import { loadAddon, type NativeMemory } from './addon.ts'
 import { PAGE_BYTES, REGION_BYTES_MAX } from './constants.ts'
 import { RamClosedError } from './errors.ts'
@@ -79,41 +78,4 @@ export function nativeOf(region: Region): NativeMemory {
     throw new TypeError('region must come from createRegion or adoptRegion')
   }
   return region.native
-}
-
-/** setTimeout fires at once above this. */
-const TIMEOUT_MS_MAX = 2 ** 31 - 1
-
-/** CLOCK_BOOTTIME of the native addon. */
-export class BoottimeClock implements Clock {
-  readonly #now: () => MonotonicMs
-
-  constructor() {
-    const addon = loadAddon()
-    this.#now = () => addon.boottimeMs()
-  }
-
-  now(): MonotonicMs {
-    return this.#now()
-  }
-
-  unixMs(): UnixMs {
-    return Date.now()
-  }
-
-  schedule(at: MonotonicMs, callback: () => void): () => void {
-    let timer: NodeJS.Timeout | undefined
-    const arm = (): void => {
-      // Rounded up, and asked again: timers count whole milliseconds and may fire early.
-      const delayMs = Math.min(Math.max(Math.ceil(at - this.#now()), 0), TIMEOUT_MS_MAX)
-      timer = setTimeout(() => {
-        if (this.#now() < at) arm()
-        else callback()
-      }, delayMs)
-    }
-    arm()
-    return () => {
-      clearTimeout(timer)
-    }
-  }
 }

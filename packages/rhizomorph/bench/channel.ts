@@ -8,8 +8,7 @@ import { connect, createServer } from 'node:net'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
-import type { Clock, NodeId } from '@mycelium/interface'
-import { createSystemRandom } from '@mycelium/identity'
+import type { NodeId } from '@mycelium/interface'
 import { createUnixChannels } from '../src/unix-channels.ts'
 
 const MESSAGE_BYTES = 1024 * 1024
@@ -17,18 +16,8 @@ const MESSAGES = 1_024
 const SAMPLES = 7
 const RECEIVER = 'receiver' as NodeId
 
-const clock: Clock = {
-  now: () => performance.now(),
-  unixMs: () => Date.now(),
-  schedule: (at, callback) => {
-    const timer = setTimeout(callback, Math.max(1, Math.ceil(at - performance.now())))
-    return () => clearTimeout(timer)
-  },
-}
-const deps = { clock, random: createSystemRandom() }
-
 async function sendByChannel(folder: string): Promise<void> {
-  const channels = createUnixChannels(deps, { local: 'sender' as NodeId, folder })
+  const channels = createUnixChannels({}, { local: 'sender' as NodeId, folder })
   const channel = await channels.open(RECEIVER, 'bench')
   const message = Buffer.alloc(MESSAGE_BYTES, 7)
   for (let count = 0; count < MESSAGES; count++) {
@@ -64,7 +53,7 @@ function startSender(folder: string, how: keyof typeof SENDERS): void {
 }
 
 async function measureChannel(folder: string): Promise<number> {
-  await using channels = createUnixChannels(deps, { local: RECEIVER, folder })
+  await using channels = createUnixChannels({}, { local: RECEIVER, folder })
   await channels.start()
   const accepted = channels.accept('')
   startSender(folder, '--send-by-channel')

@@ -5,6 +5,7 @@ import {
   BulkRefusedError,
   BulkUnreachableError,
   type Clock,
+  type Defaulted,
   type Logger,
   type MessageTransport,
   type NodeId,
@@ -12,6 +13,7 @@ import {
   type Startable,
   TransportRefusedError,
 } from '@mycelium/interface'
+import { withClockAndRandom } from '@mycelium/interface/system'
 import { ChannelAcceptor } from './channel-acceptor.ts'
 import { type ChannelConfig, type ChannelInit, resolveChannelConfig } from './channel-config.ts'
 import type { ChannelPath } from './channel-links.ts'
@@ -123,8 +125,11 @@ export interface NodeChannels extends BulkChannelProvider, Startable {
  *
  * @throws {RangeError} a bound is out of its range
  */
-export function createNodeChannels(deps: NodeChannelsDeps, init: NodeChannelsInit): NodeChannels {
-  return new IntroducedChannels(deps, init)
+export function createNodeChannels(
+  deps: Defaulted<NodeChannelsDeps>,
+  init: NodeChannelsInit,
+): NodeChannels {
+  return new IntroducedChannels(withClockAndRandom(deps), init)
 }
 
 class IntroducedChannels implements NodeChannels {

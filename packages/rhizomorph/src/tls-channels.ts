@@ -5,11 +5,13 @@ import type {
   AbortOptions,
   BulkChannelProvider,
   Clock,
+  Defaulted,
   NodeId,
   Random,
   Startable,
 } from '@mycelium/interface'
 import { BulkRefusedError, BulkUnreachableError } from '@mycelium/interface'
+import { withClockAndRandom } from '@mycelium/interface/system'
 import { ChannelAcceptor, GREETING_MAX, SESSIONS_MAX } from './channel-acceptor.ts'
 import { type ChannelConfig, type ChannelInit, resolveChannelConfig } from './channel-config.ts'
 import type { ChannelPath } from './channel-links.ts'
@@ -92,8 +94,11 @@ export interface TlsChannels extends BulkChannelProvider, Startable {
  * @throws {TypeError} a fingerprint is malformed or belongs to two nodes
  * @throws {RangeError} a bound is out of its range
  */
-export function createTlsChannels(deps: TlsChannelsDeps, init: TlsChannelsInit): TlsChannels {
-  return new PinnedTls(deps, init)
+export function createTlsChannels(
+  deps: Defaulted<TlsChannelsDeps>,
+  init: TlsChannelsInit,
+): TlsChannels {
+  return new PinnedTls(withClockAndRandom(deps), init)
 }
 
 class PinnedTls implements TlsChannels {

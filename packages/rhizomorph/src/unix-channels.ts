@@ -5,10 +5,12 @@ import type {
   AbortOptions,
   BulkChannelProvider,
   Clock,
+  Defaulted,
   NodeId,
   Random,
   Startable,
 } from '@mycelium/interface'
+import { withClockAndRandom } from '@mycelium/interface/system'
 import { ChannelAcceptor } from './channel-acceptor.ts'
 import { type ChannelConfig, type ChannelInit, resolveChannelConfig } from './channel-config.ts'
 import { openChannel } from './channel-opener.ts'
@@ -49,8 +51,11 @@ export interface UnixChannels extends BulkChannelProvider, Startable {
  * @throws {TypeError} `init.local` cannot be a file name
  * @throws {RangeError} the socket's path would be too long, or a bound is out of its range
  */
-export function createUnixChannels(deps: UnixChannelsDeps, init: UnixChannelsInit): UnixChannels {
-  return new SocketFolder(deps, init)
+export function createUnixChannels(
+  deps: Defaulted<UnixChannelsDeps>,
+  init: UnixChannelsInit,
+): UnixChannels {
+  return new SocketFolder(withClockAndRandom(deps), init)
 }
 
 class SocketFolder implements UnixChannels {

@@ -4,6 +4,7 @@
  */
 import { decodeEnvelope, decodeFact, nodeIdOf } from '@mycelium/identity'
 import { KeyValueDeniedError, type KeyValueState } from '@mycelium/interface'
+import type { Defaulted } from '@mycelium/interface'
 import { FACTS_PREFIX } from './constants.ts'
 import { Mirror, type MirrorDeps } from './mirror.ts'
 import { factKey } from './write-policy.ts'
@@ -23,13 +24,13 @@ export interface FactsMirrorDeps extends MirrorDeps {
 
 /** Brings facts from the state here, and from here to the state. */
 export class FactsMirror implements AsyncDisposable {
-  readonly #deps: FactsMirrorDeps
+  readonly #deps: Defaulted<FactsMirrorDeps>
   readonly #mirror: Mirror
   readonly #stored = new Set<string>()
   readonly #stopped = new AbortController()
   #writing: Promise<void> = Promise.resolve()
 
-  constructor(deps: FactsMirrorDeps) {
+  constructor(deps: Defaulted<FactsMirrorDeps>) {
     this.#deps = deps
     this.#mirror = new Mirror(deps, {
       prefix: FACTS_PREFIX,

@@ -3,6 +3,7 @@ import { rename, rm } from 'node:fs/promises'
 import { join } from 'node:path'
 import { lockFolder, makeFolders, syncFolder } from '@mycelium/disk'
 import type { NodeId, Random, Revision } from '@mycelium/interface'
+import { createSystemRandom } from '@mycelium/interface/system'
 import { type Entry, openDiskLog } from '@mycelium/raft'
 import { GENERATION_MAX } from './constants.ts'
 import { PrimaryState } from './core/primary-state.ts'
@@ -30,7 +31,7 @@ const START = { term: 1, index: 1 } as const
  * @throws {PrimaryExistsError} `ERR_SPORES_EXISTS` the folder holds one already
  */
 export async function foundGroup(
-  deps: { readonly random: Random },
+  deps: { readonly random?: Random },
   { folder, self }: FoundInit,
 ): Promise<GroupName> {
   return await alone(folder, async () => {
@@ -52,7 +53,7 @@ export async function foundGroup(
  * @throws {RangeError} there is no higher generation
  */
 export async function restoreGroup(
-  deps: { readonly random: Random },
+  deps: { readonly random?: Random },
   init: FoundInit & { readonly state: Uint8Array; readonly generation: number },
 ): Promise<{ readonly group: GroupName; readonly revision: Revision }> {
   const { folder, self, state: data, generation } = init
@@ -116,7 +117,7 @@ async function alone<T>(folder: string, work: () => Promise<T>): Promise<T> {
 
 /** Whole or not at all: made beside, then given its name. */
 async function begin(
-  { random }: { readonly random: Random },
+  { random = createSystemRandom() }: { readonly random?: Random },
   init: FoundInit & {
     readonly generation: number
     readonly data: Uint8Array

@@ -1,6 +1,7 @@
 /** What stands under a prefix of a shared state, kept up to date here. */
 import {
   type Clock,
+  type Defaulted,
   type KeyRange,
   keyRangeAfter,
   type KeyValue,
@@ -8,6 +9,7 @@ import {
   type Logger,
   type Revision,
 } from '@mycelium/interface'
+import { withClock } from '@mycelium/interface/system'
 import { MIRROR_RETRY_MS } from './constants.ts'
 
 export interface MirrorDeps {
@@ -35,8 +37,8 @@ export class Mirror implements AsyncDisposable {
   readonly #running: Promise<void>
   readonly #read = Promise.withResolvers<void>()
 
-  constructor(deps: MirrorDeps, init: MirrorInit) {
-    this.#deps = deps
+  constructor(deps: Defaulted<MirrorDeps>, init: MirrorInit) {
+    this.#deps = withClock(deps)
     this.#init = init
     this.#running = this.#run()
   }

@@ -4,6 +4,7 @@ import { makeFolders } from '@mycelium/disk'
 import {
   type AbortOptions,
   type Clock,
+  type Defaulted,
   KeyValueClosedError,
   type KeyValueState,
   KeyValueUnavailableError,
@@ -13,6 +14,7 @@ import {
   type Random,
   type Startable,
 } from '@mycelium/interface'
+import { createUptimeClock, withClockAndRandom } from '@mycelium/interface/system'
 import {
   type DiskLog,
   LogBehindError,
@@ -45,6 +47,7 @@ import { LeaseLoop } from './lease-loop.ts'
 import { decodeAnswers, decodeRequests, encodeAnswers, encodeRequests } from './wire.ts'
 
 export interface PrimaryDeps {
+  /** Must go on while the machine sleeps. @default `createUptimeClock()` */
   readonly clock: Clock
   readonly random: Random
   readonly logger: Logger
@@ -123,8 +126,8 @@ export interface Primary extends Startable {
   capture(): Promise<Iterable<Uint8Array>>
 }
 
-export function createPrimary(deps: PrimaryDeps, init: PrimaryInit = {}): Primary {
-  return new NodePrimary(deps, init)
+export function createPrimary(deps: Defaulted<PrimaryDeps>, init: PrimaryInit = {}): Primary {
+  return new NodePrimary(withClockAndRandom(deps, createUptimeClock), init)
 }
 
 class NodePrimary implements Primary {

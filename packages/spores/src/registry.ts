@@ -13,12 +13,14 @@ import {
 import type {
   AbortOptions,
   Clock,
+  Defaulted,
   KeyValue,
   KeyValueState,
   Logger,
   NodeId,
   UnixMs,
 } from '@mycelium/interface'
+import { withClock } from '@mycelium/interface/system'
 import {
   NODES_PREFIX,
   RECORD_BYTES_MAX,
@@ -93,8 +95,8 @@ export class Registry implements AsyncDisposable {
   readonly #mirrors: readonly Mirror[]
   #lastAt: UnixMs = 0
 
-  constructor(deps: RegistryDeps, init: RegistryInit) {
-    this.#deps = deps
+  constructor(deps: Defaulted<RegistryDeps>, init: RegistryInit) {
+    this.#deps = withClock(deps)
     this.#init = init
     this.#mirrors = [
       new Mirror(deps, {

@@ -1,5 +1,6 @@
-import type { AbortOptions, BulkChannel, Clock, NodeId } from '@mycelium/interface'
+import type { AbortOptions, BulkChannel, Clock, Defaulted, NodeId } from '@mycelium/interface'
 import { TypedTarget } from '@mycelium/interface/events'
+import { withClock } from '@mycelium/interface/system'
 import { checkRange } from './check-range.ts'
 import { CAPABILITIES_MAX, FRAME_OVERHEAD_BYTES, TIMEOUT_MS_MAX } from './constants.ts'
 import { DispatchCore } from './core/dispatch.ts'
@@ -99,10 +100,10 @@ const DEADLINE_MS_MAX = 86_400_000
 
 /** @throws {RangeError} a value of `init` is out of bounds */
 export function createTaskDispatcher(
-  deps: TaskDispatcherDeps,
+  deps: Defaulted<TaskDispatcherDeps> = {},
   init: TaskDispatcherInit = {},
 ): TaskDispatcher {
-  return new ChannelDispatcher(deps, resolveDispatcherConfig(init))
+  return new ChannelDispatcher(withClock(deps), resolveDispatcherConfig(init))
 }
 
 interface PendingTask extends PromiseWithResolvers<TaskClaim> {

@@ -1,5 +1,6 @@
-import type { AbortOptions, Clock } from '@mycelium/interface'
+import type { AbortOptions, Clock, Defaulted } from '@mycelium/interface'
 import { TypedTarget } from '@mycelium/interface/events'
+import { withClock } from '@mycelium/interface/system'
 import { COMPILED_MODULES_MAX, REASON_CHARS_MAX } from './constants.ts'
 import { ModuleShelf } from './core/module-shelf.ts'
 import {
@@ -68,8 +69,11 @@ interface Job extends PromiseWithResolvers<Uint8Array> {
 }
 
 /** @throws {RangeError} a value of `init` is out of bounds */
-export function createTaskRunner(deps: TaskRunnerDeps, init: TaskRunnerInit = {}): TaskRunner {
-  return new ThreadRunner(deps, resolveRunnerConfig(init))
+export function createTaskRunner(
+  deps: Defaulted<TaskRunnerDeps> = {},
+  init: TaskRunnerInit = {},
+): TaskRunner {
+  return new ThreadRunner(withClock(deps), resolveRunnerConfig(init))
 }
 
 class ThreadRunner extends TypedTarget<TaskRunnerEvents> implements TaskRunner {

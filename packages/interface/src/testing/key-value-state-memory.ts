@@ -1,5 +1,6 @@
-import type { Clock, Revision } from '../base.ts'
+import type { Clock, Defaulted, Revision } from '../base.ts'
 import type { KeyValueState } from '../key-value-state.ts'
+import { createSystemClock } from '../system.ts'
 import { MemoryKeyValueGroup } from './key-value-memory-group.ts'
 import { MemoryKeyValueLink } from './key-value-memory-link.ts'
 import { MemoryKeyValueState } from './key-value-memory-state.ts'
@@ -50,7 +51,7 @@ const REVISIONS_DEFAULT = 10_000
  * @throws {RangeError} `clientsCount` or `revisionsMax` is not a positive integer
  */
 export function createMemoryKeyValueStates(
-  { clock }: MemoryKeyValueStatesDeps,
+  { clock = createSystemClock() }: Defaulted<MemoryKeyValueStatesDeps>,
   init: MemoryKeyValueStatesInit = {},
 ): MemoryKeyValueStates {
   const { clientsCount = CLIENTS_DEFAULT, revisionsMax = REVISIONS_DEFAULT } = init

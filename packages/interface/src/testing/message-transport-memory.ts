@@ -1,7 +1,8 @@
-import type { AbortOptions, Bytes, Clock, NodeId } from '../base.ts'
+import type { AbortOptions, Bytes, Clock, Defaulted, NodeId } from '../base.ts'
 import { TransportLostError, TransportRefusedError, TransportUnreachableError } from '../errors.ts'
 import type { MessageTransport, MessageTransportEvents } from '../message-transport.ts'
 import { TypedTarget } from '../events.ts'
+import { createSystemClock } from '../system.ts'
 
 export interface MemoryTransportsDeps {
   /** For the limit of requests without a signal. */
@@ -46,7 +47,7 @@ const CODE = /^[A-Z][A-Z0-9_]{0,63}$/
  * @throws {RangeError} a name comes twice
  */
 export function createMemoryTransports(
-  { clock }: MemoryTransportsDeps,
+  { clock = createSystemClock() }: Defaulted<MemoryTransportsDeps>,
   names: readonly NodeId[],
   init: MemoryTransportsInit = {},
 ): MemoryTransports {

@@ -1,5 +1,5 @@
-import { generateKeyPairSync, randomBytes } from 'node:crypto'
-import type { NodeId, Random } from '@mycelium/interface'
+import { generateKeyPairSync } from 'node:crypto'
+import type { NodeId } from '@mycelium/interface'
 import { createMemoryTransports, type MemoryTransports } from '@mycelium/interface/testing'
 import { createNodeChannels, type NodeChannels, type NodeChannelsInit } from '../node-channels.ts'
 import { certifyNodeKey, SEED_BYTES } from '../self-signed-certificate.ts'
@@ -7,13 +7,6 @@ import { Cable } from './cable.ts'
 import { JumpingClock } from './jumping-clock.ts'
 
 const HOST = '127.0.0.1'
-
-/** For tests: nothing is repeated. */
-const random: Random = {
-  bytes: (size) => Uint8Array.from(randomBytes(size)),
-  below: (bound) => Math.floor(Math.random() * bound),
-  fork: () => random,
-}
 
 /** One node of a {@link MemberNet}. */
 export interface NetMember {
@@ -62,7 +55,7 @@ export class MemberNet implements AsyncDisposable {
       hosts: [HOST],
       relays: [],
       channels: createNodeChannels(
-        { clock: this.clock, random, transport, trust },
+        { clock: this.clock, transport, trust },
         {
           credentials: certifyNodeKey('member', seed),
           listen: { hosts: [HOST], port: 0 },

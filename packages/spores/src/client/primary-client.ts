@@ -1,8 +1,9 @@
 import {
   type AbortOptions,
-  KeyValueLeaseNotFoundError,
+  type Defaulted,
   type KeyRange,
   type KeyValue,
+  KeyValueLeaseNotFoundError,
   KeyValueUnavailableError,
   RANGE_LIMIT_DEFAULT,
   type RangePage,
@@ -13,6 +14,7 @@ import {
   type WatchBatch,
   type WatchOptions,
 } from '@mycelium/interface'
+import { withClockAndRandom } from '@mycelium/interface/system'
 import { MEMBER_NAME_BYTES_MAX, POLLS_UNDER_WAY, WATCHES_MAX } from '../constants.ts'
 import type { Operation, OperationResult, PrimaryAnswer, PrimaryRequest } from '../core/model.ts'
 import {
@@ -48,10 +50,10 @@ const PART_HEAD_BYTES = 24
  * @throws {RangeError} an option is out of range
  */
 export function createPrimaryClient(
-  deps: PrimaryClientDeps,
+  deps: Defaulted<PrimaryClientDeps>,
   init: PrimaryClientInit = {},
 ): PrimaryClient {
-  return new GroupClient(deps, init)
+  return new GroupClient(withClockAndRandom(deps), init)
 }
 
 type RangeRequest = Extract<PrimaryRequest, { readonly type: 'range' }>

@@ -1,11 +1,12 @@
-import type { Clock, Random } from '@mycelium/interface'
+import type { Clock, Defaulted, Random } from '@mycelium/interface'
+import { createUptimeClock, withClockAndRandom } from '@mycelium/interface/system'
 import { createLeaseClientOver, type LeaseClient } from '@mycelium/lease'
 import type { LeaseLoop } from '../lease-loop.ts'
 import { LeaderLink } from './leader-link.ts'
 import type { LeaderSource, LeaseTransport } from './ports.ts'
 
 export interface PrimaryLeasesDeps {
-  /** CLOCK_BOOTTIME. */
+  /** Must go on while the machine sleeps. @default `createUptimeClock()` */
   readonly clock: Clock
   readonly random: Random
   /** One client of leases for each: a member takes those of one node for one. */
@@ -32,10 +33,10 @@ export type PrimaryLeases = LeaseClient
 
 /** @throws {RangeError} an option is out of range */
 export function createPrimaryLeases(
-  deps: PrimaryLeasesDeps,
+  deps: Defaulted<PrimaryLeasesDeps>,
   init: PrimaryLeasesInit = {},
 ): PrimaryLeases {
-  const { clock, random, transport, leaders, loop } = deps
+  const { clock, random, transport, leaders, loop } = withClockAndRandom(deps, createUptimeClock)
   const link = { clock, random: random.fork('link'), transport, leaders, loop }
   return createLeaseClientOver(
     { clock, link: (handlers) => new LeaderLink(link, handlers) },
