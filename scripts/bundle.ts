@@ -4,8 +4,8 @@
  */
 import { createHash } from 'node:crypto'
 import { renameSync, writeFileSync } from 'node:fs'
-import { join } from 'node:path'
-import { build, type BuildOptions, type OutputChunk } from 'rolldown'
+import { basename, join } from 'node:path'
+import { build, type BuildOptions, type OutputChunk, type Plugin } from 'rolldown'
 import { parseSync } from 'rolldown/utils'
 import {
   DLOPEN_NAME,
@@ -20,6 +20,29 @@ import { root } from './system.ts'
 const sources = join(root, 'packages/node/src')
 const dist = join(root, 'packages/node/dist')
 const target = 'node22.18'
+
+/**
+ * Of a part before it is minified. To parse one, V8 takes ten times its text from `malloc`, which
+ * keeps it: 7 MB of a daemon with libp2p in one part. Less: more calls cross between parts.
+ */
+const SLICE_BYTES = 300_000
+
+/** Modules of a large part that run one after the other. */
+interface Slice {
+  readonly name: string
+  readonly moduleIds: string[]
+  /** The slice that runs before it. */
+  readonly after: string | undefined
+}
+
+/** As CommonJS it would run in the slice that imports it, later than those that count on it. */
+const polyfillInPlace: Plugin = {
+  name: 'polyfill-in-place',
+  transform: {
+    filter: { id: /\/node_modules\/reflect-metadata\// },
+    handler: (code) => ({ code: `${code}\nexport {}`, map: null }),
+  },
+}
 
 const common: BuildOptions = {
   cwd: root,
@@ -40,10 +63,13 @@ function withGivenImport({ fileName, code }: OutputChunk): string {
   )
 }
 
-async function bundleParts(): Promise<string> {
+async function split(slices: readonly Slice[]): Promise<readonly OutputChunk[]> {
+  const partOf = new Map(slices.flatMap(({ name, moduleIds }) => moduleIds.map((id) => [id, name])))
   const { output } = await build({
     ...common,
     input: join(sources, 'cli.ts'),
+    preserveEntrySignatures: 'allow-extension',
+    plugins: [polyfillInPlace],
     external: ['bufferutil', 'utf-8-validate'],
     transform: { target, define: { 'import.meta.url': URL_NAME, 'process.dlopen': DLOPEN_NAME } },
     output: {
@@ -53,6 +79,14 @@ async function bundleParts(): Promise<string> {
       format: 'cjs',
       strict: true,
       chunkFileNames: '[name].js',
+      codeSplitting: {
+        includeDependenciesRecursively: false,
+        groups: [{ name: (id) => partOf.get(id) }],
+      },
+      intro: (chunk) => {
+        const after = slices.find(({ name }) => name === chunk.name)?.after
+        return after === undefined ? '' : `require('./${after}.js');`
+      },
       // One character beyond Latin-1 doubles the memory that the text of its part takes.
       minify: { compress: true, mangle: true, codegen: { asciiOnly: true } },
       comments: false,
@@ -60,7 +94,54 @@ async function bundleParts(): Promise<string> {
       sourcemap: 'hidden',
     },
   })
-  const chunks = output.filter((file) => file.type === 'chunk')
+  return output.filter((file) => file.type === 'chunk')
+}
+
+/** None of a small part. @param uncut - modules with which no slice may begin */
+function cut(chunk: OutputChunk, uncut: ReadonlySet<string>): readonly Slice[] {
+  const slices: Slice[] = []
+  let bytes = Infinity
+  for (const id of chunk.moduleIds) {
+    if (bytes > SLICE_BYTES) {
+      const name = `${basename(chunk.fileName, '.js')}-${slices.length}`
+      if (!uncut.has(id)) slices.push({ name, moduleIds: [], after: slices.at(-1)?.name })
+      bytes = 0
+    }
+    slices.at(-1)?.moduleIds.push(id)
+    bytes += chunk.modules[id]?.renderedLength ?? 0
+  }
+  return slices.length > 1 ? slices : []
+}
+
+/** Whether a slice before it needs it: the cut goes through a circle of imports. */
+function isNeededEarlier(
+  slice: Slice,
+  slices: readonly Slice[],
+  chunks: readonly OutputChunk[],
+): boolean {
+  const index = slices.indexOf(slice)
+  const first = slices.findLastIndex(({ after }, at) => at <= index && after === undefined)
+  const earlier = slices.slice(first, index).map(({ name }) => name)
+  return chunks.some(
+    ({ name, imports }) => earlier.includes(name) && imports.includes(`${slice.name}.js`),
+  )
+}
+
+/** Each round that fails takes a cut back. */
+async function splitSmall(): Promise<readonly OutputChunk[]> {
+  const whole = await split([])
+  const uncut = new Set<string>()
+  for (;;) {
+    const slices = whole.flatMap((chunk) => cut(chunk, uncut))
+    const chunks = await split(slices)
+    const bad = slices.filter((slice) => isNeededEarlier(slice, slices, chunks))
+    if (bad.length === 0) return chunks
+    for (const id of bad.flatMap(({ moduleIds }) => moduleIds)) uncut.add(id)
+  }
+}
+
+async function bundleParts(): Promise<string> {
+  const chunks = await splitSmall()
   const parts = new Map(chunks.map((chunk) => [chunk.fileName, withGivenImport(chunk)]))
   const hash = createHash('sha256').update(JSON.stringify([...parts]))
   return writePack(parts, hash.digest('hex').slice(0, 16))

@@ -1,0 +1,15 @@
+import { spawnSync } from 'node:child_process'
+import { fileURLToPath } from 'node:url'
+import { expect, it } from 'vitest'
+
+const PROGRAM = fileURLToPath(new URL('programs/hot-function.ts', import.meta.url))
+
+it('V8 optimises nothing at first, and what was hot before when the process is busy', () => {
+  const args = ['--allow-natives-syntax', '--no-concurrent-recompilation', PROGRAM]
+  // Coverage changes what is optimised.
+  const options = { encoding: 'utf8', env: { NODE_V8_COVERAGE: '' }, timeout: 60_000 } as const
+  expect(spawnSync(process.execPath, args, options)).toMatchObject({
+    stdout: 'at first: false\nbusy: true\n',
+    stderr: '',
+  })
+}, 70_000)
