@@ -2,7 +2,7 @@
 const layers = [
   ['interface'],
   ['disk', 'simulator'],
-  ['identity', 'raft', 'lease', 'images', 'volume'],
+  ['identity', 'raft', 'lease', 'images', 'places', 'volume'],
   ['fabric'],
   ['rhizomorph'],
   ['ram', 'spores', 'tasks', 'endpoints', 'gateway', 'nbd'],

@@ -10,6 +10,7 @@ const libraries = [
   'raft',
   'lease',
   'images',
+  'places',
   'volume',
   'fabric',
   'rhizomorph',

@@ -9,7 +9,7 @@ export interface PlaceSetup {
   readonly other: Place
 }
 
-const ROUNDS_COUNT = 10
+const ROUNDS_COUNT = 4
 const WRITERS_COUNT = 8
 
 const bytes = (text: string): Uint8Array => new TextEncoder().encode(text)

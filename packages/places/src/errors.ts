@@ -1,0 +1,20 @@
+import { KnownError } from '@mycelium/interface'
+
+export type PlaceFlaw = 'not-shared' | 'two-winners' | 'wrong-content'
+
+const WORDS: Readonly<Record<PlaceFlaw, string>> = {
+  'not-shared': 'one machine does not see what another has put there',
+  'two-winners': 'it let two writers create the same name',
+  'wrong-content': 'it does not give back what the winner of a name has written',
+}
+
+/** The race has shown that a place cannot decide between two machines. */
+export class PlaceUnfitError extends KnownError<typeof PlaceUnfitError> {
+  static readonly kind = { name: 'PlaceUnfitError', code: 'ERR_PLACE_UNFIT' } as const
+  readonly flaw: PlaceFlaw
+
+  constructor(flaw: PlaceFlaw, options?: ErrorOptions) {
+    super(`the place cannot decide between machines: ${WORDS[flaw]}`, options)
+    this.flaw = flaw
+  }
+}

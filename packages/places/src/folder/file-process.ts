@@ -1,0 +1,89 @@
+import { spawn } from 'node:child_process'
+import type { ChildProcess } from 'node:child_process'
+
+/** Functions of `node:fs`, and `head`: the first bytes of a file. */
+interface Calls {
+  open(path: string, flags: number): number
+  close(descriptor: number): void
+  fstat(descriptor: number): { readonly mode: number }
+  fsync(descriptor: number): void
+  mkdir(path: string, mode: number): void
+  readlink(path: string): string
+  rename(from: string, to: string): void
+  rm(path: string, options: { recursive: boolean; force: true }): void
+  writeFile(path: string, data: Uint8Array, options: { mode: number; flush: true }): void
+  head(path: string, bytesMax: number): Uint8Array
+}
+
+/**
+ * Text, because a bundle has no file beside it and a bundler rewrites functions. It kills itself
+ * when its parent is gone: an exit would wait for the threads.
+ */
+const PROGRAM = `// touches the folder of a place
+const fs = require('node:fs')
+const head = (path, bytesMax, done) =>
+  fs.createReadStream(path, { end: bytesMax - 1 }).toArray()
+    .then((parts) => done(null, Buffer.concat(parts)), done)
+const end = () => process.kill(process.pid, 'SIGKILL')
+process.umask(0)
+process.on('disconnect', end).on('uncaughtException', end).on('message', ([id, name, args]) => {
+  const call = name === 'head' ? head : fs[name]
+  call(...args, (error, value) => process.send([id, error && String(error.code), value]))
+})`
+
+/** Calls to the file system in another process: a dead mount holds a thread, and Node has four. */
+export class FileProcess {
+  readonly #child: ChildProcess
+  readonly #waiting = new Map<number, PromiseWithResolvers<unknown>>()
+  #lastId = 0
+  #end: Error | undefined
+
+  constructor() {
+    this.#child = spawn(process.execPath, ['--eval', PROGRAM], {
+      cwd: '/',
+      env: { UV_THREADPOOL_SIZE: '16' },
+      stdio: ['ignore', 'ignore', 'ignore', 'ipc'],
+      serialization: 'advanced',
+    })
+    this.#child.on('error', (error) => this.kill(error))
+    this.#child.on('exit', () => this.kill())
+    this.#child.on('message', (message) => {
+      const [id, code, value] = message as [number, string | null | undefined, unknown]
+      const waiting = this.#waiting.get(id)
+      this.#waiting.delete(id)
+      if (code) waiting?.reject(Object.assign(new Error(code), { code }))
+      else waiting?.resolve(value)
+    })
+    this.#child.unref()
+    this.#child.channel?.unref()
+  }
+
+  get takesCalls(): boolean {
+    return this.#end === undefined
+  }
+
+  get exists(): boolean {
+    const { pid, exitCode, signalCode } = this.#child
+    return pid !== undefined && exitCode === null && signalCode === null
+  }
+
+  /** Rejects with an error that has the `code` of the system. */
+  async call<Name extends keyof Calls>(
+    name: Name,
+    ...args: Parameters<Calls[Name]>
+  ): Promise<ReturnType<Calls[Name]>> {
+    if (this.#end !== undefined) throw this.#end
+    const waiting = Promise.withResolvers<unknown>()
+    this.#waiting.set(++this.#lastId, waiting)
+    if (this.#child.connected) this.#child.send([this.#lastId, name, args])
+    return (await waiting.promise) as ReturnType<Calls[Name]>
+  }
+
+  kill(cause?: Error): void {
+    if (this.#end !== undefined) return
+    this.#end = new Error(`the process that touches it has ended`, { cause })
+    if (this.exists) this.#child.kill('SIGKILL')
+    for (const { reject } of this.#waiting.values()) reject(this.#end)
+    this.#waiting.clear()
+  }
+}

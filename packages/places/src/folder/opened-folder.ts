@@ -1,0 +1,120 @@
+import { constants } from 'node:fs'
+import { PLACE_FILE_BYTES_MAX } from '@mycelium/interface'
+import { CONTENT, createdFile, createdFolder, unfinishedName } from '../layout.ts'
+import type { FileProcess } from './file-process.ts'
+
+/** A folder that stays the same whatever is mounted, unmounted or renamed meanwhile. */
+export class OpenedFolder {
+  readonly #files: FileProcess
+  readonly #descriptor: number
+  /** Stands for `openat`, which Node lacks. */
+  readonly #path: string
+
+  private constructor(files: FileProcess, descriptor: number) {
+    this.#files = files
+    this.#descriptor = descriptor
+    this.#path = `/proc/self/fd/${descriptor}`
+  }
+
+  static async during<T>(
+    files: FileProcess,
+    path: string,
+    use: (folder: OpenedFolder) => Promise<T>,
+  ): Promise<T> {
+    const descriptor = await files.call('open', path, constants.O_RDONLY | constants.O_DIRECTORY)
+    try {
+      return await use(new OpenedFolder(files, descriptor))
+    } finally {
+      await files.call('close', descriptor)
+    }
+  }
+
+  within<T>(path: string, use: (folder: OpenedFolder) => Promise<T>): Promise<T> {
+    return OpenedFolder.during(this.#files, this.#at(path), use)
+  }
+
+  /** As {@link within}, and makes what is missing. */
+  async making<T>(names: readonly string[], use: (folder: OpenedFolder) => Promise<T>): Promise<T> {
+    const [name, ...rest] = names
+    if (name === undefined) return use(this)
+    await this.#files.call('mkdir', this.#at(name), await this.#mode()).catch(unless('EEXIST'))
+    await this.#sync()
+    return this.within(name, (folder) => folder.making(rest, use))
+  }
+
+  realPath(): Promise<string> {
+    return this.#files.call('readlink', this.#path)
+  }
+
+  async read(path: string): Promise<Uint8Array | undefined> {
+    const data = await this.#files
+      .call('head', this.#at(path), PLACE_FILE_BYTES_MAX + 1)
+      .catch(unless('ENOENT'))
+    if (data === undefined || data.length <= PLACE_FILE_BYTES_MAX) return data
+    throw new Error(`${path} has more than ${PLACE_FILE_BYTES_MAX} bytes`)
+  }
+
+  async create(name: string, data: Uint8Array): Promise<boolean> {
+    const unfinished = unfinishedName()
+    let hasWon = true
+    try {
+      const mode = await this.#mode()
+      await this.#files.call('mkdir', this.#at(unfinished), mode)
+      await this.#put(`${unfinished}/${CONTENT}`, data, mode)
+      await this.within(unfinished, (folder) => folder.#sync())
+      await this.#files.call('rename', this.#at(unfinished), this.#at(createdFolder(name)))
+    } catch (error) {
+      await this.#discard(unfinished)
+      // File systems differ in how they say that the name is taken; a full one does not get there.
+      if ((await this.read(createdFile(name))) === undefined) throw error
+      hasWon = false
+    }
+    await this.#sync() // the loser too: the winner may have died before it
+    return hasWon
+  }
+
+  async write(name: string, data: Uint8Array): Promise<void> {
+    const unfinished = unfinishedName()
+    try {
+      await this.#put(unfinished, data, await this.#mode())
+      await this.#files.call('rename', this.#at(unfinished), this.#at(name))
+    } catch (error) {
+      await this.#discard(unfinished)
+      throw error
+    }
+    await this.#sync()
+  }
+
+  async remove(path: string): Promise<void> {
+    await this.#discard(createdFolder(path))
+    await this.#files.call('rm', this.#at(path), { recursive: false, force: true })
+  }
+
+  #discard(path: string): Promise<void> {
+    return this.#files.call('rm', this.#at(path), { recursive: true, force: true })
+  }
+
+  #put(path: string, data: Uint8Array, mode: number): Promise<void> {
+    return this.#files.call('writeFile', this.#at(path), data, { mode: mode & 0o666, flush: true })
+  }
+
+  /** What is made is as open as its folder: the other machine may come as another user. */
+  async #mode(): Promise<number> {
+    return (await this.#files.call('fstat', this.#descriptor)).mode & 0o777
+  }
+
+  /** Some file systems of the network cannot, and leave that to their server. */
+  async #sync(): Promise<void> {
+    await this.#files.call('fsync', this.#descriptor).catch(unless('EINVAL', 'ENOTSUP'))
+  }
+
+  #at(path: string): string {
+    return `${this.#path}/${path}`
+  }
+}
+
+function unless(...codes: readonly string[]): (error: NodeJS.ErrnoException) => undefined {
+  return (error) => {
+    if (!codes.includes(error.code ?? '')) throw error
+  }
+}

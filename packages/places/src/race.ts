@@ -1,0 +1,106 @@
+import { randomBytes } from 'node:crypto'
+import { setTimeout as delay } from 'node:timers/promises'
+import type { AbortOptions, Place } from '@mycelium/interface'
+import { RACE_LANES_COUNT, RACE_NAMES_DEFAULT, RACE_WRITERS_COUNT } from './constants.ts'
+import { PlaceUnfitError } from './errors.ts'
+import { isSame } from './known-files.ts'
+
+export interface PlaceRaceOptions extends AbortOptions {
+  /** @default 50 */
+  readonly namesCount?: number
+}
+
+export interface PlaceProof {
+  readonly namesCount: number
+  /** Who tried each name at once. */
+  readonly writersCount: number
+}
+
+type View = Pick<Place, 'create' | 'read' | 'remove'>
+
+/**
+ * Lets machines race for names at the top of a place, and removes them again. A place that passes
+ * is the same for all, and let one win each time; a flaw that is rare enough can pass.
+ *
+ * @param views - the place as each machine has opened it; calls may be passed on over a network
+ * @throws {PlaceUnfitError} and whatever a view throws
+ */
+export async function provePlace(
+  views: readonly Pick<Place, 'create' | 'read' | 'remove'>[],
+  options: PlaceRaceOptions = {},
+): Promise<PlaceProof> {
+  const { namesCount = RACE_NAMES_DEFAULT, ...abort } = options
+  if (views.length === 0) throw new RangeError('views must not be empty')
+  if (!Number.isSafeInteger(namesCount) || namesCount < 1) {
+    throw new RangeError(`namesCount must be an integer of at least 1, got ${namesCount}`)
+  }
+  let readsMs: readonly number[] = []
+  for (const view of views) {
+    readsMs = await withName([view], (path) => show({ views, path, abort }, view))
+  }
+  for (let first = 0; first < namesCount; first += RACE_LANES_COUNT) {
+    const length = Math.min(RACE_LANES_COUNT, namesCount - first)
+    const rounds = Array.from({ length }, (_, at) => first + at)
+    await allOf(rounds, (round) => {
+      // Who is nearer would always be first: it waits, from nothing up to its whole lead.
+      const waitsMs = readsMs.map((ms) => ((Math.max(...readsMs) - ms) * round) / namesCount)
+      return withName(views, (path) => race({ views, path, abort }, waitsMs))
+    })
+  }
+  return { namesCount, writersCount: views.length * RACE_WRITERS_COUNT }
+}
+
+interface Round {
+  readonly views: readonly View[]
+  readonly path: string
+  readonly abort: AbortOptions
+}
+
+async function withName<T>(owners: readonly View[], use: (path: string) => Promise<T>): Promise<T> {
+  const path = `race-${randomBytes(12).toString('hex')}`
+  try {
+    return await use(path)
+  } finally {
+    // A log-in that may not delete is fit all the same, and another failure is the one to tell.
+    await Promise.allSettled(owners.map((view) => view.remove(path)))
+  }
+}
+
+/** One creates, all read. Gives how long each read took. */
+async function show({ views, path, abort }: Round, owner: View): Promise<number[]> {
+  const data = randomBytes(16)
+  await owner.create(path, data, abort)
+  if (!isSame(data, await owner.read(path, abort))) throw new PlaceUnfitError('wrong-content')
+  const begun = performance.now()
+  return allOf(views, async (view) => {
+    if (!isSame(data, await view.read(path, abort))) throw new PlaceUnfitError('not-shared')
+    return performance.now() - begun
+  })
+}
+
+async function race({ views, path, abort }: Round, waitsMs: readonly number[]): Promise<void> {
+  const byView = await allOf(views, async (view, at) => {
+    await delay(waitsMs[at])
+    const contents = Array.from({ length: RACE_WRITERS_COUNT }, () => randomBytes(16))
+    return allOf(contents, async (data) => ({ data, hasWon: await view.create(path, data, abort) }))
+  })
+  const writers = byView.flat()
+  const winners = writers.filter(({ hasWon }) => hasWon)
+  if (winners.length > 1) throw new PlaceUnfitError('two-winners')
+  const found = await allOf(views, (view) => view.read(path, abort))
+  // A winner whose answer was lost is told `false` when the request is repeated.
+  const possible = winners.length > 0 ? winners : writers
+  if (!possible.some(({ data }) => found.every((one) => isSame(data, one)))) {
+    throw new PlaceUnfitError('wrong-content')
+  }
+}
+
+/** Fails only when all have ended, so that nothing is created after its name was removed. */
+async function allOf<T, R>(
+  items: readonly T[],
+  work: (item: T, at: number) => Promise<R>,
+): Promise<R[]> {
+  const all = items.map(work)
+  await Promise.allSettled(all)
+  return Promise.all(all)
+}

@@ -1,0 +1,116 @@
+import http from 'node:http'
+import https from 'node:https'
+import {
+  PLACE_FILE_BYTES_MAX,
+  PlaceDeniedError,
+  PlaceFullError,
+  PlaceUnavailableError,
+} from '@mycelium/interface'
+import { CONNECTIONS_MAX, TRIES_MAX } from '../constants.ts'
+import { isOwnHost } from '../own-host.ts'
+
+/** Below the 5 s after which Apache and Node close an idle connection. */
+const IDLE_MS = 4_000
+
+export interface WebAddress {
+  readonly url: string
+  readonly base: string
+}
+
+export interface Question {
+  readonly method: string
+  /** Below the base. */
+  readonly path: string
+  readonly headers?: Readonly<Record<string, string>>
+  readonly body?: Uint8Array
+}
+
+export interface Answer {
+  readonly status: number
+  readonly body: Buffer
+}
+
+export function isDone({ status }: Answer): boolean {
+  return status === 200 || status === 201 || status === 204
+}
+
+/** Requests to one origin. No redirect, no proxy: a log-in goes nowhere else. */
+export class Server {
+  readonly #address: WebAddress
+  readonly #protocol: typeof http | typeof https
+  readonly #agent: http.Agent
+
+  constructor(address: WebAddress) {
+    this.#address = address
+    this.#protocol = address.base.startsWith('https:') ? https : http
+    const options = { keepAlive: true, timeout: IDLE_MS, maxSockets: CONNECTIONS_MAX }
+    this.#agent = new this.#protocol.Agent(options)
+  }
+
+  async ask(question: Question, signal: AbortSignal): Promise<Answer> {
+    const response = await this.#send(question, signal, TRIES_MAX)
+    const parts: Buffer[] = []
+    let bytes = 0
+    for await (const part of response as AsyncIterable<Buffer>) {
+      bytes += part.length
+      if (bytes > PLACE_FILE_BYTES_MAX) {
+        throw new Error(`${question.path} has more than ${PLACE_FILE_BYTES_MAX} bytes`)
+      }
+      parts.push(part)
+    }
+    return { status: response.statusCode ?? 0, body: Buffer.concat(parts) }
+  }
+
+  /** For an answer that was not hoped for. Its text is left out: it may repeat the request. */
+  failure({ status }: Answer, why: string = http.STATUS_CODES[status] ?? 'unknown'): Error {
+    const { url } = this.#address
+    const words = `it answers ${status} (${why})`
+    if (status === 401 || status === 403) return new PlaceDeniedError(url, words)
+    if (status === 507) return new PlaceFullError(url)
+    const advice = status >= 300 && status < 400 ? ': name the address to which it redirects' : ''
+    return new PlaceUnavailableError(url, words + advice)
+  }
+
+  isHere(): Promise<boolean> {
+    return isOwnHost(new URL(this.#address.base).hostname)
+  }
+
+  close(): void {
+    this.#agent.destroy()
+  }
+
+  #send(question: Question, signal: AbortSignal, tries: number): Promise<http.IncomingMessage> {
+    const { method, path, body } = question
+    const headers = { 'user-agent': 'mycelium', 'cache-control': 'no-cache', ...question.headers }
+    return new Promise((resolve, reject) => {
+      signal.throwIfAborted()
+      const options = { method, headers, agent: this.#agent }
+      const request = this.#protocol.request(this.#address.base + path, options)
+      // Not the option `signal`: that stays with the connection, which later calls use too.
+      const abort = (): void => void request.destroy()
+      signal.addEventListener('abort', abort)
+      request.on('close', () => signal.removeEventListener('abort', abort))
+      let isAnswered = false
+      request.on('response', (response) => {
+        isAnswered = true
+        resolve(response)
+      })
+      request.on('error', ({ code = 'no answer' }: NodeJS.ErrnoException) => {
+        if (isAnswered) return
+        // Servers close connections that were idle, and new ones when they are busy.
+        if ((code === 'ECONNRESET' || code === 'EPIPE') && tries > 1)
+          resolve(this.#send(question, signal, tries - 1))
+        // Without its cause: an error of the parser holds what the server sent.
+        else reject(new PlaceUnavailableError(this.#address.url, explained(code)))
+      })
+      request.end(body)
+    })
+  }
+}
+
+function explained(code: string): string {
+  if (/SELF_SIGNED|UNABLE_TO_(?:GET|VERIFY)/.test(code)) {
+    return 'its certificate is not trusted: name the file of its authority in NODE_EXTRA_CA_CERTS'
+  }
+  return code === 'EPROTO' ? 'it speaks no TLS' : `the connection fails (${code})`
+}

@@ -1,0 +1,119 @@
+import { PlaceDeniedError } from '@mycelium/interface'
+import type { PlaceFile } from '@mycelium/interface'
+import { checkKnown } from '../known-files.ts'
+import { CONTENT, createdFile, createdFolder, foldersOf, unfinishedName } from '../layout.ts'
+import type { Backend, PlaceLogin } from '../types.ts'
+import { isDone, Server } from './server.ts'
+import type { Answer, Question, WebAddress } from './server.ts'
+
+/** A folder or a public bucket that a web server shows. */
+export class WebFolder implements Backend {
+  protected readonly address: WebAddress
+  protected readonly server: Server
+  readonly #login: Readonly<Record<string, string>>
+
+  constructor(address: WebAddress, login: PlaceLogin | undefined) {
+    this.address = address
+    this.server = new Server(address)
+    const pair = login && Buffer.from(`${login.user}:${login.password}`).toString('base64')
+    this.#login = pair === undefined ? {} : { authorization: `Basic ${pair}` }
+  }
+
+  async read(path: string, signal: AbortSignal): Promise<Uint8Array | undefined> {
+    return this.readAny([createdFile(path), path], signal)
+  }
+
+  create(_file: PlaceFile, _beside: readonly PlaceFile[], _signal: AbortSignal): Promise<boolean> {
+    return this.#refuse()
+  }
+
+  write(_file: PlaceFile, _signal: AbortSignal): Promise<void> {
+    return this.#refuse()
+  }
+
+  remove(_path: string, _signal: AbortSignal): Promise<void> {
+    return this.#refuse()
+  }
+
+  isServedHere(): Promise<boolean> {
+    return this.server.isHere()
+  }
+
+  close(): void {
+    this.server.close()
+  }
+
+  /** One that is found counts first: a public bucket says 403 of what it does not have. */
+  protected async readAny(
+    paths: readonly string[],
+    signal: AbortSignal,
+  ): Promise<Uint8Array | undefined> {
+    const all = await Promise.all(paths.map((path) => this.ask({ method: 'GET', path }, signal)))
+    const found = all.find(({ status }) => status === 200)
+    const odd = all.find(({ status }) => status !== 404)
+    if (found === undefined && odd !== undefined) throw this.server.failure(odd)
+    return found?.body
+  }
+
+  protected ask(question: Question, signal: AbortSignal): Promise<Answer> {
+    const headers = { ...question.headers, ...this.#login }
+    return this.server.ask({ ...question, headers }, signal)
+  }
+
+  async #refuse(): Promise<never> {
+    throw new PlaceDeniedError(this.address.url, 'HTTP can only be read; WebDAV is davs://')
+  }
+}
+
+/** RFC 4918. A conditional `PUT` would be one request, but Apache lets several win it. */
+export class WebDav extends WebFolder {
+  override async create(
+    { path, data: body }: PlaceFile,
+    beside: readonly PlaceFile[],
+    signal: AbortSignal,
+  ): Promise<boolean> {
+    const read = (known: string) => this.readAny([createdFile(known)], signal)
+    await checkKnown(this.address.url, beside, read)
+    if (beside.length === 0) await this.#makeFolders(path, signal)
+    const unfinished = `${foldersOf(path).at(-1) ?? ''}${unfinishedName()}/`
+    const headers = { destination: `${this.address.base}${createdFolder(path)}/`, overwrite: 'F' }
+    try {
+      await this.#change({ method: 'MKCOL', path: unfinished }, signal)
+      await this.#change({ method: 'PUT', path: unfinished + CONTENT, body }, signal)
+      await this.#change({ method: 'MOVE', path: unfinished, headers }, signal)
+      return true
+    } catch (error) {
+      // Who loses narrowly is not told 412, but whatever the server makes of a failed rename.
+      const [found] = await Promise.all([
+        read(path),
+        this.ask({ method: 'DELETE', path: unfinished }, signal),
+      ])
+      if (found === undefined) throw error
+      return false
+    }
+  }
+
+  override async write({ path, data: body }: PlaceFile, signal: AbortSignal): Promise<void> {
+    await this.#makeFolders(path, signal)
+    await this.#change({ method: 'PUT', path, body }, signal)
+  }
+
+  override async remove(path: string, signal: AbortSignal): Promise<void> {
+    for (const each of [`${createdFolder(path)}/`, path]) {
+      const answer = await this.ask({ method: 'DELETE', path: each }, signal)
+      if (isDone(answer)) return
+      if (answer.status !== 404) throw this.server.failure(answer)
+    }
+  }
+
+  /** Servers differ in how they say that one is there. If it is not, the next request fails. */
+  async #makeFolders(path: string, signal: AbortSignal): Promise<void> {
+    for (const folder of foldersOf(path)) await this.ask({ method: 'MKCOL', path: folder }, signal)
+  }
+
+  async #change(question: Question, signal: AbortSignal): Promise<void> {
+    const answer = await this.ask(question, signal)
+    if (isDone(answer)) return
+    throw this.server.failure(answer, answer.status === 409 ? 'there is no such folder' : undefined)
+  }
+}

@@ -1,0 +1,46 @@
+import { createMemoryPlace } from '@mycelium/interface/testing'
+import { expect, it } from 'vitest'
+import { provePlace } from '../src/index.ts'
+import type { Place } from '../src/index.ts'
+
+const FLAWED: readonly [string, string, (place: Place) => Place['create']][] = [
+  [
+    'looks first and writes then',
+    'two-winners',
+    (place) => async (path, data) => {
+      if ((await place.read(path)) !== undefined) return false
+      return place.write(path, data).then(() => true)
+    },
+  ],
+  [
+    'refuses and replaces all the same',
+    'wrong-content',
+    (place) => (path, data) => place.create(path, data).finally(() => place.write(path, data)),
+  ],
+  ['keeps nothing', 'wrong-content', () => async () => true],
+]
+
+it.each(FLAWED)('refuses a place that %s', async (_, flaw, createAt) => {
+  const files = new Map<string, Uint8Array>()
+  const place = createMemoryPlace({ files })
+  const view = { ...place, create: createAt(place) }
+  await expect(provePlace([view, view])).rejects.toMatchObject({ code: 'ERR_PLACE_UNFIT', flaw })
+  expect(files.size).toBe(0)
+})
+
+it('refuses two places of one name', async () => {
+  const proof = provePlace([createMemoryPlace(), createMemoryPlace()])
+  await expect(proof).rejects.toMatchObject({ flaw: 'not-shared' })
+})
+
+it('takes a place at which nothing may be removed', async () => {
+  const view = { ...createMemoryPlace(), remove: () => Promise.reject(new Error('no right')) }
+  expect(await provePlace([view], { namesCount: 2 })).toEqual({ namesCount: 2, writersCount: 2 })
+})
+
+it('proves nothing by nothing, and can be aborted', async () => {
+  await expect(provePlace([])).rejects.toThrow(RangeError)
+  await expect(provePlace([createMemoryPlace()], { namesCount: 0 })).rejects.toThrow(RangeError)
+  const signal = AbortSignal.abort(new Error('enough'))
+  await expect(provePlace([createMemoryPlace()], { signal })).rejects.toThrow('enough')
+})

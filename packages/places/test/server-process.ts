@@ -1,0 +1,53 @@
+import { spawn } from 'node:child_process'
+import { once } from 'node:events'
+import { mkdtempSync, rmSync } from 'node:fs'
+import { createServer } from 'node:net'
+import type { AddressInfo } from 'node:net'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import type { AsyncDisposableStack } from '@mycelium/interface/disposal'
+import { vi } from 'vitest'
+
+export type Stack = InstanceType<typeof AsyncDisposableStack>
+
+export function scratch(stack: Stack): string {
+  const folder = mkdtempSync(join(tmpdir(), 'places-'))
+  stack.defer(() => rmSync(folder, { recursive: true, force: true }))
+  return folder
+}
+
+/** For servers that cannot choose their own. */
+export async function freePorts(count: number): Promise<number[]> {
+  const servers = Array.from({ length: count }, () => createServer().listen(0, '127.0.0.1'))
+  await Promise.all(servers.map((server) => once(server, 'listening')))
+  const ports = servers.map((server) => (server.address() as AddressInfo).port)
+  await Promise.all(servers.map((server) => server[Symbol.asyncDispose]()))
+  return ports
+}
+
+interface ServerInit {
+  readonly command: readonly string[]
+  readonly folder: string
+  readonly env?: Readonly<Record<string, string>>
+  /** Throws until it serves. */
+  readonly probe: () => unknown
+}
+
+/** A server of one process, which sees no variable of ours and dies with this process. */
+export async function startServer(stack: Stack, init: ServerInit): Promise<void> {
+  const env = { PATH: '/usr/bin:/bin', HOME: init.folder, TMPDIR: init.folder, ...init.env }
+  const args = ['--pdeathsig', 'KILL', ...init.command]
+  const child = spawn('setpriv', args, { cwd: init.folder, env })
+  const ended = once(child, 'exit')
+  stack.defer(async () => {
+    child.kill('SIGKILL')
+    await ended
+  })
+  let said = ''
+  for (const stream of [child.stdout, child.stderr]) {
+    stream.on('data', (part) => (said = `${said}${part}`.slice(-2_000)))
+  }
+  await vi.waitFor(init.probe, { timeout: 60_000, interval: 100 }).catch((cause: unknown) => {
+    throw new Error(`${init.command.join(' ')} does not serve:\n${said}`, { cause })
+  })
+}

@@ -1,0 +1,98 @@
+import type { RequestListener } from 'node:http'
+import { inspect } from 'node:util'
+import { PLACE_FILE_BYTES_MAX } from '@mycelium/interface'
+import { AsyncDisposableStack } from '@mycelium/interface/disposal'
+import { afterAll, describe, expect, it, vi } from 'vitest'
+import { CALLS_MAX, TRIES_MAX } from '../src/constants.ts'
+import { openPlace } from '../src/index.ts'
+import type { PlaceInit } from '../src/index.ts'
+import { login } from './real-servers.ts'
+import { serve } from './stand-ins.ts'
+
+const S3 = 's3://garden?endpoint=http://HOST'
+const data = Uint8Array.of(1)
+const stack = new AsyncDisposableStack()
+afterAll(() => stack.disposeAsync())
+
+async function placeAt(form: string, listener: RequestListener, init: PlaceInit = { login }) {
+  const host = `127.0.0.1:${await serve(stack, listener)}`
+  return stack.use(openPlace(form.replace('HOST', host), init))
+}
+
+describe.each([S3, 'dav://HOST/garden', 'http://HOST/garden'])('%s', (form) => {
+  it('follows no redirect', async () => {
+    const elsewhere = vi.fn<RequestListener>((_, response) => response.end())
+    const location = `http://127.0.0.1:${await serve(stack, elsewhere)}/`
+    const place = await placeAt(form, (_, response) => response.writeHead(307, { location }).end())
+    await expect(place.read('a')).rejects.toThrow('name the address to which it redirects')
+    await expect(place.create('a', data)).rejects.toThrow('place ')
+    expect(elsewhere).not.toHaveBeenCalled()
+  })
+
+  it('shows no log-in, even if the server repeats it', async () => {
+    const words = `${login.user} ${login.password}`
+    const place = await placeAt(form, (_, response) => response.writeHead(403, words).end(words))
+    const error: unknown = await place.read('a').catch((thrown: unknown) => thrown)
+    const shown = inspect([place, error], { depth: 9, showHidden: true })
+    expect(shown).toContain('ERR_PLACE_DENIED')
+    expect(shown).not.toMatch(new RegExp(`${login.user}|${login.password}|Basic`))
+  })
+
+  it('takes no log-in from the environment', async () => {
+    vi.stubEnv('AWS_ACCESS_KEY_ID', 'made-up').stubEnv('AWS_SECRET_ACCESS_KEY', 'made-up')
+    stack.defer(() => void vi.unstubAllEnvs())
+    const place = await placeAt(form, ({ headers }, out) => out.end(headers.authorization), {})
+    expect(await place.read('a')).toHaveLength(0)
+  })
+
+  it('takes neither too much, nor a part, nor silence for a file', async () => {
+    const much = await placeAt(form, (_, out) => out.end(Buffer.alloc(PLACE_FILE_BYTES_MAX + 1)))
+    await expect(much.read('a')).rejects.toThrow('has more than')
+    const part = await placeAt(form, (_, out) => out.write('half', () => out.destroy()))
+    await expect(part.read('a')).rejects.toMatchObject({ code: 'ERR_PLACE_UNAVAILABLE' })
+    const silent = await placeAt(form, (_, out) => out.write('half'), { timeoutMs: 50 })
+    await expect(silent.read('a')).rejects.toThrow('no answer in 0.05 s')
+  })
+})
+
+it.each([
+  [404, 'NoSuchBucket', '404 (NoSuchBucket)'],
+  [404, '', '404 (Not Found)'],
+  [400, 'AuthorizationHeaderMalformed', 'is &region= right?'],
+  [403, 'QuotaExceeded', 'is full'],
+  [507, '', 'is full'],
+])('%i %s is no missing file', async (status, code, words) => {
+  const place = await placeAt(S3, (_, out) => out.writeHead(status).end(`<Code>${code}</Code>`))
+  await expect(place.read('a')).rejects.toThrow(words)
+})
+
+it('a conflict decides nothing, and is tried again a few times', async () => {
+  const answers = [409, 412, ...Array.from({ length: TRIES_MAX }, () => 409)]
+  const place = await placeAt(S3, (_, out) => out.writeHead(answers.shift() ?? 200).end())
+  expect(await place.create('a', data)).toBe(false)
+  await expect(place.create('a', data)).rejects.toMatchObject({ code: 'ERR_PLACE_UNAVAILABLE' })
+  expect(answers).toEqual([])
+})
+
+it('asks again where the server has closed a kept connection', async () => {
+  let count = 0
+  const place = await placeAt(S3, (_, out) => (++count === 2 ? out.destroy() : out.end(data)))
+  expect([await place.read('a'), await place.read('a'), count]).toEqual([data, data, 3])
+})
+
+it('says that a server has no TLS', async () => {
+  const place = await placeAt('davs://HOST', (_, out) => out.end())
+  await expect(place.read('a')).rejects.toThrow('it speaks no TLS')
+})
+
+it('bounds the calls that wait, and ends them by abort and by disposal', async () => {
+  const place = await placeAt(S3, () => {}, { timeoutMs: 100_000 })
+  const caller = new AbortController()
+  const first = place.read('a', caller)
+  const rest = Array.from({ length: CALLS_MAX - 1 }, () => place.read('a').catch(String))
+  await expect(place.read('a')).rejects.toThrow(`${CALLS_MAX} calls wait`)
+  caller.abort(new Error('enough'))
+  await expect(first).rejects.toThrow('enough')
+  await place[Symbol.asyncDispose]()
+  expect([...new Set(await Promise.all(rest))]).toEqual([expect.stringContaining('is closed')])
+})
