@@ -62,10 +62,18 @@ interface Call {
  * Unary calls of gRPC (its `PROTOCOL-HTTP2`) over one connection without TLS, as many at a time as
  * there are callers. Once broken it stays so.
  *
- * Not `node:http2`, for fairness: over that the client needs 3 to 4 times the processor time. etcd
- * then does 690 puts and 780 gets a second, against 1,200 and 3,270 over this, and 1,985 and 5,760
- * for h2load, a client in C (64 callers; medians of 8 alternating runs on 2 processors that about
- * 25 other processes wanted too; on calmer ones this does three quarters of what h2load does).
+ * Not `@grpc/grpc-js`, which cannot make the load: it needs as much processor time as the three
+ * members of etcd together, and etcd would seem half as fast as it is.
+ *
+ * | client         | its processor time: put, get | etcd's: put, get | puts/s | gets/s |
+ * | -------------- | ---------------------------- | ---------------- | ------ | ------ |
+ * | grpc-js 1.14.7 | 224 µs, 224 µs               | 258 µs, 178 µs   | 2,900  | 3,600  |
+ * | this one       | 28 µs, 18 µs                 | 223 µs, 168 µs   | 5,300  | 8,300  |
+ *
+ * (etcd 3.4.23, Node 24, 2 shared processors, 64 callers; medians of 5 alternating runs of 4,000
+ * calls after a warm-up; the same encoded messages, grpc-js without retries and channelz.) Over
+ * plain `node:http2` a client still needs 3 to 4 times the processor time of this one, which does
+ * three quarters of what h2load does, a client in C.
  */
 export class GrpcChannel {
   readonly #authority: string
