@@ -37,7 +37,7 @@ const circlesOfTypes = [
   // and an interface of what they use would repeat the class.
   '^packages/raft/src/core/(?:raft|leader|follower)[.]ts$',
   // Until their types have files of their own.
-  '^packages/(?:node|fabric/sim)/',
+  '^packages/node/',
 ]
 
 export default {

@@ -2,7 +2,6 @@ import assert from 'node:assert/strict'
 import type { NodeId } from '@mycelium/interface'
 import type { World } from '@mycelium/simulator'
 import type { ConnectionName } from '../src/core/links.ts'
-import type { ToyNode } from './toy-node.ts'
 
 /** Milliseconds until a dial into the void, or a ping, is given up: as in the real shell. */
 const DIAL_TIMEOUT_MS = 10_000
@@ -11,10 +10,25 @@ const PING_TIMEOUT_MS = 5_000
 /** Longest time under way: enough that faults hit dials in the middle. */
 export const ONE_WAY_MS_MAX = 150
 
+/** A node, as the network sees it. */
+interface ToyHost {
+  readonly name: NodeId
+  readonly ends: ReadonlyMap<ConnectionName, ToyEnd>
+  readonly isAlive: boolean
+  readonly incarnation: number
+  die(): void
+  accepts(peer: NodeId): boolean
+  dialled(peer: NodeId): void
+  opened(end: ToyEnd): void
+  closed(end: ToyEnd): void
+  pong(end: ToyEnd, roundTripMs: number): void
+  silence(end: ToyEnd): void
+}
+
 /** One end of a connection, as its node sees it. */
 export interface ToyEnd {
   readonly name: ConnectionName
-  readonly node: ToyNode
+  readonly node: ToyHost
   readonly incarnation: number
   readonly peer: NodeId
   readonly isOutbound: boolean
@@ -28,7 +42,7 @@ export interface ToyEnd {
 /** Connections as TCP has them: half open after a power loss or a cut, until somebody asks. */
 export class ToyNet {
   readonly world: World
-  readonly nodes = new Map<NodeId, ToyNode>()
+  readonly nodes = new Map<NodeId, ToyHost>()
   /** Per mille of connections that end for no reason soon after they began. */
   flapPerMille = 0
   #groups: readonly (readonly NodeId[])[] | undefined
@@ -43,7 +57,7 @@ export class ToyNet {
     this.world.coverage.hit(groups === undefined ? 'healed' : 'partition')
   }
 
-  dial(from: ToyNode, to: NodeId): void {
+  dial(from: ToyHost, to: NodeId): void {
     const { incarnation } = from
     const target = this.nodes.get(to)
     assert.ok(target !== undefined)
@@ -62,7 +76,7 @@ export class ToyNet {
     })
   }
 
-  #connect(from: ToyNode, target: ToyNode, incarnation: number, ended: () => void): void {
+  #connect(from: ToyHost, target: ToyHost, incarnation: number, ended: () => void): void {
     const theirs = this.#end(target, from.name, false)
     theirs.isAwaited = true
     // The dialler knows of it later, and may be dead by then, or cut off.
@@ -132,7 +146,7 @@ export class ToyNet {
   }
 
   /** A killed process: its system tells the peers. After a power loss nobody does. */
-  crash(node: ToyNode, { isPowerLoss }: { readonly isPowerLoss: boolean }): void {
+  crash(node: ToyHost, { isPowerLoss }: { readonly isPowerLoss: boolean }): void {
     this.world.coverage.hit(isPowerLoss ? 'power loss' : 'crash')
     const ends = [...node.ends.values()]
     node.die()
@@ -142,7 +156,7 @@ export class ToyNet {
     }
   }
 
-  #end(node: ToyNode, peer: NodeId, isOutbound: boolean): ToyEnd {
+  #end(node: ToyHost, peer: NodeId, isOutbound: boolean): ToyEnd {
     const { incarnation } = node
     const name = this.#nextName++
     const flags = { isOpen: true, isPinged: false, isAwaited: false, other: undefined }

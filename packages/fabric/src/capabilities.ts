@@ -1,6 +1,7 @@
 import { createHash } from 'node:crypto'
 import { access, constants, readFile, statfs } from 'node:fs/promises'
 import { arch, availableParallelism, freemem, release, totalmem } from 'node:os'
+import { createSystemClock } from '@mycelium/interface/system'
 import type { AbortOptions, Clock } from '@mycelium/interface'
 import { FabricCapabilitiesError } from './errors.ts'
 
@@ -45,7 +46,7 @@ const CGROUP = '/sys/fs/cgroup'
  * Rejects with the error of the file system when `folder` is not there.
  */
 export async function measureCapabilities(
-  { clock }: { readonly clock: Clock },
+  { clock = createSystemClock() }: { readonly clock?: Clock },
   { folder, processorMs = PROCESSOR_MS_DEFAULT, signal }: MeasureInit,
 ): Promise<CapabilityRecord> {
   signal?.throwIfAborted()

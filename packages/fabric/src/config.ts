@@ -80,6 +80,12 @@ export interface FabricConfig {
   readonly links: ConnectionTableConfig
 }
 
+/** The part that does not concern the host. */
+export type MeshConfig = Pick<
+  FabricConfig,
+  'privateKey' | 'peers' | 'mayConnect' | 'reconnect' | 'links'
+>
+
 /** @throws {RangeError} a value out of bounds. @throws {TypeError} an address that is none */
 export function resolveConfig(init: FabricInit): FabricConfig {
   if (init.privateKey.type !== 'Ed25519') {

@@ -111,6 +111,11 @@ export class ConnectionTable {
     this.#cancelTimer()
   }
 
+  /** Takes connections again after {@link stop}. */
+  resume(): void {
+    this.#isStopped = false
+  }
+
   #step(input: LinksInput): void {
     if (this.#isStopped) return
     this.#effects.push(...this.#links.step(input, this.#deps.clock.now()))

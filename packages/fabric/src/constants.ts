@@ -111,3 +111,9 @@ export const CLOCK_ASK_TIMEOUT_MS = 5_000
 
 /** A peer whose handshakes fail is asked no more often: to it each time is another failed one. */
 export const CLOCK_ASK_INTERVAL_MS = 15_000
+
+/** Streams of ping and identify on one connection: both ends, old and new connections, at once. */
+export const SERVICE_STREAMS_MAX = 8
+
+/** Of `@libp2p/tls`, which is not loaded for its name; a test holds that they agree. */
+export const TLS_PROTOCOL = '/tls/1.0.0'

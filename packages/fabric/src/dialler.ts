@@ -25,7 +25,7 @@ export class Dialler {
   readonly #core: Reconnect
   readonly #dials = new Map<NodeId, AbortController>()
   readonly #early: ReconnectInput[] = []
-  #state: 'new' | 'running' | 'stopped' = 'new'
+  #isRunning = false
   #cancelTimer = (): void => {}
 
   constructor(deps: DiallerDeps, config: ReconnectConfig) {
@@ -38,21 +38,22 @@ export class Dialler {
   }
 
   start(): void {
-    this.#state = 'running'
+    this.#isRunning = true
     for (const input of this.#early.splice(0)) this.step(input)
+    this.#arm()
   }
 
-  /** Dials under way are aborted; nothing follows. */
+  /** Dials under way are aborted; none follows until the next start. */
   stop(): void {
-    this.#state = 'stopped'
+    this.#isRunning = false
     this.#cancelTimer()
     for (const controller of this.#dials.values()) controller.abort(new Error('stopped'))
   }
 
-  /** Before the start, kept until then. */
+  /** While it does not run, kept until it starts. */
   step(input: ReconnectInput): void {
-    if (this.#state === 'new' && this.#early.length < EARLY_MAX) this.#early.push(input)
-    if (this.#state !== 'running') return
+    if (!this.#isRunning && this.#early.length < EARLY_MAX) this.#early.push(input)
+    if (!this.#isRunning) return
     const now = this.#deps.clock.now()
     for (const effect of this.#core.step(input, now)) this.#carryOut(effect)
     this.#arm()
@@ -87,7 +88,7 @@ export class Dialler {
 
   #arm(): void {
     this.#cancelTimer()
-    if (this.#state !== 'running') return
+    if (!this.#isRunning) return
     const at = this.#core.nextDeadline()
     if (at === undefined) return
     this.#cancelTimer = this.#deps.clock.schedule(at, () => this.step({ type: 'tick' }))

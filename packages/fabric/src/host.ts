@@ -1,10 +1,9 @@
 import { circuitRelayServer, circuitRelayTransport } from '@libp2p/circuit-relay-v2'
 import { identify, type Identify } from '@libp2p/identify'
 import type { ConnectionGater, Libp2p, PeerId, ServiceMap } from '@libp2p/interface'
-import { mdns } from '@libp2p/mdns'
 import { ping, type Ping } from '@libp2p/ping'
 import { tcp } from '@libp2p/tcp'
-import { PROTOCOL as TLS_PROTOCOL, tls } from '@libp2p/tls'
+import { yamux } from '@libp2p/yamux'
 import type { NodeId } from '@mycelium/interface'
 import { createLibp2p, type Libp2pOptions } from 'libp2p'
 import {
@@ -14,47 +13,43 @@ import {
   DIALS_MAX,
   INBOUND_PER_SECOND_MAX,
   PENDING_INBOUND_MAX,
+  SERVICE_STREAMS_MAX,
 } from './constants.ts'
 import type { FabricConfig } from './config.ts'
+import { lazyTls } from './lazy-tls.ts'
+import type { MeshHost } from './mesh-host.ts'
 import { safeYamux } from './muxer.ts'
 
 /** One address that swallows packets must not take the time of the others. */
 const ADDRESS_DIAL_TIMEOUT_MS = 4_000
 
-/** Streams of ping and identify on one connection: both ends, old and new connections, at once. */
-export const SERVICE_STREAMS_MAX = 8
-
 /** Reservations of a relay: as many members as may live behind one. */
 const RELAY_RESERVATIONS_MAX = 128
 
 /** Services that every fabric has. */
-export interface FabricServices extends ServiceMap {
+interface FabricServices extends ServiceMap {
   identify: Identify
   ping: Ping
-}
-
-export interface HostDeps {
-  readonly mayConnect: (peer: NodeId) => boolean
-  /** Told the protocol of a connection encrypter that begins with libp2p's TLS. */
-  readonly usesTls: (protocol: string) => void
 }
 
 /** The libp2p host of a fabric, not started. */
 export async function createHost(
   config: FabricConfig,
-  { mayConnect, usesTls }: HostDeps,
-): Promise<Libp2p<FabricServices>> {
+  mayConnect: (peer: NodeId) => boolean,
+): Promise<{ readonly host: Libp2p; readonly meshHost: MeshHost }> {
+  const { connectionEncrypters = [lazyTls()], mdns } = config
+  const encryptions: string[] = []
   const options: Libp2pOptions<FabricServices> = {
     start: false,
     privateKey: config.privateKey,
     addresses: { listen: [...config.listen], announce: [...config.announce] },
     transports: [tcp(), circuitRelayTransport()],
-    connectionEncrypters: (config.connectionEncrypters ?? [tls()]).map((create) => (components) => {
+    connectionEncrypters: connectionEncrypters.map((create) => (components) => {
       const encrypter = create(components)
-      if (encrypter.protocol.endsWith(TLS_PROTOCOL)) usesTls(encrypter.protocol)
+      encryptions.push(encrypter.protocol)
       return encrypter
     }),
-    streamMuxers: [safeYamux()],
+    streamMuxers: [() => safeYamux(yamux()())],
     connectionGater: createGater(mayConnect),
     connectionManager: {
       maxConnections: CONNECTIONS_MAX,
@@ -69,7 +64,7 @@ export async function createHost(
     },
     // The fabric has heartbeats of its own.
     connectionMonitor: { enabled: false },
-    peerDiscovery: config.mdns === undefined ? [] : [mdns(config.mdns)],
+    peerDiscovery: mdns === undefined ? [] : [(await import('@libp2p/mdns')).mdns(mdns)],
     services: {
       identify: identify({
         maxInboundStreams: SERVICE_STREAMS_MAX,
@@ -88,7 +83,22 @@ export async function createHost(
       ...config.services,
     },
   }
-  return await createLibp2p(options)
+  const host = await createLibp2p(options)
+  return { host, meshHost: meshHostOf(host, encryptions) }
+}
+
+function meshHostOf(host: Libp2p<FabricServices>, encryptions: readonly string[]): MeshHost {
+  return {
+    events: host,
+    encryptions,
+    addresses: () => host.getMultiaddrs(),
+    connections: () => host.getConnections(),
+    // It has no encrypters but those that the fabric was given as proofs.
+    isProven: () => true,
+    handle: (...handler) => host.handle(...handler),
+    dial: (_, addresses, signal) => host.dial(addresses, { signal }),
+    identify: (connection) => host.services.identify.identify(connection),
+  }
 }
 
 /** Asks at every stage: a revocation may come at any moment of a handshake. */

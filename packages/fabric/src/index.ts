@@ -4,7 +4,10 @@
  * @packageDocumentation
  */
 export { createFabric } from './fabric.ts'
-export type { Fabric, FabricDeps, FabricEvents, PeerView } from './fabric.ts'
+export { fabric } from './service.ts'
+export type { FabricComponents, FabricServiceInit } from './service.ts'
+export { lazyTls } from './lazy-tls.ts'
+export type { Fabric, FabricDeps, FabricEvents, FabricService, PeerView } from './types.ts'
 export type { FabricInit, KnownPeer } from './config.ts'
 export type { PeerClock } from './peer-clocks.ts'
 export type { TwinsFound } from './twins.ts'
@@ -14,7 +17,7 @@ export { measureCapabilities, parseCapabilities } from './capabilities.ts'
 export type { CapabilityRecord, MeasureInit } from './capabilities.ts'
 export { NODE_PRESETS } from './node-type.ts'
 export type { NodePreset } from './node-type.ts'
-export { createSystemClock, createSystemRandom } from '@mycelium/identity'
+export { createSystemClock, createSystemRandom } from '@mycelium/interface/system'
 export {
   FabricCapabilitiesError,
   FabricFrameError,

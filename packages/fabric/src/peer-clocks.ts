@@ -3,7 +3,6 @@ import type { AbortOptions, Clock, MonotonicMs, NodeId, UnixMs } from '@mycelium
 import type { KnownPeer } from './config.ts'
 import { ADDRESSES_MAX, CLOCK_ASK_INTERVAL_MS, CLOCK_ASK_TIMEOUT_MS } from './constants.ts'
 import { Deadline } from './deadline.ts'
-import { readTlsTime } from './tls-time.ts'
 
 /** How the time of day of a peer differs from ours. For people: nothing is decided by it. */
 export interface PeerClock {
@@ -24,7 +23,7 @@ export class PeerClocks {
   tlsProtocol: string | undefined
   readonly #clock: Clock
   readonly #readings = new Map<NodeId, Reading>()
-  readonly #stopped = new AbortController()
+  #stopped = new AbortController()
 
   constructor(clock: Clock) {
     this.#clock = clock
@@ -71,9 +70,14 @@ export class PeerClocks {
     this.#stopped.abort()
   }
 
+  resume(): void {
+    if (this.#stopped.signal.aborted) this.#stopped = new AbortController()
+  }
+
   async #timeOf(known: KnownPeer, options: AbortOptions): Promise<UnixMs | undefined> {
     const protocol = this.tlsProtocol
     if (protocol === undefined) return undefined
+    const { readTlsTime } = await import('./tls-time.ts')
     using deadline = new Deadline(this.#clock, CLOCK_ASK_TIMEOUT_MS)
     const answered = new AbortController()
     const ends = [deadline, answered, this.#stopped, options]

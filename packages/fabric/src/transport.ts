@@ -10,6 +10,7 @@ import {
   type Random,
   TransportLostError,
   TransportUnreachableError,
+  type TypedEvents,
 } from '@mycelium/interface'
 import { TypedTarget } from '@mycelium/interface/events'
 import { REQUEST_LIMIT_MS, STREAM_OPEN_TIMEOUT_MS } from './constants.ts'
@@ -18,7 +19,7 @@ import { type Handler, Lane, type LaneConfig, lengthOf, partsOf } from './lane.t
 import { encodeFrame, FrameReader } from './wire.ts'
 
 /** A {@link MessageTransport} of a fabric, that also tells which version a peer speaks. */
-export interface FabricTransport extends MessageTransport {
+export interface FabricTransport extends MessageTransport, TypedEvents<MessageTransportEvents> {
   /** Protocol ids, newest first. */
   readonly protocols: readonly string[]
   /** `<major>.<minor>` agreed with the peer; known once something was sent to it. */

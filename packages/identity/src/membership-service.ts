@@ -97,6 +97,8 @@ export class Libp2pMembershipService implements MembershipService {
   constructor(deps: MembershipServiceDeps, components: MembershipComponents) {
     this.#deps = deps
     this.#components = components
+    // libp2p's `serviceCapabilities`, for services that must not run without this one.
+    Object.assign(this, { [Symbol.for('@libp2p/service-capabilities')]: [MEMBERSHIP_PROTOCOL] })
   }
 
   readonly [Symbol.toStringTag] = '@mycelium/identity'

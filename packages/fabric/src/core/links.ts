@@ -19,7 +19,8 @@ export interface LinksConfig {
   readonly heartbeatMs: number
   readonly missesMax: number
   readonly roundTripsMax: number
-  readonly lingerMs: number
+  /** Until a connection that is not used is closed. `undefined`: it stays while it answers. */
+  readonly lingerMs: number | undefined
   readonly connectionsPerPeerMax: number
 }
 
@@ -254,10 +255,11 @@ class LinksCore implements Links {
     if (entry.used === link) {
       entry.roundTrips = [...entry.roundTrips, roundTripMs].slice(-this.#config.roundTripsMax)
     }
+    const { lingerMs } = this.#config
     // One side decides, or each might close the connection that the other keeps.
-    if (this.self > entry.peer) return
+    if (lingerMs === undefined || this.self > entry.peer) return
     for (const other of entry.links.values()) {
-      if (other !== entry.used) other.closeAt ??= now + this.#config.lingerMs
+      if (other !== entry.used) other.closeAt ??= now + lingerMs
     }
   }
 

@@ -7,6 +7,7 @@ import {
   createSystemRandom,
   type Fabric,
   type FabricInit,
+  type FabricService,
 } from '../../src/index.ts'
 
 const LOOPBACK = ['/ip4/127.0.0.1/tcp/0']
@@ -65,18 +66,21 @@ export async function newFabric(
 }
 
 /** Each knows the addresses of all. */
-export function introduce(fabrics: readonly Fabric[]): void {
+export function introduce(fabrics: readonly FabricService[]): void {
   for (const one of fabrics) {
     for (const other of fabrics) one.learn(other.nodeId, other.addresses)
   }
 }
 
-export function isUp(one: Fabric, peer: NodeId): boolean {
+export function isUp(one: FabricService, peer: NodeId): boolean {
   return one.peers.some((view) => view.peer === peer)
 }
 
 /** Resolves when `holds`, which is asked at each event of any of them. */
-export async function whenever(fabrics: readonly Fabric[], holds: () => boolean): Promise<void> {
+export async function whenever(
+  fabrics: readonly FabricService[],
+  holds: () => boolean,
+): Promise<void> {
   const { promise, resolve } = Promise.withResolvers<void>()
   const ask = (): void => {
     if (holds()) resolve()
@@ -93,7 +97,7 @@ export async function whenever(fabrics: readonly Fabric[], holds: () => boolean)
 }
 
 /** Every one of them is connected with every other. */
-export async function meshed(fabrics: readonly Fabric[]): Promise<void> {
+export async function meshed(fabrics: readonly FabricService[]): Promise<void> {
   await whenever(fabrics, () =>
     fabrics.every((one) => fabrics.every((other) => one === other || isUp(one, other.nodeId))),
   )

@@ -1,0 +1,295 @@
+import type { Connection, IdentifyResult, PeerInfo, Stream } from '@libp2p/interface'
+import { peerIdFromPrivateKey } from '@libp2p/peer-id'
+import { multiaddr } from '@multiformats/multiaddr'
+import { withClockAndRandom } from '@mycelium/interface/system'
+import type { AbortOptions, Defaulted, Logger, NodeId } from '@mycelium/interface'
+import { TypedTarget } from '@mycelium/interface/events'
+import { dialableAddresses, reachableAddresses } from './addresses.ts'
+import { checkAddresses, type KnownPeer, type MeshConfig, properAddresses } from './config.ts'
+import { ConnectionTable } from './connection-table.ts'
+import {
+  DIAL_TIMEOUT_MS,
+  DROPPED_MAX,
+  LIFE_BYTES,
+  SERVICE_STREAMS_MAX,
+  STREAMS_INBOUND_MAX,
+  TLS_PROTOCOL,
+  TRANSPORTS_MAX,
+} from './constants.ts'
+import type { Life } from './core/links.ts'
+import { Deadline } from './deadline.ts'
+import { Dialler } from './dialler.ts'
+import { handleProven, type MeshHost } from './mesh-host.ts'
+import { type PeerClock, PeerClocks } from './peer-clocks.ts'
+import { answerHeartbeats, HEARTBEAT } from './ping.ts'
+import { resolveTransport, type TransportInit } from './transport-config.ts'
+import { type FabricTransport, ProtocolTransport } from './transport.ts'
+import { type TwinPair, Twins, type TwinsFound } from './twins.ts'
+import type { FabricDeps, FabricEvents, FabricService, PeerView } from './types.ts'
+
+const SILENT: Logger = { log: () => {} }
+
+/** What a fabric does among its peers, whoever owns the host. */
+export abstract class Mesh extends TypedTarget<FabricEvents> implements FabricService {
+  readonly nodeId: NodeId
+  protected readonly deps: Required<FabricDeps>
+  readonly #config: MeshConfig
+  readonly #table: ConnectionTable
+  readonly #dialler: Dialler
+  readonly #life: Life
+  readonly #twins: Twins
+  readonly #clocks: PeerClocks
+  readonly #transports = new Map<string, ProtocolTransport>()
+  readonly #dropped = new Set<NodeId>()
+  #host: MeshHost | undefined
+
+  constructor(deps: Defaulted<FabricDeps>, config: MeshConfig) {
+    super()
+    const { clock, random, logger = SILENT } = withClockAndRandom(deps)
+    this.nodeId = peerIdFromPrivateKey(config.privateKey).toString() as NodeId
+    this.deps = { clock, random, logger }
+    this.#config = config
+    const life = Buffer.from(random.bytes(LIFE_BYTES)).toString('hex')
+    this.#life = { name: life, startedAt: clock.now() }
+    const found = (twins: TwinsFound): void => this.#found(twins)
+    this.#twins = new Twins({
+      clock,
+      self: this.nodeId,
+      privateKey: config.privateKey,
+      life,
+      found,
+    })
+    this.#clocks = new PeerClocks(clock)
+    const mayConnect = (peer: NodeId): boolean => this.mayConnect(peer)
+    this.#table = new ConnectionTable(
+      { ...this.deps, self: this.nodeId, mayConnect },
+      config.links,
+      {
+        up: (peer) => this.#up(peer),
+        moved: (peer) => {
+          for (const transport of this.#transports.values()) transport.moved(peer)
+        },
+        down: (peer) => this.#down(peer),
+        time: (peer, unixMs) => this.#clocks.told(peer, unixMs),
+        twins: (pair) => void this.#part(pair),
+      },
+    )
+    this.#dialler = new Dialler(
+      { ...this.deps, dial: (...dial) => this.#dial(...dial) },
+      config.reconnect,
+    )
+    for (const { peer, addresses } of config.peers) this.learn(peer, addresses)
+  }
+
+  get addresses(): readonly string[] {
+    return this.#host?.addresses().map(String) ?? []
+  }
+
+  get known(): readonly KnownPeer[] {
+    return this.#dialler.known
+  }
+
+  get peers(): readonly PeerView[] {
+    return this.#table.peers.flatMap((peer) => {
+      const connection = this.#table.used(peer)
+      if (connection === undefined) return []
+      const roundTripMs = this.#table.roundTripMs(peer)
+      const isOutbound = connection.direction === 'outbound'
+      const isRelayed = !connection.direct
+      const address = connection.remoteAddr.toString()
+      return {
+        peer,
+        address,
+        isOutbound,
+        isRelayed,
+        ...(roundTripMs !== undefined && { roundTripMs }),
+      }
+    })
+  }
+
+  get clocks(): readonly PeerClock[] {
+    return this.#clocks.all
+  }
+
+  /** Takes the connections of the host from now on, and answers on them. Only the first counts. */
+  protected async attach(host: MeshHost): Promise<void> {
+    if (this.#host !== undefined) return
+    this.#host = host
+    this.#clocks.tlsProtocol = host.encryptions.find((one) => one.endsWith(TLS_PROTOCOL))
+    const registered = Promise.all([
+      this.#registerOwn(host),
+      ...[...this.#transports.values()].map((transport) => this.#register(host, transport)),
+    ])
+    const opened = (connection: Connection): void => {
+      if (host.isProven(connection)) this.#table.opened(connection)
+    }
+    host.events.addEventListener('connection:open', ({ detail }) => opened(detail))
+    host.events.addEventListener('peer:identify', ({ detail }) => {
+      if (host.isProven(detail.connection)) this.#identified(detail)
+    })
+    for (const connection of host.connections()) opened(connection)
+    await registered
+  }
+
+  /** Dials known peers; also after {@link end}. */
+  protected begin(): void {
+    if (this.#twins.hasYielded) return
+    this.#table.resume()
+    this.#clocks.resume()
+    this.#dialler.start()
+  }
+
+  /** All peers are down when it returns, and no timer is left. */
+  protected end(): void {
+    this.#dialler.stop()
+    this.#table.stop()
+    this.#clocks.stop()
+  }
+
+  transport(name: string, init: TransportInit = {}): FabricTransport {
+    const { protocols, lanes } = resolveTransport(name, init)
+    if (this.#transports.has(name)) throw new TypeError(`name must be new, got ${name}`)
+    if (this.#transports.size >= TRANSPORTS_MAX) {
+      throw new RangeError(`transports must be at most ${TRANSPORTS_MAX}`)
+    }
+    const deps = {
+      ...this.deps,
+      self: this.nodeId,
+      peers: () => this.#table.peers,
+      used: (peer: NodeId) => this.#table.used(peer),
+      isOfTwin: (connection: Connection) => this.#table.isOfTwin(connection),
+    }
+    const transport = new ProtocolTransport(deps, protocols, lanes)
+    this.#transports.set(name, transport)
+    if (this.#host !== undefined) {
+      this.#register(this.#host, transport).catch((error: unknown) => {
+        this.deps.logger.log('error', 'transport not registered', { name, error: String(error) })
+      })
+    }
+    return transport
+  }
+
+  learn(peer: NodeId, addresses: readonly string[]): void {
+    checkAddresses('addresses', addresses)
+    if (peer === this.nodeId || !this.mayConnect(peer)) return
+    this.#dialler.step({ type: 'learn', peer, addresses })
+  }
+
+  forget(peer: NodeId): void {
+    this.#dialler.step({ type: 'forget', peer })
+    this.#clocks.forget(peer)
+  }
+
+  drop(peer: NodeId, reason: string): void {
+    this.deps.logger.log('info', 'peer dropped', { peer, reason })
+    this.#dropped.add(peer)
+    for (const oldest of this.#dropped) {
+      if (this.#dropped.size <= DROPPED_MAX) break
+      this.#dropped.delete(oldest)
+    }
+    this.forget(peer)
+    this.#table.drop(peer)
+  }
+
+  readmit(peer: NodeId): void {
+    this.#dropped.delete(peer)
+  }
+
+  hurry(): void {
+    this.#dialler.step({ type: 'hurry' })
+  }
+
+  roundTripMs(peer: NodeId): number | undefined {
+    return this.#table.roundTripMs(peer)
+  }
+
+  compareClock(known: KnownPeer, options: AbortOptions = {}): Promise<PeerClock | undefined> {
+    return this.#clocks.compare({ ...known, addresses: properAddresses(known.addresses) }, options)
+  }
+
+  protected mayConnect(peer: NodeId): boolean {
+    return !this.#twins.hasYielded && !this.#dropped.has(peer) && this.#config.mayConnect(peer)
+  }
+
+  #up(peer: NodeId): void {
+    this.#dialler.step({ type: 'up', peer })
+    this.#clocks.forget(peer)
+    this.deps.logger.log('info', 'peer up', { peer })
+    for (const transport of this.#transports.values()) transport.up(peer)
+    this.emit('peer:up', { peer })
+  }
+
+  #down(peer: NodeId): void {
+    this.#dialler.step({ type: 'down', peer })
+    this.#clocks.forget(peer)
+    this.deps.logger.log('info', 'peer down', { peer })
+    for (const transport of this.#transports.values()) transport.down(peer)
+    this.emit('peer:down', { peer })
+  }
+
+  /** Never rejects. */
+  async #part(pair: TwinPair): Promise<void> {
+    await this.#twins.part(pair)
+    // The addresses of the younger may have replaced its own. If it has gone, it tells them anew.
+    await this.#host?.identify(pair.older.connection).catch(() => {})
+  }
+
+  #found(twins: TwinsFound): void {
+    if (twins.role === 'younger') {
+      this.#dialler.stop()
+      this.#table.stop()
+    }
+    this.emit('twins', twins)
+  }
+
+  async #registerOwn(host: MeshHost): Promise<void> {
+    const heartbeats = answerHeartbeats(this.deps.clock, this.#life)
+    const handlers = { [HEARTBEAT.protocol]: heartbeats, ...this.#twins.handlers }
+    const options = { maxInboundStreams: SERVICE_STREAMS_MAX, runOnLimitedConnection: true }
+    await handleProven(host, Object.entries(handlers), options)
+  }
+
+  async #register(host: MeshHost, transport: ProtocolTransport): Promise<void> {
+    const accept = (stream: Stream, connection: Connection): void => {
+      transport.accept(stream, connection)
+    }
+    const handlers = transport.protocols.map((protocol) => [protocol, accept] as const)
+    await handleProven(host, handlers, {
+      maxInboundStreams: STREAMS_INBOUND_MAX,
+      maxOutboundStreams: STREAMS_INBOUND_MAX,
+      runOnLimitedConnection: true,
+    })
+  }
+
+  async #dial(peer: NodeId, addresses: readonly string[], cancelled: AbortSignal): Promise<void> {
+    using deadline = new Deadline(this.deps.clock, DIAL_TIMEOUT_MS)
+    const signal = AbortSignal.any([cancelled, deadline.signal])
+    try {
+      const dialable = dialableAddresses(peer, addresses).map((address) => multiaddr(address))
+      await this.#host?.dial(peer, dialable, signal)
+    } catch (error) {
+      const isMissed = !this.#table.used(peer) && this.known.some((one) => one.peer === peer)
+      if (isMissed) void this.#clocks.dialFailed({ peer, addresses }, error)
+      throw error
+    }
+  }
+
+  /** Only a peer that the encrypter and the gate let in gets here. */
+  #identified({ peerId, listenAddrs, connection }: IdentifyResult): void {
+    const peer = peerId.toString() as NodeId
+    if (this.#table.used(peer) === undefined || this.#table.isOfTwin(connection)) return
+    const told = listenAddrs.map(String)
+    const addresses = properAddresses(reachableAddresses(told, connection.remoteAddr.toString()))
+    // Who listens nowhere is reached only while it calls.
+    if (addresses.length === 0) return
+    this.#dialler.step({ type: 'learn', peer, addresses })
+    this.emit('peer:addresses', { peer, addresses })
+  }
+
+  protected discovered({ id, multiaddrs }: PeerInfo): void {
+    const peer = id.toString() as NodeId
+    if (peer === this.nodeId || !this.mayConnect(peer)) return
+    const addresses = properAddresses(multiaddrs.map(String))
+    this.#dialler.step({ type: 'discover', peer, addresses })
+  }
+}
