@@ -71,7 +71,11 @@ export type {
   ServiceDetails,
   ServiceRecord,
 } from './registry.ts'
-export { createWritePolicy, factKey, type WritePolicyDeps } from './write-policy.ts'
+export type { HeldLock, LockOptions, LockWork } from './lock.ts'
+export { createSimpleCalls } from './simple-calls.ts'
+export type { PutOptions, SimpleCalls, SimpleCallsDeps } from './simple-calls.ts'
+export { createPrimaryTransports, type TransportSource } from './transports.ts'
+export { createWritePolicy, factKey, OPEN_POLICY, type WritePolicyDeps } from './write-policy.ts'
 export {
   BackupDamagedError,
   NotKeeperError,

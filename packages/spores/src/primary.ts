@@ -44,6 +44,7 @@ import { NotKeeperError, PrimaryRefusedError } from './errors.ts'
 import { findGroup, type GroupName, putAside, supersedes } from './group.ts'
 import { Keeper } from './keeper.ts'
 import { LeaseLoop } from './lease-loop.ts'
+import { createSimpleCalls, type SimpleCalls } from './simple-calls.ts'
 import { decodeAnswers, decodeRequests, encodeAnswers, encodeRequests } from './wire.ts'
 
 export interface PrimaryDeps {
@@ -126,8 +127,13 @@ export interface Primary extends Startable {
   capture(): Promise<Iterable<Uint8Array>>
 }
 
-export function createPrimary(deps: Defaulted<PrimaryDeps>, init: PrimaryInit = {}): Primary {
-  return new NodePrimary(withClockAndRandom(deps, createUptimeClock), init)
+export function createPrimary(
+  deps: Defaulted<Omit<PrimaryDeps, 'logger'>> & { readonly logger?: Logger },
+  init: PrimaryInit = {},
+): Primary & SimpleCalls {
+  const { logger = { log: (): void => {} } } = deps
+  const primary = new NodePrimary(withClockAndRandom({ ...deps, logger }, createUptimeClock), init)
+  return Object.assign(primary, createSimpleCalls(primary))
 }
 
 class NodePrimary implements Primary {

@@ -40,6 +40,12 @@ export interface WritePolicyDeps {
   mayKeep(node: NodeId): boolean
 }
 
+/** Whoever is connected may write everywhere, keep the state and change its members. */
+export const OPEN_POLICY: WritePolicy = Object.freeze({
+  refusal: () => undefined,
+  membersRefusal: () => undefined,
+})
+
 /** The table above. Whose a time-to-live lease is, the state knows: it refuses others itself. */
 export function createWritePolicy(deps: WritePolicyDeps): WritePolicy {
   return {

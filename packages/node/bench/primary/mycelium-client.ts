@@ -10,12 +10,14 @@ import {
 } from '@mycelium/identity'
 import type { KeyValueState } from '@mycelium/interface'
 import { AsyncDisposableStack } from '@mycelium/interface/disposal'
-import { createPrimary, createWritePolicy, KV_PREFIX, type Primary } from '@mycelium/spores'
+import {
+  createPrimary,
+  createPrimaryTransports,
+  createWritePolicy,
+  KV_PREFIX,
+  type Primary,
+} from '@mycelium/spores'
 import type { Client, ClientConfig } from './contender.ts'
-
-/** As the daemon has them: what its members send must fit here. */
-const RAFT_TRANSPORT = { messageBytesMax: 2 * 2 ** 20 } as const
-const PRIMARY_TRANSPORT = { messageBytesMax: 2 * 2 ** 20, handlersMax: 1_024 } as const
 
 /** How long it may take until all members are connected and one of them answers. */
 const READY_MS_MAX = 30_000
@@ -67,11 +69,7 @@ function makePrimary(fabric: Fabric, membership: Membership): Primary {
     clock: createSystemClock(),
     random: createSystemRandom(),
     logger,
-    transports: {
-      raft: fabric.transport('raft', RAFT_TRANSPORT),
-      primary: fabric.transport('primary', PRIMARY_TRANSPORT),
-      leases: fabric.transport('primary-leases'),
-    },
+    transports: createPrimaryTransports(fabric),
     // Only members that keep the state hold writers to it.
     policy: createWritePolicy({
       crypto: createCrypto(),
