@@ -3,6 +3,7 @@
  *
  * @packageDocumentation
  */
+export { createBootstrap, type Founder } from './bootstrap.ts'
 export type { RaftConfig, RaftInit } from './core/config.ts'
 export type {
   CapturedSnapshot,

@@ -1,31 +1,35 @@
 /** The same over TLS 1.3: each side pins the other's key. Both in one process, to be short. */
 import type { NodeId } from '@mycelium/interface'
-import { createBackup, createBoottimeClock, createPrimary, createRegion } from '@mycelium/ram'
-import { createSystemRandom } from '@mycelium/identity'
+import { createBackup, createPrimary, createRegion } from '@mycelium/ram'
 import { createNodeCertificate, createTlsChannels } from '@mycelium/rhizomorph'
 
 const [writer, keeper] = ['writer' as NodeId, 'keeper' as NodeId]
 // Made once on each machine and kept there; only the fingerprints are told to the other.
 const keys = { writer: createNodeCertificate(writer), keeper: createNodeCertificate(keeper) }
-const deps = { clock: createBoottimeClock(), random: createSystemRandom() }
 
-const there = createTlsChannels(deps, {
-  ...keys.keeper,
-  local: keeper,
-  peers: [{ node: writer, fingerprint: keys.writer.fingerprint }],
-  listen: { host: '127.0.0.1', port: 0 },
-})
+const there = createTlsChannels(
+  {},
+  {
+    ...keys.keeper,
+    local: keeper,
+    peers: [{ node: writer, fingerprint: keys.writer.fingerprint }],
+    listen: { host: '127.0.0.1', port: 0 },
+  },
+)
 await there.start()
 if (there.address === undefined) throw new Error('it does not listen')
-const here = createTlsChannels(deps, {
-  ...keys.writer,
-  local: writer,
-  peers: [{ node: keeper, fingerprint: keys.keeper.fingerprint, paths: [there.address] }],
-})
+const here = createTlsChannels(
+  {},
+  {
+    ...keys.writer,
+    local: writer,
+    peers: [{ node: keeper, fingerprint: keys.keeper.fingerprint, paths: [there.address] }],
+  },
+)
 
 const bytes = 2 ** 20
 const [ours, theirs] = [createRegion({ bytes }), createRegion({ bytes })]
-const primary = createPrimary({ region: ours, ...deps }, { compression: 'lz4' })
+const primary = createPrimary({ region: ours }, { compression: 'lz4' })
 const backup = createBackup({ region: theirs })
 await primary.start()
 const accepted = there.accept('ram/')[Symbol.asyncIterator]()

@@ -1,0 +1,32 @@
+import type { NodeId } from '@mycelium/interface'
+import type { Snapshot } from './core/types.ts'
+import { MEMBERS_MAX } from './wire.ts'
+
+/** One of the first voters of a group. */
+export interface Founder {
+  /** `self` of its transport. */
+  readonly node: NodeId
+  /** Of its log. */
+  readonly diskId: string
+}
+
+/**
+ * The `bootstrap` of a new group whose machine is in its first state. All founders name the same
+ * ones, in any order.
+ *
+ * @throws {RangeError} there is none, there are too many, or a node is named twice
+ */
+export function createBootstrap(founders: readonly Founder[]): Snapshot {
+  const nodes = founders.map(({ node }) => node)
+  if (nodes.length < 1 || nodes.length > MEMBERS_MAX) {
+    throw new RangeError(`founders must be 1 to ${MEMBERS_MAX}, got ${nodes.length}`)
+  }
+  const twice = nodes.find((node, index) => nodes.indexOf(node) !== index)
+  if (twice !== undefined) throw new RangeError(`founders must differ, got ${twice} twice`)
+  const voters = founders.map(({ node, diskId }) => `${node}/${diskId}`).sort()
+  return {
+    id: { term: 1, index: 1 },
+    membership: { voters, votersOutgoing: [], learners: [], learnersNext: [], autoLeave: false },
+    data: new Uint8Array(),
+  }
+}
