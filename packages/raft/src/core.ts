@@ -6,5 +6,14 @@
  */
 export { ByteReader, ByteWriter, type TextBounds, UINT64_MAX, utf8Length } from './core/bytes.ts'
 export { type DriverDeps, RaftDriver } from './core/driver.ts'
-export type { EntryId, LogIndex, Membership, MembershipChange, RaftId, Term } from './core/types.ts'
+export { durableEnd } from './core/third-relay.ts'
+export type {
+  EntryId,
+  LogIndex,
+  Membership,
+  MembershipChange,
+  Message,
+  RaftId,
+  Term,
+} from './core/types.ts'
 export { WireError } from './errors.ts'

@@ -20,6 +20,7 @@ import type {
 import type { MemoryStorage } from './core/memory-storage.ts'
 import type { RaftStatus } from './core/raw-node.ts'
 import type { StateMachine } from './core/state-machine.ts'
+import type { ThirdVoter } from './core/third-relay.ts'
 import type {
   Entry,
   EntryId,
@@ -56,6 +57,8 @@ export interface RaftMemberDeps<Result> {
    * believes whoever speaks to it. @default every peer of the transport may
    */
   readonly mayTakePart?: (node: NodeId) => boolean
+  /** Answers for voters that are no machines. @default there are none */
+  readonly thirdVoter?: ThirdVoter
   /** Not closed with the member. */
   readonly log: MemberLog
   /** In its first state; what the log holds of it is restored, and then applied, by the member. */

@@ -5,6 +5,7 @@ import { withClockAndRandom } from '@mycelium/interface/system'
 import { RaftDriver } from './core/driver.ts'
 import type { DriverPorts, DriverState, ProposalOutcome, ReadOutcome } from './core/driver-ports.ts'
 import { type RaftStatus, RawNode } from './core/raw-node.ts'
+import { durableEnd, ThirdRelay } from './core/third-relay.ts'
 import type { EntryId, MembershipChange, Message, RaftId, Snapshot } from './core/types.ts'
 import { ProposalDroppedError, ProposalUnknownError, ReadDroppedError } from './errors.ts'
 import { type MemberConfig, resolveMemberInit } from './member-config.ts'
@@ -45,6 +46,7 @@ class Member<Result> extends TypedTarget<RaftMemberEvents> implements RaftMember
   readonly #logger: Logger
   readonly #inbox: PeerInbox
   readonly #links: PeerLinks
+  readonly #third: ThirdRelay | undefined
   readonly #observers = new Set<{ readonly observer: RaftObserver<Result> }>()
   /** Ends what listens. */
   readonly #life = new AbortController()
@@ -73,6 +75,7 @@ class Member<Result> extends TypedTarget<RaftMemberEvents> implements RaftMember
     this.#deps = deps
     this.#config = config
     this.#logger = logger
+    this.#third = deps.thirdVoter && new ThirdRelay(deps.thirdVoter)
     const { group } = config
     this.#inbox = new PeerInbox({
       clock,
@@ -81,8 +84,8 @@ class Member<Result> extends TypedTarget<RaftMemberEvents> implements RaftMember
       self: this.id,
       mayTakePart: (node) => deps.mayTakePart?.(node) ?? true,
       onMessages: (messages) => {
-        for (const message of messages) this.#incoming.push(message)
-        this.#turnSoon()
+        for (const { from } of messages) deps.thirdVoter?.heard(from)
+        this.#receive(messages)
       },
     })
     this.#links = new PeerLinks({
@@ -227,6 +230,11 @@ class Member<Result> extends TypedTarget<RaftMemberEvents> implements RaftMember
     nextTurn(() => this.#turn())
   }
 
+  #receive(messages: readonly Message[]): void {
+    for (const message of messages) this.#incoming.push(message)
+    if (messages.length > 0) this.#turnSoon()
+  }
+
   #act(action: Action<Result>): void {
     if (this.#driver === undefined) return
     this.#actions.push(action)
@@ -242,6 +250,7 @@ class Member<Result> extends TypedTarget<RaftMemberEvents> implements RaftMember
     const before = driver.applied.index
     try {
       this.#carryOut(driver)
+      if (this.#third) this.#receive(this.#third.answers(durableEnd(this.#deps.log.storage)))
     } catch (error) {
       this.#fail(error)
       return
@@ -284,7 +293,10 @@ class Member<Result> extends TypedTarget<RaftMemberEvents> implements RaftMember
   #ports(): DriverPorts<Result> {
     const { log } = this.#deps
     return {
-      send: (to, messages) => this.#links.send(to, messages),
+      send: (to, messages) => {
+        if (!this.#third?.take(to, messages)) this.#links.send(to, messages)
+      },
+      keepsNoState: (id) => this.#deps.thirdVoter?.has(id) === true,
       sendSnapshot: (message, parts) => this.#links.sendSnapshot(message, parts),
       write: (record, done) => {
         log.append(record, true, () => {
@@ -304,6 +316,7 @@ class Member<Result> extends TypedTarget<RaftMemberEvents> implements RaftMember
       },
       changed: (state) => this.#changed(state),
       membershipChanged: (membership, index) => {
+        this.#third?.keepOnly([...membership.voters, ...membership.votersOutgoing])
         this.#events.push(() => this.emit('membership', { membership, index }))
       },
     }

@@ -58,6 +58,8 @@ export interface DriverPorts<Result> {
    * `reportSnapshot` must follow.
    */
   sendSnapshot(message: MessageOf<'snapshot'>, parts: Iterable<Uint8Array>): void
+  /** True: a snapshot to this member goes by `send`, without data, and needs no report. */
+  keepsNoState?(id: RaftId): boolean
   /**
    * To the end of the log on disk, whole or not at all, and not without all before it. `done` when
    * it is durable; a disk that fails calls it no more.

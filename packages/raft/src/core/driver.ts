@@ -331,8 +331,11 @@ export class RaftDriver<Result> {
   }
 
   #emit(message: Message): void {
-    if (message.type === 'snapshot') this.#sendSnapshot(message)
-    else this.#outgoing.add(message)
+    if (message.type !== 'snapshot') return this.#outgoing.add(message)
+    if (!this.#ports.keepsNoState?.(message.to)) return this.#sendSnapshot(message)
+    this.#outgoing.add(message)
+    // If no answer comes, it is sent again.
+    this.#node.reportSnapshot(message.to, 'lost')
   }
 
   /** What the machine holds now is newer than any snapshot on the disk, and need not be read. */
