@@ -305,3 +305,63 @@ export const LEASE_WELCOME_MS = 300
 
 /** A client that was silent for so long is gone: nobody waits for what it asked. */
 export const LEASE_SILENT_MS = 10_000
+
+// ---- the third voter
+
+/** Places of a list that count. */
+export const PLACES_MAX = 16
+
+/** Between two looks at a place with which all is well. */
+export const LOOK_EVERY_MS = 60_000
+
+/** Only a write shows that a place is full. More often would keep the disks of a NAS awake. */
+export const PROBE_EVERY_MS = 3_600_000
+
+/** First pause before a place is asked again; it doubles up to the second. */
+export const PLACE_PAUSE_MS_MIN = 100
+export const PLACE_PAUSE_MS_MAX = 2_000
+
+/** A place that owes an answer for so long is not counted on; the answer is still waited for. */
+export const PLACE_SILENT_MS = 2_000
+
+/** One call of a place: longer than sleeping disks take to turn. */
+export const PLACE_CALL_MS_MAX = 15_000
+
+/** A place that is of no use for so long gives way to the next: a NAS restarts in less. */
+export const PLACE_AWAY_MS_MAX = 600_000
+
+/** Records that are missing for so long are not made again by their holder. */
+export const RECORDS_LOST_MS = 5_000
+
+/** Records that one look reads, or makes again. The next goes on from there. */
+export const RECORDS_AT_ONCE_MAX = 256
+
+/** Longest that writes wait for the other machine while the vote is given back. */
+export const GIVE_BACK_MS = 1_000
+
+/** Longest that a keeper which stops waits until it has given the vote back. */
+export const LEAVE_MS_MAX = 2_000
+
+/** What comes within this time from a member that has said good-bye was sent before. */
+export const GOOD_BYE_MS = 300
+
+/** More between two ticks is a standstill of this process, and says nothing of others. */
+export const TICK_GAP_MS_MAX: number = 3 * SERVER_TICK_MS
+
+/** A new third voter that both do not see within this time is tried at the next place too. */
+export const OFFER_PATIENCE_MS = 10_000
+
+/** Between two notes of a keeper that say the same. */
+export const NOTE_EVERY_MS = 1_000
+
+/** An older note says nothing. */
+export const NOTE_FRESH_MS: number = 3 * NOTE_EVERY_MS
+
+/** Third voters whose newest record a node keeps: two vote at most, the rest is for restarts. */
+export const MARKS_MAX = 8
+
+/** What a lease needs to outlast the other machine's death, beside the time of the place. */
+export const PAIR_LEASE_BASE_MS = 3_000
+
+/** The time to live of guests' leases, where the place is fast. */
+export const PAIR_LEASE_MS_MIN = 3_500

@@ -10,7 +10,12 @@ import type {
   NodeId,
   Random,
 } from '@mycelium/interface'
-import { createRaftMember, type MemberLog, type RaftMember } from '@mycelium/raft'
+import {
+  createRaftMember,
+  type MemberLog,
+  type RaftMember,
+  type SnapshotInit,
+} from '@mycelium/raft'
 import type { LeaseTransport, LocalServer } from './client/ports.ts'
 import { PLAN_EVERY_MS } from './constants.ts'
 import { type GroupStatus, MembersDesk, nodeOf } from './core/members-desk.ts'
@@ -21,6 +26,8 @@ import { NotKeeperError } from './errors.ts'
 import type { GroupName } from './group.ts'
 import type { LeaseLoop } from './lease-loop.ts'
 import { LeaseSwitch } from './lease-switch.ts'
+import type { ThirdDeps } from './third-types.ts'
+import { ThirdVoters, type ThirdVotersDeps } from './third/third-voters.ts'
 import { encodeCommand } from './wire.ts'
 
 export interface KeeperDeps {
@@ -35,6 +42,10 @@ export interface KeeperDeps {
   readonly loop: LeaseLoop
   readonly policy: WritePolicy
   readonly log: MemberLog
+  /** Absent: it speaks for no third voter. */
+  readonly third?: ThirdDeps & Pick<ThirdVotersDeps, 'marks' | 'transport'>
+  /** As Raft's member has it. @default `setImmediate` */
+  readonly nextTurn?: (callback: () => void) => void
 }
 
 export interface KeeperInit {
@@ -45,6 +56,7 @@ export interface KeeperInit {
   readonly electionTicks: number
   /** Limits of the state: alike at all members. */
   readonly state?: PrimaryStateInit
+  readonly snapshots?: SnapshotInit
 }
 
 /** One node's part in keeping the state. */
@@ -52,6 +64,7 @@ export class Keeper implements LocalServer, AsyncDisposable {
   readonly group: GroupName
   readonly raft: RaftMember<CommandResult>
   readonly state: PrimaryState
+  readonly thirds: ThirdVoters | undefined
   readonly #deps: KeeperDeps
   readonly #members: MembersDesk
   readonly #server: PrimaryServer
@@ -66,19 +79,17 @@ export class Keeper implements LocalServer, AsyncDisposable {
   #isStopped = false
 
   constructor(deps: KeeperDeps, init: KeeperInit) {
-    const { clock, random, logger, policy, log, raft: transport } = deps
-    const { group, tickMs, electionTicks, votersMax, replaceAfterMs } = init
+    const { clock, logger, policy } = deps
+    const { group, votersMax, replaceAfterMs } = init
     this.#deps = deps
     this.group = group
     this.state = new PrimaryState(init.state)
-    const mayTakePart = (node: NodeId): boolean => policy.mayKeep?.(node) ?? true
-    this.raft = createRaftMember(
-      { clock, random, logger, transport, mayTakePart, log, machine: this.state },
-      { group, tickMs, electionTicks },
-    )
-    const { state } = this
+    this.thirds = this.#createThirds(init)
+    this.raft = this.#createMember(init)
+    const { state, thirds } = this
+    const status = (): GroupStatus => this.#status()
     this.#members = new MembersDesk(
-      { group, state, status: () => this.#status(), items: (prefix) => itemsOf(state, prefix) },
+      { group, state, thirds, status, items: (prefix) => itemsOf(state, prefix) },
       {
         change: (change, why) => {
           logger.log('info', 'members change', { why, changes: change.changes })
@@ -136,6 +147,30 @@ export class Keeper implements LocalServer, AsyncDisposable {
     })
   }
 
+  #createThirds({ tickMs, electionTicks }: KeeperInit): ThirdVoters | undefined {
+    const { clock, random, logger, log, third } = this.#deps
+    if (third === undefined) return undefined
+    return new ThirdVoters(
+      { ...third, clock, random, logger, storage: log.storage, member: () => this.raft },
+      { electionMs: tickMs * electionTicks },
+    )
+  }
+
+  #createMember({
+    group,
+    tickMs,
+    electionTicks,
+    snapshots,
+  }: KeeperInit): RaftMember<CommandResult> {
+    const { clock, random, logger, policy, log, raft: transport, nextTurn } = this.#deps
+    const mayTakePart = (node: NodeId): boolean => policy.mayKeep?.(node) ?? true
+    const more = { ...(this.thirds && { thirdVoter: this.thirds }), ...(nextTurn && { nextTurn }) }
+    return createRaftMember(
+      { clock, random, logger, transport, mayTakePart, log, machine: this.state, ...more },
+      { group, tickMs, electionTicks, ...snapshots },
+    )
+  }
+
   async start(): Promise<void> {
     this.raft.failed.addEventListener('abort', () => this.#fail())
     this.#ends.push(
@@ -156,6 +191,7 @@ export class Keeper implements LocalServer, AsyncDisposable {
       }),
     )
     await this.raft.start()
+    this.thirds?.start()
     const { voters } = this.raft.status().membership
     // Nobody else could lead: no time is to be lost.
     if (voters.length === 1 && voters[0] === this.raft.id) this.raft.campaign()
@@ -164,12 +200,15 @@ export class Keeper implements LocalServer, AsyncDisposable {
 
   /** Nothing acts any more on what can not be made durable. */
   #fail(): void {
+    this.thirds?.end()
     this.#isStopped = true
     this.#cancelTimer?.()
     this.#server.changed({ isLeader: false, term: 0 })
   }
 
   async stop(): Promise<void> {
+    if (this.thirds !== undefined) await this.thirds.giveBack()
+    this.thirds?.end()
     this.#isStopped = true
     this.#cancelTimer?.()
     for (const end of this.#ends.splice(0).reverse()) end()
@@ -246,7 +285,8 @@ export class Keeper implements LocalServer, AsyncDisposable {
   #flushSoon(): void {
     if (this.#isFlushDue) return
     this.#isFlushDue = true
-    setImmediate(() => {
+    const { nextTurn = setImmediate } = this.#deps
+    nextTurn(() => {
       this.#isFlushDue = false
       if (this.#isStopped) return
       this.#server.flush()
@@ -265,8 +305,10 @@ export class Keeper implements LocalServer, AsyncDisposable {
       this.#armedFor = Infinity
       const now = clock.now()
       this.#server.tick(now)
+      this.thirds?.tick()
       if (now >= this.#planAt) {
-        this.#planAt = now + PLAN_EVERY_MS
+        // Not in step with Raft's check of the quorum, right after which nobody counts as active.
+        this.#planAt = now + PLAN_EVERY_MS - this.#deps.random.below(PLAN_EVERY_MS / 4)
         this.#members.tick(now)
       }
       this.#flushSoon()

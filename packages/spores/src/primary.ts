@@ -38,14 +38,18 @@ import {
 } from './constants.ts'
 import { fitAnswers } from './core/fit-answers.ts'
 import type { MembersChange, MembersView, PrimaryAnswer, PrimaryRequest } from './core/model.ts'
+import type { PairStanding } from './core/pair-standing.ts'
 import type { AskedRequest, WritePolicy } from './core/primary-server.ts'
-import { wordsOf } from './core/status-words.ts'
+import { pairWords, wordsOf } from './core/status-words.ts'
 import { NotKeeperError, PrimaryRefusedError } from './errors.ts'
 import { findGroup, type GroupName, putAside, supersedes } from './group.ts'
 import { Keeper } from './keeper.ts'
 import { LeaseLoop } from './lease-loop.ts'
 import { createSimpleCalls, type SimpleCalls } from './simple-calls.ts'
+import type { ThirdDeps } from './third-types.ts'
+import { type Marks, openMarks } from './third/marks.ts'
 import { decodeAnswers, decodeRequests, encodeAnswers, encodeRequests } from './wire.ts'
+import { within } from './within.ts'
 
 export interface PrimaryDeps {
   /** Must go on while the machine sleeps. @default `createUptimeClock()` */
@@ -60,6 +64,8 @@ export interface PrimaryDeps {
     readonly leases: LeaseTransport
   }
   readonly policy: WritePolicy
+  /** Places that give two keepers a third voter. Absent: of two, one decides. */
+  readonly third?: ThirdDeps
 }
 
 export interface PrimaryInit {
@@ -96,6 +102,8 @@ export interface PrimaryStatus {
   readonly isLeader: boolean
   /** Of what this member has applied; absent where it keeps nothing. */
   readonly view?: MembersView
+  /** Of two keepers with a place: what may die now, and why not more. */
+  readonly pair?: PairStanding
   /** Why it has failed. */
   readonly error?: Error
   /** In words, for people. */
@@ -112,6 +120,11 @@ export interface Primary extends Startable {
    */
   ready(options?: AbortOptions): Promise<void>
   status(): PrimaryStatus
+  /**
+   * Tries the place of the third voter now, for `status`, which otherwise learns within a minute
+   * that it is away and within an hour that it is full. Resolves within 2 s.
+   */
+  checkPlace?(): Promise<void>
   /** As the leader sees it. Rejects `ERR_KV_UNAVAILABLE`. */
   members(options?: AbortOptions): Promise<MembersView>
   /**
@@ -147,6 +160,7 @@ class NodePrimary implements Primary {
   readonly #stopped = new AbortController()
   #keeper: Keeper | undefined
   #log: DiskLog | undefined
+  #marks: (Marks & AsyncDisposable) | undefined
   /** What has ended its keeper. */
   #failure: Error | undefined
   /** Why no log could be opened, which is tried again. */
@@ -195,6 +209,7 @@ class NodePrimary implements Primary {
     const { folder } = this.#init
     if (folder !== undefined) {
       await makeFolders(folder)
+      if (this.#deps.third !== undefined) this.#marks = await openMarks(this.#deps, folder)
       await this.#openNewest(folder)
     }
     const { primary } = this.#deps.transports
@@ -224,6 +239,7 @@ class NodePrimary implements Primary {
     await this.#working
     await Promise.all([this.#client.close(), this.#leases.stop()])
     await this.#close()
+    await this.#marks?.[Symbol.asyncDispose]()
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
@@ -253,9 +269,11 @@ class NodePrimary implements Primary {
     })
     this.#obstacle = undefined
     this.#log = log
-    const { raft, leases } = transports
+    const { raft, leases, primary: transport } = transports
+    const marks = this.#marks
+    const third = this.#deps.third && marks && { third: { ...this.#deps.third, marks, transport } }
     const keeper = new Keeper(
-      { clock, random, logger, raft, leases, loop: this.#loop, policy, log },
+      { clock, random, logger, raft, leases, loop: this.#loop, policy, log, ...third },
       {
         group,
         votersMax: votersMax ?? VOTERS_MAX,
@@ -376,16 +394,8 @@ class NodePrimary implements Primary {
   }
 
   async #within<T>(ms: number, work: (signal: AbortSignal) => Promise<T>): Promise<T> {
-    const { clock } = this.#deps
-    const late = new AbortController()
-    const cancel = clock.schedule(clock.now() + ms, () => {
-      late.abort(new KeyValueUnavailableError(`no answer in ${ms} ms`))
-    })
-    try {
-      return await work(AbortSignal.any([this.#stopped.signal, late.signal]))
-    } finally {
-      cancel()
-    }
+    const deps = { clock: this.#deps.clock, signal: this.#stopped.signal }
+    return await within(deps, { ms, Late: KeyValueUnavailableError }, work)
   }
 
   async #attach(keeper: Keeper): Promise<void> {
@@ -446,14 +456,20 @@ class NodePrimary implements Primary {
     const isMember = view.members.some(({ raftId }) => raftId === keeper.raft.id)
     const { group, leader } = view
     const phase = isMember ? 'member' : keeper.isRemoved ? 'removed' : 'waiting'
+    const pair = isMember ? keeper.thirds?.standing() : undefined
     return {
       phase,
       group,
       ...(leader !== undefined && { leader }),
       isLeader: keeper.isInCharge,
       view,
-      message: wordsOf(view, phase),
+      ...(pair && { pair }),
+      message: pair === undefined ? wordsOf(view, phase) : pairWords(pair),
     }
+  }
+
+  async checkPlace(): Promise<void> {
+    await this.#keeper?.thirds?.check()
   }
 
   async members(options?: AbortOptions): Promise<MembersView> {

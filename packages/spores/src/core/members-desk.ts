@@ -6,7 +6,8 @@ import type { KeyValue, MonotonicMs, NodeId } from '@mycelium/interface'
 import type { Membership, MembershipChange } from '@mycelium/raft/core'
 import { CANDIDATE_FRESH_MS, CANDIDATES_MAX, MEMBERS_PREFIX } from '../constants.ts'
 import type { Candidate, MembersChange, MembersView, MemberView, Operation } from './model.ts'
-import { type Keeper, type Pin, planMembers, votersWanted } from './plan-members.ts'
+import { type Keeper, partnerOf, type Pin, planMembers, votersWanted } from './plan-members.ts'
+import { isThird, machinesOf } from './third-names.ts'
 
 /** What Raft says about its members; progress only at the leader. */
 export interface GroupStatus {
@@ -19,7 +20,16 @@ export interface GroupStatus {
   readonly progress: ReadonlyMap<string, { readonly match: number; readonly isActive: boolean }>
 }
 
+/** What the leader knows of places. */
+export interface ThirdsPort {
+  /** Does one of its pair still name the place of this third voter? */
+  isListed(third: string): boolean
+  /** Looks for a new third voter while this pair needs one. Returns it when both have seen it. */
+  offer(partner: string | undefined): string | undefined
+}
+
 export interface MembersDeps {
+  readonly thirds?: ThirdsPort | undefined
   readonly group: string
   status(): GroupStatus
   /** Records under a prefix, of what is applied here. */
@@ -82,12 +92,18 @@ export class MembersDesk {
   tick(now: MonotonicMs): void {
     const status = this.#deps.status()
     if (!status.isLeader) return
-    const plan = planMembers({
+    const input = {
       self: status.self,
       membership: status.membership,
       keepers: this.#keepers(status, now),
       now,
       ...this.#init,
+    }
+    const { thirds } = this.#deps
+    const plan = planMembers({
+      ...input,
+      offeredThird: thirds?.offer(partnerOf(input)?.raftId),
+      isThirdListed: status.membership.voters.some((id) => isThird(id) && thirds?.isListed(id)),
     })
     if (plan?.type === 'change') this.#ports.change(plan.change, plan.why)
     else if (plan?.type === 'hand-over') this.#ports.handOver(plan.to)
@@ -96,7 +112,7 @@ export class MembersDesk {
   #keepers(status: GroupStatus, now: MonotonicMs): Keeper[] {
     const { membership, progress, lastIndex, self } = status
     const pins = this.#pins()
-    const ids = new Set([...membership.voters, ...membership.learners])
+    const ids = new Set([...machinesOf(membership.voters), ...membership.learners])
     for (const { candidate, at } of this.#candidates.values()) {
       if (now - at < CANDIDATE_FRESH_MS) ids.add(candidate.raftId)
     }
@@ -144,7 +160,7 @@ export class MembersDesk {
     const { membership } = this.#deps.status()
     const key = MEMBERS_PREFIX + node
     if (type === 'add') return write({ type: 'delete', range: { key } })
-    const isVoter = membership.voters.some((id) => nodeOf(id) === node)
+    const isVoter = machinesOf(membership.voters).some((id) => nodeOf(id) === node)
     const isMember = isVoter || membership.learners.some((id) => nodeOf(id) === node)
     if (!isMember) return { refused: `${node} keeps no log` }
     if (type !== 'promote' && isVoter && membership.voters.length === 1) {
@@ -167,13 +183,14 @@ export class MembersDesk {
     const status = this.#deps.status()
     const { membership, progress, lastIndex, leader } = status
     const pins = this.#pins()
-    const voters = new Set([...membership.voters, ...membership.votersOutgoing])
+    const voters = new Set(machinesOf([...membership.voters, ...membership.votersOutgoing]))
     const ids = [...new Set([...voters, ...membership.learners])].sort()
     const fit = ids.filter((id) => {
       const pin = pins.get(nodeOf(id))
       return pin !== 'learner' && pin !== 'removed'
     })
-    const { votersMax } = this.#init
+    const isPair = fit.length === 2 && membership.voters.some(isThird)
+    const wanted = isPair ? 2 : votersWanted(fit.length, this.#init.votersMax)
     const { revision, compactRevision, stateBytes, quotaBytes } = this.#deps.state
     return {
       group: this.#deps.group,
@@ -191,7 +208,7 @@ export class MembersDesk {
           }),
         }
       }),
-      votersWanted: status.isLeader ? votersWanted(fit.length, votersMax) : 0,
+      votersWanted: status.isLeader ? wanted : 0,
       revision,
       compactRevision,
       stateBytes,

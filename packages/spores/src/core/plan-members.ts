@@ -7,10 +7,14 @@
  * replaced by a learner that has caught up, in one joint change, so that no majority is ever asked
  * of fewer nodes than before; silence alone never makes the voters fewer, and no change is made
  * that the voters of the new configuration could not agree on at once.
+ *
+ * Two nodes both vote where a place has a third voter for them. That is no keeper: it is never
+ * silent, behind or pinned. It belongs to its pair, and goes in the change that ends the pair.
  */
 import type { MonotonicMs, NodeId } from '@mycelium/interface'
 import type { Membership, MembershipChange } from '@mycelium/raft/core'
 import { LEARNER_LAG_MAX, LEARNERS_MAX } from '../constants.ts'
+import { isThird } from './third-names.ts'
 
 /** What an operator has said about a node. */
 export type Pin = 'voter' | 'learner' | 'removed'
@@ -39,6 +43,10 @@ export interface PlanInput {
   readonly now: MonotonicMs
   readonly votersMax: number
   readonly replaceAfterMs: number
+  /** A new third voter, which the leader and its {@link partnerOf} have both seen. */
+  readonly offeredThird?: string | undefined
+  /** The place of the third voter that there is, is still to be used. */
+  readonly isThirdListed?: boolean
 }
 
 export type Plan =
@@ -49,7 +57,15 @@ export type Plan =
 /** The next step, if any is due. In a joint configuration: none. */
 export function planMembers(input: PlanInput): Plan | undefined {
   if (input.membership.votersOutgoing.length > 0) return undefined
-  return dropLearner(input) ?? addLearner(input) ?? changeVoters(input)
+  return dropLearner(input) ?? addLearner(input) ?? formPair(input) ?? changeMachines(input)
+}
+
+/** With whom the leader would share a third voter: the only other that is fit. */
+export function partnerOf(input: PlanInput): Keeper | undefined {
+  const fit = fitOf(input)
+  if (input.votersMax < 3 || fit.length !== 2) return undefined
+  const [other, ...more] = fit.filter(({ raftId }) => raftId !== input.self)
+  return more.length === 0 ? other : undefined
 }
 
 /** How many voters there should be: as many as `fit` nodes allow, at most `votersMax`, odd. */
@@ -105,20 +121,64 @@ function byFitness(one: Keeper, other: Keeper): number {
   )
 }
 
+function mayVote(one: Keeper): boolean {
+  return !isUnwanted(one) && one.pin !== 'learner'
+}
+
+function isReady({ maySteer, isActive, lag }: Keeper): boolean {
+  return maySteer && isActive && lag !== undefined && lag <= LEARNER_LAG_MAX
+}
+
+function fitOf({ keepers, membership: { voters, learners } }: PlanInput): readonly Keeper[] {
+  return keepers
+    .filter(mayVote)
+    .filter(
+      ({ raftId: id, maySteer }) => voters.includes(id) || (maySteer && learners.includes(id)),
+    )
+}
+
+/** A voter that is one no more stays as a learner, if it is a keeper and wanted. */
+function dropVoter({ keepers }: PlanInput, id: string): MembershipChange['changes'][number] {
+  const isKept = keepers.some((one) => one.raftId === id && !isUnwanted(one))
+  return { type: isKept ? 'add-learner' : 'remove', id }
+}
+
+function formPair(input: PlanInput): Plan | undefined {
+  const { self, offeredThird, membership } = input
+  const partner = partnerOf(input)
+  if (offeredThird === undefined || partner === undefined || !isReady(partner)) return undefined
+  const next = [self, partner.raftId, offeredThird]
+  const added = next.filter((id) => !membership.voters.includes(id))
+  const dropped = membership.voters.filter((id) => !next.includes(id))
+  return change(
+    'third voter',
+    ...added.map((id) => ({ type: 'add-voter' as const, id })),
+    ...dropped.map((id) => dropVoter(input, id)),
+  )
+}
+
+/** A pair stays, also while one of it is away, until a third machine can vote. */
+function changeMachines(input: PlanInput): Plan | undefined {
+  const { voters } = input.membership
+  const plan = changeVoters(input)
+  const third = voters.find(isThird)
+  if (third === undefined) return plan
+  const isWhole = fitOf(input).filter(({ raftId }) => voters.includes(raftId)).length === 2
+  const changes = plan?.type === 'change' ? plan.change.changes : []
+  const isGrowing = changes.some(({ type }) => type === 'add-voter')
+  if (isWhole && input.isThirdListed && input.votersMax >= 3 && !isGrowing) return undefined
+  return plan?.type === 'change' ? change(plan.why, ...changes, dropVoter(input, third)) : plan
+}
+
 function changeVoters(input: PlanInput): Plan | undefined {
   const { membership, keepers, now, replaceAfterMs, votersMax, self } = input
   const byId = new Map(keepers.map((one) => [one.raftId, one]))
   const known = (ids: readonly string[]): Keeper[] => ids.flatMap((id) => byId.get(id) ?? [])
   const voters = known(membership.voters)
-  const mayVote = (one: Keeper): boolean => !isUnwanted(one) && one.pin !== 'learner'
   const ready = known(membership.learners)
-    .filter((one) => mayVote(one) && one.maySteer && one.isActive)
-    .filter(({ lag }) => lag !== undefined && lag <= LEARNER_LAG_MAX)
+    .filter((one) => mayVote(one) && isReady(one))
     .sort(byFitness)
-  const fit = [...voters, ...known(membership.learners)].filter(
-    (one) => mayVote(one) && (one.maySteer || membership.voters.includes(one.raftId)),
-  )
-  const wanted = votersWanted(fit.length, votersMax)
+  const wanted = votersWanted(fitOf(input).length, votersMax)
   // Whom an operator wants to go, goes. Who is silent, or lost its disk, stays until replaced.
   const wantedVoters = voters.filter(({ pin }) => pin !== 'removed' && pin !== 'learner')
   const isLost = ({ isSuperseded, silentSince }: Keeper): boolean =>
@@ -128,7 +188,7 @@ function changeVoters(input: PlanInput): Plan | undefined {
   // The leader last of all: each change of leader costs its clients a moment.
   stays.sort((one, other) => Number(other.raftId === self) - Number(one.raftId === self))
   const next = chosen({ preferred: [...stays, ...ready, ...lost], stays, wanted })
-  return stepTo({ input, voters, next, byId, self })
+  return stepTo({ input, voters, next, self })
 }
 
 /** Voters to be: those who vote and stay, made up with who is ready, then with who is silent. */
@@ -155,13 +215,11 @@ function stepTo({
   input,
   voters,
   next,
-  byId,
   self,
 }: {
   readonly input: PlanInput
   readonly voters: readonly Keeper[]
   readonly next: readonly Keeper[]
-  readonly byId: ReadonlyMap<string, Keeper>
   readonly self: string
 }): Plan | undefined {
   const nextIds = new Set(next.map(({ raftId }) => raftId))
@@ -183,10 +241,6 @@ function stepTo({
   return change(
     why,
     ...added.map(({ raftId: id }) => ({ type: 'add-voter' as const, id })),
-    ...dropped.map(({ raftId: id }) => {
-      const one = byId.get(id)
-      const isKept = one !== undefined && !isUnwanted(one)
-      return { type: isKept ? ('add-learner' as const) : ('remove' as const), id }
-    }),
+    ...dropped.map(({ raftId }) => dropVoter(input, raftId)),
   )
 }

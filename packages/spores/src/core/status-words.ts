@@ -1,4 +1,6 @@
+import type { NodeId } from '@mycelium/interface'
 import type { MembersView } from './model.ts'
+import type { PairStanding } from './pair-standing.ts'
 
 /** Where a keeper stands, for people. */
 export function wordsOf(
@@ -19,4 +21,54 @@ export function wordsOf(
   return silent === 0
     ? `${words}, bears ${bears} lost`
     : `${words}, ${silent} silent, bears ${bears} more lost`
+}
+
+/** What may die of two machines with a place, and why not more, for people. */
+export function pairWords(
+  { place, mayDie, limit, leaseTtlMs }: PairStanding,
+  nameOf: (node: NodeId) => string = String,
+): string {
+  const [first, second] = mayDie
+  const only = first === undefined ? 'bears 0 lost' : `only ${nameOf(first)} may be lost`
+  const bears = second === undefined ? only : 'bears 1 lost'
+  const head =
+    place === undefined ? 'one voter, the place has no vote yet' : `2 voters and a place, ${bears}`
+  const why = limit === undefined ? '' : `: ${limitWords(limit, nameOf)}`
+  const error = limit?.error === undefined ? '' : ` (${limit.error})`
+  const slow = leaseTtlMs === undefined ? '' : `; the place is slow, leases need ${leaseTtlMs} ms`
+  return head + why + error + slow
+}
+
+function limitWords(
+  { why, node, since }: NonNullable<PairStanding['limit']>,
+  nameOf: (node: NodeId) => string,
+): string {
+  const name = node === undefined ? 'a machine' : nameOf(node)
+  const time = since === undefined ? '' : ` since ${new Date(since).toJSON()}`
+  switch (why) {
+    case 'forming':
+      return 'the third voter is being set up'
+    case 'unable':
+      return `${name} does not know the place, is away, or runs an older version`
+    case 'silent':
+      return `${name} is silent`
+    case 'alone':
+      return `${name} goes on alone${time}`
+    case 'waiting':
+      return `${name} is away, and only it has what was written${time}; if it is lost: kv restore`
+    case 'catching-up':
+      return `${name} is catching up`
+    case 'place-away':
+      return `${name} cannot use the place`
+    case 'place-full':
+      return `${name} finds the place full`
+    case 'place-empty':
+      return `${name} finds no records at the place, which may not be mounted`
+    case 'place-lost':
+      return `${name} finds that the place has lost records`
+    case 'behind':
+      return `the log of ${name} is older than the records at the place`
+    case 'served':
+      return `${name} serves the place itself`
+  }
 }

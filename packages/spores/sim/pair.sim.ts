@@ -1,0 +1,114 @@
+/**
+ * Two machines and a place, with the real keeper: power cuts, restarts, freezes and cuts; disks
+ * that take their time, and snapshots; a place that is slow, away, full, late, restored or not
+ * mounted. In some seeds a third machine changes places with the two.
+ *
+ * At every moment: one leader a term; what was applied stays; no read is old; only the life that
+ * made the newest record speaks for a third voter; what that has acknowledged is on the holder's
+ * disk, and on both when it is free. Once the faults are over both say that either may die. Then
+ * one does: the other writes within 3 s, and keeps its lease.
+ */
+import assert from 'node:assert/strict'
+import type { Random } from '@mycelium/interface'
+import {
+  chooseSwarm,
+  createWorld,
+  RELIABLE_NETWORK,
+  type SimulationResult,
+} from '@mycelium/simulator'
+import { PAIR_LEASE_MS_MIN } from '../src/constants.ts'
+import { FAULT_MS_MAX, FAULTS } from './pair/faults.ts'
+import { Garden } from './pair/garden.ts'
+
+export const name = 'pair'
+
+const FAULT_COUNT = 24
+const BETWEEN_FAULTS_MS_MAX = 6_000
+const STEP_MS = 50
+const NEXT_WRITE_MS_MAX = 3_000
+
+export async function simulate(seed: number): Promise<SimulationResult> {
+  const world = createWorld({ seed })
+  const has = chooseSwarm(world, ['spare', 'slow disks', 'bad network', 'place late', 'idle'])
+  const garden = new Garden(world, {
+    hasSpare: has.has('spare'),
+    syncMsMax: has.has('slow disks') ? 100 : 5,
+    loadMsMax: has.has('idle') ? 600 : 200,
+  })
+  for (const machine of garden.machines) machine.start()
+  // Some faults meet a pair that is still forming.
+  await garden.run(world.random.below(4_000))
+  if (world.random.below(4) > 0) await pairUp(garden)
+  if (has.has('bad network')) {
+    world.network.setFaults({ delayMsMax: 150, lossPerMille: 50, reorders: true })
+  }
+  if (has.has('place late')) for (const place of garden.places) place.weather = 'late'
+  await befall(garden)
+  await heal(garden)
+  await loseOne(garden)
+  world.coverage.hit('entries', garden.judge.agreed)
+  return world.result()
+}
+
+function anyOf<T>(random: Random, all: readonly T[]): T {
+  return all[random.below(all.length)] as T
+}
+
+async function befall(garden: Garden): Promise<void> {
+  const { world, machines, places } = garden
+  const { clock, random } = world
+  const names = ['power cut', 'cut', ...chooseSwarm(world, Object.keys(FAULTS))]
+  for (let count = 0; count < FAULT_COUNT; count++) {
+    const machine = anyOf(random, machines)
+    const place = places.find(({ id }) => garden.third?.includes(`/${id}/`)) ?? places[0]
+    const end = FAULTS[anyOf(random, names)]?.({ garden, random, machine, place })
+    clock.schedule(clock.now() + random.below(FAULT_MS_MAX), () => end?.())
+    if (machines.length > 2 && random.below(4) === 0) {
+      void garden.bench(random.below(5) === 0 ? undefined : machine)
+    }
+    // Half of them strike while a record is on its way.
+    const strikeAt = random.below(2) === 0 ? place.sent.create + 1 + random.below(2) : Infinity
+    const until = clock.now() + random.below(BETWEEN_FAULTS_MS_MAX)
+    while (clock.now() < until && place.sent.create < strikeAt) await garden.run(STEP_MS)
+  }
+  await garden.run(FAULT_MS_MAX)
+}
+
+async function heal(garden: Garden): Promise<void> {
+  const { world, places } = garden
+  world.network.setFaults(RELIABLE_NETWORK)
+  for (const place of places) Object.assign(place, { weather: 'well', answerMs: 200 })
+  // What is still on its way to a place arrives.
+  await garden.run(FAULT_MS_MAX)
+  await pairUp(garden)
+  await garden.checkPlaces()
+}
+
+async function pairUp(garden: Garden): Promise<void> {
+  const [, , spare] = garden.machines
+  for (let tries = 0; !(await garden.during(garden.bench(spare))); tries++) {
+    assert.ok(tries < 20, 'nobody leads')
+    await garden.run(1_000)
+  }
+  await garden.until('the spare does not vote', () => {
+    return garden.third !== undefined && !garden.voters.includes(spare?.raftId ?? '')
+  })
+}
+
+async function loseOne(garden: Garden): Promise<void> {
+  const { random, coverage } = garden.world
+  const { leader, follower } = await garden.whole()
+  const [dead, left] = random.below(2) === 0 ? [leader, follower] : [follower, leader]
+  const ttlMs = left.standing?.leaseTtlMs ?? PAIR_LEASE_MS_MIN
+  assert.ok(left.life !== undefined)
+  const lease = await garden.during(
+    left.life.leases.acquire('guest', { ttlMs, record: new Uint8Array() }),
+  )
+  await garden.run(random.below(ttlMs))
+  await garden.whole()
+  dead.crash()
+  coverage.hit(dead === leader ? 'the leader dies' : 'the follower dies')
+  await garden.writes(left, NEXT_WRITE_MS_MAX)
+  await garden.run(ttlMs)
+  assert.ok(!lease.lost.aborted, 'the survivor has lost its lease')
+}

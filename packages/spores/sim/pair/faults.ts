@@ -1,0 +1,98 @@
+/** What befalls machines, links and places. Each fault ends by itself. */
+import type { Random } from '@mycelium/interface'
+import { pathOf } from '../../src/third/record-wire.ts'
+import type { Garden } from './garden.ts'
+import type { Machine } from './machine.ts'
+import type { SimPlace, Weather } from './sim-place.ts'
+
+interface Scene {
+  readonly garden: Garden
+  readonly random: Random
+  readonly machine: Machine
+  readonly place: SimPlace
+}
+
+/** Returns what ends it. */
+type Fault = (scene: Scene) => () => void
+
+/** No fault lasts longer. */
+export const FAULT_MS_MAX = 5_000
+
+const NOTHING = (): void => {}
+
+const weather =
+  (kind: Weather): Fault =>
+  ({ place }) => {
+    const before = place.weather
+    if (before === 'away' || before === 'full') return NOTHING
+    place.weather = kind
+    return () => void (place.weather = before)
+  }
+
+export const FAULTS: Readonly<Record<string, Fault>> = {
+  'power cut': ({ machine }) => {
+    machine.crash()
+    return () => machine.start()
+  },
+  restart: ({ garden, machine }) => {
+    machine.crash()
+    for (const other of garden.machines) other.lose(machine.node)
+    machine.start()
+    return NOTHING
+  },
+  'stop in good order': ({ machine }) => {
+    if (machine.process?.isPaused) return NOTHING
+    const stopped = machine.stop()
+    return () => void stopped.then(() => machine.start())
+  },
+  freeze: ({ machine }) => {
+    machine.process?.pause()
+    return () => machine.process?.resume()
+  },
+  cut: ({ garden: { world, machines }, machine, random }) => {
+    const ways = random.below(4)
+    for (const { node } of machines) {
+      if (ways !== 0) world.network.cut(node, machine.node)
+      if (ways !== 1) world.network.cut(machine.node, node)
+    }
+    return () => world.network.heal()
+  },
+  clog: ({ garden: { world, machines }, machine, random }) => {
+    for (const { node } of machines) world.network.clog(machine.node, node, random.below(3_000))
+    return NOTHING
+  },
+  'place away': weather('away'),
+  'place full': weather('full'),
+  'place slow': ({ place, random }) => {
+    place.answerMs = random.below(2_000)
+    return () => void (place.answerMs = random.below(50))
+  },
+  'place not mounted': ({ place, machine }) => {
+    place.unmountedAt.add(machine.node)
+    return () => void place.unmountedAt.delete(machine.node)
+  },
+  'place restored': restorePlace,
+  'place taken off the list': ({ garden: { machines, places }, place, random }) => {
+    // Seldom: a new pair takes seconds, in which no vote is lent.
+    if (random.below(3) > 0) return NOTHING
+    for (const one of machines) one.places = places.filter((listed) => listed !== place)
+    return () => machines.forEach((one) => (one.places = places))
+  },
+}
+
+/** It loses records that both have on their disks. The loss of newer ones cannot be noticed. */
+function restorePlace({ garden, place, random }: Scene): () => void {
+  const { third = '', judge, machines, world } = garden
+  const { number = 0, pair = [] } = judge.thirds.get(pathOf(third, '')) ?? {}
+  const knowing = machines.filter(
+    ({ raftId, marks }) => pair.includes(raftId) && marks.get(third)?.number === number,
+  )
+  if (knowing.length < 2) return NOTHING
+  for (let lost = number - random.below(3); lost <= number; lost++) {
+    if (place.files.delete(pathOf(third, lost))) world.coverage.hit('record lost')
+  }
+  return () => {
+    for (const { life, process } of machines)
+      if (!process?.isPaused) void life?.keeper.thirds?.check()
+  }
+}

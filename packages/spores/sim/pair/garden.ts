@@ -1,0 +1,127 @@
+/** Machines and places of one seed. The first machine has founded the group. */
+import assert from 'node:assert/strict'
+import { MemoryStorage } from '@mycelium/raft'
+import type { World } from '@mycelium/simulator'
+import type { MembersChange } from '../../src/core/model.ts'
+import { PrimaryState } from '../../src/core/primary-state.ts'
+import { pairWords } from '../../src/core/status-words.ts'
+import { isThird } from '../../src/core/third-names.ts'
+import { writeLog } from '../sim-log.ts'
+import { Judge } from './judge.ts'
+import { LOG_FILE, Machine, type MachineDeps } from './machine.ts'
+import { SimPlace } from './sim-place.ts'
+
+export interface GardenInit extends Pick<MachineDeps, 'syncMsMax' | 'loadMsMax'> {
+  readonly hasSpare: boolean
+}
+
+const LOOK_MS = 50
+
+export class Garden {
+  readonly world: World
+  readonly judge: Judge
+  readonly places: readonly [SimPlace, SimPlace]
+  /** None runs yet. */
+  readonly machines: readonly [Machine, Machine, ...Machine[]]
+
+  constructor(world: World, init: GardenInit) {
+    const judge = new Judge(world.coverage)
+    const place = (id: string): SimPlace =>
+      new SimPlace(world, id, (...all) => judge.created(...all))
+    this.world = world
+    this.judge = judge
+    this.places = [place('nas'), place('bucket')]
+    const nodes: MachineDeps['nodes'] = () => this.machines.map(({ node }) => node)
+    const deps = { ...init, world, judge, places: this.places, nodes }
+    const founder = new Machine(deps, 1)
+    this.machines = [
+      founder,
+      new Machine(deps, 2),
+      ...(init.hasSpare ? [new Machine(deps, 3)] : []),
+    ]
+    const none = { votersOutgoing: [], learners: [], learnersNext: [], autoLeave: false }
+    const snapshot = {
+      id: { term: 1, index: 1 },
+      membership: { voters: [founder.raftId], ...none },
+      data: Buffer.concat([...new PrimaryState().capture()]),
+    }
+    writeLog(founder.disk, LOG_FILE, new MemoryStorage({ snapshot }))
+  }
+
+  get leader(): Machine | undefined {
+    return this.machines.find(({ life }) => life?.keeper.raft.state.role === 'leader')
+  }
+
+  /** As the leader has them. */
+  get voters(): readonly string[] {
+    return this.leader?.life?.keeper.raft.status().membership.voters ?? []
+  }
+
+  get third(): string | undefined {
+    return this.voters.find(isThird)
+  }
+
+  async run(ms: number): Promise<void> {
+    await this.world.clock.advance(ms)
+    this.judge.check()
+  }
+
+  async until(what: string, isSo: () => boolean, msMax = 60_000): Promise<void> {
+    for (let ms = 0; !isSo(); ms += LOOK_MS) {
+      if (ms >= msMax) assert.fail(`not within ${msMax} ms: ${what}\n${this.#describe()}`)
+      await this.run(LOOK_MS)
+    }
+  }
+
+  /** Lets time pass until it is settled. */
+  async during<T>(promise: Promise<T>): Promise<T> {
+    let isSettled = false
+    const settle = (): void => void (isSettled = true)
+    promise.then(settle, settle)
+    await this.until('an answer', () => isSettled)
+    return await promise
+  }
+
+  /** Until both voters say that either may die. */
+  async whole(msMax?: number): Promise<{ readonly leader: Machine; readonly follower: Machine }> {
+    const sure = (): Machine[] =>
+      this.machines.filter((one) => this.voters.includes(one.raftId) && one.standing?.mayDie[1])
+    await this.until('either may die', () => sure().length === 2, msMax)
+    const { leader } = this
+    const follower = sure().find((one) => one !== leader)
+    assert.ok(leader !== undefined && follower !== undefined)
+    return { leader, follower }
+  }
+
+  /** Until this machine has acknowledged a write made from now on. */
+  async writes(machine: Machine, msMax?: number): Promise<void> {
+    const from = this.world.clock.now()
+    await this.until('a write is answered', () => machine.wroteAt > from, msMax)
+  }
+
+  async checkPlaces(): Promise<void> {
+    await this.during(
+      Promise.all(this.machines.map(async ({ life }) => life?.keeper.thirds?.check())),
+    )
+  }
+
+  /** An operator wants all to vote but this one. False: not all of that is written down. */
+  async bench(benched: Machine | undefined): Promise<boolean> {
+    const requests = this.machines.map((one) => {
+      const change: MembersChange = { type: one === benched ? 'demote' : 'add', node: one.node }
+      return { type: 'change-members' as const, change }
+    })
+    const answers = await this.leader?.life?.keeper
+      .ask(requests, new AbortController())
+      .catch(() => {})
+    return answers?.every(({ type }) => type === 'done') ?? false
+  }
+
+  #describe(): string {
+    const lines = this.machines.map(({ node, life, standing }) => {
+      const status = JSON.stringify(life?.keeper.raft.status())
+      return `${node}: ${standing && pairWords(standing)}\n  ${status}`
+    })
+    return lines.join('\n')
+  }
+}

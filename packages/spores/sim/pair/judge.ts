@@ -1,0 +1,102 @@
+/** Sees all disks, all places and every answer for a third voter. */
+import assert from 'node:assert/strict'
+import { decodeCanonical, decodeEnvelope } from '@mycelium/identity'
+import type { EntryId, MemoryStorage, Message, RaftId } from '@mycelium/raft'
+import type { Coverage, Host } from '@mycelium/simulator'
+import { RECORD_BYTES_MAX } from '../../src/constants.ts'
+import { pathOf } from '../../src/third/record-wire.ts'
+
+/** A third voter as it would be if it were a machine, and its newest record. */
+export interface TrueThird {
+  number: number
+  pair: readonly RaftId[]
+  /** The life that has made the newest record, if that is held. */
+  speaker: Host | undefined
+  /** The last in which it voted. */
+  term: number
+  acknowledged: EntryId
+}
+
+export class Judge {
+  /** By folder, with `/` at its end. */
+  readonly thirds: Map<string, TrueThird> = new Map<string, TrueThird>()
+  /** What is durable at each member. */
+  readonly disks: Map<RaftId, MemoryStorage> = new Map<RaftId, MemoryStorage>()
+  /** The last index that was applied anywhere. */
+  agreed = 0
+  readonly #coverage: Coverage
+  readonly #terms = new Map<number, number>()
+  readonly #leaders = new Map<number, RaftId>()
+  #violation: string | undefined
+
+  constructor(coverage: Coverage) {
+    this.#coverage = coverage
+  }
+
+  /** Not thrown at once: a member would take it for a failure of its own. */
+  expect(isSo: boolean, otherwise: string): void {
+    if (!isSo) this.#violation ??= otherwise
+  }
+
+  check(): void {
+    if (this.#violation !== undefined) assert.fail(this.#violation)
+  }
+
+  applied({ term, index }: EntryId): void {
+    this.expect((this.#terms.get(index) ?? term) === term, `entry ${index} was another`)
+    this.#terms.set(index, term)
+    this.agreed = Math.max(this.agreed, index)
+  }
+
+  leads(member: RaftId, term: number): void {
+    this.expect((this.#leaders.get(term) ?? member) === member, `two leaders in term ${term}`)
+    this.#leaders.set(term, member)
+  }
+
+  created(by: Host, path: string, data: Uint8Array): void {
+    const [name, file] = path.split('/')
+    const before = this.thirds.get(`${name}/`)
+    const number = Number(file)
+    if (number <= (before?.number ?? 0)) return this.#coverage.hit('record made again')
+    const { content } = fieldsOf(decodeEnvelope(data).body)
+    const { holder, pair } = fieldsOf(content as Uint8Array)
+    const third: TrueThird = {
+      ...(before ?? { term: 0, acknowledged: { term: 0, index: 0 } }),
+      number,
+      pair: String(pair).split(' '),
+      speaker: holder === null ? undefined : by,
+    }
+    this.thirds.set(`${name}/`, third)
+    if (holder !== null)
+      return this.#coverage.hit(before?.speaker ? 'vote followed up' : 'vote taken')
+    this.#coverage.hit(number === 1 ? 'third founded' : 'vote freed')
+    for (const member of third.pair) this.#expectAll(member, third, 'the vote is free')
+  }
+
+  answered(by: Host, answer: Message): void {
+    const third = this.thirds.get(pathOf(answer.from, ''))
+    this.expect(third?.speaker === by, 'one speaks for the third whose record is not the newest')
+    if (third === undefined) return
+    this.#expectAll(answer.to, third, 'it speaks for the third')
+    if (answer.type === 'vote-response') third.term = Math.max(third.term, answer.term)
+    if (answer.type !== 'append-response') return
+    const isDurable = this.disks.get(answer.to)?.term(answer.index) === answer.term
+    this.expect(isDurable, 'the third acknowledges what is not on the disk of its holder')
+    third.acknowledged = answer
+  }
+
+  #expectAll(member: RaftId, { term, acknowledged }: TrueThird, though: string): void {
+    const disk = this.disks.get(member)
+    if (disk === undefined) return
+    this.expect(disk.hardState.term >= term, `a member lacks the third's term, and ${though}`)
+    const index = Math.min(acknowledged.index, this.agreed)
+    // While voters change, not all that a third acknowledges is agreed on.
+    if ((this.#terms.get(index) ?? Infinity) > acknowledged.term) return
+    const has = index < disk.firstIndex || disk.term(index) === this.#terms.get(index)
+    this.expect(has, `a member lacks entry ${index}, and ${though}`)
+  }
+}
+
+function fieldsOf(bytes: Uint8Array): Readonly<Record<string, unknown>> {
+  return decodeCanonical(bytes, { bytesMax: RECORD_BYTES_MAX }) as Record<string, unknown>
+}

@@ -1,0 +1,227 @@
+/** A machine with the real keeper and clients. Only disk, network and places are simulated. */
+import { createCrypto, createSigner, networkIdOf, nodeIdOf, type Signer } from '@mycelium/identity'
+import type { NodeId } from '@mycelium/interface'
+import type { MemberLog, RaftId } from '@mycelium/raft'
+import {
+  createDisk,
+  type Host,
+  type SimulatedDisk,
+  type SimulatedProcess,
+  type World,
+} from '@mycelium/simulator'
+import type { PrimaryClient } from '../../src/client/ports.ts'
+import { createPrimaryClient } from '../../src/client/primary-client.ts'
+import { createPrimaryLeases, type PrimaryLeases } from '../../src/client/primary-leases.ts'
+import type { PairStanding } from '../../src/core/pair-standing.ts'
+import { Keeper, type KeeperDeps } from '../../src/keeper.ts'
+import { LeaseLoop } from '../../src/lease-loop.ts'
+import type { RecordBytes } from '../../src/third/record-wire.ts'
+import { decodeRequests, encodeAnswers, encodeCommand } from '../../src/wire.ts'
+import { SimLog } from '../sim-log.ts'
+import type { Judge } from './judge.ts'
+import type { SimPlace } from './sim-place.ts'
+import { SimTransport } from './transport.ts'
+
+export interface MachineDeps {
+  readonly world: World
+  readonly judge: Judge
+  readonly places: readonly SimPlace[]
+  readonly nodes: () => readonly NodeId[]
+  readonly syncMsMax: number
+  /** Longest time between two writes, and reads. */
+  readonly loadMsMax: number
+}
+
+interface Life {
+  readonly host: Host
+  readonly keeper: Keeper
+  readonly client: PrimaryClient
+  readonly leases: PrimaryLeases
+  readonly transports: readonly SimTransport[]
+}
+
+export const LOG_FILE = 'log'
+
+const KEEPER = {
+  group: '0.00000000deadbeef',
+  tickMs: 100,
+  electionTicks: 10,
+  votersMax: 5,
+  replaceAfterMs: 5_000,
+  snapshots: { snapshotEntries: 25, snapshotBytes: 512, keptEntries: 3 },
+} as const
+const ATTACH_MS = 1_000
+/** Changes nothing: the judge goes by the log. */
+const WRITE = encodeCommand({ type: 'compact', revision: 0n })
+
+export class Machine {
+  readonly node: NodeId
+  readonly raftId: RaftId
+  readonly disk: SimulatedDisk
+  readonly marks: Map<RaftId, RecordBytes> = new Map<RaftId, RecordBytes>()
+  places: readonly SimPlace[]
+  /** From its next start on it knows no third voters. */
+  isOld = false
+  /** What it writes is never reported as durable. */
+  isDiskStuck = false
+  /** When the newest write was made that it has acknowledged, by the world's clock. */
+  wroteAt = -1
+  process: SimulatedProcess | undefined
+  life: Life | undefined
+  readonly #deps: MachineDeps
+  readonly #signer: Signer
+
+  constructor(deps: MachineDeps, number: number) {
+    const { random, coverage } = deps.world
+    this.#deps = deps
+    this.#signer = createSigner(new Uint8Array(32).fill(number))
+    this.node = nodeIdOf(this.#signer.publicKey)
+    this.raftId = `${this.node}/disk`
+    this.disk = createDisk({ random: random.fork(`disk ${number}`), coverage })
+    this.places = deps.places
+  }
+
+  get standing(): PairStanding | undefined {
+    return this.life?.keeper.thirds?.standing()
+  }
+
+  start(): void {
+    if (this.process === undefined) {
+      this.process = this.#deps.world.start(this.node, (host) => this.#boot(host))
+    } else if (!this.process.isRunning) this.process.restart()
+  }
+
+  /** A power cut. */
+  crash(): void {
+    this.process?.crash()
+    this.disk.crash()
+    this.life = undefined
+  }
+
+  /** In good order. */
+  async stop(): Promise<void> {
+    const { life } = this
+    await life?.keeper.stop()
+    if (this.life === life) this.crash()
+  }
+
+  /** Its connection with this node has ended. */
+  lose(peer: NodeId): void {
+    const { host, transports = [] } = this.life ?? {}
+    host?.clock.schedule(host.clock.now(), () => transports.forEach((one) => one.down(peer)))
+  }
+
+  #boot(host: Host): (from: string, frame: Uint8Array) => void {
+    const { clock, random } = host
+    const { nodes } = this.#deps
+    const open = (protocol: number): SimTransport => new SimTransport(host, protocol, nodes())
+    const transports = [open(0), open(1), open(2)] as const
+    const [raft, primary, leases] = transports
+    const loop = new LeaseLoop()
+    const keeper = new Keeper(
+      {
+        ...{ clock, random, raft, leases, loop, log: this.#openLog(host) },
+        logger: { log: () => {} },
+        policy: { refusal: () => undefined, membersRefusal: () => undefined },
+        nextTurn: (callback) => clock.schedule(clock.now(), callback),
+        ...(!this.isOld && { third: this.#thirdOf(host, primary) }),
+      },
+      KEEPER,
+    )
+    primary.handle(async (from, message, { signal }) =>
+      encodeAnswers(await keeper.serve(from, decodeRequests(message), signal)),
+    )
+    const client = createPrimaryClient({ clock, random, transport: primary, nodes, local: keeper })
+    const link = { clock, random, transport: leases, leaders: client.leaders, loop }
+    const life = { host, keeper, client, leases: createPrimaryLeases(link), transports }
+    this.life = life
+    this.#watch(life)
+    void keeper.start().then(() => {
+      this.#attach(life)
+      this.#load(life)
+    })
+    return (from, frame) => transports[frame[0] ?? 0]?.receive(from as NodeId, frame)
+  }
+
+  #thirdOf(host: Host, transport: SimTransport): NonNullable<KeeperDeps['third']> {
+    const { clock, random } = host
+    const crypto = createCrypto()
+    const writeMs = random.below(this.#deps.syncMsMax + 1)
+    return {
+      crypto,
+      transport,
+      signer: this.#signer,
+      network: networkIdOf(crypto, new Uint8Array(32)),
+      places: () =>
+        this.places.map((one) => ({
+          id: one.id,
+          get place() {
+            return one.open(host)
+          },
+        })),
+      marks: {
+        get: (third) => this.marks.get(third),
+        set: (third, record) =>
+          clock.schedule(clock.now() + writeMs, () => this.marks.set(third, record)),
+      },
+    }
+  }
+
+  #openLog({ clock, random }: Host): MemberLog {
+    const { world, judge, syncMsMax } = this.#deps
+    const { coverage } = world
+    const log = new SimLog({ disk: this.disk, file: LOG_FILE, clock, random, coverage, syncMsMax })
+    judge.disks.set(this.raftId, log.storage)
+    return {
+      diskId: 'disk',
+      storage: log.storage,
+      failed: new AbortController().signal,
+      append: (record, _mustSync, done) => log.write(record, this.isDiskStuck ? () => {} : done),
+      saveSnapshot: ({ parts, ...head }, keepFrom) =>
+        new Promise((done) =>
+          log.save({ ...head, data: Buffer.concat([...parts]) }, keepFrom, done),
+        ),
+    }
+  }
+
+  #watch({ host, keeper: { raft, thirds } }: Life): void {
+    const { judge, world } = this.#deps
+    raft.addEventListener('failed', ({ detail }) => judge.expect(false, String(detail.error)))
+    raft.observe({
+      applied: (entry) => judge.applied(entry),
+      restored: () => world.coverage.hit('snapshot received'),
+      changed: ({ role, term }) => role === 'leader' && judge.leads(raft.id, term),
+    })
+    if (thirds === undefined) return
+    const step = thirds.step.bind(thirds)
+    thirds.step = (message, durable) => {
+      const answer = step(message, durable)
+      if (answer !== undefined) judge.answered(host, answer)
+      if (answer && message.type === 'snapshot') world.coverage.hit('snapshot to the third')
+      return answer
+    }
+  }
+
+  #attach(life: Life): void {
+    const { clock } = life.host
+    const candidate = { raftId: this.raftId, maySteer: true, uptimeMs: 0 }
+    const again = (): void => void clock.schedule(clock.now() + ATTACH_MS, () => this.#attach(life))
+    life.client.ask({ type: 'attach', candidate }).then(again, again)
+  }
+
+  /** A read must see all that anybody was told before: leases rest on the same rounds. */
+  #load(life: Life): void {
+    const { world, judge, loadMsMax } = this.#deps
+    const { clock, random } = life.host
+    const { raft } = life.keeper
+    const [madeAt, { agreed }] = [world.clock.now(), judge]
+    clock.schedule(clock.now() + 1 + random.below(loadMsMax), () => this.#load(life))
+    if (raft.state.role !== 'leader') return
+    raft.whenReadable((outcome) => {
+      judge.expect(outcome === 'dropped' || raft.status().applied >= agreed, 'a read is old')
+    })
+    raft.submit(WRITE, ({ kind }) => {
+      if (kind === 'applied') this.wroteAt = madeAt
+    })
+  }
+}

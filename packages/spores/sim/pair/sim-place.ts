@@ -1,0 +1,91 @@
+/** A place with its faults. What was sent to it lands also when its sender has died. */
+import { type Place, PlaceFullError, PlaceUnavailableError } from '@mycelium/interface'
+import { createMemoryPlace, type MemoryPlaceCall } from '@mycelium/interface/testing'
+import type { Host, World } from '@mycelium/simulator'
+
+/** `late`: some calls are reported as failed, and carried out before or long after. */
+export type Weather = 'well' | 'away' | 'full' | 'late'
+
+type Files = Map<string, Uint8Array>
+
+const LATE_MS_MAX = 5_000
+
+export class SimPlace {
+  readonly id: string
+  readonly files: Files = new Map()
+  /** Machines that see a folder of their own disk in its stead. */
+  readonly unmountedAt: Set<string> = new Set<string>()
+  weather: Weather = 'well'
+  /** There and back. */
+  answerMs = 20
+  /** Calls that were sent to it. */
+  readonly sent: Record<MemoryPlaceCall['type'], number> = {
+    create: 0,
+    read: 0,
+    write: 0,
+    remove: 0,
+  }
+  readonly #world: World
+  readonly #created: (by: Host, path: string, data: Uint8Array) => void
+  readonly #mountPoints = new Map<string, Files>()
+
+  constructor(
+    world: World,
+    id: string,
+    created: (by: Host, path: string, data: Uint8Array) => void,
+  ) {
+    this.#world = world
+    this.id = id
+    this.#created = created
+  }
+
+  /** What the folder holds on which a machine mounts it. */
+  mountPointOf(machine: string): Files {
+    const files = this.#mountPoints.get(machine) ?? new Map<string, Uint8Array>()
+    this.#mountPoints.set(machine, files)
+    return files
+  }
+
+  /** As one life of a process finds it now. */
+  open(host: Host): Place {
+    if (this.unmountedAt.has(host.name))
+      return createMemoryPlace({ files: this.mountPointOf(host.name) })
+    const around = <T>(call: MemoryPlaceCall, perform: () => T): Promise<T> => {
+      this.sent[call.type]++
+      return this.#travel(host, () => this.#perform(host, call, perform))
+    }
+    return createMemoryPlace({ files: this.files, around })
+  }
+
+  #travel<T>(host: Host, perform: () => T): Promise<T> {
+    const { clock, random, coverage } = this.#world
+    const { promise, resolve, reject } = Promise.withResolvers<T>()
+    const back = (tell: () => void): void => {
+      host.clock.schedule(host.clock.now() + Math.floor(this.answerMs / 2), tell)
+    }
+    const isLate = this.weather === 'late' && random.below(3) === 0
+    const lateMs = isLate ? random.below(2) * random.below(LATE_MS_MAX) : 0
+    if (isLate && random.below(2) === 0) {
+      coverage.hit('place: outcome unknown')
+      back(() => reject(new PlaceUnavailableError(this.id, 'the connection broke')))
+    }
+    clock.schedule(clock.now() + Math.ceil(this.answerMs / 2) + lateMs, () => {
+      try {
+        const result = perform()
+        back(() => resolve(result))
+      } catch (error) {
+        back(() => reject(error))
+      }
+    })
+    return promise
+  }
+
+  #perform<T>(host: Host, { type, path }: MemoryPlaceCall, perform: () => T): T {
+    if (this.weather === 'away') throw new PlaceUnavailableError(this.id, 'it is away')
+    if (this.weather === 'full' && type !== 'read') throw new PlaceFullError(this.id)
+    const result = perform()
+    const data = this.files.get(path)
+    if (type === 'create' && result === true && data !== undefined) this.#created(host, path, data)
+    return result
+  }
+}

@@ -1,0 +1,58 @@
+import type { MonotonicMs } from '@mycelium/interface'
+import type { LogIndex } from '@mycelium/raft/core'
+import { GOOD_BYE_MS, TICK_GAP_MS_MAX } from '../constants.ts'
+
+/** In election timeouts. The leader is first, so that it goes on when only the link is cut. */
+const LEADER_PATIENCE = 0.5
+const OTHERS_PATIENCE = 1.5
+/** For one that answers heartbeats while its disk takes nothing. */
+const STUCK_PATIENCE = 2
+
+/** Whether the other machine of a pair is missed. Only time in which this process ran counts. */
+export class Absence {
+  readonly #electionMs: number
+  #countedAt: MonotonicMs
+  #heardAt: MonotonicMs = -Infinity
+  #leftAt: MonotonicMs = -Infinity
+  #silentMs = 0
+  #stuckMs = 0
+  #match: LogIndex = 0
+  #isLeader = false
+
+  constructor({ electionMs }: { readonly electionMs: number }, now: MonotonicMs) {
+    this.#electionMs = electionMs
+    this.#countedAt = now
+  }
+
+  get isAlone(): boolean {
+    const patience = this.#isLeader ? LEADER_PATIENCE : OTHERS_PATIENCE
+    const isStuck = this.#stuckMs >= STUCK_PATIENCE * this.#electionMs
+    return isStuck || this.#silentMs >= patience * this.#electionMs
+  }
+
+  heard(now: MonotonicMs): void {
+    if (now - this.#leftAt < GOOD_BYE_MS) return
+    this.#heardAt = now
+    this.#silentMs = 0
+  }
+
+  /** It has said that it stops. */
+  left(now: MonotonicMs): void {
+    this.#leftAt = now
+    this.#silentMs = Infinity
+  }
+
+  /** @param led - at the leader: what the other has, and what the own disk has */
+  tick(
+    led: { readonly match: LogIndex; readonly durable: LogIndex } | undefined,
+    now: MonotonicMs,
+  ): void {
+    const passedMs = Math.min(now - this.#countedAt, TICK_GAP_MS_MAX)
+    const isStuck = led?.match === this.#match && led.match < led.durable
+    this.#silentMs += Math.min(passedMs, now - this.#heardAt)
+    this.#stuckMs = isStuck ? this.#stuckMs + passedMs : 0
+    this.#match = led?.match ?? 0
+    this.#isLeader = led !== undefined
+    this.#countedAt = now
+  }
+}

@@ -1,0 +1,86 @@
+import type { MonotonicMs } from '@mycelium/interface'
+import {
+  LOOK_EVERY_MS,
+  PLACE_PAUSE_MS_MAX,
+  PLACE_PAUSE_MS_MIN,
+  PLACE_SILENT_MS,
+  PROBE_EVERY_MS,
+} from '../constants.ts'
+import type { Trouble } from './pair-standing.ts'
+
+/** `look` reads; `probe` also writes; `create` makes the record of this number. */
+export type Visit = { readonly at: MonotonicMs } & (
+  { readonly type: 'look' | 'probe' } | { readonly type: 'create'; readonly number: number }
+)
+
+/** When the records of a third voter are visited, and what is known against their place. */
+export class PlaceVisits {
+  /** Only its end counts: a creation does not wait for a look. */
+  #current: Visit | undefined
+  #trouble: Trouble | undefined = { why: 'forming' }
+  #troubleAt: MonotonicMs
+  #endedAt: MonotonicMs = -Infinity
+  #writtenAt: MonotonicMs = -Infinity
+  #pauseMs = 0
+  #triedNumber = 0
+  #isProbeAsked = false
+
+  constructor(now: MonotonicMs) {
+    this.#troubleAt = now
+  }
+
+  /** Nothing is under way or asked for. */
+  get isAtRest(): boolean {
+    return this.#current === undefined && !this.#isProbeAsked
+  }
+
+  trouble(now: MonotonicMs): Trouble | undefined {
+    const isSilent = this.#current !== undefined && now - this.#current.at >= PLACE_SILENT_MS
+    return this.#trouble ?? (isSilent ? { why: 'place-away' } : undefined)
+  }
+
+  /** For how long no visit has gone well. */
+  troubleMs(now: MonotonicMs): number {
+    return this.#trouble === undefined ? 0 : Math.floor(now - this.#troubleAt)
+  }
+
+  askProbe(): void {
+    this.#isProbeAsked = true
+  }
+
+  /**
+   * What is to begin now.
+   *
+   * @param needs - `wanted`: number of a record to be made; `isWaiting`: for the vote to be freed
+   */
+  next(
+    { wanted, isWaiting }: { readonly wanted: number | undefined; readonly isWaiting: boolean },
+    now: MonotonicMs,
+  ): Visit | undefined {
+    const isNew = wanted !== undefined && wanted !== this.#triedNumber
+    const isEager = wanted !== undefined || isWaiting || this.#trouble !== undefined
+    if (isNew || !isEager) this.#pauseMs = 0
+    const dueAt = this.#endedAt + (isEager ? this.#pauseMs : LOOK_EVERY_MS)
+    const isDue = this.#current === undefined && (now >= dueAt || this.#isProbeAsked)
+    if (!isNew && !isDue) return undefined
+    const isProbe =
+      this.#isProbeAsked || this.#trouble !== undefined || now - this.#writtenAt >= PROBE_EVERY_MS
+    this.#isProbeAsked = false
+    this.#triedNumber = wanted ?? this.#triedNumber
+    this.#current =
+      wanted === undefined
+        ? { type: isProbe ? 'probe' : 'look', at: now }
+        : { type: 'create', number: wanted, at: now }
+    return this.#current
+  }
+
+  ended(visit: Visit, trouble: Trouble | undefined, now: MonotonicMs): void {
+    if (visit !== this.#current) return
+    if (this.#trouble === undefined) this.#troubleAt = now
+    if (visit.type !== 'look') this.#writtenAt = now
+    this.#current = undefined
+    this.#trouble = trouble
+    this.#endedAt = now
+    this.#pauseMs = Math.min(Math.max(2 * this.#pauseMs, PLACE_PAUSE_MS_MIN), PLACE_PAUSE_MS_MAX)
+  }
+}

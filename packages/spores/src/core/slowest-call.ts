@@ -1,0 +1,33 @@
+import type { MonotonicMs } from '@mycelium/interface'
+import { TICK_GAP_MS_MAX } from '../constants.ts'
+
+const MINUTE_MS = 60_000
+const MINUTES = 60
+
+/** The longest that a place took for an answer in the last hour. */
+export class SlowestCall {
+  readonly #byMinute = new Map<number, number>()
+  #tickedAt: MonotonicMs = -Infinity
+  /** Since then this process has run without a standstill. */
+  #steadySince: MonotonicMs = -Infinity
+
+  get ms(): number {
+    return Math.max(0, ...this.#byMinute.values())
+  }
+
+  tick(now: MonotonicMs): void {
+    if (now - this.#tickedAt > TICK_GAP_MS_MAX) this.#steadySince = now
+    this.#tickedAt = now
+    for (const minute of this.#byMinute.keys()) {
+      if (now / MINUTE_MS - minute <= MINUTES + 1) break
+      this.#byMinute.delete(minute)
+    }
+  }
+
+  answered({ askedAt }: { readonly askedAt: MonotonicMs }, now: MonotonicMs): void {
+    this.tick(now)
+    if (askedAt < this.#steadySince) return
+    const minute = Math.floor(now / MINUTE_MS)
+    this.#byMinute.set(minute, Math.max(this.#byMinute.get(minute) ?? 0, Math.ceil(now - askedAt)))
+  }
+}

@@ -1,0 +1,93 @@
+/**
+ * What keepers tell each other about places and third voters: messages without an answer, of the
+ * protocol `primary`, to which versions without third voters do not listen. No right rests on a
+ * note, and the record in it is verified.
+ */
+import { type ByteReader, ByteWriter, type RaftId } from '@mycelium/raft/core'
+import { MESSAGE_BYTES_MAX, PLACES_MAX, RECORD_BYTES_MAX } from '../constants.ts'
+import { NAME_BOUNDS } from '../core/answer-codec.ts'
+import { type SeatReport, TROUBLES, VOTE_STATES } from '../core/pair-standing.ts'
+import { decodeAll } from '../wire.ts'
+
+export interface Note {
+  /** Its disk is of one group. */
+  readonly from: RaftId
+  /** It stops, and has sent its last message of Raft. */
+  readonly isLeaving: boolean
+  /** Ids of the places that it knows. */
+  readonly places: readonly string[]
+  /** Of a leader: also those that it offers. */
+  readonly seats: readonly SeatReport[]
+}
+
+/** Of what a place has said. */
+export const ERROR_CHARS_MAX = 400
+
+const KINDS = ['note'] as const
+const ERROR_BOUNDS = { max: 3 * ERROR_CHARS_MAX } as const
+/** An offer at each place, and two that vote. */
+const SEATS_MAX = PLACES_MAX + 2
+
+export function encodeNote({ from, isLeaving, places, seats }: Note): Uint8Array {
+  const writer = new ByteWriter()
+  writer.number(KINDS.indexOf('note'))
+  writer.text(from, NAME_BOUNDS)
+  writer.flag(isLeaving)
+  writer.list(PLACES_MAX, places, (place) => writer.text(place, NAME_BOUNDS))
+  writer.list(SEATS_MAX, seats, (seat) => writeSeat(writer, seat))
+  return writer.result
+}
+
+/** @throws {SporesWireError} `ERR_SPORES_WIRE` */
+export function decodeNote(message: Uint8Array): Note {
+  return decodeAll(message, MESSAGE_BYTES_MAX, (reader) => {
+    reader.oneOf(KINDS)
+    return {
+      from: reader.text(NAME_BOUNDS),
+      isLeaving: reader.flag(),
+      places: reader.list(PLACES_MAX, () => reader.text(NAME_BOUNDS)),
+      seats: reader.list(SEATS_MAX, () => readSeat(reader)),
+    }
+  })
+}
+
+function writeSeat(writer: ByteWriter, seat: SeatReport): void {
+  writer.optional(seat.newest, ({ number, at, bytes }) => {
+    writer.number(number)
+    writer.number(at)
+    writer.bytes(bytes)
+  })
+  writer.optional(seat.trouble, ({ why, error }) => {
+    writer.number(TROUBLES.indexOf(why))
+    writer.optional(error, (words) => writer.text(words, ERROR_BOUNDS))
+  })
+  writer.text(seat.third, NAME_BOUNDS)
+  writer.text(seat.other, NAME_BOUNDS)
+  writer.flag(seat.isSettled)
+  writer.flag(seat.isAlone)
+  writer.number(VOTE_STATES.indexOf(seat.vote))
+  writer.number(seat.troubleMs)
+  writer.number(seat.slowestMs)
+}
+
+function readSeat(reader: ByteReader): SeatReport {
+  const newest = reader.optional(() => {
+    return { number: reader.number(), at: reader.number(), bytes: reader.bytes(RECORD_BYTES_MAX) }
+  })
+  const trouble = reader.optional(() => {
+    const why = reader.oneOf(TROUBLES)
+    const error = reader.optional(() => reader.text(ERROR_BOUNDS))
+    return { why, ...(error !== undefined && { error }) }
+  })
+  return {
+    ...(newest && { newest }),
+    ...(trouble && { trouble }),
+    third: reader.text(NAME_BOUNDS),
+    other: reader.text(NAME_BOUNDS),
+    isSettled: reader.flag(),
+    isAlone: reader.flag(),
+    vote: reader.oneOf(VOTE_STATES),
+    troubleMs: reader.number(),
+    slowestMs: reader.number(),
+  }
+}

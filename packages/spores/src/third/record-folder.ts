@@ -1,0 +1,162 @@
+/** The records of one third voter at their place. None is ever replaced or removed. */
+import type { AbortOptions, Clock, MonotonicMs, Place } from '@mycelium/interface'
+import { PLACE_CALL_MS_MAX, RECORDS_AT_ONCE_MAX } from '../constants.ts'
+import type { VoteRecord } from '../core/lent-vote.ts'
+import type { Trouble } from '../core/pair-standing.ts'
+import { addressOf } from '../core/third-names.ts'
+import type { ThirdDeps } from '../third-types.ts'
+import { within } from '../within.ts'
+import { ERROR_CHARS_MAX } from './note-wire.ts'
+import { type Pairing, pathOf, readVote, signVote, type StoredRecord } from './record-wire.ts'
+
+export interface RecordFolderDeps extends ThirdDeps {
+  readonly clock: Clock
+  /** Ends all calls. */
+  readonly signal: AbortSignal
+  /** The place has answered a call. */
+  answered(askedAt: MonotonicMs): void
+}
+
+/** What a visit brought. */
+export interface Finding {
+  readonly newest?: StoredRecord
+  readonly trouble?: Trouble
+  /** Another record of the pair stands at the number of the known one. */
+  readonly isReplaced?: boolean
+}
+
+const TROUBLE_BY_CODE: Readonly<Record<string, Trouble['why']>> = {
+  ERR_PLACE_FULL: 'place-full',
+  ERR_SPORES_RECORD: 'place-lost',
+}
+
+/** No method rejects: what goes wrong is the trouble of its finding. */
+export class RecordFolder {
+  readonly #deps: RecordFolderDeps
+  readonly #pairing: Pairing
+  #first: StoredRecord | undefined
+  #founding: Promise<Finding> | undefined
+
+  constructor(deps: RecordFolderDeps, pairing: Pairing) {
+    this.#deps = deps
+    this.#pairing = pairing
+  }
+
+  /**
+   * Makes the folder and record 1. Tried once only: a second try could leave one copy on a NAS and
+   * one in the folder on which that is mounted, and each would pass for the voter.
+   */
+  found(record: VoteRecord): void {
+    this.#founding ??= this.#visit(async (place) => {
+      await this.#create(place, signVote(this.#deps, this.#pairing, record), [])
+      return {}
+    })
+  }
+
+  /** Is what was known still there, and what follows it? */
+  async look(known: StoredRecord | undefined): Promise<Finding> {
+    return await this.#visit((place) => this.#look(place, known))
+  }
+
+  /** Does the place take a file? Only after a look that went well, for it makes folders. */
+  async probe(): Promise<Finding> {
+    const { third, self, other } = this.#pairing
+    const path = pathOf(third, self < other ? 'probe-a' : 'probe-b')
+    return await this.#visit(async (place) => {
+      await this.#call((options) => place.write(path, Uint8Array.of(1), options))
+      return {}
+    })
+  }
+
+  /** Creates the record that follows `known`, or finds out what stands there. */
+  async append(known: StoredRecord, wanted: VoteRecord): Promise<Finding> {
+    return await this.#visit(async (place) => {
+      const first = (this.#first ??= await this.#read(place, 1))
+      if (first === undefined) return { trouble: { why: 'place-empty' } }
+      const record = signVote(this.#deps, this.#pairing, wanted)
+      try {
+        if (await this.#create(place, record, [first, known])) return { newest: record }
+      } catch (error) {
+        if (codeOf(error) !== 'ERR_PLACE_CHANGED') throw error
+      }
+      return await this.#look(place, known)
+    })
+  }
+
+  /**
+   * Makes the holder's record again, and held ones down to those that are left: so the other
+   * finds the vote held, whichever number it knows.
+   */
+  async mend(held: StoredRecord): Promise<Finding> {
+    return await this.#visit(async (place) => {
+      const lowest = Math.max(2, held.number - RECORDS_AT_ONCE_MAX)
+      const first = this.#first
+      for (let { number } = held; first !== undefined && number >= lowest; number--) {
+        const record = signVote(this.#deps, this.#pairing, { ...held, number })
+        if (!(await this.#create(place, record, [first]))) break
+      }
+      return await this.#look(place, held)
+    })
+  }
+
+  async #look(place: Place, known: StoredRecord | undefined): Promise<Finding> {
+    const founded = await this.#founding
+    const from = known?.number ?? 1
+    const read = (number: number): Promise<StoredRecord | undefined> => this.#read(place, number)
+    const [first, last, following] = await Promise.all([read(1), read(from), read(from + 1)])
+    if (first === undefined) return { trouble: { ...founded?.trouble, why: 'place-empty' } }
+    this.#first ??= first
+    if (last === undefined) return { trouble: { why: 'place-lost' } }
+    if (known !== undefined && Buffer.compare(known.bytes, last.bytes) !== 0) {
+      return { trouble: { why: 'place-lost' }, isReplaced: true }
+    }
+    let newest = last
+    for (let next = following; next !== undefined; next = await read(newest.number + 1)) {
+      newest = next
+      if (next.number - from >= RECORDS_AT_ONCE_MAX) return { newest, trouble: { why: 'forming' } }
+    }
+    return { newest }
+  }
+
+  async #read(place: Place, number: number): Promise<StoredRecord | undefined> {
+    const path = pathOf(this.#pairing.third, number)
+    const bytes = await this.#call((options) => place.read(path, options))
+    return bytes && readVote(this.#deps, this.#pairing, { number, bytes })
+  }
+
+  async #create(
+    place: Place,
+    record: StoredRecord,
+    known: readonly StoredRecord[],
+  ): Promise<boolean> {
+    const { third } = this.#pairing
+    const beside = known.map(({ number, bytes }) => ({ path: pathOf(third, number), data: bytes }))
+    const path = pathOf(third, record.number)
+    return await this.#call((options) => place.create(path, record.bytes, { ...options, beside }))
+  }
+
+  async #call<T>(call: (options: AbortOptions) => Promise<T>): Promise<T> {
+    const askedAt = this.#deps.clock.now()
+    const bound = { ms: PLACE_CALL_MS_MAX, Late: Error }
+    const result = await within(this.#deps, bound, (signal) => call({ signal }))
+    this.#deps.answered(askedAt)
+    return result
+  }
+
+  async #visit(work: (place: Place) => Promise<Finding>): Promise<Finding> {
+    const { place: id } = addressOf(this.#pairing.third)
+    const named = this.#deps.places().find((one) => one.id === id)
+    if (named === undefined) return { trouble: { why: 'unable' } }
+    try {
+      return await work(named.place)
+    } catch (cause) {
+      const words = cause instanceof Error ? cause.message : String(cause)
+      const error = words.slice(0, ERROR_CHARS_MAX).toWellFormed()
+      return { trouble: { why: TROUBLE_BY_CODE[codeOf(cause)] ?? 'place-away', error } }
+    }
+  }
+}
+
+function codeOf(error: unknown): string {
+  return error instanceof Error && 'code' in error ? String(error.code) : ''
+}

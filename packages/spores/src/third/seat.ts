@@ -1,0 +1,179 @@
+/** One third voter at one member: the shell between the rules and the place. */
+import type { Clock, Logger, Random } from '@mycelium/interface'
+import type { LogStorage, RaftStatus } from '@mycelium/raft'
+import { durableEnd } from '@mycelium/raft/core'
+import { Absence } from '../core/absence.ts'
+import { LentVote, NO_ENTRY } from '../core/lent-vote.ts'
+import type { SeatReport } from '../core/pair-standing.ts'
+import { PlaceVisits, type Visit } from '../core/place-visits.ts'
+import { SlowestCall } from '../core/slowest-call.ts'
+import { SporesRecordError } from '../errors.ts'
+import type { ThirdDeps } from '../third-types.ts'
+import type { Marks } from './marks.ts'
+import { type Finding, RecordFolder } from './record-folder.ts'
+import { type Pairing, readVote, type RecordBytes, type StoredRecord } from './record-wire.ts'
+
+export interface SeatDeps extends ThirdDeps {
+  readonly clock: Clock
+  readonly random: Random
+  readonly logger: Logger
+  readonly marks: Marks
+  /** What is durable of the member's log. */
+  readonly storage: LogStorage
+  /** It holds the vote from now on. */
+  taken(): void
+  /** A visit of the place has ended: `tick` must follow. */
+  visited(): void
+}
+
+const NAME_BYTES = 12
+
+/** For a third voter, or a life. */
+export function randomName(random: Random): string {
+  return Buffer.from(random.bytes(NAME_BYTES)).toString('hex')
+}
+
+/** Until its third is among the voters it only looks. */
+export class Seat {
+  readonly pairing: Pairing
+  readonly vote: LentVote
+  readonly absence: Absence
+  readonly visits: PlaceVisits
+  readonly #deps: SeatDeps
+  readonly #folder: RecordFolder
+  readonly #slowest = new SlowestCall()
+  readonly #ended = new AbortController()
+  #newest: StoredRecord | undefined
+  #isSettled = false
+  #isWarm = false
+
+  constructor(deps: SeatDeps, pairing: Pairing, init: { readonly electionMs: number }) {
+    const { clock, random, marks } = deps
+    this.#deps = deps
+    this.pairing = pairing
+    this.vote = new LentVote({ ...pairing, life: randomName(random) })
+    this.absence = new Absence(init, clock.now())
+    this.visits = new PlaceVisits(clock.now())
+    const answered = (askedAt: number): void => {
+      // The first calls also pay for a process or a connection.
+      if (this.#isWarm) this.#slowest.answered({ askedAt }, clock.now())
+    }
+    this.#folder = new RecordFolder({ ...deps, signal: this.#ended.signal, answered }, pairing)
+    this.told(marks.get(pairing.third))
+  }
+
+  /** Of a new third voter, before the first tick. */
+  found(): void {
+    const at = this.#unixMs
+    this.#folder.found({ number: 1, holder: undefined, life: '', end: NO_ENTRY, at })
+  }
+
+  /** The records stay as they are. */
+  end(): void {
+    this.#ended.abort(new Error('the third voter is of no concern here any more'))
+  }
+
+  /** A record that the other, or an earlier life, has seen at the place. */
+  told(record: RecordBytes | undefined): void {
+    if (record === undefined || record.number <= (this.#newest?.number ?? 0)) return
+    try {
+      this.#learn(readVote(this.#deps, this.pairing, record))
+    } catch (error) {
+      if (!(error instanceof SporesRecordError)) throw error
+      this.#deps.logger.log('debug', 'no record of the third voter', { error: error.message })
+    }
+  }
+
+  tick({ leader, term, progress, membership }: RaftStatus): void {
+    const { clock, storage } = this.#deps
+    const { third, self, other } = this.pairing
+    const { voters, votersOutgoing } = membership
+    const now = clock.now()
+    const durable = durableEnd(storage)
+    const match = progress.get(other)?.match ?? 0
+    this.#isSettled = voters.includes(third) && votersOutgoing.length === 0
+    this.#slowest.tick(now)
+    this.absence.tick(leader === self ? { match, durable: durable.index } : undefined, now)
+    const { isAlone } = this.absence
+    if (voters.includes(third) || votersOutgoing.includes(third)) {
+      const isPlaceWell = this.visits.trouble(now) === undefined
+      const log = { durable, match, matchTerm: storage.term(match) }
+      this.vote.tick({ leader, term, ...log, isAlone, isPlaceWell, unixMs: this.#unixMs }, now)
+    }
+    const isWaiting = isAlone && this.#newest?.holder === other
+    const visit = this.visits.next({ wanted: this.vote.wanted?.number, isWaiting }, now)
+    if (visit !== undefined) void this.#visit(visit)
+  }
+
+  report(): SeatReport {
+    const { clock, storage } = this.#deps
+    const { third, other } = this.pairing
+    const now = clock.now()
+    const vote = this.#voteState()
+    const isBehind = vote !== 'theirs' && this.vote.isBehind(durableEnd(storage))
+    const trouble = isBehind ? { why: 'behind' as const } : this.visits.trouble(now)
+    return {
+      third,
+      other,
+      vote,
+      isSettled: this.#isSettled,
+      isAlone: this.absence.isAlone,
+      ...(this.#newest && { newest: this.#newest }),
+      ...(trouble && { trouble }),
+      troubleMs: this.visits.troubleMs(now),
+      slowestMs: this.#slowest.ms,
+    }
+  }
+
+  #voteState(): SeatReport['vote'] {
+    const holder = this.#newest?.holder
+    if (this.vote.isHolding) return 'mine'
+    if (this.vote.wanted !== undefined || holder === this.pairing.self) return 'moving'
+    return holder === undefined ? 'free' : 'theirs'
+  }
+
+  get #unixMs(): number {
+    return Math.max(0, Math.floor(this.#deps.clock.unixMs()))
+  }
+
+  async #visit(visit: Visit): Promise<void> {
+    const { clock, logger } = this.#deps
+    const before = this.visits.trouble(visit.at)?.why
+    const { newest, trouble, isReplaced } = await this.#find(visit)
+    if (this.#ended.signal.aborted) return
+    if (isReplaced) this.vote.replaced()
+    if (newest !== undefined) this.#learn(newest)
+    this.visits.ended(visit, trouble, clock.now())
+    this.#isWarm = true
+    if (trouble?.why !== before) {
+      const fields = { third: this.pairing.third, ...trouble }
+      if (trouble === undefined) logger.log('info', 'the place of the third voter works', fields)
+      else logger.log('warn', 'the place of the third voter fails', fields)
+    }
+    this.#deps.visited()
+  }
+
+  async #find({ type }: Visit): Promise<Finding> {
+    const [known, { wanted }] = [this.#newest, this.vote]
+    if (known !== undefined && wanted !== undefined) return await this.#folder.append(known, wanted)
+    const found = await this.#folder.look(known)
+    this.#isWarm = true
+    const isHeld = known !== undefined && known === this.#newest && this.vote.isHolding
+    if (isHeld && found.trouble?.why === 'place-lost' && !found.isReplaced) {
+      return await this.#folder.mend(known)
+    }
+    if (type === 'look' || found.trouble !== undefined) return found
+    return { ...found, ...(await this.#folder.probe()) }
+  }
+
+  #learn(record: StoredRecord): void {
+    if (!this.vote.learn(record)) return
+    const { marks, logger } = this.#deps
+    const { third } = this.pairing
+    const { number, holder } = record
+    this.#newest = record
+    if (number > (marks.get(third)?.number ?? 1)) marks.set(third, record)
+    logger.log('info', 'the third vote', { third, number, holder: holder ?? 'nobody' })
+    if (this.vote.isHolding) this.#deps.taken()
+  }
+}
