@@ -56,7 +56,10 @@ export class LeaderFinder {
     const { clock, arm } = this.#deps
     if (this.#isClosed) return
     for (;;) {
-      const node = this.#search.next(this.candidates(), clock.now())
+      const members = this.candidates()
+      // Others may have become members since, of whom those that are silent would have told.
+      const areSilent = members.every((member) => this.#search.isWaitingFor(member))
+      const node = this.#search.next(areSilent ? this.#deps.nodes() : members, clock.now())
       if (node === undefined) break
       void this.#ask(node)
     }
