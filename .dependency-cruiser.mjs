@@ -4,9 +4,12 @@ const layers = [
   ['disk', 'simulator'],
   ['identity', 'raft', 'lease', 'images', 'places', 'volume'],
   ['fabric'],
+  ['component'],
   ['rhizomorph'],
   ['ram', 'spores', 'tasks', 'endpoints', 'gateway', 'nbd'],
   ['endophyte'],
+  ['vms'],
+  ['drills'],
   ['node'],
 ]
 const folders = (names) => `^packages/(?:${names.join('|')})/`
@@ -36,8 +39,6 @@ const circlesOfTypes = [
   // One state machine, cut by role to be read: the functions of a role work on the whole object,
   // and an interface of what they use would repeat the class.
   '^packages/raft/src/core/(?:raft|leader|follower)[.]ts$',
-  // Until their types have files of their own.
-  '^packages/node/',
 ]
 
 export default {
@@ -84,7 +85,25 @@ export default {
           '^packages/$1/',
           '^packages/[^/]+/src/(?:index|core|disposal|events|testing)[.]ts$',
           '^packages/interface/src/(?:errors|serial|system)[.]ts$',
+          '^packages/component/src/(?:cli|yaml)[.]ts$',
+          '^packages/[^/]+/src/component/index[.]ts$',
         ],
+      },
+    ),
+    rule(
+      'library-without-node',
+      'A library works without its optional peers: only src/component/ knows of a node.',
+      { path: '^packages/(?!(?:component|vms|drills|node)/)[^/]+/src/(?!component/)' },
+      { path: ['^packages/component/', '^packages/[^/]+/src/component/'] },
+    ),
+    rule(
+      'node-names-no-subsystem',
+      'The node knows subsystems by the list in components.ts alone.',
+      // The clock that counts suspend is in the addon of `ram`.
+      { path: '^packages/node/src/(?!(?:components|daemon-clock)[.]ts$)' },
+      {
+        path: '^packages/',
+        pathNot: folders(['node', 'component', 'interface', 'disk', 'identity', 'fabric']),
       },
     ),
     rule(
@@ -103,7 +122,7 @@ export default {
       'no-dev-deps-in-src',
       'What src/ imports is a dependency.',
       { path: '^packages/(?!node/)[^/]+/src/' },
-      { dependencyTypes: ['npm-dev'], dependencyTypesNot: ['type-only'] },
+      { dependencyTypes: ['npm-dev'], dependencyTypesNot: ['type-only', 'npm-peer'] },
     ),
     rule('not-to-unresolvable', 'The import leads nowhere.', {}, { couldNotResolve: true }),
     rule(

@@ -36,11 +36,87 @@ importers:
         specifier: 24.21.0
         version: 24.21.0
 
+  packages/component:
+    dependencies:
+      '@mycelium/disk':
+        specifier: workspace:^
+        version: link:../disk
+      '@mycelium/fabric':
+        specifier: workspace:^
+        version: link:../fabric
+      '@mycelium/identity':
+        specifier: workspace:^
+        version: link:../identity
+      '@mycelium/interface':
+        specifier: workspace:^
+        version: link:../interface
+      commander:
+        specifier: ^15.1.0
+        version: 15.1.0
+      yaml:
+        specifier: ^2.9.1
+        version: 2.9.1
+      zod:
+        specifier: ^4.6.7
+        version: 4.6.7
+
   packages/disk:
     dependencies:
       '@mycelium/interface':
         specifier: workspace:^
         version: link:../interface
+
+  packages/drills:
+    dependencies:
+      '@mycelium/component':
+        specifier: workspace:^
+        version: link:../component
+      '@mycelium/endophyte':
+        specifier: workspace:^
+        version: link:../endophyte
+      '@mycelium/endpoints':
+        specifier: workspace:^
+        version: link:../endpoints
+      '@mycelium/gateway':
+        specifier: workspace:^
+        version: link:../gateway
+      '@mycelium/identity':
+        specifier: workspace:^
+        version: link:../identity
+      '@mycelium/images':
+        specifier: workspace:^
+        version: link:../images
+      '@mycelium/interface':
+        specifier: workspace:^
+        version: link:../interface
+      '@mycelium/lease':
+        specifier: workspace:^
+        version: link:../lease
+      '@mycelium/ram':
+        specifier: workspace:^
+        version: link:../ram
+      '@mycelium/rhizomorph':
+        specifier: workspace:^
+        version: link:../rhizomorph
+      '@mycelium/spores':
+        specifier: workspace:^
+        version: link:../spores
+      '@mycelium/vms':
+        specifier: workspace:^
+        version: link:../vms
+      commander:
+        specifier: ^15.1.0
+        version: 15.1.0
+      ws:
+        specifier: ^8.23.2
+        version: 8.23.2
+    devDependencies:
+      '@mycelium/simulator':
+        specifier: workspace:^
+        version: link:../simulator
+      '@types/ws':
+        specifier: 8.18.2
+        version: 8.18.2
 
   packages/endophyte:
     dependencies:
@@ -88,15 +164,24 @@ importers:
         specifier: workspace:^
         version: link:../interface
     devDependencies:
+      '@mycelium/component':
+        specifier: workspace:^
+        version: link:../component
       '@mycelium/identity':
         specifier: workspace:^
         version: link:../identity
       '@mycelium/rhizomorph':
         specifier: workspace:^
         version: link:../rhizomorph
+      commander:
+        specifier: 15.1.0
+        version: 15.1.0
       fast-check:
         specifier: 4.10.2
         version: 4.10.2
+      zod:
+        specifier: 4.6.7
+        version: 4.6.7
 
   packages/fabric:
     dependencies:
@@ -280,9 +365,15 @@ importers:
       '@multiformats/multiaddr':
         specifier: 13.0.3
         version: 13.0.3
+      '@mycelium/component':
+        specifier: workspace:^
+        version: link:../component
       '@mycelium/disk':
         specifier: workspace:^
         version: link:../disk
+      '@mycelium/drills':
+        specifier: workspace:^
+        version: link:../drills
       '@mycelium/endophyte':
         specifier: workspace:^
         version: link:../endophyte
@@ -292,9 +383,6 @@ importers:
       '@mycelium/fabric':
         specifier: workspace:^
         version: link:../fabric
-      '@mycelium/gateway':
-        specifier: workspace:^
-        version: link:../gateway
       '@mycelium/identity':
         specifier: workspace:^
         version: link:../identity
@@ -304,9 +392,6 @@ importers:
       '@mycelium/interface':
         specifier: workspace:^
         version: link:../interface
-      '@mycelium/lease':
-        specifier: workspace:^
-        version: link:../lease
       '@mycelium/ram':
         specifier: workspace:^
         version: link:../ram
@@ -322,9 +407,9 @@ importers:
       '@mycelium/tasks':
         specifier: workspace:^
         version: link:../tasks
-      '@types/ws':
-        specifier: 8.18.2
-        version: 8.18.2
+      '@mycelium/vms':
+        specifier: workspace:^
+        version: link:../vms
       commander:
         specifier: 15.1.0
         version: 15.1.0
@@ -334,9 +419,6 @@ importers:
       rolldown:
         specifier: 1.2.19
         version: 1.2.19
-      ws:
-        specifier: 8.23.2
-        version: 8.23.2
       yaml:
         specifier: 2.9.1
         version: 2.9.1
@@ -400,6 +482,9 @@ importers:
         specifier: ^8.23.2
         version: 8.23.2
     devDependencies:
+      '@mycelium/component':
+        specifier: workspace:^
+        version: link:../component
       '@mycelium/identity':
         specifier: workspace:^
         version: link:../identity
@@ -409,6 +494,9 @@ importers:
       '@types/ws':
         specifier: 8.18.2
         version: 8.18.2
+      zod:
+        specifier: 4.6.7
+        version: 4.6.7
 
   packages/simulator:
     dependencies:
@@ -434,12 +522,21 @@ importers:
         specifier: workspace:^
         version: link:../raft
     devDependencies:
+      '@mycelium/component':
+        specifier: workspace:^
+        version: link:../component
       '@mycelium/simulator':
         specifier: workspace:^
         version: link:../simulator
+      commander:
+        specifier: 15.1.0
+        version: 15.1.0
       fast-check:
         specifier: 4.10.2
         version: 4.10.2
+      zod:
+        specifier: 4.6.7
+        version: 4.6.7
 
   packages/tasks:
     dependencies:
@@ -450,9 +547,64 @@ importers:
         specifier: ^6.1.5
         version: 6.1.5
     devDependencies:
+      '@mycelium/component':
+        specifier: workspace:^
+        version: link:../component
       '@mycelium/identity':
         specifier: workspace:^
         version: link:../identity
+      '@mycelium/simulator':
+        specifier: workspace:^
+        version: link:../simulator
+      fast-check:
+        specifier: 4.10.2
+        version: 4.10.2
+      zod:
+        specifier: 4.6.7
+        version: 4.6.7
+
+  packages/vms:
+    dependencies:
+      '@mycelium/component':
+        specifier: workspace:^
+        version: link:../component
+      '@mycelium/disk':
+        specifier: workspace:^
+        version: link:../disk
+      '@mycelium/endophyte':
+        specifier: workspace:^
+        version: link:../endophyte
+      '@mycelium/fabric':
+        specifier: workspace:^
+        version: link:../fabric
+      '@mycelium/gateway':
+        specifier: workspace:^
+        version: link:../gateway
+      '@mycelium/identity':
+        specifier: workspace:^
+        version: link:../identity
+      '@mycelium/images':
+        specifier: workspace:^
+        version: link:../images
+      '@mycelium/interface':
+        specifier: workspace:^
+        version: link:../interface
+      '@mycelium/ram':
+        specifier: workspace:^
+        version: link:../ram
+      '@mycelium/rhizomorph':
+        specifier: workspace:^
+        version: link:../rhizomorph
+      '@mycelium/spores':
+        specifier: workspace:^
+        version: link:../spores
+      commander:
+        specifier: ^15.1.0
+        version: 15.1.0
+      zod:
+        specifier: ^4.6.7
+        version: 4.6.7
+    devDependencies:
       '@mycelium/simulator':
         specifier: workspace:^
         version: link:../simulator

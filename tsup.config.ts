@@ -13,6 +13,7 @@ const libraries = [
   'places',
   'volume',
   'fabric',
+  'component',
   'rhizomorph',
   'ram',
   'spores',
@@ -21,6 +22,8 @@ const libraries = [
   'gateway',
   'nbd',
   'endophyte',
+  'vms',
+  'drills',
 ].filter((name) => existsSync(`packages/${name}/src/index.ts`))
 
 /** The sources that a package exports. */

@@ -4,9 +4,9 @@ import { globSync, readFileSync } from 'node:fs'
 import { request } from 'node:http'
 import { join } from 'node:path'
 import { text } from 'node:stream/consumers'
-import { createProgram } from '../packages/node/src/cli.ts'
-import { CONFIG_SCHEMA } from '../packages/node/src/config.ts'
-import { EXIT_CODES, exitCodeOf } from '../packages/node/src/exit-codes.ts'
+import { BUILT_IN } from '../packages/node/src/composition.ts'
+import { exitCodeOf } from '../packages/node/src/failures.ts'
+import { createProgram } from '../packages/node/src/program.ts'
 import { must, Place } from '../packages/node/test/commands-kit.ts'
 import { MUST_BE_GIVEN, sortLines, type SurfaceLine } from './surface.ts'
 import { root } from './system.ts'
@@ -156,7 +156,8 @@ function* linesOfNames(): Iterable<SurfaceLine> {
     .join('\n')
   const declared = /(?:\bcode(?:: string)? =|\bkind = \{[^}]*\bcode:) '(ERR_\w+)'/g
   const codes = [...sources.matchAll(declared)].map(([, code]) => code)
-  for (const code of new Set([...codes, ...EXIT_CODES.keys()])) {
+  const told = BUILT_IN.words.flatMap(({ exitCodes = {} }) => Object.keys(exitCodes))
+  for (const code of new Set([...codes, ...told])) {
     yield { text: `${code} ends with ${exitCodeOf(Object.assign(new Error(), { code }))}` }
   }
   for (const [name] of sources.matchAll(/\bmycelium\.[\w.-]+\/\d+\b/g)) {
@@ -172,7 +173,10 @@ export async function surfaceOfCommand(): Promise<readonly SurfaceLine[]> {
   }
   const streams = { stdout: { write: () => {} }, stderr: { write: () => {} } }
   const program = createProgram(streams, () => () => Promise.resolve())
-  const config = CONFIG_SCHEMA.toJSONSchema({ io: 'input' }) as Schema
+  const settings = Object.entries(BUILT_IN.shape).map(
+    ([key, one]) => [key, one.toJSONSchema({ io: 'input' }) as Schema] as const,
+  )
+  const config = { type: 'object', properties: Object.fromEntries(settings) }
   return sortLines([
     { text: `package ${manifest.name}` },
     { text: `engines node ${manifest.engines.node}` },

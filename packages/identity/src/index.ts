@@ -48,7 +48,7 @@ export {
   verifyGenesis,
   type VerifiedGenesis,
 } from './core/genesis.ts'
-export { networkIdOf, nodeIdOf, publicKeyOf } from './core/ids.ts'
+export { networkIdOf, nodeIdOf, publicKeyIn, publicKeyOf } from './core/ids.ts'
 export { decodeKeyRotation, encodeKeyRotation } from './core/key-chain.ts'
 export { decodeToken, encodeToken } from './core/token.ts'
 export { createCrypto, createSigner } from './crypto.ts'

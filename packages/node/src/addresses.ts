@@ -1,6 +1,6 @@
 import { multiaddr } from '@multiformats/multiaddr'
+import { UsageError } from '@mycelium/component'
 import type { EffectiveConfig } from './config.ts'
-import { UsageError } from './errors.ts'
 
 const KEYS = ['listen', 'announce', 'peers'] as const
 /** Of a node with an Ed25519 key, at the end. */
@@ -21,10 +21,6 @@ export function checkConfigAddresses({ config, sources }: EffectiveConfig): void
         throw new UsageError(`${where}: ${address} does not end with /p2p/<id of the member>`)
       }
     }
-  }
-  if (config.webSocketAnnounce.length > 0 && config.webSocketPort === 0) {
-    const where = `${sources.webSocketAnnounce}: webSocketAnnounce`
-    throw new UsageError(`${where}: leads nowhere: webSocketPort must be set too`)
   }
 }
 

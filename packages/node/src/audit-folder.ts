@@ -1,16 +1,16 @@
 /** The audit log in a data folder, and those beside it that were damaged. */
 import { readdir, rename } from 'node:fs/promises'
 import { basename, dirname, join } from 'node:path'
+import type { NodeCommands, ResultOf } from '@mycelium/component'
 import {
+  AuditDamagedError,
   type AuditLog,
   type AuditLogDeps,
   type AuditLogInit,
-  AuditDamagedError,
   createAuditLog,
   verifyAudit,
 } from '@mycelium/identity'
-import type { CommandResult } from './command.ts'
-import { remedyOfAudit } from './remedy.ts'
+import { remedyOfAudit } from './words.ts'
 
 const ASIDE = '.aside-'
 
@@ -33,7 +33,7 @@ export async function openOrBeginAudit(deps: AuditLogDeps, init: AuditLogInit): 
 export async function judgeAudit(
   folder: string,
   publicKey: Uint8Array,
-): Promise<CommandResult<'audit.verify'>> {
+): Promise<ResultOf<NodeCommands['audit.verify']>> {
   const verdict = await verifyAudit(folder, { publicKey })
   if (!verdict.ok) {
     const { file = '', message } = verdict

@@ -1,3 +1,4 @@
+import { readStateFile, writeStateFile } from '@mycelium/component'
 import type { Clock, Logger } from '@mycelium/interface'
 import {
   Bootstrap,
@@ -6,7 +7,6 @@ import {
   type BootstrapStep,
   FIRST_STATE,
 } from './core/bootstrap.ts'
-import { readStateFile, writeStateFile } from './state-file.ts'
 
 /** Longest time of one step; what takes longer has failed and is tried again. */
 const STEP_MS_MAX = 10_000

@@ -1,44 +1,23 @@
-import { type AskOptions, command } from './admin/client.ts'
-import { COMMANDS, type CommandName, type CommandOptions, type CommandResult } from './command.ts'
-import { AlreadyRunningError } from './errors.ts'
-import type { Paths } from './paths.ts'
+import {
+  type AskOptions,
+  clientOf,
+  NODE_COMMANDS,
+  type NodeCommands,
+  type Offline,
+  type OptionsOf,
+  type Paths,
+  type ResultOf,
+} from '@mycelium/component'
 
-/**
- * Has a command carried out: by the daemon if one runs, or by this process if that may be. Rejects
- * as the command does, `ERR_NODE_NOT_RUNNING` if it needs a daemon, `ERR_NODE_SILENT` if that
- * says nothing, `ERR_NODE_ALREADY_RUNNING` if there must be none.
- */
-export async function carryOut<Name extends CommandName>(
+/** Libp2p and what else a node is made of: not for who only asks a daemon. */
+export const offline: Offline = async (name, input, init) =>
+  await (await import('./offline.ts')).executeOffline(name, input, init)
+
+/** A command of the node itself, with or without a daemon: see `Client`. */
+export async function carryOut<Name extends keyof NodeCommands>(
   name: Name,
-  input: CommandOptions<Name>,
+  input: OptionsOf<NodeCommands[Name]>,
   init: { readonly paths: Paths } & AskOptions,
-): Promise<CommandResult<Name>> {
-  const { paths, ...options } = init
-  const { where } = COMMANDS[name]
-  if (where === 'daemon') return await command(paths.socket, name, input, options)
-  if (where === 'either') {
-    try {
-      return await command(paths.socket, name, input, options)
-    } catch (error) {
-      if (!isNotRunning(error)) throw error
-    }
-  } else if (await isRunning(paths.socket, options)) {
-    throw new AlreadyRunningError(paths.socket)
-  }
-  // Libp2p and what else a node is made of: not for who only asks a daemon.
-  const { executeOffline } = await import('./offline.ts')
-  return await executeOffline(name, input, init)
-}
-
-async function isRunning(socket: string, options: AskOptions): Promise<boolean> {
-  try {
-    await command(socket, 'log.level', {}, options)
-    return true
-  } catch (error) {
-    return !isNotRunning(error)
-  }
-}
-
-function isNotRunning(error: unknown): boolean {
-  return error instanceof Error && 'code' in error && error.code === 'ERR_NODE_NOT_RUNNING'
+): Promise<ResultOf<NodeCommands[Name]>> {
+  return await clientOf(NODE_COMMANDS)(name, input, { ...init, offline })
 }

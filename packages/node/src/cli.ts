@@ -1,63 +1,34 @@
 import { setImmediate } from 'node:timers/promises'
-import { Command, CommanderError, Option } from 'commander'
-import { stringify } from 'yaml'
-import { addAudit } from './commands/audit.ts'
-import { addCompletion } from './commands/completion.ts'
-import { addConfig } from './commands/config.ts'
-import { addDemo } from './commands/demo.ts'
-import { addDeploy } from './commands/deploy.ts'
-import { addDoctor } from './commands/doctor.ts'
-import { addDrill } from './commands/drill.ts'
-import { addEndpoint } from './commands/endpoint.ts'
-import { addVm } from './commands/vm.ts'
-import { addImage } from './commands/image.ts'
-import { addInstall } from './commands/install.ts'
-import { addInternal } from './commands/internal.ts'
-import { addKv } from './commands/kv.ts'
-import { addLinks } from './commands/links.ts'
-import { addMembers } from './commands/members.ts'
-import { addMembership } from './commands/membership.ts'
-import { addStatus } from './commands/status.ts'
-import { addSupportBundle } from './commands/support-bundle.ts'
-import { addTask } from './commands/task.ts'
-import { addToken } from './commands/token.ts'
-import { addUp } from './commands/up.ts'
-import { findNode } from './commands/found-node.ts'
-import { type NodeOptions, seeksNode } from './commands/node-options.ts'
-import { EXIT_FAILED, EXIT_OK, EXIT_SIGNAL_BASE } from './constants.ts'
-import { optionsLast } from './core/option-order.ts'
+import {
+  codeOf,
+  type EndCause,
+  EndedError,
+  EXIT_FAILED,
+  EXIT_OK,
+  EXIT_SIGNAL_BASE,
+  firstOf,
+} from '@mycelium/component'
+import {
+  type Act,
+  type Action,
+  type CommandContext,
+  findNode,
+  isServedToItsEnd,
+  type NodeOptions,
+  type OutputFormat,
+  pathsOf,
+  seeksNode,
+  type Streams,
+  untilEnd,
+} from '@mycelium/component/cli'
+import type { Command } from 'commander'
+import { offline } from './carry-out.ts'
+import { BUILT_IN, Composition } from './composition.ts'
 import { typedForm } from './core/typed-form.ts'
-import type { Act, Action, AddCommand, CommandContext, OutputFormat, Streams } from './context.ts'
-import { EndedError, UsageError, type EndCause } from './errors.ts'
-import { codeOf, exitCodeOf } from './exit-codes.ts'
-import { isServedToItsEnd, untilEnd } from './lifetime.ts'
+import { exitCodeOf, oneLine } from './failures.ts'
+import { createProgram, foreignPlace, parse } from './program.ts'
+import { compositionOf } from './read-config.ts'
 import { withoutTokens } from './redact.ts'
-import { firstOf, withRemedy } from './remedy.ts'
-import { version } from './version.ts'
-
-const COMMANDS: readonly AddCommand[] = [
-  addMembership,
-  addToken,
-  addUp,
-  addStatus,
-  addKv,
-  addMembers,
-  addLinks,
-  addEndpoint,
-  addTask,
-  addImage,
-  addVm,
-  addDeploy,
-  addAudit,
-  addConfig,
-  addDoctor,
-  addDemo,
-  addDrill,
-  addSupportBundle,
-  addInstall,
-  addCompletion,
-  addInternal,
-]
 
 /** As a shell reports what a signal ended; a reader that left sends SIGPIPE to most programs. */
 const EXIT_CODES_ENDED: Readonly<Record<EndCause, number>> = {
@@ -90,20 +61,28 @@ export async function run(
   let place: string | undefined
   const typed = (text: string, dataDir = place): string =>
     typedForm(text, program, { caller, dataDir })
-  const program = createProgram(
-    streams,
+  const act: Act =
     <Options>(action: Action<Options>) =>
-      async (...given: readonly unknown[]) => {
-        // Commander gives arguments, then options, then the command.
-        const [options, command] = given.slice(-2) as [Options, Command]
-        const context = createContext(program, streams, typed)
-        place = (options as NodeOptions).dataDir
-        const found = seeksNode(command) ? await findNode(options as NodeOptions, context) : options
-        exitCode = await action(found as Options, context)
-      },
-  )
+    async (...given: readonly unknown[]) => {
+      // Commander gives arguments, then options, then the command.
+      const [options, command] = given.slice(-2) as [Options, Command]
+      const context = await createContext(program, streams, typed)
+      place = (options as NodeOptions).dataDir
+      const found = seeksNode(command) ? await findNode(options as NodeOptions, context) : options
+      exitCode = await action(found as Options, context)
+    }
+  let composition = BUILT_IN
+  let program = createProgram(streams, act)
+  let unloaded: unknown
   try {
-    await parse(program, args)
+    const foreign = foreignPlace(program, args)
+    if (foreign !== undefined) composition = await compositionOf(pathsOf(foreign))
+    if (composition !== BUILT_IN) program = createProgram(streams, act, composition)
+  } catch (error) {
+    unloaded = error // help and version are given all the same
+  }
+  try {
+    await parse(program, args, unloaded)
     // What was written last fails a moment later.
     await setImmediate()
     const ended = untilEnd()
@@ -114,81 +93,18 @@ export async function run(
     // Node's own waits reject with an error of their own, whatever they were ended by.
     const isEnd = aborted && error instanceof Error && error.name === 'AbortError'
     const { stdout, stderr } = streams
-    return report(isEnd ? reason : firstOf(error), program, { stdout, stderr, typed })
+    const told = isEnd ? reason : firstOf(error)
+    return await report(told, program, composition, { stdout, stderr, typed })
   }
 }
 
-/** All commands, with what `act` makes of them. */
-export function createProgram(streams: Streams, act: Act): Command {
-  const program = new Command('mycelium')
-    .description('Services and virtual machines that survive the death of their host.')
-    .version(version())
-    .addOption(
-      new Option('-o, --output <format>', 'form of the result')
-        .choices(['table', 'json', 'yaml'])
-        .default('table'),
-    )
-    .option('--verbose', 'show where an error came from')
-    .exitOverride()
-    .configureHelp({ showGlobalOptions: true })
-    .configureOutput({
-      writeOut: (text) => {
-        untilEnd() // notices whether it could be written
-        streams.stdout.write(text)
-      },
-      // The help that is shown in place of an error, and the error: `report` says it in one line.
-      writeErr: () => {},
-      outputError: () => {},
-    })
-  for (const add of COMMANDS) add(program, act)
-  return program
-}
-
-/**
- * Has the command carried out that `args` name, wherever its options stand.
- *
- * Rejects as the command does, `ERR_NODE_USAGE` if they make no sense.
- */
-export async function parse(program: Command, args: readonly string[]): Promise<void> {
-  const { command, words } = optionsLast(args, program, valuedOptions(program))
-  try {
-    await program.parseAsync(words, { from: 'user' })
-  } catch (error) {
-    if (!(error instanceof CommanderError)) throw error
-    if (error.exitCode === 0) return // help, version
-    throw new UsageError(complaintOf(error, command), { cause: error })
-  }
-}
-
-/** Of all commands: a name has a value everywhere or nowhere, whichever command it is of. */
-function valuedOptions(command: Command): ReadonlySet<string> {
-  const own = command.options.filter(({ required }) => required)
-  const names = own.flatMap(({ long, short }) => [long, short]).filter((name) => name != null)
-  return new Set([...names, ...command.commands.flatMap((one) => [...valuedOptions(one)])])
-}
-
-/** What commander says, in words of ours where its own do not help. */
-function complaintOf(error: CommanderError, command: string): string {
-  const text = oneLine(error)
-  switch (error.code) {
-    // It shows its help where a command is missing.
-    case 'commander.help':
-      return 'a command is missing; mycelium --help lists them'
-    case 'commander.unknownOption': {
-      const [, option = '', suggestion = ''] = /^unknown option ('.*')(.*)$/.exec(text) ?? []
-      return `${command === '' ? 'there is' : `${command} has`} no option ${option}${suggestion}`
-    }
-    default:
-      return text
-  }
-}
-
-function createContext(
+async function createContext(
   program: Command,
   streams: Streams,
   typed: CommandContext['typed'],
-): CommandContext {
+): Promise<CommandContext> {
   const { output: format } = program.opts<GlobalOptions>()
+  const render = await rendererOf(format)
   const print = (line: string): void => {
     streams.stdout.write(`${line}\n`)
   }
@@ -199,9 +115,10 @@ function createContext(
   return {
     result: (schema, value, table) => {
       if (format === 'table') for (const line of table()) print(line)
-      else streams.stdout.write(render(format, { schema, ...value }))
+      else streams.stdout.write(render({ schema, ...value }))
     },
     signal: untilEnd(),
+    offline,
     isForPeople: format === 'table',
     isLive: format === 'table' && process.stdout.isTTY,
     print,
@@ -216,39 +133,37 @@ function createContext(
   }
 }
 
-function render(format: 'json' | 'yaml', value: object): string {
-  return format === 'json' ? `${JSON.stringify(value)}\n` : stringify(value)
+/** Of an object for programs. */
+async function rendererOf(format: OutputFormat): Promise<(value: object) => string> {
+  if (format !== 'yaml') return (value) => `${JSON.stringify(value)}\n`
+  return (await import('@mycelium/component/yaml')).renderYaml
 }
 
 /** A line for people, and under `-o json` an object for programs; the exit code. */
-function report(
+async function report(
   error: unknown,
   program: Command,
+  composition: Composition,
   { stdout, stderr, typed }: Streams & Pick<CommandContext, 'typed'>,
-): number {
+): Promise<number> {
   const { verbose = false, output } = program.opts<Partial<GlobalOptions>>()
   const code = codeOf(error)
-  const line = typed(lineOf(error, verbose))
+  const message = oneLine(error, composition)
+  const line = typed(lineOf(error, verbose ? trace(error) : message))
   if (line !== '') stderr.write(`mycelium: ${line}\n`)
   if (output === 'json' || output === 'yaml') {
-    const failure = { code, message: typed(oneLine(error)) }
-    stdout.write(render(output, { schema: 'mycelium.error/1', ok: false, error: failure }))
+    const failure = { code, message: typed(message) }
+    const render = await rendererOf(output)
+    stdout.write(render({ schema: 'mycelium.error/1', ok: false, error: failure }))
   }
   if (error instanceof EndedError) return EXIT_CODES_ENDED[error.endedBy]
-  return exitCodeOf(error)
+  return exitCodeOf(error, composition)
 }
 
 /** Whoever ended the program knows it. */
-function lineOf(error: unknown, verbose: boolean): string {
-  if (!(error instanceof EndedError)) return verbose ? trace(error) : oneLine(error)
+function lineOf(error: unknown, message: string): string {
+  if (!(error instanceof EndedError)) return message
   return error.endedBy === 'output failed' ? 'cannot write the result' : ''
-}
-
-function oneLine(error: unknown): string {
-  return withoutTokens(withRemedy(error))
-    .replace(/^error: /, '')
-    .replaceAll(/\s*\n\s*/g, ' ')
-    .trim()
 }
 
 /** With the causes: that is what the option is for. */

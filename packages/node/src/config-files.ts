@@ -1,13 +1,9 @@
 import { readdir, readFile } from 'node:fs/promises'
 import { join } from 'node:path'
-import { parseAllDocuments } from 'yaml'
+import { type Paths, UsageError } from '@mycelium/component'
+import { decodeText } from '@mycelium/component/core'
 import type { ConfigSource } from './config.ts'
-import { decodeText } from './core/typed-text.ts'
-import { UsageError } from './errors.ts'
-import type { Paths } from './paths.ts'
 
-/** Of one file: a configuration has some hundred bytes. */
-export const FILE_BYTES_MAX = 262_144
 /** In `config.d`. */
 const FILES_MAX = 64
 
@@ -34,7 +30,9 @@ export async function readConfigFolder(folder: string): Promise<readonly ConfigS
   const sources: ConfigSource[] = []
   for (const path of paths) {
     const text = await unlessMissing(path, async () => decodeText(await readFile(path)))
-    if (text !== undefined) sources.push({ name: path, values: parseYaml(path, text) })
+    if (text === undefined) continue
+    const { parseYaml } = await import('@mycelium/component/yaml')
+    sources.push({ name: path, values: parseYaml(path, text) })
   }
   return sources
 }
@@ -69,34 +67,5 @@ async function unlessMissing<T>(path: string, read: () => Promise<T>): Promise<T
     if (code === 'ENOENT') return undefined
     const how = code === 'ENOTDIR' ? '. To do: give --config-dir the folder of config.yaml' : ''
     throw new UsageError(`${path}: ${message}${how}`, { cause })
-  }
-}
-
-/**
- * The one document of a file. Without aliases: a few bytes of them can stand for gigabytes.
- *
- * @throws {UsageError} it is too long or no YAML; begins with the path
- */
-export function parseYaml(path: string, text: string): unknown {
-  if (Buffer.byteLength(text) > FILE_BYTES_MAX) {
-    throw new UsageError(`${path}: is longer than ${FILE_BYTES_MAX} bytes`)
-  }
-  try {
-    // What is copied from a web page may have spaces that do not break, and a fence around it.
-    const plain = text
-      .replaceAll(/^[- \u00a0]+|:\u00a0+/gm, (gap) => gap.replaceAll('\u00a0', ' '))
-      .replaceAll(/^```\w*$/gm, '')
-    const values = parseAllDocuments(plain, { logLevel: 'error' }).map((document): unknown => {
-      const [error] = document.errors
-      if (error !== undefined) throw error
-      return document.toJS({ maxAliasCount: 0 })
-    })
-    // A `---` at the end begins an empty one.
-    const [value = null, ...others] = values.filter((one) => one !== null)
-    if (others.length > 0) throw new Error('has several documents, and only one is read')
-    return value
-  } catch (cause) {
-    const [line = ''] = (cause instanceof Error ? cause.message : String(cause)).split('\n')
-    throw new UsageError(`${path}: ${line.replace(/:$/, '')}`, { cause })
   }
 }

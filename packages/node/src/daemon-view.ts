@@ -1,26 +1,22 @@
 /** A running node as others see it: its status, its checks, its metrics. */
+import {
+  type Check,
+  type MemberStatus,
+  type NodeStatus,
+  type NodeTypeName,
+  NotReadyError,
+} from '@mycelium/component'
+import type { Metric } from '@mycelium/component/core'
 import type { Fabric } from '@mycelium/fabric'
 import type { Membership } from '@mycelium/identity'
 import type { Clock, NodeId } from '@mycelium/interface'
-import type { PrimaryStatus } from '@mycelium/spores'
-import type { Check } from './admin/server.ts'
 import type { BootstrapRunner } from './bootstrap-runner.ts'
-import type { MemberStatus, NodeStatus } from './command.ts'
-import type { NodeTypeName } from './command-values.ts'
-import type { Metric } from './core/metrics.ts'
-import { vmMetrics } from './core/vm-figures.ts'
+import { ComponentHost } from './component-host.ts'
+import type { EffectiveConfig } from './config.ts'
 import { differenceOf, isOff } from './core/warnings.ts'
-import type { DaemonInit } from './daemon.ts'
-import { NotReadyError } from './errors.ts'
-import type { LinksPart } from './links-part.ts'
+import { messageOf } from './failures.ts'
 import type { NodeParts } from './node-parts.ts'
 import type { PeerExchange } from './peer-exchange.ts'
-import type { PrimaryPart } from './primary-part.ts'
-import { withRemedy } from './remedy.ts'
-import type { ServicesPart } from './services-part.ts'
-import { failureInWords } from './state-trouble.ts'
-import type { TasksPart } from './tasks-part.ts'
-import type { VmsPart } from './vm/vms-part.ts'
 import type { WarningWatch } from './warning-watch.ts'
 
 /** What a node is made of while it runs. */
@@ -28,18 +24,14 @@ export interface Running {
   readonly parts: NodeParts
   readonly fabric: Fabric
   readonly exchange: PeerExchange
-  readonly primary: PrimaryPart
-  readonly links: LinksPart
-  readonly services: ServicesPart
-  readonly tasks: TasksPart
-  readonly vms: VmsPart
+  readonly components: ComponentHost
   readonly bootstrap: BootstrapRunner
   readonly warnings: WarningWatch
 }
 
 /** What a view looks at. */
 export interface ViewedNode {
-  readonly init: DaemonInit
+  readonly init: { readonly effective: EffectiveConfig; readonly version: string }
   readonly clock: Clock
   readonly startedAt: number
   /** Absent: it is starting. */
@@ -80,9 +72,8 @@ export class DaemonView {
     const { network } = running.parts.membership.status()
     const { state } = running.bootstrap
     const { failure } = running.parts.audit.metrics
-    // A beginning that waits for the state must not hide why there is none.
-    const { error } = running.primary.primary.status()
-    const isHeldUp = error !== undefined && state.phase !== 'monitoring'
+    // A beginning that waits for the network must not hide why this node takes no part.
+    const hold = state.phase === 'monitoring' ? undefined : running.components.management?.failure()
     return [
       {
         name: 'membership',
@@ -99,19 +90,11 @@ export class DaemonView {
       {
         name: 'bootstrap',
         ok: state.phase === 'monitoring',
-        message: `${state.phase}: ${isHeldUp ? failureInWords(error) : state.message}`,
+        message: `${state.phase}: ${hold ?? state.message}`,
       },
-      this.#checkPrimary(running.primary),
-      { name: 'audit', ok: !failure, message: failure ? withRemedy(failure) : 'written' },
+      ...running.components.checks(),
+      { name: 'audit', ok: !failure, message: failure ? messageOf(failure) : 'written' },
     ]
-  }
-
-  #checkPrimary({ primary }: PrimaryPart): Check {
-    const { phase, leader, message, error } = primary.status()
-    // Whom an operator has removed asks others, as a client does.
-    const isClient = phase === 'client' || phase === 'removed'
-    const ok = isClient || (phase === 'member' && leader !== undefined)
-    return { name: 'primary', ok, message: error ? failureInWords(error) : message }
   }
 
   #membershipIn(network: ReturnType<Membership['status']>['network']): string {
@@ -121,11 +104,11 @@ export class DaemonView {
   }
 
   status(): NodeStatus {
-    const { parts, fabric, bootstrap, primary } = this.#here
+    const { parts, fabric, bootstrap, components } = this.#here
     const { node, network } = parts.membership.status()
     const { state } = bootstrap
     const failing = this.checks().find(({ ok }) => !ok)
-    const shared = primary.primary.status()
+    const statuses = components.statuses()
     const warnings = this.#here.warnings.all
     return {
       node,
@@ -136,20 +119,20 @@ export class DaemonView {
       isReady: failing === undefined,
       message: failing
         ? `${failing.name}: ${failing.message}`
-        : `ready, ${state.message}, ${shared.message}`,
+        : ['ready', state.message, ...statuses.flatMap(({ summary }) => summary ?? [])].join(', '),
       uptimeMs: Math.round(this.#node.clock.now() - this.#node.startedAt),
       rssBytes: process.memoryUsage.rss(),
       listening: [...fabric.addresses],
       ...(network && { certificateUntil: network.certificate.notAfter }),
-      primary: primaryStatusOf(shared),
-      members: this.#members(),
+      ...Object.fromEntries(statuses.flatMap(({ fields }) => Object.entries(fields))),
+      members: this.members(),
       ...(warnings.length > 0 && { warnings }),
     }
   }
 
-  #members(): MemberStatus[] {
-    const { parts, fabric, exchange, primary } = this.#here
-    const { registry } = primary
+  members(): MemberStatus[] {
+    const { parts, fabric, exchange, components } = this.#here
+    const records = new Map(components.management?.nodes().map((one) => [one.node, one]))
     const { node: self, network, members } = parts.membership.status()
     const authorities = new Set(network?.authorities)
     const sessions = new Map(members.map((session) => [session.node, session]))
@@ -160,11 +143,11 @@ export class DaemonView {
       ...clocks.keys(),
       ...sessions.keys(),
       ...exchange.announcements.map(({ node }) => node),
-      ...(registry?.nodes ?? []).map(({ node }) => node),
+      ...records.keys(),
     ])
     return [...known].sort().map((node) => {
       const isSelf = node === self
-      const record = registry?.node(node)
+      const record = records.get(node)
       const seen = isSelf ? network?.certificate : (this.#node.seen.get(node) ?? record)
       const peer = peers.get(node)
       const isDegraded = isSelf ? network?.isDegraded : sessions.get(node)?.isDegraded
@@ -181,7 +164,8 @@ export class DaemonView {
         ...(peer?.roundTripMs !== undefined && { rttMs: peer.roundTripMs }),
         ...(clockAheadMs !== undefined && { clockAheadMs }),
         addresses: isSelf ? [...fabric.addresses] : [...exchange.addressesOf(node)],
-        message: messageOf(state, peer?.isRelayed === true, isSelf) + clockNoteOf(clockAheadMs),
+        message:
+          connectionInWords(state, peer?.isRelayed === true, isSelf) + clockNoteOf(clockAheadMs),
       }
     })
   }
@@ -200,7 +184,7 @@ export class DaemonView {
       gauge('ready', '1: the node serves.', this.checks().every(({ ok }) => ok) ? 1 : 0),
     ]
     if (!this.#node.running) return always
-    const { parts, fabric, vms } = this.#node.running
+    const { parts, fabric, components } = this.#node.running
     const { eventsTotal, findingsTotal } = parts.monitor.metrics
     const counter = (name: string, label: string, help: string, counts: object): Metric => ({
       name: `mycelium_${name}`,
@@ -226,34 +210,16 @@ export class DaemonView {
       counter('refusals', 'reason', 'Handshakes refused.', Object.fromEntries(this.#node.refusals)),
       counter('security_events', 'cause', 'Events the monitor counted.', eventsTotal),
       counter('security_findings', 'rule', 'Rules of the monitor broken.', findingsTotal),
-      ...vmMetrics(vms.hosts.states),
+      ...components.metrics(),
     ]
   }
 }
 
-function primaryStatusOf({
-  phase,
-  group,
-  leader,
-  isLeader,
-  view,
-  message,
-}: PrimaryStatus): NodeStatus['primary'] {
-  const members = view?.members ?? []
-  const voters = members.filter(({ role }) => role !== 'learner').length
-  return {
-    phase,
-    ...(group !== undefined && { group }),
-    ...(leader !== undefined && { leader }),
-    isLeader,
-    voters,
-    learners: members.length - voters,
-    ...(view && { revision: String(view.revision) }),
-    message,
-  }
-}
-
-function messageOf(state: MemberStatus['state'], isRelayed: boolean, isSelf: boolean): string {
+function connectionInWords(
+  state: MemberStatus['state'],
+  isRelayed: boolean,
+  isSelf: boolean,
+): string {
   if (isSelf) return state === 'degraded' ? 'certificate expired' : 'this node'
   if (state === 'away') return 'not connected'
   const how = isRelayed ? 'through a relay' : 'directly'

@@ -3,35 +3,38 @@ import { join } from 'node:path'
 import { privateKeyFromRaw } from '@libp2p/crypto/keys'
 import { tls } from '@libp2p/tls'
 import {
+  AlreadyRunningError,
+  type Component,
+  type NodeContext,
+  type NodeStatus,
+  type NodeTypeName,
+  NotReadyError,
+  type Paths,
+  readStateFile,
+  writeStateFile,
+} from '@mycelium/component'
+import {
   createFabric,
   createSystemRandom,
   type Fabric,
+  type FabricTransport,
   measureCapabilities,
 } from '@mycelium/fabric'
 import type { AbortOptions, Clock, NodeId } from '@mycelium/interface'
 import { AsyncDisposableStack } from '@mycelium/interface/disposal'
-import type { Registry } from '@mycelium/spores'
 import { type AdminServer, startAdminServer } from './admin/server.ts'
 import { BootstrapRunner } from './bootstrap-runner.ts'
-import type { Command, NodeStatus } from './command.ts'
-import type { NodeTypeName } from './command-values.ts'
+import { ComponentHost } from './component-host.ts'
+import type { NodeCommand } from './composition.ts'
 import type { EffectiveConfig } from './config.ts'
 import { createDaemonClock } from './daemon-clock.ts'
 import { DaemonView, type Running, type ViewedNode } from './daemon-view.ts'
 import { discover } from './discover.ts'
-import { NotReadyError } from './errors.ts'
-import { execute, type Executor } from './execute.ts'
-import { LinksPart } from './links-part.ts'
+import { execute } from './execute.ts'
+import type { Executor } from './handlers.ts'
 import type { LeveledLogger } from './logger.ts'
-import { type NodeParts, openNodeParts } from './node-parts.ts'
-import { PrimaryPart } from './primary-part.ts'
-import type { Paths } from './paths.ts'
+import { type NodeParts, offlineContextOf, openNodeParts } from './node-parts.ts'
 import { PeerExchange } from './peer-exchange.ts'
-import { ServicesPart } from './services-part.ts'
-import { readStateFile, writeStateFile } from './state-file.ts'
-import { TASKS_SERVICE, TasksPart } from './tasks-part.ts'
-import { LeaseDoor } from './vm/lease-door.ts'
-import { VmsPart } from './vm/vms-part.ts'
 import { WarningWatch } from './warning-watch.ts'
 
 export interface DaemonDeps {
@@ -44,7 +47,7 @@ export interface DaemonInit {
   readonly paths: Paths
   readonly effective: EffectiveConfig
   readonly version: string
-  /** Nothing of it is to stay: its VMs end with it. @default false: they go on */
+  /** Nothing of it is to stay: what components run ends with it. @default false */
   readonly isTemporary?: boolean
 }
 
@@ -69,7 +72,9 @@ export async function startDaemon(deps: DaemonDeps, init: DaemonInit): Promise<D
   const node = new RunningNode(deps, init)
   const { socket } = init.paths
   const admin = {
-    execute: (command: Command, options: AbortOptions) => execute(node.executor, command, options),
+    composition: init.effective.composition,
+    execute: (command: NodeCommand, options: AbortOptions) =>
+      execute(node.executor, command, options),
     checks: () => node.view.checks(),
     metrics: () => node.view.metrics(),
   }
@@ -108,9 +113,6 @@ function groupOf(name: string): { readonly groupId?: number } {
   }
 }
 
-/** What the phases of a beginning start. */
-type Starting = Pick<Running, 'fabric' | 'primary' | 'links' | 'services' | 'tasks' | 'vms'>
-
 class RunningNode implements AsyncDisposable, ViewedNode {
   readonly #deps: DaemonDeps
   readonly init: DaemonInit
@@ -134,18 +136,19 @@ class RunningNode implements AsyncDisposable, ViewedNode {
   }
 
   get executor(): Executor {
-    const { parts, fabric, primary, links, services, tasks, vms } = this.#here
+    const { parts, fabric, components } = this.#here
     return {
       parts,
       logger: this.#deps.logger,
       status: () => this.view.status(),
       isRevoked: () => this.isRevoked,
       tokenAddresses: () => fabric.addresses,
-      primary: () => primary,
-      links: () => links,
-      services: () => services,
-      tasks: () => tasks,
-      vms: () => vms,
+      call: async (owner, command, options) => {
+        // It needs the data folder for itself.
+        const isOffline = owner.commands?.[command.name]?.where === 'offline'
+        if (isOffline) throw new AlreadyRunningError(parts.paths.socket)
+        return await components.call(owner, command, options)
+      },
     }
   }
 
@@ -167,31 +170,11 @@ class RunningNode implements AsyncDisposable, ViewedNode {
     }
     const fabric = this.#ends.use(this.#makeFabric(parts))
     const exchange = this.#ends.use(await this.#makeExchange(parts, fabric))
-    const leaseDoor = new LeaseDoor(fabric.transport('primary-leases'))
-    const primary = this.#ends.use(this.#makePrimary(parts, fabric, leaseDoor))
-    const links = this.#ends.use(this.#makeLinks(parts, fabric))
-    const services = this.#ends.use(this.#makeServices(fabric, primary, links))
-    const tasks = this.#ends.use(this.#makeTasks(services, links))
-    const vms = this.#ends.use(
-      new VmsPart(
-        {
-          clock,
-          random: createSystemRandom(),
-          logger,
-          fabric,
-          membership,
-          primary,
-          links,
-          leaseDoor,
-          offersOf: (service) => services.offersOf(service),
-        },
-        { paths, config: effective.config, isTemporary: this.init.isTemporary ?? false },
-      ),
-    )
-    const starting = { fabric, primary, links, services, tasks, vms }
-    const bootstrap = this.#ends.use(await this.#makeBootstrap(parts, starting))
+    const components = this.#ends.use(this.#makeComponents(parts, fabric))
+    await components.prepare(paths)
+    const bootstrap = this.#ends.use(await this.#makeBootstrap(parts, fabric, components))
     const warnings = new WarningWatch({ clock, logger, fabric, membership })
-    this.running = { parts, exchange, bootstrap, warnings, ...starting }
+    this.running = { parts, exchange, bootstrap, warnings, fabric, components }
     this.#listen(this.running)
     bootstrap.start()
     await bootstrap.untilFirstOutcome()
@@ -220,52 +203,31 @@ class RunningNode implements AsyncDisposable, ViewedNode {
     )
   }
 
-  #makePrimary({ membership }: NodeParts, fabric: Fabric, leases: LeaseDoor): PrimaryPart {
-    const { paths, effective } = this.init
-    return new PrimaryPart(
-      {
-        clock: this.clock,
-        random: createSystemRandom(),
-        logger: this.#deps.logger,
-        fabric,
-        membership,
-        leases,
+  #makeComponents(parts: NodeParts, fabric: Fabric): ComponentHost {
+    const { effective, version, isTemporary = false } = this.init
+    const { config, composition } = effective
+    const deps = { clock: this.clock, logger: this.#deps.logger }
+    // The fabric gives each name once, and a component may start many times.
+    const transports = new Map<string, FabricTransport>()
+    const contextOf = (component: Component): NodeContext => ({
+      ...offlineContextOf(parts, component),
+      ...deps,
+      signer: parts.signer,
+      seed: parts.seed,
+      fabric,
+      transport: (name, init) => {
+        const key = `${component.name} ${name}`
+        const transport = transports.get(key) ?? fabric.transport(name, init)
+        transports.set(key, transport)
+        return transport
       },
-      { dataFolder: paths.dataFolder, config: effective.config },
-    )
-  }
-
-  #makeLinks({ membership }: NodeParts, fabric: Fabric): LinksPart {
-    const { logger } = this.#deps
-    const deps = { clock: this.clock, random: createSystemRandom(), logger, fabric, membership }
-    return new LinksPart(deps, { config: this.init.effective.config })
-  }
-
-  #makeServices(fabric: Fabric, primary: PrimaryPart, { channels }: LinksPart): ServicesPart {
-    const { logger } = this.#deps
-    const registry = (): Registry | undefined => primary.registry
-    const { version, effective } = this.init
-    return new ServicesPart(
-      { clock: this.clock, logger, fabric, channels, registry },
-      {
-        services: effective.config.services,
-        others: () => [
-          ...(effective.config.taskThreads > 0 ? [{ service: TASKS_SERVICE }] : []),
-          ...(this.running?.vms.offers ?? []),
-        ],
-        version,
-      },
-    )
-  }
-
-  #makeTasks(services: ServicesPart, { channels }: LinksPart): TasksPart {
-    const { logger } = this.#deps
-    const workers = (): readonly NodeId[] => services.nodesOf(TASKS_SERVICE)
-    const { taskThreads: threads, taskCapabilities: capabilities } = this.init.effective.config
-    return new TasksPart(
-      { clock: this.clock, logger, channels, workers },
-      { threads, capabilities },
-    )
+      members: () => this.view.members(),
+      listen: config.listen,
+      isRelay: config.relay,
+      isTemporary,
+      version,
+    })
+    return new ComponentHost({ ...deps, contextOf, config }, composition.components)
   }
 
   async #makeExchange({ membership, audit }: NodeParts, fabric: Fabric): Promise<PeerExchange> {
@@ -321,7 +283,8 @@ class RunningNode implements AsyncDisposable, ViewedNode {
 
   async #makeBootstrap(
     { membership }: NodeParts,
-    { fabric, primary, links, services, tasks, vms }: Starting,
+    fabric: Fabric,
+    components: ComponentHost,
   ): Promise<BootstrapRunner> {
     const { logger } = this.#deps
     const { dataFolder } = this.init.paths
@@ -332,11 +295,7 @@ class RunningNode implements AsyncDisposable, ViewedNode {
         steps: {
           bootstrap: async () => {
             await fabric.start()
-            await links.start()
-            await primary.start()
-            await services.start()
-            tasks.start()
-            await vms.start()
+            await components.start()
             const { network } = membership.status()
             return `member of ${network?.name ?? 'no network'}`
           },
@@ -345,7 +304,7 @@ class RunningNode implements AsyncDisposable, ViewedNode {
               return await discover(fabric, signal)
             } catch (error) {
               // Alone it can go on if the others are not needed.
-              if (primary.primary.status().isLeader) return 'no other member is connected'
+              if (components.management?.isSelfSufficient()) return 'no other member is connected'
               throw error
             }
           },
@@ -359,7 +318,7 @@ class RunningNode implements AsyncDisposable, ViewedNode {
             return `${processor.cores} cores, ${mebibytes} MiB`
           },
           handoff: async (signal) => {
-            await primary.primary.members({ signal })
+            await components.management?.handOff({ signal })
             return 'managed by the network'
           },
         },
@@ -399,12 +358,12 @@ class RunningNode implements AsyncDisposable, ViewedNode {
     })
   }
 
-  /** Says in the registry what this node is: as soon as it is known, and when it changes. */
+  /** Tells the network what this node is: as soon as it is known, and when it changes. */
   #announce(): void {
-    const { parts, fabric, primary } = this.running ?? {}
+    const { parts, fabric, components } = this.running ?? {}
     const certificate = parts?.membership.status().network?.certificate
     if (certificate === undefined || this.#capabilities === undefined) return
-    primary?.announce({
+    components?.management?.announce({
       addresses: fabric?.addresses ?? [],
       nodeType: certificate.nodeType,
       roles: certificate.roles,

@@ -1,4 +1,4 @@
-import { inspect } from 'node:util'
+import type { EventWords } from '@mycelium/component/core'
 import type { Logger } from '@mycelium/interface'
 import { eventSentence } from './core/event-sentence.ts'
 
@@ -6,31 +6,6 @@ export const LOG_LEVELS = ['trace', 'debug', 'info', 'warn', 'error'] as const
 export type LogLevel = (typeof LOG_LEVELS)[number]
 /** Whoever wants more than that wants all. */
 const TOLD_FROM = LOG_LEVELS.indexOf('info')
-
-/** Text that is never shown: not in a log, an error, JSON or a debugger's print. */
-export class Secret {
-  readonly #text: string
-
-  constructor(text: string) {
-    this.#text = text
-  }
-
-  reveal(): string {
-    return this.#text
-  }
-
-  toString(): string {
-    return '[secret]'
-  }
-
-  toJSON(): string {
-    return '[secret]'
-  }
-
-  [inspect.custom](): string {
-    return '[secret]'
-  }
-}
 
 export interface LeveledLogger extends Logger {
   level: LogLevel
@@ -45,6 +20,8 @@ export interface LoggerInit {
    * it, and all of it as text while the level is `debug` or `trace`.
    */
   readonly form: 'json' | 'text' | 'sentences'
+  /** For `sentences`. @default none: events as they are named */
+  readonly words?: readonly EventWords[]
   readonly write: (line: string) => void
   readonly unixMs: () => number
 }
@@ -55,7 +32,8 @@ const FIELD_CHARACTERS_MAX = 2_048
 /** For whoever asks later: some 300 bytes each. More costs memory of every node, all the time. */
 export const LOG_LINES_KEPT = 500
 
-export function createLogger({ level, form, write, unixMs }: LoggerInit): LeveledLogger {
+export function createLogger(init: LoggerInit): LeveledLogger {
+  const { level, form, words = [], write, unixMs } = init
   const recent: string[] = []
   const logger: LeveledLogger = {
     level,
@@ -72,7 +50,7 @@ export function createLogger({ level, form, write, unixMs }: LoggerInit): Levele
           : `${time} ${at.padEnd(5)} ${event}${textOf(shown)}`
       if (recent.push(line) > LOG_LINES_KEPT) recent.shift()
       if (form !== 'sentences' || LOG_LEVELS.indexOf(logger.level) < TOLD_FROM) return write(line)
-      const sentence = eventSentence(event, shown)
+      const sentence = eventSentence(event, shown, words)
       if (sentence !== undefined) write(`${clockTime(unixMs())}  ${sentence}`)
     },
   }

@@ -1,6 +1,14 @@
 import { rm } from 'node:fs/promises'
 import { join } from 'node:path'
-import type { Clock, Logger, NodeId } from '@mycelium/interface'
+import {
+  type Component,
+  type OfflineContext,
+  type Paths,
+  readStateFile,
+  writeStateFile,
+} from '@mycelium/component'
+import { withPassphrase } from '@mycelium/component/cli'
+import { createSystemClock, createSystemRandom } from '@mycelium/fabric'
 import {
   type AuditEntry,
   type AuditLog,
@@ -20,13 +28,10 @@ import {
   type SecurityMonitor,
   type Signer,
 } from '@mycelium/identity'
-import { createSystemClock, createSystemRandom } from '@mycelium/fabric'
+import type { Clock, Logger, NodeId } from '@mycelium/interface'
 import { AsyncDisposableStack } from '@mycelium/interface/disposal'
 import { openOrBeginAudit } from './audit-folder.ts'
 import type { EffectiveConfig } from './config.ts'
-import type { Paths } from './paths.ts'
-import { withPassphrase } from './secret-source.ts'
-import { readStateFile, writeStateFile } from './state-file.ts'
 
 /** The first half of a private key in the form that libp2p takes; the rest is public. */
 const SEED_BYTES = 32
@@ -40,6 +45,9 @@ export interface NodeParts extends AsyncDisposable {
   readonly effective: EffectiveConfig
   readonly store: IdentityStore
   readonly membership: Membership
+  /** The private key of this node, and what signs with it. */
+  readonly seed: Uint8Array
+  readonly signer: Signer
   readonly audit: Pick<AuditLog, 'append' | 'flush' | 'metrics'>
   readonly monitor: SecurityMonitor
   readonly auditFolder: string
@@ -90,7 +98,8 @@ export async function openNodeParts(
     effective.config.keyPassphraseFile,
   )
   opened.use(membership)
-  const signer = createSigner(membership.nodePrivateKey().subarray(0, SEED_BYTES))
+  const seed = membership.nodePrivateKey().subarray(0, SEED_BYTES)
+  const signer = createSigner(seed)
   const bytesMax = effective.config.auditMebibytes * 2 ** 20
   const former = join(paths.dataFolder, FORMER_KEY)
   const formerSigner = await formerSignerIn(former, passphrase, onDropped)
@@ -108,6 +117,8 @@ export async function openNodeParts(
     effective,
     store,
     membership,
+    seed,
+    signer,
     audit,
     monitor,
     auditFolder,
@@ -116,6 +127,15 @@ export async function openNodeParts(
       await ends.disposeAsync()
     },
   }
+}
+
+/** What a component may use of them. */
+export function offlineContextOf(
+  { membership, audit, paths }: NodeParts,
+  { name }: Component,
+): OfflineContext {
+  const folder = join(paths.dataFolder, 'components', name)
+  return { random: createSystemRandom(), membership, audit, paths, folder }
 }
 
 /**

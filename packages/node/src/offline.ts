@@ -3,6 +3,15 @@ import { join } from 'node:path'
 import { privateKeyFromRaw } from '@libp2p/crypto/keys'
 import { tls } from '@libp2p/tls'
 import { multiaddr } from '@multiformats/multiaddr'
+import {
+  examine,
+  firstOf,
+  type InputOf,
+  type NodeCommands,
+  NotRunningError,
+  type Paths,
+  UsageError,
+} from '@mycelium/component'
 import { diskRefusalOf } from '@mycelium/disk'
 import { createFabric, createSystemClock, createSystemRandom } from '@mycelium/fabric'
 import {
@@ -12,57 +21,42 @@ import {
   unpackIdentity,
 } from '@mycelium/identity'
 import type { AbortOptions, Logger } from '@mycelium/interface'
-import {
-  type Command,
-  type CommandInput,
-  type CommandName,
-  type CommandOptions,
-  type CommandResult,
-  COMMANDS,
-} from './command.ts'
-import { examine } from './complaint.ts'
-import { configOf } from './commands/node-options.ts'
-import { UsageError } from './errors.ts'
+import type { NodeCommand } from './composition.ts'
 import { execute } from './execute.ts'
+import type { Executor } from './handlers.ts'
 import { withClockNamed } from './join-clock.ts'
 import { createLogger } from './logger.ts'
-import { type NodeParts, type NodePartsInit, openNodeParts } from './node-parts.ts'
-import type { Paths } from './paths.ts'
-import { firstOf } from './remedy.ts'
+import {
+  type NodeParts,
+  type NodePartsInit,
+  offlineContextOf,
+  openNodeParts,
+} from './node-parts.ts'
+import { configOf } from './read-config.ts'
 
 const SILENT: Logger = { log: () => {} }
 
-/** These work on a disk that takes nothing. */
-const READING: ReadonlySet<CommandName> = new Set<CommandName>([
-  'audit.show',
-  'audit.verify',
-  'config.show',
-  'identity.backup',
-  'identity.show',
-  'token.list',
-])
-
 /** Carries out one command without a daemon, in this process. */
-export async function executeOffline<Name extends CommandName>(
-  name: Name,
-  options: CommandOptions<Name>,
+export async function executeOffline(
+  name: string,
+  options: unknown,
   init: { readonly paths: Paths } & AbortOptions,
-): Promise<CommandResult<Name>> {
+): Promise<unknown> {
   const { paths, signal } = init
-  const { data: input, complaint } = examine(COMMANDS[name].input, options)
+  const effective = await configOf(paths)
+  const { spec } = effective.composition.command(name)
+  const { data: input, complaint } = examine(spec.input, options)
   if (complaint !== undefined) throw new UsageError(complaint)
   signal?.throwIfAborted()
-  const effective = await configOf(paths)
   if (name === 'identity.restore') {
-    await restore(paths, input as CommandInput<'identity.restore'>, signal && { signal })
-    // SAFETY: both tell who the node is.
-    return (await executeOffline('identity.show', {}, init)) as CommandResult<Name>
+    await restore(paths, input as InputOf<NodeCommands['identity.restore']>, signal && { signal })
+    return await executeOffline('identity.show', {}, init)
   }
-  // SAFETY: `input` is what the schema of `name` gave.
-  const command = { name, input } as Extract<Command, { readonly name: Name }>
-  const run = (access: Required<NodePartsInit>['access']): Promise<CommandResult<Name>> =>
+  const command = { name, input }
+  const run = (access: Required<NodePartsInit>['access']): Promise<unknown> =>
     executeOn({ paths, effective, access }, command, init)
-  if (!READING.has(name)) return await run('mend')
+  // What only reads works on a disk that takes nothing.
+  if (spec.authority !== 'read' && name !== 'identity.backup') return await run('mend')
   try {
     // Who only looks leaves a damaged audit log where it is; a backup belongs into one.
     return await run(name === 'identity.backup' ? 'mend' : 'write')
@@ -76,26 +70,32 @@ export async function executeOffline<Name extends CommandName>(
   }
 }
 
-async function executeOn<Name extends CommandName>(
+async function executeOn(
   init: NodePartsInit,
-  command: Extract<Command, { readonly name: Name }>,
+  command: NodeCommand,
   { signal }: AbortOptions,
-): Promise<CommandResult<Name>> {
+): Promise<unknown> {
   await using parts = await openNodeParts({ logger: SILENT }, init)
   const logger = createLogger({ level: 'error', form: 'text', write: () => {}, unixMs: Date.now })
-  const executor = {
+  const executor: Executor = {
     parts,
     logger,
-    join: (token: string) => joinNetwork(parts, token, signal && { signal }),
+    call: async (owner, { name, input }, options) => {
+      const part = await owner.loadOffline?.()
+      const handler = part?.handlers?.(offlineContextOf(parts, owner))[name]
+      if (handler === undefined) throw new NotRunningError(init.paths.socket)
+      return await handler(input, options)
+    },
+    join: (token) => joinNetwork(parts, token, signal && { signal }),
     tokenAddresses: () => init.effective.config.announce,
   }
-  return await execute<Name>(executor, command)
+  return await execute(executor, command, signal && { signal })
 }
 
 /** Before anything else is opened, which would make a new identity. */
 async function restore(
   { dataFolder }: Paths,
-  { backup, passphrase }: CommandInput<'identity.restore'>,
+  { backup, passphrase }: InputOf<NodeCommands['identity.restore']>,
   options: AbortOptions = {},
 ): Promise<void> {
   await using store = await createFileStore({ folder: join(dataFolder, 'identity') })

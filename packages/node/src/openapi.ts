@@ -1,11 +1,16 @@
+import { type CommandSpec, NODE_COMMANDS } from '@mycelium/component'
 import * as z from 'zod'
-import { COMMANDS, type CommandSpec } from './command.ts'
+import { Composition } from './composition.ts'
+import { METRICS_TYPE } from './core/metrics.ts'
 
 /** OpenAPI 3.1 of the admin interface, made from the commands: one `POST` for each. */
-export function openApiDocument(version: string): object {
+export function openApiDocument(version: string, { commands, components }: Composition): object {
   const paths: Record<string, object> = {}
-  for (const [name, spec] of Object.entries<CommandSpec>(COMMANDS)) {
-    paths[`/v1/commands/${name}`] = { post: operationOf(name, spec) }
+  const fields = components.flatMap(({ status }) => Object.entries(status?.fields ?? {}))
+  const status = NODE_COMMANDS.status.output.extend(Object.fromEntries(fields))
+  for (const [name, { spec }] of commands) {
+    const output = name === 'status' ? status : spec.output
+    paths[`/v1/commands/${name}`] = { post: operationOf(name, { ...spec, output }) }
   }
   const text = { content: { 'text/plain': { schema: { type: 'string' } } } }
   const probe = (summary: string): object => ({
@@ -43,8 +48,6 @@ export function openApiDocument(version: string): object {
     components: { schemas: { Error: ERROR_SCHEMA } },
   }
 }
-
-export const METRICS_TYPE = 'application/openmetrics-text; version=1.0.0; charset=utf-8'
 
 const ERROR_SCHEMA = {
   type: 'object',

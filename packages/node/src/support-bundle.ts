@@ -1,26 +1,22 @@
 import { arch, cpus, platform, release, totalmem } from 'node:os'
-import type { AbortOptions } from '@mycelium/interface'
-import { ask } from './admin/client.ts'
+import { ask, codeOf, type Component, type SupportInit } from '@mycelium/component'
 import { carryOut } from './carry-out.ts'
+import { BUILT_IN } from './composition.ts'
 import { packTar, type TarFile } from './core/tar.ts'
-import { doctor } from './doctor.ts'
-import { codeOf } from './exit-codes.ts'
 import { LOG_LINES_KEPT } from './logger.ts'
-import type { Paths } from './paths.ts'
+import { compositionOf } from './read-config.ts'
 import { withoutTokens } from './redact.ts'
 import { version } from './version.ts'
 
 /** Newest entries of the audit log. */
 export const AUDIT_ENTRIES_MAX = 1_000
 
-export interface BundleInit extends AbortOptions {
-  readonly paths: Paths
+export interface BundleInit extends SupportInit {
   readonly unixMs: number
-  readonly onProgress: (line: string) => void
 }
 
 /** What is in a bundle, by name of the file, and how it is got. */
-type Parts = Readonly<Record<string, () => Promise<unknown>>>
+type Parts = NonNullable<Component['support']>
 
 /**
  * Collects what somebody needs to know who is asked for help: an archive of small files. What
@@ -28,10 +24,15 @@ type Parts = Readonly<Record<string, () => Promise<unknown>>>
  * never held a key, token or passphrase; names, ids and addresses of nodes are in it.
  */
 export async function supportBundle(init: BundleInit): Promise<Uint8Array> {
+  // What is wrong with the configuration is in the bundle.
+  const { components } = await compositionOf(init.paths).catch(() => BUILT_IN)
+  const parts = [partsOf(init), ...components.map(({ support = {} }) => support)].flatMap((some) =>
+    Object.entries(some),
+  )
   const files: TarFile[] = []
-  for (const [name, collect] of Object.entries(partsOf(init))) {
+  for (const [name, collect] of parts) {
     init.signal?.throwIfAborted()
-    const content = await collect().catch((error: unknown) => {
+    const content = await collect(init).catch((error: unknown) => {
       init.signal?.throwIfAborted()
       const message = error instanceof Error ? error.message : String(error)
       return { error: { code: codeOf(error), message } }
@@ -42,7 +43,7 @@ export async function supportBundle(init: BundleInit): Promise<Uint8Array> {
   return packTar(files, Math.floor(init.unixMs / 1_000))
 }
 
-function partsOf({ paths, unixMs, onProgress, signal }: BundleInit): Parts {
+function partsOf({ paths, unixMs, signal }: BundleInit): Parts {
   const init = { paths, ...(signal && { signal }) }
   const get = async (path: string): Promise<string> =>
     (await ask(paths.socket, { method: 'GET', path }, signal && { signal })).text
@@ -58,7 +59,6 @@ function partsOf({ paths, unixMs, onProgress, signal }: BundleInit): Parts {
     },
     'audit.json': () => carryOut('audit.show', { last: AUDIT_ENTRIES_MAX }, init),
     'audit-verify.json': () => carryOut('audit.verify', {}, init),
-    'doctor.json': () => doctor({ onProgress, ...(signal && { signal }) }),
   }
 }
 

@@ -1,17 +1,17 @@
-import { createHash } from 'node:crypto'
 import { spawn, spawnSync } from 'node:child_process'
+import { createHash } from 'node:crypto'
 import { once } from 'node:events'
 import { mkdirSync, readdirSync, readFileSync, truncateSync } from 'node:fs'
 import { text } from 'node:stream/consumers'
 import { fileURLToPath } from 'node:url'
-import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import {
   EXIT_CONFLICT,
   EXIT_FAILED,
   EXIT_NOT_READY,
   EXIT_OK,
   EXIT_USAGE,
-} from '../src/constants.ts'
+} from '@mycelium/component'
+import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { damaged, Nodes, STRANGER, table, usage } from './cli-errors-kit.ts'
 import { must, mycelium } from './commands-kit.ts'
 

@@ -1,8 +1,8 @@
 /** Tables of errors that people can cause, and what they run against. */
 import { readFileSync } from 'node:fs'
 import { createServer, type Server } from 'node:net'
+import { EXIT_USAGE } from '@mycelium/component'
 import { expect, it } from 'vitest'
-import { EXIT_USAGE } from '../src/constants.ts'
 import { must, mycelium, Place } from './commands-kit.ts'
 
 export const STRANGER = '12D3KooWCw3DKrJ24qA1mK5CzNvu9eRiGyddxiS338uTArUcM9Fs'

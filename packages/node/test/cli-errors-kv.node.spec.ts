@@ -1,7 +1,7 @@
 import { spawnSync } from 'node:child_process'
 import { fileURLToPath } from 'node:url'
+import { EXIT_CONFLICT, EXIT_FAILED, EXIT_USAGE } from '@mycelium/component'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
-import { EXIT_CONFLICT, EXIT_FAILED, EXIT_USAGE } from '../src/constants.ts'
 import { Nodes, table, usage } from './cli-errors-kit.ts'
 import { must, mycelium } from './commands-kit.ts'
 

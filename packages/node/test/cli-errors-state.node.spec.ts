@@ -1,12 +1,12 @@
 import { chmodSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
-import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest'
 import {
   EXIT_CONFLICT,
   EXIT_FAILED,
   EXIT_NOT_READY,
   EXIT_OK,
   EXIT_USAGE,
-} from '../src/constants.ts'
+} from '@mycelium/component'
+import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest'
 import { damaged, Nodes, OFFLINE, STRANGER, table, usage } from './cli-errors-kit.ts'
 import { must, mycelium } from './commands-kit.ts'
 

@@ -1,5 +1,5 @@
+import { EXIT_CONFLICT, EXIT_FAILED, EXIT_NOT_READY, EXIT_USAGE } from '@mycelium/component'
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest'
-import { EXIT_CONFLICT, EXIT_FAILED, EXIT_NOT_READY, EXIT_USAGE } from '../src/constants.ts'
 import { Nodes, OFFLINE, table, usage } from './cli-errors-kit.ts'
 import { must, mycelium } from './commands-kit.ts'
 

@@ -2,11 +2,12 @@
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
+import { pathsOf } from '@mycelium/component/cli'
 import { run } from '../src/cli.ts'
 import type { NodeConfig } from '../src/config.ts'
-import { configOf, pathsOf } from '../src/commands/node-options.ts'
 import { type Daemon, type DaemonDeps, startDaemon } from '../src/daemon.ts'
 import { createLogger } from '../src/logger.ts'
+import { configOf } from '../src/read-config.ts'
 
 export interface Outcome {
   readonly exitCode: number

@@ -4,11 +4,11 @@ import { once } from 'node:events'
 import { createServer, type RequestListener } from 'node:http'
 import { text } from 'node:stream/consumers'
 import { fileURLToPath } from 'node:url'
+import { askCommand, EXIT_NOT_READY, EXIT_SIGNAL_BASE } from '@mycelium/component'
+import type { CommandOptions, CommandResult } from '@mycelium/drills/testing'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
-import { command } from '../src/admin/client.ts'
-import type { CommandInput, CommandResult } from '../src/command.ts'
 import { startAdminServer } from '../src/admin/server.ts'
-import { EXIT_NOT_READY, EXIT_SIGNAL_BASE } from '../src/constants.ts'
+import { BUILT_IN } from '../src/composition.ts'
 import { must, mycelium, Place } from './commands-kit.ts'
 
 let place: Place
@@ -45,7 +45,7 @@ describe('a daemon that says nothing', () => {
 
   it('is called so', async () => {
     await daemon(() => {})
-    await expect(command(socket, 'log.level', {}, { silenceMs: 20 })).rejects.toMatchObject({
+    await expect(askCommand(socket, 'log.level', {}, { silenceMs: 20 })).rejects.toMatchObject({
       code: 'ERR_NODE_SILENT',
       message: expect.stringMatching(silent) as unknown,
     })
@@ -55,7 +55,7 @@ describe('a daemon that says nothing', () => {
     await daemon((_, response) => {
       response.write('{')
     })
-    await expect(command(socket, 'log.level', {}, { silenceMs: 20 })).rejects.toMatchObject({
+    await expect(askCommand(socket, 'log.level', {}, { silenceMs: 20 })).rejects.toMatchObject({
       code: 'ERR_NODE_SILENT',
     })
   })
@@ -83,7 +83,7 @@ describe('a daemon that fails', () => {
   it('is told of with what led to it', async () => {
     const cause = new Error('the disk is full', { cause: new Error('ENOSPC') })
     const execute = () => Promise.reject(new Error('nothing was kept', { cause }))
-    const deps = { execute, checks: () => [], metrics: () => [] }
+    const deps = { composition: BUILT_IN, execute, checks: () => [], metrics: () => [] }
     started.push(await startAdminServer(deps, { socket, version: '0.0.0' }))
     const line = ['log', ...at]
     expect((await mycelium(...line)).stderr).toBe('mycelium: nothing was kept\n')
@@ -99,12 +99,12 @@ describe('a daemon that fails', () => {
     await daemon((__, response) => {
       response.writeHead(431).end(body)
     })
-    await expect(command(socket, 'log.level', {})).rejects.toMatchObject({ message })
+    await expect(askCommand(socket, 'log.level', {})).rejects.toMatchObject({ message })
   })
 
   it('by going in the middle of it: what it did is unknown', async () => {
     await daemon((request) => request.socket.destroy())
-    await expect(command(socket, 'log.level', {})).rejects.toMatchObject({
+    await expect(askCommand(socket, 'log.level', {})).rejects.toMatchObject({
       code: 'ERR_NODE_NO_ANSWER',
       message: expect.stringMatching(/ gave no answer \(socket hang up\), and whether /) as unknown,
     })
@@ -130,14 +130,14 @@ it('status --wait that SIGTERM ends says nothing', async () => {
 })
 
 it('kv get reads all pages of a prefix, as of one revision', async () => {
-  const asked: CommandInput<'kv.get'>[] = []
+  const asked: CommandOptions<'kv.get'>[] = []
   const keys = ['k1', "k'2", 'k3', 'k4']
   const execute = (one: { readonly input: unknown }): Promise<CommandResult<'kv.get'>> => {
-    const input = one.input as CommandInput<'kv.get'>
+    const input = one.input as CommandOptions<'kv.get'>
     asked.push(input)
     const from = input.after === undefined ? 0 : keys.indexOf(input.after) + 1
     // As large values make it: fewer than asked for.
-    const items = keys.slice(from, from + Math.min(input.limit, 1)).map((key) => ({
+    const items = keys.slice(from, from + Math.min(input.limit!, 1)).map((key) => ({
       key,
       value: Buffer.from('v').toString('base64'),
       createRevision: '1',
@@ -151,7 +151,7 @@ it('kv get reads all pages of a prefix, as of one revision', async () => {
   }
   started.push(
     await startAdminServer(
-      { execute, checks: () => [], metrics: () => [] },
+      { composition: BUILT_IN, execute, checks: () => [], metrics: () => [] },
       { socket, version: '0.0.0' },
     ),
   )

@@ -1,17 +1,21 @@
+import { examine } from '@mycelium/component'
 import { describe, expect, it } from 'vitest'
 import * as z from 'zod'
-import { COMMANDS } from '../src/command.ts'
-import { examine } from '../src/complaint.ts'
-import { CONFIG_SCHEMA } from '../src/config.ts'
+import { BUILT_IN } from '../src/composition.ts'
 
 /** As the library says it, in any of its messages. */
 const FOREIGN = /Invalid|Too (?:big|small)|expected|received|Unrecognized/
 
 const SCHEMAS: readonly (readonly [string, z.ZodType])[] = [
-  ...Object.entries(COMMANDS).flatMap(([name, { input }]) =>
-    Object.entries(input.shape).map(([key, schema]) => [`${name} ${key}`, schema] as const),
+  ...[...BUILT_IN.commands].flatMap(
+    ([
+      name,
+      {
+        spec: { input },
+      },
+    ]) => Object.entries(input.shape).map(([key, schema]) => [`${name} ${key}`, schema] as const),
   ),
-  ...Object.entries(CONFIG_SCHEMA.shape),
+  ...Object.entries(BUILT_IN.shape),
 ]
 const WRONG: readonly unknown[] = [
   undefined,

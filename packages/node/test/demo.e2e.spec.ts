@@ -5,15 +5,17 @@ import { tmpdir } from 'node:os'
 import { basename, join } from 'node:path'
 import { text } from 'node:stream/consumers'
 import { fileURLToPath } from 'node:url'
+import { EXIT_NOT_READY } from '@mycelium/component'
+import {
+  type FailoverReport,
+  type MajorityReport,
+  type ServiceReport,
+  whyNotContained,
+} from '@mycelium/drills/testing'
 import { probeQemu } from '@mycelium/endophyte'
+import { VM_TTL_MS } from '@mycelium/vms'
 import { describe, expect, it, onTestFinished } from 'vitest'
 import { BUNDLE, NO_CACHE } from './bundle.ts'
-import { EXIT_NOT_READY } from '../src/constants.ts'
-import { whyNotContained } from '../src/drill/contained.ts'
-import type { FailoverReport } from '../src/drill/failover-report.ts'
-import type { MajorityReport } from '../src/drill/majority-report.ts'
-import type { ServiceReport } from '../src/drill/service-report.ts'
-import { VM_TTL_MS } from '../src/vm-command-specs.ts'
 
 const SOURCES = ['--conditions=@mycelium/source']
 

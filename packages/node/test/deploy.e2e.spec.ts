@@ -1,9 +1,9 @@
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { fileURLToPath } from 'node:url'
+import { EXIT_CONFLICT, EXIT_NOT_READY } from '@mycelium/component'
 import { expect, it, onTestFinished, vi } from 'vitest'
 import { BUNDLE } from './bundle.ts'
-import { EXIT_CONFLICT, EXIT_NOT_READY } from '../src/constants.ts'
 import { must, mycelium, Place } from './commands-kit.ts'
 
 /** Bound on one wait: a busy machine starts a daemon in seconds. */

@@ -7,11 +7,11 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { text } from 'node:stream/consumers'
 import { stripVTControlCharacters } from 'node:util'
+import { isFound } from '@mycelium/component/cli'
+import { checkWay } from '@mycelium/vms/testing'
 import { expect, it, onTestFinished } from 'vitest'
 import { BUNDLE } from './bundle.ts'
 import { until, withEnvironment } from './process-family.ts'
-import { isFound } from '../src/commands/found-node.ts'
-import { checkWay } from '../src/vm/service-gateway.ts'
 
 /** A package of the guest may have to be fetched first. */
 const TEST_MS_MAX = 300_000

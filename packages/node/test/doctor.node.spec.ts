@@ -1,6 +1,6 @@
+import { doctor, renderReport } from '@mycelium/drills/testing'
 import { expect, test } from 'vitest'
 import { run } from '../src/cli.ts'
-import { doctor, renderReport } from '../src/doctor.ts'
 
 test('examines this machine', async () => {
   const report = await doctor()

@@ -11,12 +11,11 @@ import {
 import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { Cluster, type ClusterInit, type HostProcess } from '@mycelium/drills/testing'
 import { probeQemu } from '@mycelium/endophyte'
 import { guestKernelArguments, type GuestLoad, prepareGuestImage } from '@mycelium/images'
 import { onTestFinished } from 'vitest'
 import { BUNDLE } from './bundle.ts'
-import { Cluster, type ClusterInit } from '../src/demo/cluster.ts'
-import type { HostProcess } from '../src/demo/host-process.ts'
 
 /** What is empty around a damaged byte. */
 const EMPTY_BYTES = 2 ** 20

@@ -1,11 +1,10 @@
 import { randomUUID } from 'node:crypto'
 import { readFileSync } from 'node:fs'
 import { connect } from 'node:net'
+import { GuestLife, type HostProcess } from '@mycelium/drills/testing'
 import { connectQmp } from '@mycelium/endophyte'
 import { createBoottimeClock } from '@mycelium/ram'
 import { describe, expect, it, onTestFinished } from 'vitest'
-import { GuestLife } from '../src/demo/guest-life.ts'
-import type { HostProcess } from '../src/demo/host-process.ts'
 import { damageMemory, killHost, makeFaultKit, signalIfAlive, ticks } from './fault-kit.ts'
 
 describe('the guest ends by itself', () => {

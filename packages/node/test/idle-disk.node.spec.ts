@@ -1,5 +1,6 @@
 import { readdirSync, statSync } from 'node:fs'
 import { join } from 'node:path'
+import type { FullStatus } from '@mycelium/drills/testing'
 import type { Clock } from '@mycelium/interface'
 import { expect, it, vi } from 'vitest'
 import { createLogger } from '../src/logger.ts'
@@ -65,7 +66,7 @@ it('idle members write no byte in a minute, nor a line of their log', async () =
     daemons.push(await place.start(name, {}, { clock, logger }))
   }
   const isWhole = (): boolean =>
-    daemons.every(({ status }) => status.isReady && status.primary.voters === 3)
+    daemons.every(({ status }) => status.isReady && (status as FullStatus).primary.voters === 3)
   await vi.waitUntil(isWhole, PATIENCE)
   // QEMU is asked in real time.
   const probes = (): number => logger.recent.filter((line) => line.includes('hosted here')).length

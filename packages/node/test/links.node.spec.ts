@@ -1,13 +1,13 @@
 import { spawn } from 'node:child_process'
+import { once } from 'node:events'
 import { readFileSync } from 'node:fs'
 import { createServer, request, type Server } from 'node:http'
-import { once } from 'node:events'
 import type { AddressInfo } from 'node:net'
 import { text } from 'node:stream/consumers'
 import { fileURLToPath } from 'node:url'
+import { EXIT_NOT_READY, EXIT_SIGNAL_BASE } from '@mycelium/component'
+import type { CommandResult } from '@mycelium/drills/testing'
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest'
-import { EXIT_NOT_READY, EXIT_SIGNAL_BASE } from '../src/constants.ts'
-import type { CommandResult } from '../src/command.ts'
 import type { NodeConfig } from '../src/config.ts'
 import type { Daemon } from '../src/daemon.ts'
 import { must, mycelium, Place } from './commands-kit.ts'
@@ -153,7 +153,10 @@ describe('tasks', { timeout: MS_MAX }, () => {
 
   it('are computed by a node that lends its processors', async () => {
     await vi.waitUntil(async () => (await mycelium(...run)).exitCode === 0, PATIENCE)
-    const printed = JSON.parse(await must(...run, '-o', 'json')) as CommandResult<'task.run'>
+    const printed = JSON.parse(await must(...run, '-o', 'json')) as {
+      output: string
+      worker: string
+    }
     expect(Buffer.from(printed.output, 'base64').readInt32LE()).toBe(258)
     expect(printed.worker).toBe(await idOf('second'))
     await must(...run, '--requires', 'sums')

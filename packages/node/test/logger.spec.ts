@@ -1,6 +1,7 @@
 import { inspect } from 'node:util'
+import { Secret } from '@mycelium/component'
 import { describe, expect, it } from 'vitest'
-import { createLogger, Secret } from '../src/logger.ts'
+import { createLogger } from '../src/logger.ts'
 
 function loggerOf(form: 'json' | 'text') {
   const lines: string[] = []

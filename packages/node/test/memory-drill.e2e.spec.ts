@@ -5,11 +5,11 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { createInterface } from 'node:readline'
 import { text } from 'node:stream/consumers'
+import type { DemoReport } from '@mycelium/drills/testing'
 import { probeQemu, probeTiers } from '@mycelium/endophyte'
 import { parseGuestTick, prepareGuestImage } from '@mycelium/images'
 import { describe, expect, it, onTestFinished } from 'vitest'
 import { BUNDLE } from './bundle.ts'
-import type { DemoReport } from '../src/demo/report.ts'
 import { familyOf, survivors, withEnvironment } from './process-family.ts'
 
 /** A guest that boots quickly and is small. */

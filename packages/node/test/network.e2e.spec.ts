@@ -4,9 +4,9 @@ import { mkdtempSync, readdirSync, rmSync, symlinkSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { text } from 'node:stream/consumers'
+import type { NetworkReport } from '@mycelium/drills/testing'
 import { describe, expect, it, onTestFinished } from 'vitest'
 import { BUNDLE, NO_CACHE } from './bundle.ts'
-import type { NetworkReport } from '../src/drill/report.ts'
 
 /** Promised seconds, times this, are the deadlines of tests: they share their machine. */
 const SLACK = 3

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest'
-import { COMMANDS, isCommandName } from '../src/command.ts'
+import { BUILT_IN } from '../src/composition.ts'
 import { openApiDocument } from '../src/openapi.ts'
 
 interface Operation {
@@ -9,13 +9,13 @@ interface Operation {
 }
 
 it('has one operation for each command, with the shapes of what goes in and comes out', () => {
-  const document = openApiDocument('1.2.3') as {
+  const document = openApiDocument('1.2.3', BUILT_IN) as {
     readonly openapi: string
     readonly paths: Readonly<Record<string, { readonly post?: Operation }>>
   }
   expect(document.openapi).toBe('3.1.0')
   const operations = Object.values(document.paths).flatMap(({ post }) => (post ? [post] : []))
-  expect(operations.map(({ operationId }) => operationId)).toEqual(Object.keys(COMMANDS))
+  expect(operations.map(({ operationId }) => operationId)).toEqual([...BUILT_IN.commands.keys()])
   for (const { requestBody, responses } of operations) {
     expect(requestBody.content['application/json']?.schema).toMatchObject({ type: 'object' })
     expect(Object.keys(responses)).toEqual(['200', '400', '409', '500', '503'])
@@ -30,5 +30,5 @@ it.each([
   ['toString', false],
   ['__proto__', false],
 ])('knows whether %s is a command: %s', (name, is) => {
-  expect(isCommandName(name)).toBe(is)
+  expect(BUILT_IN.commands.has(name)).toBe(is)
 })

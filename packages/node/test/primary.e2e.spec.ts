@@ -4,11 +4,10 @@ import { mkdtempSync, readFileSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { text } from 'node:stream/consumers'
+import type { ClientCall, PrimaryReport } from '@mycelium/drills/testing'
 import { findViolation, type Operation, type SequentialModel } from '@mycelium/simulator'
 import { expect, it, onTestFinished } from 'vitest'
 import { BUNDLE, NO_CACHE } from './bundle.ts'
-import type { PrimaryReport } from '../src/drill/report.ts'
-import type { ClientCall } from '../src/drill/state-clients.ts'
 
 /** What is promised, times this, is the deadline: tests share their machine. */
 const SLACK = 3

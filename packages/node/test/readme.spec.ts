@@ -1,31 +1,28 @@
 /** The README and the pages under docs/ say what the command does. */
 import { globSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
+import { PARENT_POLL_MS, SOCKET_BYTES_MAX, SWEPT_MAX } from '@mycelium/component'
+import { FILE_BYTES_MAX, parseYaml } from '@mycelium/component/yaml'
+import {
+  GUEST_OVERHEAD_MIB,
+  PATIENCE_MS,
+  STOP_MS_MAX,
+  WAITING_BYTES_MAX,
+} from '@mycelium/drills/testing'
+import { BACKUP_BYTES_MAX, KEY_BYTES_MAX, VALUE_BYTES_MAX } from '@mycelium/spores/component'
+import { CONSOLE_BYTES_MAX, CONSOLE_LINES_MAX, FIRST_VM } from '@mycelium/vms/testing'
 import { expect, it } from 'vitest'
-import { parse as parseYaml } from 'yaml'
-import { createProgram, parse, run } from '../src/cli.ts'
 import { BODY_BYTES_MAX } from '../src/admin/server.ts'
-import { COMMANDS } from '../src/command.ts'
-import { KEY_BYTES_MAX } from '../src/commands/key-text.ts'
-import { BACKUP_BYTES_MAX, VALUE_BYTES_MAX } from '../src/commands/kv.ts'
+import { run } from '../src/cli.ts'
 import { TTL_SECONDS_MAX } from '../src/commands/token.ts'
-import { CONFIG_SCHEMA } from '../src/config.ts'
-import { FILE_BYTES_MAX } from '../src/config-files.ts'
-import { PARENT_POLL_MS } from '../src/constants.ts'
+import { BUILT_IN } from '../src/composition.ts'
+import { resolveConfig } from '../src/config.ts'
 import { FAILURES_MAX, RETRY_MS_MAX } from '../src/core/bootstrap.ts'
-import { CONSOLE_BYTES_MAX, CONSOLE_LINES_MAX } from '../src/core/console-tail.ts'
 import { PEERS_MAX } from '../src/core/peer-book.ts'
-import { devLines } from '../src/core/up-lines.ts'
-import { GUEST_OVERHEAD_MIB } from '../src/demo.ts'
-import { STOP_MS_MAX } from '../src/demo/child.ts'
-import { PATIENCE_MS } from '../src/demo/demo.ts'
-import { WAITING_BYTES_MAX } from '../src/demo/event-log.ts'
-import { SWEPT_MAX } from '../src/own-folder.ts'
-import * as errors from '../src/errors.ts'
-import { exitCodeOf } from '../src/exit-codes.ts'
+import { exitCodeOf } from '../src/failures.ts'
 import { WAITING_LOG_BYTES_MAX } from '../src/line-sink.ts'
 import { LOG_LINES_KEPT } from '../src/logger.ts'
-import { SOCKET_BYTES_MAX } from '../src/paths.ts'
+import { createProgram, parse } from '../src/program.ts'
 import { AUDIT_ENTRIES_MAX } from '../src/support-bundle.ts'
 
 const count = (number: number): string => number.toLocaleString('en-US')
@@ -49,28 +46,16 @@ it('classes and the table of errors agree', () => {
       name,
     }),
   )
-  const samples = [
-    new errors.UsageError('what'),
-    new errors.ConflictError('why'),
-    new errors.NotReadyError('why'),
-    new errors.EndedError('SIGTERM'),
-    new errors.AlreadyRunningError('/s'),
-    new errors.NotRunningError('/s'),
-    new errors.NoAnswerError('/s', 'gone'),
-    new errors.SilentError('/s', 15),
-    new errors.ExistsError('/s'),
-    new errors.NoSuchKeyError('k'),
-    new errors.NetBenchError('why'),
-  ]
-  expect(rows).toEqual(samples.map(({ code, name }) => ({ code, name })))
-  const classes = Object.keys(errors).filter((name) => name.endsWith('Error'))
-  expect(classes.toSorted()).toEqual(rows.map(({ name }) => name).toSorted())
+  const sources = globSync('packages/*/src/**/errors.ts', { cwd: root }).map(read).join('')
+  const kinds = [...sources.matchAll(/name: '(\w+)',\s+code: '(ERR_NODE_\w+)'/g)]
+  expect(rows).not.toEqual([])
+  expect(new Set(rows)).toEqual(new Set(kinds.map(([, name, code]) => ({ code, name }))))
 })
 
 it('every code that has an exit code is in the table of some package', () => {
-  const codes = [...read('packages/node/src/exit-codes.ts').matchAll(/'(ERR_\w+)'/g)].map(
-    ([, code]) => code,
-  )
+  const codes = BUILT_IN.words
+    .flatMap(({ exitCodes = {} }) => Object.keys(exitCodes))
+    .filter((code) => code.startsWith('ERR_'))
   const tables = [
     page('errors-and-limits'),
     ...globSync('packages/*/README.md', { cwd: root }).map(read),
@@ -134,7 +119,9 @@ it('the parser accepts every command line that the pages show', async () => {
 it('every configuration that the pages show is valid', () => {
   const shown = blocksOf('yaml').filter((code) => !code.startsWith('apiVersion:'))
   expect(shown).not.toEqual([])
-  for (const code of shown) expect(CONFIG_SCHEMA.safeParse(parseYaml(code)).error).toBeUndefined()
+  for (const code of shown) {
+    expect(() => resolveConfig([{ name: code, values: parseYaml('a page', code) }])).not.toThrow()
+  }
 })
 
 it('the limits on their page are the constants', () => {
@@ -187,8 +174,7 @@ it('the pages say how much memory a guest needs', async () => {
 
 it('the pages have what a dev network proposes, in words that work there', () => {
   const [, block = ''] = /```sh\n(mycelium up --dev\n.*?)```/s.exec(page('first-network')) ?? []
-  const commands = devLines({ hasVms: true }, (text) => text).join('\n')
-  const [proposed = ''] = /mycelium vm create .*?(?= *#)/.exec(commands) ?? []
+  const [proposed] = FIRST_VM
   expect(block).toContain(`\n${proposed} `)
   expect(read('README.md')).toContain(`\n${proposed.replace('mycelium', 'npm run mycelium --')} `)
 })
@@ -224,7 +210,7 @@ it('the pages have every key of the configuration, with its default', () => {
     '\n| key | default | what it is |\n| --- | --- | --- |\n',
   )
   const rows = [...(rest.split('\n\n')[0] ?? '').matchAll(/^\| `(\w+)` \| `(.*?)` \|/gm)]
-  const defaults = Object.entries(CONFIG_SCHEMA.parse({}))
+  const defaults = Object.entries(resolveConfig([]).config)
   expect(rows.map(([, key, value]) => [key, value])).toEqual(
     defaults.map(([key, value]) => [key, JSON.stringify(value)]),
   )
@@ -235,7 +221,7 @@ const GROUPS = /^(bench|endpoint|links|log|kv|members|vm|image|lease)\..*/
 
 it('the pages say which commands need a daemon, and which need that none runs', () => {
   const wanting = (where: 'daemon' | 'offline'): string[] => {
-    const names = Object.entries(COMMANDS).filter(([, command]) => command.where === where)
+    const names = [...BUILT_IN.commands].filter(([, { spec }]) => spec.where === where)
     return [
       ...new Set(
         names

@@ -1,9 +1,9 @@
 import { constants } from 'node:os'
+import { withRemedy } from '@mycelium/component'
 import { KeyValueUnavailableError } from '@mycelium/interface'
 import { AsyncDisposableStack } from '@mycelium/interface/disposal'
+import { explained } from '@mycelium/spores/component'
 import { expect, it } from 'vitest'
-import { withRemedy } from '../src/remedy.ts'
-import { explained } from '../src/state-trouble.ts'
 
 const cause = Object.assign(new Error('unknown error'), { errno: -constants.errno.EDQUOT })
 const error = new Error('it is not kept', { cause })

@@ -1,9 +1,9 @@
 import { type ChildProcess, spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { readdirSync, rmSync } from 'node:fs'
+import type { CommandResult, FullStatus } from '@mycelium/drills/testing'
 import { expect, it, onTestFinished, vi } from 'vitest'
 import { BUNDLE } from './bundle.ts'
-import type { CommandResult, NodeStatus } from '../src/command.ts'
 import { must, mycelium, Place } from './commands-kit.ts'
 
 /** Bound on one wait: a busy machine starts a daemon in seconds. */
@@ -63,11 +63,11 @@ class Machine {
   }
 
   /** Waits until its part in the shared state is as it should be. */
-  async untilState(isRight: (state: NodeStatus['primary']) => boolean): Promise<void> {
+  async untilState(isRight: (state: FullStatus['primary']) => boolean): Promise<void> {
     await vi.waitUntil(async () => {
       this.#expectAlive(this.#daemon)
       const { stdout } = await mycelium('status', '-o', 'json', '--data-dir', this.folder)
-      const { primary, listening } = JSON.parse(stdout) as Partial<NodeStatus>
+      const { primary, listening } = JSON.parse(stdout) as Partial<FullStatus>
       const [address] = listening ?? []
       if (address !== undefined) this.#listen = address.replace(/\/p2p\/.*$/, '')
       return primary !== undefined && isRight(primary)

@@ -1,5 +1,5 @@
+import type { CommandResult } from '@mycelium/drills/testing'
 import { afterAll, beforeAll, expect, it, vi } from 'vitest'
-import type { CommandResult } from '../src/command.ts'
 import { must, Place } from './commands-kit.ts'
 
 /** Bound on one wait: it is seconds, on a busy machine some times as many. */

@@ -1,5 +1,5 @@
+import type { FullStatus } from '@mycelium/drills/testing'
 import { expect, it, onTestFinished, vi } from 'vitest'
-import type { NodeStatus } from '../src/command.ts'
 import { must, mycelium, Place } from './commands-kit.ts'
 
 /** Bound on one wait: it is seconds, on a busy machine some times as many. */
@@ -12,10 +12,10 @@ it(
     const place = new Place()
     onTestFinished(() => place[Symbol.asyncDispose]())
     const at = (name: string): string[] => ['--data-dir', place.path(name)]
-    const primaryOf = async (name: string): Promise<NodeStatus['primary']> => {
+    const primaryOf = async (name: string): Promise<FullStatus['primary']> => {
       // Its exit code says whether the node is ready: not at once.
       const { stdout } = await mycelium('status', ...at(name), '-o', 'json')
-      return (JSON.parse(stdout) as NodeStatus).primary
+      return (JSON.parse(stdout) as FullStatus).primary
     }
     await must('init', '--name', 'garden', ...at('first'))
     await place.start('first')

@@ -1,8 +1,8 @@
 /** Every text that the command reads, as people type and save it. */
+import { pathsOf, withPassphrase } from '@mycelium/component/cli'
 import { createFileStore, createMembership } from '@mycelium/identity'
 import { afterAll, afterEach, beforeAll, describe, expect, it, vi } from 'vitest'
-import { configOf, pathsOf } from '../src/commands/node-options.ts'
-import { withPassphrase } from '../src/secret-source.ts'
+import { configOf } from '../src/read-config.ts'
 import { must, mycelium, Place } from './commands-kit.ts'
 
 const windows = (text: string): string => `\ufeff${text.replaceAll('\n', '\r\n')}`

@@ -75,3 +75,12 @@ function checkKey(publicKey: Uint8Array): void {
 
 const shortened = (text: string): string =>
   JSON.stringify(text.length > ID_CHARS_MAX ? `${text.slice(0, ID_CHARS_MAX)}...` : text)
+
+/** The key in the id of a node; nothing if it is none. */
+export function publicKeyIn(node: string): Uint8Array | undefined {
+  try {
+    return publicKeyOf(node)
+  } catch {
+    return undefined
+  }
+}

@@ -4,10 +4,10 @@ import { join } from 'node:path'
 import { setTimeout as delay } from 'node:timers/promises'
 import { fileURLToPath } from 'node:url'
 import { promisify } from 'node:util'
+import type { NodeTypeName } from '@mycelium/component'
+import { carryOut } from '@mycelium/drills/testing'
 import type { KnownPeer } from '@mycelium/fabric'
 import type { NodeId } from '@mycelium/interface'
-import { command } from '../../src/admin/client.ts'
-import type { NodeTypeName } from '../../src/command-values.ts'
 import type { ClientConfig, Contender, Member } from './contender.ts'
 import { environment, freePorts, MemberProcess } from './member-process.ts'
 
@@ -83,7 +83,7 @@ class MyceliumContender implements Contender {
     for (const [index, { folder }] of this.#places.entries()) {
       const member = this.#processes[index]
       if (!member || member.hasEnded) continue
-      const { primary } = await command(socketOf(folder), 'status', {})
+      const { primary } = await carryOut('status', {}, { paths: { socket: socketOf(folder) } })
       if (primary.isLeader) return member
     }
     throw new Error('mycelium has no leader')
@@ -104,7 +104,9 @@ class MyceliumContender implements Contender {
 
   async #untilReady(index: number): Promise<void> {
     const socket = socketOf(this.#places[index]?.folder ?? '')
-    await this.#processes[index]?.untilReady(() => command(socket, 'kv.get', { key: 'any' }))
+    await this.#processes[index]?.untilReady(() =>
+      carryOut('kv.get', { key: 'any' }, { paths: { socket: socket } }),
+    )
   }
 
   /** Those that come later learn first, and are promoted when they have all there is. */
@@ -112,7 +114,7 @@ class MyceliumContender implements Contender {
     const socket = socketOf(this.#places[0]?.folder ?? '')
     const deadlineMs = performance.now() + VOTERS_MS_MAX
     for (;;) {
-      const { members } = await command(socket, 'members.list', {})
+      const { members } = await carryOut('members.list', {}, { paths: { socket: socket } })
       if (members.length === MEMBERS && members.every(({ role }) => role !== 'learner')) break
       if (performance.now() > deadlineMs) {
         throw new Error(`after ${VOTERS_MS_MAX} ms not all members vote`)
@@ -121,7 +123,11 @@ class MyceliumContender implements Contender {
     }
     return await Promise.all(
       this.#places.map(async ({ folder }) => {
-        const { node, listening } = await command(socketOf(folder), 'status', {})
+        const { node, listening } = await carryOut(
+          'status',
+          {},
+          { paths: { socket: socketOf(folder) } },
+        )
         return { peer: node as NodeId, addresses: listening }
       }),
     )
@@ -135,7 +141,11 @@ function launch({ folder, port }: Place): MemberProcess {
 
 /** Makes a node a member by a token of the founder. */
 async function admit(founder: Place, folder: string, nodeType: NodeTypeName): Promise<void> {
-  const { token } = await command(socketOf(founder.folder), 'token.create', { nodeType })
+  const { token } = await carryOut(
+    'token.create',
+    { nodeType },
+    { paths: { socket: socketOf(founder.folder) } },
+  )
   await run('join', ['--token-file', '-'], folder, token)
 }
 

@@ -1,24 +1,24 @@
 import { chmod, chown, unlink } from 'node:fs/promises'
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http'
-import { connect } from 'node:net'
 import { dirname } from 'node:path'
+import {
+  AlreadyRunningError,
+  type Check,
+  codeOf,
+  examine,
+  EXIT_CODE_STATUSES,
+  type Failure,
+  firstOf,
+  isAnswering,
+  PortError,
+  UsageError,
+} from '@mycelium/component'
+import type { Metric } from '@mycelium/component/core'
 import { makeFolders } from '@mycelium/disk'
 import type { AbortOptions } from '@mycelium/interface'
-import {
-  type Command,
-  type CommandName,
-  type CommandResult,
-  COMMANDS,
-  isCommandName,
-} from '../command.ts'
-import { examine } from '../complaint.ts'
-import { type Metric, renderMetrics } from '../core/metrics.ts'
-import { AlreadyRunningError, UsageError } from '../errors.ts'
-import { codeOf, exitCodeOf } from '../exit-codes.ts'
-import { METRICS_TYPE, openApiDocument } from '../openapi.ts'
-import { PortError } from '../port-error.ts'
-import { firstOf, withRemedy } from '../remedy.ts'
-import { EXIT_CODE_STATUSES, type Failure } from './remote-error.ts'
+import { Composition, type NodeCommand } from '../composition.ts'
+import { METRICS_TYPE, renderMetrics } from '../core/metrics.ts'
+import { exitCodeOf, messageOf } from '../failures.ts'
 
 /** Of a request. The largest is a backup of an identity. */
 export const BODY_BYTES_MAX = 1_048_576
@@ -31,16 +31,10 @@ const CAUSES_MAX = 8
 /** Readable and writable for the owner and for the group. */
 const SOCKET_MODE = 0o660
 
-/** One thing that must be well for the node to serve. */
-export interface Check {
-  readonly name: string
-  readonly ok: boolean
-  readonly message: string
-}
-
 export interface AdminDeps {
+  readonly composition: Composition
   /** `signal` aborts when whoever asked has gone. */
-  execute(command: Command, options: AbortOptions): Promise<CommandResult<CommandName>>
+  execute(command: NodeCommand, options: AbortOptions): Promise<unknown>
   checks(): readonly Check[]
   metrics(): readonly Metric[]
 }
@@ -69,15 +63,14 @@ export interface AdminServer extends AsyncDisposable {
  * Rejects `ERR_NODE_ALREADY_RUNNING` if somebody does, or with the system's error.
  */
 export async function startAdminServer(deps: AdminDeps, init: AdminInit): Promise<AdminServer> {
-  const { socket, groupId, metricsPort } = init
+  const { socket, version, groupId, metricsPort } = init
   await makeFolders(dirname(socket), 0o750)
-  if (await isAnswered(socket)) throw new AlreadyRunningError(socket)
+  if (await isAnswering(socket)) throw new AlreadyRunningError(socket)
   await unlink(socket).catch((error: NodeJS.ErrnoException) => {
     if (error.code !== 'ENOENT') throw error
   })
-  const documentText = JSON.stringify(openApiDocument(init.version))
   const server = listener((request, response) =>
-    serve(request, response, { ...deps, documentText, isLocal: true }),
+    serve(request, response, { ...deps, version, isLocal: true }),
   )
   const mask = process.umask(0o177) // nobody else gets in before the mode is set
   try {
@@ -91,7 +84,7 @@ export async function startAdminServer(deps: AdminDeps, init: AdminInit): Promis
     metricsPort === undefined
       ? undefined
       : listener((request, response) =>
-          serve(request, response, { ...deps, documentText, isLocal: false }),
+          serve(request, response, { ...deps, version, isLocal: false }),
         )
   if (metrics) {
     await listening(metrics, { host: '127.0.0.1', port: metricsPort }).catch(
@@ -113,19 +106,6 @@ export async function startAdminServer(deps: AdminDeps, init: AdminInit): Promis
 /** A service user cannot give the socket to a group that it is not in: then only it has access. */
 function ignorePermission({ code, message }: NodeJS.ErrnoException): void {
   if (code !== 'EPERM') throw new Error(message)
-}
-
-async function isAnswered(path: string): Promise<boolean> {
-  return await new Promise((resolve) => {
-    const socket = connect({ path })
-    socket.on('connect', () => {
-      socket.destroy()
-      resolve(true)
-    })
-    socket.on('error', () => {
-      resolve(false)
-    })
-  })
 }
 
 function listener(
@@ -160,7 +140,7 @@ async function closed(server: Server): Promise<void> {
 }
 
 interface Serving extends AdminDeps {
-  readonly documentText: string
+  readonly version: string
   /** Over the socket, where commands are taken. */
   readonly isLocal: boolean
 }
@@ -173,7 +153,7 @@ interface Answer {
 
 const COMMAND_PATH = '/v1/commands/'
 const plainText = (status: number, text: string): Answer => ({ status, type: 'text/plain', text })
-const json = (status: number, value: object): Answer => ({
+const json = (status: number, value: unknown): Answer => ({
   status,
   type: 'application/json',
   text: `${JSON.stringify(value)}\n`,
@@ -190,18 +170,18 @@ async function serve(
   try {
     answer = await answerTo(request, serving, { signal: gone.signal })
   } catch (error) {
-    answer = failure(error)
+    answer = failure(error, serving)
   }
   const { status, type, text } = answer
   response.writeHead(status, { 'content-type': type, 'content-length': Buffer.byteLength(text) })
   response.end(text)
 }
 
-function failure(thrown: unknown): Answer {
+function failure(thrown: unknown, { composition }: Serving): Answer {
   const error = firstOf(thrown)
-  const message = withRemedy(error)
+  const message = messageOf(error, composition)
   const causes = messagesOf(error).slice(1)
-  const exitCode = exitCodeOf(error)
+  const exitCode = exitCodeOf(error, composition)
   const [, status = 500] = EXIT_CODE_STATUSES.find(([known]) => known === exitCode) ?? []
   const said: Failure = { code: codeOf(error), message, ...(causes.length > 0 && { causes }) }
   return json(status, { error: said })
@@ -238,7 +218,8 @@ async function answerTo(
       return { status: 200, type: METRICS_TYPE, text: renderMetrics(serving.metrics()) }
     case '/openapi.json':
       if (serving.isLocal) {
-        return { status: 200, type: 'application/json', text: serving.documentText }
+        const { openApiDocument } = await import('../openapi.ts')
+        return json(200, openApiDocument(serving.version, serving.composition))
       }
   }
   return json(404, notFound(`there is no ${pathname}`))
@@ -258,10 +239,11 @@ function readiness(checks: readonly Check[], isVerbose: boolean): Answer {
 async function carryOut(
   name: string,
   request: IncomingMessage,
-  { execute }: Serving,
+  { execute, composition }: Serving,
   options: AbortOptions,
 ): Promise<Answer> {
-  if (!isCommandName(name)) return json(404, notFound('there is no such command'))
+  const { spec } = composition.commands.get(name) ?? {}
+  if (spec === undefined) return json(404, notFound('there is no such command'))
   const body = await readBody(request)
   let given: unknown
   try {
@@ -269,10 +251,9 @@ async function carryOut(
   } catch (cause) {
     throw new UsageError('the body must be JSON', { cause })
   }
-  const { data, complaint } = examine(COMMANDS[name].input, given)
+  const { data, complaint } = examine(spec.input, given)
   if (complaint !== undefined) throw new UsageError(`${name}: ${complaint}`)
-  // SAFETY: `data` is what the schema of `name` gave.
-  return json(200, await execute({ name, input: data } as Command, options))
+  return json(200, (await execute({ name, input: data }, options)) ?? {})
 }
 
 async function readBody(request: IncomingMessage): Promise<string> {

@@ -1,9 +1,13 @@
+import { EXIT_FAILED, EXIT_OK } from '@mycelium/component'
+import {
+  type AddCommand,
+  addNodeOptions,
+  integer,
+  type NodeOptions,
+  pathsOf,
+  renderTable,
+} from '@mycelium/component/cli'
 import { carryOut } from '../carry-out.ts'
-import { EXIT_FAILED, EXIT_OK } from '../constants.ts'
-import type { AddCommand } from '../context.ts'
-import { renderTable } from '../table.ts'
-import { integer } from './integer.ts'
-import { addNodeOptions, type NodeOptions, pathsOf } from './node-options.ts'
 
 interface ShowOptions extends NodeOptions {
   readonly last: number

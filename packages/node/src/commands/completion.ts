@@ -1,6 +1,6 @@
+import { EXIT_OK } from '@mycelium/component'
+import type { AddCommand } from '@mycelium/component/cli'
 import { Argument, type Command } from 'commander'
-import { EXIT_OK } from '../constants.ts'
-import type { AddCommand } from '../context.ts'
 import { type CommandTree, renderCompletion, type Shell } from '../core/completion.ts'
 
 const NAMES = ['mycelium', 'myc']

@@ -1,19 +1,18 @@
-import { Option } from 'commander'
-import { checkConfigAddresses } from '../addresses.ts'
-import { carryOut } from '../carry-out.ts'
-import { EXIT_OK } from '../constants.ts'
-import type { AddCommand } from '../context.ts'
-import { LOG_LEVELS, type LogLevel } from '../logger.ts'
-import { renderTable } from '../table.ts'
-import { findNode } from './found-node.ts'
+import { EXIT_OK } from '@mycelium/component'
 import {
+  type AddCommand,
   addNodeOptions,
   addPlaceOptions,
-  configOf,
+  findNode,
   type NodeOptions,
   pathsOf,
-  warnOfIgnored,
-} from './node-options.ts'
+  renderTable,
+} from '@mycelium/component/cli'
+import { Option } from 'commander'
+import { carryOut } from '../carry-out.ts'
+import { valuesOf } from '../config.ts'
+import { LOG_LEVELS, type LogLevel } from '../logger.ts'
+import { checkConfig, configOf, warnOfIgnored } from '../read-config.ts'
 
 interface ShowOptions extends NodeOptions {
   readonly effective?: true
@@ -38,7 +37,7 @@ export const addConfig: AddCommand = (program, act) => {
       await warnOfIgnored(options, context)
       const values = effective
         ? (await carryOut('config.show', {}, { paths, signal })).values
-        : await valuesOf(options)
+        : valuesOf(await configOf(paths))
       result('mycelium.config.show/1', { values }, () =>
         renderTable(
           ['KEY', 'VALUE', 'SOURCE'],
@@ -54,7 +53,7 @@ export const addConfig: AddCommand = (program, act) => {
     act(async (options: NodeOptions, { result, note }) => {
       await warnOfIgnored(options, { note })
       const { configFolder } = pathsOf(options)
-      checkConfigAddresses(await configOf(pathsOf(options)))
+      await checkConfig(await configOf(pathsOf(options)))
       result('mycelium.config.validate/1', { ok: true, folder: configFolder }, () => [
         `the configuration in ${configFolder} is valid`,
       ])
@@ -74,13 +73,4 @@ export const addConfig: AddCommand = (program, act) => {
       return EXIT_OK
     }),
   )
-}
-
-async function valuesOf(options: NodeOptions) {
-  const { config, sources } = await configOf(pathsOf(options))
-  return Object.entries(config).map(([key, value]) => ({
-    key,
-    value,
-    source: sources[key as keyof typeof sources],
-  }))
 }

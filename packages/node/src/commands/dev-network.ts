@@ -1,20 +1,17 @@
-import { join } from 'node:path'
-import { probeQemu } from '@mycelium/endophyte'
+import type { DevPart, Paths } from '@mycelium/component'
+import {
+  type CommandContext,
+  createDevFolder,
+  findDevNetworks,
+  isFound,
+  type NodeOptions,
+  pathsOf,
+} from '@mycelium/component/cli'
 import { AsyncDisposableStack } from '@mycelium/interface/disposal'
+import { carryOut } from '../carry-out.ts'
 import type { ConfigSource } from '../config.ts'
-import type { CommandContext } from '../context.ts'
 import { devLines } from '../core/up-lines.ts'
-import { takeDevGateway } from '../dev-gateway.ts'
-import { createDevFolder, findDevNetworks } from '../dev-networks.ts'
-import { ConflictError } from '../errors.ts'
-import type { Paths } from '../paths.ts'
-import { readStateFile, writeStateFile } from '../state-file.ts'
-import { checkApart, checkWay } from '../vm/service-gateway.ts'
-import { isFound } from './found-node.ts'
-import { configOf, type NodeOptions, pathsOf } from './node-options.ts'
-
-/** In the data folder. */
-const GATEWAY_FILE = 'dev-gateway'
+import { configOf } from '../read-config.ts'
 
 /** What `up --dev` has beside its daemon. */
 export interface DevNetwork extends AsyncDisposable {
@@ -28,8 +25,8 @@ export interface DevNetwork extends AsyncDisposable {
 }
 
 /**
- * Prepares a node for one developer: reached from this machine, on any port, with a way to its VMs
- * as far as this machine gives one. Rejects as the configuration does.
+ * Prepares a node for one developer: reached from this machine, on any port, with what its
+ * components add. Rejects as the configuration does.
  */
 export async function openDevNetwork(
   options: NodeOptions,
@@ -38,64 +35,32 @@ export async function openDevNetwork(
 ): Promise<DevNetwork> {
   await using opened = new AsyncDisposableStack()
   const { dataFolder } = opened.use(await createDevFolder(options.dataDir))
-  const { config, sources } = await configOf(pathsOf({ ...options, dataDir: dataFolder }), flags)
-  const isGiven = sources.gateway === '--gateway'
-  let gateway: string | undefined
-  let lack: string | undefined
-  if (config.vms && !isGiven && !isFree(config.gateway)) {
-    try {
-      checkWay()
-      gateway = await takeGateway(opened, options.dataDir)
-    } catch (error) {
-      // Whatever it is: the network is of use without VMs too.
-      lack = `VMs have no network: ${(error as Error).message}. Then start this anew`
-    }
+  const effective = await configOf(pathsOf({ ...options, dataDir: dataFolder }), flags)
+  const parts: DevPart[] = []
+  // What builds on others is what people came for: it is proposed first.
+  for (const component of effective.composition.components.toReversed()) {
+    const part = await component.dev?.({ ...effective, keptIn: options.dataDir, signal })
+    if (part === undefined) continue
+    opened.defer(async () => await part[Symbol.asyncDispose]?.())
+    parts.push(part)
   }
-  // What it lacks the daemon says.
-  const hasQemu = await probeQemu({ signal }).then(
-    () => true,
-    () => false,
-  )
-  const hasVms = config.vms && hasQemu && lack === undefined
+  const values = Object.fromEntries(parts.flatMap((part) => Object.entries(part.values ?? {})))
   const ends = opened.move()
   return {
     dataFolder,
-    source: { name: '--dev', values: { listen: ['/ip4/127.0.0.1/tcp/0'], gateway } },
+    source: { name: '--dev', values: { listen: ['/ip4/127.0.0.1/tcp/0'], ...values } },
     found: async (paths) => {
-      const { executeOffline } = await import('../offline.ts')
-      const { network } = await executeOffline('identity.show', {}, { paths, signal })
+      const { network } = await carryOut('identity.show', {}, { paths, signal })
       if (network !== undefined) return
-      await executeOffline('init', { name: 'dev' }, { paths, signal })
+      await carryOut('init', { name: 'dev' }, { paths, signal })
       // Programs wait for this line.
       if (!isLive) progress(`a new network; talk to it with --data-dir ${paths.dataFolder}`)
     },
     lines: async () => {
       const isNamed = !(await isFound()) || (await findDevNetworks()).length > 1
       const named = isNamed ? dataFolder : options.dataDir
-      return devLines({ keptIn: options.dataDir, lack, hasVms }, (text) => typed(text, named))
+      return devLines({ keptIn: options.dataDir, parts }, (text) => typed(text, named))
     },
     [Symbol.asyncDispose]: () => ends.disposeAsync(),
-  }
-}
-
-/** A network that is kept has the same one again, if that is free: its VMs are there. */
-async function takeGateway(opened: AsyncDisposableStack, dataDir?: string): Promise<string> {
-  if (dataDir === undefined) return opened.use(await takeDevGateway()).address
-  const file = join(dataDir, GATEWAY_FILE)
-  const before = (await readStateFile(file)) ?? new Uint8Array()
-  const { address } = opened.use(await takeDevGateway(Buffer.from(before).toString()))
-  await writeStateFile(file, address)
-  return address
-}
-
-/** Whether a gateway that is configured, perhaps for another node here, can have its network. */
-function isFree(gateway: string): boolean {
-  if (gateway === '') return false
-  try {
-    checkApart(gateway)
-    return true
-  } catch (error) {
-    if (error instanceof ConflictError) return false
-    throw error
   }
 }

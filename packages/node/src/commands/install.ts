@@ -1,14 +1,25 @@
 import { mkdir, realpath, rename, stat, writeFile } from 'node:fs/promises'
 import { dirname } from 'node:path'
 import { fileURLToPath } from 'node:url'
-import { EXIT_OK } from '../constants.ts'
-import type { AddCommand, CommandContext } from '../context.ts'
+import {
+  EXIT_OK,
+  NotReadyError,
+  type Paths,
+  resolvePaths,
+  socketIn,
+  systemPaths,
+  UsageError,
+} from '@mycelium/component'
+import {
+  type AddCommand,
+  addPlaceOptions,
+  type CommandContext,
+  hasMember,
+  type NodeOptions,
+  pathsOf,
+} from '@mycelium/component/cli'
 import { isFleeting, renderUnit, type UnitInit } from '../core/systemd-unit.ts'
-import { NotReadyError, UsageError } from '../errors.ts'
-import { type Paths, resolvePaths, socketIn, systemPaths } from '../paths.ts'
-import { parseService } from '../service-target.ts'
-import { hasMember } from './found-node.ts'
-import { addPlaceOptions, configOf, type NodeOptions, pathsOf } from './node-options.ts'
+import { configOf } from '../read-config.ts'
 
 const UNIT_PATH = '/etc/systemd/system/mycelium.service'
 const PROGRAM = [process.execPath, fileURLToPath(new URL('bin.js', import.meta.url))]
@@ -74,10 +85,7 @@ async function describeUnit(paths: Paths): Promise<UnitInit> {
 async function configuredPaths(paths: Paths): Promise<readonly string[]> {
   const effective = await configOf(paths).catch(() => undefined)
   if (effective === undefined) return []
-  const { keyPassphraseFile, services } = effective.config
-  const targets = services.map((text) => parseService(text)?.target)
-  const sockets = targets.flatMap((target) => (target && 'path' in target ? [target.path] : []))
-  return keyPassphraseFile === '' ? sockets : [keyPassphraseFile, ...sockets]
+  return effective.composition.settings.flatMap((one) => one.pathsIn?.(effective.config) ?? [])
 }
 
 /** What would surprise whoever starts the unit. */

@@ -1,21 +1,28 @@
 import { readFile } from 'node:fs/promises'
-import { Option } from 'commander'
-import { carryOut } from '../carry-out.ts'
-import type { CommandResult } from '../command.ts'
-import { NODE_TYPES, type NodeTypeName } from '../command-values.ts'
-import { EXIT_OK } from '../constants.ts'
-import type { AddCommand, CommandContext } from '../context.ts'
-import { UsageError } from '../errors.ts'
-import { writeNewFile } from '../new-file.ts'
-import { readToken, type SecretInit, withPassphrase } from '../secret-source.ts'
-import { integer } from './integer.ts'
 import {
+  EXIT_OK,
+  NODE_TYPES,
+  type NodeCommands,
+  type NodeTypeName,
+  type ResultOf,
+  UsageError,
+} from '@mycelium/component'
+import {
+  type AddCommand,
   addNodeOptions,
   addPlaceOptions,
+  type CommandContext,
+  integer,
   type NodeOptions,
   pathsOf,
-  warnOfIgnored,
-} from './node-options.ts'
+  readToken,
+  type SecretInit,
+  withPassphrase,
+  writeNewFile,
+} from '@mycelium/component/cli'
+import { Option } from 'commander'
+import { carryOut } from '../carry-out.ts'
+import { warnOfIgnored } from '../read-config.ts'
 
 interface InitOptions extends NodeOptions {
   readonly name: string
@@ -233,7 +240,7 @@ async function leave(options: NodeOptions, context: CommandContext): Promise<num
   return EXIT_OK
 }
 
-type Identity = CommandResult<'identity.rotate'>
+type Identity = ResultOf<NodeCommands['identity.rotate']>
 
 function show(identity: Identity, context: CommandContext): number {
   context.result('mycelium.identity/1', identity, () =>

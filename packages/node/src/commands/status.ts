@@ -1,13 +1,28 @@
 import { setTimeout } from 'node:timers/promises'
+import {
+  codeOf,
+  EXIT_NOT_READY,
+  EXIT_OK,
+  type MemberStatus,
+  NODE_COMMANDS,
+  type NodeStatus,
+  type StatusPart,
+} from '@mycelium/component'
+import {
+  type AddCommand,
+  addNodeOptions,
+  type CommandContext,
+  findNode,
+  integer,
+  type NodeOptions,
+  pathsOf,
+  renderDuration,
+  renderTable,
+} from '@mycelium/component/cli'
 import { carryOut } from '../carry-out.ts'
-import type { MemberStatus, NodeStatus } from '../command.ts'
-import { EXIT_NOT_READY, EXIT_OK } from '../constants.ts'
-import type { AddCommand, CommandContext } from '../context.ts'
-import { codeOf, exitCodeOf } from '../exit-codes.ts'
-import { renderDuration, renderTable } from '../table.ts'
-import { findNode } from './found-node.ts'
-import { integer } from './integer.ts'
-import { addNodeOptions, type NodeOptions, pathsOf } from './node-options.ts'
+import { BUILT_IN, Composition } from '../composition.ts'
+import { exitCodeOf } from '../failures.ts'
+import { compositionOf } from '../read-config.ts'
 
 /** Between two looks of `--wait`. */
 const LOOK_MS = 200
@@ -36,7 +51,8 @@ export const addStatus: AddCommand = (program, act) => {
 
 async function showStatus(options: StatusOptions, context: CommandContext): Promise<number> {
   const status = await (options.wait ? untilReady(options, context) : look(options, context))
-  context.result('mycelium.status/1', status, () => renderStatus(status))
+  const parts = context.isForPeople ? await partsOf(status, options) : []
+  context.result('mycelium.status/1', status, () => renderStatus(status, parts))
   return status.isReady ? EXIT_OK : EXIT_NOT_READY
 }
 
@@ -72,9 +88,20 @@ async function untilReady(options: StatusOptions, context: CommandContext): Prom
   }
 }
 
-function renderStatus(status: NodeStatus): readonly string[] {
-  const { networkName, network, node, phase, uptimeMs, rssBytes, listening, members, primary } =
-    status
+/** Those that have added to a status. The configuration is read only for a field of others. */
+async function partsOf(status: NodeStatus, options: NodeOptions): Promise<readonly StatusPart[]> {
+  const partsIn = ({ components }: Composition): readonly StatusPart[] =>
+    components
+      .flatMap((component) => component.status ?? [])
+      .filter(({ fields }) => Object.keys(fields).some((field) => field in status))
+  const ours = partsIn(BUILT_IN)
+  const shapes = [NODE_COMMANDS.status.output.shape, ...ours.map(({ fields }) => fields)]
+  if (Object.keys(status).every((field) => shapes.some((shape) => field in shape))) return ours
+  return await compositionOf(pathsOf(options)).then(partsIn, () => ours)
+}
+
+function renderStatus(status: NodeStatus, parts: readonly StatusPart[]): readonly string[] {
+  const { networkName, network, node, phase, uptimeMs, rssBytes, listening, members } = status
   const mebibytes = Math.round(rssBytes / 2 ** 20)
   const connected = members.filter(({ isSelf, state }) => !isSelf && state !== 'away').length
   return [
@@ -82,7 +109,9 @@ function renderStatus(status: NodeStatus): readonly string[] {
     `node     ${node}, ${phase}, up ${renderDuration(uptimeMs)}, ${mebibytes} MiB`,
     `listens  ${listening.join(', ') || 'nowhere'}`,
     `members  ${connected} connected of ${members.length - 1} others`,
-    `state    ${primary.message}${primary.isLeader ? ', leads' : ''}`,
+    ...parts
+      .flatMap((part) => part.lines(status))
+      .map(([label, text]) => `${label.padEnd(8)} ${text}`),
     `status   ${status.message}`,
     ...renderWarnings(status),
     '',

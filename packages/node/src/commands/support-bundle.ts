@@ -1,8 +1,12 @@
 import { gzipSync } from 'node:zlib'
-import { EXIT_OK } from '../constants.ts'
-import type { AddCommand } from '../context.ts'
-import { writeNewFile } from '../new-file.ts'
-import { addNodeOptions, type NodeOptions, pathsOf } from './node-options.ts'
+import { EXIT_OK } from '@mycelium/component'
+import {
+  type AddCommand,
+  addNodeOptions,
+  type NodeOptions,
+  pathsOf,
+  writeNewFile,
+} from '@mycelium/component/cli'
 
 /** Adds `mycelium support-bundle FILE`. */
 export const addSupportBundle: AddCommand = (program, act) => {

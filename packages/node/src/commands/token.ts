@@ -1,12 +1,15 @@
+import { EXIT_OK, NODE_TYPES, type NodeTypeName } from '@mycelium/component'
+import {
+  type AddCommand,
+  addNodeOptions,
+  type CommandContext,
+  duration,
+  type NodeOptions,
+  pathsOf,
+  renderTable,
+} from '@mycelium/component/cli'
 import { Option } from 'commander'
-import { checkAddress } from '../addresses.ts'
 import { carryOut } from '../carry-out.ts'
-import { EXIT_OK } from '../constants.ts'
-import type { AddCommand, CommandContext } from '../context.ts'
-import { NODE_TYPES, type NodeTypeName } from '../command-values.ts'
-import { renderTable } from '../table.ts'
-import { duration } from './integer.ts'
-import { addNodeOptions, type NodeOptions, pathsOf } from './node-options.ts'
 
 /** Of a token: who needs longer makes another one. */
 export const TTL_SECONDS_MAX = 2_592_000
@@ -71,6 +74,7 @@ export const addToken: AddCommand = (program, act) => {
 async function create(options: CreateOptions, context: CommandContext): Promise<number> {
   const { ttl: ttlSeconds, type: nodeType, role: roles, address: addresses } = options
   const { signal } = context
+  const { checkAddress } = await import('../addresses.ts')
   for (const address of addresses) checkAddress(address, '--address')
   const input = { ttlSeconds, nodeType, roles, addresses }
   const result = await carryOut('token.create', input, { paths: pathsOf(options), signal })

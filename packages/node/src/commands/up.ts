@@ -1,22 +1,23 @@
 import { setTimeout } from 'node:timers/promises'
-import { checkConfigAddresses } from '../addresses.ts'
-import type { ConfigSource } from '../config.ts'
-import { EXIT_OK } from '../constants.ts'
-import type { AddCommand, CommandContext } from '../context.ts'
-import { upLines } from '../core/up-lines.ts'
-import type { Daemon, DaemonInit } from '../daemon.ts'
-import { serveUntilEnd } from '../lifetime.ts'
-import { createLineSink } from '../line-sink.ts'
-import { createLogger } from '../logger.ts'
-import { version } from '../version.ts'
-import type { DevNetwork } from './dev-network.ts'
+import { EXIT_OK, type Settings } from '@mycelium/component'
 import {
+  type AddCommand,
   addPlaceOptions,
-  configOf,
-  ignoredConfig,
+  type CommandContext,
   type NodeOptions,
   pathsOf,
-} from './node-options.ts'
+  serveUntilEnd,
+} from '@mycelium/component/cli'
+import { Option } from 'commander'
+import { Composition } from '../composition.ts'
+import type { ConfigSource } from '../config.ts'
+import { upLines } from '../core/up-lines.ts'
+import type { Daemon, DaemonInit } from '../daemon.ts'
+import { createLineSink } from '../line-sink.ts'
+import { createLogger } from '../logger.ts'
+import { checkConfig, configOf, ignoredConfig } from '../read-config.ts'
+import { version } from '../version.ts'
+import type { DevNetwork } from './dev-network.ts'
 
 /** For a node to be ready, until it is said that it is not. */
 const READY_MS_MAX = 5_000
@@ -24,61 +25,62 @@ const LOOK_MS = 50
 
 interface UpOptions extends NodeOptions {
   readonly dev?: true
-  readonly listen: string[]
-  readonly announce: string[]
-  readonly peer: string[]
-  readonly mdns?: true
-  readonly gateway?: string
-  readonly vms: boolean
+  /** Those that set a key of the configuration. */
+  readonly [flag: string]: unknown
 }
 
-const collect = (text: string, before: string[]): string[] => [...before, text]
-
-/** Adds `mycelium up`. */
-export const addUp: AddCommand = (program, act) => {
-  addPlaceOptions(
-    program
-      .command('up')
-      .description('Runs the node until SIGTERM or Ctrl-C.')
-      .option('--listen <multiaddr>', 'where; may be given several times', collect, [])
-      .option('--announce <multiaddr>', 'what others are told instead', collect, [])
-      .option('--peer <multiaddr>', 'a member to begin with, as .../p2p/<id>', collect, [])
-      .option('--mdns', 'look for members on the local network')
-      .option('--gateway <address>', 'a way from here to the VMs: ours there, as 10.77.0.1/24')
-      .option('--no-vms', 'run no VMs of the network here')
-      .option(
-        '--dev',
-        'a complete network of one node, gone at the end (unless --data-dir is given)',
-      ),
-  ).action(act(up))
+/** Adds `mycelium up`, with the flags of all settings that have one. */
+export function upOf({ settings }: Composition): AddCommand {
+  return (program, act) => {
+    const command = program.command('up').description('Runs the node until SIGTERM or Ctrl-C.')
+    const flags = settings.flatMap(flagsOf)
+    for (const [, option] of flags) command.addOption(option)
+    command.option(
+      '--dev',
+      'a complete network of one node, gone at the end (unless --data-dir is given)',
+    )
+    addPlaceOptions(command).action(
+      act(async (options: UpOptions, context) => {
+        const given = flags.flatMap(([key, option]) => {
+          const attribute = option.attributeName()
+          if (command.getOptionValueSource(attribute) !== 'cli') return []
+          return { name: `--${option.name()}`, values: { [key]: options[attribute] } }
+        })
+        return await up(options, given, context)
+      }),
+    )
+  }
 }
 
-async function up(options: UpOptions, context: CommandContext): Promise<number> {
+/** That of a list may be given several times. */
+function flagsOf({ shape, flags = {} }: Settings): (readonly [key: string, Option])[] {
+  return Object.entries(flags).flatMap(([key, flag]) => {
+    if (flag === undefined) return []
+    const option = new Option(...flag)
+    if (Array.isArray(shape[key]?.parse(undefined))) {
+      option.argParser((text, before: string[]) => [...before, text]).default([])
+    }
+    return [[key, option] as const]
+  })
+}
+
+async function up(
+  options: UpOptions,
+  flags: readonly ConfigSource[],
+  context: CommandContext,
+): Promise<number> {
   // What `--dev` makes is to be gone with the terminal that asked for it.
   serveUntilEnd({ isDetached: options.dev !== true })
-  const flags = flagsOf(options)
   // What it looks at is not for other commands to load.
   const { openDevNetwork } = options.dev ? await import('./dev-network.ts') : {}
   await using dev = await openDevNetwork?.(options, flags, context)
   const paths = pathsOf({ ...options, ...(dev && { dataDir: dev.dataFolder }) })
   const effective = await configOf(paths, [...(dev ? [dev.source] : []), ...flags])
-  checkConfigAddresses(effective)
+  await checkConfig(effective)
   await dev?.found(paths)
   const isTemporary = dev !== undefined && options.dataDir === undefined
   await run({ paths, effective, version: version(), isTemporary }, dev, context)
   return EXIT_OK
-}
-
-function flagsOf(options: UpOptions): readonly ConfigSource[] {
-  const { listen, announce, peer, mdns, gateway, vms } = options
-  return [
-    { name: '--listen', values: { listen: listen.length > 0 ? listen : undefined } },
-    { name: '--announce', values: { announce: announce.length > 0 ? announce : undefined } },
-    { name: '--peer', values: { peers: peer.length > 0 ? peer : undefined } },
-    { name: '--mdns', values: { mdns } },
-    { name: '--gateway', values: { gateway } },
-    { name: '--no-vms', values: { vms: vms ? undefined : false } },
-  ]
 }
 
 /**
@@ -94,6 +96,7 @@ async function run(
   const logger = createLogger({
     level: init.effective.config.logLevel,
     form: process.stderr.isTTY ? 'sentences' : 'json',
+    words: init.effective.composition.words,
     write: createLineSink(process.stderr, (count) => {
       logger.log('warn', 'lines of the log dropped: nobody read them in time', { count })
     }),
@@ -113,6 +116,7 @@ async function run(
   const { reason } = signal as { readonly reason: unknown }
   logger.log('info', 'node stops', { socket: daemon.socket, reason })
 }
+
 /** Or until it takes long. */
 async function untilReady(daemon: Daemon, signal: AbortSignal): Promise<void> {
   const endMs = performance.now() + READY_MS_MAX

@@ -1,15 +1,5 @@
 /** Text of OpenMetrics 1.0 (openmetrics.io, "Text format"). Pure. */
-
-export interface Metric {
-  /** Without unit and suffix, as `mycelium_members`. */
-  readonly name: string
-  readonly type: 'gauge' | 'counter'
-  readonly help: string
-  readonly values: readonly {
-    readonly value: number
-    readonly labels?: Readonly<Record<string, string>>
-  }[]
-}
+import type { Metric } from '@mycelium/component/core'
 
 const NAME = /^[a-zA-Z_:][a-zA-Z0-9_:]*$/
 const LABEL = /^[a-zA-Z_][a-zA-Z0-9_]*$/
@@ -45,3 +35,5 @@ function renderNumber(value: number): string {
 function escape(text: string): string {
   return text.replaceAll('\\', '\\\\').replaceAll('"', '\\"').replaceAll('\n', '\\n')
 }
+
+export const METRICS_TYPE = 'application/openmetrics-text; version=1.0.0; charset=utf-8'

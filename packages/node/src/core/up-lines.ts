@@ -37,19 +37,20 @@ export function upLines(
 export interface DevView {
   /** Where its data stays; absent: it goes with the network. */
   readonly keptIn?: string | undefined
-  /** Why VMs have no network, and what to do. */
-  readonly lack?: string | undefined
-  /** Whether VMs run here, and are reached. */
-  readonly hasVms: boolean
+  /** Of its components: what does not work here, and what to try. */
+  readonly parts: readonly {
+    readonly lack?: string | undefined
+    readonly steps?: readonly Step[]
+  }[]
 }
 
 /** The same of a dev network. */
-export function devLines({ keptIn, lack, hasVms }: DevView, typed: Typed): readonly string[] {
+export function devLines({ keptIn, parts }: DevView, typed: Typed): readonly string[] {
   const end = keptIn === undefined ? 'ends it, with all that is in it' : `ends it; ${keptIn} stays`
   return [
     `a dev network is up, on this machine alone. Ctrl-C ${end}.`,
-    ...(lack === undefined ? [] : [lack]),
-    ...steps([...(hasVms ? [VM] : []), KEY, LOOK], typed),
+    ...parts.flatMap(({ lack }) => lack ?? []),
+    ...steps([...parts.flatMap((part) => part.steps ?? []), LOOK], typed),
   ]
 }
 
@@ -59,8 +60,6 @@ const COMMAND_WIDTH_MAX = 60
 type Step = readonly [command: string, what: string]
 
 const LOOK: Step = ['mycelium status', 'how it is']
-const VM: Step = ['mycelium vm create cache --image redis', 'a Redis server in a VM']
-const KEY: Step = ['mycelium kv put greeting hello', 'a key of the shared state']
 const JOIN: readonly Step[] = [
   ['mycelium token create > token', 'for one more machine: carry the file there'],
   ['mycelium join --token-file token', 'there'],

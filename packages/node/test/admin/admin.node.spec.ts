@@ -1,16 +1,15 @@
 import { linkSync, mkdtempSync, renameSync, rmSync, statSync } from 'node:fs'
+import { request } from 'node:http'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { request } from 'node:http'
+import { AlreadyRunningError, ask, askCommand, NotReadyError } from '@mycelium/component'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
-import { ask, command } from '../../src/admin/client.ts'
 import { type AdminDeps, BODY_BYTES_MAX, startAdminServer } from '../../src/admin/server.ts'
-import type { Command } from '../../src/command.ts'
-import { AlreadyRunningError, NotReadyError } from '../../src/errors.ts'
+import { BUILT_IN, type NodeCommand } from '../../src/composition.ts'
 
 let folder: string
 let socket: string
-let given: Command[]
+let given: NodeCommand[]
 let isWell: boolean
 const started: AsyncDisposable[] = []
 
@@ -36,6 +35,7 @@ async function start(deps: Partial<AdminDeps> = {}, metricsPort?: number) {
         if (one.name === 'nodes') throw new Error('it broke')
         return { level: 'info' }
       },
+      composition: BUILT_IN,
       checks: () => [
         { name: 'identity', ok: true, message: 'member of garden' },
         { name: 'fabric', ok: isWell, message: isWell ? 'listening' : 'starting' },
@@ -53,13 +53,14 @@ describe('admin interface', () => {
   it('gives a backup of a large state', async () => {
     const backup = 'x'.repeat(90 * 2 ** 20)
     await start({ execute: () => Promise.resolve({ backup, revision: '1' }) })
-    expect((await command(socket, 'kv.backup', {})).backup.length).toBe(backup.length)
+    const answer = (await askCommand(socket, 'kv.backup', {})) as { backup: string }
+    expect(answer.backup.length).toBe(backup.length)
   })
 
   it('carries out commands, with defaults filled in', async () => {
     await start()
-    expect(await command(socket, 'log.level', {})).toEqual({ level: 'info' })
-    await command(socket, 'token.create', { ttlSeconds: 60 })
+    expect(await askCommand(socket, 'log.level', {})).toEqual({ level: 'info' })
+    await askCommand(socket, 'token.create', { ttlSeconds: 60 })
     expect(given).toEqual([
       { name: 'log.level', input: {} },
       {
@@ -76,7 +77,7 @@ describe('admin interface', () => {
     ['audit.show', { last: 0 }, 'ERR_NODE_USAGE', /^audit\.show: last: /],
   ] as const)('tells why %s failed', async (name, input, code, message) => {
     await start()
-    await expect(command(socket, name, input as never)).rejects.toMatchObject({
+    await expect(askCommand(socket, name, input as never)).rejects.toMatchObject({
       code,
       message: expect.stringMatching(message) as string,
     })
@@ -167,7 +168,7 @@ describe('admin interface', () => {
   })
 
   it('says that nobody answers', async () => {
-    await expect(command(socket, 'status', {})).rejects.toMatchObject({
+    await expect(askCommand(socket, 'status', {})).rejects.toMatchObject({
       code: 'ERR_NODE_NOT_RUNNING',
       message: `no node runs here: nobody answers on ${socket}. To do: mycelium up`,
     })

@@ -1,4 +1,5 @@
 import { expect, it } from 'vitest'
+import { BUILT_IN } from '../../src/composition.ts'
 import { eventSentence } from '../../src/core/event-sentence.ts'
 
 it.each([
@@ -10,7 +11,7 @@ it.each([
   ['old disks stay', { error: 'EIO', count: 2 }, 'old disks stay: error EIO, count 2'],
   ['something new', {}, 'something new'],
 ])('%s %j', (event, fields, sentence) => {
-  const told = eventSentence(event, fields)
+  const told = eventSentence(event, fields, BUILT_IN.words)
   if (sentence === undefined) expect(told).toBeUndefined()
   else expect(told).toMatch(sentence)
 })

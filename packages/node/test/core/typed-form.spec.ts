@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest'
-import { createProgram } from '../../src/cli.ts'
 import { calledAs, typedForm } from '../../src/core/typed-form.ts'
+import { createProgram } from '../../src/program.ts'
 
 describe('what calls the program', () => {
   const checkout = { npm_package_name: 'mycelium-workspace' }

@@ -36,8 +36,13 @@ describe('a node that is up', () => {
 })
 
 describe('a dev network', () => {
+  const parts = [
+    { steps: [['mycelium vm create cache --image redis', 'a Redis server in a VM']] },
+    { steps: [['mycelium kv put greeting hello', 'a key of the shared state']] },
+  ] as const
+
   it('says how it ends, and what can be done in it', () => {
-    expect(devLines({ hasVms: true }, typed)).toEqual([
+    expect(devLines({ parts }, typed)).toEqual([
       'a dev network is up, on this machine alone. Ctrl-C ends it, with all that is in it.',
       'in another terminal:',
       '  myc vm create cache --image redis  # a Redis server in a VM',
@@ -46,17 +51,16 @@ describe('a dev network', () => {
     ])
   })
 
-  it('does not propose what this machine lacks', () => {
-    const lines = devLines({ keptIn: '/d', lack: 'there is no way', hasVms: false }, typed)
+  it('says what this machine lacks', () => {
+    const lines = devLines({ keptIn: '/d', parts: [{ lack: 'there is no way' }] }, typed)
     expect(lines.slice(0, 2)).toEqual([
       'a dev network is up, on this machine alone. Ctrl-C ends it; /d stays.',
       'there is no way',
     ])
-    expect(lines.join()).not.toContain('vm create')
   })
 
   it('has long commands without comments', () => {
     const named = (text: string): string => text.replace('mycelium', `mycelium ${'x'.repeat(60)}`)
-    expect(devLines({ hasVms: true }, named).join()).not.toContain('#')
+    expect(devLines({ parts }, named).join()).not.toContain('#')
   })
 })

@@ -5,10 +5,7 @@
  * started them.
  */
 import { join } from 'node:path'
-import { CliProcess } from '../../src/drill/cli-process.ts'
-import { DrillNode } from '../../src/drill/drill-node.ts'
-import { Formation } from '../../src/drill/formation.ts'
-import { createWire } from '../../src/drill/wire.ts'
+import { CliProcess, createWire, DrillNode, Formation } from '@mycelium/drills/testing'
 
 const [, , program = '', folder = ''] = process.argv
 process.argv[1] = program // what all of them start

@@ -1,0 +1,27 @@
+/** What the commands of a component are built with, for the command line. */
+export { readBounded } from './cli/bounded-file.ts'
+export { checkArgument } from './cli/checked-argument.ts'
+export type {
+  Act,
+  Action,
+  AddCommand,
+  CommandContext,
+  OutputFormat,
+  Streams,
+} from './cli/context.ts'
+export { addDefaultCommand } from './cli/default-command.ts'
+export { createDevFolder, findDevNetworks } from './cli/dev-networks.ts'
+export { findNode, hasMember, isFound } from './cli/found-node.ts'
+export { duration, integer } from './cli/integer.ts'
+export { internalOf } from './cli/internal.ts'
+export { isServedToItsEnd, serveUntilEnd, untilEnd } from './cli/lifetime.ts'
+export { writeNewFile } from './cli/new-file.ts'
+export {
+  addNodeOptions,
+  addPlaceOptions,
+  type NodeOptions,
+  pathsOf,
+  seeksNode,
+} from './cli/node-options.ts'
+export { readPassword, readToken, type SecretInit, withPassphrase } from './cli/secret-source.ts'
+export { inOneLine, renderDuration, renderTable } from './cli/table.ts'

@@ -1,0 +1,61 @@
+import { access, readdir } from 'node:fs/promises'
+import { join } from 'node:path'
+import { isAnswering } from '../client/answering.ts'
+import { chooseNode } from '../core/choose-node.ts'
+import type { Paths } from '../paths.ts'
+import type { CommandContext } from './context.ts'
+import { findDevNetworks, hasForeignNetwork } from './dev-networks.ts'
+import { type NodeOptions, pathsOf } from './node-options.ts'
+
+/**
+ * Names the node that is meant where the options do not: the one in the standard places, or else
+ * the one dev network that runs.
+ *
+ * Rejects `ERR_NODE_USAGE` if there are several.
+ */
+export async function findNode<Options extends NodeOptions>(
+  options: Options,
+  { hint }: Pick<CommandContext, 'hint'>,
+): Promise<Options> {
+  if (isNamed(options)) return options
+  const devNetworks = await findDevNetworks()
+  if (devNetworks.length === 0) {
+    if (await hasForeignNetwork())
+      hint('a dev network of another user runs here, for that user alone')
+    return options
+  }
+  const chosen = chooseNode({ own: await stateOfOwn(pathsOf(options)), devNetworks })
+  if (chosen.hint !== undefined) hint(chosen.hint)
+  return chosen.dataDir === undefined ? options : { ...options, dataDir: chosen.dataDir }
+}
+
+/** Whether commands find a dev network here that name no node, if it is the only one. */
+export async function isFound(): Promise<boolean> {
+  return !isNamed({}) && (await stateOfOwn(pathsOf({}))) === 'none'
+}
+
+/** Whether `init` or `join` has made a member there. */
+export async function hasMember(dataFolder: string): Promise<boolean> {
+  return await isThere(access(join(dataFolder, 'identity/certificate')))
+}
+
+function isNamed({ dataDir, configDir }: NodeOptions): boolean {
+  return (dataDir ?? configDir ?? process.env['MYCELIUM_DATA_DIR']) !== undefined
+}
+
+async function stateOfOwn(paths: Paths): Promise<'running' | 'configured' | 'none'> {
+  const { socket, dataFolder, configFolder } = paths
+  if (await isAnswering(socket)) return 'running'
+  const hasFile = isThere(access(join(configFolder, 'config.yaml')))
+  const more = readdir(join(configFolder, 'config.d'))
+  const isConfigured = await Promise.all([hasMember(dataFolder), hasFile, isThere(more)])
+  return isConfigured.includes(true) ? 'configured' : 'none'
+}
+
+/** What may not be looked at is there. */
+async function isThere(looking: Promise<unknown>): Promise<boolean> {
+  return await looking.then(
+    () => true,
+    ({ code }: NodeJS.ErrnoException) => code !== 'ENOENT' && code !== 'ENOTDIR',
+  )
+}

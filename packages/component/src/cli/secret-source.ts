@@ -1,0 +1,152 @@
+import { open } from 'node:fs/promises'
+import type { AbortOptions } from '@mycelium/interface'
+import { decodeText, tokensIn, unquoted } from '../core/typed-text.ts'
+import { codeOf, UsageError } from '../errors.ts'
+import { pathIn } from '../paths.ts'
+import { Secret } from '../secret.ts'
+
+/** Longest token or passphrase; both are far shorter. */
+const SECRET_BYTES_MAX = 8_192
+
+export interface SecretInit {
+  /** For messages: `token`, `passphrase`. */
+  readonly what: string
+  /** Of the option that names a file; `-`: standard input. */
+  readonly flag: string
+  readonly file: string | undefined
+  readonly variable: string
+}
+
+/** Rejects `ERR_NODE_USAGE` if there is nothing, or more than one. */
+export async function readToken(init: SecretInit, options: AbortOptions): Promise<Secret> {
+  const text = decodeText(await readSecret(init, options))
+  const [token = text, ...more] = tokensIn(text)
+  if (more.length > 0) throw new UsageError(`there are ${more.length + 1} tokens: give one`)
+  return new Secret(token)
+}
+
+/** Quotes are a part of it. Rejects `ERR_NODE_USAGE` if there is none. */
+export async function readPassword(init: SecretInit, options: AbortOptions): Promise<Secret> {
+  return new Secret(decodeText(await readSecret(init, options)).trim())
+}
+
+/**
+ * Calls `use` with the passphrase, of which quotes are a part. Where that is the wrong one, again
+ * without quotes, and with its bytes taken as UTF-8, as earlier versions have sealed with them.
+ *
+ * Rejects as `use` does, or `ERR_NODE_USAGE` if there is none.
+ */
+export async function withPassphrase<Result>(
+  init: SecretInit,
+  use: (passphrase: string) => Promise<Result>,
+  options: AbortOptions = {},
+): Promise<Result> {
+  const bytes = await readSecret(init, options)
+  const plain = bytes.toString().trim()
+  const text = decodeText(bytes).trim()
+  let wrong: unknown
+  for (const passphrase of new Set([text, unquoted(text) || text, plain])) {
+    try {
+      return await use(passphrase)
+    } catch (error) {
+      if (codeOf(error) !== 'ERR_IDENTITY_PASSPHRASE_WRONG') throw error
+      wrong = error
+    }
+  }
+  throw wrong
+}
+
+/**
+ * Reads a secret from a file, standard input, or the terminal without showing it. Never from an
+ * argument, which everybody on the machine can read.
+ *
+ * Rejects `ERR_NODE_USAGE` if there is none.
+ */
+async function readSecret(init: SecretInit, { signal }: AbortOptions): Promise<Buffer> {
+  const { what, flag, variable } = init
+  const file = init.file ?? pathIn(process.env[variable])
+  if (file === undefined && !process.stdin.isTTY) {
+    throw new UsageError(
+      `the ${what} is missing: give ${flag} FILE, or ${flag} - for standard input`,
+    )
+  }
+  let bytes: Buffer
+  if (file === undefined) bytes = Buffer.from(await promptFor(what, signal))
+  else if (file === '-') bytes = await readInput(signal)
+  else bytes = await readSecretFile(what, file)
+  if (decodeText(bytes).trim() === '') throw new UsageError(`the ${what} is empty`)
+  if (bytes.length > SECRET_BYTES_MAX) {
+    throw new UsageError(`the ${what} is longer than ${SECRET_BYTES_MAX} bytes`)
+  }
+  return bytes
+}
+
+async function readSecretFile(what: string, path: string): Promise<Buffer> {
+  try {
+    // A little more than the bound, whatever lies there: a device has no end.
+    await using file = await open(path, 'r')
+    const buffer = Buffer.alloc(SECRET_BYTES_MAX + 1)
+    let length = 0
+    for (;;) {
+      const { bytesRead } = await file.read(buffer, length, buffer.length - length, null)
+      length += bytesRead
+      if (bytesRead === 0 || length === buffer.length) break
+    }
+    return buffer.subarray(0, length)
+  } catch (cause) {
+    const { message } = cause as Error
+    throw new UsageError(`the ${what} cannot be read: ${message}`, { cause })
+  }
+}
+
+async function readInput(signal: AbortSignal | undefined): Promise<Buffer> {
+  let bytes = Buffer.alloc(0)
+  const abort = (): void => void process.stdin.destroy()
+  signal?.addEventListener('abort', abort)
+  try {
+    for await (const chunk of process.stdin as AsyncIterable<Buffer>) {
+      bytes = Buffer.concat([bytes, chunk])
+      if (bytes.length > SECRET_BYTES_MAX) break
+    }
+  } catch (error) {
+    if (signal?.aborted !== true) throw error
+  } finally {
+    signal?.removeEventListener('abort', abort)
+  }
+  signal?.throwIfAborted()
+  return bytes
+}
+
+const CONTROL_C = '\u0003'
+const BACKSPACES: readonly string[] = ['\u007f', '\b']
+
+/** One line from the terminal, which shows nothing of it. */
+async function promptFor(what: string, signal: AbortSignal | undefined): Promise<string> {
+  const { stdin, stderr } = process
+  // First: what is typed at the prompt is not to be shown, however soon it comes.
+  stdin.setRawMode(true)
+  stderr.write(`${what}: `)
+  stdin.setEncoding('utf8')
+  try {
+    return await new Promise((resolve, reject) => {
+      let text = ''
+      signal?.addEventListener('abort', () => {
+        reject(signal.reason as Error)
+      })
+      stdin.on('data', (typed: string) => {
+        for (const character of typed) {
+          if (character === '\r' || character === '\n') return resolve(text.trim())
+          if (character === CONTROL_C) return process.kill(process.pid, 'SIGINT')
+          text = BACKSPACES.includes(character) ? text.slice(0, -1) : text + character
+        }
+      })
+      stdin.on('end', () => {
+        resolve(text.trim())
+      })
+    })
+  } finally {
+    stdin.setRawMode(false)
+    stdin.pause()
+    stderr.write('\n')
+  }
+}

@@ -1,0 +1,64 @@
+import type { AbortOptions } from '@mycelium/interface'
+import type { CommandSpecs, OptionsOf, ResultOf } from '../command-spec.ts'
+import { AlreadyRunningError, codeOf } from '../errors.ts'
+import type { Paths } from '../paths.ts'
+import { askCommand, type AskOptions } from './ask.ts'
+
+/** Carries a command out in this process. */
+export type Offline = (
+  name: string,
+  input: unknown,
+  init: { readonly paths: Paths } & AbortOptions,
+) => Promise<unknown>
+
+/** Without `offline`, which the context of a command has, only a daemon is asked. */
+export type ClientInit = AskOptions &
+  (
+    | { readonly paths: Pick<Paths, 'socket'>; readonly offline?: undefined }
+    | { readonly paths: Paths; readonly offline: Offline }
+  )
+
+/**
+ * Has a command carried out: by the daemon if one runs, or by this process if that may be. Rejects
+ * as the command does, `ERR_NODE_NOT_RUNNING` if it needs a daemon, `ERR_NODE_SILENT` if that
+ * says nothing, `ERR_NODE_ALREADY_RUNNING` if there must be none.
+ */
+export type Client<Specs extends CommandSpecs> = <Name extends keyof Specs & string>(
+  name: Name,
+  input: OptionsOf<Specs[Name]>,
+  init: ClientInit,
+) => Promise<ResultOf<Specs[Name]>>
+
+export function clientOf<Specs extends CommandSpecs>(specs: Specs): Client<Specs> {
+  const client: Client<CommandSpecs> = async (name, input, init) => {
+    const { where = 'daemon', silenceMs } = specs[name] ?? {}
+    const { socket } = init.paths
+    const options = { ...(silenceMs !== undefined && { silenceMs }), ...init }
+    if (where === 'daemon' || init.offline === undefined) {
+      return await askCommand(socket, name, input, options)
+    }
+    if (where === 'either') {
+      try {
+        return await askCommand(socket, name, input, options)
+      } catch (error) {
+        if (!isNotRunning(error)) throw error
+      }
+    } else if (await isRunning(socket, init)) {
+      throw new AlreadyRunningError(socket)
+    }
+    return await init.offline(name, input, init)
+  }
+  // SAFETY: the node gives what the specification of the command says.
+  return client as Client<Specs>
+}
+
+async function isRunning(socket: string, options: AskOptions): Promise<boolean> {
+  try {
+    await askCommand(socket, 'log.level', {}, options)
+    return true
+  } catch (error) {
+    return !isNotRunning(error)
+  }
+}
+
+const isNotRunning = (error: unknown): boolean => codeOf(error) === 'ERR_NODE_NOT_RUNNING'

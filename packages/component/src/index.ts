@@ -1,0 +1,97 @@
+/**
+ * The contract between a node and its subsystems.
+ *
+ * @packageDocumentation
+ */
+export { isAnswering } from './client/answering.ts'
+export { ask, askCommand, type AskOptions } from './client/ask.ts'
+export { type Client, type ClientInit, clientOf, type Offline } from './client/carry-out.ts'
+export { EXIT_CODE_STATUSES, type Failure, RemoteError } from './client/remote-error.ts'
+export type {
+  Authority,
+  CommandSpec,
+  CommandSpecs,
+  Handler,
+  Handlers,
+  InputOf,
+  OptionsOf,
+  ResultOf,
+  Where,
+} from './command-spec.ts'
+export {
+  base64,
+  name,
+  NODE_TYPES,
+  nodeId,
+  type NodeTypeName,
+  nothing,
+  unixSeconds,
+} from './command-values.ts'
+export { examine } from './complaint.ts'
+export {
+  type Component,
+  type CreateComponent,
+  defineComponent,
+  type DevInit,
+  type DevPart,
+  type OfflinePart,
+  type StatusPart,
+  type SupportInit,
+  type Words,
+} from './component.ts'
+export {
+  EXIT_CONFLICT,
+  EXIT_FAILED,
+  EXIT_NOT_READY,
+  EXIT_OK,
+  EXIT_SIGNAL_BASE,
+  EXIT_USAGE,
+  PARENT_POLL_MS,
+} from './constants.ts'
+export type { EventFields, EventWords } from './core/event-words.ts'
+export type { Metric } from './core/metric.ts'
+export {
+  AlreadyRunningError,
+  codeOf,
+  ConflictError,
+  type EndCause,
+  EndedError,
+  ExistsError,
+  NoAnswerError,
+  NotReadyError,
+  NotRunningError,
+  SilentError,
+  UsageError,
+} from './errors.ts'
+export {
+  type MemberStatus,
+  NODE_COMMANDS,
+  type NodeCommands,
+  type NodeStatus,
+} from './node-commands.ts'
+export type {
+  Directory,
+  KnownOffer,
+  Links,
+  NodeContext,
+  NodeDescription,
+  Offer,
+  OfflineContext,
+  SharedState,
+} from './node-context.ts'
+export { makeOwnFolder, sweepOwnFolders, SWEPT_MAX } from './own-folder.ts'
+export { type Paths, resolvePaths, SOCKET_BYTES_MAX, socketIn, systemPaths } from './paths.ts'
+export { PortError } from './port-error.ts'
+export { firstOf, type RemedyOf, withRemedy } from './remedy.ts'
+export type { Check, ComponentStatus, Management, RunningComponent } from './running-component.ts'
+export { Secret } from './secret.ts'
+export {
+  type ConfigOf,
+  type Configured,
+  type Settings,
+  type SettingsShape,
+  textList,
+  wholeNumber,
+  yesOrNo,
+} from './settings.ts'
+export { readStateFile, writeStateFile } from './state-file.ts'

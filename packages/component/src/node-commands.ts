@@ -1,0 +1,186 @@
+import * as z from 'zod'
+import type { CommandSpecs, ResultOf } from './command-spec.ts'
+import {
+  auditEntry,
+  hex16,
+  identity,
+  member,
+  name,
+  names,
+  NODE_TYPES,
+  nodeId,
+  nothing,
+  reason,
+  status,
+  token,
+  unixSeconds,
+} from './command-values.ts'
+
+/** What every node answers, whichever components it has. */
+export const NODE_COMMANDS = {
+  init: {
+    summary: 'Creates a network with this node as its first member.',
+    authority: 'admin',
+    where: 'offline',
+    isAudited: true,
+    input: z.object({
+      name,
+      nodeType: z.enum(NODE_TYPES).default('sclerotium-dedicated'),
+      authorityThreshold: z.int().min(1).max(16).default(1),
+    }),
+    output: identity,
+  },
+  'token.create': {
+    summary: 'Makes a token with which one node may join, once.',
+    authority: 'admin',
+    where: 'either',
+    isAudited: true,
+    input: z.object({
+      ttlSeconds: z.int().min(1).max(31_536_000).default(3_600),
+      nodeType: z.enum(NODE_TYPES).default('sclerotium-dedicated'),
+      roles: names.default([]),
+      addresses: z.array(z.string().max(256)).max(16).default([]),
+    }),
+    output: z.object({ token: z.string(), tokenId: hex16, expiresAt: unixSeconds }),
+  },
+  'token.list': {
+    summary: 'Lists the tokens of this node.',
+    authority: 'read',
+    where: 'either',
+    input: nothing,
+    output: z.object({ tokens: z.array(token) }),
+  },
+  'token.revoke': {
+    summary: 'Takes a token back that was not used.',
+    authority: 'admin',
+    where: 'either',
+    isAudited: true,
+    input: z.object({ tokenId: hex16 }),
+    output: nothing,
+  },
+  join: {
+    summary: 'Makes this node a member of the network that issued a token.',
+    authority: 'admin',
+    where: 'offline',
+    isAudited: true,
+    input: z.object({ token: z.string().max(4_096) }),
+    output: identity,
+  },
+  status: {
+    summary: 'Tells how this node and its network are.',
+    authority: 'read',
+    where: 'daemon',
+    input: nothing,
+    output: status,
+  },
+  nodes: {
+    summary: 'Lists the members of the network.',
+    authority: 'read',
+    where: 'daemon',
+    input: nothing,
+    output: z.object({ members: z.array(member) }),
+  },
+  revoke: {
+    summary: 'Ends the membership of a node, everywhere.',
+    authority: 'admin',
+    where: 'daemon',
+    isAudited: true,
+    input: z.object({ node: nodeId, reason: reason.default('removed') }),
+    output: nothing,
+  },
+  leave: {
+    summary: 'Ends the membership of this node.',
+    authority: 'admin',
+    where: 'either',
+    isAudited: true,
+    // Certificates and goodbyes go from one authority to the next.
+    silenceMs: 120_000,
+    input: nothing,
+    output: nothing,
+  },
+  'identity.show': {
+    summary: 'Tells who this node is.',
+    authority: 'read',
+    where: 'either',
+    input: nothing,
+    output: identity,
+  },
+  'identity.rotate': {
+    summary: 'Gives this node a new certificate or key, or the network a new key.',
+    authority: 'admin',
+    where: 'either',
+    isAudited: true,
+    silenceMs: 120_000,
+    input: z.object({
+      what: z
+        .enum(['certificate', 'node-key', 'network-key', 'isolation-key'])
+        .default('certificate'),
+    }),
+    /** `nextNode`: who this node is from its next start on. */
+    output: identity.extend({ nextNode: nodeId.optional() }),
+  },
+  'identity.backup': {
+    summary: 'Packs the identity of this node, encrypted with a passphrase.',
+    authority: 'admin',
+    where: 'either',
+    isAudited: true,
+    input: z.object({ passphrase: z.string().min(8, 'must have 8 characters or more').max(1_024) }),
+    /** Base64. */
+    output: z.object({ backup: z.string() }),
+  },
+  'identity.restore': {
+    summary: 'Makes this node who a backup says.',
+    authority: 'admin',
+    where: 'offline',
+    input: z.object({ passphrase: z.string().min(1).max(1_024), backup: z.string() }),
+    output: identity,
+  },
+  'audit.show': {
+    summary: 'Shows the newest entries of the audit log.',
+    authority: 'read',
+    where: 'either',
+    input: z.object({ last: z.int().min(1).max(10_000).default(100) }),
+    output: z.object({ entries: z.array(auditEntry) }),
+  },
+  'audit.verify': {
+    summary: 'Proves that nothing was changed in the audit log.',
+    authority: 'read',
+    where: 'either',
+    // Reads all of a log of any length.
+    silenceMs: 300_000,
+    input: nothing,
+    output: z.object({
+      ok: z.boolean(),
+      message: z.string(),
+    }),
+  },
+  'log.level': {
+    summary: 'Tells or changes what is logged.',
+    authority: 'operate',
+    where: 'daemon',
+    isAudited: true,
+    input: z.object({ level: z.enum(['trace', 'debug', 'info', 'warn', 'error']).optional() }),
+    output: z.object({ level: z.string() }),
+  },
+  'log.show': {
+    summary: 'Shows the newest lines of the log.',
+    authority: 'read',
+    where: 'daemon',
+    input: z.object({ last: z.int().min(1).max(10_000).default(100) }),
+    output: z.object({ lines: z.array(z.string()) }),
+  },
+  'config.show': {
+    summary: 'Tells the configuration in force, and where each value comes from.',
+    authority: 'read',
+    where: 'either',
+    input: nothing,
+    output: z.object({
+      values: z.array(z.object({ key: z.string(), value: z.unknown(), source: z.string() })),
+    }),
+  },
+} as const satisfies CommandSpecs
+
+export type NodeCommands = typeof NODE_COMMANDS
+/** Without what components add to it. */
+export type NodeStatus = ResultOf<NodeCommands['status']>
+export type MemberStatus = NodeStatus['members'][number]

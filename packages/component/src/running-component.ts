@@ -1,0 +1,59 @@
+import type { AbortOptions, NodeId } from '@mycelium/interface'
+import type { CommandSpecs, Handlers } from './command-spec.ts'
+import type { Metric } from './core/metric.ts'
+import type { NodeDescription, Offer } from './node-context.ts'
+
+/** One thing that must be well for the node to serve. */
+export interface Check {
+  readonly name: string
+  readonly ok: boolean
+  readonly message: string
+}
+
+/**
+ * A component in a daemon. It is asked for checks, metrics and status while it starts too, and is
+ * disposed of also if it never started, or its start failed.
+ */
+export interface RunningComponent<
+  Specs extends CommandSpecs = CommandSpecs,
+> extends Partial<AsyncDisposable> {
+  readonly handlers: Handlers<Specs>
+  /** Comes into the context of the components that need this one. */
+  readonly provides?: object
+  /** The node listens by now, and those that it needs have started. */
+  start?(): Promise<void> | void
+  /** It has work that outlasts its commands, and is not ended. */
+  isBusy?(): boolean
+  checks?(): readonly Check[]
+  metrics?(): readonly Metric[]
+  /** What other nodes find in their {@link Directory}. Asked for twice a second. */
+  offers?(): readonly Offer[]
+  status?(): ComponentStatus
+  /** Of the one component by which the network manages its nodes. */
+  readonly management?: Management
+}
+
+export interface ComponentStatus {
+  /** As its {@link StatusPart} declares them. */
+  readonly fields: object
+  /** A few words for the message of a node that is ready. */
+  readonly summary?: string
+}
+
+/** What a node itself asks of the network. */
+export interface Management {
+  /** This node can go on while it reaches no other. */
+  isSelfSufficient(): boolean
+  /** Why this node has ceased to take part, and what to do. */
+  failure(): string | undefined
+  /** Resolves when the network answers this node. */
+  handOff(options: AbortOptions): Promise<void>
+  /** Tells the others what this node is, if that is news. */
+  announce(description: NodeDescription): void
+  /** Tells them all that it offers, if that is news. */
+  offer(offers: readonly Offer[]): void
+  /** What nodes have announced. */
+  nodes(): readonly (NodeDescription & { readonly node: NodeId })[]
+  /** Says whether there are keys with a prefix, when that may have changed, until the node stops. */
+  watch(prefix: string, changed: (areThere: boolean) => void): void
+}

@@ -1,0 +1,61 @@
+import { EXIT_FAILED, EXIT_NOT_READY, EXIT_OK } from '@mycelium/component'
+import { type AddCommand, type CommandContext, integer } from '@mycelium/component/cli'
+import type { Death } from '../drill/failover-options.ts'
+import { describeFailovers, reportOf } from '../drill/failover-report.ts'
+
+/** A crash of all that keeps the VM, then of the whole machine. */
+const DEATHS: readonly Death[] = ['node', 'machine']
+
+/** The defaults of `drill memory`. */
+const GUEST_ALONE = {
+  memory: 256,
+  cpus: 1,
+  interval: 100,
+  load: 2_000,
+  workingSet: 64,
+  seed: 1,
+} as const
+
+interface DemoOptions {
+  readonly kills: number
+  readonly seconds: number
+}
+
+/** Adds `mycelium demo`. */
+export const addDemo: AddCommand = (program, act) => {
+  program
+    .command('demo')
+    .description('Kills the machine under a Redis server, whose client does not notice.')
+    .option('--kills <count>', 'how often', integer(0, 1_000), 2)
+    .option('--seconds <count>', 'of work before each', integer(1, 86_400), 3)
+    .action(act(demo))
+}
+
+/** Where nobody can connect to a VM: what can be shown, and that it is not all. */
+async function showGuestAlone(
+  options: DemoOptions,
+  context: CommandContext,
+  why: string,
+): Promise<number> {
+  context.progress(`no network of machines can be made here (${why}): this shows a guest alone`)
+  const { runDemo } = await import('../demo/run-demo.ts')
+  const code = await runDemo({ ...GUEST_ALONE, ...options }, { ...context, result: () => {} })
+  const missing = `that connections survive cannot be shown here: ${why}`
+  context.progress(`${missing}; run it as root, or see mycelium doctor`)
+  const found = { accel: '', backups: 1, kills: [], failures: [missing] }
+  context.result('mycelium.demo/2', reportOf(found), () => [])
+  return code === EXIT_OK ? EXIT_NOT_READY : code
+}
+
+/** With `-o json` the result is a `FailoverReport` with its schema. */
+async function demo(options: DemoOptions, context: CommandContext): Promise<number> {
+  const { whyNotContained } = await import('../drill/contained.ts')
+  const why = whyNotContained()
+  if (why !== '') return await showGuestAlone(options, context, why)
+  const { runFailovers } = await import('../drill/run-failovers.ts')
+  const init = { ...options, deaths: DEATHS, backups: 1, delay: 0, mbit: 0, qemu: [], slack: 1 }
+  const report = await runFailovers(init, context)
+  for (const line of describeFailovers(report)) context.progress(line)
+  context.result('mycelium.demo/2', report, () => [])
+  return report.ok ? EXIT_OK : EXIT_FAILED
+}

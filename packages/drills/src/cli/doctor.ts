@@ -1,0 +1,39 @@
+import { EXIT_NOT_READY, EXIT_OK, type NodeStatus } from '@mycelium/component'
+import {
+  type AddCommand,
+  addPlaceOptions,
+  type CommandContext,
+  type NodeOptions,
+  pathsOf,
+} from '@mycelium/component/cli'
+import { carryOut } from '../node-client.ts'
+
+/** Adds `mycelium doctor`. */
+export const addDoctor: AddCommand = (program, act) => {
+  addPlaceOptions(
+    program
+      .command('doctor')
+      .description('Says whether the demo can run on this machine, and what to do if it cannot.'),
+  ).action(act(runDoctor))
+}
+
+/** With `-o json` the result is `{schema, ok, checks: [{name, status, detail, fix?}]}`. */
+async function runDoctor(options: NodeOptions, context: CommandContext): Promise<number> {
+  const { signal, progress, result } = context
+  const { doctor, renderReport } = await import('../doctor.ts')
+  const node = await statusOf(options, signal)
+  const report = await doctor({ signal, node, onProgress: progress })
+  result('mycelium.doctor/1', report, () => renderReport(report))
+  return report.ok ? EXIT_OK : EXIT_NOT_READY
+}
+
+async function statusOf(
+  options: NodeOptions,
+  signal: AbortSignal,
+): Promise<NodeStatus | undefined> {
+  try {
+    return await carryOut('status', {}, { paths: pathsOf(options), signal })
+  } catch {
+    return undefined // the report says that no time was compared; `status` says why
+  }
+}

@@ -1,0 +1,185 @@
+import { resolve } from 'node:path'
+import { EXIT_FAILED, EXIT_OK, UsageError } from '@mycelium/component'
+import {
+  type Act,
+  type AddCommand,
+  addPlaceOptions,
+  type CommandContext,
+  findNode,
+  integer,
+  type NodeOptions,
+  pathsOf,
+} from '@mycelium/component/cli'
+import { type Command, InvalidArgumentError, Option } from 'commander'
+import type { ContainedDrills } from '../drill/contained.ts'
+import {
+  type Death,
+  DEATHS,
+  DEATHS_OF_PAIR,
+  DEATHS_OF_RUNNING,
+  type FailoverInit,
+} from '../drill/failover-options.ts'
+import { describeFailovers } from '../drill/failover-report.ts'
+import { describeMajority } from '../drill/majority-report.ts'
+import {
+  type NetworkDrillInit,
+  NODES_MAX,
+  NODES_MIN,
+  type PrimaryDrillInit,
+} from '../drill/options.ts'
+import { renderNetworkReport, renderPrimaryReport } from '../drill/report.ts'
+import { describeService } from '../drill/service-report.ts'
+import { addMemoryDrill } from './drill-memory.ts'
+
+const KINDS = Object.keys(DEATHS) as readonly Death[]
+
+/** Adds `mycelium drill`. */
+export const addDrill: AddCommand = (program, act) => {
+  const drill = program
+    .command('drill')
+    .description('Breaks things on purpose, and proves that they heal.')
+  drill
+    .command('network')
+    .description('Forms a network of daemons on this machine, attacks it, and kills some of it.')
+    .option('--nodes <count>', 'how many', integer(NODES_MIN, NODES_MAX), 5)
+    .addOption(slack())
+    .action(act(network))
+  drill
+    .command('state')
+    .description('Kills, freezes and cuts off keepers of the shared state while clients use it.')
+    .addOption(new Option('--nodes <count>', 'how many').choices(['3', '5']).default('3'))
+    .option('--history <file>', 'what clients saw, as lines of JSON; must not exist yet')
+    .addOption(slack())
+    .action(act(state))
+  drill
+    .command('majority')
+    .description('Kills most of a network under a database, which boots again with all it flushed.')
+    .addOption(slack())
+    .action(act(contained('majority', describeMajority)))
+  drill
+    .command('service')
+    .description(
+      'Kills links, a relay and a machine under a download from a service, and its WebSocket.',
+    )
+    .addOption(slack())
+    .action(act(contained('service', describeService)))
+  addMemoryDrill(drill, act)
+  addFailover(drill, act)
+}
+
+function addFailover(drill: Command, act: Act): void {
+  const command = drill
+    .command('failover')
+    .description('Protects a VM with Redis in it, and lets the machines die that run it.')
+    .option('--running', 'in the network of this node, instead of one of its own')
+    .option('--kills <count>', 'how many', integer(0, 10_000), 5)
+    .addOption(
+      new Option('--deaths <list>', `kinds, one after the other: ${KINDS.join(', ')}`)
+        .argParser(deaths)
+        .default(undefined, 'all that one backup, or a running network, is there for'),
+    )
+    .option('--seconds <count>', 'of work before each', integer(1, 86_400), 3)
+    .option('--backups <count>', 'machines that hold a copy', integer(1, 4), 1)
+    .option('--delay <ms>', 'from one machine to another, one way', integer(0, 1_000), 0)
+    .option('--mbit <count>', 'that each can send, where there is a delay', integer(1, 1_000), 100)
+    .addOption(
+      new Option(
+        '--qemu <folders>',
+        'with other versions of it, as a,b: machines take these and the installed one in turn',
+      )
+        .argParser((text) => text.split(',').map((folder) => resolve(folder)))
+        .default([], 'all have the one that is installed'),
+    )
+    .addOption(slack())
+  addPlaceOptions(command).action(act(failover))
+}
+
+interface FailoverOptions extends Omit<FailoverInit, 'deaths'>, NodeOptions {
+  readonly deaths?: readonly Death[]
+  readonly running?: boolean
+}
+
+/** With `-o json` the result is a {@link FailoverReport} with its schema. */
+async function failover(options: FailoverOptions, context: CommandContext): Promise<number> {
+  const { running = false, deaths = running ? DEATHS_OF_RUNNING : DEATHS_OF_PAIR } = options
+  const init = { ...options, deaths }
+  if (deaths.includes('both') && options.backups < 2) {
+    throw new UsageError('--deaths both needs --backups 2: one more must live')
+  }
+  if (running) checkRunning(init)
+  else if (options.dataDir ?? options.configDir) {
+    throw new UsageError('--data-dir and --config-dir name the node of --running')
+  }
+  const { runFailovers } = await import('../drill/run-failovers.ts')
+  const paths = running ? pathsOf(await findNode(options, context)) : undefined
+  const report = await runFailovers(init, context, paths)
+  context.result('mycelium.drill.failover/1', report, () => describeFailovers(report))
+  return report.ok ? EXIT_OK : EXIT_FAILED
+}
+
+/** Machines that others use are not killed, and not slowed down. */
+function checkRunning({ deaths, delay, qemu }: FailoverInit): void {
+  const other = deaths.find((death) => !DEATHS_OF_RUNNING.includes(death))
+  if (other !== undefined) {
+    const possible = DEATHS_OF_RUNNING.join(' and ')
+    throw new UsageError(`--running has deaths ${possible}: ${other} needs machines of its own`)
+  }
+  if (qemu.length > 0) throw new UsageError('--qemu is for machines of its own, without --running')
+  if (delay > 0) throw new UsageError('--delay is for machines of its own, without --running')
+}
+
+function deaths(text: string): readonly Death[] {
+  const kinds = text.split(',').map((kind) => kind.trim())
+  const unknown = kinds.find((kind) => !Object.hasOwn(DEATHS, kind))
+  if (unknown === undefined) return kinds as Death[]
+  throw new InvalidArgumentError(`There is no "${unknown}"; there are ${KINDS.join(', ')}.`)
+}
+
+function slack(): Option {
+  return new Option('--slack <factor>', 'by which what is promised is stretched')
+    .argParser(factor)
+    .default(1)
+    .hideHelp()
+}
+
+interface StateOptions extends Omit<PrimaryDrillInit, 'nodes'> {
+  readonly nodes: '3' | '5'
+}
+
+/** With `-o json` the result is a {@link PrimaryReport} with its schema. */
+async function state(options: StateOptions, context: CommandContext): Promise<number> {
+  const { drillPrimary } = await import('../drill/primary.ts')
+  const report = await drillPrimary({ ...options, nodes: options.nodes === '3' ? 3 : 5 }, context)
+  context.result('mycelium.drill.state/1', report, () => renderPrimaryReport(report))
+  return report.ok ? EXIT_OK : EXIT_FAILED
+}
+
+/** With `-o json` the result is what the drill reports, with its schema. */
+function contained<Drill extends 'majority' | 'service'>(
+  drill: Drill,
+  describe: (report: ContainedDrills[Drill]['report']) => readonly string[],
+) {
+  return async (
+    init: ContainedDrills[Drill]['init'],
+    { signal, progress, result }: CommandContext,
+  ): Promise<number> => {
+    const { drillContained } = await import('../drill/contained.ts')
+    const report = await drillContained(drill, init, { signal, note: progress, show: progress })
+    result(`mycelium.drill.${drill}/1`, report, () => describe(report))
+    return report.ok ? EXIT_OK : EXIT_FAILED
+  }
+}
+
+/** With `-o json` the result is a {@link NetworkReport} with its schema. */
+async function network(init: NetworkDrillInit, context: CommandContext): Promise<number> {
+  const { drillNetwork } = await import('../drill/network.ts')
+  const report = await drillNetwork(init, context)
+  context.result('mycelium.drill.network/1', report, () => renderNetworkReport(report))
+  return report.ok ? EXIT_OK : EXIT_FAILED
+}
+
+function factor(text: string): number {
+  const value = Number(text)
+  if (value >= 0 && value <= 100) return value
+  throw new InvalidArgumentError('It must be a number from 0 to 100.')
+}

@@ -1,0 +1,14 @@
+import { type Component, defineComponent } from '@mycelium/component'
+import { addDemo } from './cli/demo.ts'
+import { addDoctor } from './cli/doctor.ts'
+import { addDrill } from './cli/drill.ts'
+import { addInternal } from './cli/internal.ts'
+
+/** Commands that start processes of their own: no part of it runs in a daemon. */
+export const drillsComponent: Component = defineComponent({
+  name: 'drills',
+  cli: (program, act) => {
+    for (const add of [addDoctor, addDemo, addDrill, addInternal]) add(program, act)
+  },
+  support: { 'doctor.json': async (init) => await (await import('./doctor.ts')).doctor(init) },
+})

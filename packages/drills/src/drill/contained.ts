@@ -1,0 +1,117 @@
+import { spawnSync } from 'node:child_process'
+import { NotReadyError } from '@mycelium/component'
+import { probeQemu } from '@mycelium/endophyte'
+import { makeImage } from '@mycelium/vms'
+import { Child, ownProgram } from '../demo/child.ts'
+import { createDemoFolder, sweepDemoFolders } from '../demo/folder.ts'
+import type { FailoverInit } from './failover-options.ts'
+import type { FailoverReport } from './failover-report.ts'
+import type { FailoverDeps } from './failover.ts'
+import type { MajorityReport } from './majority-report.ts'
+import type { MajorityInit } from './majority.ts'
+import type { ServiceReport } from './service-report.ts'
+import type { ServiceDrillInit } from './service.ts'
+import { VM_IMAGES } from './vm-images.ts'
+
+/** What each drill is told, and what it finds. */
+export interface ContainedDrills {
+  readonly failover: { readonly init: FailoverInit; readonly report: FailoverReport }
+  readonly majority: { readonly init: MajorityInit; readonly report: MajorityReport }
+  readonly service: { readonly init: ServiceDrillInit; readonly report: ServiceReport }
+}
+
+type Name = keyof ContainedDrills
+
+export type ContainedCommand = {
+  readonly [Drill in Name]: {
+    readonly drill: Drill
+    readonly folder: string
+    readonly init: ContainedDrills[Drill]['init']
+  }
+}[Name]
+
+export type ContainedEvent<Drill extends Name = Name> =
+  | { readonly type: 'note' | 'show'; readonly text: string }
+  | { readonly type: 'report'; readonly report: ContainedDrills[Drill]['report'] }
+  | { readonly type: 'failed'; readonly code: string; readonly message: string }
+
+/**
+ * Hosts of VMs outlive their daemons, and whatever started those. Within a PID namespace everything
+ * ends with its first process, however that ends.
+ */
+const CONTAINER = ['unshare', '--pid', '--fork', '--kill-child', '--mount-proc']
+/** What users may do without root. */
+const CONTAINER_OF_USER = [...CONTAINER, '--user', '--map-root-user', '--net']
+/** The first process of the namespace: it waits for all that lose their parent. */
+const INIT = ['sh', '-c', '"$@"; exit "$?"', 'sh']
+
+/** A network interface for VMs is what not everybody may have. */
+const TRIAL = `
+  command -v ip >/dev/null || { echo 'ip is missing: sudo apt-get install iproute2' >&2; exit 1; }
+  test -r /dev/net/tun && test -w /dev/net/tun && unshare -n ip link
+`
+
+function container(): readonly string[] {
+  return process.geteuid?.() === 0 ? CONTAINER : CONTAINER_OF_USER
+}
+
+/** Why no network of machines can be made here; empty: it can. */
+export function whyNotContained(): string {
+  const [program = '', ...args] = container()
+  const line = [...args, 'sh', '-c', TRIAL]
+  const { status, stderr, error } = spawnSync(program, line, { encoding: 'utf8' })
+  if (status === 0) return ''
+  if (error) return error.message
+  return stderr.trim().split('\n').at(-1) || '/dev/net/tun is not open to this user'
+}
+
+/**
+ * Runs a drill in a folder of its own, and so that nothing of it outlives this process. What its VM
+ * is made of is fetched before. Rejects as the drill and `makeImage` do, and with
+ * `ERR_NODE_NOT_READY` where no network of machines can be made.
+ */
+export async function drillContained<Drill extends Name>(
+  drill: Drill,
+  init: ContainedDrills[Drill]['init'],
+  { signal, note, show }: Pick<FailoverDeps, 'signal' | 'note' | 'show'>,
+): Promise<ContainedDrills[Drill]['report']> {
+  signal.throwIfAborted()
+  await sweepDemoFolders()
+  await using folder = await createDemoFolder()
+  const image = VM_IMAGES[drill]
+  if (image !== undefined) await probeQemu({ signal })
+  const why = whyNotContained()
+  if (why !== '') {
+    throw new NotReadyError(`no network of machines can be made here: ${why}`, {
+      fix: 'run it as root, or see the memory of a guest alone: mycelium drill memory',
+    })
+  }
+  if (image !== undefined) await makeImage(image, { signal, onProgress: note })
+  const { promise, resolve, reject } = Promise.withResolvers<ContainedDrills[Drill]['report']>()
+  const child = new Child<ContainedCommand, ContainedEvent<Drill>>(
+    ['contained-drill'],
+    (event) => {
+      switch (event.type) {
+        case 'note':
+          return note(event.text)
+        case 'show':
+          return show(event.text)
+        case 'report':
+          return resolve(event.report)
+        case 'failed':
+          return reject(Object.assign(new Error(event.message), { code: event.code }))
+      }
+    },
+    { ...ownProgram(), prefix: [...container(), ...INIT] },
+  )
+  const abort = (): void => reject(signal.reason as Error)
+  signal.addEventListener('abort', abort)
+  void child.exited.then(() => reject(new Error(`the drill ended: ${child.complaint}`)))
+  try {
+    child.tell({ drill, folder: folder.path, init } as ContainedCommand)
+    return await promise
+  } finally {
+    signal.removeEventListener('abort', abort)
+    await child.stop()
+  }
+}

@@ -1,0 +1,379 @@
+import { setTimeout } from 'node:timers/promises'
+import type { Clock } from '@mycelium/interface'
+import { PAGE_BYTES } from '@mycelium/ram'
+import { median, round } from '../demo/statistics.ts'
+import type { CommandResult } from '../node-client.ts'
+import { CopyWatch } from './copy-watch.ts'
+import { DrillNode } from './drill-node.ts'
+import {
+  BOOT_MS_MAX,
+  type Death,
+  DEATHS,
+  type FailoverInit,
+  MEMORY_MIB,
+  PROTECTED_MS_MAX,
+  REDIS_PORT,
+  TAKEOVER_MS_MAX,
+} from './failover-options.ts'
+import { type DeathReport, type FailoverReport, reportOf, UNSEEN } from './failover-report.ts'
+import { Formation } from './formation.ts'
+import { BrokenPromiseError } from './until.ts'
+import { VM_IMAGES } from './vm-images.ts'
+import { createWire, sendIfAlive, type Wire } from './wire.ts'
+import { WriterProcess } from './writer-process.ts'
+
+const VM = 'redis'
+const GATEWAY_ADDRESS = '10.77.0.1/24'
+/** Between two lines of figures. */
+const LOOK_MS = 250
+/** Longer than its lease, so that another has the VM when it goes on. */
+const FREEZE_MS = 6_000
+
+type Shown = CommandResult<'vm.show'>
+
+export interface FailoverDeps {
+  /** Empty, 0700, removed by the caller. */
+  readonly folder: string
+  readonly clock: Clock
+  readonly signal: AbortSignal
+  /** A line that stays. */
+  readonly note: (line: string) => void
+  /** A line of figures, which the next replaces. */
+  readonly show: (line: string) => void
+}
+
+/**
+ * Forms a network of daemons, protects a VM with an unmodified Redis in it, and lets machines die
+ * under it while a client writes over one connection. A broken promise is in the report; rejects if
+ * the drill itself cannot go on, or is ended.
+ */
+export async function drillFailover(
+  init: FailoverInit,
+  deps: FailoverDeps,
+): Promise<FailoverReport> {
+  const { backups, deaths, kills, delay: delayMs, mbit: megabits } = init
+  const line = delayMs > 0 ? { delayMs, megabits } : undefined
+  const spares = deaths.slice(0, kills).includes('loss') ? 1 : 0
+  const hosts = Math.max(backups + 1 + spares, init.qemu.length + 1)
+  // Beside them one leads to the VM, and survives.
+  await using wire = await createWire(hosts + 1, deps.signal, line)
+  await using drill = new FailoverDrill(deps, init, { folder: deps.folder, wire })
+  return await drill.run()
+}
+
+class FailoverDrill implements AsyncDisposable {
+  readonly #deps: FailoverDeps
+  readonly #init: FailoverInit
+  readonly #formation: Formation
+  readonly #gateway: DrillNode
+  readonly #gatewayPrefix: readonly string[]
+  readonly #deaths: DeathReport[] = []
+  readonly #pausesMs: number[] = []
+  readonly #lagsMs: number[] = []
+  #backlogPagesMax: number | undefined
+  #secondCopies = 0
+  readonly #unable = new Set<string>()
+  #accelerator = ''
+
+  constructor(
+    deps: FailoverDeps,
+    init: FailoverInit,
+    { folder, wire }: { readonly folder: string; readonly wire: Wire },
+  ) {
+    const { signal, note: progress } = deps
+    this.#deps = deps
+    this.#init = init
+    const last = wire.places.length - 1
+    const nodes = wire.places.map((place, at) => {
+      const args = at === last ? ['--gateway', GATEWAY_ADDRESS, '--no-vms'] : []
+      const programFolder = [undefined, ...init.qemu][at % (init.qemu.length + 1)]
+      return new DrillNode({ name: `node-${at + 1}`, place, folder, signal, args, programFolder })
+    })
+    const [gateway, place] = [nodes[last], wire.places[last]]
+    if (gateway === undefined || place === undefined) throw new TypeError('there are no places')
+    this.#gateway = gateway
+    this.#gatewayPrefix = place.prefix
+    this.#formation = new Formation({ signal, progress }, { nodes, slack: init.slack })
+  }
+
+  async run(): Promise<FailoverReport> {
+    const { signal, note } = this.#deps
+    await this.#formation.form()
+    note(`${this.#gateway.name} makes a VM that runs Redis, and leads to it`)
+    const { vm } = await this.#gateway.command('vm.create', {
+      name: VM,
+      image: VM_IMAGES.failover,
+      memoryMebibytes: MEMORY_MIB,
+      backups: this.#init.backups,
+    })
+    this.#accelerator = vm.accelerator
+    const { address = '' } = vm
+    await this.#waitProtected()
+    await using writer = new WriterProcess(
+      { host: address, port: REDIS_PORT },
+      this.#gatewayPrefix,
+      signal,
+    )
+    try {
+      const { runId } = await writer.report(this.#bound(BOOT_MS_MAX))
+      note(`a client writes numbered keys to ${address}:${REDIS_PORT}, over one connection`)
+      for (let number = 0; number < this.#init.kills; number++) {
+        await this.#work(writer, this.#init.seconds * 1_000)
+        const death = this.#init.deaths[number % this.#init.deaths.length] ?? 'host'
+        await this.#survive(death, writer)
+      }
+      await this.#work(writer, this.#init.seconds * 1_000)
+      const verdict = await writer.conclude(runId, this.#init.slack)
+      const { traffic } = await this.#show(this.#gateway)
+      const copies = this.#secondCopies
+      const failures = [
+        ...verdict.failures,
+        ...(copies > 0 ? [`${copies} times two copies ran`] : []),
+      ]
+      return this.#report({ ...verdict, ...traffic, failures })
+    } catch (error) {
+      if (!(error instanceof BrokenPromiseError)) throw error
+      return this.#report({ failures: [error.message] })
+    }
+  }
+
+  /** The VM ends first: it would outlive its daemons. */
+  async [Symbol.asyncDispose](): Promise<void> {
+    const { nodes } = this.#formation
+    for (const node of nodes) node.freezeMachine(false)
+    await Promise.all(nodes.map((node) => node.failMachine()))
+  }
+
+  // ---- acts ------------------------------------------------------------------------------------
+
+  async #survive(how: Death, writer: WriterProcess): Promise<void> {
+    const { note, clock } = this.#deps
+    const { vm } = await this.#show(this.#gateway)
+    const active = this.#nodeOf(vm.node)
+    const [backup] = vm.protectedBy
+    const hitsBackup = how === 'backup' || how === 'loss'
+    const victim = hitsBackup ? this.#nodeOf(backup) : active
+    const here = await this.#show(victim)
+    const ledPrimary = (await this.#formation.leader()) === victim
+    await writer.report(this.#bound(TAKEOVER_MS_MAX))
+    const diedAt = clock.now()
+    if (how === 'both') killHost(await this.#show(this.#nodeOf(backup)))
+    const mend = await this.#kill(how, victim, here)
+    note(`${victim.name}, which ${hitsBackup ? 'waits for' : 'runs'} it: ${DEATHS[how]}`)
+    const hasStayed = how === 'daemon' || hitsBackup
+    if (hitsBackup) await this.#missBackup(victim)
+    const times = hasStayed ? UNSEEN : await this.#takeover(victim, diedAt)
+    using copy = new CopyWatch(hasStayed ? undefined : here.here)
+    const { gapMs, problem } = await writer.report(this.#bound(TAKEOVER_MS_MAX))
+    this.#deaths.push({ how, ledPrimary, ...times, clientGapMs: gapMs })
+    note(
+      problem === undefined
+        ? `the client's connection goes on; it waited ${gapMs} ms for one answer`
+        : `the client's connection has ended: ${problem}`,
+    )
+    await mend()
+    await this.#waitProtected()
+    if (copy.hasRun) this.#secondCopies++
+    if (how === 'daemon') await this.#expectSameHost(victim, here)
+  }
+
+  /** Until then the VM counts as protected, and a second death would be one too many. */
+  async #missBackup({ id, name }: DrillNode): Promise<void> {
+    await this.#formation.wait(async () => {
+      const { vm } = await this.#show(this.#gateway)
+      return vm.protectedBy.some((node) => node === id) ? 'it counts as one' : undefined
+    }, `the end of ${name} as a backup`)
+  }
+
+  /** Whatever started it is gone: the new daemon must find it. */
+  async #expectSameHost(node: DrillNode, before: Shown): Promise<void> {
+    await this.#formation.wait(async () => {
+      const now = await this.#show(node).catch((error: unknown) => {
+        if (error instanceof BrokenPromiseError) return undefined // it does not answer yet
+        throw error
+      })
+      const pid = now?.here?.pid
+      if (pid === undefined) return 'it is not there'
+      return pid === before.here?.pid ? undefined : 'another process is there'
+    }, `the return of the VM's host on ${node.name}`)
+  }
+
+  /** @returns what brings the machine back */
+  async #kill(how: Death, victim: DrillNode, shown: Shown): Promise<() => Promise<void>> {
+    const start = (): Promise<void> => Promise.resolve(victim.up())
+    switch (how) {
+      case 'host':
+      case 'backup':
+      case 'both':
+        killHost(shown)
+        return () => Promise.resolve()
+      case 'node': {
+        const killed = victim.killDaemon()
+        killHost(shown)
+        await killed
+        return start
+      }
+      case 'daemon':
+        await victim.killDaemon()
+        return start
+      case 'machine':
+        await victim.failMachine()
+        return start
+      case 'loss':
+        await victim.failMachine()
+        return async () => {
+          await this.#waitProtected()
+          victim.up()
+        }
+      case 'freeze':
+        victim.freezeMachine(true)
+        return async () => {
+          await setTimeout(FREEZE_MS, undefined, { signal: this.#deps.signal })
+          victim.freezeMachine(false)
+        }
+      case 'move':
+        await this.#gateway.command('vm.migrate', { name: VM })
+        return () => Promise.resolve()
+      case 'failover':
+        await this.#gateway.command('vm.failover', { name: VM })
+        return () => Promise.resolve()
+      case 'cut':
+        await victim.setConnected(false)
+        return () => victim.setConnected(true)
+      case 'mute':
+        await victim.setHeard(false)
+        return () => victim.setHeard(true)
+    }
+  }
+
+  /** Waits until another has the VM, and tells how long each step took. */
+  async #takeover(victim: DrillNode, diedAt: number): Promise<typeof UNSEEN> {
+    let survivor = victim
+    let takeover: Shown['takeover']
+    await this.#formation.wait(
+      async () => {
+        const { vm } = await this.#show(this.#gateway)
+        if (vm.node === undefined || vm.node === victim.id) return vm.message
+        survivor = this.#nodeOf(vm.node)
+        takeover = (await this.#show(survivor)).takeover
+        return takeover === undefined ? `${survivor.name} loads it` : undefined
+      },
+      'the takeover',
+      TAKEOVER_MS_MAX,
+    )
+    const { missedAt = 0, grantedAt = 0, loadedAt = 0, blackoutMs } = takeover ?? {}
+    const times = {
+      detectMs: Math.round(missedAt - diedAt),
+      leaseMs: Math.round(grantedAt - missedAt),
+      loadMs: Math.round(loadedAt - grantedAt),
+      blackoutMs: blackoutMs === undefined ? null : Math.round(blackoutMs),
+    }
+    this.#deps.note(
+      `${survivor.name} goes on with it: missed after ${times.detectMs} ms, lease granted ` +
+        `${times.leaseMs} ms later, loaded in ${times.loadMs} ms` +
+        (times.blackoutMs === null ? '' : `; it stood still for ${times.blackoutMs} ms`),
+    )
+    return times
+  }
+
+  async #waitProtected(): Promise<void> {
+    const ms = await this.#formation.wait(
+      async () => {
+        const { vm } = await this.#show(this.#gateway)
+        const isProtected = vm.state === 'running' && vm.protectedBy.length >= this.#init.backups
+        return isProtected ? undefined : vm.message
+      },
+      'protection',
+      PROTECTED_MS_MAX,
+    )
+    const { vm } = await this.#show(this.#gateway)
+    this.#judgeUnable(vm)
+    const [active, backups] = [this.#nodeOf(vm.node), vm.protectedBy.map((id) => this.#nodeOf(id))]
+    const names = backups.map(({ name }) => name).join(' and ')
+    const seconds = (ms / 1_000).toFixed(1)
+    this.#deps.note(`protected after ${seconds} s: ${active.name} runs it, ${names} can go on`)
+  }
+
+  /** They are named, and hold no copy. */
+  #judgeUnable({ hosts, unable = [] }: Shown['vm']): void {
+    for (const { node, why } of unable) {
+      const { name } = this.#nodeOf(node)
+      if (hosts.includes(node)) throw new BrokenPromiseError(`${name} holds a copy, though ${why}`)
+      if (this.#unable.has(node)) continue
+      this.#unable.add(node)
+      this.#deps.note(`${name} holds no copy: ${why}`)
+    }
+  }
+
+  /** Lets the client write, and shows how it is. */
+  async #work(writer: WriterProcess, ms: number): Promise<void> {
+    const { clock, signal, show } = this.#deps
+    const until = clock.now() + ms
+    let before = { at: clock.now(), acknowledged: 0 }
+    while (clock.now() < until) {
+      await setTimeout(LOOK_MS, undefined, { signal })
+      const { acknowledged, problem } = await writer.report(this.#bound(TAKEOVER_MS_MAX))
+      if (problem !== undefined) throw new BrokenPromiseError(`the connection ended: ${problem}`)
+      const { vm } = await this.#show(this.#gateway)
+      if (vm.node === undefined) continue
+      const active = this.#nodeOf(vm.node)
+      const { here } = await this.#show(active)
+      if (here?.pauseMs !== undefined) this.#pausesMs.push(here.pauseMs)
+      if (here?.lagMs !== undefined) this.#lagsMs.push(here.lagMs)
+      const { backlogPages } = here ?? {}
+      if (backlogPages !== undefined) {
+        this.#backlogPagesMax = Math.max(this.#backlogPagesMax ?? 0, backlogPages)
+      }
+      const now = clock.now()
+      const rate = ((acknowledged - before.acknowledged) * 1_000) / (now - before.at)
+      if (before.acknowledged > 0) {
+        show(
+          `${active.name} runs it  ${acknowledged} keys acknowledged  ${Math.round(rate)}/s  ` +
+            `pause ${figure(here?.pauseMs)} ms  lag ${figure(here?.lagMs)} ms`,
+        )
+      }
+      before = { at: now, acknowledged }
+    }
+  }
+
+  #report(found: Partial<FailoverReport> & Pick<FailoverReport, 'failures'>): FailoverReport {
+    return reportOf({
+      accel: this.#accelerator,
+      backups: this.#init.backups,
+      pauseMsMedian: medianOrNull(this.#pausesMs),
+      lagMsMedian: medianOrNull(this.#lagsMs),
+      backlogBytesMax:
+        this.#backlogPagesMax === undefined ? null : this.#backlogPagesMax * PAGE_BYTES,
+      kills: this.#deaths,
+      secondCopies: this.#secondCopies,
+      ...found,
+    })
+  }
+
+  async #show(node: DrillNode): Promise<Shown> {
+    return await node.command('vm.show', { name: VM })
+  }
+
+  #nodeOf(id: string | undefined): DrillNode {
+    const node = this.#formation.nodes.find((one) => one.id === id)
+    if (node === undefined) throw new BrokenPromiseError(`the VM is with ${id ?? 'nobody'}`)
+    return node
+  }
+
+  #bound(ms: number): number {
+    return ms * this.#init.slack
+  }
+}
+
+function killHost({ here }: Shown): void {
+  // QEMU may be gone by then: its guard does not wait.
+  for (const pid of [here?.pid, here?.qemuPid]) if (pid) sendIfAlive(pid, 'SIGKILL')
+}
+
+function medianOrNull(values: readonly number[]): number | null {
+  return values.length === 0 ? null : round(median(values))
+}
+
+function figure(value: number | undefined): string {
+  return value?.toFixed(1) ?? '-'
+}

@@ -1,0 +1,107 @@
+import type { CommandContext } from '@mycelium/component/cli'
+import type { CommandResult } from '../node-client.ts'
+import type { DrillNode } from './drill-node.ts'
+import { BrokenPromiseError, until } from './until.ts'
+
+/** Nothing is promised for these: enough that only a fault takes longer. */
+const START_MS_MAX = 60_000
+const VOTERS_MS_MAX = 60_000
+
+type Members = CommandResult<'members.list'>
+
+export interface FormationInit {
+  readonly nodes: readonly DrillNode[]
+  /** By which deadlines are stretched. */
+  readonly slack: number
+}
+
+/** Daemons of a drill that keep the shared state together. */
+export class Formation {
+  readonly nodes: readonly DrillNode[]
+  readonly #slack: number
+  readonly #context: Pick<CommandContext, 'signal' | 'progress'>
+
+  constructor(
+    context: Pick<CommandContext, 'signal' | 'progress'>,
+    { nodes, slack }: FormationInit,
+  ) {
+    this.#context = context
+    this.nodes = nodes
+    this.#slack = slack
+  }
+
+  /** The first node founds a network, the others join it. */
+  async form(): Promise<void> {
+    const [founder, ...others] = this.nodes
+    if (!founder) return
+    await founder.found('drill')
+    founder.up()
+    await this.#waitReady([founder])
+    for (const node of others) {
+      const { token } = await founder.command('token.create', {})
+      await node.join(token)
+      node.up()
+    }
+    const ms = await this.waitVoters()
+    this.#context.progress(`formed: ${this.nodes.length} voters after ${ms} ms`)
+  }
+
+  async leader(): Promise<DrillNode> {
+    let found: DrillNode | undefined
+    await this.wait(async () => {
+      for (const node of this.nodes) {
+        const status = await node.look()
+        if (status?.primary.isLeader) found = node
+      }
+      return found === undefined ? 'nobody leads' : undefined
+    }, 'finding the leader')
+    if (found === undefined) throw new BrokenPromiseError('nobody leads')
+    return found
+  }
+
+  /** Resolves to the milliseconds until as many as can vote, are heard, and lack nothing. */
+  async waitVoters(): Promise<number> {
+    return await this.wait(
+      async () => {
+        const looks = await Promise.all(this.nodes.map((node) => node.look()))
+        const leader = this.nodes[looks.findIndex((status) => status?.primary.isLeader)]
+        if (leader === undefined) return 'nobody leads'
+        const members = await leader.command('members.list', {}).catch(() => undefined)
+        return members === undefined ? 'nobody answers' : this.#missingIn(members)
+      },
+      'all nodes voting',
+      VOTERS_MS_MAX,
+    )
+  }
+
+  /** Looks until nothing is missing; `timeoutMs` is stretched. Rejects as {@link until}. */
+  async wait(
+    look: () => Promise<string | undefined>,
+    what: string,
+    timeoutMs: number = START_MS_MAX,
+  ): Promise<number> {
+    const { signal } = this.#context
+    return await until(look, { signal, timeoutMs: timeoutMs * this.#slack, what })
+  }
+
+  #missingIn({ members }: Members): string | undefined {
+    const voters = members.filter(({ role, isActive }) => role !== 'learner' && isActive)
+    const names = new Set(voters.map(({ node }) => node))
+    const missing = this.nodes.filter(({ id }) => !names.has(id))
+    // Voters are an odd number: of an even one somebody only follows.
+    const followers = (this.nodes.length + 1) % 2
+    if (missing.length > followers) return `not ${missing.map(({ name }) => name).join(', ')}`
+    // The lost disk is a member until it was replaced.
+    return members.length === this.nodes.length ? undefined : `${members.length} members`
+  }
+
+  async #waitReady(nodes: readonly DrillNode[]): Promise<void> {
+    await this.wait(async () => {
+      const looks = await Promise.all(nodes.map((node) => node.look()))
+      const missing = looks.find((status) => !status?.isReady)
+      return looks.every((status) => status?.isReady)
+        ? undefined
+        : (missing?.message ?? 'no answer')
+    }, 'the start of a node')
+  }
+}

@@ -1,0 +1,191 @@
+import { createWriteStream } from 'node:fs'
+import { finished } from 'node:stream/promises'
+import { ExistsError } from '@mycelium/component'
+import type { CommandContext } from '@mycelium/component/cli'
+import { createDemoFolder, sweepDemoFolders } from '../demo/folder.ts'
+import { DrillNode } from './drill-node.ts'
+import { Formation } from './formation.ts'
+import type { PrimaryDrillInit } from './options.ts'
+import type { PrimaryReport } from './report.ts'
+import { type ClientCall, StateClients } from './state-clients.ts'
+import { BrokenPromiseError, until } from './until.ts'
+import { createWire, type Wire } from './wire.ts'
+
+/** With a silent fault an election timeout comes first; then the transport's own. */
+const WRITE_MS_MAX = 30_000
+
+/**
+ * Runs clients against a network of real daemons while their leader is killed, frozen and cut off,
+ * everything is restarted, and a disk is lost. A broken promise is in the report; rejects if the
+ * drill itself cannot go on, or is ended.
+ */
+export async function drillPrimary(
+  init: PrimaryDrillInit,
+  context: Pick<CommandContext, 'signal' | 'progress'>,
+): Promise<PrimaryReport> {
+  const { signal, progress } = context
+  await sweepDemoFolders()
+  await using folder = await createDemoFolder()
+  await using wire = await createWire(init.nodes, signal)
+  progress(`${init.nodes} nodes, ${wire.description}`)
+  const history = init.history === undefined ? undefined : await openHistory(init.history)
+  await using drill = new PrimaryDrill(context, init, {
+    folder: folder.path,
+    wire,
+    seen: (call) => void history?.write(`${JSON.stringify(call)}\n`),
+  })
+  const report = await drill.run()
+  history?.end()
+  if (history) await finished(history)
+  return report
+}
+
+async function openHistory(path: string) {
+  const stream = createWriteStream(path, { flags: 'wx', mode: 0o600 })
+  await new Promise<void>((resolve, reject) => {
+    stream.once('open', () => resolve())
+    stream.once('error', (cause: NodeJS.ErrnoException) => {
+      reject(cause.code === 'EEXIST' ? new ExistsError(path, { cause }) : cause)
+    })
+  })
+  return stream
+}
+
+class PrimaryDrill implements AsyncDisposable {
+  readonly #context: Pick<CommandContext, 'signal' | 'progress'>
+  readonly #init: PrimaryDrillInit
+  readonly #nodes: readonly DrillNode[]
+  readonly #seen: (call: ClientCall) => void
+  readonly #canCut: boolean
+  readonly #formation: Formation
+  #counts = { writes: 0, reads: 0, unknown: 0 }
+  #lost = 0
+  readonly #faults: { what: string; writeAgainMs: number }[] = []
+
+  constructor(
+    context: Pick<CommandContext, 'signal' | 'progress'>,
+    init: PrimaryDrillInit,
+    { folder, wire, seen }: { folder: string; wire: Wire; seen: (call: ClientCall) => void },
+  ) {
+    this.#context = context
+    this.#init = init
+    this.#seen = seen
+    this.#canCut = wire.places.every(({ setConnected }) => setConnected !== undefined)
+    this.#nodes = wire.places.map((place, at) => {
+      return new DrillNode({ name: `node-${at + 1}`, place, folder, signal: context.signal })
+    })
+    this.#formation = new Formation(context, { nodes: this.#nodes, slack: init.slack })
+  }
+
+  async run(): Promise<PrimaryReport> {
+    const skipped = this.#canCut ? {} : { skipped: 'cutting off a node needs network namespaces' }
+    const report = (): Omit<PrimaryReport, 'ok'> => ({
+      nodes: this.#init.nodes,
+      ...this.#counts,
+      lost: this.#lost,
+      faults: this.#faults,
+      ...skipped,
+    })
+    try {
+      await this.#formation.form()
+      const acknowledged = await this.#underLoad()
+      await this.#restartAll(acknowledged)
+    } catch (error) {
+      if (!(error instanceof BrokenPromiseError)) throw error
+      return { ok: false, ...report(), problem: error.message }
+    }
+    if (this.#lost === 0) return { ok: true, ...report() }
+    return { ok: false, ...report(), problem: 'acknowledged writes were lost' }
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    for (const node of this.#nodes) node.freeze(false)
+    await Promise.all(this.#nodes.map((node) => node[Symbol.asyncDispose]()))
+  }
+
+  async #underLoad(): Promise<readonly number[]> {
+    await using clients = new StateClients({
+      sockets: this.#nodes.map((node) => node.socket),
+      signal: this.#context.signal,
+      seen: (call) => this.#count(call),
+    })
+    await clients.nextWrite()
+    await this.#fault('leader killed', clients, async (leader) => {
+      await leader.killDaemon()
+      return () => leader.up()
+    })
+    await this.#fault('leader frozen', clients, (leader) => {
+      leader.freeze(true)
+      return Promise.resolve(() => leader.freeze(false))
+    })
+    if (this.#canCut) {
+      await this.#fault('leader cut off', clients, async (leader) => {
+        await leader.setConnected(false)
+        return () => leader.setConnected(true)
+      })
+    }
+    await this.#fault('follower killed', clients, async (leader) => {
+      const follower = this.#nodes.find((node) => node !== leader)
+      await follower?.killDaemon()
+      return () => follower?.up()
+    })
+    return clients.acknowledged
+  }
+
+  #count(call: ClientCall): void {
+    this.#seen(call)
+    if (call.output === undefined) this.#counts.unknown++
+    else if (call.kind === 'get') this.#counts.reads++
+    else this.#counts.writes++
+  }
+
+  /** Breaks something of the leader; when writes go on, mends it, and waits until all vote. */
+  async #fault(
+    what: string,
+    clients: StateClients,
+    fail: (leader: DrillNode) => Promise<() => void | Promise<void>>,
+  ): Promise<void> {
+    const leader = await this.#formation.leader()
+    const again = clients.nextWrite()
+    const mend = await fail(leader)
+    const timeoutMs = WRITE_MS_MAX * this.#init.slack
+    const { signal } = this.#context
+    let writeAgainMs: number | undefined
+    void again.then((ms) => (writeAgainMs = ms))
+    const look = (): Promise<string | undefined> =>
+      Promise.resolve(writeAgainMs === undefined ? 'no write is acknowledged' : undefined)
+    await until(look, { signal, timeoutMs, what })
+    this.#faults.push({ what, writeAgainMs: writeAgainMs ?? 0 })
+    this.#context.progress(`${what} (${leader.name}): writes again after ${writeAgainMs ?? 0} ms`)
+    await mend()
+    await this.#formation.waitVoters()
+  }
+
+  /** All at once, as by a power cut; then once more, and one of them has lost its disk. */
+  async #restartAll(acknowledged: readonly number[]): Promise<void> {
+    await Promise.all(this.#nodes.map((node) => node.killDaemon()))
+    for (const node of this.#nodes) node.up()
+    await this.#formation.waitVoters()
+    this.#context.progress('all were killed and started')
+    await this.#readBack(acknowledged)
+    await Promise.all(this.#nodes.map((node) => node.killDaemon()))
+    await this.#nodes[0]?.loseState()
+    for (const node of this.#nodes) node.up()
+    await this.#formation.waitVoters()
+    this.#context.progress('all were killed and started, one of them without its part of the state')
+    await this.#readBack(acknowledged)
+  }
+
+  /** Each client's own key, at each node. */
+  async #readBack(acknowledged: readonly number[]): Promise<void> {
+    let lost = 0
+    for (const [at, number] of acknowledged.entries()) {
+      for (const node of this.#nodes) {
+        const { items } = await node.command('kv.get', { key: `own-${at + 1}` })
+        const found = Number(Buffer.from(items[0]?.value ?? '', 'base64').toString())
+        if (found < number) lost++
+      }
+    }
+    this.#lost = Math.max(this.#lost, lost)
+  }
+}

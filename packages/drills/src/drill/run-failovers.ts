@@ -1,0 +1,27 @@
+import type { Paths } from '@mycelium/component'
+import type { CommandContext } from '@mycelium/component/cli'
+import { LiveView } from '../demo/view.ts'
+import { drillContained } from './contained.ts'
+import type { FailoverInit } from './failover-options.ts'
+import type { FailoverReport } from './failover-report.ts'
+
+/** The drill in a network of its own, or in that of a node, with its lines on the terminal. */
+export async function runFailovers(
+  init: FailoverInit,
+  context: CommandContext,
+  paths?: Paths,
+): Promise<FailoverReport> {
+  const view = new LiveView(context)
+  const telling = {
+    signal: context.signal,
+    note: (line: string) => view.note(line),
+    show: (line: string) => view.show(line),
+  }
+  try {
+    if (paths === undefined) return await drillContained('failover', init, telling)
+    const { drillRunningNetwork } = await import('./running-network.ts')
+    return await drillRunningNetwork(init, { ...telling, paths })
+  } finally {
+    view.end()
+  }
+}

@@ -1,0 +1,45 @@
+import { codeOf } from '@mycelium/component'
+import { createBoottimeClock } from '@mycelium/ram'
+import type { ContainedCommand, ContainedEvent } from '../drill/contained.ts'
+import { drillFailover, type FailoverDeps } from '../drill/failover.ts'
+import { drillMajority } from '../drill/majority.ts'
+import { drillService } from '../drill/service.ts'
+import { tellParent, untilParentGone } from './parent.ts'
+
+/** A drill in a container of its own, commanded by its parent outside. */
+export async function runContainedDrill(signal: AbortSignal): Promise<number> {
+  const ended = untilParentGone(signal)
+  const tell = (event: ContainedEvent): void => tellParent(event)
+  const command = await new Promise<ContainedCommand>((resolve, reject) => {
+    process.once('message', resolve)
+    ended.addEventListener('abort', () => reject(ended.reason as Error))
+  })
+  try {
+    const report = await run(command, {
+      folder: command.folder,
+      clock: createBoottimeClock(),
+      signal: ended,
+      note: (text) => tell({ type: 'note', text }),
+      show: (text) => tell({ type: 'show', text }),
+    })
+    tell({ type: 'report', report })
+  } catch (error) {
+    const { message } = error as Error
+    tell({ type: 'failed', code: codeOf(error), message })
+  }
+  return 0
+}
+
+async function run(
+  command: ContainedCommand,
+  deps: FailoverDeps,
+): Promise<Extract<ContainedEvent, { readonly type: 'report' }>['report']> {
+  switch (command.drill) {
+    case 'failover':
+      return await drillFailover(command.init, deps)
+    case 'majority':
+      return await drillMajority(command.init, deps)
+    case 'service':
+      return await drillService(command.init, deps)
+  }
+}

@@ -1,0 +1,39 @@
+/** What drills ask of the nodes that they try. */
+import {
+  type Client,
+  clientOf,
+  NODE_COMMANDS,
+  type NodeCommands,
+  type OptionsOf,
+  type ResultOf,
+} from '@mycelium/component'
+import { ENDPOINTS_COMMANDS } from '@mycelium/endpoints/component'
+import { LINKS_COMMANDS } from '@mycelium/rhizomorph/component'
+import { primaryStatus, STATE_COMMANDS } from '@mycelium/spores/component'
+import { VM_COMMANDS } from '@mycelium/vms'
+
+const status: NodeCommands['status'] = NODE_COMMANDS.status
+
+type Status = Omit<typeof status, 'output'> & {
+  readonly output: ReturnType<typeof status.output.extend<{ primary: typeof primaryStatus }>>
+}
+type Commands = Omit<NodeCommands, 'status'> & { readonly status: Status } & typeof STATE_COMMANDS &
+  typeof LINKS_COMMANDS &
+  typeof ENDPOINTS_COMMANDS &
+  typeof VM_COMMANDS
+
+const COMMANDS: Commands = {
+  ...NODE_COMMANDS,
+  status: { ...status, output: status.output.extend({ primary: primaryStatus }) },
+  ...STATE_COMMANDS,
+  ...LINKS_COMMANDS,
+  ...ENDPOINTS_COMMANDS,
+  ...VM_COMMANDS,
+}
+
+export type CommandName = keyof Commands
+export type CommandOptions<Name extends CommandName> = OptionsOf<Commands[Name]>
+export type CommandResult<Name extends CommandName> = ResultOf<Commands[Name]>
+export type FullStatus = CommandResult<'status'>
+
+export const carryOut: Client<Commands> = clientOf(COMMANDS)

@@ -1,0 +1,128 @@
+import { setImmediate } from 'node:timers/promises'
+import { EXIT_OK } from '@mycelium/component'
+import {
+  type AddCommand,
+  addDefaultCommand,
+  addNodeOptions,
+  checkArgument,
+  type CommandContext,
+  integer,
+  type NodeOptions,
+  pathsOf,
+  renderTable,
+} from '@mycelium/component/cli'
+import { Option } from 'commander'
+import {
+  carryOut,
+  type CommandResult,
+  ENDPOINT_POLICIES,
+  ENDPOINT_STRATEGIES,
+  serviceName,
+} from './commands.ts'
+
+type Endpoint = CommandResult<'endpoint.list'>['endpoints'][number]
+
+interface OpenOptions extends NodeOptions {
+  readonly listen: string
+  readonly http?: true
+  readonly strategy: (typeof ENDPOINT_STRATEGIES)[number]
+  readonly policy: (typeof ENDPOINT_POLICIES)[number]
+  readonly timeout: number
+}
+
+/** Adds `mycelium endpoint open|list|close`. */
+export const addEndpoint: AddCommand = (program, act) => {
+  const endpoint = program
+    .command('endpoint')
+    .description('Local addresses of services that run anywhere in the network.')
+  const open = endpoint
+    .command('open')
+    .description('Opens an address here for a service, until it is closed or this node stops.')
+    .argument('<service>', 'its name, as the configuration of its nodes has it')
+    .requiredOption('--listen <address>', 'HOST:PORT, port 0: any; or unix:/PATH')
+    .option('--http', 'HTTP/1.1: each request by itself, and again elsewhere where that is safe')
+    .addOption(
+      new Option('--strategy <name>', 'which instance is next')
+        .choices(ENDPOINT_STRATEGIES)
+        .default('round-robin'),
+    )
+    .addOption(
+      new Option('--policy <name>', 'when an instance goes, or none is there')
+        .choices(ENDPOINT_POLICIES)
+        .default('wait'),
+    )
+    .option('--timeout <seconds>', 'how long drain and wait last', integer(1, 3_600), 10)
+  addNodeOptions(open).action(
+    act(async (options: OpenOptions, context) => {
+      return await openEndpoint(options, context, checkArgument(open.args[0] ?? '', serviceName))
+    }),
+  )
+  addNodeOptions(
+    addDefaultCommand(endpoint, 'list').description('Lists the endpoints of this node.'),
+  ).action(act(listEndpoints))
+  const close = endpoint
+    .command('close')
+    .description('Closes an endpoint and what goes through it.')
+    .argument('<id>', 'as list shows it')
+  addNodeOptions(close).action(
+    act(async (options: NodeOptions, context) => {
+      const id = close.args[0] ?? ''
+      const { signal } = context
+      await carryOut('endpoint.close', { id }, { paths: pathsOf(options), signal })
+      context.result('mycelium.endpoint.close/1', { id }, () => [`endpoint ${id} is closed`])
+      return EXIT_OK
+    }),
+  )
+}
+
+async function openEndpoint(
+  options: OpenOptions,
+  context: CommandContext,
+  service: string,
+): Promise<number> {
+  const { listen, strategy, policy, timeout: timeoutSeconds } = options
+  const protocol = options.http === true ? 'http' : 'tcp'
+  const input = { service, listen, protocol, strategy, policy, timeoutSeconds } as const
+  const init = { paths: pathsOf(options), signal: context.signal }
+  const result = await carryOut('endpoint.open', input, init)
+  const { id, address, instances } = result
+  const count = `${instances} ${instances === 1 ? 'instance' : 'instances'}`
+  context.result('mycelium.endpoint.open/1', result, () => [
+    `endpoint ${id}: ${service} at ${address}, ${count}`,
+    ...(instances === 0
+      ? [`no node offers ${service} yet: set services in its configuration`]
+      : []),
+  ])
+  await setImmediate() // what was written fails a moment later
+  if (context.signal.aborted) {
+    // Nobody has read how it could be closed.
+    await carryOut('endpoint.close', { id }, { paths: init.paths })
+  }
+  return EXIT_OK
+}
+
+async function listEndpoints(options: NodeOptions, context: CommandContext): Promise<number> {
+  const { signal } = context
+  const { endpoints } = await carryOut('endpoint.list', {}, { paths: pathsOf(options), signal })
+  context.result('mycelium.endpoint.list/1', { endpoints }, () =>
+    endpoints.length === 0 ? ['no endpoint is open'] : renderEndpoints(endpoints),
+  )
+  return EXIT_OK
+}
+
+function renderEndpoints(endpoints: readonly Endpoint[]): readonly string[] {
+  const table = renderTable(
+    ['ID', 'SERVICE', 'ADDRESS', 'PROTOCOL', 'CONNECTIONS', 'INSTANCES'],
+    endpoints.map(({ id, service, address, protocol, connections, instances }) => {
+      const healthy = instances.filter(({ isHealthy }) => isHealthy).length
+      const health = `${healthy} of ${instances.length} healthy`
+      return [id, service, address, protocol, String(connections), health]
+    }),
+  )
+  const ailments = endpoints.flatMap(({ service, instances }) =>
+    instances.flatMap(({ node, why }) => {
+      return why === undefined ? [] : `${service} at ${node} is not healthy: ${why}`
+    }),
+  )
+  return [...table, ...new Set(ailments)]
+}

@@ -1,0 +1,76 @@
+import {
+  type Client,
+  clientOf,
+  type CommandSpecs,
+  type InputOf,
+  nodeId,
+  nothing,
+  type ResultOf,
+} from '@mycelium/component'
+import * as z from 'zod'
+
+/** The name of a service. */
+export const serviceName = z.string().regex(/^[a-z0-9][a-z0-9.-]{0,62}$/, 'is no name of a service')
+
+/** Those for which a node knows enough of the others. */
+export const ENDPOINT_STRATEGIES = ['round-robin', 'least-connections', 'latency'] as const
+export const ENDPOINT_POLICIES = ['immediate', 'drain', 'wait'] as const
+
+/** An endpoint of this node. */
+const endpoint = z.object({
+  id: z.string(),
+  service: z.string(),
+  address: z.string(),
+  protocol: z.enum(['tcp', 'http']),
+  connections: z.int(),
+  waiting: z.int(),
+  instances: z.array(
+    z.object({
+      node: nodeId,
+      isHealthy: z.boolean(),
+      /** Why it is not healthy. */
+      why: z.string().optional(),
+      streams: z.int(),
+    }),
+  ),
+})
+
+/** What a node can be asked about endpoints. */
+export const ENDPOINTS_COMMANDS = {
+  'endpoint.open': {
+    summary: 'Opens a local address for a service that runs anywhere in the network.',
+    authority: 'operate',
+    where: 'daemon',
+    isAudited: true,
+    input: z.object({
+      service: serviceName,
+      listen: z.string().min(1).max(300),
+      protocol: z.enum(['tcp', 'http']).default('tcp'),
+      strategy: z.enum(ENDPOINT_STRATEGIES).default('round-robin'),
+      policy: z.enum(ENDPOINT_POLICIES).default('wait'),
+      timeoutSeconds: z.int().min(1).max(3_600).default(10),
+    }),
+    output: z.object({ id: z.string(), address: z.string(), instances: z.int() }),
+  },
+  'endpoint.list': {
+    summary: 'Lists the endpoints of this node.',
+    authority: 'read',
+    where: 'daemon',
+    input: nothing,
+    output: z.object({ endpoints: z.array(endpoint) }),
+  },
+  'endpoint.close': {
+    summary: 'Closes an endpoint.',
+    authority: 'operate',
+    where: 'daemon',
+    isAudited: true,
+    input: z.object({ id: z.string().max(16) }),
+    output: nothing,
+  },
+} as const satisfies CommandSpecs
+
+type Commands = typeof ENDPOINTS_COMMANDS
+export type CommandInput<Name extends keyof Commands> = InputOf<Commands[Name]>
+export type CommandResult<Name extends keyof Commands> = ResultOf<Commands[Name]>
+
+export const carryOut: Client<Commands> = clientOf(ENDPOINTS_COMMANDS)

@@ -1,0 +1,179 @@
+import {
+  type Check,
+  type Component,
+  type ComponentStatus,
+  type Management,
+  NotReadyError,
+  type Paths,
+  type RunningComponent,
+  withRemedy,
+} from '@mycelium/component'
+import type { Metric } from '@mycelium/component/core'
+import type { AbortOptions } from '@mycelium/interface'
+import { ComponentSlot, type SlotDeps } from './component-slot.ts'
+import type { NodeCommand } from './composition.ts'
+
+/** So long a component stays that nobody wants: commands come in bursts. */
+export const LINGER_MS = 60_000
+/** Between two starts of a component that records want, and that fails. */
+export const RETRY_MS = 5_000
+/** How late others hear of an offer. */
+const LOOK_MS = 500
+
+/** Runs the components of a daemon, each as long as it is wanted. */
+export class ComponentHost implements AsyncDisposable {
+  readonly #deps: SlotDeps
+  readonly #slots: ComponentSlot[] = []
+  /** Commands wait until the node listens. */
+  readonly #begun = Promise.withResolvers<void>()
+  #isStopped = false
+  #cancel = (): void => {}
+
+  constructor(deps: SlotDeps, components: readonly Component[]) {
+    this.#deps = deps
+    for (const component of components) {
+      const needs = this.#slots.filter((one) => component.needs?.includes(one.component.name))
+      this.#slots.push(new ComponentSlot(deps, component, needs))
+    }
+  }
+
+  get management(): Management | undefined {
+    return this.#slots.find(({ running }) => running?.management)?.running?.management
+  }
+
+  /** Makes those that start with the node: their protocols are there when the first peer comes. */
+  async prepare(paths: Paths): Promise<void> {
+    for (const slot of this.#slots) {
+      const { component } = slot
+      const isAlways = component.starts === 'always'
+      if (isAlways || (await component.isWantedAtStart?.(this.#deps.config, paths)))
+        await slot.make()
+    }
+  }
+
+  /** Starts those. Rejects as the first that fails. */
+  async start(): Promise<void> {
+    this.#begun.resolve()
+    for (const slot of this.#slots.filter(({ running }) => running)) await slot.start()
+    for (const slot of this.#slots) {
+      const { records } = slot.component
+      if (records === undefined) continue
+      this.management?.watch(records, (areThere) => {
+        slot.hasRecords = areThere
+        this.#tend(slot)
+      })
+    }
+    this.#lookLater()
+  }
+
+  /** Starts the component if need be. Rejects as that does, or the command. */
+  async call(
+    owner: Component,
+    { name, input }: NodeCommand,
+    options: AbortOptions,
+  ): Promise<unknown> {
+    const slot = this.#slots.find(({ component }) => component === owner)
+    if (slot === undefined) throw new TypeError(`owner must be of this node, got ${owner.name}`)
+    await this.#begun.promise
+    if (this.#isStopped) throw new NotReadyError('the node stops')
+    slot.calls++
+    try {
+      const { handlers } = await slot.start()
+      if (handlers[name] === undefined) throw new Error(`${owner.name} has no handler of ${name}`)
+      return await handlers[name](input, options)
+    } finally {
+      slot.calls--
+      slot.wantedAt = this.#deps.clock.now()
+    }
+  }
+
+  checks(): readonly Check[] {
+    const checks = this.#slots.flatMap((slot) => {
+      const { component, failure, hasRecords } = slot
+      if (!failure || !hasRecords) return this.#ask(slot, 'checks', (one) => one.checks?.()) ?? []
+      return { name: component.name, ok: false, message: withRemedy(failure.error) }
+    })
+    return [...checks, ...this.#slots.flatMap(({ faults }) => [...faults.values()])]
+  }
+
+  metrics(): readonly Metric[] {
+    const values = this.#slots
+      .filter(({ component }) => component.load)
+      .map(({ component, phase }) => ({
+        value: phase === 'on' ? 1 : 0,
+        labels: { component: component.name },
+      }))
+    return [
+      { name: 'mycelium_component_running', type: 'gauge', help: '1: it runs.', values },
+      ...this.#slots.flatMap((slot) => {
+        const now = this.#ask(slot, 'metrics', (one) => one.metrics?.())
+        return now ?? slot.component.idleMetrics ?? []
+      }),
+    ]
+  }
+
+  statuses(): readonly ComponentStatus[] {
+    return this.#slots.flatMap((slot) => this.#ask(slot, 'status', (one) => one.status?.()) ?? [])
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    this.#isStopped = true
+    this.#begun.resolve()
+    this.#cancel()
+    for (const slot of this.#slots.toReversed()) await slot.end()
+  }
+
+  #lookLater(): void {
+    const { clock } = this.#deps
+    if (this.#isStopped) return
+    this.#cancel = clock.schedule(clock.now() + LOOK_MS, () => {
+      const on = this.#slots.filter(({ phase }) => phase === 'on')
+      const offers = on.flatMap((slot) => this.#ask(slot, 'offers', (one) => one.offers?.()) ?? [])
+      this.management?.offer(offers)
+      for (const slot of this.#slots) this.#tend(slot)
+      this.#lookLater()
+    })
+  }
+
+  #tend(slot: ComponentSlot): void {
+    const { clock, logger } = this.#deps
+    const now = clock.now()
+    if (this.#isStopped) return
+    if (slot.phase === 'on') {
+      if (this.#isWanted(slot)) slot.wantedAt = now
+      else if (now >= slot.wantedAt + LINGER_MS) void slot.end()
+    } else if (slot.phase === 'off' && slot.hasRecords) {
+      const { failure, component } = slot
+      if (failure && now < failure.at + RETRY_MS) return
+      slot.start().catch((error: unknown) => {
+        logger.log(failure ? 'debug' : 'error', 'component not started', {
+          component: component.name,
+          error,
+        })
+      })
+    }
+  }
+
+  #isWanted(slot: ComponentSlot): boolean {
+    if (slot.component.starts === 'always' || slot.calls > 0 || slot.hasRecords) return true
+    if (this.#slots.some(({ phase, needs }) => phase !== 'off' && needs.includes(slot))) return true
+    // What cannot say whether it has work is not ended.
+    return this.#ask(slot, 'isBusy', (one) => one.isBusy?.() ?? false) ?? true
+  }
+
+  /** A component that throws fails a check, and takes neither the daemon nor others with it. */
+  #ask<Answer>(
+    slot: ComponentSlot,
+    what: string,
+    ask: (running: RunningComponent) => Answer,
+  ): Answer | undefined {
+    const { name } = slot.component
+    try {
+      slot.faults.delete(what)
+      return slot.running && ask(slot.running)
+    } catch (error) {
+      slot.faults.set(what, { name, ok: false, message: `${what}: ${withRemedy(error)}` })
+      return undefined
+    }
+  }
+}

@@ -1,0 +1,114 @@
+import type {
+  Check,
+  Component,
+  ConfigOf,
+  CreateComponent,
+  NodeContext,
+  RunningComponent,
+  SettingsShape,
+} from '@mycelium/component'
+import type { Clock, Logger, MonotonicMs } from '@mycelium/interface'
+
+export interface SlotDeps {
+  readonly clock: Clock
+  readonly logger: Logger
+  readonly contextOf: (component: Component) => NodeContext
+  readonly config: ConfigOf<SettingsShape>
+}
+
+/** One component in a daemon, through all its runs: each begins when the one before has ended. */
+export class ComponentSlot {
+  readonly component: Component
+  readonly needs: readonly ComponentSlot[]
+  /** From its making until its end begins. */
+  running: RunningComponent | undefined
+  phase: 'off' | 'starting' | 'on' | 'ending' = 'off'
+  /** Of its last start. */
+  failure: { readonly error: unknown; readonly at: MonotonicMs } | undefined
+  /** Commands that are being carried out. */
+  calls = 0
+  hasRecords = false
+  wantedAt: MonotonicMs = 0
+  /** What it threw when it was last asked in this run, by the question. */
+  readonly faults: Map<string, Check> = new Map()
+  readonly #deps: SlotDeps
+  #create: CreateComponent | undefined
+  #started: Promise<RunningComponent> | undefined
+  #ended: Promise<void> = Promise.resolve()
+
+  constructor(deps: SlotDeps, component: Component, needs: readonly ComponentSlot[]) {
+    this.#deps = deps
+    this.component = component
+    this.needs = needs
+  }
+
+  /** Imports and makes it, after those that it needs, and starts none. */
+  async make(): Promise<RunningComponent> {
+    if (this.running) return this.running
+    const { contextOf, config } = this.#deps
+    const provided: object[] = []
+    for (const need of this.needs) provided.push((await need.make()).provides ?? {})
+    this.#create ??= await this.component.load?.()
+    const context = Object.assign({}, ...provided, contextOf(this.component)) as NodeContext
+    const keys = Object.keys(this.component.settings?.shape ?? {})
+    const own = Object.fromEntries(keys.map((key) => [key, config[key]]))
+    this.running = this.#create?.(context, own) ?? { handlers: {} }
+    return this.running
+  }
+
+  /** Unless it runs. Rejects as its start does, or that of one that it needs. */
+  start(): Promise<RunningComponent> {
+    this.#started ??= this.#start()
+    return this.#started
+  }
+
+  /** Never rejects: what cannot end well must not keep the others from it. */
+  async end(): Promise<void> {
+    if (this.phase === 'starting') await this.#started?.catch(() => {})
+    const { running } = this
+    if (running !== undefined) {
+      this.phase = 'ending'
+      this.running = this.#started = undefined
+      this.#ended = this.#dispose(running)
+    }
+    await this.#ended
+  }
+
+  async #start(): Promise<RunningComponent> {
+    const { clock, logger } = this.#deps
+    this.phase = 'starting'
+    await this.#ended
+    try {
+      for (const need of this.needs) await need.start()
+      const running = await this.make()
+      await running.start?.()
+      logger.log('debug', 'component started', { component: this.component.name })
+      this.phase = 'on'
+      this.faults.clear()
+      this.failure = undefined
+      this.wantedAt = clock.now()
+      return running
+    } catch (error) {
+      const { running } = this
+      this.running = undefined
+      if (running) await this.#dispose(running)
+      this.phase = 'off'
+      this.failure = { error, at: clock.now() }
+      this.#started = undefined
+      throw error
+    }
+  }
+
+  async #dispose(running: RunningComponent): Promise<void> {
+    const { logger } = this.#deps
+    const { name: component } = this.component
+    this.faults.clear()
+    try {
+      await running[Symbol.asyncDispose]?.()
+      logger.log('debug', 'component ended', { component })
+    } catch (error) {
+      logger.log('error', 'component did not end well', { component, error })
+    }
+    if (this.phase === 'ending') this.phase = 'off'
+  }
+}

@@ -1,0 +1,177 @@
+/** The commands of the node itself: membership, audit, log, configuration. */
+import {
+  type Component,
+  type InputOf,
+  type NodeCommands,
+  type NodeStatus,
+  NotReadyError,
+  type ResultOf,
+  UsageError,
+} from '@mycelium/component'
+import { packIdentity, readAudit, type TokenInfo } from '@mycelium/identity'
+import { diskRefusalOf } from '@mycelium/disk'
+import { createSystemRandom, IdentityWriteError, NotMemberError } from '@mycelium/identity'
+import type { AbortOptions, NodeId } from '@mycelium/interface'
+import { judgeAudit } from './audit-folder.ts'
+import type { NodeCommand } from './composition.ts'
+import { valuesOf } from './config.ts'
+import type { LeveledLogger } from './logger.ts'
+import { type NodeParts, offlineContextOf, rotateNodeKey } from './node-parts.ts'
+
+/** What carries commands out: a daemon, or a process that opened the node for one command. */
+export interface Executor {
+  readonly parts: NodeParts
+  readonly logger: LeveledLogger
+  /** Absent: no daemon. */
+  status?(): NodeStatus
+  /** Carries out a command of a component. */
+  call(owner: Component, command: NodeCommand, options: AbortOptions): Promise<unknown>
+  /** Becomes a member by a token. Absent: not here, not now. */
+  join?(token: string): Promise<void>
+  /** Do other members say that this node is a member no more? Absent: nobody was asked. */
+  isRevoked?(): boolean
+  /** Multiaddrs for tokens when nobody names any. */
+  tokenAddresses(): readonly string[]
+}
+
+type NodeHandlers = {
+  readonly [Name in keyof NodeCommands]: (
+    executor: Executor,
+    input: InputOf<NodeCommands[Name]>,
+  ) => Promise<ResultOf<NodeCommands[Name]>>
+}
+
+export const NODE_HANDLERS: NodeHandlers = {
+  init: async (executor, { name, nodeType, authorityThreshold }) => {
+    const { membership } = executor.parts
+    await membership.createNetwork({ name, nodeType, authorityThreshold })
+    try {
+      for (const component of executor.parts.effective.composition.components) {
+        const part = await component.loadOffline?.()
+        await part?.found?.(offlineContextOf(executor.parts, component))
+      }
+    } catch (error) {
+      // Half a network could never be completed, and could not be begun again either.
+      if (diskRefusalOf(error) !== undefined) await membership.leave()
+      throw error
+    }
+    return identityOf(executor)
+  },
+  join: async (executor, { token }) => {
+    if (!executor.join) throw new NotReadyError('a running node is a member already')
+    await executor.join(token)
+    return identityOf(executor)
+  },
+  'token.create': async (executor, { ttlSeconds, nodeType, roles, addresses: named }) => {
+    const { membership } = executor.parts
+    if (membership.status().network === undefined) throw new NotMemberError()
+    if (executor.isRevoked?.() === true) {
+      throw new NotReadyError('the membership of this node was revoked: it admits nobody')
+    }
+    const addresses = named.length > 0 ? named : executor.tokenAddresses()
+    if (addresses.length === 0) {
+      throw new UsageError(
+        'nobody could find this node by the token: start it (mycelium up), or give --address',
+      )
+    }
+    const ttlMs = ttlSeconds * 1_000
+    const created = await membership.createToken({ ttlMs, nodeType, roles, addresses })
+    const { text: token, id: tokenId, expiresAt } = created
+    return { token, tokenId, expiresAt }
+  },
+  'token.list': async ({ parts }) => ({ tokens: parts.membership.tokens().map(tokenOf) }),
+  'token.revoke': async ({ parts }, { tokenId }) => {
+    if (!(await parts.membership.revokeToken(tokenId))) {
+      throw new UsageError(`there is no token ${tokenId} here`)
+    }
+    return {}
+  },
+  status: async (executor) => statusOf(executor),
+  nodes: async (executor) => ({ members: statusOf(executor).members }),
+  revoke: async ({ parts }, { node, reason }) => {
+    await parts.membership.revoke({ node: node as NodeId }, reason)
+    return {}
+  },
+  leave: async ({ parts }) => {
+    if (!(await parts.membership.leave())) {
+      throw new NotReadyError(
+        'the network was left, but no authority heard of it: there this node counts as away ' +
+          'until its certificate runs out',
+      )
+    }
+    return {}
+  },
+  'identity.show': async (executor) => identityOf(executor),
+  'identity.rotate': async (executor, { what }) => {
+    const { membership } = executor.parts
+    if (what === 'node-key') {
+      const nextNode = await rotateNodeKey(executor.parts)
+      return { ...identityOf(executor), nextNode }
+    }
+    if (what === 'certificate') await membership.renew()
+    else if (what === 'network-key') await membership.rotateNetworkKey('scheduled')
+    else await membership.rotateIsolationKey()
+    return identityOf(executor)
+  },
+  'identity.backup': async ({ parts }, { passphrase }) => {
+    if (!parts.membership.status().network) throw new NotMemberError()
+    const random = createSystemRandom()
+    const packed = await packIdentity({ store: parts.store, random }, { passphrase })
+    return { backup: Buffer.from(packed).toString('base64') }
+  },
+  'identity.restore': () => {
+    // Nobody else may be at work on what is replaced: see `offline.ts`.
+    return Promise.reject(new NotReadyError('a backup is restored while the node does not run'))
+  },
+  'audit.show': async ({ parts }, { last }) => {
+    await flushIfPossible(parts)
+    const entries: ResultOf<NodeCommands['audit.show']>['entries'] = []
+    for await (const { isSigned: _, ...entry } of readAudit(parts.auditFolder)) {
+      entries.push({ ...entry, detail: entry.detail && { ...entry.detail } })
+      if (entries.length > last) entries.shift()
+    }
+    return { entries }
+  },
+  'audit.verify': async ({ parts }) => {
+    await flushIfPossible(parts)
+    return await judgeAudit(parts.auditFolder, parts.membership.publicKey)
+  },
+  'log.level': async ({ logger }, { level }) => {
+    if (level !== undefined) logger.level = level
+    return { level: logger.level }
+  },
+  'log.show': async ({ logger }, { last }) => ({ lines: logger.recent.slice(-last) }),
+  'config.show': async ({ parts }) => ({ values: valuesOf(parts.effective) }),
+}
+
+/** What is on a disk that takes no more can be read; the status tells of the rest. */
+async function flushIfPossible({ audit }: NodeParts): Promise<void> {
+  await audit.flush().catch((error: unknown) => {
+    if (!(error instanceof IdentityWriteError)) throw error
+  })
+}
+
+function statusOf(executor: Executor): NodeStatus {
+  if (!executor.status) throw new NotReadyError('no daemon runs', { fix: 'mycelium up' })
+  return executor.status()
+}
+
+function tokenOf({ id: tokenId, expiresAt, nodeType, roles, state }: TokenInfo) {
+  return { tokenId, expiresAt, nodeType, roles: [...roles], state }
+}
+
+function identityOf({ parts }: Executor): ResultOf<NodeCommands['identity.show']> {
+  const { node, network } = parts.membership.status()
+  if (network === undefined) return { node, isAuthority: false, keyRotations: 0 }
+  const { nodeType, roles, notAfter } = network.certificate
+  return {
+    node,
+    network: network.id,
+    networkName: network.name,
+    nodeType,
+    roles: [...roles],
+    certificateUntil: notAfter,
+    isAuthority: network.isAuthority,
+    keyRotations: network.rotations,
+  }
+}

@@ -1,0 +1,116 @@
+/** The commands and options that people type, and how words become one of them. */
+import { UsageError } from '@mycelium/component'
+import { type Act, type NodeOptions, type Streams, untilEnd } from '@mycelium/component/cli'
+import { Command, CommanderError, Option } from 'commander'
+import { addAudit } from './commands/audit.ts'
+import { addCompletion } from './commands/completion.ts'
+import { addConfig } from './commands/config.ts'
+import { declaredCommands } from './commands/declared.ts'
+import { addInstall } from './commands/install.ts'
+import { addMembership } from './commands/membership.ts'
+import { addStatus } from './commands/status.ts'
+import { addSupportBundle } from './commands/support-bundle.ts'
+import { addToken } from './commands/token.ts'
+import { upOf } from './commands/up.ts'
+import { BUILT_IN, Composition, NODE } from './composition.ts'
+import { optionsLast } from './core/option-order.ts'
+import { messageOf, oneLine } from './failures.ts'
+import { version } from './version.ts'
+
+/** All commands, with what `act` makes of them. */
+export function createProgram(
+  streams: Streams,
+  act: Act,
+  composition: Composition = BUILT_IN,
+): Command {
+  const program = new Command('mycelium')
+    .description('Services and virtual machines that survive the death of their host.')
+    .version(version())
+    .addOption(
+      new Option('-o, --output <format>', 'form of the result')
+        .choices(['table', 'json', 'yaml'])
+        .default('table'),
+    )
+    .option('--verbose', 'show where an error came from')
+    .exitOverride()
+    .configureHelp({ showGlobalOptions: true })
+    .configureOutput({
+      writeOut: (text) => {
+        untilEnd() // notices whether it could be written
+        streams.stdout.write(text)
+      },
+      // The help that is shown in place of an error, and the error: `report` says it in one line.
+      writeErr: () => {},
+      outputError: () => {},
+    })
+  for (const add of [addMembership, addToken, upOf(composition), addStatus, addAudit, addConfig])
+    add(program, act)
+  for (const add of [addSupportBundle, addInstall, addCompletion]) add(program, act)
+  for (const { name, cli, commands } of composition.components.filter((one) => one !== NODE)) {
+    const add = cli ?? declaredCommands(commands)
+    try {
+      add(program, act)
+    } catch (cause) {
+      throw new UsageError(`the component ${name}: ${messageOf(cause)}`, { cause })
+    }
+  }
+  return program
+}
+
+/**
+ * Where the configuration is, if components of others may have a say in this command line. Other
+ * commands neither wait for them nor fail with them.
+ */
+export function foreignPlace(program: Command, args: readonly string[]): NodeOptions | undefined {
+  const { command, words } = optionsLast(args, program, valuedOptions(program))
+  if (!['', 'up', 'completion', 'internal'].includes(command)) return undefined
+  const parted = words.flatMap((word) => /^(--config-dir)=(.*)$/s.exec(word)?.slice(1) ?? word)
+  const configDir = parted.findLast((_, at) => parted[at - 1] === '--config-dir')
+  return configDir === undefined ? {} : { configDir }
+}
+
+/**
+ * Has the command carried out that `args` name, wherever its options stand.
+ *
+ * Rejects as the command does, `ERR_NODE_USAGE` if they make no sense.
+ *
+ * @param unloaded - why commands of others' components may be missing
+ */
+export async function parse(
+  program: Command,
+  args: readonly string[],
+  unloaded?: unknown,
+): Promise<void> {
+  const { command, words } = optionsLast(args, program, valuedOptions(program))
+  try {
+    await program.parseAsync(words, { from: 'user' })
+  } catch (error) {
+    if (!(error instanceof CommanderError)) throw error
+    if (error.exitCode === 0) return // help, version
+    const why = unloaded === undefined ? '' : `; ${oneLine(unloaded)}`
+    throw new UsageError(complaintOf(error, command) + why, { cause: error })
+  }
+}
+
+/** Of all commands: a name has a value everywhere or nowhere, whichever command it is of. */
+function valuedOptions(command: Command): ReadonlySet<string> {
+  const own = command.options.filter(({ required }) => required)
+  const names = own.flatMap(({ long, short }) => [long, short]).filter((name) => name != null)
+  return new Set([...names, ...command.commands.flatMap((one) => [...valuedOptions(one)])])
+}
+
+/** What commander says, in words of ours where its own do not help. */
+function complaintOf(error: CommanderError, command: string): string {
+  const text = oneLine(error)
+  switch (error.code) {
+    // It shows its help where a command is missing.
+    case 'commander.help':
+      return 'a command is missing; mycelium --help lists them'
+    case 'commander.unknownOption': {
+      const [, option = '', suggestion = ''] = /^unknown option ('.*')(.*)$/.exec(text) ?? []
+      return `${command === '' ? 'there is' : `${command} has`} no option ${option}${suggestion}`
+    }
+    default:
+      return text
+  }
+}

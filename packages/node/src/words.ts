@@ -1,0 +1,75 @@
+/** How the errors and events of the node itself are told to people. */
+import { basename, dirname, join } from 'node:path'
+import { codeOf, EXIT_CONFLICT, EXIT_NOT_READY, EXIT_USAGE, type Words } from '@mycelium/component'
+
+export const NODE_WORDS: Words = {
+  exitCodes: {
+    ERR_NODE_USAGE: EXIT_USAGE,
+    ERR_NODE_NOT_READY: EXIT_NOT_READY,
+    ERR_NODE_NOT_RUNNING: EXIT_NOT_READY,
+    ERR_NODE_SILENT: EXIT_NOT_READY,
+    ERR_NODE_NO_ANSWER: EXIT_NOT_READY,
+    ERR_NODE_ALREADY_RUNNING: EXIT_CONFLICT,
+    ERR_NODE_EXISTS: EXIT_CONFLICT,
+    ERR_NODE_CONFLICT: EXIT_CONFLICT,
+    // What was given is not what it should be, and nothing was tried.
+    ERR_IDENTITY_TOKEN: EXIT_USAGE,
+    ERR_IDENTITY_NODE_ID: EXIT_USAGE,
+    ERR_IDENTITY_PASSPHRASE_MISSING: EXIT_USAGE,
+    ERR_IDENTITY_PASSPHRASE_WRONG: EXIT_USAGE,
+    ERR_IDENTITY_BACKUP_FOREIGN: EXIT_USAGE,
+    ERR_IDENTITY_KEY_FOREIGN: EXIT_USAGE,
+    ERR_IDENTITY_NOT_MEMBER: EXIT_NOT_READY,
+    ERR_IDENTITY_THRESHOLD: EXIT_NOT_READY,
+    ERR_IDENTITY_UNSAFE_PATH: EXIT_NOT_READY,
+    ERR_FABRIC_LISTEN: EXIT_NOT_READY,
+    ERR_IDENTITY_MEMBER_ALREADY: EXIT_CONFLICT,
+    ERR_IDENTITY_TOKEN_FOREIGN: EXIT_CONFLICT,
+    ERR_IDENTITY_BACKUP_NOT_EMPTY: EXIT_CONFLICT,
+    ERR_IDENTITY_LOCKED: EXIT_CONFLICT,
+    // Of the system: errno(3).
+    EACCES: EXIT_NOT_READY,
+    EPERM: EXIT_NOT_READY,
+    EROFS: EXIT_NOT_READY,
+    EADDRNOTAVAIL: EXIT_NOT_READY,
+    EADDRINUSE: EXIT_CONFLICT,
+  },
+  remedyOf: (error) => {
+    const { path } = error
+    switch (codeOf(error)) {
+      case 'ERR_IDENTITY_DAMAGED':
+        return path && remedyOfIdentity(path)
+      case 'ERR_IDENTITY_AUDIT_DAMAGED':
+        return path && remedyOfAudit(dirname(path))
+      default:
+        return undefined
+    }
+  },
+  untold: ['fabric started', 'fabric stopped', 'node started', 'connection cut'],
+  sentences: {
+    bootstrap: ({ failures, message }) =>
+      Number(failures) > 0 ? `tries again: ${message}` : undefined,
+    'a damaged file is dropped': ({ why }) => `${why}. This node goes on without it`,
+    'the audit log is put aside': ({ why, aside }) =>
+      `${why}. It lies in ${aside} now, and a new one begins`,
+    'configuration ignored': ({ why }) => why,
+    'node stops': () => 'this node stops',
+    'peer up': ({ peer }) => `${peer} is connected`,
+    'peer down': ({ peer }) => `${peer} is not connected any more`,
+    'peer dropped': ({ peer, reason }) => `${peer} is kept out: ${reason}`,
+  },
+}
+
+function remedyOfIdentity(path: string): string {
+  const folder = dirname(path)
+  const restore =
+    `move ${folder} and ${join(dirname(folder), 'audit')} away while the node is stopped, then ` +
+    'mycelium identity restore FILE'
+  return basename(path) === 'network-key'
+    ? `${restore}; without a backup remove this file, which only a rotation of this key needs`
+    : `${restore}; without a backup mycelium join with a new token, as another node`
+}
+
+export function remedyOfAudit(folder: string): string {
+  return `move ${folder} away while the node is stopped, and a new log begins`
+}

@@ -1,0 +1,68 @@
+/** No server is reached from the networks that commands make: what they need is fetched before. */
+import { spawn } from 'node:child_process'
+import { once } from 'node:events'
+import { chmodSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { delimiter, join } from 'node:path'
+import { text } from 'node:stream/consumers'
+import { EXIT_NOT_READY } from '@mycelium/component'
+import { whyNotContained } from '@mycelium/drills/testing'
+import { afterAll, beforeAll, expect, it } from 'vitest'
+import { BUNDLE } from './bundle.ts'
+import { must } from './commands-kit.ts'
+
+/** Commands that make networks or guests of their own, and whether they need packages for them. */
+const COMMANDS: Readonly<Record<string, boolean>> = {
+  demo: true,
+  'drill network': false,
+  'drill state': false,
+  'drill majority': true,
+  'drill service': false,
+  'drill memory': true,
+  'drill failover': true,
+}
+
+let folder: string
+function tool(name: string, script: string): void {
+  writeFileSync(join(folder, name), `#!/bin/sh\n${script}\n`)
+  chmodSync(join(folder, name), 0o755)
+}
+beforeAll(() => {
+  folder = mkdtempSync(join(tmpdir(), 'fetched-first-'))
+  tool('apt-cache', 'echo "Depends: linux-image-1-x"')
+  tool('apt-get', 'case $* in *--version*) ;; *) echo "E: no way out" >&2; exit 100; esac')
+})
+afterAll(() => {
+  rmSync(folder, { recursive: true })
+})
+
+it('every drill says what it needs', async () => {
+  const [, words = ''] =
+    /^ *'drill'\) words='([^']*)'/m.exec(await must('completion', 'bash')) ?? []
+  const drills = words.split(' ').filter((word) => !word.startsWith('-'))
+  expect(['demo', ...drills.map((name) => `drill ${name}`)]).toEqual(Object.keys(COMMANDS))
+})
+
+const why = whyNotContained()
+
+it.skipIf(why !== '').each(Object.keys(COMMANDS).filter((command) => COMMANDS[command]))(
+  `%s without a cache or a server says so before it makes a network${why && ` (skipped: ${why})`}`,
+  async (command) => {
+    const child = spawn(process.execPath, [BUNDLE, ...command.split(' ')], {
+      stdio: ['ignore', 'pipe', 'pipe'],
+      env: {
+        ...process.env,
+        PATH: [folder, process.env['PATH']].join(delimiter),
+        XDG_CACHE_HOME: join(folder, command),
+      },
+    })
+    const [stdout, stderr, [code]] = await Promise.all([
+      text(child.stdout),
+      text(child.stderr),
+      once(child, 'exit') as Promise<[number | null]>,
+    ])
+    expect(stderr).toMatch(/^mycelium: no guest image: cannot download .*no way out.*\n$/)
+    expect(stdout).not.toContain('formed')
+    expect(code).toBe(EXIT_NOT_READY)
+  },
+)

@@ -1,0 +1,140 @@
+import { setTimeout } from 'node:timers/promises'
+import { EXIT_OK, nodeId } from '@mycelium/component'
+import {
+  type AddCommand,
+  addNodeOptions,
+  checkArgument,
+  type CommandContext,
+  inOneLine,
+  integer,
+  type NodeOptions,
+  pathsOf,
+  renderTable,
+} from '@mycelium/component/cli'
+import { carryOut, type CommandResult } from './commands.ts'
+
+/** Between the two looks that make a rate. */
+const RATE_MS = 1_000
+/** What a daemon has for its answer, beyond the time that it measures. */
+const ANSWER_MS = 60_000
+
+type Link = CommandResult<'links.list'>['links'][number]
+type FailedPath = CommandResult<'links.list'>['failed'][number]
+interface Rates extends Link {
+  readonly sentPerSecond: number
+  readonly receivedPerSecond: number
+}
+interface BenchOptions extends NodeOptions {
+  readonly seconds: number
+}
+
+/** Adds `mycelium links` and `mycelium bench net`. */
+export const addLinks: AddCommand = (program, act) => {
+  const links = program
+    .command('links')
+    .description('Lists the links to other nodes, with what goes over each in a second.')
+    .argument('[peer]', 'the id of a node, as nodes shows it; all')
+  addNodeOptions(links).action(
+    act(async (options: NodeOptions, context) => await showLinks(options, context, links.args[0])),
+  )
+  const bench = program.command('bench').description('Measures a running network.')
+  const net = bench
+    .command('net')
+    .description('Measures each link to a node and all together, beside a plain TCP connection.')
+    .argument('<peer>', 'the id of the node, as nodes shows it')
+    .option('--seconds <number>', 'for each measurement', integer(1, 10), 2)
+  addNodeOptions(net).action(
+    act(async (options: BenchOptions, context) => {
+      return await benchNet(options, context, net.args[0] ?? '')
+    }),
+  )
+}
+
+async function showLinks(
+  options: NodeOptions,
+  context: CommandContext,
+  node: string | undefined,
+): Promise<number> {
+  const { signal } = context
+  const init = { paths: pathsOf(options), signal }
+  const input = node === undefined ? {} : { node: checkArgument(node, nodeId) }
+  const before = await carryOut('links.list', input, init)
+  const start = performance.now()
+  if (before.links.length > 0) await setTimeout(RATE_MS, undefined, { signal })
+  const { links, failed, ...ports } = await carryOut('links.list', input, init)
+  const seconds = (performance.now() - start) / 1_000
+  const rates = links.map((link) => {
+    const last = before.links.find((other) => isSame(link, other))
+    return {
+      ...link,
+      sentPerSecond: Math.max(0, link.sentBytes - (last?.sentBytes ?? 0)) / seconds,
+      receivedPerSecond: Math.max(0, link.receivedBytes - (last?.receivedBytes ?? 0)) / seconds,
+    }
+  })
+  context.result('mycelium.links/1', { ...ports, links: rates, failed }, () => [
+    ...(rates.length === 0 ? [] : renderRates(rates)),
+    ...failed.map(renderFailed),
+    ...(rates.length + failed.length === 0
+      ? ['no channel is open: links come with what needs them']
+      : []),
+  ])
+  return EXIT_OK
+}
+
+function renderRates(rates: readonly Rates[]): readonly string[] {
+  return renderTable(
+    ['PEER', 'CHANNEL', 'FOR', 'LINK', 'HEALTH', 'RTT', 'LOSS', 'CARRIES', 'OUT', 'IN', 'SHARE'],
+    rates.map((link) => [
+      link.node,
+      String(link.channel),
+      inOneLine(link.purpose),
+      inOneLine(link.name),
+      link.health,
+      link.rttMs === undefined ? '' : `${link.rttMs.toFixed(1)} ms`,
+      `${(100 * link.loss).toFixed(1)} %`,
+      link.bytesPerSecond === undefined ? '' : renderRate(link.bytesPerSecond),
+      renderRate(link.sentPerSecond),
+      renderRate(link.receivedPerSecond),
+      `${Math.round(100 * link.share)} %`,
+    ]),
+  )
+}
+
+/** Ways that are tried again and again. */
+export function renderFailed({ node, purpose, name, failures, why }: FailedPath): string {
+  const times = failures === 1 ? 'once' : `${failures} times in a row`
+  const way = `${inOneLine(name)} to ${node} for ${inOneLine(purpose)}`
+  return `no link over ${way}: failed ${times}, the last time with: ${inOneLine(why)}`
+}
+
+function isSame(one: Link, other: Link): boolean {
+  return one.channel === other.channel && one.link === other.link
+}
+
+async function benchNet(
+  { seconds, ...options }: BenchOptions,
+  context: CommandContext,
+  node: string,
+): Promise<number> {
+  const silenceMs = ANSWER_MS + 20 * seconds * 1_000
+  const init = { paths: pathsOf(options), signal: context.signal, silenceMs }
+  const { rows } = await carryOut('bench.net', { node: checkArgument(node, nodeId), seconds }, init)
+  const plain = rows.find(({ kind }) => kind === 'tcp')?.bytesPerSecond
+  context.result('mycelium.bench.net/1', { rows }, () =>
+    renderTable(
+      ['OVER', 'NAME', 'RATE', 'BESIDE TCP', 'RTT'],
+      rows.map(({ kind, name, bytesPerSecond, rttMs }) => [
+        kind === 'tcp' ? 'plain TCP' : kind === 'all' ? 'all links' : 'one link',
+        inOneLine(name),
+        renderRate(bytesPerSecond),
+        plain === undefined ? '' : (bytesPerSecond / plain).toFixed(2),
+        rttMs === undefined ? '' : `${rttMs.toFixed(2)} ms`,
+      ]),
+    ),
+  )
+  return EXIT_OK
+}
+
+function renderRate(bytesPerSecond: number): string {
+  return `${((8 * bytesPerSecond) / 1e6).toFixed(1)} Mbit/s`
+}

@@ -1,0 +1,22 @@
+import { type Component, defineComponent, EXIT_NOT_READY } from '@mycelium/component'
+import { addLinks } from './cli.ts'
+import { LINKS_COMMANDS } from './commands.ts'
+import { LINKS_SETTINGS } from './settings.ts'
+
+/** Channels to other members, over all links that there are, in a node. */
+export const linksComponent: Component = defineComponent({
+  name: 'links',
+  // Others open channels to this node at any time.
+  starts: 'always',
+  settings: LINKS_SETTINGS,
+  commands: LINKS_COMMANDS,
+  cli: addLinks,
+  words: {
+    exitCodes: {
+      ERR_BULK_UNREACHABLE: EXIT_NOT_READY,
+      ERR_BULK_REFUSED: EXIT_NOT_READY,
+    },
+    untold: ['link lost'],
+  },
+  load: async () => (await import('./running.ts')).createLinks,
+})

@@ -1,0 +1,4 @@
+/** This package as a part of a node. It needs the optional peer dependencies. */
+export { LINKS_COMMANDS } from './commands.ts'
+export { linksComponent } from './component.ts'
+export type { NodeLinks } from './running.ts'

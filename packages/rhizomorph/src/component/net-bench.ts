@@ -1,0 +1,261 @@
+/**
+ * What `mycelium bench net` measures: a channel over each link and over all, beside one plain TCP
+ * connection. The other end takes whatever comes, and gives control messages back.
+ */
+import { once } from 'node:events'
+import { connect, createServer, type Server, type Socket } from 'node:net'
+import type { BulkChannel, BulkChannelProvider, NodeId, Random } from '@mycelium/interface'
+import type { LinkedChannel } from '../linked-channel.ts'
+import type { NodeChannels } from '../node-channels.ts'
+import { NetBenchError } from './errors.ts'
+
+const PURPOSE = 'bench/net'
+const MESSAGE_BYTES = 256 * 1024
+/** Questions and answers before the load, one after the other. */
+const ROUNDS = 21
+/** Before each measurement: connections begin slowly, and code that is new runs slowly. */
+const WARM_MS = 250
+/** How long links may take to come up. */
+const LINKS_MS = 2_000
+/** First byte of a control message. */
+const ECHO = 0
+const LISTEN = 1
+const COUNT = 2
+const NONCE_BYTES = 16
+/** A plain connection for a measurement is open for so long at most. */
+const PLAIN_MS_MAX = 15_000
+/** At a time, of all peers: each takes a port and the processor. */
+const PLAIN_MAX = 4
+
+export interface NetBenchRow {
+  /** `link`: one of them alone. `all`: a channel over all. `tcp`: a plain connection. */
+  readonly kind: 'link' | 'all' | 'tcp'
+  readonly name: string
+  readonly bytesPerSecond: number
+  /** Median of a question and its answer, before the load; of `tcp` that of its handshake. */
+  readonly roundTripMs: number
+}
+
+/** Takes part in measurements of others. */
+export class NetBenchServer implements AsyncDisposable {
+  readonly #channels: BulkChannelProvider
+  readonly #ends = new AbortController()
+  readonly #servers = new Set<Server>()
+
+  constructor(channels: BulkChannelProvider) {
+    this.#channels = channels
+  }
+
+  start(): void {
+    void this.#accept().catch(() => {}) // it was stopped
+  }
+
+  async #accept(): Promise<void> {
+    const { signal } = this.#ends
+    for await (const channel of this.#channels.accept(PURPOSE, { signal })) {
+      void this.#serve(channel).catch(() => {}) // the peer sees its channel end
+    }
+  }
+
+  async #serve(channel: BulkChannel): Promise<void> {
+    const plain: { count: number } = { count: 0 }
+    for await (const { priority, bytes } of channel.receive()) {
+      if (priority !== 'control') continue
+      if (bytes[0] === ECHO) await channel.send(Uint8Array.from(bytes), { priority })
+      else if (bytes[0] === LISTEN)
+        await channel.send(await this.#listen(bytes, plain), { priority })
+      else if (bytes[0] === COUNT) await channel.send(numberOf(plain.count), { priority })
+    }
+  }
+
+  /** Waits for one plain connection that begins with the nonce. @returns its port */
+  async #listen(request: Uint8Array, plain: { count: number }): Promise<Uint8Array> {
+    if (request.byteLength !== 1 + NONCE_BYTES || this.#servers.size >= PLAIN_MAX) {
+      return numberOf(0)
+    }
+    const nonce = Uint8Array.from(request.subarray(1))
+    plain.count = 0
+    const server = createServer((socket) => countPlain(socket, nonce, plain))
+    server.maxConnections = 1
+    this.#servers.add(server)
+    server.on('close', () => this.#servers.delete(server))
+    server.listen(0)
+    await once(server, 'listening')
+    const timer = setTimeout(() => server.close(), PLAIN_MS_MAX)
+    server.on('close', () => clearTimeout(timer))
+    server.once('connection', (socket) => {
+      setTimeout(() => socket.destroy(), PLAIN_MS_MAX).unref()
+      server.close()
+    })
+    const address = server.address()
+    return numberOf(typeof address === 'object' && address !== null ? address.port : 0)
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    this.#ends.abort(new Error('the node stops'))
+    for (const server of this.#servers) server.close()
+  }
+}
+
+/** Counts what comes behind the nonce; a connection without it is closed. */
+function countPlain(socket: Socket, nonce: Uint8Array, plain: { count: number }): void {
+  let head = Buffer.alloc(0)
+  socket.on('error', () => {}) // whatever becomes of it, the count says it
+  socket.on('data', (chunk: Buffer) => {
+    if (head.byteLength < NONCE_BYTES) {
+      const rest = NONCE_BYTES - head.byteLength
+      head = Buffer.concat([head, chunk.subarray(0, rest)])
+      plain.count += Math.max(0, chunk.byteLength - rest)
+      if (head.byteLength === NONCE_BYTES && !head.equals(nonce)) socket.destroy()
+    } else {
+      plain.count += chunk.byteLength
+    }
+  })
+}
+
+/**
+ * Measures for `seconds` each. Rejects as {@link BulkChannelProvider.open}, and
+ * `ERR_NODE_NET_BENCH`.
+ */
+export async function benchNet(
+  { channels, random }: { readonly channels: NodeChannels; readonly random: Random },
+  { node, seconds, signal }: { node: NodeId; seconds: number; signal: AbortSignal },
+): Promise<NetBenchRow[]> {
+  const rows: NetBenchRow[] = []
+  const all = await channels.open(node, PURPOSE, { signal })
+  let names: readonly string[]
+  try {
+    await untilLinksStay(all, signal)
+    names = all.links().map(({ name }) => name)
+    const asker = new Asker(all)
+    const plain = await measurePlain(all, asker, { random, seconds, signal })
+    if (plain !== undefined) rows.push({ kind: 'tcp', ...plain })
+    const name = `${names.length} ${names.length === 1 ? 'link' : 'links'}`
+    rows.push({ kind: 'all', name, ...(await measure(all, asker, seconds)) })
+  } finally {
+    await all.close({ signal })
+  }
+  for (const name of names) {
+    const channel = await channels.open(node, PURPOSE, { signal, link: name })
+    try {
+      rows.push({ kind: 'link', name, ...(await measure(channel, new Asker(channel), seconds)) })
+    } finally {
+      await channel.close({ signal })
+    }
+  }
+  return rows
+}
+
+/** Links come one after the other: until none came for a while. */
+async function untilLinksStay(channel: LinkedChannel, signal: AbortSignal): Promise<void> {
+  const end = performance.now() + LINKS_MS
+  let [count, since] = [channel.links().length, performance.now()]
+  while (performance.now() < Math.min(end, since + LINKS_MS / 4)) {
+    await new Promise((resolve) => {
+      setTimeout(resolve, 20)
+    })
+    signal.throwIfAborted()
+    const now = channel.links().length
+    if (now !== count) [count, since] = [now, performance.now()]
+  }
+}
+
+async function measure(
+  channel: BulkChannel,
+  asker: Asker,
+  seconds: number,
+): Promise<Pick<NetBenchRow, 'bytesPerSecond' | 'roundTripMs'>> {
+  await sendFor(channel, WARM_MS)
+  const times: number[] = []
+  for (let round = 0; round < ROUNDS; round++) {
+    const start = performance.now()
+    await asker.ask(Uint8Array.of(ECHO, round))
+    times.push(performance.now() - start)
+  }
+  times.sort((one, other) => one - other)
+  const bytesPerSecond = await sendFor(channel, seconds * 1_000)
+  return { bytesPerSecond, roundTripMs: times[ROUNDS >> 1] ?? NaN }
+}
+
+/** @returns bytes in a second, until the last one has arrived */
+async function sendFor(channel: BulkChannel, ms: number): Promise<number> {
+  const message = new Uint8Array(MESSAGE_BYTES)
+  const start = performance.now()
+  let sent = 0
+  while (performance.now() < start + ms) {
+    await channel.send(message, { onReleased: () => {} })
+    sent += message.byteLength
+  }
+  await channel.flush()
+  return (1_000 * sent) / (performance.now() - start)
+}
+
+/** One plain connection to where the first direct link goes; without one there is no way for it. */
+async function measurePlain(
+  channel: LinkedChannel,
+  asker: Asker,
+  init: { readonly random: Random; readonly seconds: number; readonly signal: AbortSignal },
+): Promise<Omit<NetBenchRow, 'kind'> | undefined> {
+  const address = channel
+    .links()
+    .map(({ name }) => /^\[?([^\]/]+)\]?:\d+$/.exec(name)?.[1])
+    .find((found) => found !== undefined)
+  if (address === undefined) return undefined
+  const nonce = init.random.bytes(NONCE_BYTES)
+  const port = asNumber(await asker.ask(Uint8Array.of(LISTEN, ...nonce)))
+  if (port === 0) throw new NetBenchError('the node takes no more measurements now')
+  const begunAt = performance.now()
+  const socket = connect({ host: address, port, noDelay: true, signal: init.signal })
+  const failed = once(socket, 'error').then(([error]) => {
+    throw new NetBenchError('the plain connection broke', { cause: error })
+  })
+  failed.catch(() => {}) // seen below, if it comes while somebody waits
+  await Promise.race([once(socket, 'connect'), failed])
+  // Its handshake is one round trip.
+  const roundTripMs = performance.now() - begunAt
+  socket.write(nonce)
+  const chunk = new Uint8Array(MESSAGE_BYTES)
+  /** @returns how many bytes have arrived since the beginning */
+  const writeFor = async (ms: number): Promise<number> => {
+    const end = performance.now() + ms
+    while (performance.now() < end) {
+      if (!socket.write(chunk)) await Promise.race([once(socket, 'drain'), failed])
+    }
+    return asNumber(await asker.ask(Uint8Array.of(COUNT)))
+  }
+  const before = await writeFor(WARM_MS)
+  const start = performance.now()
+  const arrived = (await writeFor(init.seconds * 1_000)) - before
+  const elapsed = (performance.now() - start) / 1_000
+  socket.destroy()
+  return { name: `${address}:${port}`, bytesPerSecond: arrived / elapsed, roundTripMs }
+}
+
+/** Answers to control messages, in their order. */
+class Asker {
+  readonly #channel: BulkChannel
+  readonly #answers: AsyncIterator<{ readonly bytes: Uint8Array }>
+
+  constructor(channel: BulkChannel) {
+    this.#channel = channel
+    this.#answers = channel.receive()
+  }
+
+  async ask(question: Uint8Array): Promise<Uint8Array> {
+    await this.#channel.send(question, { priority: 'control' })
+    const next = await this.#answers.next()
+    if (next.done === true) throw new NetBenchError('the node ended the measurement')
+    return Uint8Array.from(next.value.bytes)
+  }
+}
+
+function numberOf(value: number): Uint8Array {
+  const bytes = new Uint8Array(8)
+  new DataView(bytes.buffer).setFloat64(0, value)
+  return bytes
+}
+
+function asNumber(bytes: Uint8Array): number {
+  if (bytes.byteLength !== 8) throw new NetBenchError('the node answers something else')
+  return new DataView(bytes.buffer).getFloat64(0)
+}

@@ -1,0 +1,95 @@
+import { EXIT_OK, type Paths } from '@mycelium/component'
+import {
+  type AddCommand,
+  addNodeOptions,
+  type CommandContext,
+  inOneLine,
+  integer,
+  type NodeOptions,
+  pathsOf,
+} from '@mycelium/component/cli'
+import type { AbortOptions } from '@mycelium/interface'
+import { carryOut, type CommandOptions, type CommandResult } from '../commands.ts'
+import { NoSuchKeyError } from '../errors.ts'
+import { checkKey, textOf } from './key-text.ts'
+
+interface GetOptions extends NodeOptions {
+  readonly prefix?: true
+  readonly revision?: number
+  readonly stale?: true
+  readonly limit: number
+  readonly after?: string
+}
+
+/** Adds `mycelium kv get`. */
+export const addGet: AddCommand = (kv, act) => {
+  const get = kv
+    .command('get')
+    .description('Prints the value of a key, or the keys and values with a prefix.')
+    .argument('<key>')
+    .option('--prefix', 'all keys that begin so')
+    .option('--revision <number>', 'as it was then', integer(1, Number.MAX_SAFE_INTEGER))
+    .option('--stale', 'what this node knows, without asking whether it is the newest')
+    .option('--limit <count>', 'at most so many keys', integer(1, 10_000), 1_000)
+    .option('--after <key>', 'with --prefix: from the first key after this one')
+  addNodeOptions(get).action(
+    act((options: GetOptions, context) => showKeys(get.args[0] ?? '', options, context)),
+  )
+}
+
+async function showKeys(
+  name: string,
+  options: GetOptions,
+  context: CommandContext,
+): Promise<number> {
+  const isPrefix = options.prefix === true
+  const key = checkKey(name, { isPrefix })
+  const { limit, revision, after, stale: isStale = false } = options
+  const input = {
+    key,
+    isPrefix,
+    isStale,
+    limit,
+    ...(revision !== undefined && { revision: `${revision}` }),
+    ...(after !== undefined && { after: checkKey(after) }),
+  }
+  const init = { paths: pathsOf(options), signal: context.signal }
+  const found = await readPages(input, init)
+  const [item] = found.items
+  const last = found.items.at(-1)
+  if (!isPrefix && item === undefined) throw new NoSuchKeyError(inOneLine(key))
+  context.result('mycelium.kv.get/1', found, () => [
+    ...(isPrefix
+      ? found.items.map((one) => inOneLine(`${one.key} = ${textOf(one.value)}`))
+      : found.items.map((one) => textOf(one.value))),
+    ...(found.more && last ? [`... and more: --after ${inShell(last.key)}`] : []),
+  ])
+  return EXIT_OK
+}
+
+type GetInput = CommandOptions<'kv.get'> & { readonly limit: number }
+
+/** A page of the state has 1 MiB at most: as many as it takes, all of one revision. */
+async function readPages(
+  input: GetInput,
+  init: { readonly paths: Paths } & AbortOptions,
+): Promise<CommandResult<'kv.get'>> {
+  const first = await carryOut('kv.get', input, init)
+  const { revision } = first
+  const items = [...first.items]
+  let { more } = first
+  for (;;) {
+    const after = items.at(-1)?.key
+    const limit = input.limit - items.length
+    if (!more || limit === 0 || after === undefined) return { items, more, revision }
+    const page = await carryOut('kv.get', { ...input, revision, limit, after }, init)
+    items.push(...page.items)
+    ;({ more } = page)
+  }
+}
+
+/** To be typed again: others choose keys, so none may say anything to a shell. */
+function inShell(key: string): string {
+  const text = inOneLine(key)
+  return /^[\w./:@%+,-]+$/.test(text) ? text : `'${text.replaceAll("'", String.raw`'\''`)}'`
+}

@@ -1,0 +1,295 @@
+import { examine, EXIT_FAILED, EXIT_OK, UsageError } from '@mycelium/component'
+import {
+  type AddCommand,
+  addNodeOptions,
+  addPlaceOptions,
+  type CommandContext,
+  inOneLine,
+  integer,
+  type NodeOptions,
+  pathsOf,
+  readBounded,
+  writeNewFile,
+} from '@mycelium/component/cli'
+import { decodeText } from '@mycelium/component/core'
+import { type Command, Option } from 'commander'
+import * as z from 'zod'
+import { carryOut, type CommandOptions, type CommandResult } from '../commands.ts'
+import {
+  checkArguments,
+  checkKey,
+  isKey,
+  isPrefix,
+  KEY_RULE,
+  PREFIX_RULE,
+  textOf,
+} from './key-text.ts'
+import { addGet } from './kv-get.ts'
+
+/** A value, with what is around it, must fit into a request to the admin socket. */
+export const VALUE_BYTES_MAX = 700_000
+
+/** Several times what a state and its history take; in base64 it still is one string. */
+export const BACKUP_BYTES_MAX: number = 256 * 2 ** 20
+
+interface PutOptions extends NodeOptions {
+  readonly file?: string
+}
+
+interface DeleteOptions extends NodeOptions {
+  readonly prefix?: true
+}
+
+interface WatchOptions extends NodeOptions {
+  readonly from?: number
+}
+
+interface TxnOptions extends NodeOptions {
+  readonly file: string
+}
+
+interface RestoreOptions extends NodeOptions {
+  readonly fromDisk?: true
+  readonly yes?: true
+}
+
+/** Adds `mycelium kv get|put|del|watch|txn|backup|restore`. */
+export const addKv: AddCommand = (program, act) => {
+  const kv = program.command('kv').description('Keys of the state that the network shares.')
+  kv.hook('preAction', (_, command) => {
+    checkArguments(command)
+  })
+  addGet(kv, act)
+  const put = kv
+    .command('put')
+    .description('Sets the value of a key.')
+    .argument('<key>')
+    .argument('[value]')
+    .option('--file <file>', 'where the value stands; - for standard input')
+  addNodeOptions(put).action(act((options: PutOptions, context) => putKey(put, options, context)))
+  const del = kv
+    .command('del')
+    .description('Deletes a key, or all keys with a prefix.')
+    .argument('<key>')
+    .option('--prefix', 'all keys that begin so')
+  addNodeOptions(del).action(
+    act((options: DeleteOptions, context) => deleteKeys(del, options, context)),
+  )
+  const watch = kv
+    .command('watch')
+    .description('Prints changes of the keys with a prefix, until Ctrl-C.')
+    .argument('[prefix]', 'all keys if it is missing', '')
+    .option('--from <revision>', 'also what was since then', integer(1, Number.MAX_SAFE_INTEGER))
+  addNodeOptions(watch).action(
+    act((options: WatchOptions, context) => watchKeys(watch, options, context)),
+  )
+  addNodeOptions(
+    kv
+      .command('txn')
+      .description('Compares and changes several keys, all or none.')
+      .requiredOption('--file <file>', 'what, as JSON; - for standard input'),
+  ).action(act(transact))
+  addBackup(kv, act)
+}
+
+const addBackup: AddCommand = (kv, act) => {
+  const backup = kv
+    .command('backup')
+    .description('Writes the whole state to a file.')
+    .argument('<file>', 'must not exist yet')
+  addNodeOptions(backup).action(
+    act(async (options: NodeOptions, context) => {
+      const [file = ''] = backup.args
+      // Elsewhere it is a standard stream: nobody wants a file of that name.
+      if (file === '-') throw new UsageError('a backup goes into a file: give its name')
+      let revision = ''
+      await writeNewFile(file, async () => {
+        const init = { paths: pathsOf(options), signal: context.signal }
+        const packed = await carryOut('kv.backup', {}, init)
+        ;({ revision } = packed)
+        return Buffer.from(packed.backup, 'base64')
+      })
+      context.result('mycelium.kv.backup/1', { file, revision }, () => [
+        `${file} holds the state as of revision ${revision}`,
+      ])
+      return EXIT_OK
+    }),
+  )
+  const restore = kv
+    .command('restore')
+    .description('Begins the state anew on this node, when most of its keepers are lost for good.')
+    .argument('[file]', 'a backup')
+    .addOption(new Option('--from-disk', 'with what this node has itself, instead of a backup'))
+    .option('--yes', 'the others are lost: what they had that this state lacks is to be forgotten')
+  addPlaceOptions(restore).action(
+    act((options: RestoreOptions, context) => restoreState(restore, options, context)),
+  )
+}
+
+async function restoreState(
+  command: Command,
+  options: RestoreOptions,
+  context: CommandContext,
+): Promise<number> {
+  const [file] = command.args
+  if ((file === undefined) === (options.fromDisk === undefined)) {
+    throw new UsageError('give either the file of a backup or --from-disk')
+  }
+  if (!options.yes) {
+    throw new UsageError(
+      'a restored state takes the place of the one that there is, everywhere, and what it lacks ' +
+        'is forgotten: only when most keepers are lost for good; if so, give --yes',
+    )
+  }
+  const what = { what: 'the backup', bytesMax: BACKUP_BYTES_MAX }
+  const backup = file && (await readBounded({ file, ...what })).toString('base64')
+  const input = backup === undefined ? {} : { backup }
+  const init = { paths: pathsOf(options), signal: context.signal, offline: context.offline }
+  const result = await carryOut('kv.restore', input, init)
+  context.result('mycelium.kv.restore/1', result, () => [
+    `this node keeps the state as of revision ${result.revision}, as group ${result.group}: ` +
+      context.typed('start it (mycelium up); the others join it when they meet it'),
+  ])
+  return EXIT_OK
+}
+
+async function putKey(
+  command: Command,
+  options: PutOptions,
+  context: CommandContext,
+): Promise<number> {
+  const [name = '', text] = command.args
+  const { file } = options
+  if ((text === undefined) === (file === undefined)) {
+    throw new UsageError('give either a value or --file FILE')
+  }
+  const key = checkKey(name)
+  const bytes =
+    file === undefined
+      ? Buffer.from(text ?? '')
+      : await readBounded({ file, what: 'the value', bytesMax: VALUE_BYTES_MAX })
+  if (bytes.length > VALUE_BYTES_MAX) {
+    throw new UsageError(`the value has at most ${VALUE_BYTES_MAX} bytes here`)
+  }
+  const value = bytes.toString('base64')
+  return await change({ success: [{ type: 'put', key, value }] }, options, context)
+}
+
+async function deleteKeys(
+  command: Command,
+  options: DeleteOptions,
+  context: CommandContext,
+): Promise<number> {
+  const isPrefix = options.prefix === true
+  const text = checkKey(command.args[0] ?? '', { isPrefix })
+  const range = isPrefix ? { prefix: text } : { key: text }
+  return await change({ success: [{ type: 'delete', ...range }] }, options, context)
+}
+
+async function change(
+  input: CommandOptions<'kv.txn'>,
+  options: NodeOptions,
+  context: CommandContext,
+): Promise<number> {
+  const init = { paths: pathsOf(options), signal: context.signal }
+  const result = await carryOut('kv.txn', input, init)
+  context.result('mycelium.kv.txn/1', result, () => [
+    result.succeeded ? `revision ${result.revision}` : 'the comparison failed',
+  ])
+  return result.succeeded ? EXIT_OK : EXIT_FAILED
+}
+
+const key = z.string().refine(isKey, KEY_RULE)
+const value = z.string().refine((text) => text.isWellFormed(), 'must be text; see valueBase64')
+const valueBase64 = z.base64('must be base64, padded')
+
+const ACTION = z.union(
+  [
+    z.strictObject({ put: key, value }),
+    z.strictObject({ put: key, valueBase64 }),
+    z.strictObject({ delete: key }),
+    z.strictObject({ deletePrefix: z.string().refine(isPrefix, PREFIX_RULE) }),
+  ],
+  'must have put with value or valueBase64, or delete, or deletePrefix, and nothing else',
+)
+
+const COMPARE = z.union(
+  [
+    z.strictObject({ key, value }),
+    z.strictObject({ key, valueBase64 }),
+    z.strictObject({ key, modRevision: z.int().min(0) }),
+  ],
+  'must have key with value, valueBase64 or modRevision (a whole number), and nothing else',
+)
+
+/** What `kv txn` reads: texts, for people. */
+const TXN = z.strictObject({
+  compare: z.array(COMPARE).default([]),
+  success: z.array(ACTION, 'must be a list of changes'),
+  failure: z.array(ACTION, 'must be a list of changes').default([]),
+})
+
+async function transact(options: TxnOptions, context: CommandContext): Promise<number> {
+  const { file } = options
+  const name = file === '-' ? 'standard input' : file
+  const what = { what: 'a transaction', bytesMax: VALUE_BYTES_MAX }
+  const bytes = await readBounded({ file, ...what })
+  let given: unknown
+  try {
+    // Fatal: what is put in place of bytes that are no text would be written in their place.
+    given = JSON.parse(decodeText(bytes, { fatal: true }))
+  } catch (cause) {
+    throw new UsageError(`${name} is not JSON: ${(cause as Error).message}`, { cause })
+  }
+  const { data, complaint } = examine(TXN, given)
+  if (complaint !== undefined) throw new UsageError(`${name}: ${complaint}`)
+  const input = {
+    compare: data.compare.map((one) =>
+      'modRevision' in one
+        ? { key: one.key, modRevision: `${one.modRevision}` }
+        : { key: one.key, value: encoded(one) },
+    ),
+    success: data.success.map(mutationOf),
+    failure: data.failure.map(mutationOf),
+  }
+  return await change(input, options, context)
+}
+
+type TxnAction = z.output<typeof ACTION>
+
+function mutationOf(action: TxnAction): CommandOptions<'kv.txn'>['success'][number] {
+  if ('put' in action) return { type: 'put', key: action.put, value: encoded(action) }
+  if ('delete' in action) return { type: 'delete', key: action.delete }
+  return { type: 'delete', prefix: action.deletePrefix }
+}
+
+function encoded(given: { readonly value: string } | { readonly valueBase64: string }): string {
+  return 'value' in given ? Buffer.from(given.value).toString('base64') : given.valueBase64
+}
+
+type WatchResult = CommandResult<'kv.watch'>
+
+async function watchKeys(
+  command: Command,
+  options: WatchOptions,
+  context: CommandContext,
+): Promise<number> {
+  const prefix = checkKey(command.args[0] ?? '', { isPrefix: true })
+  const { signal } = context
+  const init = { paths: pathsOf(options), signal }
+  let from = options.from === undefined ? undefined : `${options.from}`
+  while (!signal.aborted) {
+    const input = { prefix, ...(from !== undefined && { from }) }
+    const { changes, next }: WatchResult = await carryOut('kv.watch', input, init)
+    from = next
+    for (const one of changes) {
+      const { revision, key, current } = one
+      context.result('mycelium.kv.watch/1', one, () => [
+        current === undefined
+          ? `${revision}  deleted ${inOneLine(key)}`
+          : `${revision}  ${inOneLine(`${key} = ${textOf(current.value)}`)}`,
+      ])
+    }
+  }
+  return EXIT_OK
+}

@@ -1,0 +1,89 @@
+import { clientOf, EXIT_OK, NODE_COMMANDS } from '@mycelium/component'
+import {
+  type AddCommand,
+  addDefaultCommand,
+  addNodeOptions,
+  type CommandContext,
+  inOneLine,
+  type NodeOptions,
+  pathsOf,
+  renderTable,
+} from '@mycelium/component/cli'
+import { carryOut } from '../commands.ts'
+
+const CHANGES = {
+  add: 'Lets a node keep the state again, and vote if it is needed.',
+  promote: 'Prefers a node as voter.',
+  demote: 'Lets a node keep the state, but not vote.',
+  remove: 'Ends that a node keeps the state; it stays a member of the network.',
+} as const
+
+/** Adds `mycelium members` and `mycelium lease list`. */
+export const addMembers: AddCommand = (program, act) => {
+  const members = program.command('members').description('Who keeps the shared state.')
+  addNodeOptions(
+    addDefaultCommand(members, 'list').description('Lists the nodes that keep the shared state.'),
+  ).action(act(showMembers))
+  for (const [change, description] of Object.entries(CHANGES)) {
+    const command = members
+      .command(change)
+      .description(description)
+      .argument('<node>', 'its id, as nodes shows it')
+    addNodeOptions(command).action(
+      act(async (options: NodeOptions, context) => {
+        const [node = ''] = command.args
+        const input = { change: change as keyof typeof CHANGES, node }
+        const init = { paths: pathsOf(options), signal: context.signal }
+        const { members: known } = await clientOf(NODE_COMMANDS)('nodes', {}, init)
+        await carryOut('members.change', input, init)
+        // Not refused: it may be a node that this one has not met.
+        const wasKnown = known.some((member) => member.node === node)
+        context.result('mycelium.members.change/1', { ...input, wasKnown }, () => [
+          wasKnown
+            ? 'noted; members shows when it is done'
+            : `noted; no member ${node} is known here: look at its id again`,
+        ])
+        return EXIT_OK
+      }),
+    )
+  }
+  const lease = program.command('lease').description('Leases: who may act, one at a time.')
+  addNodeOptions(lease.command('list').description('Lists the fencing leases.')).action(
+    act(showLeases),
+  )
+}
+
+async function showMembers(options: NodeOptions, context: CommandContext): Promise<number> {
+  const { signal } = context
+  const result = await carryOut('members.list', {}, { paths: pathsOf(options), signal })
+  context.result('mycelium.members/1', result, () =>
+    renderTable(
+      ['NODE', 'ROLE', 'STATE', 'BEHIND'],
+      result.members.map(({ node, role, isActive, lag }) => [
+        node,
+        role,
+        isActive === undefined ? '' : isActive ? 'active' : 'silent',
+        lag === undefined ? '' : String(lag),
+      ]),
+    ),
+  )
+  return EXIT_OK
+}
+
+async function showLeases(options: NodeOptions, context: CommandContext): Promise<number> {
+  const { signal } = context
+  const { leases } = await carryOut('lease.list', {}, { paths: pathsOf(options), signal })
+  context.result('mycelium.lease.list/1', { leases }, () =>
+    renderTable(
+      ['NAME', 'EPOCH', 'HOLDER', 'TTL', 'VERSION'],
+      leases.map(({ name, epoch, holder, ttlMs, version }) => [
+        inOneLine(name),
+        epoch,
+        inOneLine(holder ?? 'free'),
+        `${ttlMs} ms`,
+        version,
+      ]),
+    ),
+  )
+  return EXIT_OK
+}

@@ -1,0 +1,178 @@
+import {
+  base64,
+  type Client,
+  clientOf,
+  type CommandSpecs,
+  type InputOf,
+  nodeId,
+  nothing,
+  type OptionsOf,
+  type ResultOf,
+} from '@mycelium/component'
+import * as z from 'zod'
+
+/** Where a node stands with the state that all share. */
+export const primaryStatus = z.object({
+  phase: z.enum(['client', 'searching', 'waiting', 'member', 'removed', 'failed']),
+  group: z.string().optional(),
+  leader: nodeId.optional(),
+  isLeader: z.boolean(),
+  voters: z.int(),
+  learners: z.int(),
+  /** Decimal digits. */
+  revision: z.string().optional(),
+  /** In words, for people. */
+  message: z.string(),
+})
+
+/** What the state adds to the status of a node. */
+export interface StateStatus {
+  readonly primary: z.output<typeof primaryStatus>
+}
+
+const keyText = z.string().refine((text) => {
+  const bytes = Buffer.byteLength(text)
+  return bytes >= 1 && bytes <= 1_000 && text.isWellFormed()
+}, 'must be text of 1 to 1,000 bytes')
+const digits = z.string().regex(/^(0|[1-9][0-9]{0,18})$/, 'must be a number')
+
+/** A key of users, without the place under which it stands in the state. */
+const keyValue = z.object({
+  key: z.string(),
+  /** Base64. */
+  value: z.string(),
+  createRevision: digits,
+  modRevision: digits,
+})
+
+const compare = z.union([
+  z.strictObject({ key: keyText, modRevision: digits }),
+  z.strictObject({ key: keyText, value: base64 }),
+])
+const mutation = z.union([
+  z.strictObject({ type: z.literal('put'), key: keyText, value: base64 }),
+  z.strictObject({ type: z.literal('delete'), key: keyText }),
+  z.strictObject({ type: z.literal('delete'), prefix: z.string().max(1_000) }),
+])
+
+/** What a node can be asked about the shared state. */
+export const STATE_COMMANDS = {
+  'kv.get': {
+    summary: 'Reads one key of the shared state, or all with a prefix.',
+    authority: 'read',
+    where: 'daemon',
+    input: z.object({
+      key: z.string().max(1_000),
+      isPrefix: z.boolean().default(false),
+      revision: digits.optional(),
+      isStale: z.boolean().default(false),
+      limit: z.int().min(1).max(10_000).default(1_000),
+      /** With a prefix: from the first key after this one. */
+      after: keyText.optional(),
+    }),
+    /** `more`: after the last of `items`, which are fewer than `limit` if they are large. */
+    output: z.object({ items: z.array(keyValue), more: z.boolean(), revision: digits }),
+  },
+  'kv.txn': {
+    summary: 'Compares and changes keys of the shared state, all or none.',
+    authority: 'operate',
+    where: 'daemon',
+    input: z.object({
+      compare: z.array(compare).max(128).default([]),
+      success: z.array(mutation).max(128),
+      failure: z.array(mutation).max(128).default([]),
+    }),
+    output: z.object({ succeeded: z.boolean(), revision: digits }),
+  },
+  'kv.watch': {
+    summary: 'Waits for changes of keys with a prefix.',
+    authority: 'read',
+    where: 'daemon',
+    // Up to 30 s of waiting, after a read.
+    silenceMs: 60_000,
+    input: z.object({
+      prefix: z.string().max(1_000),
+      /** Absent: from now on. */
+      from: digits.optional(),
+      waitSeconds: z.int().min(0).max(30).default(20),
+    }),
+    /** `next`: from where to ask again. */
+    output: z.object({
+      changes: z.array(
+        z.object({ revision: digits, key: z.string(), current: keyValue.optional() }),
+      ),
+      next: digits,
+    }),
+  },
+  'kv.backup': {
+    summary: 'Packs the shared state.',
+    authority: 'admin',
+    where: 'daemon',
+    // It is packed as a whole before its first byte goes out.
+    silenceMs: 300_000,
+    input: nothing,
+    /** Base64. */
+    output: z.object({ backup: z.string(), revision: digits }),
+  },
+  'kv.restore': {
+    summary: 'Begins the shared state anew, after the loss of a majority for good.',
+    authority: 'admin',
+    where: 'offline',
+    isAudited: true,
+    /** Base64. Absent: with what this node has. */
+    input: z.object({ backup: z.string().optional() }),
+    output: z.object({ group: z.string(), revision: digits }),
+  },
+  'members.list': {
+    summary: 'Lists the nodes that keep the shared state.',
+    authority: 'read',
+    where: 'daemon',
+    input: nothing,
+    output: z.object({
+      group: z.string(),
+      leader: nodeId.optional(),
+      votersWanted: z.int(),
+      members: z.array(
+        z.object({
+          node: nodeId,
+          raftId: z.string(),
+          role: z.enum(['leader', 'voter', 'learner']),
+          isActive: z.boolean().optional(),
+          lag: z.int().optional(),
+        }),
+      ),
+    }),
+  },
+  'members.change': {
+    summary: 'Says what a node is to be among those that keep the shared state.',
+    authority: 'admin',
+    where: 'daemon',
+    isAudited: true,
+    input: z.object({ change: z.enum(['add', 'promote', 'demote', 'remove']), node: nodeId }),
+    output: nothing,
+  },
+  'lease.list': {
+    summary: 'Lists the fencing leases.',
+    authority: 'read',
+    where: 'daemon',
+    input: nothing,
+    output: z.object({
+      leases: z.array(
+        z.object({
+          name: z.string(),
+          epoch: digits,
+          holder: z.string().optional(),
+          ttlMs: z.int(),
+          version: digits,
+        }),
+      ),
+    }),
+  },
+} as const satisfies CommandSpecs
+
+type Commands = typeof STATE_COMMANDS
+export type CommandInput<Name extends keyof Commands> = InputOf<Commands[Name]>
+export type CommandResult<Name extends keyof Commands> = ResultOf<Commands[Name]>
+
+export const carryOut: Client<Commands> = clientOf(STATE_COMMANDS)
+export type CommandOptions<Name extends keyof Commands> = OptionsOf<Commands[Name]>

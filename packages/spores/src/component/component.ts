@@ -1,0 +1,29 @@
+import { type Component, defineComponent } from '@mycelium/component'
+import { addKv } from './cli/kv.ts'
+import { addMembers } from './cli/members.ts'
+import { primaryStatus, STATE_COMMANDS, type StateStatus } from './commands.ts'
+import { STATE_SETTINGS } from './settings.ts'
+import { STATE_WORDS } from './words.ts'
+
+/** The shared state, its leases and the directory of services, in a node. */
+export const stateComponent: Component = defineComponent({
+  name: 'state',
+  starts: 'always',
+  settings: { shape: STATE_SETTINGS },
+  commands: STATE_COMMANDS,
+  cli: (program, act) => {
+    addKv(program, act)
+    addMembers(program, act)
+  },
+  status: {
+    fields: { primary: primaryStatus },
+    lines: ({ primary }: StateStatus) => [
+      ['state', `${primary.message}${primary.isLeader ? ', leads' : ''}`],
+    ],
+  },
+  words: STATE_WORDS,
+  dev: () =>
+    Promise.resolve({ steps: [['mycelium kv put greeting hello', 'a key of the shared state']] }),
+  load: async () => (await import('./running.ts')).createState,
+  loadOffline: async () => (await import('./offline.ts')).OFFLINE_STATE,
+})

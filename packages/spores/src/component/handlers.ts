@@ -1,0 +1,154 @@
+/** Commands about the shared state, carried out by the Primary Spore of a daemon. */
+import { type Handlers, NotReadyError, UsageError } from '@mycelium/component'
+import {
+  type KeyRange,
+  keyRangeAfter,
+  type KeyValue,
+  type Mutation,
+  type NodeId,
+  type Revision,
+} from '@mycelium/interface'
+import { decodeLeaseEntry } from '@mycelium/lease/core'
+import { packBackup } from '../backup.ts'
+import { KV_PREFIX, LEASES_PREFIX } from '../constants.ts'
+import { type CommandInput, type CommandResult, STATE_COMMANDS } from './commands.ts'
+import type { PrimaryPart } from './primary-part.ts'
+import { askState } from './state-trouble.ts'
+
+export function stateHandlers(part: PrimaryPart): Handlers<typeof STATE_COMMANDS> {
+  const { primary } = part
+  return {
+    'kv.get': (input) => askState(primary, () => kvGet(part, input)),
+    'kv.txn': (input) => askState(primary, () => kvTxn(part, input)),
+    'kv.watch': (input) => askState(primary, () => kvWatch(part, input)),
+    'kv.backup': () => askState(primary, () => kvBackup(part)),
+    'members.list': () => askState(primary, () => membersList(part)),
+    'members.change': async ({ change: type, node }) => {
+      await askState(primary, () => primary.changeMembers({ type, node: node as NodeId }))
+      return {}
+    },
+    'lease.list': () => askState(primary, () => leaseList(part)),
+  }
+}
+
+/** Before anybody sees a key: users have a place of their own in the state. */
+const shown = (key: string): string => key.slice(KV_PREFIX.length)
+
+function itemOf({ key, value, createRevision, modRevision }: KeyValue) {
+  return {
+    key: shown(key),
+    value: Buffer.from(value).toString('base64'),
+    createRevision: String(createRevision),
+    modRevision: String(modRevision),
+  }
+}
+
+async function kvGet(
+  { primary }: PrimaryPart,
+  { key, isPrefix, revision, isStale, limit, after }: CommandInput<'kv.get'>,
+): Promise<CommandResult<'kv.get'>> {
+  if (after !== undefined && !(isPrefix && after.startsWith(key))) {
+    throw new UsageError('keys after another are only listed by a prefix that both have')
+  }
+  const all: KeyRange = isPrefix ? { prefix: KV_PREFIX + key } : { key: KV_PREFIX + key }
+  const range = after === undefined ? all : keyRangeAfter(all, KV_PREFIX + after)
+  const found = await primary.state.range(range, {
+    limit,
+    consistency: isStale ? 'stale' : 'linearizable',
+    ...(revision !== undefined && { revision: BigInt(revision) }),
+  })
+  return {
+    items: found.items.map(itemOf),
+    more: found.more,
+    revision: String(found.revision),
+  }
+}
+
+type Mutations = CommandInput<'kv.txn'>['success']
+
+async function kvTxn(
+  { primary }: PrimaryPart,
+  { compare, success, failure }: CommandInput<'kv.txn'>,
+): Promise<CommandResult<'kv.txn'>> {
+  const mutations = (given: Mutations): Mutation[] =>
+    given.map((one) => {
+      if (one.type === 'put') {
+        return { type: 'put', key: KV_PREFIX + one.key, value: Buffer.from(one.value, 'base64') }
+      }
+      const range = 'key' in one ? { key: KV_PREFIX + one.key } : { prefix: KV_PREFIX + one.prefix }
+      return { type: 'delete', range }
+    })
+  const { succeeded, revision } = await primary.state.transact({
+    compare: compare.map((one) => {
+      const key = KV_PREFIX + one.key
+      if ('modRevision' in one) return { key, modRevision: BigInt(one.modRevision) }
+      return { key, value: Buffer.from(one.value, 'base64') }
+    }),
+    success: mutations(success),
+    failure: mutations(failure),
+  })
+  return { succeeded, revision: String(revision) }
+}
+
+/** One answer of a long poll. */
+async function kvWatch(
+  { primary }: PrimaryPart,
+  { prefix, from, waitSeconds }: CommandInput<'kv.watch'>,
+): Promise<CommandResult<'kv.watch'>> {
+  const range = { prefix: KV_PREFIX + prefix }
+  const begin: Revision =
+    from === undefined
+      ? (await primary.state.range(range, { limit: 1 })).revision + 1n
+      : BigInt(from)
+  let next = begin
+  const signal = AbortSignal.timeout(waitSeconds * 1_000)
+  const watch = primary.state.watch(range, { from: begin, signal })
+  try {
+    for await (const { revision, changes } of watch) {
+      next = revision + 1n
+      if (changes.length === 0) continue
+      return {
+        changes: changes.map(({ key, current }) => ({
+          revision: String(revision),
+          key: shown(key),
+          ...(current && { current: itemOf(current) }),
+        })),
+        next: String(next),
+      }
+    }
+  } catch (error) {
+    if (!signal.aborted) throw error
+  }
+  return { changes: [], next: String(next) }
+}
+
+async function kvBackup(part: PrimaryPart): Promise<CommandResult<'kv.backup'>> {
+  const { primary, network } = part
+  const state = await primary.capture()
+  const { group, view } = primary.status()
+  if (group === undefined || view === undefined) throw new NotReadyError('no state is here')
+  const revision = String(view.revision)
+  const head = { network, group, revision, at: Date.now() }
+  return { backup: Buffer.concat([...packBackup(head, state)]).toString('base64'), revision }
+}
+
+async function membersList({ primary }: PrimaryPart): Promise<CommandResult<'members.list'>> {
+  const { group, leader, votersWanted, members } = await primary.members()
+  return { group, ...(leader && { leader }), votersWanted, members: [...members] }
+}
+
+export async function leaseList({ primary }: PrimaryPart): Promise<CommandResult<'lease.list'>> {
+  const leases: CommandResult<'lease.list'>['leases'] = []
+  let range: KeyRange = { prefix: LEASES_PREFIX }
+  for (;;) {
+    const page = await primary.state.range(range)
+    for (const { value } of page.items) {
+      const { name, epoch, holder, ttlMs, version } = decodeLeaseEntry(value)
+      const held = holder === undefined ? {} : { holder }
+      leases.push({ name, epoch: String(epoch), ...held, ttlMs, version: String(version) })
+    }
+    const last = page.items.at(-1)
+    if (!page.more || last === undefined) return { leases }
+    range = keyRangeAfter(range, last.key)
+  }
+}

@@ -1,0 +1,10 @@
+/** This package as a part of a node. It needs the optional peer dependencies. */
+export { KEY_BYTES_MAX } from './cli/key-text.ts'
+export { BACKUP_BYTES_MAX, VALUE_BYTES_MAX } from './cli/kv.ts'
+export { primaryStatus, STATE_COMMANDS, type StateStatus } from './commands.ts'
+export { stateComponent } from './component.ts'
+export { LEASE_MESSAGE_BYTES_MAX } from './constants.ts'
+export { LeaseDoor } from './lease-door.ts'
+export { primaryFolder } from './primary-folder.ts'
+export type { PrimaryState } from './running.ts'
+export { explained } from './state-trouble.ts'

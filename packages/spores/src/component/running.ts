@@ -1,0 +1,93 @@
+import type { Check, NodeContext, RunningComponent, SharedState } from '@mycelium/component'
+import type { NetworkId } from '@mycelium/identity'
+import type { Primary, PrimaryStatus } from '../primary.ts'
+import { type CommandResult, STATE_COMMANDS, type StateStatus } from './commands.ts'
+import { leaseList, stateHandlers } from './handlers.ts'
+import { LeaseDoor } from './lease-door.ts'
+import { PrimaryPart } from './primary-part.ts'
+import { ServiceDirectory } from './service-directory.ts'
+import type { StateConfig } from './settings.ts'
+import { askState, failureInWords } from './state-trouble.ts'
+
+/** Comes with `needs: ['state']`: the contract, and what is particular to the Primary Spore. */
+export interface PrimaryState extends SharedState {
+  readonly primary: Primary
+  readonly network: NetworkId
+  readonly leaseDoor: Pick<LeaseDoor, 'serve'>
+  readonly listLeases: () => Promise<CommandResult<'lease.list'>>
+  /** What `ask` rejects with for want of a majority says so, and what to do about it. */
+  readonly askState: <Result>(ask: () => Promise<Result>) => Promise<Result>
+}
+
+export function createState(
+  context: NodeContext,
+  config: StateConfig,
+): RunningComponent<typeof STATE_COMMANDS> {
+  const part = new PrimaryPart(context, config)
+  const { primary, network, leaseDoor } = part
+  const directory = new ServiceDirectory({ ...context, registry: () => part.registry })
+  return {
+    start: () => part.start(),
+    handlers: stateHandlers(part),
+    provides: {
+      state: primary.state,
+      leases: primary.leases,
+      directory,
+      primary,
+      network,
+      leaseDoor,
+      listLeases: () => leaseList(part),
+      askState: (ask) => askState(primary, ask),
+    } satisfies PrimaryState,
+    checks: () => [checkOf(primary.status())],
+    status: () => {
+      const status = primary.status()
+      return { fields: { primary: primaryStatusOf(status) }, summary: status.message }
+    },
+    management: {
+      isSelfSufficient: () => primary.status().isLeader,
+      failure: () => {
+        const { error } = primary.status()
+        return error && failureInWords(error)
+      },
+      handOff: async (options) => void (await primary.members(options)),
+      announce: (description) => part.announce(description),
+      offer: (offers) => directory.offer(offers),
+      nodes: () => part.registry?.nodes ?? [],
+      watch: (prefix, changed) => part.watch(prefix, changed),
+    },
+    [Symbol.asyncDispose]: async () => {
+      await directory[Symbol.asyncDispose]()
+      await part[Symbol.asyncDispose]()
+    },
+  }
+}
+
+function checkOf({ phase, leader, message, error }: PrimaryStatus): Check {
+  // Whom an operator has removed asks others, as a client does.
+  const isClient = phase === 'client' || phase === 'removed'
+  const ok = isClient || (phase === 'member' && leader !== undefined)
+  return { name: 'primary', ok, message: error ? failureInWords(error) : message }
+}
+
+function primaryStatusOf({
+  phase,
+  group,
+  leader,
+  isLeader,
+  view,
+  message,
+}: PrimaryStatus): StateStatus['primary'] {
+  const members = view?.members ?? []
+  const voters = members.filter(({ role }) => role !== 'learner').length
+  return {
+    phase,
+    ...(group !== undefined && { group }),
+    ...(leader !== undefined && { leader }),
+    isLeader,
+    voters,
+    learners: members.length - voters,
+    ...(view && { revision: String(view.revision) }),
+    message,
+  }
+}

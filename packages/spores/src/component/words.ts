@@ -1,0 +1,58 @@
+import {
+  codeOf,
+  EXIT_CONFLICT,
+  EXIT_NOT_READY,
+  EXIT_USAGE,
+  type RemedyOf,
+  type Words,
+} from '@mycelium/component'
+
+export const remedyOfState: RemedyOf = (error) => {
+  switch (codeOf(error)) {
+    case 'ERR_RAFT_LOG_CORRUPT':
+    case 'ERR_RAFT_LOG_INCOMPLETE':
+      return (
+        'start the other nodes that keep the state, and this one gets it from them; if they are ' +
+        'no majority, stop one of them for kv restore --from-disk there, or this one for ' +
+        'mycelium kv restore FILE'
+      )
+    case 'ERR_RAFT_LOG_FOREIGN':
+      return 'move it out of its folder'
+    case 'ERR_RAFT_LOG_VERSION':
+      return 'run the version of this program that has written it'
+    default:
+      return undefined
+  }
+}
+
+export const STATE_WORDS: Words = {
+  exitCodes: {
+    ERR_KV_UNAVAILABLE: EXIT_NOT_READY,
+    ERR_KV_OUTCOME_UNKNOWN: EXIT_NOT_READY,
+    ERR_KV_COMPACTED: EXIT_CONFLICT,
+    ERR_KV_TOO_LARGE: EXIT_USAGE,
+    ERR_KV_FUTURE_REVISION: EXIT_USAGE,
+    ERR_SPORES_BACKUP_DAMAGED: EXIT_USAGE,
+    ERR_SPORES_NOT_KEEPER: EXIT_NOT_READY,
+    ERR_SPORES_REFUSED: EXIT_CONFLICT,
+    ERR_LEASE_UNAVAILABLE: EXIT_NOT_READY,
+    ERR_LEASE_HELD: EXIT_CONFLICT,
+    ERR_LEASE_CHANGED: EXIT_CONFLICT,
+    ERR_LEASE_FOLDER_LOCKED: EXIT_CONFLICT,
+  },
+  remedyOf: remedyOfState,
+  untold: [
+    'keeps the Primary Spore',
+    'leads the network',
+    'leads the network no more',
+    'raft member changed',
+    'raft snapshot restored',
+    'members change',
+  ],
+  sentences: {
+    'the log of the state is damaged': ({ error }) =>
+      `${error}. This node waits for the state from others`,
+    'the log of the state is put aside': ({ why, aside }) =>
+      `this node gets the state anew. Its old log lies in ${aside}: ${why}`,
+  },
+}

@@ -1,0 +1,85 @@
+import { EXIT_OK, UsageError } from '@mycelium/component'
+import {
+  type AddCommand,
+  addNodeOptions,
+  checkArgument,
+  type CommandContext,
+  integer,
+  type NodeOptions,
+  pathsOf,
+  readBounded,
+  writeNewFile,
+} from '@mycelium/component/cli'
+import { carryOut, TASK_SECONDS_MAX, taskCapability } from './commands.ts'
+
+/** A module and its input, with what is around them, must fit into a request to the daemon. */
+const TASK_BYTES_MAX = 700_000
+/** What a daemon has for its answer, beyond the times of the task. */
+const ANSWER_MS = 60_000
+
+interface TaskOptions extends NodeOptions {
+  readonly input?: string
+  readonly result?: string
+  readonly timeout: number
+  readonly requires?: readonly string[]
+}
+
+/** Adds `mycelium task run`. */
+export const addTask: AddCommand = (program, act) => {
+  const task = program.command('task').description('Computation by other nodes.')
+  const run = task
+    .command('run')
+    .description('Has a WebAssembly module computed by a node that lends its processors.')
+    .argument('<module>', 'a file; it imports nothing: see the tasks package')
+    .option('--input <file>', 'what it gets; - is standard input; none: nothing')
+    .option('--result <file>', 'where its output goes; else it is printed in base64')
+    .option(
+      '--timeout <seconds>',
+      'how long it may take on one node',
+      integer(1, TASK_SECONDS_MAX),
+      10,
+    )
+    .option('--requires <list>', 'what the node must be able to do, as ffmpeg@6', (list) =>
+      list.split(',').map((text) => checkArgument(text.trim(), taskCapability)),
+    )
+  addNodeOptions(run).action(
+    act(async (options: TaskOptions, context) => {
+      return await runTask(options, context, run.args[0] ?? '')
+    }),
+  )
+}
+
+async function runTask(
+  options: TaskOptions,
+  context: CommandContext,
+  file: string,
+): Promise<number> {
+  const { input: inputFile, result, timeout: timeoutSeconds, requires = [] } = options
+  if (file === '-' && inputFile === '-') {
+    throw new UsageError('the module and its input cannot both come from standard input')
+  }
+  const module = await readBounded({ file, what: 'the module', bytesMax: TASK_BYTES_MAX })
+  const bytesMax = TASK_BYTES_MAX - module.byteLength
+  const input =
+    inputFile === undefined
+      ? Buffer.alloc(0)
+      : await readBounded({ file: inputFile, what: 'the input beside the module', bytesMax })
+  const silenceMs = ANSWER_MS + 3 * timeoutSeconds * 1_000
+  const { output, worker } = await carryOut(
+    'task.run',
+    {
+      module: module.toString('base64'),
+      input: input.toString('base64'),
+      timeoutSeconds,
+      requires: [...requires],
+    },
+    { paths: pathsOf(options), signal: context.signal, silenceMs },
+  )
+  const bytes = Buffer.from(output, 'base64')
+  if (result !== undefined) await writeNewFile(result, async () => await Promise.resolve(bytes))
+  const printed = result === undefined ? { worker, output } : { worker, file: result }
+  context.result('mycelium.task.run/1', printed, () => [
+    result === undefined ? output : `${bytes.byteLength} bytes by ${worker} in ${result}`,
+  ])
+  return EXIT_OK
+}

@@ -1,0 +1,37 @@
+import {
+  type Component,
+  defineComponent,
+  EXIT_NOT_READY,
+  EXIT_USAGE,
+  wholeNumber,
+} from '@mycelium/component'
+import { addTask } from './cli.ts'
+import { taskCapabilities, TASKS_COMMANDS } from './commands.ts'
+
+/** Computation for other members, and by them, in a node. */
+export const tasksComponent: Component = defineComponent({
+  name: 'tasks',
+  needs: ['links', 'state'],
+  isWantedAtStart: ({ taskThreads }) => taskThreads > 0,
+  settings: {
+    shape: {
+      /** Threads that compute tasks of other members; 0: none. */
+      taskThreads: wholeNumber(0, 256).default(0),
+      /** What tasks may require of these threads, as `ffmpeg@6`. */
+      taskCapabilities: taskCapabilities.default([]),
+    },
+  },
+  commands: TASKS_COMMANDS,
+  cli: addTask,
+  words: {
+    exitCodes: {
+      ERR_TASKS_MODULE: EXIT_USAGE,
+      ERR_TASKS_LIMIT: EXIT_USAGE,
+      ERR_TASKS_UNPLACED: EXIT_NOT_READY,
+    },
+  },
+  load: async () => {
+    const { TasksPart } = await import('./tasks-part.ts')
+    return (context, config) => new TasksPart(context, config)
+  },
+})

@@ -1,0 +1,22 @@
+import { EXIT_OK } from '@mycelium/component'
+import { type AddCommand, integer, internalOf, serveUntilEnd } from '@mycelium/component/cli'
+import type { VmHostInit } from '../host/host.ts'
+
+/** Adds `mycelium internal vm-host`: the process that a daemon starts for each VM. */
+export const addHostRole: AddCommand = (program, act) => {
+  internalOf(program)
+    .command('vm-host')
+    .exitOverride()
+    .requiredOption('--folder <path>')
+    .requiredOption('--vm <name>')
+    .option('--parent <pid>', 'its daemon, with which it ends', integer(1))
+    .action(
+      act(async ({ parent, ...init }: VmHostInit & { readonly parent?: number }) => {
+        // Otherwise its daemon may end, and the guest runs on.
+        const ended = serveUntilEnd({ isDetached: parent === undefined })
+        if (parent !== undefined && process.ppid !== parent) return EXIT_OK
+        const { runVmHost } = await import('../host/host.ts')
+        return await runVmHost(init, ended)
+      }),
+    )
+}

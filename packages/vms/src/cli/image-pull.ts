@@ -1,0 +1,107 @@
+/** The command fetches, and the daemon imports: it never sees a log-in. See ADR 0022. */
+import { codeOf, NotReadyError, UsageError } from '@mycelium/component'
+import {
+  checkArgument,
+  type CommandContext,
+  type NodeOptions,
+  pathsOf,
+  readPassword,
+} from '@mycelium/component/cli'
+import {
+  ImageExistsError,
+  ImagePullError,
+  type ImageReference,
+  parseImageReference,
+  pullImage,
+  type RegistryLogin,
+} from '@mycelium/images'
+import { carryOut, type CommandResult, imageName } from '../commands.ts'
+import { openIncoming } from './incoming.ts'
+import { findSavedLogin } from './saved-login.ts'
+
+export interface PullOptions extends NodeOptions {
+  readonly as?: string
+  readonly disk?: number
+  readonly user?: string
+  readonly passwordFile?: string
+  readonly plainHttp?: true
+}
+
+/** @returns the image, and the name that stands for it in its registry for ever */
+export async function pullAndImport(
+  origin: string,
+  given: PullOptions,
+  context: CommandContext,
+): Promise<CommandResult<'image.import'> & { readonly source: string }> {
+  const { signal, progress } = context
+  const reference = referenceOf(origin)
+  const name = given.as === undefined ? nameOf(reference) : checkArgument(given.as, imageName)
+  const paths = pathsOf(given)
+  // Before gigabytes are fetched for nothing.
+  const { images } = await carryOut('image.list', {}, { paths, signal })
+  if (images.some((image) => image.name === name)) {
+    const error = new ImageExistsError(name)
+    error.message += '. To do: remove it, or give --as NAME'
+    throw error
+  }
+  const login = await loginFor(reference, given, context)
+  await using incoming = await openIncoming(paths.dataFolder, signal)
+  const { name: file, path: folder } = incoming.reserve()
+  const init = { folder, isPlainHttp: given.plainHttp === true, onProgress: progress, signal }
+  const { digest } = await pullImage(origin, { ...init, ...(login && { login }) }).catch(
+    (cause: unknown) => {
+      if (codeOf(cause) === 'ENOSPC') {
+        throw new NotReadyError(
+          `${origin} is not pulled: the disk of ${paths.dataFolder} is full`,
+          { cause },
+        )
+      }
+      const fix = cause instanceof ImagePullError && fixFor(cause, login)
+      if (fix) cause.message += `. To do: ${fix}`
+      throw cause
+    },
+  )
+  const input = { name, file, origin, ...(given.disk && { spareMebibytes: given.disk }) }
+  const { image } = await carryOut('image.import', input, { paths, signal })
+  return { image, source: `${reference.registry}/${reference.repository}@${digest}` }
+}
+
+function fixFor({ problem }: ImagePullError, login: RegistryLogin | undefined): string | undefined {
+  if (problem === 'plain-http') return 'give --plain-http, if you trust the network on the way'
+  if (problem !== 'login') return undefined
+  if (login && 'password' in login && /^(["']).*\1$/.test(login.password)) {
+    return 'leave out the quotes around the password, unless they are part of it'
+  }
+  return 'check the name; log in by --user USER, or by docker login'
+}
+
+function referenceOf(origin: string): ImageReference {
+  try {
+    return parseImageReference(origin)
+  } catch (cause) {
+    throw new UsageError(`the ${(cause as TypeError).message}`, { cause })
+  }
+}
+
+function nameOf({ repository }: ImageReference): string {
+  const name = repository.replace(/.*\//, '').replaceAll(/[._]+/g, '-')
+  if (imageName.safeParse(name).success) return name
+  throw new UsageError(`no image can be called ${name} here: give --as NAME`)
+}
+
+async function loginFor(
+  reference: ImageReference,
+  { user, passwordFile: file }: PullOptions,
+  { signal, note, progress }: CommandContext,
+): Promise<RegistryLogin | undefined> {
+  if (user !== undefined) {
+    if (user.includes(':')) throw new UsageError('--user takes no password: give --password-file')
+    const source = { flag: '--password-file', file, variable: 'MYCELIUM_PASSWORD_FILE' }
+    const password = await readPassword({ what: 'password', ...source }, { signal })
+    return { user, password: password.reveal() }
+  }
+  if (file !== undefined) throw new UsageError('--password-file needs --user')
+  const saved = await findSavedLogin(reference, { env: process.env, signal, note })
+  if (saved) progress(`log-in to ${reference.registry}: that of ${saved.file}`)
+  return saved?.login
+}

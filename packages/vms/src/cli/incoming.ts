@@ -1,0 +1,87 @@
+/** Hands files to the daemon, which may not read all folders. */
+import { randomUUID } from 'node:crypto'
+import { constants, createReadStream, createWriteStream } from 'node:fs'
+import { access, copyFile, rm, stat } from 'node:fs/promises'
+import { dirname, join } from 'node:path'
+import { pipeline } from 'node:stream/promises'
+import { codeOf, NotReadyError, UsageError } from '@mycelium/component'
+import { makeFolders } from '@mycelium/disk'
+import { listImageFolder } from '@mycelium/images'
+import { incomingFolder } from '../folders.ts'
+
+/** Of what comes through a pipe, which may have no end: all that a node keeps of images. */
+const PIPED_BYTES_MAX = 64 * 2 ** 30
+
+export interface Incoming extends AsyncDisposable {
+  /** A place where nothing is yet; the daemon knows it by `name`. */
+  reserve(): { readonly name: string; readonly path: string }
+  /**
+   * @param file - also a pipe, the folder of a container, or `-` for standard input
+   * @returns the name of its copy
+   */
+  take(file: string): Promise<string>
+}
+
+export async function openIncoming(dataFolder: string, signal: AbortSignal): Promise<Incoming> {
+  const folder = incomingFolder(dataFolder)
+  await makeFolders(folder)
+  const names: string[] = []
+  const reserve: Incoming['reserve'] = () => {
+    const name = randomUUID()
+    names.push(name)
+    return { name, path: join(folder, name) }
+  }
+  return {
+    reserve,
+    take: async (file) => {
+      const { name, path } = reserve()
+      await copy({ from: file, to: path }, signal).catch((cause: unknown) => {
+        signal.throwIfAborted()
+        const code = codeOf(cause)
+        if (!/^E[A-Z]+$/.test(code)) throw cause
+        const why = code === 'ENOSPC' ? 'its disk is full' : code
+        throw new NotReadyError(`${file} cannot be copied to ${folder}: ${why}`, { cause })
+      })
+      return name
+    },
+    [Symbol.asyncDispose]: async () => {
+      // Where no daemon took them.
+      for (const name of names) await rm(join(folder, name), { recursive: true, force: true })
+    },
+  }
+}
+
+async function copy(
+  { from, to }: { readonly from: string; readonly to: string },
+  signal: AbortSignal,
+): Promise<void> {
+  if (from === '-') {
+    if (process.stdin.isTTY) throw new UsageError('- is standard input, and that is a terminal')
+    await pipeline(process.stdin, bounded, createWriteStream(to), { signal })
+    return
+  }
+  await access(from, constants.R_OK).catch((cause: unknown) => {
+    throw new UsageError(`${from} cannot be read: ${codeOf(cause)}`, { cause })
+  })
+  const found = await stat(from)
+  if (found.isFile()) await copyFile(from, to, constants.COPYFILE_FICLONE)
+  else if (found.isFIFO()) {
+    await pipeline(createReadStream(from), bounded, createWriteStream(to), { signal })
+  } else if (found.isDirectory()) {
+    for (const name of await listImageFolder(from)) {
+      signal.throwIfAborted()
+      await makeFolders(dirname(join(to, name)), 0o777)
+      await copyFile(join(from, name), join(to, name), constants.COPYFILE_FICLONE)
+    }
+  } else throw new UsageError(`${from} is neither a file nor a folder nor a pipe`)
+}
+
+async function* bounded(chunks: AsyncIterable<string | Buffer>): AsyncGenerator<string | Buffer> {
+  let bytes = 0
+  for await (const chunk of chunks) {
+    bytes += chunk.length
+    if (bytes > PIPED_BYTES_MAX)
+      throw new UsageError(`the pipe gives more than ${PIPED_BYTES_MAX} bytes`)
+    yield chunk
+  }
+}

@@ -1,0 +1,297 @@
+/** What a manifest says of a VM, and what of it cannot be had here. */
+import { UsageError } from '@mycelium/component'
+import { numberOf, switchOf, unquoted } from '@mycelium/component/core'
+import * as z from 'zod'
+import { imageName, VM_COMMANDS, vmName, vmPacing } from '../commands.ts'
+
+const newVm = VM_COMMANDS['vm.create'].input
+type NewVm = z.output<typeof newVm>
+
+export interface Deployment {
+  /** For `vm.create`. */
+  readonly vm: NewVm
+  /** A line for each thing that is wanted and not there. */
+  readonly warnings: readonly string[]
+}
+
+/** In place of what the manifest says. */
+export interface DeploymentOverrides {
+  readonly image?: string | undefined
+  readonly memoryMebibytes?: number | undefined
+}
+
+interface Field {
+  readonly schema: z.ZodType
+  /** What there is instead of what is wanted; absent: it can be had. */
+  readonly instead?: string
+  /** With some values nothing is missing. */
+  readonly isMet?: (value: unknown) => boolean
+}
+
+/** By path, parts joined with dots. */
+type Fields = ReadonlyMap<string, Field>
+
+interface ManifestForm {
+  readonly fields: Fields
+  readonly imagePath: string
+  readonly memoryPath?: string
+  /** How many nodes hold the VM's memory, with or without the one that runs it. */
+  readonly backupsPath: string
+  readonly isWithActive: boolean
+  readonly note?: string
+}
+
+const UNITS: Readonly<Record<string, number>> = {
+  '': 1,
+  k: 1e3,
+  M: 1e6,
+  G: 1e9,
+  T: 1e12,
+  Ki: 2 ** 10,
+  Mi: 2 ** 20,
+  Gi: 2 ** 30,
+  Ti: 2 ** 40,
+}
+const QUANTITY = /^(\d{1,15}(?:\.\d{1,6})?)(|[kMGT]|[KMGT]i)$/
+
+/** A quantity of Kubernetes, in bytes; NaN: it is none. */
+function bytesOf(quantity: unknown): number {
+  const said = typeof quantity === 'number' ? `${quantity}` : quantity
+  const [, digits = '', unit = ''] = (typeof said === 'string' && QUANTITY.exec(said)) || []
+  return digits === '' ? NaN : Number(digits) * (UNITS[unit] ?? NaN)
+}
+
+const mebibytesOf = (quantity: unknown): number => Math.ceil(bytesOf(quantity) / 2 ** 20)
+
+const bytes = z
+  .unknown()
+  .refine((value) => bytesOf(value) > 0, 'must be a number of bytes, as 512Mi or 100Gi')
+const buffer = z
+  .unknown()
+  .refine((value) => bytesOf(value) >= 2 ** 20, 'must be 1Mi or more, as 512Mi')
+const memory = z.unknown().refine((value) => {
+  const mebibytes = mebibytesOf(value)
+  return mebibytes >= 64 && mebibytes <= 2 ** 20
+}, 'must be 64Mi to 1Ti, as 8Gi')
+const yesOrNo = z.boolean('must be true or false')
+const text = z.string('must be a text').min(1, 'must not be empty').max(256, 'is too long')
+const part = z.number('must be 0 to 1').min(0, 'must be 0 to 1').max(1, 'must be 0 to 1')
+const whole = (min: number, max: number) => {
+  const message = `must be a whole number from ${min} to ${max}`
+  return z.int(message).min(min, message).max(max, message)
+}
+const oneOf = (...values: readonly string[]) =>
+  z.enum(values, `must be ${values.length > 1 ? 'one of ' : ''}${values.join(', ')}`)
+
+const is =
+  (wanted: unknown) =>
+  (value: unknown): boolean =>
+    value === wanted
+
+const LINKS_HERE = 'hosts of a VM use every way to each other, by what it can carry'
+
+const BUFFER = 'spec.distributedRAM.bufferSize'
+const BUFFER_BYTES_MAX = 2 ** 30
+const THRESHOLD = 'spec.distributedRAM.throttleThreshold'
+const CURVE = 'spec.distributedRAM.throttlingCurve'
+const PAUSE = 'spec.distributedRAM.emergencyPauseEnabled'
+
+const ENDOPHYTE_VM: ManifestForm = {
+  imagePath: 'spec.vmSpec.osConfig.type',
+  memoryPath: 'spec.vmSpec.memorySize',
+  backupsPath: 'spec.backupStrategy.nodeCount',
+  isWithActive: false,
+  fields: new Map<string, Field>([
+    ['metadata.name', { schema: vmName }],
+    [
+      'spec.vmSpec.cpuCores',
+      { schema: whole(1, 1_024), instead: 'a guest has one processor', isMet: is(1) },
+    ],
+    ['spec.vmSpec.memorySize', { schema: memory }],
+    ['spec.vmSpec.diskSize', { schema: bytes, instead: 'a guest has the disk of its image' }],
+    ['spec.vmSpec.osConfig.type', { schema: text }],
+    [
+      'spec.vmSpec.osConfig.customization',
+      { schema: text, instead: 'nothing is set up in a guest: it must be in the image' },
+    ],
+    [
+      BUFFER,
+      {
+        schema: buffer,
+        instead: 'at most 1Gi waits for backups',
+        isMet: (value) => bytesOf(value) <= BUFFER_BYTES_MAX,
+      },
+    ],
+    [THRESHOLD, { schema: part }],
+    [
+      CURVE,
+      {
+        schema: oneOf('linear', 'exponential', 'custom'),
+        instead: 'it is linear or exponential',
+        isMet: (value) => value !== 'custom',
+      },
+    ],
+    [PAUSE, { schema: yesOrNo }],
+    ['spec.rhizomorphConnections.targetCount', { schema: whole(1, 1_024), instead: LINKS_HERE }],
+    [
+      'spec.rhizomorphConnections.loadBalancing',
+      { schema: text, instead: LINKS_HERE, isMet: is('adaptive-bandwidth') },
+    ],
+    ['spec.backupStrategy.nodeCount', { schema: whole(0, 4) }],
+    [
+      'spec.backupStrategy.selectionCriteria',
+      {
+        schema: oneOf('latency-optimized', 'trust', 'spread'),
+        instead: 'backups are the nodes with the fewest VMs, of those the nearest',
+      },
+    ],
+    [
+      'spec.performanceConfig.cpuPinning',
+      { schema: yesOrNo, instead: 'guests are not bound to processors', isMet: is(false) },
+    ],
+    [
+      'spec.performanceConfig.hugePages',
+      { schema: yesOrNo, instead: 'the memory of guests has ordinary pages', isMet: is(false) },
+    ],
+    [
+      'spec.performanceConfig.sriovNetworking',
+      { schema: yesOrNo, instead: 'guests have a virtual network card', isMet: is(false) },
+    ],
+  ]),
+}
+
+const ENDOPHYTE: ManifestForm = {
+  note: 'v1 Endophyte is an early form of mycelium.network/v1 EndophyteVM, and read as that',
+  imagePath: 'spec.image',
+  backupsPath: 'spec.virtualComputer.dedicatedNodes',
+  isWithActive: true,
+  fields: new Map<string, Field>([
+    ['metadata.name', { schema: vmName }],
+    ['metadata.annotations.mycelium.network/service-type', { schema: oneOf('endophyte') }],
+    [
+      'metadata.annotations.mycelium.network/isolation-level',
+      {
+        schema: oneOf('dedicated', 'shared', 'native'),
+        instead: 'nodes host several VMs',
+        isMet: is('shared'),
+      },
+    ],
+    ['spec.virtualComputer.type', { schema: oneOf('full-virtualization') }],
+    ['spec.virtualComputer.dedicatedNodes', { schema: whole(1, 5) }],
+    ['spec.virtualComputer.memorySync', { schema: oneOf('continuous') }],
+    ['spec.image', { schema: text }],
+  ]),
+}
+
+/**
+ * Reads a manifest as it came out of YAML. What is not known is a warning, so that manifests which
+ * say more than can be had here are of use as they stand.
+ *
+ * @throws {UsageError} something is missing, or makes no sense; begins with its path
+ */
+export function planDeployment(manifest: unknown, overrides: DeploymentOverrides = {}): Deployment {
+  const { apiVersion, kind, ...rest } = mappingOf('the manifest', manifest)
+  const form = formOf(apiVersion, kind)
+  const { values, warnings } = readFields(form.fields, rest)
+  if (!values.has('metadata.name')) throw new UsageError('metadata.name: is missing')
+  const { note, imagePath, memoryPath = '', backupsPath, isWithActive } = form
+  const memorySize = values.get(memoryPath)
+  const nodes = values.get(backupsPath) as number | undefined
+  const vm = newVm.parse({
+    name: values.get('metadata.name'),
+    image: overrides.image ?? imageOf(imagePath, values.get(imagePath)),
+    memoryMebibytes: overrides.memoryMebibytes ?? (memorySize && mebibytesOf(memorySize)),
+    backups: nodes && (isWithActive ? nodes - 1 : nodes),
+    ...pacingOf(values),
+  })
+  return { vm, warnings: [...(note === undefined ? [] : [note]), ...warnings] }
+}
+
+/** Only what is said: the rest follows the round trip to the backups. */
+function pacingOf(values: ReadonlyMap<string, unknown>): Pick<z.input<typeof newVm>, 'pacing'> {
+  const [size, threshold, curve, emergencyPause] = [BUFFER, THRESHOLD, CURVE, PAUSE].map((path) =>
+    values.get(path),
+  )
+  const throttle = {
+    ...(threshold !== undefined && { threshold }),
+    ...(curve !== undefined && curve !== 'custom' && { curve: { type: curve } }),
+  }
+  const pacing = {
+    ...(size !== undefined && {
+      bufferBytes: Math.min(Math.ceil(bytesOf(size)), BUFFER_BYTES_MAX),
+    }),
+    ...(Object.keys(throttle).length > 0 && { throttle }),
+    ...(emergencyPause !== undefined && { emergencyPause }),
+  }
+  return Object.keys(pacing).length > 0 ? { pacing: vmPacing.parse(pacing) } : {}
+}
+
+function formOf(apiVersion: unknown, kind: unknown): ManifestForm {
+  if (apiVersion === 'mycelium.network/v1' && kind === 'EndophyteVM') return ENDOPHYTE_VM
+  if (apiVersion === 'v1' && kind === 'Endophyte') return ENDOPHYTE
+  const [given, wanted] = [`${shown(apiVersion)} ${shown(kind)}`, 'mycelium.network/v1 EndophyteVM']
+  throw new UsageError(`apiVersion, kind: must be ${wanted}, got ${given}`)
+}
+
+function readFields(
+  fields: Fields,
+  manifest: object,
+): { readonly values: ReadonlyMap<string, unknown>; readonly warnings: readonly string[] } {
+  const values = new Map<string, unknown>()
+  const warnings: string[] = []
+  const visit = (path: string, said: unknown): void => {
+    const field = fields.get(path)
+    const value = field === undefined ? said : meantBy(said, field)
+    if (value === null || value === undefined) return // a key without anything behind it
+    if (field !== undefined) {
+      const { error } = field.schema.safeParse(value)
+      if (error) throw new UsageError(`${path}: ${error.issues[0]?.message}, got ${shown(value)}`)
+      values.set(path, value)
+      const { instead, isMet } = field
+      if (instead !== undefined && isMet?.(value) !== true) {
+        warnings.push(`${path}: ${shown(value)} cannot be met here: ${instead}`)
+      }
+    } else if ([...fields.keys()].some((known) => known.startsWith(`${path}.`))) {
+      for (const [key, inner] of Object.entries(mappingOf(path, value))) {
+        visit(`${path}.${shown(key)}`, inner)
+      }
+    } else warnings.push(`${path}: is not known, and ignored`)
+  }
+  for (const [key, value] of Object.entries(manifest)) visit(shown(key), value)
+  return { values, warnings }
+}
+
+/** Templates put numbers in quotes, and YAML 1.1 has `yes` and `off`. */
+function meantBy(said: unknown, { schema }: Field): unknown {
+  if (typeof said !== 'string') return said
+  const bare = unquoted(said)
+  const readings = [bare, numberOf(bare), switchOf(bare)]
+  return readings.find((one) => schema.safeParse(one).success) ?? said
+}
+
+function mappingOf(path: string, value: unknown): Readonly<Record<string, unknown>> {
+  if (typeof value === 'object' && value !== null && !Array.isArray(value)) return { ...value }
+  throw new UsageError(`${path}: must be a mapping of keys to values`)
+}
+
+/** The name that such a system or container has among images: `ubuntu-20-04` for `ubuntu-20.04`. */
+function imageOf(path: string, wanted: unknown): string {
+  const name = String(wanted ?? '')
+    .replace(/^.*\//, '')
+    .replace(/[:@].*$/, '')
+    .toLowerCase()
+    .replaceAll(/[^a-z0-9]+/g, '-')
+  if (imageName.safeParse(name).success) return name
+  throw new UsageError(
+    wanted === undefined
+      ? `${path}: is missing: name an image there, or with --image`
+      : `${path}: ${shown(wanted)} names no image: name one with --image`,
+  )
+}
+
+/** In one line, whatever it is. */
+function shown(value: unknown): string {
+  const whole =
+    typeof value === 'string' && /^[\w./:-]+$/.test(value) ? value : JSON.stringify(value)
+  return whole === undefined ? 'nothing' : whole.length > 80 ? `${whole.slice(0, 80)}...` : whole
+}

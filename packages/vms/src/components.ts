@@ -1,0 +1,47 @@
+import { type Component, defineComponent } from '@mycelium/component'
+import { addDeploy } from './cli/deploy.ts'
+import { addHostRole } from './cli/host-role.ts'
+import { addImage } from './cli/image.ts'
+import { addVm } from './cli/vm.ts'
+import { IMAGE_COMMANDS, VM_COMMANDS } from './commands.ts'
+import { VMS_PREFIX } from './constants.ts'
+import { vmMetrics } from './core/vm-figures.ts'
+import { hasTraces } from './folders.ts'
+import { VMS_SETTINGS } from './settings.ts'
+import { VMS_WORDS } from './words.ts'
+
+/** Tells the network whether this machine can run guests: all that a node without VMs loads. */
+const hosting = defineComponent({
+  name: 'hosting',
+  isWantedAtStart: ({ vms }) => vms,
+  settings: VMS_SETTINGS,
+  load: async () => (await import('./hosting.ts')).createHosting,
+})
+
+const images = defineComponent({
+  name: 'images',
+  needs: ['links', 'hosting'],
+  commands: IMAGE_COMMANDS,
+  cli: addImage,
+  load: async () => (await import('./images/running.ts')).createImages,
+})
+
+/** Runs on every node of a network that has a VM: whichever leads grants the leases of hosts. */
+const vms = defineComponent({
+  name: 'vms',
+  needs: ['links', 'state', 'hosting', 'images'],
+  records: VMS_PREFIX,
+  isWantedAtStart: async ({ gateway }, paths) => gateway !== '' || (await hasTraces(paths)),
+  settings: VMS_SETTINGS,
+  commands: VM_COMMANDS,
+  cli: (program, act) => {
+    for (const add of [addVm, addDeploy, addHostRole]) add(program, act)
+  },
+  idleMetrics: vmMetrics([]),
+  words: VMS_WORDS,
+  dev: async (init) => await (await import('./dev.ts')).prepareDev(init),
+  load: async () => (await import('./running.ts')).createVms,
+})
+
+/** Virtual machines of the network, in a node. They need `links` and `state` before them. */
+export const vmComponents: readonly Component[] = [hosting, images, vms]

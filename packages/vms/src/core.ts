@@ -1,0 +1,2 @@
+/** What pure code may import. */
+export { largestGuest } from './core/vm-memory.ts'

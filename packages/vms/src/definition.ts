@@ -1,0 +1,145 @@
+import * as z from 'zod'
+import type { NodeId } from '@mycelium/interface'
+import { GATEWAYS_MAX } from './core/plan-vm-network.ts'
+import type { UsedByVms } from './core/vm-gateways.ts'
+import { guestCpus, guestHardware } from './hardware.ts'
+import {
+  apartFrom,
+  restartPolicy,
+  sendMbitMax,
+  unprotectedPolicy,
+  vmName,
+  vmPacing,
+  vmPorts,
+} from './commands.ts'
+
+/** Of the name of the VM that has an address. */
+const ADDRESSES_PREFIX = 'placement/vm-addresses/'
+/** The in-sync set of a lease's record holds 16; fills of more would take all bandwidth. */
+const BACKUPS_MAX = 4
+
+const node = z
+  .string()
+  .min(1)
+  .max(64)
+  .transform((id) => id as NodeId)
+
+/** What a VM is: alike for all nodes, and changed by authorities only. */
+const definition = z.object({
+  /**
+   * 1: its guest finds whatever is the newest that its host has, and one processor. Daemons that
+   * know no other version leave the others alone.
+   */
+  version: z.literal([1, 2]),
+  name: vmName,
+  /** Another VM that has this name one day has another. */
+  id: z.string().regex(/^[0-9a-f]{16}$/),
+  image: z.object({ name: z.string().max(64), digest: z.string().length(64) }),
+  memoryMebibytes: z.int().min(64).max(1_048_576),
+  accelerator: z.enum(['kvm', 'tcg']),
+  /** Somebody asked for that one: it gets no other when it boots anew. */
+  keepsAccelerator: z.boolean().exactOptional(),
+  /** From version 2 on. */
+  hardware: guestHardware.exactOptional(),
+  cpus: guestCpus.default(1),
+  /** Whether its guest is booted again that has ended by itself. */
+  restart: restartPolicy.default('no'),
+  /** Wanted beside the one that runs it. */
+  backups: z.int().min(0).max(BACKUPS_MAX),
+  unprotected: unprotectedPolicy,
+  /** The first boots it when it was never started, or has been stopped. */
+  hosts: z.array(node).min(1).max(16),
+  gateways: z.array(node).max(GATEWAYS_MAX),
+  /** Absent: it has none, and forgets everything when it is stopped. */
+  disk: z.object({ bytes: z.int().min(4_096) }).optional(),
+  /** It has never run. */
+  isNew: z.boolean(),
+  /** Absent: it has no network. */
+  network: z
+    .object({
+      mac: z.string(),
+      /** With the length of its network's prefix. */
+      address: z.string(),
+      /** The guest's way out. */
+      router: z.string().optional(),
+    })
+    .optional(),
+  ports: vmPorts.default([]),
+  sendMbitMax,
+  ttlMs: z.int().min(100).max(60_000),
+  pacing: vmPacing.exactOptional(),
+  apartFrom,
+  isStopped: z.boolean(),
+  /** Whoever runs it under this epoch of its lease is to give it to this node. */
+  move: z
+    .object({
+      to: node,
+      epoch: z.string(),
+      /** Another wish has another. */
+      attempt: z.string().max(32).default(''),
+      /** Why it runs on where it was. */
+      refusal: z.string().max(512).exactOptional(),
+    })
+    .optional(),
+  /** Whoever runs it under this epoch of its lease is to die, if a backup holds it. */
+  failover: z.object({ epoch: z.string() }).optional(),
+  /** Of its lease when it was last to be booted: a guest that ended by then may begin anew. */
+  bootEpoch: z.string().regex(/^\d{1,20}$/),
+})
+
+export type VmDefinition = z.output<typeof definition>
+
+const checked = definition.refine(
+  ({ version, hardware }) => (version === 1) === (hardware === undefined),
+)
+
+export function encodeDefinition(value: VmDefinition): Uint8Array {
+  return new TextEncoder().encode(JSON.stringify(value))
+}
+
+/** @returns nothing if it is none that this version understands */
+export function decodeDefinition(bytes: Uint8Array): VmDefinition | undefined {
+  try {
+    const value: unknown = JSON.parse(new TextDecoder('utf-8', { fatal: true }).decode(bytes))
+    // What a newer version has written beside it stays when this one writes it again.
+    return { ...(value as object), ...checked.parse(value) }
+  } catch {
+    return undefined
+  }
+}
+
+/**
+ * What becomes of a VM whose guest has ended by itself under this epoch of its lease. Containers
+ * start their programs again without that: only a system on a disk, or a guest that could not even
+ * run its program, comes to this with `always`.
+ */
+export function afterEnd(vm: VmDefinition, epoch: bigint): VmDefinition {
+  if (vm.restart !== 'always') return { ...vm, isStopped: true }
+  return { ...vm, isNew: false, bootEpoch: String(epoch) }
+}
+
+/** Where its address is written down as taken; nothing if it has none. */
+export function addressKeyOf({ network }: VmDefinition): string | undefined {
+  return network && ADDRESSES_PREFIX + hostOf(network.address)
+}
+
+/** Addresses and gateways that VMs have. */
+export function usedBy(definitions: readonly VmDefinition[]): UsedByVms {
+  return {
+    addresses: new Set(
+      definitions.flatMap(({ network }) => (network ? hostOf(network.address) : [])),
+    ),
+    gateways: new Set(definitions.flatMap(({ gateways }) => gateways)),
+  }
+}
+
+/** Without the length of the prefix. */
+export function hostOf(address: string): string {
+  return address.replace(/\/.*$/, '')
+}
+
+/** A locally administered address (IEEE 802) that follows from the guest's IPv4 address. */
+export function macOf(address: string): string {
+  const parts = address.split('.').map((part) => Number(part).toString(16).padStart(2, '0'))
+  return ['52', '54', ...parts].join(':')
+}

@@ -1,0 +1,150 @@
+/** How a VM is, in words and figures for people and programs. */
+import { describePlatform, holdersIn } from '@mycelium/endophyte'
+import type { NodeId } from '@mycelium/interface'
+import type { CommandResult } from './commands.ts'
+import type { HostCandidate } from './core/plan-vm-hosts.ts'
+import { memoryNeeded } from './core/vm-memory.ts'
+import { hostOf, type VmDefinition } from './definition.ts'
+import { stateOf, type VmState, type VmView } from './vm-view.ts'
+import type { VmsPart } from './vms-part.ts'
+
+/** Of fewer that vote on leases one death may leave no majority, and nobody may take over. */
+const KEEPERS_MIN = 3
+
+/**
+ * @param now - what its lease tells
+ * @param candidates - nodes that host VMs
+ */
+export function describeVm(
+  { keeperCount, gateway }: Pick<VmsPart, 'keeperCount' | 'gateway'>,
+  definition: VmDefinition,
+  now: VmView,
+  candidates: readonly HostCandidate[],
+): CommandResult<'vm.create'>['vm'] {
+  const { name, image, memoryMebibytes, cpus, backups, unprotected } = definition
+  const { hosts, network, accelerator, pacing } = definition
+  const { active, view } = now
+  const state = stateOf(definition, now)
+  const protectedBy = state === 'running' ? [...backupsIn(now)] : []
+  const missing = hosts.filter((node) => node !== active && !protectedBy.includes(node))
+  const failures = candidates.flatMap(({ node, failure }) =>
+    failure && state !== 'stopped' && missing.includes(node)
+      ? `; last failure on ${node}: ${failure}`
+      : [],
+  )
+  return {
+    name,
+    image: image.name,
+    state,
+    // Until its lease is given back somebody still has one that is stopped.
+    ...(active !== undefined && state !== 'stopped' && { node: active }),
+    hosts: [...hosts],
+    backups,
+    protectedBy,
+    unprotected,
+    ...(network && { address: hostOf(network.address) }),
+    ...gateway?.waysTo(definition),
+    memoryMebibytes,
+    cpus,
+    unable: unableOf(definition, candidates),
+    ...(pacing && { pacing }),
+    accelerator,
+    epoch: String(view.epoch),
+    message: messageOf({
+      name,
+      state,
+      backups,
+      unprotected,
+      protectedBy: protectedBy.length,
+      hosts: hosts.length,
+      keeperCount,
+      lastLines: now.record?.lastLines,
+      wanted: wantedBy(definition),
+    }).concat(...failures),
+  }
+}
+
+/** Who can go on with it as it is now. */
+export function backupsIn({ record, active }: VmView): readonly NodeId[] {
+  // Who has just taken it over is in the record still.
+  return record ? holdersIn(record).filter((node) => node !== active) : []
+}
+
+/** Nodes that cannot go on with a VM, and why. */
+export function unableOf(
+  { hosts, memoryMebibytes }: Pick<VmDefinition, 'hosts' | 'memoryMebibytes'>,
+  candidates: readonly HostCandidate[],
+): { readonly node: NodeId; readonly why: string }[] {
+  const needed = memoryNeeded(memoryMebibytes, 'backup')
+  return candidates.flatMap(({ node, unfit, freeMebibytes = Infinity }) => {
+    if (unfit !== undefined) return { node, why: unfit }
+    if (hosts.includes(node) || freeMebibytes >= needed) return []
+    return { node, why: `it has ${Math.max(0, freeMebibytes)} MiB for it, and needs ${needed}` }
+  })
+}
+
+/** What lets a node go on with a VM, in words. */
+function wantedBy({ hardware, accelerator, cpus, memoryMebibytes }: VmDefinition): string {
+  const machine = hardware
+    ? `${describePlatform({ accelerator, hardware })} with QEMU`
+    : 'with QEMU'
+  const processors = cpus > 1 ? `, ${cpus} processors` : ''
+  return `${machine}${processors} and ${memoryNeeded(memoryMebibytes, 'backup')} MiB free`
+}
+
+export function fixOfLost(name: string): string {
+  const anew = `mycelium vm stop ${name}, then mycelium vm start ${name}`
+  return `wait for a backup; if none takes over, its memory is lost, and it begins anew by ${anew}`
+}
+
+/** Process 1 of most guests says how their program ended, and before that perhaps why. */
+function whyEnded(lastLines: readonly string[]): string {
+  const said = lastLines.flatMap((line) => /^guest: (.*)$/.exec(line)?.[1] ?? [])
+  const hint = said.find((line) => line.startsWith('the first line of '))
+  const why = said.at(-1)
+  if (why === undefined) return 'ended by itself'
+  return `ended by itself: ${why}${hint === undefined ? '' : `; ${hint}`}`
+}
+
+function messageOf(vm: {
+  readonly name: string
+  readonly state: VmState
+  readonly backups: number
+  readonly unprotected: VmDefinition['unprotected']
+  readonly protectedBy: number
+  readonly hosts: number
+  readonly keeperCount: number
+  readonly lastLines: readonly string[] | undefined
+  /** What node could hold a copy. */
+  readonly wanted: string
+}): string {
+  switch (vm.state) {
+    case 'stopped':
+      return vm.lastLines === undefined ? 'stopped' : whyEnded(vm.lastLines)
+    case 'starting':
+      return 'starts'
+    case 'lost':
+      return `nobody runs it. To do: ${fixOfLost(vm.name)}`
+    case 'running': {
+      if (vm.backups === 0) return 'runs, not protected'
+      if (vm.protectedBy >= vm.backups) {
+        return vm.keeperCount === 0 || vm.keeperCount >= KEEPERS_MIN
+          ? 'protected'
+          : 'held twice, but lost with the node that alone votes: a third node protects it'
+      }
+      const isHeld = vm.unprotected === 'hold' && vm.protectedBy === 0
+      const waits = 'what it says waits for a backup'
+      if (vm.hosts <= vm.backups) {
+        const count = vm.backups + 1 - vm.hosts
+        const nodes = count === 1 ? 'node' : 'nodes'
+        const wanted = `${count} more ${nodes} wanted: ${vm.wanted}`
+        if (isHeld) return `${waits}: ${wanted}`
+        return vm.protectedBy === 0 ? `runs without a backup: ${wanted}` : wanted
+      }
+      if (isHeld) return waits
+      return vm.protectedBy === 0
+        ? 'unprotected: its backup is being filled'
+        : 'one more backup is filled'
+    }
+  }
+}

@@ -1,0 +1,35 @@
+import type { NodeId } from '@mycelium/interface'
+import type { VmDefinition } from '../definition.ts'
+import { planPlatform, sharedPlatform } from '../fit-hosts.ts'
+import type { VmsPart } from '../vms-part.ts'
+
+/** Who hosts a VM that boots anew, and what it finds: its machines may be others by now. */
+export async function planBoot(vms: VmsPart, vm: VmDefinition): Promise<Partial<VmDefinition>> {
+  const { accelerator, keepsAccelerator, hardware, cpus } = vm
+  if (hardware === undefined) {
+    const hosts = [...(await vms.placement.plan(vm))]
+    return { hosts, ...(await nameHardware(vms, { ...vm, hosts })) }
+  }
+  const wishes = {
+    architecture: hardware.architecture,
+    accelerator: keepsAccelerator ? accelerator : undefined,
+    cpus,
+    before: { accelerator, hardware },
+  }
+  const plan = planPlatform(await vms.placement.hosts(vm), wishes, {
+    ...vm,
+    lost: new Set<NodeId>(),
+  })
+  return { ...plan?.platform, hosts: [...(plan ?? vm).hosts] }
+}
+
+/**
+ * A VM of the first version boots anew: from now on its definition names what it finds, if all who
+ * have to do with it understand that.
+ */
+async function nameHardware(vms: VmsPart, vm: VmDefinition): Promise<Partial<VmDefinition>> {
+  const leading = await vms.findGateways()
+  const areNew = vm.gateways.every((node) => leading.some((one) => one.node === node && !one.isOld))
+  const platform = sharedPlatform(await vms.placement.hosts(vm), vm)
+  return areNew && platform ? { version: 2, ...platform } : {}
+}

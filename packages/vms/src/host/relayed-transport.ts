@@ -1,0 +1,129 @@
+import {
+  type AbortOptions,
+  type Bytes,
+  type MessageTransport,
+  type MessageTransportEvents,
+  type NodeId,
+  TransportLostError,
+  TransportRefusedError,
+  TransportUnreachableError,
+} from '@mycelium/interface'
+import { TypedTarget } from '@mycelium/interface/events'
+import type { FromHost, IntroducerOf, ToHost } from '../host-wire.ts'
+
+type Handler = Parameters<MessageTransport['handle']>[0]
+
+/** Questions of introductions are short. */
+const MESSAGE_BYTES_MAX = 65_536
+const ASK_MS_MAX = 10_000
+/** Questions that wait for an answer. */
+const QUESTIONS_MAX = 256
+
+export interface RelayedTransportInit {
+  readonly self: NodeId
+  readonly of: IntroducerOf
+  /** Numbers that no other transport of this process gives. */
+  readonly nextId: () => number
+  /** False: there is no daemon at the moment. */
+  readonly tell: (message: FromHost) => boolean
+}
+
+/**
+ * How the host process of a VM is introduced to other nodes: its daemon, whose connections these
+ * are, carries the questions. While there is no daemon nobody can be asked; links that stand do
+ * not need it.
+ */
+export class RelayedTransport
+  extends TypedTarget<MessageTransportEvents>
+  implements MessageTransport
+{
+  readonly self: NodeId
+  readonly messageBytesMax: number = MESSAGE_BYTES_MAX
+  readonly #init: RelayedTransportInit
+  readonly #questions = new Map<number, PromiseWithResolvers<Uint8Array> & { to: NodeId }>()
+  #connected: readonly NodeId[] = []
+  #handler: Handler | undefined
+
+  constructor(init: RelayedTransportInit) {
+    super()
+    this.self = init.self
+    this.#init = init
+  }
+
+  peers(): readonly NodeId[] {
+    return this.#connected
+  }
+
+  /** Introductions are questions. */
+  send(): boolean {
+    return false
+  }
+
+  async request(to: NodeId, message: Bytes, options: AbortOptions = {}): Promise<Uint8Array> {
+    const timeout = AbortSignal.timeout(ASK_MS_MAX)
+    const signal = options.signal ? AbortSignal.any([options.signal, timeout]) : timeout
+    signal.throwIfAborted()
+    if (this.#questions.size >= QUESTIONS_MAX) {
+      throw new TransportUnreachableError(to, 'too many questions wait')
+    }
+    const id = this.#init.nextId()
+    const question = wholeOf(message)
+    if (!this.#init.tell({ type: 'ask', id, of: this.#init.of, to, question })) {
+      throw new TransportUnreachableError(to, 'there is no daemon here')
+    }
+    const pending = { ...Promise.withResolvers<Uint8Array>(), to }
+    this.#questions.set(id, pending)
+    const abort = (): void => pending.reject(signal.reason)
+    signal.addEventListener('abort', abort)
+    try {
+      return await pending.promise
+    } finally {
+      this.#questions.delete(id)
+      signal.removeEventListener('abort', abort)
+    }
+  }
+
+  handle(handler: Handler): () => void {
+    this.#handler = handler
+    return () => {
+      if (this.#handler === handler) this.#handler = undefined
+    }
+  }
+
+  /** What the daemon said; of use only to who asked. */
+  told(message: Extract<ToHost, { readonly type: 'answer' | 'refusal' }>): void {
+    const pending = this.#questions.get(message.id)
+    if (message.type === 'answer') return pending?.resolve(message.answer)
+    const { code, message: text } = message.failure
+    pending?.reject(
+      code === 'ERR_TRANSPORT_UNREACHABLE'
+        ? new TransportUnreachableError(pending.to, text)
+        : new TransportRefusedError(pending.to, code),
+    )
+  }
+
+  /** A peer asks. Rejects as the handler does. */
+  async asked(from: NodeId, question: Uint8Array): Promise<Uint8Array> {
+    const { signal } = new AbortController()
+    if (this.#handler === undefined) throw new TransportUnreachableError(this.self, 'not ready')
+    return wholeOf(await this.#handler(from, question, { signal }))
+  }
+
+  connected(nodes: readonly NodeId[]): void {
+    const before = this.#connected
+    this.#connected = nodes
+    for (const peer of nodes) if (!before.includes(peer)) this.emit('peer:up', { peer })
+    for (const peer of before) if (!nodes.includes(peer)) this.emit('peer:down', { peer })
+  }
+
+  /** The daemon is gone: it may have asked, or not. */
+  daemonLost(): void {
+    for (const { reject, to } of this.#questions.values()) {
+      reject(new TransportLostError(to, 'the daemon here has ended'))
+    }
+  }
+}
+
+function wholeOf(bytes: Bytes): Uint8Array {
+  return bytes instanceof Uint8Array ? bytes : Buffer.concat([...bytes])
+}

@@ -1,0 +1,119 @@
+/** How nodes give each other what VMs boot from: sizes, files, and of a disk what it holds. */
+import { createReadStream } from 'node:fs'
+import { open, stat } from 'node:fs/promises'
+import { join } from 'node:path'
+import { NotReadyError } from '@mycelium/component'
+import { writeAll } from '@mycelium/disk'
+import type { BootImage } from '@mycelium/images'
+import type { BulkChannel, BulkMessage } from '@mycelium/interface'
+import * as z from 'zod'
+
+/** Of a kernel or an initrd: both lie in the guest's memory. */
+const FILE_BYTES_MAX = 4 * 2 ** 30
+/** As the largest disk that a VM can have. */
+const DISK_BYTES_MAX = 64 * 2 ** 40
+/** Before a piece of a disk: where it belongs. What is zero is not sent. */
+const OFFSET_BYTES = 8
+
+const sizes = z.object({
+  kernelArguments: z.string().max(4_096),
+  kernelBytes: z.int().min(1).max(FILE_BYTES_MAX),
+  initrdBytes: z.int().min(1).max(FILE_BYTES_MAX),
+  diskBytes: z.int().min(1).max(DISK_BYTES_MAX).optional(),
+})
+
+export async function sendImage(image: BootImage, channel: BulkChannel): Promise<void> {
+  const { kernelPath, initrdPath, kernelArguments, diskPath } = image
+  const head = {
+    kernelArguments,
+    kernelBytes: await bytesOf(kernelPath),
+    initrdBytes: await bytesOf(initrdPath),
+    ...(diskPath !== undefined && { diskBytes: await bytesOf(diskPath) }),
+  }
+  await channel.send(Buffer.from(JSON.stringify(head)))
+  for (const path of [kernelPath, initrdPath]) {
+    for await (const piece of piecesOf(path, channel)) await channel.send(piece)
+  }
+  if (diskPath !== undefined) await sendDisk(diskPath, channel)
+}
+
+/**
+ * Into new files in the folder.
+ *
+ * @throws {NotReadyError} nothing comes, or something else
+ */
+export async function receiveImage(channel: BulkChannel, folder: string): Promise<BootImage> {
+  const pieces = channel.receive()
+  const first = await pieces.next()
+  if (first.done === true) throw new NotReadyError(`${channel.remote} does not have it`)
+  const text = Buffer.from(first.value.bytes).toString()
+  const { kernelArguments, kernelBytes, initrdBytes, diskBytes } = sizes.parse(JSON.parse(text))
+  const [kernelPath, initrdPath] = [join(folder, 'kernel'), join(folder, 'initrd')]
+  await keep(kernelPath, pieces, kernelBytes)
+  await keep(initrdPath, pieces, initrdBytes)
+  const files = { kernelPath, initrdPath, kernelArguments }
+  if (diskBytes === undefined) return files
+  const diskPath = join(folder, 'disk')
+  await keepDisk(diskPath, pieces, diskBytes)
+  return { ...files, diskPath }
+}
+
+async function bytesOf(path: string): Promise<number> {
+  return (await stat(path)).size
+}
+
+/** Of which each goes into one message, with its place. */
+function piecesOf(path: string, { messageBytesMax }: BulkChannel): AsyncIterable<Buffer> {
+  return createReadStream(path, { highWaterMark: messageBytesMax - OFFSET_BYTES })
+}
+
+/** Writes so many bytes of what comes into a new file. */
+async function keep(
+  path: string,
+  pieces: AsyncGenerator<BulkMessage, void, undefined>,
+  bytes: number,
+): Promise<void> {
+  await using file = await open(path, 'wx', 0o600)
+  for (let left = bytes; left > 0;) {
+    const piece = await pieces.next()
+    if (piece.done === true || piece.value.bytes.length > left) {
+      throw new NotReadyError('the image came damaged')
+    }
+    await writeAll(file, piece.value.bytes, bytes - left)
+    left -= piece.value.bytes.length
+  }
+}
+
+async function sendDisk(path: string, channel: BulkChannel): Promise<void> {
+  let offset = 0
+  const zeroes = Buffer.alloc(channel.messageBytesMax)
+  for await (const piece of piecesOf(path, channel)) {
+    const head = Buffer.alloc(OFFSET_BYTES)
+    head.writeBigUInt64BE(BigInt(offset))
+    offset += piece.length
+    if (!piece.equals(zeroes.subarray(0, piece.length))) {
+      await channel.send(Buffer.concat([head, piece]))
+    }
+  }
+}
+
+/** Writes what comes of a disk, until the channel ends: pieces in ascending order. */
+async function keepDisk(
+  path: string,
+  pieces: AsyncGenerator<BulkMessage, void, undefined>,
+  bytes: number,
+): Promise<void> {
+  await using file = await open(path, 'wx', 0o600)
+  await file.truncate(bytes)
+  let end = 0
+  for await (const { bytes: message } of pieces) {
+    const piece = Buffer.from(message.buffer, message.byteOffset, message.length)
+    const offset = piece.length > OFFSET_BYTES ? Number(piece.readBigUInt64BE()) : -1
+    const content = piece.subarray(OFFSET_BYTES)
+    if (offset < end || offset + content.length > bytes) {
+      throw new NotReadyError('the disk of the image came damaged')
+    }
+    end = offset + content.length
+    await writeAll(file, content, offset)
+  }
+}

@@ -1,0 +1,8 @@
+/**
+ * Virtual machines of a network, as components of a node.
+ *
+ * @packageDocumentation
+ */
+export { VM_COMMANDS, VM_TTL_MS } from './commands.ts'
+export { vmComponents } from './components.ts'
+export { type MadeImage, makeImage } from './images/made-images.ts'

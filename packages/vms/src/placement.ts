@@ -1,0 +1,91 @@
+import type { KnownOffer } from '@mycelium/component'
+import type { Fabric } from '@mycelium/fabric'
+import type { Clock, NodeId } from '@mycelium/interface'
+import type { PrimaryState } from '@mycelium/spores/component'
+import { abilitiesIn } from './abilities.ts'
+import { VMS_SERVICE } from './constants.ts'
+import { type HostCandidate, planVmHosts } from './core/plan-vm-hosts.ts'
+import type { VmDefinition } from './definition.ts'
+import { judgeHosts, type KnownHost } from './fit-hosts.ts'
+import { type Holders, hostCandidates, readHolders } from './host-candidates.ts'
+import { refusalIn } from './refusals.ts'
+
+/** Who runs which VM is read again after so long: hosts may be planned many times a second. */
+const HOLDERS_MS = 5_000
+
+export interface PlacementDeps extends Pick<PrimaryState, 'directory' | 'listLeases'> {
+  readonly clock: Clock
+  readonly fabric: Pick<Fabric, 'nodeId' | 'roundTripMs'>
+  /** What nodes that are reached say of a service that they offer. */
+  readonly offersOf: (service: string) => readonly KnownOffer[]
+  /** Nodes that lead to VMs. */
+  readonly gateways: () => readonly NodeId[]
+  readonly definitions: () => readonly VmDefinition[]
+  /** Runs a VM now. */
+  readonly activeOf: (name: string) => Promise<NodeId | undefined>
+}
+
+/** Who may host which VM, with what is known now. */
+export class Placement {
+  readonly #deps: PlacementDeps
+  #holders: { readonly all: Holders; readonly until: number } | undefined
+
+  constructor(deps: PlacementDeps) {
+    this.#deps = deps
+  }
+
+  /** Who is to host it. */
+  async plan(
+    definition: VmDefinition,
+    lost: ReadonlySet<NodeId> = new Set(),
+  ): Promise<readonly NodeId[]> {
+    const active = await this.#deps.activeOf(definition.name)
+    const candidates = await this.candidates(definition)
+    return planVmHosts({ ...definition, lost, candidates, ...(active && { active }) })
+  }
+
+  /** Nodes that host VMs, with what others than this one leave them, and why one cannot have it. */
+  async candidates(definition: VmDefinition): Promise<readonly HostCandidate[]> {
+    const { name, hardware } = definition
+    const active = hardware ? undefined : await this.#deps.activeOf(name)
+    const offers = this.#deps.offersOf(VMS_SERVICE)
+    return judgeHosts(await this.hosts(definition), definition, active).map((candidate) => {
+      // It seemed fit, and has found out that it is not.
+      const { details } = offers.find(({ node }) => node === candidate.node) ?? {}
+      const unfit = refusalIn(details, definition)
+      const failure = refusalIn(details, definition, 'failed')
+      return { ...candidate, ...(unfit && { unfit }), ...(failure && { failure }) }
+    })
+  }
+
+  /** Nodes that host VMs, with what others than this one leave them. */
+  async hosts(vm: Pick<VmDefinition, 'name' | 'apartFrom'>): Promise<readonly KnownHost[]> {
+    const { fabric, directory, offersOf, gateways, definitions } = this.#deps
+    const recordOf = (node: NodeId) => directory.node(node)
+    return hostCandidates(
+      { fabric, recordOf },
+      {
+        vm,
+        nodes: offersOf(VMS_SERVICE).map(({ node, details }) => [node, abilitiesIn(details)]),
+        gateways: gateways(),
+        vms: definitions().filter((one) => one.name !== vm.name),
+        holders: await this.#readHolders(),
+      },
+    )
+  }
+
+  /** Those that cannot go on with it, whoever runs it. */
+  async unfitFor(definition: VmDefinition): Promise<ReadonlySet<NodeId>> {
+    const candidates = await this.candidates(definition)
+    return new Set(candidates.flatMap(({ node, unfit }) => (unfit === undefined ? [] : node)))
+  }
+
+  async #readHolders(): Promise<Holders> {
+    const { clock } = this.#deps
+    const now = clock.now()
+    if (this.#holders === undefined || now >= this.#holders.until) {
+      this.#holders = { all: await readHolders(this.#deps), until: now + HOLDERS_MS }
+    }
+    return this.#holders.all
+  }
+}

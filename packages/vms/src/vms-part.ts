@@ -1,0 +1,422 @@
+import { rmdir } from 'node:fs/promises'
+import { join } from 'node:path'
+import {
+  codeOf,
+  type ConfigOf,
+  type KnownOffer,
+  type NodeContext,
+  NotReadyError,
+} from '@mycelium/component'
+import { decodeVmRecord, encodeVmRecord } from '@mycelium/endophyte'
+import { createCrypto } from '@mycelium/identity'
+import type { AbortOptions, BulkChannel, BulkChannelProvider, NodeId } from '@mycelium/interface'
+import { AsyncDisposableStack } from '@mycelium/interface/disposal'
+import { createUnixChannels, type UnixChannels } from '@mycelium/rhizomorph'
+import type { NodeLinks } from '@mycelium/rhizomorph/component'
+import type { PrimaryState } from '@mycelium/spores/component'
+import { Consoles } from './consoles.ts'
+import { VMS_PREFIX } from './constants.ts'
+import { isSameNetwork, parseIpv4Interface } from './core/ipv4.ts'
+import type { GatewayOffer } from './core/plan-vm-network.ts'
+import { conflictOf } from './core/vm-gateways.ts'
+import { afterEnd, usedBy, type VmDefinition } from './definition.ts'
+import { Definitions } from './definitions.ts'
+import { diskNameOf, sweepDisks } from './disk-folders.ts'
+import type { KnownHost } from './fit-hosts.ts'
+import { diskFolderOf, hostFolderOf } from './folders.ts'
+import { listenForReleases } from './host-folder.ts'
+import { DAEMON, type Surroundings } from './host-wire.ts'
+import type { HostingOfNode } from './hosting.ts'
+import { ImagesPart } from './images/images-part.ts'
+import { LocalHosts } from './local-hosts.ts'
+import { Mending } from './mending.ts'
+import { MergedChannels } from './merged-channels.ts'
+import { Placement } from './placement.ts'
+import { gatewaysIn, ServiceGateway } from './service-gateway.ts'
+import type { VmsShape } from './settings.ts'
+import { pause } from './standing-channels.ts'
+import { type VmView, vmViewOf } from './vm-view.ts'
+
+/** How late a host hears of what has changed around it. */
+const LOOK_MS = 250
+/** From the start of a gateway, or host, until it is known of. */
+const OFFER_MS_MAX = 5_000
+/** The host of a VM that is to end has so long to end it; then its lease must run out. */
+const WRITE_OFF_MS = 70_000
+/** A new copy of a large guest over a slow link. */
+const FILL_MS_MAX = 9 * 60_000
+const WRITE_OFF_TTL_MS = 1_000
+const SWEEP_MS = 600_000
+/** Nodes that a host asks for its lease where nobody knows who votes. */
+const KEEPERS_MAX = 16
+/** As the channels of hosts: see `host.ts`. */
+const CHANNEL_TIMES = { keepAliveMs: 200, silenceMs: 1_000, graceMs: 1_000 } as const
+
+export interface VmsPartDeps extends NodeContext, NodeLinks, PrimaryState, HostingOfNode {
+  readonly images: ImagesPart
+}
+
+export type VmsPartInit = Pick<ConfigOf<VmsShape>, 'gateway'>
+
+/** VMs in a daemon: hosts those that it should, and leads to those that it may. */
+export class VmsPart implements AsyncDisposable {
+  readonly images: ImagesPart
+  readonly placement: Placement
+  readonly #deps: VmsPartDeps
+  readonly #init: VmsPartInit
+  readonly #self: NodeId
+  readonly #near: UnixChannels
+  readonly #ends = new AsyncDisposableStack()
+  readonly #stopped = new AbortController()
+  #definitions: Definitions | undefined
+  #hosts: LocalHosts | undefined
+  #consoles: Consoles | undefined
+  #gateway: ServiceGateway | undefined
+  #mending: Mending | undefined
+  #keepers: readonly NodeId[] = []
+  /** When disks are looked at that nobody wants. */
+  #sweepAt = 0
+  /** Some may lie here that are yet to be removed. */
+  #hasDisks = false
+
+  constructor(deps: VmsPartDeps, init: VmsPartInit) {
+    const { clock, random, membership, paths } = deps
+    this.#deps = deps
+    this.#init = init
+    this.#self = membership.node
+    const folder = hostFolderOf(paths.socket)
+    this.#near = createUnixChannels({ clock, random }, { local: DAEMON, folder, ...CHANNEL_TIMES })
+    this.images = deps.images
+    this.placement = new Placement({
+      ...deps,
+      offersOf: (service) => this.#offersOf(service),
+      gateways: () => this.#gateways.map(({ node }) => node),
+      definitions: () => this.#definitions?.all ?? [],
+      activeOf: async (name) => (await this.view(name)).active,
+    })
+  }
+
+  /** There is a VM, or what is left of one; or that is not known yet. */
+  get hasWork(): boolean {
+    if (this.#definitions?.isWhole !== true) return true
+    return this.#definitions.all.length > 0 || this.hostStates.length > 0 || this.#hasDisks
+  }
+
+  get hostStates(): LocalHosts['states'] {
+    return this.#hosts?.states ?? []
+  }
+
+  /** Waits a moment for the VMs of the network to be read. Rejects as a read of the state. */
+  async untilKnown(options: AbortOptions): Promise<void> {
+    if (this.#definitions?.isWhole !== false) return
+    const { clock, state } = this.#deps
+    await state.range({ prefix: VMS_PREFIX }, { ...options, limit: 1 })
+    await Promise.race([this.#definitions.whole, pause(clock, OFFER_MS_MAX, this.#stopped.signal)])
+  }
+
+  /** How many nodes vote on who runs a VM; 0: not known here. */
+  get keeperCount(): number {
+    return this.#voters.length
+  }
+
+  get definitions(): Definitions {
+    if (this.#definitions?.isWhole === true) return this.#definitions
+    throw new NotReadyError('the VMs of the network are not known here yet')
+  }
+
+  get hosts(): LocalHosts {
+    if (this.#hosts) return this.#hosts
+    throw new NotReadyError('the node is starting')
+  }
+
+  get consoles(): Consoles {
+    if (this.#consoles) return this.#consoles
+    throw new NotReadyError('the node is starting')
+  }
+
+  get gateway(): ServiceGateway | undefined {
+    return this.#gateway
+  }
+
+  async start(): Promise<void> {
+    const { clock, logger, links, primary, leaseDoor, transport, hosting, paths } = this.#deps
+    const definitions = new Definitions({ ...this.#deps, crypto: createCrypto() }, this.#deps)
+    this.#definitions = this.#ends.use(definitions)
+    await this.#near.start()
+    this.#ends.use(this.#near)
+    const folder = hostFolderOf(paths.socket)
+    const hosts = new LocalHosts(
+      {
+        clock,
+        logger,
+        near: this.#near,
+        vmLinks: transport('vm-links'),
+        askNode: (to, question) => links.ask(to, question),
+        leaseDoor,
+        refusals: hosting.refusals,
+        failures: hosting.failures,
+        bootImage: async ({ image }) => await this.images.ensure(image, this.#peers, this.#stopped),
+        hasEnded: async (definition) => await this.#hasEnded(definition),
+        notMoved: (vm, { attempt, why }) => {
+          definitions.refuseMove(vm, attempt, why, this.#stopped).catch((error: unknown) => {
+            logger.log('debug', 'nobody hears why a VM stays', { vm, error: String(error) })
+          })
+        },
+      },
+      {
+        self: this.#self,
+        seed: this.#deps.seed,
+        folder,
+        logFolder: join(paths.dataFolder, 'endophytes'),
+        diskFolder: diskFolderOf(paths.dataFolder),
+        areBound: this.#deps.isTemporary,
+      },
+    )
+    this.#hosts = this.#ends.use(hosts)
+    this.#mending = this.#ends.use(
+      new Mending({
+        clock,
+        logger,
+        self: this.#self,
+        reached: () => this.#peers,
+        view: (name) => this.view(name),
+        plan: (definition, lost) => this.placement.plan(definition, lost),
+        unfitFor: (definition) => this.placement.unfitFor(definition),
+        gatewaysOf: (definition) => this.#gatewaysOf(definition),
+        change: (name, change) => definitions.change(name, change, this.#stopped),
+      }),
+    )
+    this.#consoles = this.#ends.use(
+      new Consoles({ clock, transport: transport('vm-consoles'), hosts, vms: this }),
+    )
+    this.#ends.use(
+      await listenForReleases(this.#near.socketPath('release' as NodeId), (message) => {
+        primary.leases.giveBack(message, this.#stopped).catch((error: unknown) => {
+          logger.log('debug', 'no lease given back', { error: String(error) })
+        })
+      }),
+    )
+    void this.#serve(this.#near, true)
+    void this.#serve(this.#deps.channels, false)
+    await this.#openGateway(this.#init.gateway)
+    this.#lookLater()
+  }
+
+  /** Nodes that lead to VMs; waits a moment for the first, which may have started just now. */
+  async findGateways({ signal }: AbortOptions = {}): Promise<readonly GatewayOffer[]> {
+    const { clock } = this.#deps
+    const end = AbortSignal.any([this.#stopped.signal, ...(signal ? [signal] : [])])
+    const until = clock.now() + OFFER_MS_MAX
+    while (this.#gateways.length === 0 && clock.now() < until && !end.aborted) {
+      await pause(clock, LOOK_MS, end)
+    }
+    end.throwIfAborted()
+    return this.#gateways
+  }
+
+  /** Nodes that host VMs; waits until this one knows whether it does, and has said so. */
+  async findHosts(
+    vm: Pick<VmDefinition, 'name' | 'apartFrom'>,
+    { signal }: AbortOptions = {},
+  ): Promise<readonly KnownHost[]> {
+    const { clock, hosting } = this.#deps
+    const end = AbortSignal.any([this.#stopped.signal, ...(signal ? [signal] : [])])
+    while (!hosting.isKnown && !end.aborted) await pause(clock, LOOK_MS, end)
+    const until = clock.now() + OFFER_MS_MAX
+    for (;;) {
+      end.throwIfAborted()
+      const hosts = await this.placement.hosts(vm)
+      const isTold = hosts.some(({ node }) => node === this.#self)
+      if (isTold || hosting.abilities === undefined || clock.now() >= until) return hosts
+      await pause(clock, LOOK_MS, end)
+    }
+  }
+
+  /** What the lease says of a VM; rejects as a read of it. */
+  async view(name: string): Promise<VmView> {
+    return vmViewOf(await this.#deps.primary.leases.read(name, this.#stopped))
+  }
+
+  /** Waits until the lease of a VM says so; rejects `ERR_NODE_NOT_READY` after too long. */
+  async until(
+    name: string,
+    isSo: (view: VmView) => boolean,
+    { withinMs = FILL_MS_MAX, ...options }: AbortOptions & { readonly withinMs?: number } = {},
+  ): Promise<VmView> {
+    const late = AbortSignal.timeout(withinMs)
+    const signal = AbortSignal.any([
+      this.#stopped.signal,
+      late,
+      ...(options.signal ? [options.signal] : []),
+    ])
+    const { clock, primary } = this.#deps
+    // Not watched: that a lease has run out is no change that anybody is told of.
+    while (!signal.aborted) {
+      try {
+        const now = vmViewOf(await primary.leases.read(name, { signal }))
+        if (isSo(now)) return now
+      } catch (error) {
+        // Whoever led the network may have died with the host of the VM.
+        if (!signal.aborted && codeOf(error) !== 'ERR_LEASE_UNAVAILABLE') throw error
+      }
+      await pause(clock, LOOK_MS, signal)
+    }
+    if (!late.aborted) throw signal.reason
+    throw new NotReadyError(`${name} does not get there`, { fix: `mycelium vm show ${name}` })
+  }
+
+  /**
+   * Writes down that a VM has ended which nobody runs any more: what its hosts held is given up.
+   * Settles at once if its guest has ended by itself, or is ended by its host.
+   */
+  async writeOff(name: string): Promise<void> {
+    const signal = AbortSignal.any([this.#stopped.signal, AbortSignal.timeout(WRITE_OFF_MS)])
+    const { leases } = this.#deps.primary
+    for await (const view of leases.watch(name, { signal })) {
+      if (view.record.length === 0 || decodeVmRecord(view.record).state === 'stopped') return
+      const record = encodeVmRecord({ state: 'stopped', inSync: [] })
+      try {
+        const init = { ttlMs: WRITE_OFF_TTL_MS, record, expectVersion: view.version }
+        const lease = await leases.acquire(name, init, { signal })
+        return await lease.release({ signal })
+      } catch (error) {
+        if ((error as { code?: string }).code !== 'ERR_LEASE_CHANGED') throw error
+      }
+    }
+    throw new NotReadyError('the node stops')
+  }
+
+  /** Hosts of VMs go on. */
+  async [Symbol.asyncDispose](): Promise<void> {
+    this.#stopped.abort(new Error('the node stops'))
+    const { hasWork } = this
+    await this.#ends.disposeAsync()
+    // The next daemon takes it for a trace of VMs. With a socket in it, it stays.
+    if (!hasWork) await rmdir(hostFolderOf(this.#deps.paths.socket)).catch(() => {})
+  }
+
+  /** None where this node does not keep the state. */
+  get #voters(): readonly NodeId[] {
+    const members = this.#deps.primary.status().view?.members ?? []
+    return members.filter(({ role }) => role !== 'learner').map(({ node }) => node)
+  }
+
+  get #gateways(): readonly GatewayOffer[] {
+    return gatewaysIn((service) => this.#offersOf(service))
+  }
+
+  /** What nodes that are reached say of a service that they offer. */
+  #offersOf(service: string): readonly KnownOffer[] {
+    return this.#deps.directory.offersOf(service).filter(({ isReached }) => isReached)
+  }
+
+  get #peers(): readonly NodeId[] {
+    return this.#deps.fabric.peers.map(({ peer }) => peer)
+  }
+
+  async #openGateway(address: string): Promise<void> {
+    if (address === '') return
+    const { clock, logger } = this.#deps
+    const channels = new MergedChannels([this.#near, this.#deps.channels])
+    const gateway = new ServiceGateway({ clock, logger, channels }, { self: this.#self, address })
+    this.#ends.use(gateway)
+    await gateway.start()
+    this.#gateway = gateway
+  }
+
+  async #serve(channels: BulkChannelProvider, isNear: boolean): Promise<void> {
+    const { signal } = this.#stopped
+    const serve = async (channel: BulkChannel): Promise<void> => {
+      await this.#hosts?.serve(channel, isNear)
+    }
+    try {
+      for await (const channel of channels.accept('vm/', { signal })) void serve(channel)
+    } catch (error) {
+      if (signal.aborted) return
+      this.#deps.logger.log('error', 'hosts of VMs are not served', { error: String(error) })
+    }
+  }
+
+  #lookLater(): void {
+    const { clock } = this.#deps
+    const { signal } = this.#stopped
+    if (signal.aborted) return
+    const cancel = clock.schedule(clock.now() + LOOK_MS, () => {
+      signal.removeEventListener('abort', cancel)
+      this.#look()
+      this.#lookLater()
+    })
+    signal.addEventListener('abort', cancel)
+  }
+
+  #look(): void {
+    const [definitions, hosts] = [this.#definitions, this.#hosts]
+    if (definitions?.isWhole !== true || hosts === undefined) return
+    const { all } = definitions
+    for (const definition of all) {
+      // Nobody takes the guest from the one that runs it: it gives it away, or dies.
+      const isActive = hosts.get(definition.name)?.state.role === 'active'
+      const isHere = isActive || definition.hosts.includes(this.#self)
+      if (isHere && !definition.isStopped) hosts.want(definition, this.#surroundingsOf(definition))
+      else if (hosts.isHosting(definition.name)) {
+        hosts.unwant(definition.name, definition.isStopped ? 'guest' : 'host')
+      }
+    }
+    this.#hasDisks ||= hosts.vms.length > 0
+    this.#sweepDisks(all, hosts)
+    for (const vm of hosts.vms) if (definitions.get(vm) === undefined) hosts.unwant(vm, 'guest')
+    const reached = new Set([this.#self, ...this.#peers])
+    const gateways = this.#gateways.filter(({ node }) => reached.has(node))
+    this.#gateway?.serve(all, gateways)
+    this.#mending?.look(all)
+  }
+
+  #sweepDisks(all: readonly VmDefinition[], hosts: LocalHosts): void {
+    const { clock, logger, paths } = this.#deps
+    if (clock.now() < this.#sweepAt) return
+    this.#sweepAt = clock.now() + SWEEP_MS
+    const ours = all.filter((one) => one.hosts.includes(this.#self) || hosts.isHosting(one.name))
+    sweepDisks(diskFolderOf(paths.dataFolder), new Set(ours.map(diskNameOf)), clock.unixMs()).then(
+      (count) => void (this.#hasDisks = count > 0),
+      (error: unknown) => logger.log('warn', 'old disks stay', { error: String(error) }),
+    )
+  }
+
+  /** Nodes that lead into its network now. */
+  #gatewaysOf({ network }: VmDefinition): readonly NodeId[] {
+    const own = parseIpv4Interface(network?.address ?? '')
+    const used = usedBy(this.#definitions?.all ?? [])
+    const gateways = this.#gateways
+    return gateways
+      .filter(({ address }) => own !== undefined && isSameNetwork(address, own))
+      .filter((gateway) => conflictOf(gateway, gateways, used) === undefined)
+      .map(({ node }) => node)
+  }
+
+  #surroundingsOf({ hosts, gateways }: VmDefinition): Surroundings {
+    const { links } = this.#deps
+    const voters = this.#voters
+    if (voters.length > 0) this.#keepers = voters
+    return {
+      peers: hosts.filter((node) => node !== this.#self),
+      ...links.hosts,
+      members: [...links.standings],
+      connected: [...this.#peers],
+      // A node that keeps no state does not know who does: whoever is asked says who leads.
+      keepers: this.#keepers.length > 0 ? [...this.#keepers] : this.#peers.slice(0, KEEPERS_MAX),
+      gateways: [...gateways],
+    }
+  }
+
+  /** A guest that shut down stays so until it is started again, unless it always should be. */
+  async #hasEnded({ name, bootEpoch }: VmDefinition): Promise<boolean> {
+    const { view, record } = await this.view(name)
+    if (record?.state !== 'stopped' || view.epoch <= BigInt(bootEpoch)) return false
+    await this.definitions.change(
+      name,
+      (now) => (now.bootEpoch === bootEpoch ? afterEnd(now, view.epoch) : undefined),
+      this.#stopped,
+    )
+    return true
+  }
+}

@@ -1,0 +1,56 @@
+import {
+  codeOf,
+  EXIT_CONFLICT,
+  EXIT_NOT_READY,
+  EXIT_USAGE,
+  type RemedyOf,
+  type Words,
+} from '@mycelium/component'
+
+/** @param vmDisk - the folder of a VM's disk that was being opened */
+export function remedyOfVms(error: Parameters<RemedyOf>[0], vmDisk?: string): string | undefined {
+  switch (codeOf(error)) {
+    case 'ERR_IMAGES_DAMAGED':
+      return error.path?.endsWith('.json')
+        ? 'remove this file, with which all images go'
+        : undefined
+    case 'ERR_ENDOPHYTE_DISK':
+    case 'ERR_VOLUME_FORMAT':
+      return vmDisk && `if another node runs the VM, move ${vmDisk} away, and it is copied anew`
+    default:
+      return undefined
+  }
+}
+
+export const VMS_WORDS: Words = {
+  exitCodes: {
+    ERR_RAM_NO_ADDON: EXIT_NOT_READY,
+    ERR_ENDOPHYTE_NO_GUARD: EXIT_NOT_READY,
+    ERR_ENDOPHYTE_NO_QEMU: EXIT_NOT_READY,
+    ERR_ENDOPHYTE_QEMU_VERSION: EXIT_NOT_READY,
+    ERR_ENDOPHYTE_QEMU_FEATURE: EXIT_NOT_READY,
+    ERR_IMAGES_NO_COMPILER: EXIT_NOT_READY,
+    ERR_IMAGES_GUEST: EXIT_NOT_READY,
+    ERR_IMAGES_REFUSED: EXIT_USAGE,
+    ERR_IMAGES_PULL: EXIT_NOT_READY,
+    ERR_IMAGES_MISSING: EXIT_USAGE,
+    ERR_IMAGES_EXISTS: EXIT_CONFLICT,
+    ERR_IMAGES_FULL: EXIT_NOT_READY,
+  },
+  remedyOf: remedyOfVms,
+  untold: ['host of a VM started', 'the host of a VM is gone'],
+  sentences: {
+    'no VMs are hosted here': ({ why }) => `no VM can run here: ${why?.replace(/^\w+Error: /, '')}`,
+    'VMs are hosted here': ({ isEmulated, reason }) =>
+      isEmulated === 'true' ? `VMs run here, but slower than they could: ${reason}` : undefined,
+    'gateway-guest-unreachable': ({ address, why }) =>
+      `${address} is not reached from here: ${why}`,
+    'VM runs here': ({ vm }) => `${vm} runs here`,
+    'VM taken over': ({ vm }) => `${vm} goes on here: the machine that ran it has failed`,
+    'VM is well again': ({ vm }) => `${vm} is well again`,
+    'VM is in danger': ({ vm, why }) => `${vm} is in danger: ${why}`,
+    'VMs are reached by ports of this machine': () =>
+      'VMs are reached at addresses that begin with 127: this user may make no network interface',
+    'image is made': ({ image, step }) => `${image}: ${step}`,
+  },
+}

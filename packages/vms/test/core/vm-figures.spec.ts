@@ -1,0 +1,32 @@
+import { describe, expect, it } from 'vitest'
+import { alertOf, vmMetrics } from '../../src/core/vm-figures.ts'
+
+const well = { role: 'active', backupCount: 1, pace: { state: 'normal', intensity: 0 } } as const
+
+describe('a VM gives an alert', () => {
+  it('when no other node holds it any more, and one should', () => {
+    expect(alertOf({ ...well, backupCount: 0 }, 1)).toBe('no other node holds it')
+    expect(alertOf({ ...well, backupCount: 0 }, 0)).toBeUndefined()
+    expect(alertOf({ role: 'active' }, 1)).toBeUndefined()
+  })
+
+  it('when its backups do not keep up', () => {
+    const pace = { state: 'degraded', intensity: 0.9 }
+    expect(alertOf({ ...well, pace }, 1)).toBe('its backups do not keep up: degraded')
+    expect(alertOf({ ...well, pace, role: 'backup' }, 1)).toBeUndefined()
+    expect(alertOf(well, 1)).toBeUndefined()
+  })
+})
+
+it('metrics are those of VMs that run here, as far as they are known', () => {
+  const backup = { role: 'backup', pauseMs: 7 } as const
+  const metrics = vmMetrics([
+    ['db', { ...well, pauseMs: 2 }],
+    ['other', backup],
+  ])
+  expect(Object.fromEntries(metrics.map(({ name, values }) => [name, values]))).toMatchObject({
+    mycelium_vm_pause_seconds: [{ value: 0.002, labels: { vm: 'db' } }],
+    mycelium_vm_backups: [{ value: 1, labels: { vm: 'db' } }],
+    mycelium_vm_lag_seconds: [],
+  })
+})
