@@ -81,3 +81,23 @@ for (const folder of globSync('released/*/surface', { cwd: root }).map(dirname))
     if (faults.length > 0) assert.fail(`see released/README.md\n${faults.join('\n')}`)
   })
 }
+
+/** Pure by design, as all of `./core` and of the simulator: chance is their argument. */
+const PURE = /^(?:\.\/core |\. RawNode\.|\. newGeneration:)/
+const DEMAND = /\b(?:clock|random): (?:Pick<)?(?:Clock|Random)\b/
+for (const [name, lines] of current) {
+  if (name === 'simulator') continue
+  test(`no factory or class of ${name} demands a clock or a random source`, () => {
+    const texts = lines.map(({ text }) => text).filter((text) => !PURE.test(text))
+    const namesOf = (found: readonly string[]): string[] =>
+      found.flatMap((text) => /^\S+ (\w+Deps)\b/.exec(text)?.[1] ?? [])
+    const own = namesOf(texts.filter((text) => DEMAND.test(text)))
+    const heirs = namesOf(
+      texts.filter((text) => own.some((deps) => text.includes(`extends ${deps}`))),
+    )
+    const demands = (text: string): boolean =>
+      DEMAND.test(text) || [...own, ...heirs].some((deps) => text.includes(`: ${deps}`))
+    const calls = texts.filter((text) => /^\.\S* \w+(?:: function |\.constructor\()/.test(text))
+    assert.deepEqual(calls.filter(demands), [])
+  })
+}
