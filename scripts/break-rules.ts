@@ -62,6 +62,18 @@ const breakages: Readonly<Record<string, readonly Breakage[]>> = {
       append("import '../../interface/src/base.ts'"),
       'no-deep-import',
     ],
+    [
+      'node names a subsystem',
+      'packages/node/src/broken.ts',
+      append("import '@mycelium/vms'"),
+      'node-names-no-subsystem',
+    ],
+    [
+      'library knows a node',
+      'packages/tasks/src/broken.ts',
+      append("import './component/index.ts'"),
+      'library-without-node',
+    ],
     ['core imports node:', core('node'), append("import 'node:fs'"), /core-is-pure.*broken-node/],
     [
       'core imports its shell',
