@@ -27,6 +27,8 @@ export class LeaderFinder {
   readonly #deps: FinderDeps
   readonly #search: LeaderSearch
   readonly #asks = new Set<AbortController>()
+  /** Members that were asked since the last news, and have told none. */
+  readonly #silent = new Set<NodeId>()
   #told: NodeId | undefined
   #members: readonly NodeId[] = []
   #isClosed = false
@@ -58,7 +60,7 @@ export class LeaderFinder {
     for (;;) {
       const members = this.candidates()
       // Others may have become members since, of whom those that are silent would have told.
-      const areSilent = members.every((member) => this.#search.isWaitingFor(member))
+      const areSilent = members.every((member) => this.#silent.has(member))
       const node = this.#search.next(areSilent ? this.#deps.nodes() : members, clock.now())
       if (node === undefined) break
       void this.#ask(node)
@@ -104,13 +106,16 @@ export class LeaderFinder {
     const { clock, ask } = this.#deps
     const late = new AbortController()
     this.#asks.add(late)
+    if (this.#members.includes(node)) this.#silent.add(node)
     const cancel = clock.schedule(clock.now() + ASK_TIMEOUT_MS, () => {
       late.abort(new Error(`no answer in ${ASK_TIMEOUT_MS} ms`))
     })
     try {
       const news = await ask(node, late.signal)
-      if (news !== undefined) this.#members = news.members
-      else this.#members = this.#members.filter((member) => member !== node)
+      if (news !== undefined) {
+        this.#members = news.members
+        this.#silent.clear()
+      } else this.#members = this.#members.filter((member) => member !== node)
       this.#search.named(node, news?.leader, clock.now())
     } catch {
       // Whatever it was: this node does not say.

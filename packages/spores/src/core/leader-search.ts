@@ -34,11 +34,6 @@ export class LeaderSearch {
     return this.#leader === undefined || this.#isSuspected
   }
 
-  /** It was asked and has not answered. */
-  isWaitingFor(node: NodeId): boolean {
-    return this.#waiting.has(node)
-  }
-
   /** When {@link next} may have somebody to ask. */
   nextDeadline(): MonotonicMs | undefined {
     return this.isSearching ? this.#askAt : undefined
