@@ -21,6 +21,7 @@ import { pathToFileURL } from 'node:url'
 import { parseArgs } from 'node:util'
 import type { Simulation } from '@mycelium/simulator'
 import { KNOWN_BUGS, type KnownBug } from './known-bugs.ts'
+import { PAIR_BUGS } from './pair/known-bugs.ts'
 
 const own = join(import.meta.dirname, '..')
 
@@ -39,7 +40,7 @@ export interface Found {
 
 /** This package in `scratch`, and with it a copy of the one that has the bug. */
 function copyWithBug(scratch: string, { file, right, wrong, also }: KnownBug): void {
-  const [packageName = '', ...path] = file.split('/')
+  const [packageName = ''] = file.split('/')
   for (const folder of ['src', 'sim']) {
     cpSync(join(own, folder), join(scratch, folder), { recursive: true })
   }
@@ -59,10 +60,10 @@ function copyWithBug(scratch: string, { file, right, wrong, also }: KnownBug): v
     }
   }
   const folder = packageName === 'spores' ? scratch : join(scratch, 'packages', packageName)
-  const target = join(folder, ...path)
-  let text = patched(readFileSync(target, 'utf8'), right, wrong)
-  if (also !== undefined) text = patched(text, also.right, also.wrong)
-  writeFileSync(target, text)
+  for (const change of [{ file, right, wrong }, ...(also ? [{ file, ...also }] : [])]) {
+    const target = join(folder, ...change.file.split('/').slice(1))
+    writeFileSync(target, patched(readFileSync(target, 'utf8'), change.right, change.wrong))
+  }
 }
 
 /** Runs seeds until one finds `bug`. */
@@ -73,7 +74,7 @@ export async function findBug(
   const scratch = mkdtempSync(join(tmpdir(), 'spores-bug-'))
   try {
     copyWithBug(scratch, bug)
-    const url = pathToFileURL(join(scratch, 'sim/primary.sim.ts')).href
+    const url = pathToFileURL(join(scratch, `sim/${bug.simulation ?? 'primary'}.sim.ts`)).href
     const { simulate } = (await import(url)) as Simulation
     for (let seed = firstSeed; seed < firstSeed + seeds; seed++) {
       try {
@@ -96,7 +97,7 @@ if (import.meta.main) {
     allowPositionals: true,
     options: { seeds: { type: 'string', default: '120' } },
   })
-  for (const bug of KNOWN_BUGS) {
+  for (const bug of [...KNOWN_BUGS, ...PAIR_BUGS]) {
     if (positionals.length > 0 && !positionals.some((words) => bug.name.includes(words))) continue
     const { seed, words } = await findBug(bug, { seeds: Number(values.seeds) })
     console.log(`${bug.name}: ${seed === undefined ? 'NOT FOUND' : `seed ${seed}: ${words}`}`)

@@ -11,8 +11,10 @@ export interface KnownBug {
   readonly wrong: string
   /** Found it; any other may do so too. */
   readonly seed: number
-  /** Needed for the first to matter. */
-  readonly also?: { readonly right: string; readonly wrong: string }
+  /** Needed for the first to matter; in the same file, or another of the same package. */
+  readonly also?: { readonly file?: string; readonly right: string; readonly wrong: string }
+  /** Which finds it. @default 'primary' */
+  readonly simulation?: 'primary' | 'pair'
 }
 
 const SERVER = 'spores/src/core/primary-server.ts'

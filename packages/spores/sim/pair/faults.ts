@@ -40,6 +40,22 @@ export const FAULTS: Readonly<Record<string, Fault>> = {
     machine.start()
     return NOTHING
   },
+  'power cuts in turn': ({ garden: { world, machines }, machine, random }) => {
+    const { clock } = world
+    const others = machines.filter((one) => one !== machine)
+    const steps = [
+      () => machine.crash(),
+      () => others.forEach((one) => one.crash()),
+      () => others.forEach((one) => one.start()),
+      () => others.forEach((one) => one.crash()),
+      () => machine.start(),
+      () => others.forEach((one) => one.start()),
+    ]
+    // Long enough for each to go on alone, if it may.
+    const times = [0, 2_000, 2_000, 2_000 + random.below(1_000), 3_000, FAULT_MS_MAX]
+    steps.forEach((step, at) => clock.schedule(clock.now() + (times[at] ?? 0), step))
+    return NOTHING
+  },
   'stop in good order': ({ machine }) => {
     if (machine.process?.isPaused) return NOTHING
     const stopped = machine.stop()
@@ -67,9 +83,14 @@ export const FAULTS: Readonly<Record<string, Fault>> = {
     place.answerMs = random.below(2_000)
     return () => void (place.answerMs = random.below(50))
   },
-  'place not mounted': ({ place, machine }) => {
+  'place not mounted': ({ garden: { world }, place, machine }) => {
     place.unmountedAt.add(machine.node)
-    return () => void place.unmountedAt.delete(machine.node)
+    // Only who is alone has any business there.
+    world.network.partition([])
+    return () => {
+      place.unmountedAt.delete(machine.node)
+      world.network.heal()
+    }
   },
   'place restored': restorePlace,
   'place taken off the list': ({ garden: { machines, places }, place, random }) => {

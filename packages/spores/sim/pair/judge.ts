@@ -9,6 +9,7 @@ import { pathOf } from '../../src/third/record-wire.ts'
 /** A third voter as it would be if it were a machine, and its newest record. */
 export interface TrueThird {
   number: number
+  /** All who may take it. */
   pair: readonly RaftId[]
   /** The life that has made the newest record, if that is held. */
   speaker: Host | undefined
@@ -63,7 +64,7 @@ export class Judge {
     const third: TrueThird = {
       ...(before ?? { term: 0, acknowledged: { term: 0, index: 0 } }),
       number,
-      pair: String(pair).split(' '),
+      pair: [...new Set([...(before?.pair ?? []), ...String(pair).split(' ')])],
       speaker: holder === null ? undefined : by,
     }
     this.thirds.set(`${name}/`, third)

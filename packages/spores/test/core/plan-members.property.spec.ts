@@ -190,3 +190,33 @@ describe('votersWanted', () => {
     expect(votersWanted(fit, votersMax)).toBe(wanted)
   })
 })
+
+it('keeps a third voter for its pair alone, and makes one only for two that are there', () => {
+  const [old, offered] = ['@third/nas/old', '@third/nas/new']
+  const few = inputArbitrary.filter(({ membership: { voters } }) => voters.length <= 3)
+  fc.assert(
+    fc.property(few, fc.boolean(), fc.boolean(), (input, isOffered, isThirdListed) => {
+      const { voters: machines, learners } = input.membership
+      const voters = machines.length === 2 ? [old, ...machines] : machines
+      const plan = planMembers({
+        ...input,
+        keepers: input.keepers.slice(0, machines.length + learners.length),
+        membership: { ...input.membership, voters },
+        offeredThird: isOffered ? offered : undefined,
+        isThirdListed,
+      })
+      const next = new Set(voters)
+      for (const { type, id } of plan?.type === 'change' ? plan.change.changes : []) {
+        if (type === 'add-voter') next.add(id)
+        else next.delete(id)
+        if (id === old) expect(type).toBe('remove')
+      }
+      if (next.has(old)) expect([...next]).toEqual(voters)
+      if (!next.has(offered)) return
+      const there = input.keepers.filter(({ raftId, isActive }) => isActive && next.has(raftId))
+      expect([next.size, there.length]).toEqual([3, 2])
+      expect(input.votersMax).toBeGreaterThan(1)
+    }),
+    { numRuns: 1_000 },
+  )
+})

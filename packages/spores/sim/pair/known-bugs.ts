@@ -1,0 +1,107 @@
+/** Each breaks one rule of the third voter. */
+import type { KnownBug } from '../known-bugs.ts'
+
+const VOTE = 'spores/src/core/lent-vote.ts'
+const SEAT = 'spores/src/third/seat.ts'
+const FOLDER = 'spores/src/third/record-folder.ts'
+const VOTERS = 'spores/src/third/third-voters.ts'
+
+const BUGS: readonly KnownBug[] = [
+  {
+    name: 'a vote that another holds is taken after a time',
+    seed: 2,
+    file: VOTE,
+    right: 'holder === undefined && sight.isAlone',
+    wrong: 'sight.isAlone',
+  },
+  {
+    name: 'the vote is freed before the other has all',
+    seed: 4,
+    file: VOTE,
+    right: 'mayGoOn && hasAll && hasThisTerm',
+    wrong: 'mayGoOn && hasThisTerm',
+  },
+  {
+    name: 'the vote is freed before the other has an entry of this term',
+    seed: 5,
+    file: VOTE,
+    right: 'mayGoOn && hasAll && hasThisTerm',
+    wrong: 'mayGoOn && hasAll',
+  },
+  {
+    name: 'the third voter acknowledges before the own disk',
+    seed: 1,
+    file: VOTERS,
+    right: 'answer(message, durable)',
+    wrong: 'answer(message, message.entries?.at(-1) ?? durable)',
+  },
+  {
+    name: 'the record of an earlier life gives the vote',
+    seed: 2,
+    file: VOTE,
+    right: 'record.holder === self && record.life === life',
+    wrong: 'record.holder === self',
+  },
+  {
+    name: 'freeing the vote counts as not done when no answer comes',
+    seed: 2,
+    file: SEAT,
+    right: 'if (isReplaced) this.vote.replaced()',
+    wrong: 'if (trouble) this.vote.resume()',
+    also: {
+      file: VOTE,
+      right: '  replaced(): void {',
+      wrong: `resume() { if (this.#hold === 'freeing') [this.#hold, this.#wanted] = ['held'] }
+        replaced(): void {`,
+    },
+  },
+  {
+    name: 'the third voter answers while its freeing is on its way',
+    seed: 2,
+    file: VOTE,
+    right: 'if (!this.isHolding) return undefined',
+    wrong: "if (!this.isHolding && this.#hold !== 'freeing') return undefined",
+  },
+  {
+    name: 'the place replaces a record of the vote',
+    seed: 4,
+    file: 'spores/sim/pair/sim-place.ts',
+    right: "if (this.weather === 'away')",
+    wrong:
+      "if (type === 'create' && this.weather === 'well') this.files.delete(path)\nif (this.weather === 'away')",
+  },
+  {
+    name: 'old records of the vote are deleted',
+    seed: 19,
+    file: FOLDER,
+    right: 'return { newest: record }',
+    wrong: `{
+      if (known.number > 1) place.remove(pathOf(this.#pairing.third, known.number)).catch(() => {})
+      return { newest: record }
+    }`,
+  },
+  {
+    name: 'a restored place is believed, for no record of the vote is kept on the disk',
+    seed: 23,
+    file: SEAT,
+    right: 'this.told(marks.get(pairing.third))',
+    wrong: '',
+  },
+  {
+    name: 'one third voter is kept for all pairs',
+    seed: 8,
+    file: VOTERS,
+    right: 'name: randomName(this.#deps.random)',
+    wrong: 'name: place',
+    also: { file: 'spores/src/third/record-wire.ts', right: '(!isOfPair)', wrong: '(false)' },
+  },
+  {
+    name: 'the vote is taken in the folder on which the NAS is not mounted',
+    seed: 13,
+    file: FOLDER,
+    right: 'this.#create(place, record, [first, known])',
+    wrong: 'this.#create(place, record, [])',
+  },
+]
+
+export const PAIR_BUGS: readonly KnownBug[] = BUGS.map((bug) => ({ ...bug, simulation: 'pair' }))
