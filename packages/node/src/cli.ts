@@ -23,12 +23,13 @@ import {
 } from '@mycelium/component/cli'
 import type { Command } from 'commander'
 import { offline } from './carry-out.ts'
-import { BUILT_IN, Composition } from './composition.ts'
+import { BUILT_IN } from './composition.ts'
 import { typedForm } from './core/typed-form.ts'
 import { exitCodeOf, oneLine } from './failures.ts'
 import { createProgram, foreignPlace, parse } from './program.ts'
 import { compositionOf } from './read-config.ts'
 import { withoutTokens } from './redact.ts'
+import type { Composition } from './composition.ts'
 
 /** As a shell reports what a signal ended; a reader that left sends SIGPIPE to most programs. */
 const EXIT_CODES_ENDED: Readonly<Record<EndCause, number>> = {

@@ -9,8 +9,9 @@ import {
 } from '@mycelium/component'
 import { folded, numberOf, switchOf, unquoted } from '@mycelium/component/core'
 import type * as z from 'zod'
-import { BUILT_IN, Composition } from './composition.ts'
+import { BUILT_IN } from './composition.ts'
 import type { NodeShape } from './settings.ts'
+import type { Composition } from './composition.ts'
 
 /** The settings of the node itself, and those of its components. */
 export type NodeConfig = ConfigOf<NodeShape> & ConfigOf<SettingsShape>

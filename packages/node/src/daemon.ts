@@ -1,7 +1,6 @@
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { privateKeyFromRaw } from '@libp2p/crypto/keys'
-import { tls } from '@libp2p/tls'
 import {
   AlreadyRunningError,
   type Component,
@@ -18,6 +17,7 @@ import {
   createSystemRandom,
   type Fabric,
   type FabricTransport,
+  lazyTls,
   measureCapabilities,
 } from '@mycelium/fabric'
 import type { AbortOptions, Clock, NodeId } from '@mycelium/interface'
@@ -193,7 +193,7 @@ class RunningNode implements AsyncDisposable, ViewedNode {
       {
         privateKey: privateKeyFromRaw(membership.nodePrivateKey()),
         ...(network && { nodeType: network.certificate.nodeType }),
-        connectionEncrypters: [membership.secure(tls())],
+        connectionEncrypters: [membership.secure(lazyTls())],
         services: { membership: membership.service },
         listen: config.listen,
         announce: config.announce,

@@ -8,8 +8,9 @@ import {
   withRemedy,
 } from '@mycelium/component'
 import type { JoinError } from '@mycelium/identity'
-import { BUILT_IN, Composition } from './composition.ts'
+import { BUILT_IN } from './composition.ts'
 import { withoutTokens } from './redact.ts'
+import type { Composition } from './composition.ts'
 
 /** Of an error that is not about ending the program. */
 export function exitCodeOf(error: unknown, { words }: Composition = BUILT_IN): number {

@@ -1,7 +1,6 @@
 import { rename } from 'node:fs/promises'
 import { join } from 'node:path'
 import { privateKeyFromRaw } from '@libp2p/crypto/keys'
-import { tls } from '@libp2p/tls'
 import { multiaddr } from '@multiformats/multiaddr'
 import {
   examine,
@@ -13,7 +12,7 @@ import {
   UsageError,
 } from '@mycelium/component'
 import { diskRefusalOf } from '@mycelium/disk'
-import { createFabric, createSystemClock, createSystemRandom } from '@mycelium/fabric'
+import { createFabric, createSystemClock, createSystemRandom, lazyTls } from '@mycelium/fabric'
 import {
   AuditDamagedError,
   createFileStore,
@@ -117,7 +116,7 @@ async function joinNetwork(
   const deps = { clock: createSystemClock(), random: createSystemRandom() }
   await using fabric = createFabric(deps, {
     privateKey: privateKeyFromRaw(membership.nodePrivateKey()),
-    connectionEncrypters: [membership.secure(tls())],
+    connectionEncrypters: [membership.secure(lazyTls())],
     services: { membership: membership.service },
     listen: [],
   })

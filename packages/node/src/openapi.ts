@@ -1,6 +1,6 @@
 import { type CommandSpec, NODE_COMMANDS } from '@mycelium/component'
 import * as z from 'zod'
-import { Composition } from './composition.ts'
+import type { Composition } from './composition.ts'
 import { METRICS_TYPE } from './core/metrics.ts'
 
 /** OpenAPI 3.1 of the admin interface, made from the commands: one `POST` for each. */

@@ -12,10 +12,11 @@ import { addStatus } from './commands/status.ts'
 import { addSupportBundle } from './commands/support-bundle.ts'
 import { addToken } from './commands/token.ts'
 import { upOf } from './commands/up.ts'
-import { BUILT_IN, Composition, NODE } from './composition.ts'
+import { BUILT_IN, NODE } from './composition.ts'
 import { optionsLast } from './core/option-order.ts'
 import { messageOf, oneLine } from './failures.ts'
 import { version } from './version.ts'
+import type { Composition } from './composition.ts'
 
 /** All commands, with what `act` makes of them. */
 export function createProgram(

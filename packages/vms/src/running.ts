@@ -1,6 +1,6 @@
 import type { ConfigOf, RunningComponent } from '@mycelium/component'
 import type { AbortOptions } from '@mycelium/interface'
-import { VM_COMMANDS } from './commands.ts'
+import type { VM_COMMANDS } from './commands.ts'
 import { vmMetrics } from './core/vm-figures.ts'
 import { reachVm } from './reach-vm.ts'
 import type { VmsShape } from './settings.ts'

@@ -13,8 +13,9 @@ import type { Instance, InstanceView } from '../core/instance-table.ts'
 import type { EndpointInit } from '../endpoint-config.ts'
 import { createEndpoint, type Endpoint } from '../endpoint.ts'
 import { type InstanceServer, serveInstances, type ServiceTarget } from '../instance-server.ts'
-import { type CommandInput, type CommandResult, ENDPOINTS_COMMANDS } from './commands.ts'
+import type { CommandInput, CommandResult } from './commands.ts'
 import { formatTarget, parseService, parseTarget } from './service-target.ts'
+import type { ENDPOINTS_COMMANDS } from './commands.ts'
 
 /** How late an endpoint hears of instances that come and go. */
 const LOOK_MS = 500

@@ -16,9 +16,10 @@ import {
 import type { Metric } from '@mycelium/component/core'
 import { makeFolders } from '@mycelium/disk'
 import type { AbortOptions } from '@mycelium/interface'
-import { Composition, type NodeCommand } from '../composition.ts'
+import type { NodeCommand } from '../composition.ts'
 import { METRICS_TYPE, renderMetrics } from '../core/metrics.ts'
 import { exitCodeOf, messageOf } from '../failures.ts'
+import type { Composition } from '../composition.ts'
 
 /** Of a request. The largest is a backup of an identity. */
 export const BODY_BYTES_MAX = 1_048_576

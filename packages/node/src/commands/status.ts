@@ -20,9 +20,10 @@ import {
   renderTable,
 } from '@mycelium/component/cli'
 import { carryOut } from '../carry-out.ts'
-import { BUILT_IN, Composition } from '../composition.ts'
+import { BUILT_IN } from '../composition.ts'
 import { exitCodeOf } from '../failures.ts'
 import { compositionOf } from '../read-config.ts'
+import type { Composition } from '../composition.ts'
 
 /** Between two looks of `--wait`. */
 const LOOK_MS = 200

@@ -9,7 +9,7 @@ import {
   serveUntilEnd,
 } from '@mycelium/component/cli'
 import { Option } from 'commander'
-import { Composition } from '../composition.ts'
+import type { Composition } from '../composition.ts'
 import type { ConfigSource } from '../config.ts'
 import { upLines } from '../core/up-lines.ts'
 import type { Daemon, DaemonInit } from '../daemon.ts'

@@ -5,7 +5,7 @@ import {
   UsageError,
 } from '@mycelium/component'
 import type { NodeId } from '@mycelium/interface'
-import { LINKS_COMMANDS } from './commands.ts'
+import type { LINKS_COMMANDS } from './commands.ts'
 import { linksList, LinksPart } from './links-part.ts'
 import { benchNet } from './net-bench.ts'
 import type { LinksConfig } from './settings.ts'

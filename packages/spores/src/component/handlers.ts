@@ -11,9 +11,10 @@ import {
 import { decodeLeaseEntry } from '@mycelium/lease/core'
 import { packBackup } from '../backup.ts'
 import { KV_PREFIX, LEASES_PREFIX } from '../constants.ts'
-import { type CommandInput, type CommandResult, STATE_COMMANDS } from './commands.ts'
+import type { CommandInput, CommandResult } from './commands.ts'
 import type { PrimaryPart } from './primary-part.ts'
 import { askState } from './state-trouble.ts'
+import type { STATE_COMMANDS } from './commands.ts'
 
 export function stateHandlers(part: PrimaryPart): Handlers<typeof STATE_COMMANDS> {
   const { primary } = part

@@ -4,9 +4,10 @@ import { unpackBackup } from '../backup.ts'
 import { BackupDamagedError, NotKeeperError, SporesWireError } from '../errors.ts'
 import { foundGroup, readOwnState, restoreGroup } from '../founding.ts'
 import { newGeneration } from '../group.ts'
-import { type CommandInput, type CommandResult, STATE_COMMANDS } from './commands.ts'
+import type { CommandInput, CommandResult } from './commands.ts'
 import { keepsState } from './known-keepers.ts'
 import { primaryFolder } from './primary-folder.ts'
+import type { STATE_COMMANDS } from './commands.ts'
 
 export const OFFLINE_STATE: OfflinePart<typeof STATE_COMMANDS> = {
   handlers: (context) => ({ 'kv.restore': (input) => kvRestore(context, input) }),

@@ -7,19 +7,13 @@ import { FactsMirror } from '../facts-mirror.ts'
 import { Mirror } from '../mirror.ts'
 import { createPrimary, type Primary } from '../primary.ts'
 import { type NodeRecord, Registry } from '../registry.ts'
+import { createPrimaryTransports } from '../transports.ts'
 import { createWritePolicy } from '../write-policy.ts'
 import { keepsState, KnownKeepers } from './known-keepers.ts'
 import { LeaseDoor } from './lease-door.ts'
 import { primaryFolder } from './primary-folder.ts'
 import { RevokedRemoval } from './revoked-removal.ts'
 import type { StateConfig } from './settings.ts'
-
-/** A whole transaction, or a page of a range, and what is around it. */
-const PRIMARY_MESSAGE_BYTES = 2 * 2 ** 20
-/** Long polls of many watches wait at one member. */
-const PRIMARY_HANDLERS = 1_024
-/** An append of Raft, of a mebibyte at most, and heartbeats behind it. */
-const RAFT_MESSAGE_BYTES = 2 * 2 ** 20
 
 /** The Primary Spore in a daemon: the state itself, the registry of nodes, the facts. */
 export class PrimaryPart implements AsyncDisposable {
@@ -43,19 +37,14 @@ export class PrimaryPart implements AsyncDisposable {
     const authorities = (): ReadonlySet<NodeId> =>
       new Set((membership.state?.authorities ?? []).map((key) => nodeIdOf(key)))
     const keepers = new KnownKeepers(membership)
-    const raft = { messageBytesMax: RAFT_MESSAGE_BYTES }
-    const primary = { messageBytesMax: PRIMARY_MESSAGE_BYTES, handlersMax: PRIMARY_HANDLERS }
-    this.leaseDoor = new LeaseDoor(transport('primary-leases'))
+    const transports = createPrimaryTransports({ transport })
+    this.leaseDoor = new LeaseDoor(transports.leases)
     this.primary = createPrimary(
       {
         clock,
         random,
         logger,
-        transports: {
-          raft: transport('raft', raft),
-          primary: transport('primary', primary),
-          leases: this.leaseDoor,
-        },
+        transports: { ...transports, leases: this.leaseDoor },
         policy: createWritePolicy({
           crypto: createCrypto(),
           network: network.id,

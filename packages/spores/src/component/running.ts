@@ -1,13 +1,14 @@
 import type { Check, NodeContext, RunningComponent, SharedState } from '@mycelium/component'
 import type { NetworkId } from '@mycelium/identity'
 import type { Primary, PrimaryStatus } from '../primary.ts'
-import { type CommandResult, STATE_COMMANDS, type StateStatus } from './commands.ts'
+import type { CommandResult, StateStatus } from './commands.ts'
 import { leaseList, stateHandlers } from './handlers.ts'
-import { LeaseDoor } from './lease-door.ts'
+import type { LeaseDoor } from './lease-door.ts'
 import { PrimaryPart } from './primary-part.ts'
 import { ServiceDirectory } from './service-directory.ts'
 import type { StateConfig } from './settings.ts'
 import { askState, failureInWords } from './state-trouble.ts'
+import type { STATE_COMMANDS } from './commands.ts'
 
 /** Comes with `needs: ['state']`: the contract, and what is particular to the Primary Spore. */
 export interface PrimaryState extends SharedState {

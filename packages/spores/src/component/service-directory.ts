@@ -6,7 +6,7 @@ import type {
   Offer,
 } from '@mycelium/component'
 import type { NodeId } from '@mycelium/interface'
-import { Registry } from '../registry.ts'
+import type { Registry } from '../registry.ts'
 
 /** The one instance of a service on a node. */
 const INSTANCE_NAME = 'default'

@@ -14,12 +14,8 @@ import { createTaskDispatcher } from '../task-dispatcher.ts'
 import { loadTaskModule } from '../task-module.ts'
 import { createTaskRunner, type TaskRunner } from '../task-runner.ts'
 import { serveTasks, type TaskService } from '../task-service.ts'
-import {
-  type CommandInput,
-  type CommandResult,
-  TASK_SECONDS_MAX,
-  TASKS_COMMANDS,
-} from './commands.ts'
+import { type CommandInput, type CommandResult, TASK_SECONDS_MAX } from './commands.ts'
+import type { TASKS_COMMANDS } from './commands.ts'
 
 /** Under this name the registry has the nodes that lend their processors. */
 const TASKS_SERVICE = 'mycelium-tasks'

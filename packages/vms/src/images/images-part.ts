@@ -21,7 +21,7 @@ import type {
 import { incomingFolder } from '../folders.ts'
 import { receiveImage, sendImage } from './image-transfer.ts'
 import { isMadeHere, MADE_IMAGES, makeImage } from './made-images.ts'
-import { Making } from './making.ts'
+import type { Making } from './making.ts'
 
 const PREFIX = 'image/1/'
 
