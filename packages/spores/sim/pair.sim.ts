@@ -77,7 +77,7 @@ async function befall(garden: Garden): Promise<void> {
 async function heal(garden: Garden): Promise<void> {
   const { world, places } = garden
   world.network.setFaults(RELIABLE_NETWORK)
-  for (const place of places) Object.assign(place, { weather: 'well', answerMs: 200 })
+  for (const place of places) Object.assign(place, { weather: 'well', answerMs: 120 })
   // What is still on its way to a place arrives.
   await garden.run(FAULT_MS_MAX)
   await pairUp(garden)

@@ -38,13 +38,12 @@ import {
 } from './constants.ts'
 import { fitAnswers } from './core/fit-answers.ts'
 import type { MembersChange, MembersView, PrimaryAnswer, PrimaryRequest } from './core/model.ts'
-import type { PairStanding } from './core/pair-standing.ts'
 import type { AskedRequest, WritePolicy } from './core/primary-server.ts'
-import { pairWords, wordsOf } from './core/status-words.ts'
 import { NotKeeperError, PrimaryRefusedError } from './errors.ts'
 import { findGroup, type GroupName, putAside, supersedes } from './group.ts'
 import { Keeper } from './keeper.ts'
 import { LeaseLoop } from './lease-loop.ts'
+import { type PrimaryStatus, statusOf } from './primary-status.ts'
 import { createSimpleCalls, type SimpleCalls } from './simple-calls.ts'
 import type { ThirdDeps } from './third-types.ts'
 import { type Marks, openMarks } from './third/marks.ts'
@@ -87,27 +86,6 @@ export interface PrimaryInit {
   readonly tickMs?: number
   /** Ticks without a leader until an election, 1 to 2 times as many. @default 10 */
   readonly electionTicks?: number
-}
-
-/** Where this node stands. */
-export interface PrimaryStatus {
-  /**
-   * `client`: it keeps nothing. `searching`: it knows no group yet. `waiting`: it has offered
-   * itself, and is no member yet. `member`. `removed`: an operator wants it so; it asks others.
-   * `failed`: its disk takes nothing, or its log is damaged and no other node leads.
-   */
-  readonly phase: 'client' | 'searching' | 'waiting' | 'member' | 'removed' | 'failed'
-  readonly group?: GroupName
-  readonly leader?: NodeId
-  readonly isLeader: boolean
-  /** Of what this member has applied; absent where it keeps nothing. */
-  readonly view?: MembersView
-  /** Of two keepers with a place: what may die now, and why not more. */
-  readonly pair?: PairStanding
-  /** Why it has failed. */
-  readonly error?: Error
-  /** In words, for people. */
-  readonly message: string
 }
 
 export interface Primary extends Startable {
@@ -452,20 +430,7 @@ class NodePrimary implements Primary {
     if (keeper === undefined) {
       return { phase: 'searching', isLeader: false, message: 'no group is known yet' }
     }
-    const view = keeper.view()
-    const isMember = view.members.some(({ raftId }) => raftId === keeper.raft.id)
-    const { group, leader } = view
-    const phase = isMember ? 'member' : keeper.isRemoved ? 'removed' : 'waiting'
-    const pair = isMember ? keeper.thirds?.standing() : undefined
-    return {
-      phase,
-      group,
-      ...(leader !== undefined && { leader }),
-      isLeader: keeper.isInCharge,
-      view,
-      ...(pair && { pair }),
-      message: pair === undefined ? wordsOf(view, phase) : pairWords(pair),
-    }
+    return statusOf(keeper)
   }
 
   async checkPlace(): Promise<void> {

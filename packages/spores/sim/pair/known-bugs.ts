@@ -67,8 +67,8 @@ const BUGS: readonly KnownBug[] = [
     seed: 4,
     file: 'spores/sim/pair/sim-place.ts',
     right: "if (this.weather === 'away')",
-    wrong:
-      "if (type === 'create' && this.weather === 'well') this.files.delete(path)\nif (this.weather === 'away')",
+    wrong: `if (type === 'create' && this.weather === 'well') this.files.delete(path)
+      if (this.weather === 'away')`,
   },
   {
     name: 'old records of the vote are deleted',

@@ -1,6 +1,7 @@
 import type { Check, NodeContext, RunningComponent, SharedState } from '@mycelium/component'
 import type { NetworkId } from '@mycelium/identity'
-import type { Primary, PrimaryStatus } from '../primary.ts'
+import type { PrimaryStatus } from '../primary-status.ts'
+import type { Primary } from '../primary.ts'
 import type { CommandResult, StateStatus } from './commands.ts'
 import { leaseList, stateHandlers } from './handlers.ts'
 import type { LeaseDoor } from './lease-door.ts'

@@ -2,7 +2,8 @@
 import { withRemedy } from '@mycelium/component'
 import { diskRefusalOf } from '@mycelium/disk'
 import { KeyValueOutcomeUnknownError, KeyValueUnavailableError } from '@mycelium/interface'
-import type { Primary, PrimaryStatus } from '../primary.ts'
+import type { PrimaryStatus } from '../primary-status.ts'
+import type { Primary } from '../primary.ts'
 import { remedyOfState } from './words.ts'
 
 /** Asks the state. What rejects for want of a majority says so, and what to do about it. */

@@ -138,7 +138,7 @@ export class LentVote {
     if (this.#newest === undefined || this.isBehind(sight.durable)) return
     const { holder } = this.#newest
     const isToBeHad = holder === undefined && sight.isAlone
-    // An earlier life may have sent `free`: only the next number tells. And only its owner can free.
+    // An earlier life may have sent `free`: only the next number tells. Nobody else can free it.
     if (isToBeHad || holder === this.#init.self) this.#want('taking', sight)
   }
 

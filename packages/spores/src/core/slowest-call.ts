@@ -4,7 +4,13 @@ import { TICK_GAP_MS_MAX } from '../constants.ts'
 const MINUTE_MS = 60_000
 const MINUTES = 60
 
-/** The longest that a place took for an answer in the last hour. */
+export interface PlaceCall {
+  readonly askedAt: MonotonicMs
+  /** Others count twice: a creation reads first. */
+  readonly isCreation: boolean
+}
+
+/** How long taking the vote may last, by the slowest answer of the place in the last hour. */
 export class SlowestCall {
   readonly #byMinute = new Map<number, number>()
   #tickedAt: MonotonicMs = -Infinity
@@ -24,10 +30,11 @@ export class SlowestCall {
     }
   }
 
-  answered({ askedAt }: { readonly askedAt: MonotonicMs }, now: MonotonicMs): void {
+  answered({ askedAt, isCreation }: PlaceCall, now: MonotonicMs): void {
     this.tick(now)
     if (askedAt < this.#steadySince) return
+    const ms = Math.ceil(now - askedAt) * (isCreation ? 1 : 2)
     const minute = Math.floor(now / MINUTE_MS)
-    this.#byMinute.set(minute, Math.max(this.#byMinute.get(minute) ?? 0, Math.ceil(now - askedAt)))
+    this.#byMinute.set(minute, Math.max(this.#byMinute.get(minute) ?? 0, ms))
   }
 }

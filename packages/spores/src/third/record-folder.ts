@@ -1,8 +1,9 @@
 /** The records of one third voter at their place. None is ever replaced or removed. */
-import type { AbortOptions, Clock, MonotonicMs, Place } from '@mycelium/interface'
+import type { AbortOptions, Clock, Place } from '@mycelium/interface'
 import { PLACE_CALL_MS_MAX, RECORDS_AT_ONCE_MAX } from '../constants.ts'
 import type { VoteRecord } from '../core/lent-vote.ts'
 import type { Trouble } from '../core/pair-standing.ts'
+import type { PlaceCall } from '../core/slowest-call.ts'
 import { addressOf } from '../core/third-names.ts'
 import type { ThirdDeps } from '../third-types.ts'
 import { within } from '../within.ts'
@@ -14,7 +15,7 @@ export interface RecordFolderDeps extends ThirdDeps {
   /** Ends all calls. */
   readonly signal: AbortSignal
   /** The place has answered a call. */
-  answered(askedAt: MonotonicMs): void
+  answered(call: PlaceCall): void
 }
 
 /** What a visit brought. */
@@ -132,14 +133,19 @@ export class RecordFolder {
     const { third } = this.#pairing
     const beside = known.map(({ number, bytes }) => ({ path: pathOf(third, number), data: bytes }))
     const path = pathOf(third, record.number)
-    return await this.#call((options) => place.create(path, record.bytes, { ...options, beside }))
+    return await this.#call((options) => place.create(path, record.bytes, { ...options, beside }), {
+      isCreation: true,
+    })
   }
 
-  async #call<T>(call: (options: AbortOptions) => Promise<T>): Promise<T> {
+  async #call<T>(
+    call: (options: AbortOptions) => Promise<T>,
+    { isCreation = false } = {},
+  ): Promise<T> {
     const askedAt = this.#deps.clock.now()
     const bound = { ms: PLACE_CALL_MS_MAX, Late: Error }
     const result = await within(this.#deps, bound, (signal) => call({ signal }))
-    this.#deps.answered(askedAt)
+    this.#deps.answered({ askedAt, isCreation })
     return result
   }
 

@@ -6,7 +6,7 @@ import { Absence } from '../core/absence.ts'
 import { LentVote, NO_ENTRY } from '../core/lent-vote.ts'
 import type { SeatReport } from '../core/pair-standing.ts'
 import { PlaceVisits, type Visit } from '../core/place-visits.ts'
-import { SlowestCall } from '../core/slowest-call.ts'
+import { type PlaceCall, SlowestCall } from '../core/slowest-call.ts'
 import { SporesRecordError } from '../errors.ts'
 import type { ThirdDeps } from '../third-types.ts'
 import type { Marks } from './marks.ts'
@@ -54,9 +54,9 @@ export class Seat {
     this.vote = new LentVote({ ...pairing, life: randomName(random) })
     this.absence = new Absence(init, clock.now())
     this.visits = new PlaceVisits(clock.now())
-    const answered = (askedAt: number): void => {
+    const answered = (call: PlaceCall): void => {
       // The first calls also pay for a process or a connection.
-      if (this.#isWarm) this.#slowest.answered({ askedAt }, clock.now())
+      if (this.#isWarm) this.#slowest.answered(call, clock.now())
     }
     this.#folder = new RecordFolder({ ...deps, signal: this.#ended.signal, answered }, pairing)
     this.told(marks.get(pairing.third))

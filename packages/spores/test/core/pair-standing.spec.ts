@@ -63,11 +63,11 @@ it('lets no machine die that serves the place', () => {
   expect(words({}, {}, 'a' as NodeId)).toContain('only B may be lost: A serves the place itself')
 })
 
-it('holds a slow answer against the place for an hour, and a standstill of its own not at all', () => {
+it('counts a slow answer for an hour, and a standstill of its own not at all', () => {
   const slowest = new SlowestCall()
   for (let now = 0; now < 900; now += 100) slowest.tick(now)
-  slowest.answered({ askedAt: 0 }, 900)
-  slowest.answered({ askedAt: 900 }, 9_000)
+  slowest.answered({ askedAt: 0, isCreation: true }, 900)
+  slowest.answered({ askedAt: 900, isCreation: true }, 9_000)
   slowest.tick(3_600_000)
   expect(slowest.ms).toBe(900)
   slowest.tick(3_700_000)

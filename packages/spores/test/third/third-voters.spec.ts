@@ -212,7 +212,7 @@ describe('when the place fails', () => {
       nas.answerMs = 1_500
       await garden.checkPlaces()
       const ttlMs = roles[role].standing?.leaseTtlMs ?? 0
-      expect(ttlMs).toBe(6_000)
+      expect(ttlMs).toBe(9_000)
       const lease = await garden.during(
         life.leases.acquire('guest', { ttlMs, record: new Uint8Array() }),
       )
