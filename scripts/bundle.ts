@@ -2,15 +2,18 @@
  * Bundles the command `mycelium` from sources: nothing else has to be built for it. `bin.js` loads
  * from one file the parts that `import()` asks for (ADR 0028).
  */
+import { spawnSync } from 'node:child_process'
 import { createHash } from 'node:crypto'
-import { renameSync, writeFileSync } from 'node:fs'
+import { existsSync, readFileSync, renameSync, writeFileSync } from 'node:fs'
 import { basename, join } from 'node:path'
 import { build, type BuildOptions, type OutputChunk, type Plugin } from 'rolldown'
 import { parseSync } from 'rolldown/utils'
 import {
+  bytecodeName,
   DLOPEN_NAME,
   IMPORT_NAME,
   PACK_FILE,
+  PARAMETERS,
   PARTS_FOLDER,
   URL_NAME,
   writePack,
@@ -78,6 +81,8 @@ async function split(slices: readonly Slice[]): Promise<readonly OutputChunk[]> 
       // As an ES module, `node:http` alone loads Node's `fetch`: 15 MB and 50 ms.
       format: 'cjs',
       strict: true,
+      postBanner: `(function(${PARAMETERS.join()}){`,
+      postFooter: '})',
       chunkFileNames: '[name].js',
       codeSplitting: {
         includeDependenciesRecursively: false,
@@ -140,11 +145,21 @@ async function splitSmall(): Promise<readonly OutputChunk[]> {
   }
 }
 
-async function bundleParts(): Promise<string> {
-  const chunks = await splitSmall()
-  const parts = new Map(chunks.map((chunk) => [chunk.fileName, withGivenImport(chunk)]))
-  const hash = createHash('sha256').update(JSON.stringify([...parts]))
-  return writePack(parts, hash.digest('hex').slice(0, 16))
+function pack(entries: ReadonlyMap<string, Buffer>): Buffer {
+  const hash = createHash('sha256').update(writePack(entries, ''))
+  return writePack(entries, hash.digest('hex').slice(0, 16))
+}
+
+/** Of what a command runs that asks a daemon, here in vain: it saves a quarter of its time. */
+function bytecodeOf(parts: readonly string[]): ReadonlyMap<string, Buffer> {
+  const keeper = new URL('keep-bytecode.ts', import.meta.url).href
+  const nowhere = ['--data-dir', '/dev/null/none', '--config-dir', '/dev/null/none']
+  const args = ['--import', keeper, join(dist, 'bin.js'), 'nodes', ...nowhere, '-o', 'json']
+  const { stdout, stderr } = spawnSync(process.execPath, args, { encoding: 'utf8', env: {} })
+  if (!stdout.includes('mycelium.error/1')) throw new Error(`the command does not run: ${stderr}`)
+  const pathOf = (name: string): string => join(dist, PARTS_FOLDER, name)
+  const names = parts.map(bytecodeName).filter((name) => existsSync(pathOf(name)))
+  return new Map(names.map((name) => [name, readFileSync(pathOf(name))]))
 }
 
 async function bundleBin(): Promise<OutputChunk> {
@@ -160,13 +175,16 @@ async function bundleBin(): Promise<OutputChunk> {
 }
 
 /** A program that runs keeps the file that it has opened. */
-function replace(name: string, text: string, mode = 0o644): void {
+function replace(name: string, content: string | Buffer, mode = 0o644): void {
   const fresh = join(dist, PARTS_FOLDER, `${name}.new`)
-  writeFileSync(fresh, text, { mode })
+  writeFileSync(fresh, content, { mode })
   renameSync(fresh, join(dist, name))
 }
 
-replace(PACK_FILE, await bundleParts())
+const chunks = await splitSmall()
+const parts = new Map(chunks.map((chunk) => [chunk.fileName, Buffer.from(withGivenImport(chunk))]))
 const bin = await bundleBin()
+replace(PACK_FILE, pack(parts))
 replace('bin.js', bin.code, 0o755)
 replace('bin.js.map', JSON.stringify(bin.map))
+replace(PACK_FILE, pack(new Map([...parts, ...bytecodeOf([...parts.keys()])])))

@@ -16,7 +16,8 @@ export interface CommandSpec {
   readonly isAudited?: boolean
   /** How long the daemon may take for its answer. @default 15_000 */
   readonly silenceMs?: number
-  readonly input: z.ZodObject
+  /** Every command line imports both: inside `z.lazy` a schema costs nothing until it is used. */
+  readonly input: z.ZodObject | z.ZodLazy<z.ZodObject>
   readonly output: z.ZodType
 }
 

@@ -22,21 +22,23 @@ export const reason = z.enum(['left', 'removed', 'compromised'])
 export const unixSeconds = z.int().min(0)
 
 /** What one node knows of a member. */
-export const member = z.object({
-  node: nodeId,
-  /** Unknown until it was connected once in the life of this daemon. */
-  nodeType: z.enum(NODE_TYPES).optional(),
-  roles: names.optional(),
-  isSelf: z.boolean(),
-  isAuthority: z.boolean(),
-  /** `degraded`: its certificate has expired, the connection goes on. */
-  state: z.enum(['connected', 'degraded', 'away']),
-  rttMs: z.number().optional(),
-  /** By how much its clock is ahead of that of this node, if that is known. */
-  clockAheadMs: z.number().optional(),
-  addresses: z.array(z.string()),
-  message: z.string(),
-})
+export const member = z.lazy(() =>
+  z.object({
+    node: nodeId,
+    /** Unknown until it was connected once in the life of this daemon. */
+    nodeType: z.enum(NODE_TYPES).optional(),
+    roles: names.optional(),
+    isSelf: z.boolean(),
+    isAuthority: z.boolean(),
+    /** `degraded`: its certificate has expired, the connection goes on. */
+    state: z.enum(['connected', 'degraded', 'away']),
+    rttMs: z.number().optional(),
+    /** By how much its clock is ahead of that of this node, if that is known. */
+    clockAheadMs: z.number().optional(),
+    addresses: z.array(z.string()),
+    message: z.string(),
+  }),
+)
 
 export const base64 = z
   .string()
@@ -70,28 +72,32 @@ export const token = z.object({
   state: z.enum(['open', 'used', 'expired', 'revoked']),
 })
 
-export const auditEntry = z.object({
-  number: z.int(),
-  /** Milliseconds since 1970. */
-  at: z.int().min(0),
-  event: z.string(),
-  node: z.string().optional(),
-  address: z.string().optional(),
-  reason: z.string().optional(),
-  detail: z.record(z.string(), z.union([z.string(), z.number()])).optional(),
-  /** How many events it stands for. */
-  count: z.int().optional(),
-})
+export const auditEntry = z.lazy(() =>
+  z.object({
+    number: z.int(),
+    /** Milliseconds since 1970. */
+    at: z.int().min(0),
+    event: z.string(),
+    node: z.string().optional(),
+    address: z.string().optional(),
+    reason: z.string().optional(),
+    detail: z.record(z.string(), z.union([z.string(), z.number()])).optional(),
+    /** How many events it stands for. */
+    count: z.int().optional(),
+  }),
+)
 
-export const identity = z.object({
-  node: nodeId,
-  network: z.string().optional(),
-  networkName: z.string().optional(),
-  nodeType: z.enum(NODE_TYPES).optional(),
-  roles: names.optional(),
-  certificateUntil: unixSeconds.optional(),
-  isAuthority: z.boolean(),
-  keyRotations: z.int(),
-})
+export const identity = z.lazy(() =>
+  z.object({
+    node: nodeId,
+    network: z.string().optional(),
+    networkName: z.string().optional(),
+    nodeType: z.enum(NODE_TYPES).optional(),
+    roles: names.optional(),
+    certificateUntil: unixSeconds.optional(),
+    isAuthority: z.boolean(),
+    keyRotations: z.int(),
+  }),
+)
 
 export const nothing = z.object({})

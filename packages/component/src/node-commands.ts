@@ -23,11 +23,13 @@ export const NODE_COMMANDS = {
     authority: 'admin',
     where: 'offline',
     isAudited: true,
-    input: z.object({
-      name,
-      nodeType: z.enum(NODE_TYPES).default('sclerotium-dedicated'),
-      authorityThreshold: z.int().min(1).max(16).default(1),
-    }),
+    input: z.lazy(() =>
+      z.object({
+        name,
+        nodeType: z.enum(NODE_TYPES).default('sclerotium-dedicated'),
+        authorityThreshold: z.int().min(1).max(16).default(1),
+      }),
+    ),
     output: identity,
   },
   'token.create': {
@@ -35,20 +37,22 @@ export const NODE_COMMANDS = {
     authority: 'admin',
     where: 'either',
     isAudited: true,
-    input: z.object({
-      ttlSeconds: z.int().min(1).max(31_536_000).default(3_600),
-      nodeType: z.enum(NODE_TYPES).default('sclerotium-dedicated'),
-      roles: names.default([]),
-      addresses: z.array(z.string().max(256)).max(16).default([]),
-    }),
-    output: z.object({ token: z.string(), tokenId: hex16, expiresAt: unixSeconds }),
+    input: z.lazy(() =>
+      z.object({
+        ttlSeconds: z.int().min(1).max(31_536_000).default(3_600),
+        nodeType: z.enum(NODE_TYPES).default('sclerotium-dedicated'),
+        roles: names.default([]),
+        addresses: z.array(z.string().max(256)).max(16).default([]),
+      }),
+    ),
+    output: z.lazy(() => z.object({ token: z.string(), tokenId: hex16, expiresAt: unixSeconds })),
   },
   'token.list': {
     summary: 'Lists the tokens of this node.',
     authority: 'read',
     where: 'either',
     input: nothing,
-    output: z.object({ tokens: z.array(token) }),
+    output: z.lazy(() => z.object({ tokens: z.array(token) })),
   },
   'token.revoke': {
     summary: 'Takes a token back that was not used.',
@@ -63,7 +67,7 @@ export const NODE_COMMANDS = {
     authority: 'admin',
     where: 'offline',
     isAudited: true,
-    input: z.object({ token: z.string().max(4_096) }),
+    input: z.lazy(() => z.object({ token: z.string().max(4_096) })),
     output: identity,
   },
   status: {
@@ -78,14 +82,14 @@ export const NODE_COMMANDS = {
     authority: 'read',
     where: 'daemon',
     input: nothing,
-    output: z.object({ members: z.array(member) }),
+    output: z.lazy(() => z.object({ members: z.array(member) })),
   },
   revoke: {
     summary: 'Ends the membership of a node, everywhere.',
     authority: 'admin',
     where: 'daemon',
     isAudited: true,
-    input: z.object({ node: nodeId, reason: reason.default('removed') }),
+    input: z.lazy(() => z.object({ node: nodeId, reason: reason.default('removed') })),
     output: nothing,
   },
   leave: {
@@ -111,36 +115,40 @@ export const NODE_COMMANDS = {
     where: 'either',
     isAudited: true,
     silenceMs: 120_000,
-    input: z.object({
-      what: z
-        .enum(['certificate', 'node-key', 'network-key', 'isolation-key'])
-        .default('certificate'),
-    }),
+    input: z.lazy(() =>
+      z.object({
+        what: z
+          .enum(['certificate', 'node-key', 'network-key', 'isolation-key'])
+          .default('certificate'),
+      }),
+    ),
     /** `nextNode`: who this node is from its next start on. */
-    output: identity.extend({ nextNode: nodeId.optional() }),
+    output: z.lazy(() => identity.unwrap().extend({ nextNode: nodeId.optional() })),
   },
   'identity.backup': {
     summary: 'Packs the identity of this node, encrypted with a passphrase.',
     authority: 'admin',
     where: 'either',
     isAudited: true,
-    input: z.object({ passphrase: z.string().min(8, 'must have 8 characters or more').max(1_024) }),
+    input: z.lazy(() =>
+      z.object({ passphrase: z.string().min(8, 'must have 8 characters or more').max(1_024) }),
+    ),
     /** Base64. */
-    output: z.object({ backup: z.string() }),
+    output: z.lazy(() => z.object({ backup: z.string() })),
   },
   'identity.restore': {
     summary: 'Makes this node who a backup says.',
     authority: 'admin',
     where: 'offline',
-    input: z.object({ passphrase: z.string().min(1).max(1_024), backup: z.string() }),
+    input: z.lazy(() => z.object({ passphrase: z.string().min(1).max(1_024), backup: z.string() })),
     output: identity,
   },
   'audit.show': {
     summary: 'Shows the newest entries of the audit log.',
     authority: 'read',
     where: 'either',
-    input: z.object({ last: z.int().min(1).max(10_000).default(100) }),
-    output: z.object({ entries: z.array(auditEntry) }),
+    input: z.lazy(() => z.object({ last: z.int().min(1).max(10_000).default(100) })),
+    output: z.lazy(() => z.object({ entries: z.array(auditEntry) })),
   },
   'audit.verify': {
     summary: 'Proves that nothing was changed in the audit log.',
@@ -149,34 +157,40 @@ export const NODE_COMMANDS = {
     // Reads all of a log of any length.
     silenceMs: 300_000,
     input: nothing,
-    output: z.object({
-      ok: z.boolean(),
-      message: z.string(),
-    }),
+    output: z.lazy(() =>
+      z.object({
+        ok: z.boolean(),
+        message: z.string(),
+      }),
+    ),
   },
   'log.level': {
     summary: 'Tells or changes what is logged.',
     authority: 'operate',
     where: 'daemon',
     isAudited: true,
-    input: z.object({ level: z.enum(['trace', 'debug', 'info', 'warn', 'error']).optional() }),
-    output: z.object({ level: z.string() }),
+    input: z.lazy(() =>
+      z.object({ level: z.enum(['trace', 'debug', 'info', 'warn', 'error']).optional() }),
+    ),
+    output: z.lazy(() => z.object({ level: z.string() })),
   },
   'log.show': {
     summary: 'Shows the newest lines of the log.',
     authority: 'read',
     where: 'daemon',
-    input: z.object({ last: z.int().min(1).max(10_000).default(100) }),
-    output: z.object({ lines: z.array(z.string()) }),
+    input: z.lazy(() => z.object({ last: z.int().min(1).max(10_000).default(100) })),
+    output: z.lazy(() => z.object({ lines: z.array(z.string()) })),
   },
   'config.show': {
     summary: 'Tells the configuration in force, and where each value comes from.',
     authority: 'read',
     where: 'either',
     input: nothing,
-    output: z.object({
-      values: z.array(z.object({ key: z.string(), value: z.unknown(), source: z.string() })),
-    }),
+    output: z.lazy(() =>
+      z.object({
+        values: z.array(z.object({ key: z.string(), value: z.unknown(), source: z.string() })),
+      }),
+    ),
   },
 } as const satisfies CommandSpecs
 

@@ -9,11 +9,12 @@ export function tuneEngine(): void {
   // The space for young objects: 12 MB. A busy daemon collects its garbage more often.
   setFlagsFromString('--semi-space-growth-factor=1')
 
-  // The optimising compilers: 11 MB from their first use on. They come with the first real work.
+  // Compilers to machine code: 10 MB from their first use on. They come with the first real work.
   const hasMaglev = Reflect.get(process.config.variables, 'v8_enable_maglev') === 1
-  const compilers = hasMaglev ? ['turbofan', 'maglev'] : ['turbofan']
+  const compilers = ['sparkplug', ...(hasMaglev ? ['maglev'] : []), 'turbofan']
   const given = [...process.execArgv, process.env['NODE_OPTIONS']].join(' ')
-  if (/jitless|lite-mode|maglev|turbofan|--(no-)?opt\b/.test(given)) return // the user has chosen
+  // The user has chosen.
+  if (/jitless|lite-mode|sparkplug|maglev|turbofan|--(no-)?opt\b/.test(given)) return
   for (const name of compilers) setFlagsFromString(`--no-${name}`)
   const meter = new BusyMeter()
   const timer = setInterval(() => {

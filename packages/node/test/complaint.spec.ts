@@ -13,7 +13,10 @@ const SCHEMAS: readonly (readonly [string, z.ZodType])[] = [
       {
         spec: { input },
       },
-    ]) => Object.entries(input.shape).map(([key, schema]) => [`${name} ${key}`, schema] as const),
+    ]) =>
+      Object.entries(('shape' in input ? input : input.unwrap()).shape).map(
+        ([key, schema]) => [`${name} ${key}`, schema] as const,
+      ),
   ),
   ...Object.entries(BUILT_IN.shape),
 ]

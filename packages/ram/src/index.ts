@@ -4,9 +4,8 @@
  *
  * @packageDocumentation
  */
-import type { Clock, CodedError, Defaulted } from '@mycelium/interface'
-import { createClockOver, withClock } from '@mycelium/interface/system'
-import { loadAddon } from './addon.ts'
+import type { CodedError, Defaulted } from '@mycelium/interface'
+import { withClock } from '@mycelium/interface/system'
 import type { RamBackup, RamBackupDeps, RamBackupInit } from './backup-types.ts'
 import { BackupReplica } from './backup.ts'
 import type { RamPrimary, RamPrimaryDeps, RamPrimaryInit } from './primary-types.ts'
@@ -14,6 +13,7 @@ import { PrimaryReplicator } from './primary.ts'
 import type { AdoptInit, Region, RegionInit } from './region-types.ts'
 import { makeRegion, mapRegion } from './region.ts'
 
+export { createBoottimeClock } from './boottime-clock.ts'
 export { shimPath } from './shim.ts'
 export type { TrackerTierName } from './addon.ts'
 export {
@@ -94,12 +94,6 @@ export function createRegion(init: RegionInit): Region {
 /** Maps a memory file that something else made: the RAM of a VM. */
 export function adoptRegion(init: AdoptInit): Region {
   return mapRegion(init.fd, init.bytes, init.writable ?? true)
-}
-
-/** The machine's CLOCK_BOOTTIME, which goes on in suspend. @throws `ERR_RAM_NO_ADDON` */
-export function createBoottimeClock(): Clock {
-  const addon = loadAddon()
-  return createClockOver(() => addon.boottimeMs())
 }
 
 /**

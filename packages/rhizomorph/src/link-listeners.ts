@@ -5,7 +5,7 @@ import { GREETING_MAX, SESSIONS_MAX } from './channel-acceptor.ts'
 import { LINKS_MAX } from './core/session-constants.ts'
 import { inAddress, isWebSocketAddress } from './introduction-wire.ts'
 import { closeServer, createTlsServer, listenOn, type TlsInit } from './tls-sockets.ts'
-import { WebSocketDoor } from './web-socket-door.ts'
+import type { WebSocketDoor } from './web-socket-door.ts'
 
 const CONNECTIONS_MAX: number = SESSIONS_MAX + GREETING_MAX
 
@@ -41,7 +41,7 @@ export class LinkListeners {
   readonly #init: LinkListenersInit
   readonly #direct: HostServers
   readonly #webSockets: HostServers | undefined
-  readonly #door: WebSocketDoor | undefined
+  #door: WebSocketDoor | undefined
 
   /** @throws {TypeError} an address is none. @throws {RangeError} there are too many */
   constructor({ clock, logger, onSocket }: LinkListenersDeps, init: LinkListenersInit) {
@@ -57,13 +57,15 @@ export class LinkListeners {
     )
     if (webSockets === undefined) return
     const bounds = { strangersMax: GREETING_MAX, connectionsMax: CONNECTIONS_MAX }
-    const door = new WebSocketDoor(
-      { clock, onSocket },
-      { credentials: tls, handshakeMs, ...bounds },
-    )
     const where = { hosts: listen.hosts, port: webSockets.port }
-    this.#webSockets = new HostServers(where, logger, () => door.createServer())
-    this.#door = door
+    this.#webSockets = new HostServers(where, logger, async () => {
+      const { WebSocketDoor } = await import('./web-socket-door.ts')
+      this.#door ??= new WebSocketDoor(
+        { clock, onSocket },
+        { credentials: tls, handshakeMs, ...bounds },
+      )
+      return this.#door.createServer()
+    })
   }
 
   get port(): number | undefined {
@@ -110,14 +112,14 @@ function checkAddresses(addresses: readonly string[]): void {
 class HostServers {
   readonly #where: { readonly hosts: readonly string[]; readonly port: number }
   readonly #logger: Logger | undefined
-  readonly #create: () => Server
+  readonly #create: () => Server | Promise<Server>
   readonly #servers: Server[] = []
   #isClosed = false
 
   constructor(
     where: { readonly hosts: readonly string[]; readonly port: number },
     logger: Logger | undefined,
-    create: () => Server,
+    create: () => Server | Promise<Server>,
   ) {
     this.#where = where
     this.#logger = logger
@@ -130,7 +132,7 @@ class HostServers {
 
   async listen(): Promise<void> {
     for (const host of this.#where.hosts) {
-      const server = this.#create()
+      const server = await this.#create()
       // Otherwise `::` would want IPv4 too, where the port is taken by a host before it.
       const ipv6Only = this.#servers.length > 0
       try {

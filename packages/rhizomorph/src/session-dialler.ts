@@ -12,7 +12,6 @@ import { RELAY_READY } from './link-relays.ts'
 import { encodeLinkProof, exporterOf, macOf, readExactly, resumeSecretOf } from './link-proof.ts'
 import { nameOfWay, type TlsAddress } from './tls-address.ts'
 import { dialTls, refuse, type TlsInit, type TlsTarget } from './tls-sockets.ts'
-import { dialWebSocket } from './web-sockets.ts'
 
 const LOOPBACK = /^(?:127\..*|::1|\[::1\]|localhost)$/
 
@@ -140,6 +139,7 @@ export class SessionDialler {
   #webSocketPath(address: string): ChannelPath {
     const connect: ChannelPath['connect'] = async ({ signal }) => {
       await this.#deps.attempts.allFailed(() => this.#direct, signal)
+      const { dialWebSocket } = await import('./web-sockets.ts')
       return await this.#connectThrough(await dialWebSocket(address, signal), signal)
     }
     return { key: address, connect }

@@ -38,28 +38,30 @@ export const restartPolicy = z.enum(['always', 'on-failure', 'no'])
  * How a VM is slowed down while its backups do not keep up, as `@mycelium/ram` paces it. What is
  * not said follows the round trip to them.
  */
-export const vmPacing = z.object({
-  /** What may wait for them. Hosts reckon with the default, 1 GiB, which is the most. */
-  bufferBytes: z
-    .int()
-    .min(2 ** 20)
-    .max(2 ** 30)
-    .exactOptional(),
-  throttle: z
-    .object({
-      /** Part of the buffer up to which it is not slowed down. */
-      threshold: z.number().min(0).max(1).exactOptional(),
-      curve: z.object({ type: z.enum(['linear', 'exponential']) }).exactOptional(),
-    })
-    .exactOptional(),
-  /** It stands still while the buffer is full. */
-  emergencyPause: z.boolean().exactOptional(),
-  /**
-   * `best-effort`: while the buffer is full and it does not stand still, what it says is seen
-   * before a backup holds it, so that a failover may undo it.
-   */
-  outputCommit: z.enum(['strict', 'best-effort']).exactOptional(),
-})
+export const vmPacing = z.lazy(() =>
+  z.object({
+    /** What may wait for them. Hosts reckon with the default, 1 GiB, which is the most. */
+    bufferBytes: z
+      .int()
+      .min(2 ** 20)
+      .max(2 ** 30)
+      .exactOptional(),
+    throttle: z
+      .object({
+        /** Part of the buffer up to which it is not slowed down. */
+        threshold: z.number().min(0).max(1).exactOptional(),
+        curve: z.object({ type: z.enum(['linear', 'exponential']) }).exactOptional(),
+      })
+      .exactOptional(),
+    /** It stands still while the buffer is full. */
+    emergencyPause: z.boolean().exactOptional(),
+    /**
+     * `best-effort`: while the buffer is full and it does not stand still, what it says is seen
+     * before a backup holds it, so that a failover may undo it.
+     */
+    outputCommit: z.enum(['strict', 'best-effort']).exactOptional(),
+  }),
+)
 
 /** What a VM may send, in Mbit/s; its gateways drop the rest. Absent: as much as it can. */
 export const sendMbitMax = z.int().min(1).max(100_000).exactOptional()
@@ -67,12 +69,14 @@ export const sendMbitMax = z.int().min(1).max(100_000).exactOptional()
 const port = z.int().min(1, 'ports are from 1 to 65535').max(65_535, 'ports are from 1 to 65535')
 
 /** Ports of a VM, and those of a gateway's machine that lead to them where it has no interface. */
-export const vmPorts = z
-  .array(z.object({ own: port, guest: port }))
-  .max(16, 'at most 16')
-  .refine((ports) => new Set(ports.map(({ own }) => own)).size === ports.length, {
-    message: 'a port leads to one of the guest, this names it twice',
-  })
+export const vmPorts = z.lazy(() =>
+  z
+    .array(z.object({ own: port, guest: port }))
+    .max(16, 'at most 16')
+    .refine((ports) => new Set(ports.map(({ own }) => own)).size === ports.length, {
+      message: 'a port leads to one of the guest, this names it twice',
+    }),
+)
 
 const unable = z.array(
   z.object({
@@ -82,100 +86,110 @@ const unable = z.array(
   }),
 )
 
-const vm = z.object({
-  name: z.string(),
-  image: z.string(),
-  /** `lost`: nobody runs it, though somebody should. */
-  state: z.enum(['starting', 'running', 'stopped', 'lost']),
-  /** Where it runs. */
-  node: nodeId.optional(),
-  hosts: z.array(nodeId),
-  /** Wanted beside the node that runs it. */
-  backups: z.int(),
-  /** Nodes that can go on with it at any moment. */
-  protectedBy: z.array(nodeId),
-  unprotected: z.enum(UNPROTECTED_POLICIES),
-  address: z.string().optional(),
-  /** Where programs of the node that answers reach it, if they do not by its own address. */
-  reachedAt: z.array(z.string()).optional(),
-  /** Why they cannot, for people. */
-  unreachable: z.string().optional(),
-  memoryMebibytes: z.int(),
-  /** Absent, as the next, where a node of the first release answers. */
-  cpus: z.int().optional(),
-  /** Nodes that host VMs, and cannot go on with this one. */
-  unable: unable.optional(),
-  pacing: vmPacing.exactOptional(),
-  accelerator: z.enum(['kvm', 'tcg']),
-  /** Of its lease: grows with each host that runs it. */
-  epoch: z.string(),
-  /** In words, for people. */
-  message: z.string(),
-})
+const vm = z.lazy(() =>
+  z.object({
+    name: z.string(),
+    image: z.string(),
+    /** `lost`: nobody runs it, though somebody should. */
+    state: z.enum(['starting', 'running', 'stopped', 'lost']),
+    /** Where it runs. */
+    node: nodeId.optional(),
+    hosts: z.array(nodeId),
+    /** Wanted beside the node that runs it. */
+    backups: z.int(),
+    /** Nodes that can go on with it at any moment. */
+    protectedBy: z.array(nodeId),
+    unprotected: z.enum(UNPROTECTED_POLICIES),
+    address: z.string().optional(),
+    /** Where programs of the node that answers reach it, if they do not by its own address. */
+    reachedAt: z.array(z.string()).optional(),
+    /** Why they cannot, for people. */
+    unreachable: z.string().optional(),
+    memoryMebibytes: z.int(),
+    /** Absent, as the next, where a node of the first release answers. */
+    cpus: z.int().optional(),
+    /** Nodes that host VMs, and cannot go on with this one. */
+    unable: unable.optional(),
+    pacing: vmPacing.exactOptional(),
+    accelerator: z.enum(['kvm', 'tcg']),
+    /** Of its lease: grows with each host that runs it. */
+    epoch: z.string(),
+    /** In words, for people. */
+    message: z.string(),
+  }),
+)
 
 /** VMs that share no machine with it where there are enough: one death should not hit both. */
 export const apartFrom = z.array(vmName).max(16).default([])
 
 /** One that is wanted. */
-const newVm = z.object({
-  name: vmName,
-  image: name,
-  memoryMebibytes: z.int().min(64).max(1_048_576).default(256),
-  /** Processors; no more than its hosts have. */
-  cpus: z.int().min(1).max(255).default(1),
-  /** Absent: `kvm`, if as many nodes share it as are wanted. */
-  accelerator: z.enum(['kvm', 'tcg']).optional(),
-  backups: z.int().min(0).max(4).default(1),
-  unprotected: unprotectedPolicy,
-  /** IPv4, in the network of a gateway. Absent: the next free one. */
-  address: z.string().max(32).optional(),
-  /** Whether it has one. */
-  network: z.boolean().default(true),
-  /** Absent: what an image that is made here serves, or none. */
-  ports: vmPorts.optional(),
-  sendMbitMax,
-  /** Of its lease: so long a silent host may count as alive. */
-  ttlMs: z.int().min(500).max(60_000).default(VM_TTL_MS),
-  pacing: vmPacing.exactOptional(),
-  apartFrom,
-  restart: restartPolicy.default('no'),
-})
+const newVm = z.lazy(() =>
+  z.object({
+    name: vmName,
+    image: name,
+    memoryMebibytes: z.int().min(64).max(1_048_576).default(256),
+    /** Processors; no more than its hosts have. */
+    cpus: z.int().min(1).max(255).default(1),
+    /** Absent: `kvm`, if as many nodes share it as are wanted. */
+    accelerator: z.enum(['kvm', 'tcg']).optional(),
+    backups: z.int().min(0).max(4).default(1),
+    unprotected: unprotectedPolicy,
+    /** IPv4, in the network of a gateway. Absent: the next free one. */
+    address: z.string().max(32).optional(),
+    /** Whether it has one. */
+    network: z.boolean().default(true),
+    /** Absent: what an image that is made here serves, or none. */
+    ports: vmPorts.optional(),
+    sendMbitMax,
+    /** Of its lease: so long a silent host may count as alive. */
+    ttlMs: z.int().min(500).max(60_000).default(VM_TTL_MS),
+    pacing: vmPacing.exactOptional(),
+    apartFrom,
+    restart: restartPolicy.default('no'),
+  }),
+)
 
 /** How a VM is slowed down at the moment, as `@mycelium/ram` says it. */
-export const vmPace = z.object({
-  state: z.enum(['normal', 'paused', 'degraded', 'best-effort']),
-  /** What its backups lack, as a part of the buffer. */
-  level: z.number(),
-  /** Part of the time in which it shall not run, 0 to 1. */
-  intensity: z.number(),
-  /** By the round trip to its backups. */
-  profile: z.enum(['low', 'medium', 'high']),
-})
+export const vmPace = z.lazy(() =>
+  z.object({
+    state: z.enum(['normal', 'paused', 'degraded', 'best-effort']),
+    /** What its backups lack, as a part of the buffer. */
+    level: z.number(),
+    /** Part of the time in which it shall not run, 0 to 1. */
+    intensity: z.number(),
+    /** By the round trip to its backups. */
+    profile: z.enum(['low', 'medium', 'high']),
+  }),
+)
 
 /** The host process of a VM on this node. Times in milliseconds, of the last checkpoint. */
-const vmHost = z.object({
-  role: z.enum(['starting', 'backup', 'active', 'ended']),
-  text: z.string(),
-  pid: z.int().optional(),
-  qemuPid: z.int().optional(),
-  /** Of QEMU: whether the guest runs can be seen from outside. */
-  vcpuThreads: z.array(z.int()).optional(),
-  epochMs: z.number().optional(),
-  pauseMs: z.number().optional(),
-  lagMs: z.number().optional(),
-  backlogPages: z.number().optional(),
-  pace: vmPace.optional(),
-})
+const vmHost = z.lazy(() =>
+  z.object({
+    role: z.enum(['starting', 'backup', 'active', 'ended']),
+    text: z.string(),
+    pid: z.int().optional(),
+    qemuPid: z.int().optional(),
+    /** Of QEMU: whether the guest runs can be seen from outside. */
+    vcpuThreads: z.array(z.int()).optional(),
+    epochMs: z.number().optional(),
+    pauseMs: z.number().optional(),
+    lagMs: z.number().optional(),
+    backlogPages: z.number().optional(),
+    pace: vmPace.optional(),
+  }),
+)
 
 /** Times in milliseconds since this machine was started. */
-const vmTakeover = z.object({
-  epoch: z.string(),
-  missedAt: z.number(),
-  grantedAt: z.number(),
-  loadedAt: z.number(),
-  /** How long a VM ran nowhere that was moved here; where its hosts have one clock. */
-  blackoutMs: z.number().optional(),
-})
+const vmTakeover = z.lazy(() =>
+  z.object({
+    epoch: z.string(),
+    missedAt: z.number(),
+    grantedAt: z.number(),
+    loadedAt: z.number(),
+    /** How long a VM ran nowhere that was moved here; where its hosts have one clock. */
+    blackoutMs: z.number().optional(),
+  }),
+)
 
 /** What one gateway did with what a VM sent. */
 const vmTraffic = z.object({
@@ -184,15 +198,17 @@ const vmTraffic = z.object({
   packetsDropped: z.int(),
 })
 
-const image = z.object({
-  name: z.string(),
-  /** SHA-256 in hexadecimal: the same on all nodes. */
-  digest: z.string(),
-  bytes: z.number(),
-  /** VMs from it keep what they write. */
-  hasDisk: z.boolean(),
-  importedAt: unixSeconds,
-})
+const image = z.lazy(() =>
+  z.object({
+    name: z.string(),
+    /** SHA-256 in hexadecimal: the same on all nodes. */
+    digest: z.string(),
+    bytes: z.number(),
+    /** VMs from it keep what they write. */
+    hasDisk: z.boolean(),
+    importedAt: unixSeconds,
+  }),
+)
 
 const incomingFile = z.string().regex(/^[\w-]{1,64}$/)
 
@@ -205,25 +221,27 @@ export const IMAGE_COMMANDS = {
     isAudited: true,
     // Unpacks and compresses gigabytes.
     silenceMs: 1_800_000,
-    input: z.object({
-      name: imageName,
-      /** In the folder of the node for what comes in; it is removed. */
-      file: incomingFile,
-      /** What messages call that file: the one that a user gave. */
-      origin: z.string().max(4_096).optional(),
-      format: z.enum(['container', 'raw', 'qcow2', 'kernel']).default('container'),
-      /** Beside a kernel, in the same folder: its first file system. */
-      initrdFile: incomingFile.optional(),
-      /** Of a kernel. Absent: a console, and what a guest needs that goes on elsewhere. */
-      kernelArguments: z.string().max(2_048).optional(),
-      /** Of a disk: where its root file system is, as ext4. */
-      rootDevice: z
-        .string()
-        .regex(/^\/dev\/vda\d{0,2}$/, 'must be like /dev/vda1')
-        .optional(),
-      /** Free on a disk for the files of a container. Absent: they lie in the VM's memory. */
-      spareMebibytes: z.int().min(16).max(1_048_576).optional(),
-    }),
+    input: z.lazy(() =>
+      z.object({
+        name: imageName,
+        /** In the folder of the node for what comes in; it is removed. */
+        file: incomingFile,
+        /** What messages call that file: the one that a user gave. */
+        origin: z.string().max(4_096).optional(),
+        format: z.enum(['container', 'raw', 'qcow2', 'kernel']).default('container'),
+        /** Beside a kernel, in the same folder: its first file system. */
+        initrdFile: incomingFile.optional(),
+        /** Of a kernel. Absent: a console, and what a guest needs that goes on elsewhere. */
+        kernelArguments: z.string().max(2_048).optional(),
+        /** Of a disk: where its root file system is, as ext4. */
+        rootDevice: z
+          .string()
+          .regex(/^\/dev\/vda\d{0,2}$/, 'must be like /dev/vda1')
+          .optional(),
+        /** Free on a disk for the files of a container. Absent: they lie in the VM's memory. */
+        spareMebibytes: z.int().min(16).max(1_048_576).optional(),
+      }),
+    ),
     output: z.object({ image }),
   },
   'image.list': {
@@ -231,11 +249,13 @@ export const IMAGE_COMMANDS = {
     authority: 'read',
     where: 'daemon',
     input: nothing,
-    output: z.object({
-      images: z.array(image),
-      /** Those that are made here now, because a VM needs them, and what is done for it. */
-      making: z.array(z.object({ name: z.string(), step: z.string() })).optional(),
-    }),
+    output: z.lazy(() =>
+      z.object({
+        images: z.array(image),
+        /** Those that are made here now, because a VM needs them, and what is done for it. */
+        making: z.array(z.object({ name: z.string(), step: z.string() })).optional(),
+      }),
+    ),
   },
   'image.remove': {
     summary: 'Removes an image from this node; VMs that have it go on.',
@@ -264,49 +284,55 @@ export const VM_COMMANDS = {
     authority: 'read',
     where: 'daemon',
     input: newVm,
-    output: z.object({
-      hosts: z.array(nodeId),
-      /** In words, for people. */
-      lacks: z.array(z.string()),
-      /** Nodes that host VMs, and cannot have this one. Absent as in `vm.list`. */
-      unable: unable.optional(),
-    }),
+    output: z.lazy(() =>
+      z.object({
+        hosts: z.array(nodeId),
+        /** In words, for people. */
+        lacks: z.array(z.string()),
+        /** Nodes that host VMs, and cannot have this one. Absent as in `vm.list`. */
+        unable: unable.optional(),
+      }),
+    ),
   },
   'vm.list': {
     summary: 'Lists the VMs of the network.',
     authority: 'read',
     where: 'daemon',
     input: nothing,
-    output: z.object({ vms: z.array(vm) }),
+    output: z.lazy(() => z.object({ vms: z.array(vm) })),
   },
   'vm.show': {
     summary: 'Tells how a VM is, and what its host on this node knows of it.',
     authority: 'read',
     where: 'daemon',
     input: z.object({ name: vmName }),
-    output: z.object({
-      vm,
-      here: vmHost.optional(),
-      takeover: vmTakeover.optional(),
-      /** Where this node is a gateway. */
-      traffic: vmTraffic.optional(),
-      /** Of its console, what no failover will undo; on the node that runs it. */
-      output: z.array(z.string()),
-    }),
+    output: z.lazy(() =>
+      z.object({
+        vm,
+        here: vmHost.optional(),
+        takeover: vmTakeover.optional(),
+        /** Where this node is a gateway. */
+        traffic: vmTraffic.optional(),
+        /** Of its console, what no failover will undo; on the node that runs it. */
+        output: z.array(z.string()),
+      }),
+    ),
   },
   'vm.reach': {
     summary: 'Waits until a VM answers programs of this machine.',
     authority: 'read',
     where: 'daemon',
-    input: z.object({ name: vmName, waitSeconds: z.int().min(0).max(10).default(0) }),
-    output: z.object({
-      vm,
-      /** Addresses with ports; empty: it is not reached from here, or no port is known. */
-      endpoints: z.array(z.string()),
-      answers: z.boolean(),
-      /** Nothing will change if nobody does anything. */
-      isSettled: z.boolean(),
-    }),
+    input: z.lazy(() => z.object({ name: vmName, waitSeconds: z.int().min(0).max(10).default(0) })),
+    output: z.lazy(() =>
+      z.object({
+        vm,
+        /** Addresses with ports; empty: it is not reached from here, or no port is known. */
+        endpoints: z.array(z.string()),
+        answers: z.boolean(),
+        /** Nothing will change if nobody does anything. */
+        isSettled: z.boolean(),
+      }),
+    ),
   },
   'vm.console': {
     summary: 'Gives what a VM printed and no failover will undo, wherever it runs.',
@@ -314,21 +340,25 @@ export const VM_COMMANDS = {
     where: 'daemon',
     // Who runs it is asked for first, which takes long while the nodes agree on another leader.
     silenceMs: 30_000,
-    input: z.object({
-      name: vmName,
-      /** `next` of an answer before: only what came since then. */
-      after: z.string().max(64).optional(),
-      /** For something to come. Above 0 the answer is empty while nobody runs the VM. */
-      waitSeconds: z.int().min(0).max(5).default(0),
-    }),
-    output: z.object({
-      lines: z.array(z.string()),
-      next: z.string(),
-      /** Lines before these that were not kept. */
-      missed: z.int(),
-      /** Who runs it. */
-      node: nodeId.optional(),
-    }),
+    input: z.lazy(() =>
+      z.object({
+        name: vmName,
+        /** `next` of an answer before: only what came since then. */
+        after: z.string().max(64).optional(),
+        /** For something to come. Above 0 the answer is empty while nobody runs the VM. */
+        waitSeconds: z.int().min(0).max(5).default(0),
+      }),
+    ),
+    output: z.lazy(() =>
+      z.object({
+        lines: z.array(z.string()),
+        next: z.string(),
+        /** Lines before these that were not kept. */
+        missed: z.int(),
+        /** Who runs it. */
+        node: nodeId.optional(),
+      }),
+    ),
   },
   'vm.start': {
     summary: 'Boots a VM that was stopped.',
@@ -353,7 +383,7 @@ export const VM_COMMANDS = {
     authority: 'operate',
     where: 'daemon',
     isAudited: true,
-    input: z.object({ name: vmName, backups: z.int().min(0).max(4) }),
+    input: z.lazy(() => z.object({ name: vmName, backups: z.int().min(0).max(4) })),
     output: z.object({ vm }),
   },
   'vm.migrate': {
@@ -363,7 +393,7 @@ export const VM_COMMANDS = {
     isAudited: true,
     // Its new host may have to be filled first.
     silenceMs: 600_000,
-    input: z.object({ name: vmName, to: nodeId.optional() }),
+    input: z.lazy(() => z.object({ name: vmName, to: nodeId.optional() })),
     output: z.object({ vm }),
   },
   'vm.failover': {

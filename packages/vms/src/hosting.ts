@@ -1,7 +1,6 @@
 import { stat } from 'node:fs/promises'
 import type { ConfigOf, NodeContext, Offer, RunningComponent } from '@mycelium/component'
 import { type HostAbilities, probeAccelerator, probeQemu } from '@mycelium/endophyte'
-import { prepareGuestImage } from '@mycelium/images'
 import { detailsOf } from './abilities.ts'
 import { VMS_SERVICE } from './constants.ts'
 import { Making } from './images/making.ts'
@@ -95,8 +94,12 @@ export class Hosting implements AsyncDisposable {
     this.refusals.clear()
     try {
       const qemu = await probeQemu({ signal })
-      const image = async () =>
-        await this.making.prepare(TEST_GUEST, (init) => prepareGuestImage({ ...init, signal }))
+      const image = async () => {
+        const { prepareGuestImage } = await import('./images/guest-makers.ts')
+        return await this.making.prepare(TEST_GUEST, (init) =>
+          prepareGuestImage({ ...init, signal }),
+        )
+      }
       const { processor, reason } = await probeAccelerator({ qemu, image, signal })
       const { architecture, machineTypes } = qemu
       this.abilities = { architecture, machineTypes, ...(processor && { kvm: processor }) }

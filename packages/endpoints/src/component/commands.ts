@@ -17,23 +17,25 @@ export const ENDPOINT_STRATEGIES = ['round-robin', 'least-connections', 'latency
 export const ENDPOINT_POLICIES = ['immediate', 'drain', 'wait'] as const
 
 /** An endpoint of this node. */
-const endpoint = z.object({
-  id: z.string(),
-  service: z.string(),
-  address: z.string(),
-  protocol: z.enum(['tcp', 'http']),
-  connections: z.int(),
-  waiting: z.int(),
-  instances: z.array(
-    z.object({
-      node: nodeId,
-      isHealthy: z.boolean(),
-      /** Why it is not healthy. */
-      why: z.string().optional(),
-      streams: z.int(),
-    }),
-  ),
-})
+const endpoint = z.lazy(() =>
+  z.object({
+    id: z.string(),
+    service: z.string(),
+    address: z.string(),
+    protocol: z.enum(['tcp', 'http']),
+    connections: z.int(),
+    waiting: z.int(),
+    instances: z.array(
+      z.object({
+        node: nodeId,
+        isHealthy: z.boolean(),
+        /** Why it is not healthy. */
+        why: z.string().optional(),
+        streams: z.int(),
+      }),
+    ),
+  }),
+)
 
 /** What a node can be asked about endpoints. */
 export const ENDPOINTS_COMMANDS = {
@@ -42,29 +44,31 @@ export const ENDPOINTS_COMMANDS = {
     authority: 'operate',
     where: 'daemon',
     isAudited: true,
-    input: z.object({
-      service: serviceName,
-      listen: z.string().min(1).max(300),
-      protocol: z.enum(['tcp', 'http']).default('tcp'),
-      strategy: z.enum(ENDPOINT_STRATEGIES).default('round-robin'),
-      policy: z.enum(ENDPOINT_POLICIES).default('wait'),
-      timeoutSeconds: z.int().min(1).max(3_600).default(10),
-    }),
-    output: z.object({ id: z.string(), address: z.string(), instances: z.int() }),
+    input: z.lazy(() =>
+      z.object({
+        service: serviceName,
+        listen: z.string().min(1).max(300),
+        protocol: z.enum(['tcp', 'http']).default('tcp'),
+        strategy: z.enum(ENDPOINT_STRATEGIES).default('round-robin'),
+        policy: z.enum(ENDPOINT_POLICIES).default('wait'),
+        timeoutSeconds: z.int().min(1).max(3_600).default(10),
+      }),
+    ),
+    output: z.lazy(() => z.object({ id: z.string(), address: z.string(), instances: z.int() })),
   },
   'endpoint.list': {
     summary: 'Lists the endpoints of this node.',
     authority: 'read',
     where: 'daemon',
     input: nothing,
-    output: z.object({ endpoints: z.array(endpoint) }),
+    output: z.lazy(() => z.object({ endpoints: z.array(endpoint) })),
   },
   'endpoint.close': {
     summary: 'Closes an endpoint.',
     authority: 'operate',
     where: 'daemon',
     isAudited: true,
-    input: z.object({ id: z.string().max(16) }),
+    input: z.lazy(() => z.object({ id: z.string().max(16) })),
     output: nothing,
   },
 } as const satisfies CommandSpecs

@@ -1,4 +1,3 @@
-import { gzipSync } from 'node:zlib'
 import { EXIT_OK } from '@mycelium/component'
 import {
   type AddCommand,
@@ -20,6 +19,7 @@ export const addSupportBundle: AddCommand = (program, act) => {
     act(async (options: NodeOptions, { signal, progress, result }) => {
       const [file = ''] = command.args
       const paths = pathsOf(options)
+      const { gzipSync } = await import('node:zlib')
       const { supportBundle } = await import('../support-bundle.ts')
       await writeNewFile(file, async () =>
         gzipSync(await supportBundle({ paths, signal, unixMs: Date.now(), onProgress: progress })),

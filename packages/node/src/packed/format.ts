@@ -1,6 +1,7 @@
 /**
- * The file that holds the parts of the program (ADR 0028), as text: a line with the length of the
- * index, the index, then the parts, each a CommonJS module followed by the mark of its build.
+ * The file that holds the parts of the program (ADR 0028): a line with the length of the
+ * index, the index, then entries, each followed by the mark of its build. An entry is a part (a
+ * CommonJS module, as the text of a function of {@link PARAMETERS}) or the bytecode of one.
  */
 
 /** Beside `bin.js`. */
@@ -14,37 +15,55 @@ export const DLOPEN_NAME = '$dlopen'
 /** What parts read for `import.meta.url`. */
 export const URL_NAME = '$url'
 
+export const PARAMETERS: readonly string[] = [
+  'module',
+  'exports',
+  'require',
+  IMPORT_NAME,
+  DLOPEN_NAME,
+  URL_NAME,
+]
+
+/** Of the entry with what this V8 compiles from a part. Another V8 finds none. */
+export function bytecodeName(part: string): string {
+  return `${part}.${process.arch}-${process.versions.v8}.bytecode`
+}
+
 const HEAD_BYTES = 10
 
 interface Index {
   readonly mark: string
   /** In bytes, from the end of the index. */
-  readonly parts: Readonly<Record<string, readonly [start: number, size: number]>>
+  readonly places: Readonly<Record<string, readonly [start: number, size: number]>>
 }
 
-/** @param build - differs where the parts do */
-export function writePack(parts: ReadonlyMap<string, string>, build: string): string {
+/** @param build - differs where the entries do */
+export function writePack(entries: ReadonlyMap<string, Buffer>, build: string): Buffer {
   const mark = `\n// ${build}\n`
   const places: Record<string, [number, number]> = {}
   let start = 0
-  for (const [name, code] of parts) {
-    const size = Buffer.byteLength(code + mark)
-    places[name] = [start, size]
-    start += size
+  for (const [name, { length }] of entries) {
+    places[name] = [start, length]
+    start += length + mark.length
   }
-  const index = `${JSON.stringify({ mark, parts: places } satisfies Index)}\n`
+  const index = `${JSON.stringify({ mark, places } satisfies Index)}\n`
   const head = `${Buffer.byteLength(index)}\n`.padStart(HEAD_BYTES)
-  return head + index + [...parts.values()].map((code) => code + mark).join('')
+  const marked = [...entries.values()].flatMap((bytes) => [bytes, Buffer.from(mark)])
+  return Buffer.concat([Buffer.from(head + index), ...marked])
 }
 
-/** Reads the index now, and a part when it is asked for; that throws if the file is another. */
-export function readPack(read: (start: number, size: number) => string): (name: string) => string {
-  const indexBytes = Number(read(0, HEAD_BYTES))
-  const { mark, parts } = JSON.parse(read(HEAD_BYTES, indexBytes)) as Index
+/** Reads the index now, and an entry when it is asked for; that throws if the file is another. */
+export function readPack(
+  read: (start: number, size: number) => Buffer,
+): (name: string) => Buffer | undefined {
+  const indexBytes = Number(read(0, HEAD_BYTES).toString())
+  const { mark, places } = JSON.parse(read(HEAD_BYTES, indexBytes).toString()) as Index
   return (name) => {
-    const [start, size] = parts[name] ?? [0, 0]
-    const text = read(HEAD_BYTES + indexBytes + start, size)
-    if (text.endsWith(mark)) return text.slice(0, -mark.length)
+    const place = places[name]
+    if (place === undefined) return undefined
+    const [start, size] = place
+    const bytes = read(HEAD_BYTES + indexBytes + start, size + mark.length)
+    if (bytes.toString('latin1', size) === mark) return bytes.subarray(0, size)
     throw new Error(`${PACK_FILE} was written over while this program ran: start it again`)
   }
 }

@@ -1,9 +1,9 @@
-import { DLOPEN_NAME, IMPORT_NAME, PACK_FILE, PARTS_FOLDER, readPack, URL_NAME } from './format.ts'
+import { bytecodeName, PACK_FILE, PARTS_FOLDER, readPack } from './format.ts'
 
 // An `import` of one of Node's modules reads all its exports, and loads what stands behind them.
 const { existsSync, openSync, readdirSync, readSync } = process.getBuiltinModule('node:fs')
 const { fileURLToPath } = process.getBuiltinModule('node:url')
-const { compileFunction } = process.getBuiltinModule('node:vm')
+const { Script } = process.getBuiltinModule('node:vm')
 
 interface Module {
   exports: unknown
@@ -18,17 +18,25 @@ interface Module {
  */
 export function openProgram(url: string): (name: string) => unknown {
   const pack = openSync(new URL(PACK_FILE, url), 'r')
-  const codeOf = readPack((start, size) => {
+  const entry = readPack((start, size) => {
     const bytes = Buffer.allocUnsafe(size)
-    return bytes.toString('utf8', 0, readSync(pack, bytes, 0, size, start))
+    return bytes.subarray(0, readSync(pack, bytes, 0, size, start))
   })
   const partsUrl = new URL(PARTS_FOLDER, url).href
   const modules = new Map<string, Module>()
-  const given = {
-    require: load,
-    [IMPORT_NAME]: (name: string): Promise<unknown> => import(name),
-    [DLOPEN_NAME]: openAddons(fileURLToPath(new URL(`../prebuilds/linux-${process.arch}`, url))),
-    [URL_NAME]: url,
+  const importFile = (name: string): Promise<unknown> => import(name)
+  const dlopen = openAddons(fileURLToPath(new URL(`../prebuilds/linux-${process.arch}`, url)))
+  // Bytecode from the build counts nothing.
+  let takesBytecode = !process.env['NODE_V8_COVERAGE']
+
+  function compile(file: string): (...parameters: readonly unknown[]) => void {
+    const code = entry(file)?.toString()
+    if (code === undefined) throw new Error(`${file} is no part of this program`)
+    const cachedData = takesBytecode ? entry(bytecodeName(file)) : undefined
+    const script = new Script(code, { filename: `${partsUrl}/${file}`, cachedData })
+    // V8 runs with other flags than at the build, as in a daemon.
+    if (script.cachedDataRejected === true) takesBytecode = false
+    return script.runInThisContext() as ReturnType<typeof compile>
   }
 
   function load(name: string): unknown {
@@ -40,14 +48,11 @@ export function openProgram(url: string): (name: string) => unknown {
   }
 
   function run(name: string): Module {
-    const file = name.slice('./'.length)
+    const part = compile(name.slice('./'.length))
     const module = { exports: {} }
-    const scope = { ...given, module, exports: module.exports }
-    const filename = `${partsUrl}/${file}`
-    const part = compileFunction(codeOf(file), Object.keys(scope), { filename })
     modules.set(name, module)
     try {
-      Reflect.apply(part, undefined, Object.values(scope))
+      part(module, module.exports, load, importFile, dlopen, url)
       return module
     } catch (error) {
       modules.delete(name)

@@ -7,7 +7,6 @@ import { dirname, join } from 'node:path'
 import vm from 'node:vm'
 
 const dist = dirname(process.argv[1] ?? '')
-const { compileFunction } = vm
 let isUpdated = false
 
 function update(): void {
@@ -17,7 +16,9 @@ function update(): void {
   isUpdated = true
 }
 
-vm.compileFunction = (...args) => {
-  if (!isUpdated) update()
-  return compileFunction(...args)
+vm.Script = class extends vm.Script {
+  constructor(code: string, options?: vm.ScriptOptions | string) {
+    super(code, options)
+    if (!isUpdated) update()
+  }
 }

@@ -12,18 +12,20 @@ import {
 import * as z from 'zod'
 
 /** Where a node stands with the state that all share. */
-export const primaryStatus = z.object({
-  phase: z.enum(['client', 'searching', 'waiting', 'member', 'removed', 'failed']),
-  group: z.string().optional(),
-  leader: nodeId.optional(),
-  isLeader: z.boolean(),
-  voters: z.int(),
-  learners: z.int(),
-  /** Decimal digits. */
-  revision: z.string().optional(),
-  /** In words, for people. */
-  message: z.string(),
-})
+export const primaryStatus = z.lazy(() =>
+  z.object({
+    phase: z.enum(['client', 'searching', 'waiting', 'member', 'removed', 'failed']),
+    group: z.string().optional(),
+    leader: nodeId.optional(),
+    isLeader: z.boolean(),
+    voters: z.int(),
+    learners: z.int(),
+    /** Decimal digits. */
+    revision: z.string().optional(),
+    /** In words, for people. */
+    message: z.string(),
+  }),
+)
 
 /** What the state adds to the status of a node. */
 export interface StateStatus {
@@ -49,11 +51,13 @@ const compare = z.union([
   z.strictObject({ key: keyText, modRevision: digits }),
   z.strictObject({ key: keyText, value: base64 }),
 ])
-const mutation = z.union([
-  z.strictObject({ type: z.literal('put'), key: keyText, value: base64 }),
-  z.strictObject({ type: z.literal('delete'), key: keyText }),
-  z.strictObject({ type: z.literal('delete'), prefix: z.string().max(1_000) }),
-])
+const mutation = z.lazy(() =>
+  z.union([
+    z.strictObject({ type: z.literal('put'), key: keyText, value: base64 }),
+    z.strictObject({ type: z.literal('delete'), key: keyText }),
+    z.strictObject({ type: z.literal('delete'), prefix: z.string().max(1_000) }),
+  ]),
+)
 
 /** What a node can be asked about the shared state. */
 export const STATE_COMMANDS = {
@@ -61,28 +65,34 @@ export const STATE_COMMANDS = {
     summary: 'Reads one key of the shared state, or all with a prefix.',
     authority: 'read',
     where: 'daemon',
-    input: z.object({
-      key: z.string().max(1_000),
-      isPrefix: z.boolean().default(false),
-      revision: digits.optional(),
-      isStale: z.boolean().default(false),
-      limit: z.int().min(1).max(10_000).default(1_000),
-      /** With a prefix: from the first key after this one. */
-      after: keyText.optional(),
-    }),
+    input: z.lazy(() =>
+      z.object({
+        key: z.string().max(1_000),
+        isPrefix: z.boolean().default(false),
+        revision: digits.optional(),
+        isStale: z.boolean().default(false),
+        limit: z.int().min(1).max(10_000).default(1_000),
+        /** With a prefix: from the first key after this one. */
+        after: keyText.optional(),
+      }),
+    ),
     /** `more`: after the last of `items`, which are fewer than `limit` if they are large. */
-    output: z.object({ items: z.array(keyValue), more: z.boolean(), revision: digits }),
+    output: z.lazy(() =>
+      z.object({ items: z.array(keyValue), more: z.boolean(), revision: digits }),
+    ),
   },
   'kv.txn': {
     summary: 'Compares and changes keys of the shared state, all or none.',
     authority: 'operate',
     where: 'daemon',
-    input: z.object({
-      compare: z.array(compare).max(128).default([]),
-      success: z.array(mutation).max(128),
-      failure: z.array(mutation).max(128).default([]),
-    }),
-    output: z.object({ succeeded: z.boolean(), revision: digits }),
+    input: z.lazy(() =>
+      z.object({
+        compare: z.array(compare).max(128).default([]),
+        success: z.array(mutation).max(128),
+        failure: z.array(mutation).max(128).default([]),
+      }),
+    ),
+    output: z.lazy(() => z.object({ succeeded: z.boolean(), revision: digits })),
   },
   'kv.watch': {
     summary: 'Waits for changes of keys with a prefix.',
@@ -90,19 +100,23 @@ export const STATE_COMMANDS = {
     where: 'daemon',
     // Up to 30 s of waiting, after a read.
     silenceMs: 60_000,
-    input: z.object({
-      prefix: z.string().max(1_000),
-      /** Absent: from now on. */
-      from: digits.optional(),
-      waitSeconds: z.int().min(0).max(30).default(20),
-    }),
+    input: z.lazy(() =>
+      z.object({
+        prefix: z.string().max(1_000),
+        /** Absent: from now on. */
+        from: digits.optional(),
+        waitSeconds: z.int().min(0).max(30).default(20),
+      }),
+    ),
     /** `next`: from where to ask again. */
-    output: z.object({
-      changes: z.array(
-        z.object({ revision: digits, key: z.string(), current: keyValue.optional() }),
-      ),
-      next: digits,
-    }),
+    output: z.lazy(() =>
+      z.object({
+        changes: z.array(
+          z.object({ revision: digits, key: z.string(), current: keyValue.optional() }),
+        ),
+        next: digits,
+      }),
+    ),
   },
   'kv.backup': {
     summary: 'Packs the shared state.',
@@ -112,7 +126,7 @@ export const STATE_COMMANDS = {
     silenceMs: 300_000,
     input: nothing,
     /** Base64. */
-    output: z.object({ backup: z.string(), revision: digits }),
+    output: z.lazy(() => z.object({ backup: z.string(), revision: digits })),
   },
   'kv.restore': {
     summary: 'Begins the shared state anew, after the loss of a majority for good.',
@@ -120,35 +134,39 @@ export const STATE_COMMANDS = {
     where: 'offline',
     isAudited: true,
     /** Base64. Absent: with what this node has. */
-    input: z.object({ backup: z.string().optional() }),
-    output: z.object({ group: z.string(), revision: digits }),
+    input: z.lazy(() => z.object({ backup: z.string().optional() })),
+    output: z.lazy(() => z.object({ group: z.string(), revision: digits })),
   },
   'members.list': {
     summary: 'Lists the nodes that keep the shared state.',
     authority: 'read',
     where: 'daemon',
     input: nothing,
-    output: z.object({
-      group: z.string(),
-      leader: nodeId.optional(),
-      votersWanted: z.int(),
-      members: z.array(
-        z.object({
-          node: nodeId,
-          raftId: z.string(),
-          role: z.enum(['leader', 'voter', 'learner']),
-          isActive: z.boolean().optional(),
-          lag: z.int().optional(),
-        }),
-      ),
-    }),
+    output: z.lazy(() =>
+      z.object({
+        group: z.string(),
+        leader: nodeId.optional(),
+        votersWanted: z.int(),
+        members: z.array(
+          z.object({
+            node: nodeId,
+            raftId: z.string(),
+            role: z.enum(['leader', 'voter', 'learner']),
+            isActive: z.boolean().optional(),
+            lag: z.int().optional(),
+          }),
+        ),
+      }),
+    ),
   },
   'members.change': {
     summary: 'Says what a node is to be among those that keep the shared state.',
     authority: 'admin',
     where: 'daemon',
     isAudited: true,
-    input: z.object({ change: z.enum(['add', 'promote', 'demote', 'remove']), node: nodeId }),
+    input: z.lazy(() =>
+      z.object({ change: z.enum(['add', 'promote', 'demote', 'remove']), node: nodeId }),
+    ),
     output: nothing,
   },
   'lease.list': {
@@ -156,17 +174,19 @@ export const STATE_COMMANDS = {
     authority: 'read',
     where: 'daemon',
     input: nothing,
-    output: z.object({
-      leases: z.array(
-        z.object({
-          name: z.string(),
-          epoch: digits,
-          holder: z.string().optional(),
-          ttlMs: z.int(),
-          version: digits,
-        }),
-      ),
-    }),
+    output: z.lazy(() =>
+      z.object({
+        leases: z.array(
+          z.object({
+            name: z.string(),
+            epoch: digits,
+            holder: z.string().optional(),
+            ttlMs: z.int(),
+            version: digits,
+          }),
+        ),
+      }),
+    ),
   },
 } as const satisfies CommandSpecs
 

@@ -25,14 +25,16 @@ export const TASKS_COMMANDS = {
     summary: 'Has a WebAssembly module computed by a node that lends its processors.',
     authority: 'operate',
     where: 'daemon',
-    input: z.object({
-      module: base64,
-      input: base64,
-      timeoutSeconds: z.int().min(1).max(TASK_SECONDS_MAX).default(10),
-      /** Who cannot do these does not get it. */
-      requires: taskCapabilities.default([]),
-    }),
-    output: z.object({ output: z.string(), worker: nodeId }),
+    input: z.lazy(() =>
+      z.object({
+        module: base64,
+        input: base64,
+        timeoutSeconds: z.int().min(1).max(TASK_SECONDS_MAX).default(10),
+        /** Who cannot do these does not get it. */
+        requires: taskCapabilities.default([]),
+      }),
+    ),
+    output: z.lazy(() => z.object({ output: z.string(), worker: nodeId })),
   },
 } as const satisfies CommandSpecs
 

@@ -23,6 +23,6 @@ export async function makeImage(
   name: MadeImage,
   init: GuestImageInit,
 ): Promise<GuestImage & { readonly diskPath?: string }> {
-  const { prepareRedisGuest, preparePostgresGuest } = await import('@mycelium/images')
+  const { prepareRedisGuest, preparePostgresGuest } = await import('./guest-makers.ts')
   return await { redis: prepareRedisGuest, postgres: preparePostgresGuest }[name](init)
 }

@@ -203,31 +203,37 @@ const key = z.string().refine(isKey, KEY_RULE)
 const value = z.string().refine((text) => text.isWellFormed(), 'must be text; see valueBase64')
 const valueBase64 = z.base64('must be base64, padded')
 
-const ACTION = z.union(
-  [
-    z.strictObject({ put: key, value }),
-    z.strictObject({ put: key, valueBase64 }),
-    z.strictObject({ delete: key }),
-    z.strictObject({ deletePrefix: z.string().refine(isPrefix, PREFIX_RULE) }),
-  ],
-  'must have put with value or valueBase64, or delete, or deletePrefix, and nothing else',
+const ACTION = z.lazy(() =>
+  z.union(
+    [
+      z.strictObject({ put: key, value }),
+      z.strictObject({ put: key, valueBase64 }),
+      z.strictObject({ delete: key }),
+      z.strictObject({ deletePrefix: z.string().refine(isPrefix, PREFIX_RULE) }),
+    ],
+    'must have put with value or valueBase64, or delete, or deletePrefix, and nothing else',
+  ),
 )
 
-const COMPARE = z.union(
-  [
-    z.strictObject({ key, value }),
-    z.strictObject({ key, valueBase64 }),
-    z.strictObject({ key, modRevision: z.int().min(0) }),
-  ],
-  'must have key with value, valueBase64 or modRevision (a whole number), and nothing else',
+const COMPARE = z.lazy(() =>
+  z.union(
+    [
+      z.strictObject({ key, value }),
+      z.strictObject({ key, valueBase64 }),
+      z.strictObject({ key, modRevision: z.int().min(0) }),
+    ],
+    'must have key with value, valueBase64 or modRevision (a whole number), and nothing else',
+  ),
 )
 
 /** What `kv txn` reads: texts, for people. */
-const TXN = z.strictObject({
-  compare: z.array(COMPARE).default([]),
-  success: z.array(ACTION, 'must be a list of changes'),
-  failure: z.array(ACTION, 'must be a list of changes').default([]),
-})
+const TXN = z.lazy(() =>
+  z.strictObject({
+    compare: z.array(COMPARE).default([]),
+    success: z.array(ACTION, 'must be a list of changes'),
+    failure: z.array(ACTION, 'must be a list of changes').default([]),
+  }),
+)
 
 async function transact(options: TxnOptions, context: CommandContext): Promise<number> {
   const { file } = options

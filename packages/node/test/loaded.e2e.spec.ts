@@ -1,0 +1,75 @@
+/** What nobody uses is not in memory: ADR 0028. An `import` that fails this becomes `import()`. */
+import { spawn } from 'node:child_process'
+import { once } from 'node:events'
+import { readFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { expect, it, onTestFinished } from 'vitest'
+import { BUNDLE } from './bundle.ts'
+import { must, Place } from './commands-kit.ts'
+import type { Loaded } from './programs/loaded.ts'
+
+const RECORDER = new URL('programs/loaded.ts', import.meta.url).href
+
+const NEVER = [
+  /^NativeModule (internal\/deps\/undici|http2$|https$)/,
+  /node_modules\/(yaml|ws|@peculiar)\//,
+  /\/(gateway|nbd|volume)\/src\//,
+  /\/(tasks|endpoints)\/src\/(?!component\/|constants|errors)/,
+  /\/images\/src\/(guest|import|store)\//,
+  /\/ram\/src\/core\//,
+  /\/vms\/src\/(running|host\/)/,
+]
+const NOT_IN_A_COMMAND = [
+  /^NativeModule (tls|crypto|zlib)$/,
+  /node_modules\/(?!\.pnpm|zod|commander)/,
+  /\/(fabric|identity|raft|ram|endophyte)\/src\//,
+]
+/** Of minified code: a quarter above what they load. */
+const COMMAND_BYTES_MAX = 370_000
+const DAEMON_BYTES_MAX = 1_750_000
+/** See `SLICE_BYTES` of scripts/bundle.ts. */
+const PART_BYTES_MAX = 300_000
+
+function expectLean({ names, parts }: Loaded, unwanted: readonly RegExp[], bytesMax: number): void {
+  const sizes = parts.map(({ bytes }) => bytes)
+  expect(names).toContainEqual(expect.stringContaining('node_modules/commander/'))
+  expect(names.filter((name) => unwanted.some((pattern) => pattern.test(name)))).toEqual([])
+  expect(sizes.reduce((sum, size) => sum + size)).toBeLessThan(bytesMax)
+  expect(Math.max(...sizes)).toBeLessThan(PART_BYTES_MAX)
+}
+
+it('a command and an idle daemon load only what they use', async () => {
+  const place = new Place()
+  onTestFinished(() => place[Symbol.asyncDispose]())
+  const at = ['--data-dir', place.path('n'), '--config-dir', place.path('n')]
+  const start = (command: string, ...more: string[]) => {
+    // Without QEMU: what is loaded to try it depends on the machine.
+    const env = { PATH: '', NODE_V8_COVERAGE: '', LOADED: place.path(`${command}.json`) }
+    const args = ['--import', RECORDER, BUNDLE, command, ...more, ...at]
+    const child = spawn(process.execPath, args, { stdio: 'ignore', env })
+    const exited = once(child, 'exit')
+    onTestFinished(async () => {
+      child.kill('SIGKILL')
+      await exited
+    })
+    const loaded = async (): Promise<Loaded> => {
+      expect(await exited).toEqual([0, null])
+      return JSON.parse(readFileSync(env.LOADED, 'utf8')) as Loaded
+    }
+    return { child, loaded }
+  }
+  await must('init', '--name', 'garden', ...at)
+  const daemon = start('up', '--listen', '/ip4/127.0.0.1/tcp/0')
+  await must('status', '--wait', ...at)
+
+  const command = await start('status').loaded()
+  expectLean(command, [...NEVER, ...NOT_IN_A_COMMAND], COMMAND_BYTES_MAX)
+  expect(command.parts.filter(({ hadBytecode }) => !hadBytecode)).toEqual([])
+  daemon.child.kill('SIGTERM')
+  expectLean(await daemon.loaded(), NEVER, DAEMON_BYTES_MAX)
+})
+
+it('the pack names no folder of the machine that built it', () => {
+  const pack = readFileSync(join(BUNDLE, '../cli.pack'))
+  expect(pack.includes(join(BUNDLE, '../..'))).toBe(false)
+})

@@ -1,0 +1,27 @@
+/** For `--import` before the built program: at its end writes what it loaded into `$LOADED`. */
+import { existsSync, readFileSync, writeFileSync } from 'node:fs'
+import vm from 'node:vm'
+
+export interface Loaded {
+  /** Source files, and modules of Node as `NativeModule tls`. */
+  readonly names: readonly string[]
+  readonly parts: readonly { readonly bytes: number; readonly hadBytecode: boolean }[]
+}
+
+const names: string[] = []
+const parts: Loaded['parts'][number][] = []
+
+vm.Script = class extends vm.Script {
+  constructor(code: string, options?: vm.ScriptOptions | string) {
+    super(code, options)
+    parts.push({ bytes: code.length, hadBytecode: this.cachedDataRejected === false })
+    const map = new URL(`${(options as vm.ScriptOptions).filename}.map`)
+    if (!existsSync(map)) return // it has the bundler's code alone
+    names.push(...(JSON.parse(readFileSync(map, 'utf8')) as { sources: string[] }).sources)
+  }
+}
+
+process.on('exit', () => {
+  names.push(...(Reflect.get(process, 'moduleLoadList') as string[]))
+  writeFileSync(process.env['LOADED'] ?? '', JSON.stringify({ names, parts } satisfies Loaded))
+})
