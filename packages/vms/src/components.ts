@@ -10,7 +10,15 @@ import { hasTraces } from './folders.ts'
 import { VMS_SETTINGS } from './settings.ts'
 import { VMS_WORDS } from './words.ts'
 
-/** Tells the network whether this machine can run guests: all that a node without VMs loads. */
+/** Any node may come to lead. Hosts then have seconds to renew their leases there. */
+const leases = defineComponent({
+  name: 'vm-leases',
+  needs: ['links', 'state'],
+  starts: 'always',
+  load: async () => (await import('./host-channels.ts')).createHostLeases,
+})
+
+/** Tells the network whether this machine can run guests. */
 const hosting = defineComponent({
   name: 'hosting',
   isWantedAtStart: ({ vms }) => vms,
@@ -26,7 +34,7 @@ const images = defineComponent({
   load: async () => (await import('./images/running.ts')).createImages,
 })
 
-/** Runs on every node of a network that has a VM: whichever leads grants the leases of hosts. */
+/** Runs on every node of a network that has a VM. */
 const vms = defineComponent({
   name: 'vms',
   needs: ['links', 'state', 'hosting', 'images'],
@@ -44,4 +52,4 @@ const vms = defineComponent({
 })
 
 /** Virtual machines of the network, in a node. They need `links` and `state` before them. */
-export const vmComponents: readonly Component[] = [hosting, images, vms]
+export const vmComponents: readonly Component[] = [leases, hosting, images, vms]

@@ -149,27 +149,6 @@ export function hostSocketName(vm: string): NodeId {
   return `vm-${vm}` as NodeId
 }
 
-/** Of the channel that a host opens to its daemon. */
-export function controlPurpose(vm: string): string {
-  return `vm/${vm}/control/1`
-}
-
-/** Of the channels that it opens to whoever votes on leases. */
-export function leasesPurpose(vm: string): string {
-  return `vm/${vm}/leases/1`
-}
-
-/** Of the channels by which hosts of a VM learn where the others' guards may reach them. */
-export function willsPurpose(vm: string): string {
-  return `vm/${vm}/wills/1`
-}
-
-/** The VM and the rest of a purpose. */
-export function partsOf(purpose: string): { readonly vm: string; readonly what: string } {
-  const [, vm = '', what = ''] = purpose.split('/')
-  return { vm, what }
-}
-
 export function encodeControl(message: FromHost | ToHost): Uint8Array {
   const text = JSON.stringify(message, function (this: Record<string, unknown>, key, value) {
     const bytes = this[key] // a Buffer has made something else of itself: `value`

@@ -19,14 +19,9 @@ import { alertOf } from './core/vm-figures.ts'
 import type { VmDefinition } from './definition.ts'
 import { diskNameOf } from './disk-folders.ts'
 import { spawnHost } from './host-folder.ts'
-import {
-  type FromHost,
-  hostSocketName,
-  type HostState,
-  partsOf,
-  type Surroundings,
-} from './host-wire.ts'
+import { type FromHost, hostSocketName, type HostState, type Surroundings } from './host-wire.ts'
 import { LocalHost } from './local-host.ts'
+import { partsOf } from './purposes.ts'
 import type { Refusals } from './refusals.ts'
 import { remedyOfVms } from './words.ts'
 
@@ -132,13 +127,12 @@ export class LocalHosts implements AsyncDisposable {
     return this.#attached.get(vm)
   }
 
-  /** Serves a channel from the host of a VM, of this node or of another. */
-  async serve(channel: BulkChannel, isNear: boolean): Promise<void> {
+  /** Serves a channel from the host of a VM on this machine. */
+  async serve(channel: BulkChannel): Promise<void> {
     const { vm, what } = partsOf(channel.purpose)
     if (what === 'leases') {
-      const node = isNear ? this.#init.self : channel.remote
-      await this.#deps.leaseDoor.serve(`${node}/${vm}` as NodeId, channel)
-    } else if (what === 'control' && isNear && channel.remote === hostSocketName(vm)) {
+      await this.#deps.leaseDoor.serve(`${this.#init.self}/${vm}` as NodeId, channel)
+    } else if (what === 'control' && channel.remote === hostSocketName(vm)) {
       await this.#attach(vm, channel)
     } else channel.abort(new Error(`nobody here is for ${channel.purpose}`))
   }

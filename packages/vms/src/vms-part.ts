@@ -9,7 +9,7 @@ import {
 } from '@mycelium/component'
 import { decodeVmRecord, encodeVmRecord } from '@mycelium/endophyte'
 import { createCrypto } from '@mycelium/identity'
-import type { AbortOptions, BulkChannel, BulkChannelProvider, NodeId } from '@mycelium/interface'
+import type { AbortOptions, NodeId } from '@mycelium/interface'
 import { AsyncDisposableStack } from '@mycelium/interface/disposal'
 import { createUnixChannels, type UnixChannels } from '@mycelium/rhizomorph'
 import type { NodeLinks } from '@mycelium/rhizomorph/component'
@@ -24,6 +24,7 @@ import { Definitions } from './definitions.ts'
 import { diskNameOf, sweepDisks } from './disk-folders.ts'
 import type { KnownHost } from './fit-hosts.ts'
 import { diskFolderOf, hostFolderOf } from './folders.ts'
+import { acceptHosts } from './host-channels.ts'
 import { listenForReleases } from './host-folder.ts'
 import { DAEMON, type Surroundings } from './host-wire.ts'
 import type { HostingOfNode } from './hosting.ts'
@@ -196,8 +197,7 @@ export class VmsPart implements AsyncDisposable {
         })
       }),
     )
-    void this.#serve(this.#near, true)
-    void this.#serve(this.#deps.channels, false)
+    void acceptHosts({ channels: this.#near, logger }, (one) => hosts.serve(one), this.#stopped)
     await this.#openGateway(this.#init.gateway)
     this.#lookLater()
   }
@@ -322,19 +322,6 @@ export class VmsPart implements AsyncDisposable {
     this.#ends.use(gateway)
     await gateway.start()
     this.#gateway = gateway
-  }
-
-  async #serve(channels: BulkChannelProvider, isNear: boolean): Promise<void> {
-    const { signal } = this.#stopped
-    const serve = async (channel: BulkChannel): Promise<void> => {
-      await this.#hosts?.serve(channel, isNear)
-    }
-    try {
-      for await (const channel of channels.accept('vm/', { signal })) void serve(channel)
-    } catch (error) {
-      if (signal.aborted) return
-      this.#deps.logger.log('error', 'hosts of VMs are not served', { error: String(error) })
-    }
   }
 
   #lookLater(): void {

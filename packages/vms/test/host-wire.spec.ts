@@ -1,15 +1,8 @@
 import { readFileSync } from 'node:fs'
 import type { NodeId } from '@mycelium/interface'
 import { expect, it } from 'vitest'
-import {
-  controlPurpose,
-  decodeFromHost,
-  decodeToHost,
-  encodeControl,
-  leasesPurpose,
-  partsOf,
-  willsPurpose,
-} from '../src/host-wire.ts'
+import { decodeFromHost, decodeToHost, encodeControl } from '../src/host-wire.ts'
+import { controlPurpose, leasesPurpose, partsOf, willsPurpose } from '../src/purposes.ts'
 
 const QUESTION = [0, 1, 254, 255]
 

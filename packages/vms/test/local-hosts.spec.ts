@@ -7,17 +7,16 @@ import { createVirtualClock } from '@mycelium/simulator'
 import { LeaseDoor } from '@mycelium/spores/component'
 import { beforeEach, expect, it, vi } from 'vitest'
 import {
-  controlPurpose,
   DAEMON,
   decodeToHost,
   encodeControl,
   type FromHost,
   hostSocketName,
-  leasesPurpose,
   type Surroundings,
   type ToHost,
 } from '../src/host-wire.ts'
 import { LocalHosts } from '../src/local-hosts.ts'
+import { controlPurpose, leasesPurpose } from '../src/purposes.ts'
 import { refusalIn, Refusals } from '../src/refusals.ts'
 import { someVm } from './some-vm.ts'
 
@@ -84,9 +83,9 @@ beforeEach(() => {
 })
 
 /** The host process of a VM opens a channel. */
-function come(purpose: string, { opener = hostSocketName('db'), isNear = true } = {}): BulkChannel {
+function come(purpose: string, { opener = hostSocketName('db') } = {}): BulkChannel {
   const pair = createMemoryChannelPair({ opener, acceptor: DAEMON, purpose })
-  void hosts.serve(pair.acceptor, isNear)
+  void hosts.serve(pair.acceptor)
   return pair.opener
 }
 
@@ -200,17 +199,13 @@ it('a host is asked to move its guest until it has refused, and why is told once
   expect(await next(messages)).toEqual({ type: 'move', ...move, attempt: 'two' })
 })
 
-it('a host is controlled from its own machine, under its own name', () => {
-  const strangers = [{ isNear: false }, { opener: hostSocketName('cache') }]
-  for (const stranger of strangers) {
-    expect(come(controlPurpose('db'), stranger).state).toBe('closed')
-  }
+it('a host is controlled under its own name', () => {
+  expect(come(controlPurpose('db'), { opener: hostSocketName('cache') }).state).toBe('closed')
   expect(come('vm/db/other/1').state).toBe('closed')
   expect(hosts.vms).toEqual([])
 })
 
-it('hosts of any node hold leases, each in the name of its node', () => {
+it('a host holds leases in the name of its node', () => {
   come(leasesPurpose('db'))
-  come(leasesPurpose('db'), { opener: OTHER, isNear: false })
-  expect(leaseDoor.peers().slice(-2)).toEqual([`${SELF}/db`, `${OTHER}/db`])
+  expect(leaseDoor.peers().at(-1)).toBe(`${SELF}/db`)
 })

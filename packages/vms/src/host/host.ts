@@ -15,18 +15,16 @@ import { createBoottimeClock } from '@mycelium/ram'
 import { createNodeChannels, createUnixChannels, type NodeChannels } from '@mycelium/rhizomorph'
 import { createPrimaryLeases } from '@mycelium/spores'
 import {
-  controlPurpose,
   DAEMON,
   decodeToHost,
   encodeControl,
   type FromHost,
   type HostSetup,
   hostSocketName,
-  leasesPurpose,
   type Surroundings,
   type ToHost,
-  willsPurpose,
 } from '../host-wire.ts'
+import { controlPurpose, leasesPurpose, willsPurpose } from '../purposes.ts'
 import { pause } from '../standing-channels.ts'
 import { remedyOfVms } from '../words.ts'
 import { DaemonChannels } from './daemon-channels.ts'
