@@ -50,7 +50,7 @@ export interface Component<
   readonly words?: Words
   /** Prepares its part of `up --dev`. */
   dev?(init: DevInit<Shape>): Promise<DevPart>
-  /** What it adds to a support bundle, by name of the file: text, or what JSON holds. No secrets. */
+  /** Its files of a support bundle, by name: text, or what JSON holds. No secrets. */
   readonly support?: Readonly<Record<string, (init: SupportInit) => Promise<unknown>>>
 }
 
@@ -59,7 +59,10 @@ export type CreateComponent<
   Shape extends SettingsShape = SettingsShape,
   Specs extends CommandSpecs = CommandSpecs,
   Needs extends object = object,
-> = (context: NodeContext & Needs, config: ConfigOf<Shape>) => RunningComponent<Specs>
+> = (
+  context: NodeContext & Needs,
+  config: ConfigOf<Shape>,
+) => RunningComponent<Specs> | Promise<RunningComponent<Specs>>
 
 /** Checks that settings, commands and handlers agree, and gives what a node's list takes. */
 export function defineComponent<

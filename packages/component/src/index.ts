@@ -3,8 +3,9 @@
  *
  * @packageDocumentation
  */
+export type { Act, Action, AddCommand, CommandContext } from './cli/context.ts'
 export { isAnswering } from './client/answering.ts'
-export { ask, askCommand, type AskOptions } from './client/ask.ts'
+export { ask, askCommand, type AskOptions, type HttpAnswer } from './client/ask.ts'
 export { type Client, type ClientInit, clientOf, type Offline } from './client/carry-out.ts'
 export { EXIT_CODE_STATUSES, type Failure, RemoteError } from './client/remote-error.ts'
 export type {
@@ -27,7 +28,7 @@ export {
   nothing,
   unixSeconds,
 } from './command-values.ts'
-export { examine } from './complaint.ts'
+export { examine, type Examined } from './complaint.ts'
 export {
   type Component,
   type CreateComponent,
@@ -80,7 +81,14 @@ export type {
   SharedState,
 } from './node-context.ts'
 export { makeOwnFolder, sweepOwnFolders, SWEPT_MAX } from './own-folder.ts'
-export { type Paths, resolvePaths, SOCKET_BYTES_MAX, socketIn, systemPaths } from './paths.ts'
+export {
+  type Paths,
+  type PathsInit,
+  resolvePaths,
+  SOCKET_BYTES_MAX,
+  socketIn,
+  systemPaths,
+} from './paths.ts'
 export { PortError } from './port-error.ts'
 export { firstOf, type RemedyOf, withRemedy } from './remedy.ts'
 export type { Check, ComponentStatus, Management, RunningComponent } from './running-component.ts'

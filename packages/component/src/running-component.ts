@@ -20,8 +20,8 @@ export interface RunningComponent<
   readonly handlers: Handlers<Specs>
   /** Comes into the context of the components that need this one. */
   readonly provides?: object
-  /** The node listens by now, and those that it needs have started. */
-  start?(): Promise<void> | void
+  /** The node listens by now, and its needs have started. `signal` aborts when it is to end. */
+  start?(run: { readonly signal: AbortSignal }): Promise<void> | void
   /** It has work that outlasts its commands, and is not ended. */
   isBusy?(): boolean
   checks?(): readonly Check[]
@@ -54,6 +54,6 @@ export interface Management {
   offer(offers: readonly Offer[]): void
   /** What nodes have announced. */
   nodes(): readonly (NodeDescription & { readonly node: NodeId })[]
-  /** Says whether there are keys with a prefix, when that may have changed, until the node stops. */
+  /** Says whether there are keys with a prefix, after each change of one, until the node stops. */
   watch(prefix: string, changed: (areThere: boolean) => void): void
 }

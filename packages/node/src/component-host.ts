@@ -4,6 +4,7 @@ import {
   type ComponentStatus,
   type Management,
   NotReadyError,
+  type Offer,
   type Paths,
   type RunningComponent,
   withRemedy,
@@ -12,6 +13,7 @@ import type { Metric } from '@mycelium/component/core'
 import type { AbortOptions } from '@mycelium/interface'
 import { ComponentSlot, type SlotDeps } from './component-slot.ts'
 import type { NodeCommand } from './composition.ts'
+import { renderMetrics } from './core/metrics.ts'
 
 /** So long a component stays that nobody wants: commands come in bursts. */
 export const LINGER_MS = 60_000
@@ -54,16 +56,10 @@ export class ComponentHost implements AsyncDisposable {
   /** Starts those. Rejects as the first that fails. */
   async start(): Promise<void> {
     this.#begun.resolve()
-    for (const slot of this.#slots.filter(({ running }) => running)) await slot.start()
-    for (const slot of this.#slots) {
-      const { records } = slot.component
-      if (records === undefined) continue
-      this.management?.watch(records, (areThere) => {
-        slot.hasRecords = areThere
-        this.#tend(slot)
-      })
+    for (const slot of this.#slots.filter(({ running }) => running)) {
+      // A slow one further down must not hold up what the network wants.
+      if ((await slot.start()).management) this.#follow()
     }
-    this.#lookLater()
   }
 
   /** Starts the component if need be. Rejects as that does, or the command. */
@@ -90,7 +86,12 @@ export class ComponentHost implements AsyncDisposable {
   checks(): readonly Check[] {
     const checks = this.#slots.flatMap((slot) => {
       const { component, failure, hasRecords } = slot
-      if (!failure || !hasRecords) return this.#ask(slot, 'checks', (one) => one.checks?.()) ?? []
+      if (!failure || !hasRecords)
+        return (
+          this.#ask(slot, 'checks', (one) =>
+            one.checks?.().map(({ name, ok, message }) => ({ name, ok, message })),
+          ) ?? []
+        )
       return { name: component.name, ok: false, message: withRemedy(failure.error) }
     })
     return [...checks, ...this.#slots.flatMap(({ faults }) => [...faults.values()])]
@@ -106,14 +107,21 @@ export class ComponentHost implements AsyncDisposable {
     return [
       { name: 'mycelium_component_running', type: 'gauge', help: '1: it runs.', values },
       ...this.#slots.flatMap((slot) => {
-        const now = this.#ask(slot, 'metrics', (one) => one.metrics?.())
+        const now = this.#ask(slot, 'metrics', (one) => one.metrics?.().map(checkMetric))
         return now ?? slot.component.idleMetrics ?? []
       }),
     ]
   }
 
   statuses(): readonly ComponentStatus[] {
-    return this.#slots.flatMap((slot) => this.#ask(slot, 'status', (one) => one.status?.()) ?? [])
+    return this.#slots.flatMap(
+      (slot) =>
+        this.#ask(
+          slot,
+          'status',
+          (one) => one.status && { fields: {}, ...(one.status() as Partial<ComponentStatus>) },
+        ) ?? [],
+    )
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
@@ -123,12 +131,26 @@ export class ComponentHost implements AsyncDisposable {
     for (const slot of this.#slots.toReversed()) await slot.end()
   }
 
+  #follow(): void {
+    for (const slot of this.#slots) {
+      const { records } = slot.component
+      if (records === undefined) continue
+      this.management?.watch(records, (areThere) => {
+        slot.hasRecords = areThere
+        this.#tend(slot)
+      })
+    }
+    this.#lookLater()
+  }
+
   #lookLater(): void {
     const { clock } = this.#deps
     if (this.#isStopped) return
     this.#cancel = clock.schedule(clock.now() + LOOK_MS, () => {
       const on = this.#slots.filter(({ phase }) => phase === 'on')
-      const offers = on.flatMap((slot) => this.#ask(slot, 'offers', (one) => one.offers?.()) ?? [])
+      const offers = on.flatMap(
+        (slot) => this.#ask(slot, 'offers', (one) => one.offers?.().map(checkOffer)) ?? [],
+      )
       this.management?.offer(offers)
       for (const slot of this.#slots) this.#tend(slot)
       this.#lookLater()
@@ -156,7 +178,8 @@ export class ComponentHost implements AsyncDisposable {
 
   #isWanted(slot: ComponentSlot): boolean {
     if (slot.component.starts === 'always' || slot.calls > 0 || slot.hasRecords) return true
-    if (this.#slots.some(({ phase, needs }) => phase !== 'off' && needs.includes(slot))) return true
+    if (this.#slots.some((one) => (one.running ?? one.phase !== 'off') && one.needs.includes(slot)))
+      return true
     // What cannot say whether it has work is not ended.
     return this.#ask(slot, 'isBusy', (one) => one.isBusy?.() ?? false) ?? true
   }
@@ -176,4 +199,15 @@ export class ComponentHost implements AsyncDisposable {
       return undefined
     }
   }
+}
+
+/** @throws {RangeError} a name is not one */
+function checkMetric(metric: Metric): Metric {
+  renderMetrics([metric])
+  return metric
+}
+
+function checkOffer(offer: Offer): Offer {
+  if (typeof offer?.service !== 'string') throw new TypeError('an offer must name its service')
+  return offer
 }

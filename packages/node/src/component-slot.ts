@@ -9,6 +9,9 @@ import type {
 } from '@mycelium/component'
 import type { Clock, Logger, MonotonicMs } from '@mycelium/interface'
 
+/** So long a node that stops waits for a component that is still starting. */
+const LATE_START_MS_MAX = 10_000
+
 export interface SlotDeps {
   readonly clock: Clock
   readonly logger: Logger
@@ -32,6 +35,7 @@ export class ComponentSlot {
   /** What it threw when it was last asked in this run, by the question. */
   readonly faults: Map<string, Check> = new Map()
   readonly #deps: SlotDeps
+  #run = new AbortController()
   #create: CreateComponent | undefined
   #started: Promise<RunningComponent> | undefined
   #ended: Promise<void> = Promise.resolve()
@@ -48,11 +52,15 @@ export class ComponentSlot {
     const { contextOf, config } = this.#deps
     const provided: object[] = []
     for (const need of this.needs) provided.push((await need.make()).provides ?? {})
-    this.#create ??= await this.component.load?.()
+    const { component } = this
+    this.#create ??= component.load ? await component.load() : () => ({ handlers: {} })
+    if (typeof this.#create !== 'function') {
+      throw new TypeError(`load of ${component.name} must give a function that makes the component`)
+    }
     const context = Object.assign({}, ...provided, contextOf(this.component)) as NodeContext
     const keys = Object.keys(this.component.settings?.shape ?? {})
     const own = Object.fromEntries(keys.map((key) => [key, config[key]]))
-    this.running = this.#create?.(context, own) ?? { handlers: {} }
+    this.running = await this.#create(context, own)
     return this.running
   }
 
@@ -64,7 +72,14 @@ export class ComponentSlot {
 
   /** Never rejects: what cannot end well must not keep the others from it. */
   async end(): Promise<void> {
-    if (this.phase === 'starting') await this.#started?.catch(() => {})
+    const { clock } = this.#deps
+    this.#run.abort(new Error(`${this.component.name} ends`))
+    if (this.phase === 'starting') {
+      const late = Promise.withResolvers<void>()
+      const cancel = clock.schedule(clock.now() + LATE_START_MS_MAX, late.resolve)
+      await Promise.race([this.#started?.catch(() => {}), late.promise])
+      cancel()
+    }
     const { running } = this
     if (running !== undefined) {
       this.phase = 'ending'
@@ -77,11 +92,16 @@ export class ComponentSlot {
   async #start(): Promise<RunningComponent> {
     const { clock, logger } = this.#deps
     this.phase = 'starting'
+    this.#run = new AbortController()
+    const { signal } = this.#run
     await this.#ended
     try {
-      for (const need of this.needs) await need.start()
+      for (const need of this.needs) {
+        signal.throwIfAborted()
+        await need.start()
+      }
       const running = await this.make()
-      await running.start?.()
+      await running.start?.({ signal })
       logger.log('debug', 'component started', { component: this.component.name })
       this.phase = 'on'
       this.faults.clear()
@@ -89,6 +109,7 @@ export class ComponentSlot {
       this.wantedAt = clock.now()
       return running
     } catch (error) {
+      this.#run.abort(error)
       const { running } = this
       this.running = undefined
       if (running) await this.#dispose(running)

@@ -1,21 +1,30 @@
 import { createRequire } from 'node:module'
 import { join } from 'node:path'
 import { pathToFileURL } from 'node:url'
-import { type Component, examine, UsageError } from '@mycelium/component'
+import { codeOf, type Component, examine, UsageError } from '@mycelium/component'
 import * as z from 'zod'
 
 const schema = z.custom<z.ZodType>((value) => value instanceof z.ZodType, 'must be of zod 4')
 const objectSchema = z.custom((value) => value instanceof z.ZodObject, 'must be z.object of zod 4')
 const callback = z.custom((value) => typeof value === 'function', 'must be a function').optional()
+const anObject = z.object({})
+const COMMAND = /^[a-z][a-z0-9-]*(?:\.[a-z][a-z0-9-]*)*$/
 
 /** What a program without types gets wrong first. */
-const DECLARATION = z.object({
+const DECLARATION = z.strictObject({
   name: z.string(),
   needs: z.array(z.string()).optional(),
   starts: z.enum(['always', 'wanted']).optional(),
   records: z.string().optional(),
   cli: callback,
   load: callback,
+  loadOffline: callback,
+  isWantedAtStart: callback,
+  dev: callback,
+  idleMetrics: z.array(anObject).optional(),
+  status: z.object({ fields: z.record(z.string(), schema), lines: callback.unwrap() }).optional(),
+  words: anObject.optional(),
+  support: anObject.optional(),
   settings: z
     .object({
       shape: z.record(
@@ -26,7 +35,7 @@ const DECLARATION = z.object({
     .optional(),
   commands: z
     .record(
-      z.string().regex(/^[a-z][a-z0-9-]*(?:\.[a-z][a-z0-9-]*)*$/),
+      z.string(),
       z.object({
         summary: z.string(),
         authority: z.enum(['read', 'operate', 'admin']),
@@ -36,7 +45,7 @@ const DECLARATION = z.object({
       }),
     )
     .optional(),
-})
+} satisfies Record<keyof Component, z.ZodType>)
 
 /**
  * Imports what a module exports as `component`. It runs with all rights of this process.
@@ -47,18 +56,37 @@ const DECLARATION = z.object({
  */
 export async function importComponent(specifier: string, configFolder: string): Promise<Component> {
   try {
-    const file = createRequire(join(configFolder, 'config.yaml')).resolve(specifier)
+    const file = fileOf(specifier, configFolder)
     const { component } = (await import(pathToFileURL(file).href)) as { component?: Component }
     if (component === undefined) throw new Error('it exports nothing with the name component')
     const { complaint } = examine(DECLARATION, component)
     if (complaint !== undefined) throw new Error(complaint)
-    const { name, commands = {} } = component
-    // A command line looks for components of others only if its first word is none of ours.
-    const stray = Object.keys(commands).find((command) => command.split('.')[0] !== name)
-    if (stray !== undefined) throw new Error(`its command ${stray} must begin with ${name}.`)
+    checkCommands(component)
     return component
   } catch (cause) {
     const [why] = (cause instanceof Error ? cause.message : String(cause)).split('\n')
     throw new UsageError(`components: ${specifier}: ${why}`, { cause })
+  }
+}
+
+function fileOf(specifier: string, folder: string): string {
+  try {
+    return createRequire(join(folder, 'config.yaml')).resolve(specifier)
+  } catch (cause) {
+    if (codeOf(cause) === 'MODULE_NOT_FOUND') throw new Error(`not found from ${folder}`, { cause })
+    if (codeOf(cause) !== 'ERR_PACKAGE_PATH_NOT_EXPORTED') throw cause
+    throw new Error('its package exports it under no condition "default": name its file', { cause })
+  }
+}
+
+function checkCommands({ name, commands = {} }: Component): void {
+  for (const [command, { input, output }] of Object.entries(commands)) {
+    // A command line looks for components of others only if its first word is none of ours.
+    if (command.split('.')[0] !== name || !COMMAND.test(command)) {
+      throw new Error(`its command ${command} must be as ${name}.do-this, in small letters`)
+    }
+    // They throw for what JSON cannot hold, and OpenAPI cannot describe.
+    input.toJSONSchema({ io: 'input' })
+    output.toJSONSchema()
   }
 }

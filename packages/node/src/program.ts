@@ -64,7 +64,7 @@ export function createProgram(
  */
 export function foreignPlace(program: Command, args: readonly string[]): NodeOptions | undefined {
   const { command, words } = optionsLast(args, program, valuedOptions(program))
-  if (!['', 'up', 'completion', 'internal'].includes(command)) return undefined
+  if (!['', 'up', 'config validate', 'completion', 'internal'].includes(command)) return undefined
   const parted = words.flatMap((word) => /^(--config-dir)=(.*)$/s.exec(word)?.slice(1) ?? word)
   const configDir = parted.findLast((_, at) => parted[at - 1] === '--config-dir')
   return configDir === undefined ? {} : { configDir }

@@ -29,11 +29,11 @@ function part(
 ): Component {
   const load: Component['load'] = async () => {
     events.push(`load ${name}`)
-    return (context) => ({
+    return async (context) => ({
       handlers: { ask: () => context },
       ...running,
-      start: async () => {
-        await running.start?.()
+      start: async (run) => {
+        await running.start?.(run)
         events.push(`+${name}`)
       },
       [Symbol.asyncDispose]: async () => {
@@ -173,12 +173,43 @@ it('names a component that throws, and goes on with the others', async () => {
   const always = { starts: 'always' } as const
   const host = await hostOf(
     part('a', always, { offers: () => [{ service: 'a' }] }),
-    part('b', always, { offers: fail, metrics: fail, [Symbol.asyncDispose]: fail }),
+    part('b', always, {
+      offers: fail,
+      metrics: () => [{ name: 'a-b', type: 'gauge', help: '', values: [] }],
+      [Symbol.asyncDispose]: fail,
+    }),
   )
   await clock.advance(1_000)
   expect(offered).toEqual([{ service: 'a' }])
   expect(host.metrics()).toHaveLength(1)
-  expect(host.checks().map(({ message }) => message)).toEqual(['offers: broken', 'metrics: broken'])
+  expect(host.checks().map(({ message }) => message)).toEqual([
+    'offers: broken',
+    'metrics: name must be that of a metric, got a-b',
+  ])
   await host[Symbol.asyncDispose]()
   expect(events.at(-1)).toBe('-a')
+})
+
+it('follows records while a later component takes long to start', async () => {
+  const start = Promise.withResolvers<void>()
+  const host = hostOf(
+    part('a', { records: 'a/' }),
+    part('slow', { starts: 'always' }, { start: () => start.promise }),
+  )
+  await clock.advance(1_000)
+  setRecords(true)
+  await clock.advance(1_000)
+  expect(taken()).toBe('load slow,load a,+a')
+  start.resolve()
+  await host
+})
+
+it('stops although a start never ends', async () => {
+  const start: RunningComponent['start'] = ({ signal }) =>
+    new Promise(() => signal.addEventListener('abort', () => events.push('told')))
+  const host = await hostOf(part('a', { records: 'a/' }, { start }))
+  setRecords(true)
+  await clock.advance(1_000)
+  await Promise.all([host[Symbol.asyncDispose](), clock.advance(LONG_MS)])
+  expect(taken()).toBe('load a,told,-a')
 })

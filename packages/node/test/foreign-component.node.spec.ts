@@ -80,12 +80,14 @@ const toy = (fields: string): string =>
   `import { component as toy } from '${TOY}'\nexport const component = { ...toy, ${fields} }`
 
 it.each([
-  [undefined, /components: .\/own.mjs: Cannot find module/],
+  [undefined, /components: .\/own.mjs: not found from .*etc/],
   ['export default {}', /own.mjs: it exports nothing with the name component/],
   ["throw new Error('broken')", /own.mjs: broken/],
   [toy('settings: { shape: { a: 1 } }'), /settings.shape.a: must be of zod 4/],
   [toy("settings: { shape: { a: toy.commands['toy.greet'].input } }"), /a: must have a default/],
-  [toy("name: 'other'"), /its command toy.greet must begin with other/],
+  [toy("name: 'other'"), /its command toy.greet must be as other.do-this/],
+  [toy('lod: toy.load'), /has what is unknown here: lod/],
+  [toy("name: 'vm', commands: { vm: toy.commands['toy.greet'] }"), /the component vm: .*already/],
   [toy("name: 'state', commands: {}"), /the component state has the name state/],
   [toy("name: '../x', commands: {}"), /must be named by/],
   [toy("needs: ['storage']"), /toy needs storage, which does not come before it/],

@@ -2,7 +2,6 @@ import {
   type Client,
   clientOf,
   type CommandSpecs,
-  type InputOf,
   nodeId,
   type ResultOf,
 } from '@mycelium/component'
@@ -83,7 +82,6 @@ export const LINKS_COMMANDS = {
 } as const satisfies CommandSpecs
 
 type Commands = typeof LINKS_COMMANDS
-export type CommandInput<Name extends keyof Commands> = InputOf<Commands[Name]>
 export type CommandResult<Name extends keyof Commands> = ResultOf<Commands[Name]>
 
 export const carryOut: Client<Commands> = clientOf(LINKS_COMMANDS)
