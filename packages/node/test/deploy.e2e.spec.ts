@@ -24,7 +24,9 @@ it(
     const place = new Place()
     onTestFinished(() => place[Symbol.asyncDispose]())
     const at = ['--data-dir', place.path('node')]
-    const file = fileURLToPath(new URL('vectors/legacy-app-vm.yaml', import.meta.url))
+    const file = fileURLToPath(
+      new URL('../../vms/test/vectors/legacy-app-vm.yaml', import.meta.url),
+    )
     const deploy = ['deploy', '-f', file, '--no-network', ...at]
     const ask = async (...options: string[]): Promise<Deployed> =>
       JSON.parse(await must(...deploy, ...options, '-o', 'json')) as Deployed
