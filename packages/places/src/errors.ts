@@ -1,4 +1,4 @@
-import { KnownError } from '@mycelium/interface'
+import { KnownError } from '@mycelium/interface/errors'
 
 export type PlaceFlaw = 'not-shared' | 'two-winners' | 'wrong-content'
 
