@@ -16,6 +16,8 @@ export const TTL_MS_MAX = 600
 const TTL_MS_MIN = 100
 const THINK_MS_MAX = 400
 const ACT_MS_MAX = 500
+/** So that no holder outlasts, by chance, the time in which a new grant is expected. */
+const ACTS_MAX = 8
 const PAUSE_MS_MAX = 1_500
 const UNAVAILABLE_AFTER_MS = 3_000
 /** For the bug: what may pass between sending and a look at the clock that comes too late. */
@@ -208,6 +210,7 @@ export class HolderLife {
         break
       case 'change-failed':
         coverage.hit(`change failed: ${effect.why}`)
+        if (this.#claim?.isOver === true) this.#letRunOut(this.#claim)
         this.#pending = undefined
         break
       case 'lost':
@@ -218,6 +221,15 @@ export class HolderLife {
     }
   }
 
+  /** A lease whose release or hand-over was refused is still held, and would be renewed. */
+  #letRunOut(claim: Claim): void {
+    this.#after(0, () => {
+      if (this.#claim !== claim) return
+      this.#world.coverage.hit('let run out')
+      this.#step({ type: 'abandon' })
+    })
+  }
+
   #end(): void {
     if (this.#claim?.isOver === false) this.#oracle.ended(this.#claim)
     this.#claim = undefined
@@ -225,11 +237,12 @@ export class HolderLife {
   }
 
   /** Something is done with the lease after a while, until it is over. */
-  #act(claim: Claim): void {
+  #act(claim: Claim, actsLeft = ACTS_MAX): void {
     this.#after(this.#below(ACT_MS_MAX), () => {
       if (this.#claim !== claim || claim.isOver) return
+      if (actsLeft === 0) return this.#step({ type: 'abandon' })
       this.#actOnce(claim)
-      this.#act(claim)
+      this.#act(claim, actsLeft - 1)
     })
   }
 

@@ -35,6 +35,11 @@ test(`${SEEDS} seeds: one holder, no epoch twice, no lost update, and grants go 
   }
 })
 
+test('who cannot hand a lease over does not keep it for ever', () => {
+  const { coverage } = leases.simulate(2_197_671_800)
+  assert.ok('let run out' in coverage)
+})
+
 describe('the simulation finds', () => {
   const bugs = [
     'reply-before-persist',
