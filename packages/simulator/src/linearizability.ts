@@ -36,6 +36,8 @@ export interface Violation<Input, Output> {
 }
 
 const STEPS_MAX_DEFAULT = 5_000_000
+/** Of the steps: what a partition that needs more has cost in vain. */
+const FIRST_LOOK_SHARE = 0.01
 
 /**
  * Is there an order of all answered operations (and of some others) that `model` would have
@@ -46,7 +48,8 @@ const STEPS_MAX_DEFAULT = 5_000_000
  * once. Partitions are checked one by one, for linearizability is local (Herlihy and Wing, 1990).
  *
  * @returns `undefined`: it is linearizable
- * @throws {SimulationStuckError} `ERR_SIMULATION_STUCK`: undecided after `stepsMax` steps
+ * @throws {SimulationStuckError} `ERR_SIMULATION_STUCK`: no partition is refuted, and one is
+ *   undecided after `stepsMax` steps
  */
 export function findViolation<State, Input, Output>(
   model: SequentialModel<State, Input, Output>,
@@ -60,10 +63,16 @@ export function findViolation<State, Input, Output>(
     list.push(operation)
     partitions.set(partition, list)
   }
-  for (const [partition, list] of partitions) {
-    if (!new Search(model, list).run(stepsMax)) return { partition, operations: list }
+  // A short look at all comes first: one that is hard must not hide one that is plainly wrong.
+  for (const steps of [stepsMax * FIRST_LOOK_SHARE, stepsMax]) {
+    for (const [partition, list] of partitions) {
+      const verdict = new Search(model, list).run(steps)
+      if (verdict === 'refuted') return { partition, operations: list }
+      if (verdict === 'explained') partitions.delete(partition)
+    }
   }
-  return undefined
+  if (partitions.size === 0) return undefined
+  throw new SimulationStuckError(0, `no decision in ${stepsMax} steps`)
 }
 
 /** In a doubly linked list, so that taking out and putting back is cheap. */
@@ -120,12 +129,12 @@ class Search<State, Input, Output> {
     }
   }
 
-  run(stepsMax: number): boolean {
+  run(stepsMax: number): 'explained' | 'refuted' | 'undecided' {
     const stack: { readonly index: number; readonly state: State }[] = []
     let { initial: state } = this.#model
     let event = this.#head.next
     for (let steps = 0; this.#open > 0; steps++) {
-      if (steps >= stepsMax) throw new SimulationStuckError(0, `no decision in ${stepsMax} steps`)
+      if (steps >= stepsMax) return 'undecided'
       const next = event?.isCall ? this.#place(event.index, state) : undefined
       if (next !== undefined && event !== undefined) {
         stack.push({ index: event.index, state })
@@ -136,12 +145,12 @@ class Search<State, Input, Output> {
       } else {
         // Something has returned that found no place: another choice before it.
         const undone = stack.pop()
-        if (undone === undefined) return false
+        if (undone === undefined) return 'refuted'
         state = undone.state
         event = this.#unplace(undone.index)
       }
     }
-    return true
+    return 'explained'
   }
 
   #place(index: number, state: State): { readonly state: State } | undefined {

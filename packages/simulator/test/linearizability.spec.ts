@@ -187,3 +187,15 @@ it('long histories of few at once are decided fast; a bound ends the others', ()
   const together = calls.map((one) => ({ ...one, invokedAt: 0, output: 1 }))
   expect(() => findViolation(register, together, { stepsMax: 100 })).toThrow('no decision in 100')
 })
+
+it('a key that cannot be decided does not hide one that is refuted', () => {
+  const times = { client: 'c', invokedAt: 0, returnedAt: 1 }
+  const hard = Array.from({ length: 200 }, (): Call => {
+    return { ...times, input: { kind: 'add', value: 1, key: 'hard' }, output: 1 }
+  })
+  const wrong: Call = { ...times, input: { kind: 'read', key: 'wrong' }, output: 7 }
+  for (const stepsMax of [100, 1_000]) {
+    expect(() => findViolation(register, hard, { stepsMax })).toThrow('no decision')
+    expect(findViolation(register, [...hard, wrong], { stepsMax })?.partition).toBe('wrong')
+  }
+})
