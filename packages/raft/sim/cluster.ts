@@ -20,7 +20,7 @@ export class Cluster {
   readonly world: World
   readonly judge: Judge
   readonly machines: readonly Machine[]
-  readonly #options: NodeOptions
+  readonly options: NodeOptions
 
   constructor(
     world: World,
@@ -28,7 +28,7 @@ export class Cluster {
     { voters, spares }: { readonly voters: number; readonly spares: number },
   ) {
     this.world = world
-    this.#options = options
+    this.options = options
     const ids = Array.from({ length: voters + spares }, (_, at) => String.fromCharCode(97 + at))
     const start: Snapshot = {
       id: { term: 1, index: 1 },
@@ -59,7 +59,7 @@ export class Cluster {
     const process = world.start(id, (host) => {
       holder.node = undefined
       try {
-        const deps = { id, disk, judge, coverage, options: this.#options, crash }
+        const deps = { id, disk, judge, coverage, options: this.options, crash }
         holder.node = new SimNode(deps, host)
       } catch (error) {
         if (!(error instanceof LogCorruptError)) throw error
@@ -118,7 +118,7 @@ export class Cluster {
       const words = [id, state, role, `of ${leader}`, numbers, describeMembership(membership)]
       return [...words, ...progress].join(' ')
     })
-    return `${JSON.stringify(this.#options)}\n${lines.join('\n')}`
+    return `${JSON.stringify(this.options)}\n${lines.join('\n')}`
   }
 
   /** Asks a member that leads, if there is one. */

@@ -2,7 +2,7 @@
 import { chooseSwarm, type World } from '@mycelium/simulator'
 import type { MembershipChange, SingleChange } from '../src/index.ts'
 import type { Cluster, Machine } from './cluster.ts'
-import type { SimNode } from './sim-node.ts'
+import { type SimNode, TICK_MS } from './sim-node.ts'
 
 export const FEATURES = [
   'loss',
@@ -13,6 +13,7 @@ export const FEATURES = [
   'old leaders',
   'restarted bridges',
   'deaf leaders',
+  'late answers',
   'clogs',
   'crashes',
   'power losses',
@@ -42,6 +43,8 @@ export class Faults {
   readonly #random: World['random']
   #isOver = false
   #cuts = 0
+  /** No other fault begins before: a long chain of events is under way. */
+  #calmUntil = 0
 
   constructor(cluster: Cluster, features: ReadonlySet<Feature>, isLease: boolean) {
     this.#cluster = cluster
@@ -64,6 +67,7 @@ export class Faults {
     this.#often('old leaders', 900, () => this.#leaveAlone())
     this.#often('restarted bridges', 1_500, () => this.#restartBridge())
     this.#often('deaf leaders', 1_500, () => this.#deafen())
+    if (isLease) this.#often('late answers', 1_500, () => this.#answerLate())
     this.#often('clogs', 800, () => this.#clog())
     this.#often('full disks', 2_500, () => this.#fill())
     this.#often('membership', 400, () => this.#change())
@@ -86,7 +90,7 @@ export class Faults {
     const again = (): void => {
       clock.schedule(clock.now() + 1 + this.#random.below(2 * meanMs), () => {
         if (this.#isOver) return
-        action()
+        if (clock.now() >= this.#calmUntil) action()
         again()
       })
     }
@@ -213,6 +217,41 @@ export class Faults {
     old.node?.ask((driver, now) => driver.transferLeadership(other.id, now))
     for (const { id } of this.#cluster.machines) network.cut(id, old.id)
     this.#healLater(800)
+  }
+
+  /**
+   * The last that a leader hears are old answers to its heartbeats. It is asked to read while the
+   * others elect another, and later it leads again.
+   */
+  #answerLate(): void {
+    const { network, coverage, clock } = this.#world
+    const { machines, leaders, options } = this.#cluster
+    const old = this.#pick(leaders)
+    if (old === undefined) return
+    coverage.hit('leader answered late')
+    const { electionTicks = 10, heartbeatTicks = 1 } = options
+    const after = (ticks: number, action: () => void): void => {
+      clock.schedule(clock.now() + ticks * TICK_MS, () => this.#isOver || action())
+    }
+    this.#calmUntil = clock.now() + 2 * electionTicks * TICK_MS
+    this.#cuts++
+    network.heal()
+    for (const { id } of machines.filter((machine) => machine !== old)) {
+      network.clog(id, old.id, (electionTicks - 3) * TICK_MS)
+      after(heartbeatTicks, () => network.cut(old.id, id))
+      after(electionTicks, () => network.cut(id, old.id))
+    }
+    after(electionTicks + heartbeatTicks + 1, () => {
+      const other = this.#pick(this.#cluster.awake.filter((machine) => machine !== old))
+      if (other?.node?.status().leader === old.id) other.node.ask((one, now) => one.campaign(now))
+    })
+    for (let tick = electionTicks; tick < 2 * electionTicks; tick++) {
+      after(tick, () => old.process.isPaused || old.node?.ask((one) => one.readIndex(() => {})))
+    }
+    after(2 * electionTicks, () => network.heal())
+    after(3 * electionTicks, () => {
+      this.#cluster.askLeader((node) => node.ask((one, now) => one.transferLeadership(old.id, now)))
+    })
   }
 
   get #clients(): readonly string[] {

@@ -72,6 +72,8 @@ export class Judge {
   readonly told = new Map<string, 'applied' | 'dropped'>()
   /** Passed on to a leader in a message, which a network may deliver twice. */
   readonly forwarded = new Set<string>()
+  /** By their context: what was committed when they began, and who was asked in which term. */
+  readonly #reads = new Map<string, { readonly commit: LogIndex; readonly asked: Set<string> }>()
   commit = 0
   /** The newest configuration that somebody applied. */
   membership: Membership
@@ -119,6 +121,26 @@ export class Judge {
     this.#checkNumbers(member, ready, node)
     if (ready.softState?.role === 'leader') this.#elected(member, node.term)
     for (const entry of ready.committed) this.#checkCommitted(id, entry)
+    this.#checkReads(id, ready)
+  }
+
+  asked(context: Uint8Array, { id, term }: RawNode): void {
+    const read = this.#reads.get(context.join()) ?? { commit: this.commit, asked: new Set() }
+    this.#reads.set(context.join(), read)
+    read.asked.add(`${id} ${term}`)
+  }
+
+  /** Clients notice an old read only if its key was written, and their member still waits. */
+  #checkReads(id: RaftId, { readStates, messages }: Ready): void {
+    const answers = messages.filter((message) => message.type === 'read-index-response')
+    for (const { context, index } of [...readStates, ...answers]) {
+      const commit = this.#reads.get(context.join())?.commit ?? Infinity
+      assert.ok(index >= commit, `${id} lets read at ${index}, asked when ${commit} was committed`)
+    }
+    for (const { context, term } of answers) {
+      const isOfTerm = this.#reads.get(context.join())?.asked.has(`${id} ${term}`)
+      assert.ok(isOfTerm, `${id} answers in term ${term} a read of another term`)
+    }
   }
 
   /** After each call: the configuration by which it committed is still in force. */

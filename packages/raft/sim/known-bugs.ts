@@ -88,7 +88,7 @@ export const KNOWN_BUGS: readonly KnownBug[] = [
   },
   {
     name: 'a read before the leader has committed in its term',
-    seed: 24,
+    seed: 1,
     file: 'core/leader.ts',
     right: 'const hasOwnCommit = log.term(log.committed) === raft.term',
     wrong: 'const hasOwnCommit = log.committed > 0',
@@ -108,8 +108,27 @@ export const KNOWN_BUGS: readonly KnownBug[] = [
     wrong: 'if (raft.ticks < 0) return false',
   },
   {
+    name: 'a lease counts from when heartbeats were answered, not from when they left',
+    seed: 29,
+    file: 'core/leader.ts',
+    right: 'const begun = raft.rounds.tickOf(confirmedRound(raft))',
+    wrong: `const begun = committedIndex(raft.membership, (id) =>
+    id === raft.id ? raft.ticks : (raft.progress.get(id)?.heardAt ?? -1_000))`,
+    also: {
+      right: '  progress.isPausedBySend = false\n',
+      wrong: '  progress.isPausedBySend = false\n  progress.heardAt = raft.ticks\n',
+    },
+  },
+  {
+    name: 'reads are kept when leadership is lost, and answered in a later term',
+    seed: 2,
+    file: 'core/raft.ts',
+    right: '    this.reads = new ReadQueue()\n',
+    wrong: '',
+  },
+  {
     name: 'a snapshot goes backwards',
-    seed: 12,
+    seed: 35,
     file: 'core/follower.ts',
     right: '  if (id.index <= log.committed) return false\n',
     wrong: '',
@@ -135,14 +154,14 @@ export const KNOWN_BUGS: readonly KnownBug[] = [
   },
   {
     name: 'a joint configuration in which only the new half commits',
-    seed: 11,
+    seed: 12,
     file: 'core/quorum.ts',
     right: 'Math.min(majorityIndex(incoming, acknowledged), majorityIndex(outgoing, acknowledged))',
     wrong: 'Math.min(majorityIndex(incoming, acknowledged), outgoing.size + Infinity)',
   },
   {
     name: 'a snapshot older than the change that adds its receiver is refused',
-    seed: 12,
+    seed: 2,
     file: 'core/follower.ts',
     right: '  if (id.index <= log.committed) return false\n',
     wrong: `  if (id.index <= log.committed) return false
@@ -151,21 +170,21 @@ export const KNOWN_BUGS: readonly KnownBug[] = [
   },
   {
     name: 'what a Ready promises leaves before it is durable',
-    seed: 61,
+    seed: 8,
     file: 'core/driver.ts',
     right: 'const job = { ready, isDone: !mustSync }',
     wrong: 'const job = { ready, isDone: true }',
   },
   {
     name: 'a read is answered before what it must see is applied',
-    seed: 2,
+    seed: 4,
     file: 'core/read-rounds.ts',
     right: 'filter((one) => one.index <= index)',
     wrong: 'filter((one) => one.index <= index + 1_000_000)',
   },
   {
     name: 'a round answers reads that came after it began',
-    seed: 50,
+    seed: 2,
     file: 'core/read-rounds.ts',
     right: 'this.#asked[0].round <= round',
     wrong: 'this.#asked[0].round <= round + 1',
@@ -181,7 +200,7 @@ export const KNOWN_BUGS: readonly KnownBug[] = [
   },
   {
     name: 'a captured state is looked at later',
-    seed: 2,
+    seed: 6,
     file: 'core/driver.ts',
     right: 'this.#policy.measured(begun(this.#machine.capture()))',
     wrong: 'this.#policy.measured(this.#machine.capture())',

@@ -103,6 +103,7 @@ export class SimNode implements DriverPorts<string | undefined> {
     const { storage } = this.#log
     const watcher: Watcher = {
       watch: (one) => judge.watch(id, one),
+      asked: (context, one) => judge.asked(context, one),
       ready: (ready, one) => {
         judge.ready(id, ready, one)
         if (options.isAsync) coverage.hit(`ready under way: ${this.#depth}`)

@@ -17,6 +17,8 @@ import {
 export interface Watcher {
   /** After each call that may change something. */
   watch(node: RawNode): void
+  /** It is asked when the state may be read: by its user, or by another member. */
+  asked(context: Uint8Array, node: RawNode): void
   /** A `Ready` is about to be carried out. */
   ready(ready: Ready, node: RawNode): void
 }
@@ -43,6 +45,7 @@ export class WatchedNode extends RawNode {
   }
 
   override step(message: Message): void {
+    if (message.type === 'read-index') this.#watcher.asked(message.context, this)
     super.step(message)
     this.#watch()
   }
@@ -71,6 +74,7 @@ export class WatchedNode extends RawNode {
   }
 
   override readIndex(context: Uint8Array): void {
+    this.#watcher.asked(context, this)
     super.readIndex(context)
     this.#watch()
   }

@@ -51,7 +51,7 @@ export class ReadDroppedError extends KnownError<typeof ReadDroppedError> {
   static readonly kind = { name: 'ReadDroppedError', code: 'ERR_RAFT_READ_DROPPED' as const }
 
   constructor(options?: ErrorOptions) {
-    super('the read was dropped: too many wait, or the member does not run', options)
+    super('the read was dropped: too many wait, or the member does not run or was removed', options)
   }
 }
 

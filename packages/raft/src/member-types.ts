@@ -156,7 +156,8 @@ export interface RaftMember<Result> extends Startable, TypedEvents<RaftMemberEve
   /**
    * Resolves when the machine has applied all that was acknowledged anywhere before this call, so
    * that it may be read. Calls of one moment share one round of messages. Waits for a leader while
-   * there is none; rejects `ERR_RAFT_READ_DROPPED` when too many wait, or the member ends.
+   * there is none; rejects `ERR_RAFT_READ_DROPPED` when too many wait, when the member ends, and an
+   * election timeout after it has learnt of its removal.
    */
   readIndex(options?: AbortOptions): Promise<void>
   /** {@link readIndex} without a promise: `settle` is called once. */

@@ -42,6 +42,35 @@ describe('membership', () => {
     expect(seen.at(-1)).toBe(3)
   })
 
+  it('a new member gets its entries before the next heartbeat', async () => {
+    const group = await started({ nodes: 4, voters: 3 })
+    const leader = await group.leader()
+    const spare = group.node(3)
+    const read = spare.member.readIndex()
+    await leader.member.propose(bytes('x'))
+    const before = group.clock.now()
+    await leader.member.proposeChange(change({ type: 'add-learner', id: spare.id }))
+    await group.until(() => spare.machine.texts.length === 1)
+    expect(group.clock.now()).toBe(before)
+    await group.during(read)
+  })
+
+  it.each(['follower', 'leader'])('a removed %s drops reads until it is back', async (role) => {
+    const group = await started({ nodes: 3 })
+    const leader = await group.leader()
+    const [gone] = role === 'leader' ? [leader] : (group.others(leader) as [TestNode])
+    await leader.member.propose(bytes('x'))
+    await leader.member.proposeChange(change({ type: 'remove', id: gone.id }))
+    const dropped = { code: 'ERR_RAFT_READ_DROPPED' }
+    await expect(group.during(gone.member.readIndex())).rejects.toMatchObject(dropped)
+    await expect(gone.member.readIndex()).rejects.toMatchObject(dropped)
+    const { member } = await group.leader()
+    await member.propose(bytes('y'))
+    await member.proposeChange(change({ type: 'add-learner', id: gone.id }))
+    await group.until(() => gone.machine.texts.length === 2)
+    await group.during(gone.member.readIndex())
+  })
+
   it('changes several voters at once, also when that is left when told', async () => {
     const group = await started({ nodes: 5, voters: 3 })
     const leader = await group.leader()

@@ -23,6 +23,7 @@ const RARE = [
   'membership: joint, left when told',
   'membership: simple',
   'bridges restarted',
+  'leader answered late',
   'leader deaf after handing over',
   'leader lost by all',
   'leader lost by some',

@@ -154,6 +154,16 @@ describe('thesis', () => {
     },
   )
 
+  it('3.8: a vote is synchronised, also in a term that is known already', () => {
+    const node = Group.start('abc').raw('c')
+    const request = { type: 'vote', to: 'c', term: 5, isTransfer: false } as const
+    node.step({ ...request, from: 'a', last: { term: 0, index: 0 } })
+    expect(node.ready().hardState).toMatchObject({ term: 5, vote: undefined })
+    node.advance()
+    node.step({ ...request, from: 'b', last: { term: 4, index: 9 } })
+    expect(node.ready()).toMatchObject({ hardState: { term: 5, vote: 'b' }, mustSync: true })
+  })
+
   it(
     '10.2.1: "the leader can write to its disk in parallel with replicating ' + 'to the followers"',
     () => {

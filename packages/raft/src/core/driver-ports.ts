@@ -26,7 +26,7 @@ export type ProposalOutcome<Result> =
   /** Passed on to the leader (`forwardsProposals`), which tells nobody what becomes of it. */
   | { readonly kind: 'forwarded' }
 
-/** `dropped`: too many wait, or the driver was ended. */
+/** `dropped`: too many wait, the member knows that it was removed, or the driver was ended. */
 export type ReadOutcome = 'readable' | 'dropped'
 
 /** What is true now, of this member. */

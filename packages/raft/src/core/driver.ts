@@ -16,6 +16,7 @@ import { Failover } from './failover.ts'
 import type { MemoryStorage } from './memory-storage.ts'
 import { Outgoing } from './outgoing.ts'
 import { ProposalQueue } from './proposal-queue.ts'
+import { isFromLeader } from './raft.ts'
 import type { RaftStatus, RawNode } from './raw-node.ts'
 import { LIFE_BYTES, ReadRounds } from './read-rounds.ts'
 import { SnapshotPolicy } from './snapshot-policy.ts'
@@ -87,6 +88,8 @@ export class RaftDriver<Result> {
   readonly #startMs: MonotonicMs
   /** Due since the start, of which some may have been left out. */
   #ticks = 0
+  /** The tick in which a leader last sent its log or a heartbeat. */
+  #ledAt = 0
   #now: MonotonicMs
   #state: DriverState
   /** Given to the disk, oldest first. */
@@ -196,6 +199,7 @@ export class RaftDriver<Result> {
   step(messages: readonly Message[], now: MonotonicMs): void {
     this.advanceTo(now)
     for (const message of messages) this.#node.step(message)
+    if (messages.some(isFromLeader)) this.#ledAt = this.#ticks
     if (this.#node.takeGivenWay()) this.#failover.gaveWay(now)
   }
 
@@ -278,7 +282,7 @@ export class RaftDriver<Result> {
     if (this.#isEnded) return
     this.#isEnded = true
     this.#proposals.end()
-    this.#reads.end()
+    this.#reads.drop()
   }
 
   // ---- carrying out
@@ -293,6 +297,15 @@ export class RaftDriver<Result> {
     for (const [to, messages] of this.#outgoing.take()) this.#ports.send(to, messages)
     // What was asked when everything was applied already.
     this.#reads.applied(this.#applied.index)
+    if (this.#isLeftOut()) this.#reads.drop()
+  }
+
+  /** Removed, so that no leader will answer. Who joins is not listed yet either, but hears one. */
+  #isLeftOut(): boolean {
+    const { role, config } = this.#node
+    if (role === 'leader' || this.#ticks - this.#ledAt < config.electionTicks) return false
+    const { voters, votersOutgoing, learners } = this.#membership
+    return voters.length > 0 && ![...voters, ...votersOutgoing, ...learners].includes(this.id)
   }
 
   #pump(): void {

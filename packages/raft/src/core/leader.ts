@@ -341,8 +341,12 @@ export function switchTo(raft: Raft, config: Config): void {
   for (const id of membersOf(config)) {
     const isLearner = config.learners.has(id)
     const progress = old.get(id) ?? raft.newProgress(isLearner)
-    // A new one counts as heard from, so that the leader does not step down before it could answer.
-    if (!old.has(id)) progress.isActive = true
+    if (!old.has(id)) {
+      // It counts as heard from, so that the leader does not step down before it could answer.
+      progress.isActive = true
+      // With nothing to send, it would hear nothing before the next heartbeat.
+      progress.next = Math.max(1, raft.log.lastIndex)
+    }
     progress.isLearner = isLearner
     raft.progress.set(id, progress)
   }

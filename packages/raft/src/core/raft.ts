@@ -336,8 +336,7 @@ export class Raft {
     }
     // Our own future term, granted.
     if (type === 'pre-vote-response' && message.isGranted) return true
-    const isFromLeader = type === 'append' || type === 'heartbeat' || type === 'snapshot'
-    this.becomeFollower(term, isFromLeader ? from : undefined)
+    this.becomeFollower(term, isFromLeader(message) ? from : undefined)
     return true
   }
 
@@ -472,6 +471,10 @@ export class Raft {
     // With leases a vote given too early could let two leaders answer reads.
     if (this.role === 'follower' && this.config.reads !== 'lease') this.leader = undefined
   }
+}
+
+export function isFromLeader({ type }: Message): boolean {
+  return type === 'append' || type === 'heartbeat' || type === 'snapshot'
 }
 
 /** Passed on by a follower, whose term does not matter. */

@@ -81,8 +81,8 @@ export class ReadRounds {
     for (const { settles } of due) this.#settle(settles, 'readable')
   }
 
-  /** Drops everything; nothing may be asked any more. */
-  end(): void {
+  /** Drops all that waits. */
+  drop(): void {
     const all = [...this.#confirmed, ...this.#asked, { settles: this.#open }]
     this.#confirmed = []
     this.#asked = []
