@@ -525,6 +525,9 @@ importers:
       '@mycelium/component':
         specifier: workspace:^
         version: link:../component
+      '@mycelium/places':
+        specifier: workspace:^
+        version: link:../places
       '@mycelium/simulator':
         specifier: workspace:^
         version: link:../simulator

@@ -28,6 +28,8 @@ export interface RunningComponent<
   metrics?(): readonly Metric[]
   /** What other nodes find in their {@link Directory}. Asked for twice a second. */
   offers?(): readonly Offer[]
+  /** Before the command `status`: looks at what it seldom looks at, for 2 s at most. */
+  refresh?(): Promise<void>
   status?(): ComponentStatus
   /** Of the one component by which the network manages its nodes. */
   readonly management?: Management

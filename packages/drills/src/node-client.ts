@@ -9,7 +9,7 @@ import {
 } from '@mycelium/component'
 import { ENDPOINTS_COMMANDS } from '@mycelium/endpoints/component'
 import { LINKS_COMMANDS } from '@mycelium/rhizomorph/component'
-import { primaryStatus, STATE_COMMANDS } from '@mycelium/spores/component'
+import { PLACE_COMMANDS, primaryStatus, STATE_COMMANDS } from '@mycelium/spores/component'
 import { VM_COMMANDS } from '@mycelium/vms'
 
 const status: NodeCommands['status'] = NODE_COMMANDS.status
@@ -18,6 +18,7 @@ type Status = Omit<typeof status, 'output'> & {
   readonly output: ReturnType<typeof status.output.extend<{ primary: typeof primaryStatus }>>
 }
 type Commands = Omit<NodeCommands, 'status'> & { readonly status: Status } & typeof STATE_COMMANDS &
+  typeof PLACE_COMMANDS &
   typeof LINKS_COMMANDS &
   typeof ENDPOINTS_COMMANDS &
   typeof VM_COMMANDS
@@ -26,6 +27,7 @@ const COMMANDS: Commands = {
   ...NODE_COMMANDS,
   status: { ...status, output: status.output.extend({ primary: primaryStatus }) },
   ...STATE_COMMANDS,
+  ...PLACE_COMMANDS,
   ...LINKS_COMMANDS,
   ...ENDPOINTS_COMMANDS,
   ...VM_COMMANDS,

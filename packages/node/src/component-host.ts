@@ -113,6 +113,12 @@ export class ComponentHost implements AsyncDisposable {
     ]
   }
 
+  /** Never rejects: a status that is a little older is better than none. */
+  async refresh(): Promise<void> {
+    const on = this.#slots.filter(({ phase }) => phase === 'on')
+    await Promise.allSettled(on.map(async ({ running }) => await running?.refresh?.()))
+  }
+
   statuses(): readonly ComponentStatus[] {
     return this.#slots.flatMap(
       (slot) =>

@@ -2,13 +2,14 @@ import type { Component } from '@mycelium/component'
 import { drillsComponent } from '@mycelium/drills'
 import { endpointsComponent } from '@mycelium/endpoints/component'
 import { linksComponent } from '@mycelium/rhizomorph/component'
-import { stateComponent } from '@mycelium/spores/component'
+import { placesComponent, stateComponent } from '@mycelium/spores/component'
 import { tasksComponent } from '@mycelium/tasks/component'
 import { vmComponents } from '@mycelium/vms'
 
 /** The subsystems of a node, each after those that it needs. No other file here names one. */
 export const COMPONENTS: readonly Component[] = [
   stateComponent,
+  placesComponent,
   linksComponent,
   endpointsComponent,
   tasksComponent,

@@ -141,6 +141,7 @@ class RunningNode implements AsyncDisposable, ViewedNode {
       parts,
       logger: this.#deps.logger,
       status: () => this.view.status(),
+      refresh: () => components.refresh(),
       isRevoked: () => this.isRevoked,
       tokenAddresses: () => fabric.addresses,
       call: async (owner, command, options) => {

@@ -24,6 +24,8 @@ export interface Executor {
   readonly logger: LeveledLogger
   /** Absent: no daemon. */
   status?(): NodeStatus
+  /** Lets components look at what their status says. */
+  refresh?(): Promise<void>
   /** Carries out a command of a component. */
   call(owner: Component, command: NodeCommand, options: AbortOptions): Promise<unknown>
   /** Becomes a member by a token. Absent: not here, not now. */
@@ -86,7 +88,10 @@ export const NODE_HANDLERS: NodeHandlers = {
     }
     return {}
   },
-  status: async (executor) => statusOf(executor),
+  status: async (executor) => {
+    await executor.refresh?.()
+    return statusOf(executor)
+  },
   nodes: async (executor) => ({ members: statusOf(executor).members }),
   revoke: async ({ parts }, { node, reason }) => {
     await parts.membership.revoke({ node: node as NodeId }, reason)

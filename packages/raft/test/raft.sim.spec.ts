@@ -5,7 +5,7 @@ import { expect, it } from 'vitest'
 
 const PROGRAM = new URL('programs/run-seeds.ts', import.meta.url)
 /** Enough to see all that is rare. `npm run sim -- raft` runs more. */
-const SEEDS = 60
+const SEEDS = 62
 
 /** A run that never saw one of these has not tested it. */
 const RARE = [

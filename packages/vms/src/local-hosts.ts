@@ -46,6 +46,8 @@ export interface LocalHostsDeps {
   /** Asks the daemon of another node for an introduction. */
   readonly askNode: (to: NodeId, question: Uint8Array) => Promise<Uint8Array>
   readonly leaseDoor: PrimaryState['leaseDoor']
+  /** With less, a guest would not outlast the other of two machines, whose place is slow. */
+  readonly ttlMsMin: () => number
   readonly bootImage: (definition: VmDefinition) => Promise<BootImage>
   /** Whether it must not be started any more: its guest has ended. */
   readonly hasEnded: (definition: VmDefinition) => Promise<boolean>
@@ -262,7 +264,7 @@ export class LocalHosts implements AsyncDisposable {
           initrdPath,
           kernelArguments: `${kernelArguments} ${guestSettingsOf(definition)}`,
           gateways,
-          ttlMs,
+          ttlMs: Math.max(ttlMs, Math.ceil(this.#deps.ttlMsMin())),
           unprotected,
           ...(pacing && { pacing }),
           ...(network && { mac: network.mac }),

@@ -154,6 +154,7 @@ export class VmsPart implements AsyncDisposable {
         vmLinks: transport('vm-links'),
         askNode: (to, question) => links.ask(to, question),
         leaseDoor,
+        ttlMsMin: () => this.#deps.primary.status().pair?.leaseTtlMs ?? 0,
         refusals: hosting.refusals,
         failures: hosting.failures,
         bootImage: async ({ image }) => await this.images.ensure(image, this.#peers, this.#stopped),

@@ -14,7 +14,8 @@ export interface SecretInit {
   /** Of the option that names a file; `-`: standard input. */
   readonly flag: string
   readonly file: string | undefined
-  readonly variable: string
+  /** Of the environment, which may name the file too. */
+  readonly variable?: string
 }
 
 /** Rejects `ERR_NODE_USAGE` if there is nothing, or more than one. */
@@ -64,7 +65,7 @@ export async function withPassphrase<Result>(
  */
 async function readSecret(init: SecretInit, { signal }: AbortOptions): Promise<Buffer> {
   const { what, flag, variable } = init
-  const file = init.file ?? pathIn(process.env[variable])
+  const file = init.file ?? (variable === undefined ? undefined : pathIn(process.env[variable]))
   if (file === undefined && !process.stdin.isTTY) {
     throw new UsageError(
       `the ${what} is missing: give ${flag} FILE, or ${flag} - for standard input`,

@@ -11,6 +11,23 @@ import {
 } from '@mycelium/component'
 import * as z from 'zod'
 
+/** Where two machines and a place stand: a `PairStanding`. */
+const pairStanding = z.lazy(() =>
+  z.object({
+    place: z.string().optional(),
+    mayDie: z.array(nodeId),
+    limit: z
+      .object({
+        why: z.string(),
+        node: nodeId.optional(),
+        since: z.number().optional(),
+        error: z.string().optional(),
+      })
+      .optional(),
+    leaseTtlMs: z.number().optional(),
+  }),
+)
+
 /** Where a node stands with the state that all share. */
 export const primaryStatus = z.lazy(() =>
   z.object({
@@ -22,6 +39,7 @@ export const primaryStatus = z.lazy(() =>
     learners: z.int(),
     /** Decimal digits. */
     revision: z.string().optional(),
+    pair: pairStanding.optional(),
     /** In words, for people. */
     message: z.string(),
   }),

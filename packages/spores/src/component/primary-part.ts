@@ -11,6 +11,7 @@ import { createPrimaryTransports } from '../transports.ts'
 import { createWritePolicy } from '../write-policy.ts'
 import { keepsState, KnownKeepers } from './known-keepers.ts'
 import { LeaseDoor } from './lease-door.ts'
+import { KeptPlaces } from './places/kept-places.ts'
 import { primaryFolder } from './primary-folder.ts'
 import { RevokedRemoval } from './revoked-removal.ts'
 import type { StateConfig } from './settings.ts'
@@ -20,6 +21,7 @@ export class PrimaryPart implements AsyncDisposable {
   readonly primary: Primary
   readonly network: NetworkId
   readonly leaseDoor: LeaseDoor
+  readonly keptPlaces: KeptPlaces
   readonly #deps: NodeContext
   readonly #ends = new AsyncDisposableStack()
   readonly #stopped = new AbortController()
@@ -39,14 +41,18 @@ export class PrimaryPart implements AsyncDisposable {
     const keepers = new KnownKeepers(membership)
     const transports = createPrimaryTransports({ transport })
     this.leaseDoor = new LeaseDoor(transports.leases)
+    this.keptPlaces = this.#ends.use(new KeptPlaces({ ...deps, network: network.id }))
+    const crypto = createCrypto()
+    const places = () => this.keptPlaces.usable
     this.primary = createPrimary(
       {
         clock,
         random,
         logger,
         transports: { ...transports, leases: this.leaseDoor },
+        third: { signer: deps.signer, crypto, network: network.id, places },
         policy: createWritePolicy({
-          crypto: createCrypto(),
+          crypto,
           network: network.id,
           isAuthority: (node) => authorities().has(node),
           mayKeep: (node) => keepers.has(node),
@@ -66,6 +72,7 @@ export class PrimaryPart implements AsyncDisposable {
   /** Resolves when its part of the state is open; whether there is a leader, its status tells. */
   async start(): Promise<void> {
     const { clock, logger, membership, fabric, signer } = this.#deps
+    await this.keptPlaces.open()
     await this.primary.start()
     this.#ends.use(this.primary)
     const { state } = this.primary

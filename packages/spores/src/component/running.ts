@@ -5,6 +5,7 @@ import type { Primary } from '../primary.ts'
 import type { CommandResult, StateStatus } from './commands.ts'
 import { leaseList, stateHandlers } from './handlers.ts'
 import type { LeaseDoor } from './lease-door.ts'
+import type { KeptPlaces } from './places/kept-places.ts'
 import { PrimaryPart } from './primary-part.ts'
 import { ServiceDirectory } from './service-directory.ts'
 import type { StateConfig } from './settings.ts'
@@ -16,6 +17,7 @@ export interface PrimaryState extends SharedState {
   readonly primary: Primary
   readonly network: NetworkId
   readonly leaseDoor: Pick<LeaseDoor, 'serve'>
+  readonly keptPlaces: KeptPlaces
   readonly listLeases: () => Promise<CommandResult<'lease.list'>>
   /** What `ask` rejects with for want of a majority says so, and what to do about it. */
   readonly askState: <Result>(ask: () => Promise<Result>) => Promise<Result>
@@ -38,10 +40,12 @@ export function createState(
       primary,
       network,
       leaseDoor,
+      keptPlaces: part.keptPlaces,
       listLeases: () => leaseList(part),
       askState: (ask) => askState(primary, ask),
     } satisfies PrimaryState,
     checks: () => [checkOf(primary.status())],
+    refresh: async () => await primary.checkPlace?.(),
     status: () => {
       const status = primary.status()
       return { fields: { primary: primaryStatusOf(status) }, summary: status.message }
@@ -78,6 +82,7 @@ function primaryStatusOf({
   leader,
   isLeader,
   view,
+  pair,
   message,
 }: PrimaryStatus): StateStatus['primary'] {
   const members = view?.members ?? []
@@ -90,6 +95,7 @@ function primaryStatusOf({
     voters,
     learners: members.length - voters,
     ...(view && { revision: String(view.revision) }),
+    ...(pair && { pair: { ...pair, mayDie: [...pair.mayDie] } }),
     message,
   }
 }

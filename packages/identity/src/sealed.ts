@@ -1,0 +1,94 @@
+/**
+ * Secrets for one node, which needs no key but the one in its id. A new X25519 key meets the node's
+ * key on the Montgomery curve (RFC 7748, section 4.1); HKDF-SHA256 makes of that the key of one
+ * ChaCha20-Poly1305 message. Bytes: version, new public key, text, tag. Nothing says who sealed it.
+ */
+import {
+  createCipheriv,
+  createDecipheriv,
+  createHash,
+  createPrivateKey,
+  createPublicKey,
+  diffieHellman,
+  hkdfSync,
+  type KeyObject,
+  randomBytes,
+} from 'node:crypto'
+import { KEY_BYTES } from './constants.ts'
+import { publicKeyOf } from './core/ids.ts'
+import { DocumentError } from './errors.ts'
+
+const VERSION = 1
+const HEAD_BYTES = 1 + KEY_BYTES
+const TAG_BYTES = 16
+const CIPHER = 'chacha20-poly1305'
+/** Each key encrypts once. */
+const NONCE = new Uint8Array(12)
+const PRIME = 2n ** 255n - 19n
+/** DER around a raw key of X25519 (RFC 8410). */
+const PUBLIC_DER = Buffer.from('302a300506032b656e032100', 'hex')
+const PRIVATE_DER = Buffer.from('302e020100300506032b656e04220420', 'hex')
+
+/**
+ * @param to - `purpose`: what it is for. It opens for the same purpose only.
+ * @throws {NodeIdError} `ERR_IDENTITY_NODE_ID`
+ */
+export function sealForNode(
+  secret: Uint8Array,
+  to: { readonly node: string; readonly purpose: string },
+): Uint8Array {
+  const receiver = montgomeryOf(publicKeyOf(to.node))
+  const own = privateKeyOf(randomBytes(KEY_BYTES))
+  const head = Buffer.concat([Buffer.of(VERSION), rawPublicKeyOf(own)])
+  const key = keyOf(own, receiver, [head, receiver, Buffer.from(to.purpose)])
+  const cipher = createCipheriv(CIPHER, key, NONCE, { authTagLength: TAG_BYTES })
+  return Buffer.concat([head, cipher.update(secret), cipher.final(), cipher.getAuthTag()])
+}
+
+/**
+ * @param by - `seed`: the private key of the node, 32 bytes
+ * @throws {DocumentError} `ERR_IDENTITY_DOCUMENT`: damaged, or for another node or purpose
+ */
+export function openSealed(
+  sealed: Uint8Array,
+  by: { readonly seed: Uint8Array; readonly purpose: string },
+): Uint8Array {
+  // The scalar with which it signs (RFC 8032, section 5.1.5).
+  const own = privateKeyOf(createHash('sha512').update(by.seed).digest().subarray(0, KEY_BYTES))
+  const [head, rest] = [sealed.subarray(0, HEAD_BYTES), sealed.subarray(HEAD_BYTES)]
+  try {
+    const key = keyOf(own, head.subarray(1), [head, rawPublicKeyOf(own), Buffer.from(by.purpose)])
+    const cipher = createDecipheriv(CIPHER, key, NONCE, { authTagLength: TAG_BYTES })
+    cipher.setAuthTag(rest.subarray(-TAG_BYTES))
+    return Buffer.concat([cipher.update(rest.subarray(0, -TAG_BYTES)), cipher.final()])
+  } catch (cause) {
+    throw new DocumentError('the secret is damaged, or for another node or purpose', { cause })
+  }
+}
+
+function keyOf(privateKey: KeyObject, other: Uint8Array, bound: readonly Uint8Array[]): Buffer {
+  const key = Buffer.concat([PUBLIC_DER, other])
+  const publicKey = createPublicKey({ key, format: 'der', type: 'spki' })
+  const shared = diffieHellman({ privateKey, publicKey })
+  return Buffer.from(hkdfSync('sha256', shared, Buffer.concat(bound), 'mycelium sealed', KEY_BYTES))
+}
+
+function privateKeyOf(raw: Uint8Array): KeyObject {
+  return createPrivateKey({ key: Buffer.concat([PRIVATE_DER, raw]), format: 'der', type: 'pkcs8' })
+}
+
+function rawPublicKeyOf(key: KeyObject): Uint8Array {
+  return createPublicKey(key).export({ format: 'der', type: 'spki' }).subarray(PUBLIC_DER.length)
+}
+
+/** u = (1 + y) / (1 - y), by Fermat. Of a public key, so its time tells nothing. */
+function montgomeryOf(publicKey: Uint8Array): Uint8Array {
+  const y = BigInt.asUintN(255, BigInt(`0x${Buffer.from(publicKey).reverse().toString('hex')}`))
+  let u = 1n + y
+  let power = 2n * PRIME + 1n - y
+  for (let exponent = PRIME - 2n; exponent > 0n; exponent >>= 1n) {
+    if (exponent & 1n) u = (u * power) % PRIME
+    power = (power * power) % PRIME
+  }
+  return Buffer.from(u.toString(16).padStart(2 * KEY_BYTES, '0'), 'hex').reverse()
+}

@@ -1,0 +1,187 @@
+/** One network through all of `mycelium place`; each test begins where the one before has ended. */
+import { mkdirSync, readdirSync, readFileSync, renameSync, statSync } from 'node:fs'
+import { join } from 'node:path'
+import { gunzipSync } from 'node:zlib'
+import { ask } from '@mycelium/component'
+import type { CommandResult } from '@mycelium/drills/testing'
+import { afterAll, beforeAll, expect, it, vi } from 'vitest'
+import type { Daemon } from '../src/daemon.ts'
+import { createLogger } from '../src/logger.ts'
+import { TestStore } from './bucket-kit.ts'
+import { mycelium, Place } from './commands-kit.ts'
+
+const PATIENCE = { timeout: 60_000, interval: 100 }
+/** In each half of each log-in. */
+const SECRET = 'hush-hush'
+const WELL = '2 voters and a place, bears 1 lost'
+
+let home: Place
+const store = new TestStore()
+const daemons = new Map<string, Daemon>()
+/** By commands and logs. */
+let said = ''
+
+async function at(name: string, ...args: string[]) {
+  const outcome = await mycelium(...args, '--data-dir', home.path(name))
+  said += outcome.stdout + outcome.stderr
+  return outcome
+}
+
+async function must(name: string, ...args: string[]): Promise<string> {
+  const { exitCode, stdout, stderr } = await at(name, ...args)
+  expect(exitCode, stderr).toBe(0)
+  return stdout
+}
+
+async function start(name: string): Promise<void> {
+  const write = (line: string): void => void (said += line)
+  const logger = createLogger({ level: 'trace', form: 'json', write, unixMs: Date.now })
+  const peers = [...daemons.values()].flatMap(({ status }) => status.listening)
+  daemons.set(name, await home.start(name, { peers }, { logger }))
+}
+
+async function stop(name: string): Promise<void> {
+  await daemons.get(name)?.[Symbol.asyncDispose]()
+  daemons.delete(name)
+}
+
+async function admit(name: string, ...args: string[]): Promise<void> {
+  const token = await must('a', 'token', 'create', ...args)
+  await must(name, 'join', '--token-file', home.put('token', token))
+  await start(name)
+}
+
+async function untilStatus(name: string, words: string | RegExp): Promise<void> {
+  await vi.waitFor(async () => expect((await at(name, 'status')).stdout).toMatch(words), PATIENCE)
+}
+
+async function placesAt(name: string): Promise<CommandResult<'place.list'>['places']> {
+  const text = await must(name, 'place', 'list', '-o', 'json')
+  return (JSON.parse(text) as CommandResult<'place.list'>).places
+}
+
+function login(text = `${store.key}:${SECRET}:/+ü\n`): string[] {
+  return ['--login-file', home.put('login', text)]
+}
+
+beforeAll(async () => {
+  home = new Place()
+  store.key = `first-${SECRET}`
+  await store.start()
+  await must('a', 'init', '--name', 'garden')
+  await start('a')
+})
+
+afterAll(async () => {
+  await home[Symbol.asyncDispose]()
+  store[Symbol.dispose]()
+})
+
+it('names the machine that serves a place itself', async () => {
+  const added = await must('a', 'place', 'add', store.urlOf('garden'), ...login())
+  expect(added).toContain('one machine raced with itself for 50 names')
+  expect(added).toContain(`served by ${daemons.get('a')?.status.node} itself`)
+  expect(added).toContain('keep it out of backups')
+  await untilStatus('a', /^place +s3:.*so only the other may die$/m)
+})
+
+it('a keeper that comes later gets the log-in, and the place its vote', async () => {
+  await admit('b')
+  for (const name of ['a', 'b']) await untilStatus(name, WELL)
+  await untilStatus('b', 'has the vote, served by the computer that both nodes run on')
+  expect(await must('b', 'place')).toMatch(/^\w{16} +s3:\S+ +yes +sealed +12D3\w+ 12D3/m)
+})
+
+it('refuses what cannot have a vote, in one line', async () => {
+  const refuses = async (exitCode: number, words: string, ...args: string[]): Promise<void> => {
+    const outcome = await at('b', 'place', ...args)
+    expect(outcome.stderr.trim().split('\n')).toEqual([expect.stringContaining(words)])
+    expect(outcome.exitCode).toBe(exitCode)
+  }
+  const url = store.urlOf('other')
+  await refuses(1, 'it let two writers create', 'add', store.urlOf('careless'), ...login())
+  await refuses(3, 'answers 403', 'add', url, ...login(`wrong-${SECRET}:${SECRET}`))
+  await refuses(3, 'answers 403', 'add', url, '--anonymous')
+  await refuses(3, 'there is no such folder', 'add', home.path('missing'))
+  await refuses(2, 'must not hold a log-in', 'add', url.replace('//', `//me:${SECRET}@`))
+  await refuses(2, 'HTTP can only be read', 'add', url.replace(/.*=/, ''))
+  await refuses(2, 'give --login-file', 'add', url)
+  await refuses(2, 'must be USER:PASSWORD', 'add', url, ...login(SECRET))
+  await refuses(2, 'longer than', 'add', url, ...login(`me:${SECRET.repeat(300)}`))
+  await refuses(2, 'left out for a folder', 'add', home.folder, ...login())
+  await refuses(2, 'no such place', 'remove', url)
+  for (const wrong of [{ password: [SECRET] }, { password: SECRET }]) {
+    const body = JSON.stringify({ url, ...wrong })
+    const request = { method: 'POST', path: '/v1/commands/place.add', body } as const
+    const { status, text } = await ask(home.path('b/mycelium.sock'), request)
+    said += text
+    expect(status, text).toBe(400)
+  }
+  expect(await placesAt('b')).toHaveLength(1)
+})
+
+it('a member that keeps no state sees the places, and changes none', async () => {
+  await admit('c', '--type', 'rhizomorph')
+  await vi.waitFor(async () => expect(await placesAt('c')).toHaveLength(1), PATIENCE)
+  expect((await at('c', 'place', 'add', home.folder)).stderr).toContain('only authorities')
+  expect((await at('c', 'place', 'remove', store.urlOf('garden'))).stderr).toContain('authorities')
+  await stop('c')
+})
+
+it('says that a log-in is refused, and takes a new one', async () => {
+  store.key = `second-${SECRET}`
+  await untilStatus('a', /cannot use the place.*403/)
+  const twoLines = login(`${store.key}\r\n${SECRET}\r\n`)
+  const added = await must('b', 'place', 'add', store.urlOf('garden'), ...twoLines)
+  expect(added).toContain('two machines raced')
+  for (const name of ['a', 'b']) await untilStatus(name, WELL)
+})
+
+it('a machine goes on alone, also after its own restart', async () => {
+  await stop('a')
+  await untilStatus('b', 'goes on alone')
+  await stop('b')
+  await start('b')
+  await untilStatus('b', /goes on alone.*, leads/)
+  await must('b', 'kv', 'put', 'written', 'alone')
+  expect((await at('b', 'place', 'add', home.folder)).stderr).toContain('does not race')
+})
+
+it('a damaged list of places comes from the state again', async () => {
+  home.put('a/places.json', '[{"id":')
+  await start('a')
+  await untilStatus('a', WELL)
+  expect(await must('a', 'kv', 'get', 'written')).toContain('alone')
+  expect(statSync(home.path('a/places.json')).mode & 0o777).toBe(0o600)
+})
+
+it('no output, log, audit, support bundle or file of a node shows a log-in', async () => {
+  expect(await must('b', 'audit', 'show')).toContain('command:place-add')
+  await must('b', 'support-bundle', home.path('bundle'))
+  const bundle = gunzipSync(readFileSync(home.path('bundle'))).toString()
+  expect(bundle).toContain(store.urlOf('garden'))
+  expect(`${said}\n${bundle}`.split('\n').filter((line) => line.includes(SECRET))).toEqual([])
+  const files = ['a', 'b', 'c']
+    .flatMap((name) => readdirSync(home.path(name), { recursive: true, withFileTypes: true }))
+    .filter((entry) => entry.isFile() && !/\.(?:new|tmp)$/.test(entry.name))
+    .map(({ parentPath, name }) => join(parentPath, name))
+  expect(files.filter((file) => readFileSync(file).includes(SECRET))).toEqual([])
+})
+
+it('the next place gets the vote of one that is removed', async () => {
+  mkdirSync(home.path('nas'))
+  await must('a', 'place', 'add', home.path('nas'))
+  const [first] = await placesAt('a')
+  expect(first).toMatchObject({ url: store.urlOf('garden'), hasVote: true })
+  await must('a', 'place', 'remove', first?.id ?? '')
+  await untilStatus('b', new RegExp(`${WELL}.*\nplace +file:.*has the vote`))
+})
+
+it('says that the folder is not mounted, and without a place one machine decides', async () => {
+  renameSync(home.path('nas'), home.path('unmounted'))
+  mkdirSync(home.path('nas'))
+  await untilStatus('a', 'may not be mounted')
+  await must('a', 'place', 'remove', home.path('nas'))
+  await untilStatus('a', /^state +one voter/m)
+  await must('b', 'kv', 'put', 'written', 'without')
+})

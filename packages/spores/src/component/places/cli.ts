@@ -1,0 +1,109 @@
+import { EXIT_OK, type ResultOf, UsageError } from '@mycelium/component'
+import {
+  type AddCommand,
+  addDefaultCommand,
+  addNodeOptions,
+  type CommandContext,
+  type NodeOptions,
+  pathsOf,
+  readPassword,
+  renderTable,
+} from '@mycelium/component/cli'
+import type { PlaceLogin } from '@mycelium/places'
+import { Option } from 'commander'
+import { carryOut, type PLACE_COMMANDS, type ShownPlace } from './commands.ts'
+
+interface AddOptions extends NodeOptions {
+  readonly loginFile?: string
+  readonly anonymous?: true
+}
+
+/** Adds `mycelium place`. */
+export const addPlace: AddCommand = (program, act) => {
+  const place = program
+    .command('place')
+    .description('A folder or bucket with the third vote, so that either of two machines may die.')
+  addNodeOptions(
+    addDefaultCommand(place, 'list').description('Lists the places, the preferred one first.'),
+  ).action(act(list))
+  const adding = place
+    .command('add')
+    .description('Proves that a place lets one of two win, and uses it. Again: a new log-in.')
+    .argument('<url>', '/mnt/nas/garden, s3://BUCKET/garden?endpoint=URL or davs://HOST/garden')
+    .option('--login-file <file>', 'with USER:PASSWORD or KEY:SECRET; -: standard input')
+    .addOption(new Option('--anonymous', 'the server asks for no log-in').conflicts('loginFile'))
+  addNodeOptions(adding).action(
+    act((options: AddOptions, context) => add(adding.args[0] ?? '', options, context)),
+  )
+  const removing = place
+    .command('remove')
+    .description('Forgets a place. Its files stay.')
+    .argument('<place>', 'its id or URL')
+  addNodeOptions(removing).action(
+    act((options: NodeOptions, context) => remove(removing.args[0] ?? '', options, context)),
+  )
+}
+
+export function servedWords({ servedBy: [one, other] }: ShownPlace): readonly string[] {
+  if (one === undefined) return []
+  return other === undefined
+    ? [`served by ${one} itself: it dies with that machine, so only the other may die`]
+    : ['served by the computer that both nodes run on: a node may die, that computer may not']
+}
+
+async function add(text: string, options: AddOptions, context: CommandContext): Promise<number> {
+  const { signal } = context
+  const { url, kind } = (await import('./address.ts')).addressOf(text)
+  const isAsked = options.loginFile !== undefined || (kind !== 'folder' && !options.anonymous)
+  const login = isAsked ? await readLogin(options.loginFile, signal) : undefined
+  context.hint('the machines race for names there')
+  const result = await carryOut('place.add', { url, ...login }, { paths: pathsOf(options), signal })
+  context.result('mycelium.place.add/1', result, () => describeAdded(result))
+  return EXIT_OK
+}
+
+async function readLogin(file: string | undefined, signal: AbortSignal): Promise<PlaceLogin> {
+  const init = { what: 'log-in (USER:PASSWORD)', flag: '--login-file', file }
+  const text = (await readPassword(init, { signal })).reveal()
+  const [, user, password] = /^(.+?)(?::|\r?\n)(.+)$/.exec(text) ?? []
+  if (user !== undefined && password !== undefined) return { user, password }
+  throw new UsageError('the log-in must be USER:PASSWORD, or these two in a line each')
+}
+
+function describeAdded(added: ResultOf<(typeof PLACE_COMMANDS)['place.add']>): readonly string[] {
+  const { place, racers, namesCount, keepersCount } = added
+  const who = racers.length === 1 ? 'one machine raced with itself' : 'two machines raced'
+  const isPlain = place.hasLogin && place.url.startsWith('dav:')
+  return [
+    `added ${place.url} as ${place.id}`,
+    `${who} for ${namesCount} names, and each had one winner`,
+    ...servedWords(place),
+    ...(isPlain ? ['without TLS the network sees the password: prefer davs://'] : []),
+    'keep it out of backups, snapshots and clean-up rules: going back in time can lose writes',
+    keepersCount === 2
+      ? 'status says what may die now'
+      : `it votes while two nodes keep the state, not with ${keepersCount}`,
+  ]
+}
+
+async function list(options: NodeOptions, { signal, result }: CommandContext): Promise<number> {
+  const { places } = await carryOut('place.list', {}, { paths: pathsOf(options), signal })
+  result('mycelium.place.list/1', { places }, () =>
+    renderTable(
+      ['ID', 'URL', 'VOTE', 'LOG-IN', 'SERVED BY'],
+      places.map(({ id, url, hasVote, hasLogin, servedBy }) => {
+        return [id, url, hasVote ? 'yes' : '', hasLogin ? 'sealed' : '', servedBy.join(' ')]
+      }),
+    ),
+  )
+  return EXIT_OK
+}
+
+async function remove(text: string, options: NodeOptions, context: CommandContext) {
+  const init = { paths: pathsOf(options), signal: context.signal }
+  const { place } = await carryOut('place.remove', { place: text }, init)
+  context.result('mycelium.place.remove/1', { place }, () => [
+    `removed ${place.url}; its files stay, and status says what may die now`,
+  ])
+  return EXIT_OK
+}

@@ -1,0 +1,61 @@
+import { type Client, clientOf, type CommandSpecs, nodeId, nothing } from '@mycelium/component'
+import * as z from 'zod'
+import { RACE_MS_MAX } from './constants.ts'
+
+export const shownPlace = z.lazy(() =>
+  z.object({
+    id: z.string(),
+    url: z.string(),
+    hasLogin: z.boolean(),
+    /** Nodes on whose machine it lies, and with which it dies. */
+    servedBy: z.array(nodeId),
+    /** It has the third vote, as far as this node knows: only keepers do. */
+    hasVote: z.boolean(),
+  }),
+)
+export type ShownPlace = z.output<typeof shownPlace>
+
+/** What a node can be asked about places. Handlers check the texts: a complaint would show them. */
+export const PLACE_COMMANDS = {
+  'place.add': {
+    summary: 'Proves that a place lets one of two machines win, and lets it have the third vote.',
+    authority: 'admin',
+    where: 'daemon',
+    isAudited: true,
+    silenceMs: 2 * RACE_MS_MAX,
+    input: z.lazy(() =>
+      z.object({
+        url: z.string(),
+        /** For S3: the id of an access key, and its secret. */
+        user: z.string().optional(),
+        password: z.string().optional(),
+      }),
+    ),
+    output: z.lazy(() =>
+      z.object({
+        place: shownPlace,
+        racers: z.array(nodeId),
+        namesCount: z.int(),
+        keepersCount: z.int(),
+      }),
+    ),
+  },
+  'place.list': {
+    summary: 'Lists the places, the preferred one first.',
+    authority: 'read',
+    where: 'daemon',
+    input: nothing,
+    output: z.lazy(() => z.object({ places: z.array(shownPlace) })),
+  },
+  'place.remove': {
+    summary: 'Forgets a place, given by its id or URL. Its files stay.',
+    authority: 'admin',
+    where: 'daemon',
+    isAudited: true,
+    silenceMs: 60_000,
+    input: z.lazy(() => z.object({ place: z.string() })),
+    output: z.lazy(() => z.object({ place: shownPlace })),
+  },
+} as const satisfies CommandSpecs
+
+export const carryOut: Client<typeof PLACE_COMMANDS> = clientOf(PLACE_COMMANDS)

@@ -1,0 +1,75 @@
+/** A place in the shared state: JSON in a record that an authority has signed. */
+import { createHash } from 'node:crypto'
+import { type NodeContext, nodeId } from '@mycelium/component'
+import { createCrypto, type NetworkId, openSealed, sealForNode } from '@mycelium/identity'
+import type { Mutation, NodeId } from '@mycelium/interface'
+import type { PlaceLogin } from '@mycelium/places'
+import * as z from 'zod'
+import { readRecord, signRecord } from '../../records.ts'
+import { PLACES_PREFIX } from './constants.ts'
+
+/** Loose: who seals it anew keeps what a later version has added. */
+const placeRecord = z.looseObject({
+  url: z.string(),
+  /** Whether it lies on the machine of a node, for those that have looked. */
+  serves: z.record(nodeId, z.boolean()),
+  /** The log-in, sealed for each, in base64. Absent: it needs none. */
+  logins: z.record(nodeId, z.string()).optional(),
+})
+export type PlaceRecord = z.output<typeof placeRecord>
+
+/** A record as it stands in the state: `value` in base64. */
+export interface StoredPlace {
+  readonly id: string
+  readonly value: string
+}
+
+export function idOf(url: string): string {
+  return createHash('sha256').update(url).digest('hex').slice(0, 16)
+}
+
+export function serversOf({ serves }: PlaceRecord): NodeId[] {
+  return Object.keys(serves).filter((node) => serves[node]) as NodeId[]
+}
+
+/** @throws it is none, or of another network */
+export function readPlace(network: NetworkId, { id, value }: StoredPlace): PlaceRecord {
+  const at = { network, key: PLACES_PREFIX + id }
+  const { content } = readRecord(createCrypto(), at, Buffer.from(value, 'base64'))
+  return placeRecord.parse(JSON.parse(Buffer.from(content).toString()))
+}
+
+export function putOf(
+  { signer, clock, network }: Pick<NodeContext, 'signer' | 'clock'> & { network: NetworkId },
+  record: PlaceRecord,
+): Mutation & { readonly type: 'put' } {
+  const key = PLACES_PREFIX + idOf(record.url)
+  const stated = { at: Math.floor(clock.unixMs()), content: Buffer.from(JSON.stringify(record)) }
+  return { type: 'put', key, value: signRecord(signer, { network, key }, stated) }
+}
+
+/** Bound to the URL: copied into another record, it is not sent to another server. */
+export function sealLogin(
+  { user, password }: PlaceLogin,
+  url: string,
+  nodes: readonly NodeId[],
+): Record<string, string> {
+  const secret = Buffer.from(`${user}\n${password}`)
+  const purpose = purposeOf(url)
+  const seal = (node: NodeId): Buffer => Buffer.from(sealForNode(secret, { node, purpose }))
+  return Object.fromEntries(nodes.map((node) => [node, seal(node).toString('base64')]))
+}
+
+export function openLogin(
+  { url, sealed }: { readonly url: string; readonly sealed?: string | undefined },
+  seed: Uint8Array,
+): PlaceLogin | undefined {
+  if (sealed === undefined) return undefined
+  const secret = openSealed(Buffer.from(sealed, 'base64'), { seed, purpose: purposeOf(url) })
+  const [user = '', password = ''] = Buffer.from(secret).toString().split('\n')
+  return { user, password }
+}
+
+function purposeOf(url: string): string {
+  return `log-in of the place ${url}`
+}
