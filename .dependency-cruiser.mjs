@@ -71,8 +71,11 @@ export default {
     ),
     rule(
       'simulator-only-in-tests',
-      'The simulator is for tests and simulations.',
-      { path: '^packages/(?!simulator/)[^/]+/(?:src|bench|examples)/' },
+      'The simulator is for tests and simulations; drills use its checker of histories.',
+      {
+        path: '^packages/(?!simulator/)[^/]+/(?:src|bench|examples)/',
+        pathNot: '^packages/drills/src/drill/linearizable[.]ts$',
+      },
       { path: '^packages/simulator/' },
     ),
     rule(

@@ -98,6 +98,9 @@ importers:
       '@mycelium/rhizomorph':
         specifier: workspace:^
         version: link:../rhizomorph
+      '@mycelium/simulator':
+        specifier: workspace:^
+        version: link:../simulator
       '@mycelium/spores':
         specifier: workspace:^
         version: link:../spores
@@ -111,9 +114,6 @@ importers:
         specifier: ^8.23.2
         version: 8.23.2
     devDependencies:
-      '@mycelium/simulator':
-        specifier: workspace:^
-        version: link:../simulator
       '@types/ws':
         specifier: 8.18.2
         version: 8.18.2

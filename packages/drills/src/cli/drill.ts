@@ -27,6 +27,13 @@ import {
   NODES_MIN,
   type PrimaryDrillInit,
 } from '../drill/options.ts'
+import {
+  PAIR_FAULTS,
+  type PairDrillInit,
+  WEATHERS,
+  WEATHERS_IN_TURN,
+} from '../drill/pair-options.ts'
+import { describePair } from '../drill/pair-report.ts'
 import { renderNetworkReport, renderPrimaryReport } from '../drill/report.ts'
 import { describeService } from '../drill/service-report.ts'
 import { addMemoryDrill } from './drill-memory.ts'
@@ -44,13 +51,7 @@ export const addDrill: AddCommand = (program, act) => {
     .option('--nodes <count>', 'how many', integer(NODES_MIN, NODES_MAX), 5)
     .addOption(slack())
     .action(act(network))
-  drill
-    .command('state')
-    .description('Kills, freezes and cuts off keepers of the shared state while clients use it.')
-    .addOption(new Option('--nodes <count>', 'how many').choices(['3', '5']).default('3'))
-    .option('--history <file>', 'what clients saw, as lines of JSON; must not exist yet')
-    .addOption(slack())
-    .action(act(state))
+  addState(drill, act)
   drill
     .command('majority')
     .description('Kills most of a network under a database, which boots again with all it flushed.')
@@ -67,6 +68,30 @@ export const addDrill: AddCommand = (program, act) => {
   addFailover(drill, act)
 }
 
+function addState(drill: Command, act: Act): void {
+  const ofTwo = (flags: string, words: string): Option =>
+    new Option(flags, `of --two: ${words}`).implies({ two: true }).conflicts('nodes')
+  drill
+    .command('state')
+    .description('Kills, freezes and cuts off keepers of the shared state while clients use it.')
+    .addOption(new Option('--nodes <count>', 'how many').choices(['3', '5']).default('3'))
+    .addOption(new Option('--two', 'two machines, and a place as third voter').conflicts('nodes'))
+    .addOption(ofTwo('--faults <count>', 'how many').argParser(integer(1, 10_000)).default(12))
+    .addOption(
+      ofTwo('--kinds <list>', 'of faults, in turn')
+        .argParser(listOf(PAIR_FAULTS))
+        .default(Object.keys(PAIR_FAULTS), Object.keys(PAIR_FAULTS).join()),
+    )
+    .addOption(
+      ofTwo('--place <list>', 'how the place is, in turn')
+        .argParser(listOf(WEATHERS))
+        .default(WEATHERS_IN_TURN, WEATHERS_IN_TURN.join()),
+    )
+    .option('--history <file>', 'what clients saw, as lines of JSON; must not exist yet')
+    .addOption(slack())
+    .action(act(state))
+}
+
 function addFailover(drill: Command, act: Act): void {
   const command = drill
     .command('failover')
@@ -75,7 +100,7 @@ function addFailover(drill: Command, act: Act): void {
     .option('--kills <count>', 'how many', integer(0, 10_000), 5)
     .addOption(
       new Option('--deaths <list>', `kinds, one after the other: ${KINDS.join(', ')}`)
-        .argParser(deaths)
+        .argParser(listOf(DEATHS))
         .default(undefined, 'all that one backup, or a running network, is there for'),
     )
     .option('--seconds <count>', 'of work before each', integer(1, 86_400), 3)
@@ -128,11 +153,15 @@ function checkRunning({ deaths, delay, qemu }: FailoverInit): void {
   if (delay > 0) throw new UsageError('--delay is for machines of its own, without --running')
 }
 
-function deaths(text: string): readonly Death[] {
-  const kinds = text.split(',').map((kind) => kind.trim())
-  const unknown = kinds.find((kind) => !Object.hasOwn(DEATHS, kind))
-  if (unknown === undefined) return kinds as Death[]
-  throw new InvalidArgumentError(`There is no "${unknown}"; there are ${KINDS.join(', ')}.`)
+/** Reads names of `known`, with commas between them. */
+function listOf(known: object): (text: string) => readonly string[] {
+  return (text) => {
+    const names = text.split(',').map((name) => name.trim())
+    const unknown = names.find((name) => !Object.hasOwn(known, name))
+    if (unknown === undefined) return names
+    const all = Object.keys(known).join(', ')
+    throw new InvalidArgumentError(`There is no "${unknown}"; there are ${all}.`)
+  }
 }
 
 function slack(): Option {
@@ -142,12 +171,14 @@ function slack(): Option {
     .hideHelp()
 }
 
-interface StateOptions extends Omit<PrimaryDrillInit, 'nodes'> {
+interface StateOptions extends Omit<PrimaryDrillInit, 'nodes'>, PairDrillInit {
+  readonly two?: boolean
   readonly nodes: '3' | '5'
 }
 
 /** With `-o json` the result is a {@link PrimaryReport} with its schema. */
 async function state(options: StateOptions, context: CommandContext): Promise<number> {
+  if (options.two) return await contained('pair', describePair)(options, context)
   const { drillPrimary } = await import('../drill/primary.ts')
   const report = await drillPrimary({ ...options, nodes: options.nodes === '3' ? 3 : 5 }, context)
   context.result('mycelium.drill.state/1', report, () => renderPrimaryReport(report))
@@ -155,7 +186,7 @@ async function state(options: StateOptions, context: CommandContext): Promise<nu
 }
 
 /** With `-o json` the result is what the drill reports, with its schema. */
-function contained<Drill extends 'majority' | 'service'>(
+function contained<Drill extends 'majority' | 'pair' | 'service'>(
   drill: Drill,
   describe: (report: ContainedDrills[Drill]['report']) => readonly string[],
 ) {

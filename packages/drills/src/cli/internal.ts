@@ -99,6 +99,18 @@ function addDrillRoles(internal: Command, act: Act): void {
 
 function addServiceRoles(internal: Command, act: Act): void {
   internal
+    .command('bucket')
+    .exitOverride()
+    .requiredOption('--host <address>')
+    .action(
+      act(
+        asChild(async (init: { readonly host: string }, { signal }) => {
+          const { runBucket } = await import('../internal/bucket.ts')
+          return await runBucket(init, signal)
+        }),
+      ),
+    )
+  internal
     .command('web-service')
     .exitOverride()
     .requiredOption('--name <name>')

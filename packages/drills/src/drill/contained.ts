@@ -9,6 +9,8 @@ import type { FailoverReport } from './failover-report.ts'
 import type { FailoverDeps } from './failover.ts'
 import type { MajorityReport } from './majority-report.ts'
 import type { MajorityInit } from './majority.ts'
+import type { PairDrillInit } from './pair-options.ts'
+import type { PairReport } from './pair-report.ts'
 import type { ServiceReport } from './service-report.ts'
 import type { ServiceDrillInit } from './service.ts'
 import { VM_IMAGES } from './vm-images.ts'
@@ -17,6 +19,7 @@ import { VM_IMAGES } from './vm-images.ts'
 export interface ContainedDrills {
   readonly failover: { readonly init: FailoverInit; readonly report: FailoverReport }
   readonly majority: { readonly init: MajorityInit; readonly report: MajorityReport }
+  readonly pair: { readonly init: PairDrillInit; readonly report: PairReport }
   readonly service: { readonly init: ServiceDrillInit; readonly report: ServiceReport }
 }
 

@@ -51,6 +51,10 @@ export class DrillNode implements AsyncDisposable {
     return join(this.#dataFolder, 'mycelium.sock')
   }
 
+  get address(): string {
+    return this.#init.place.address
+  }
+
   async found(network: string): Promise<void> {
     this.#take(await this.#run(['init', '--name', network, '-o', 'json']))
   }
@@ -96,6 +100,12 @@ export class DrillNode implements AsyncDisposable {
     this.#daemon = undefined
   }
 
+  /** In good order. */
+  async stopDaemon(): Promise<void> {
+    await this.#daemon?.stop()
+    this.#daemon = undefined
+  }
+
   /** Stops the daemon where it stands, or lets it go on: it knows nothing of the time between. */
   freeze(isFrozen: boolean): void {
     this.#daemon?.freeze(isFrozen)
@@ -127,6 +137,11 @@ export class DrillNode implements AsyncDisposable {
   /** Keeps what it sends from all others, or lets it out again. */
   async setHeard(isHeard: boolean): Promise<void> {
     await this.#init.place.setHeard?.(isHeard)
+  }
+
+  /** Keeps what it sends from one other, or lets it through again. */
+  async setReaching({ address }: DrillNode, isReaching: boolean): Promise<void> {
+    await this.#init.place.setReaching?.(address, isReaching)
   }
 
   /** Removes its part of the shared state, as if its disk had been replaced. */

@@ -1,13 +1,11 @@
-import { createWriteStream } from 'node:fs'
-import { finished } from 'node:stream/promises'
-import { ExistsError } from '@mycelium/component'
 import type { CommandContext } from '@mycelium/component/cli'
 import { createDemoFolder, sweepDemoFolders } from '../demo/folder.ts'
 import { DrillNode } from './drill-node.ts'
 import { Formation } from './formation.ts'
+import { type History, openHistory } from './history.ts'
 import type { PrimaryDrillInit } from './options.ts'
 import type { PrimaryReport } from './report.ts'
-import { type ClientCall, StateClients } from './state-clients.ts'
+import { StateClients } from './state-clients.ts'
 import { BrokenPromiseError, until } from './until.ts'
 import { createWire, type Wire } from './wire.ts'
 
@@ -28,48 +26,29 @@ export async function drillPrimary(
   await using folder = await createDemoFolder()
   await using wire = await createWire(init.nodes, signal)
   progress(`${init.nodes} nodes, ${wire.description}`)
-  const history = init.history === undefined ? undefined : await openHistory(init.history)
-  await using drill = new PrimaryDrill(context, init, {
-    folder: folder.path,
-    wire,
-    seen: (call) => void history?.write(`${JSON.stringify(call)}\n`),
-  })
-  const report = await drill.run()
-  history?.end()
-  if (history) await finished(history)
-  return report
-}
-
-async function openHistory(path: string) {
-  const stream = createWriteStream(path, { flags: 'wx', mode: 0o600 })
-  await new Promise<void>((resolve, reject) => {
-    stream.once('open', () => resolve())
-    stream.once('error', (cause: NodeJS.ErrnoException) => {
-      reject(cause.code === 'EEXIST' ? new ExistsError(path, { cause }) : cause)
-    })
-  })
-  return stream
+  await using history = await openHistory(init.history)
+  await using drill = new PrimaryDrill(context, init, { folder: folder.path, wire, history })
+  return await drill.run()
 }
 
 class PrimaryDrill implements AsyncDisposable {
   readonly #context: Pick<CommandContext, 'signal' | 'progress'>
   readonly #init: PrimaryDrillInit
   readonly #nodes: readonly DrillNode[]
-  readonly #seen: (call: ClientCall) => void
+  readonly #history: History
   readonly #canCut: boolean
   readonly #formation: Formation
-  #counts = { writes: 0, reads: 0, unknown: 0 }
   #lost = 0
   readonly #faults: { what: string; writeAgainMs: number }[] = []
 
   constructor(
     context: Pick<CommandContext, 'signal' | 'progress'>,
     init: PrimaryDrillInit,
-    { folder, wire, seen }: { folder: string; wire: Wire; seen: (call: ClientCall) => void },
+    { folder, wire, history }: { folder: string; wire: Wire; history: History },
   ) {
     this.#context = context
     this.#init = init
-    this.#seen = seen
+    this.#history = history
     this.#canCut = wire.places.every(({ setConnected }) => setConnected !== undefined)
     this.#nodes = wire.places.map((place, at) => {
       return new DrillNode({ name: `node-${at + 1}`, place, folder, signal: context.signal })
@@ -81,7 +60,7 @@ class PrimaryDrill implements AsyncDisposable {
     const skipped = this.#canCut ? {} : { skipped: 'cutting off a node needs network namespaces' }
     const report = (): Omit<PrimaryReport, 'ok'> => ({
       nodes: this.#init.nodes,
-      ...this.#counts,
+      ...this.#history.counts,
       lost: this.#lost,
       faults: this.#faults,
       ...skipped,
@@ -107,7 +86,7 @@ class PrimaryDrill implements AsyncDisposable {
     await using clients = new StateClients({
       sockets: this.#nodes.map((node) => node.socket),
       signal: this.#context.signal,
-      seen: (call) => this.#count(call),
+      seen: (call) => this.#history.add(call),
     })
     await clients.nextWrite()
     await this.#fault('leader killed', clients, async (leader) => {
@@ -130,13 +109,6 @@ class PrimaryDrill implements AsyncDisposable {
       return () => follower?.up()
     })
     return clients.acknowledged
-  }
-
-  #count(call: ClientCall): void {
-    this.#seen(call)
-    if (call.output === undefined) this.#counts.unknown++
-    else if (call.kind === 'get') this.#counts.reads++
-    else this.#counts.writes++
   }
 
   /** Breaks something of the leader; when writes go on, mends it, and waits until all vote. */

@@ -50,10 +50,10 @@ export interface PrimaryReport {
 }
 
 export function renderPrimaryReport(report: PrimaryReport): readonly string[] {
-  const { ok, nodes, writes, reads, unknown, lost, faults, skipped, problem } = report
+  const { ok, nodes, lost, faults, skipped, problem } = report
   return [
     `nodes      ${nodes}`,
-    `calls      ${writes} writes, ${reads} reads, ${unknown} of unknown outcome`,
+    `calls      ${describeCalls(report)}`,
     ...faults.map(
       ({ what, writeAgainMs }) => `fault      ${what}: writes after ${writeAgainMs} ms`,
     ),
@@ -61,6 +61,10 @@ export function renderPrimaryReport(report: PrimaryReport): readonly string[] {
     `lost       ${lost}`,
     ok ? 'ok' : `FAILED     ${problem ?? ''}`,
   ]
+}
+
+export function describeCalls(calls: Pick<PrimaryReport, 'writes' | 'reads' | 'unknown'>): string {
+  return `${calls.writes} writes, ${calls.reads} reads, ${calls.unknown} of unknown outcome`
 }
 
 export function medianOf(values: readonly number[]): number | null {

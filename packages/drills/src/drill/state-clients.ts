@@ -32,6 +32,10 @@ export interface StateClientsInit {
   readonly sockets: readonly string[]
   readonly signal: AbortSignal
   readonly seen: (call: ClientCall) => void
+  /** Of all keys. @default none */
+  readonly prefix?: string
+  /** Each number of a client gets a key, so that no later write hides a lost one. */
+  readonly keepsAll?: boolean
 }
 
 /** Clients that read and write without a pause, each through its own daemon. */
@@ -50,6 +54,11 @@ export class StateClients implements AsyncDisposable {
     this.#running = Promise.all(init.sockets.map((_, at) => this.#run(at)))
   }
 
+  /** In its calls. @param at - of its socket */
+  nameOf(at: number): string {
+    return `client-${at + 1}`
+  }
+
   /** Resolves to the milliseconds until a write is acknowledged that is sent from now on. */
   nextWrite(): Promise<number> {
     const from = performance.now()
@@ -62,12 +71,13 @@ export class StateClients implements AsyncDisposable {
   }
 
   async #run(at: number): Promise<void> {
-    const client = `client-${at + 1}`
+    const { prefix = '', keepsAll = false } = this.#init
+    const client = this.nameOf(at)
     const last = new Map<string, string>()
     for (let number = 1; !this.#ended.signal.aborted; number++) {
-      const own = `own-${at + 1}`
+      const own = `${prefix}own-${at + 1}${keepsAll ? `/${number}` : ''}`
       if (await this.#put(at, client, own, `${number}`)) this.acknowledged[at] = number
-      const key = `shared-${randomInt(SHARED_KEYS)}`
+      const key = `${prefix}shared-${randomInt(SHARED_KEYS)}`
       const found = await this.#get(at, client, key)
       if (found !== undefined) last.set(key, found)
       const value = `${client}:${number}`

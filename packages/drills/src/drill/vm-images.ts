@@ -7,5 +7,6 @@ import type { MadeImage } from '@mycelium/vms'
 export const VM_IMAGES = {
   failover: 'redis',
   majority: 'postgres',
+  pair: undefined,
   service: undefined,
 } as const satisfies Readonly<Record<string, MadeImage | undefined>>

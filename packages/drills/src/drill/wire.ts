@@ -10,12 +10,16 @@ import type { DelayedLine } from './delayed-switch.ts'
 export interface Place {
   /** A program, with its arguments, that runs a command there. */
   readonly prefix: readonly string[]
+  /** IPv4. */
+  readonly address: string
   /** Multiaddr to listen on. */
   readonly listen: string
   /** Cuts it off from all others, silently, or connects it again. Absent: that is not possible. */
   setConnected?(isConnected: boolean): Promise<void>
   /** Whether what it sends gets out; it hears the others all the same. Absent: not possible. */
   setHeard?(isHeard: boolean): Promise<void>
+  /** Whether what it sends to this address gets out. Absent: not possible. */
+  setReaching?(address: string, isReaching: boolean): Promise<void>
   /** Its address in a second network, beside the first. Absent: not possible. */
   readonly other?: {
     readonly listen: string
@@ -86,6 +90,7 @@ function loopback(count: number, why: string): Wire {
     description: `on loopback addresses (${why})`,
     places: Array.from({ length: count }, (_, index) => ({
       prefix: [],
+      address: `127.0.0.${index + 2}`,
       listen: `/ip4/127.0.0.${index + 2}/tcp/0`,
     })),
     [Symbol.asyncDispose]: () => Promise.resolve(),
@@ -153,7 +158,7 @@ async function createNamespaces(
   const places: Place[] = []
   for (let index = 0; index < count; index++) {
     const namespace = made.use(await Namespace.create(signal))
-    const [address, other] = NETWORKS.map((network) => `${network}.${index + 1}`)
+    const [address = '', other] = NETWORKS.map((network) => `${network}.${index + 1}`)
     await hub.plug(index, namespace)
     await namespace.ip(
       [
@@ -174,9 +179,12 @@ async function createNamespaces(
     }
     places.push({
       prefix: namespace.prefix,
+      address,
       listen: `/ip4/${address}/tcp/${PORT}`,
       setConnected: (isConnected) => hub.setConnected(index, isConnected),
       setHeard: (isHeard) => setHeard(NETWORKS[0], isHeard),
+      setReaching: (to, isReaching) =>
+        namespace.ip([`route ${isReaching ? 'delete' : 'add'} blackhole ${to}`], signal),
       other: {
         listen: `/ip4/${other}/tcp/${PORT}`,
         setHeard: (isHeard) => setHeard(NETWORKS[1], isHeard),

@@ -3,6 +3,7 @@ import { createBoottimeClock } from '@mycelium/ram'
 import type { ContainedCommand, ContainedEvent } from '../drill/contained.ts'
 import { drillFailover, type FailoverDeps } from '../drill/failover.ts'
 import { drillMajority } from '../drill/majority.ts'
+import { drillPair } from '../drill/pair.ts'
 import { drillService } from '../drill/service.ts'
 import { tellParent, untilParentGone } from './parent.ts'
 
@@ -39,6 +40,8 @@ async function run(
       return await drillFailover(command.init, deps)
     case 'majority':
       return await drillMajority(command.init, deps)
+    case 'pair':
+      return await drillPair(command.init, deps)
     case 'service':
       return await drillService(command.init, deps)
   }

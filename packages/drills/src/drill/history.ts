@@ -1,0 +1,39 @@
+import { createWriteStream } from 'node:fs'
+import { finished } from 'node:stream/promises'
+import { ExistsError } from '@mycelium/component'
+import type { ClientCall } from './state-clients.ts'
+
+/** What the clients of a drill saw. Disposing waits until all is in its file. */
+export interface History extends AsyncDisposable {
+  readonly counts: { readonly writes: number; readonly reads: number; readonly unknown: number }
+  add(call: ClientCall): void
+}
+
+/** @param path - for lines of JSON; it must not exist. `undefined`: calls are only counted */
+export async function openHistory(path: string | undefined): Promise<History> {
+  const file = path === undefined ? undefined : await createFile(path)
+  const counts = { writes: 0, reads: 0, unknown: 0 }
+  return {
+    counts,
+    add: (call) => {
+      file?.write(`${JSON.stringify(call)}\n`)
+      if (call.output === undefined) counts.unknown++
+      else if (call.kind === 'get') counts.reads++
+      else counts.writes++
+    },
+    [Symbol.asyncDispose]: async () => {
+      if (file) await finished(file.end())
+    },
+  }
+}
+
+async function createFile(path: string) {
+  const stream = createWriteStream(path, { flags: 'wx', mode: 0o600 })
+  await new Promise<void>((resolve, reject) => {
+    stream.once('open', () => resolve())
+    stream.once('error', (cause: NodeJS.ErrnoException) => {
+      reject(cause.code === 'EEXIST' ? new ExistsError(path, { cause }) : cause)
+    })
+  })
+  return stream
+}

@@ -1,0 +1,53 @@
+import { PAIR_FAULTS, type PairFault, type PairTrial, WEATHERS } from './pair-options.ts'
+import { describeCalls, medianOf, type PrimaryReport } from './report.ts'
+
+export interface PairOutcome extends PairTrial {
+  /** Until a write was acknowledged again; null: none was, and `status` said why. */
+  readonly writeAgainMs: number | null
+  /** What `status` said then, at the machine that was left. */
+  readonly status: string
+}
+
+/** Until the next write, after the deaths that `status` had allowed. */
+interface DeathFigures {
+  readonly count: number
+  readonly medianMs: number | null
+  readonly worstMs: number | null
+}
+
+/** What a drill of two machines and a place found. `lost` counts acknowledged keys. */
+export interface PairReport extends Omit<PrimaryReport, 'nodes' | 'faults' | 'skipped'> {
+  readonly faults: readonly PairOutcome[]
+  readonly leader: DeathFigures
+  readonly follower: DeathFigures
+}
+
+/** The machine is gone without a word. */
+const DEATHS: readonly PairFault[] = ['kill', 'freeze', 'unplug', 'turns']
+
+export function figuresOf(faults: readonly PairOutcome[], of: PairTrial['role']): DeathFigures {
+  const times = faults
+    .filter(({ kind, role }) => role === of && DEATHS.includes(kind))
+    .flatMap(({ writeAgainMs }) => writeAgainMs ?? [])
+  const count = times.length
+  return { count, medianMs: medianOf(times), worstMs: count === 0 ? null : Math.max(...times) }
+}
+
+export function describeTrial({ kind, role, place }: PairTrial): string {
+  return `${role} ${PAIR_FAULTS[kind]}, place ${WEATHERS[place]}`
+}
+
+export function describePair(report: PairReport): readonly string[] {
+  const { ok, faults, leader, follower, lost, problem = '' } = report
+  const waited = faults.filter(({ writeAgainMs }) => writeAgainMs === null).length
+  const words = ({ count, medianMs, worstMs }: DeathFigures): string =>
+    count === 0 ? '-' : `${count} deaths, writes after ${medianMs} ms (median), ${worstMs} at worst`
+  return [
+    `faults     ${faults.length}; in ${waited} nothing was acknowledged, and status said why`,
+    `calls      ${describeCalls(report)}${ok ? '; linearizable' : ''}`,
+    `leader     ${words(leader)}`,
+    `follower   ${words(follower)}`,
+    `lost       ${lost}`,
+    ok ? 'ok' : `FAILED     ${problem}`,
+  ]
+}

@@ -1,0 +1,184 @@
+/** One fault of one of two machines, held against what `status` said before. */
+import { setTimeout } from 'node:timers/promises'
+import type { FullStatus } from '../node-client.ts'
+import type { DrillNode } from './drill-node.ts'
+import type { BucketWeather } from './faulty-bucket.ts'
+import type { Formation } from './formation.ts'
+import type { PairTrial, Weather } from './pair-options.ts'
+import type { PairOutcome } from './pair-report.ts'
+import { BrokenPromiseError } from './until.ts'
+
+/** The aim is 3 s, and is printed; only a fault takes this long. */
+const WRITE_MS_MAX = 10_000
+/** A machine that must not go on would have by then. */
+const WATCH_MS = 3_500
+/** A busy machine may be taken for dead just when the place begins to fail. */
+const SETUPS_MAX = 10
+
+const LIMITS: Partial<Record<Weather, string>> = {
+  away: 'place-away',
+  full: 'place-full',
+  empty: 'place-empty',
+}
+
+export interface TrialDeps {
+  readonly formation: Formation
+  readonly signal: AbortSignal
+  setWeather(weather: BucketWeather): void
+  /** When the first write was acknowledged that was sent to this node after `from`. */
+  wroteAt(node: DrillNode, from: number): number | undefined
+}
+
+interface Cast {
+  readonly victim: DrillNode
+  readonly other: DrillNode
+  /** When `status` was asked, since 1970. */
+  readonly askedAt: number
+}
+
+type Said = FullStatus['primary'] | undefined
+
+async function ask(node: DrillNode): Promise<Said> {
+  return (await node.look())?.primary
+}
+
+/** Until both say that either may die. */
+export async function waitWhole(formation: Formation): Promise<void> {
+  await formation.wait(async () => {
+    const all = await Promise.all(formation.nodes.map(ask))
+    const isWhole = all.every((said) => said?.pair?.mayDie.length === 2)
+    return isWhole ? undefined : all.map((said) => said?.message ?? 'no answer').join('; ')
+  }, 'bearing a loss')
+}
+
+/** Begins and ends with a whole pair. Rejects with {@link BrokenPromiseError}. */
+export async function runTrial(deps: TrialDeps, trial: PairTrial): Promise<PairOutcome> {
+  const { mayDie, ...cast } = await setUp(deps, trial)
+  const mend = await strike(cast, trial)
+  const from = performance.now()
+  const writeAgainMs = mayDie ? await nextWrite(deps, cast, trial) : null
+  if (writeAgainMs === null) await expectSilence(deps, deps.formation.nodes, from)
+  else if (trial.kind === 'cut' || trial.kind === 'unplug') {
+    const loser = deps.wroteAt(cast.other, from) === undefined ? cast.other : cast.victim
+    await expectSilence(deps, [loser], from)
+  }
+  const said = await ask(cast.other)
+  if (said?.pair?.limit === undefined || said.pair.mayDie.length > 0) {
+    throw new BrokenPromiseError(`${cast.other.name} is alone and says: ${said?.message}`)
+  }
+  // A place that is only slow or late stays so while the vote is given back.
+  if (trial.place in LIMITS) deps.setWeather({ weather: 'well' })
+  await (trial.kind === 'turns' && writeAgainMs !== null ? takeTurns(deps, cast) : mend())
+  await waitWhole(deps.formation)
+  return { ...trial, writeAgainMs, status: said.message }
+}
+
+/** Sets the weather, which both must notice. */
+async function setUp(
+  deps: TrialDeps,
+  { role, place }: PairTrial,
+): Promise<Cast & { readonly mayDie: boolean }> {
+  const { formation } = deps
+  const mayDie = place !== 'away' && place !== 'full'
+  for (let tries = 1; ; tries++) {
+    const leader = await formation.leader()
+    const follower = formation.nodes.find((node) => node !== leader) ?? leader
+    const [victim, other] = role === 'leader' ? [leader, follower] : [follower, leader]
+    deps.setWeather({ weather: place, at: victim.address })
+    // Each looks when it is asked, and tells the other.
+    await Promise.all([ask(victim), ask(other)])
+    const askedAt = Date.now()
+    const all = await Promise.all([ask(victim), ask(other)])
+    const isTrue = (said: Said): boolean =>
+      said?.pair?.limit?.why === LIMITS[place] &&
+      said?.pair?.mayDie.includes(victim.id) === mayDie &&
+      said.pair.mayDie.includes(other.id) !== place in LIMITS
+    if (all.every(isTrue)) return { victim, other, askedAt, mayDie }
+    if (tries === SETUPS_MAX) {
+      throw new BrokenPromiseError(`status says: ${all.map((said) => said?.message).join('; ')}`)
+    }
+    deps.setWeather({ weather: 'well' })
+    await waitWhole(formation)
+  }
+}
+
+/** Resolves to what mends it. */
+async function strike({ victim, other }: Cast, { kind }: PairTrial): Promise<() => unknown> {
+  switch (kind) {
+    case 'kill':
+    case 'turns':
+      await victim.failMachine()
+      return () => victim.up()
+    case 'restart':
+      await victim.stopDaemon()
+      return () => victim.up()
+    case 'freeze':
+      victim.freezeMachine(true)
+      return () => victim.freezeMachine(false)
+    case 'unplug':
+      await victim.setConnected(false)
+      return () => victim.setConnected(true)
+    case 'cut': {
+      const link = (isUp: boolean): Promise<unknown> =>
+        Promise.all([victim.setReaching(other, isUp), other.setReaching(victim, isUp)])
+      await link(false)
+      return () => link(true)
+    }
+  }
+}
+
+/** In milliseconds from now. Null: the victim took the vote after `status` was asked. */
+async function nextWrite(deps: TrialDeps, cast: Cast, { kind }: PairTrial): Promise<number | null> {
+  const from = performance.now()
+  const { askedAt } = cast
+  const first = (): number | undefined =>
+    deps.wroteAt(cast.other, from) ?? deps.wroteAt(cast.victim, from)
+  const look = (): Promise<string | undefined> =>
+    Promise.resolve(first() === undefined ? 'status had said that it may happen' : undefined)
+  try {
+    await deps.formation.wait(look, 'the next write', WRITE_MS_MAX)
+  } catch (error) {
+    const { why, since = 0 } = (await ask(cast.other))?.pair?.limit ?? {}
+    if (why === 'waiting' && since >= askedAt && kind !== 'cut') return null
+    throw error
+  }
+  return Math.round((first() ?? from) - from)
+}
+
+async function expectSilence(
+  deps: TrialDeps,
+  nodes: readonly DrillNode[],
+  from: number,
+): Promise<void> {
+  await setTimeout(Math.max(0, from + WATCH_MS - performance.now()), undefined, {
+    signal: deps.signal,
+  })
+  const writer = nodes.find((node) => deps.wroteAt(node, from) !== undefined)
+  if (writer) throw new BrokenPromiseError(`${writer.name} acknowledges writes, and must not`)
+}
+
+/** The one that wrote alone goes on after a restart. The one that was away must wait for it. */
+async function takeTurns(deps: TrialDeps, { victim, other }: Cast): Promise<void> {
+  const { formation } = deps
+  await other.failMachine()
+  other.up()
+  await waitWrite(deps, other)
+  await other.failMachine()
+  victim.up()
+  const from = performance.now()
+  await formation.wait(async () => {
+    const said = await ask(victim)
+    const isClear = said?.pair?.limit?.why === 'waiting' || deps.wroteAt(victim, from) !== undefined
+    return isClear ? undefined : (said?.message ?? 'no answer')
+  }, 'saying for whom it waits')
+  await expectSilence(deps, [victim], performance.now())
+  other.up()
+}
+
+/** Until a write is acknowledged that is sent to this node from now on. */
+export async function waitWrite(deps: TrialDeps, node: DrillNode): Promise<void> {
+  const from = performance.now()
+  const look = (): Promise<string | undefined> =>
+    Promise.resolve(deps.wroteAt(node, from) === undefined ? 'none is acknowledged' : undefined)
+  await deps.formation.wait(look, `a write at ${node.name}`)
+}
