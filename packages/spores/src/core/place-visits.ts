@@ -34,6 +34,11 @@ export class PlaceVisits {
     return this.#current === undefined && !this.#isProbeAsked
   }
 
+  /** The last visit did not go well, or none has ended yet. */
+  get hasFailed(): boolean {
+    return this.#trouble !== undefined
+  }
+
   trouble(now: MonotonicMs): Trouble | undefined {
     const isSilent = this.#current !== undefined && now - this.#current.at >= PLACE_SILENT_MS
     return this.#trouble ?? (isSilent ? { why: 'place-away' } : undefined)
@@ -79,8 +84,9 @@ export class PlaceVisits {
     if (this.#trouble === undefined) this.#troubleAt = now
     if (visit.type !== 'look') this.#writtenAt = now
     this.#current = undefined
+    // Once more at once: only a visit of a place that works tells how fast it is.
+    this.#endedAt = this.hasFailed && trouble === undefined ? -Infinity : now
     this.#trouble = trouble
-    this.#endedAt = now
     this.#pauseMs = Math.min(Math.max(2 * this.#pauseMs, PLACE_PAUSE_MS_MIN), PLACE_PAUSE_MS_MAX)
   }
 }

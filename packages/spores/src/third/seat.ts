@@ -45,7 +45,8 @@ export class Seat {
   readonly #ended = new AbortController()
   #newest: StoredRecord | undefined
   #isSettled = false
-  #isWarm = false
+  /** Calls from before may have waited for a process, a connection, or the end of an outage. */
+  #troubledAt = Infinity
 
   constructor(deps: SeatDeps, pairing: Pairing, init: { readonly electionMs: number }) {
     const { clock, random, marks } = deps
@@ -55,8 +56,7 @@ export class Seat {
     this.absence = new Absence(init, clock.now())
     this.visits = new PlaceVisits(clock.now())
     const answered = (call: PlaceCall): void => {
-      // The first calls also pay for a process or a connection.
-      if (this.#isWarm) this.#slowest.answered(call, clock.now())
+      if (call.askedAt >= this.#troubledAt) this.#slowest.answered(call, clock.now())
     }
     this.#folder = new RecordFolder({ ...deps, signal: this.#ended.signal, answered }, pairing)
     this.told(marks.get(pairing.third))
@@ -95,6 +95,8 @@ export class Seat {
     this.#slowest.tick(now)
     this.absence.tick(leader === self ? { match, durable: durable.index } : undefined, now)
     const { isAlone } = this.absence
+    // Who hears nobody may be cut off itself.
+    if (isAlone || this.visits.hasFailed) this.#troubledAt = now
     if (voters.includes(third) || votersOutgoing.includes(third)) {
       const isPlaceWell = this.visits.trouble(now) === undefined
       const log = { durable, match, matchTerm: storage.term(match) }
@@ -144,7 +146,6 @@ export class Seat {
     if (isReplaced) this.vote.replaced()
     if (newest !== undefined) this.#learn(newest)
     this.visits.ended(visit, trouble, clock.now())
-    this.#isWarm = true
     if (trouble?.why !== before) {
       const fields = { third: this.pairing.third, ...trouble }
       if (trouble === undefined) logger.log('info', 'the place of the third voter works', fields)
@@ -157,7 +158,6 @@ export class Seat {
     const [known, { wanted }] = [this.#newest, this.vote]
     if (known !== undefined && wanted !== undefined) return await this.#folder.append(known, wanted)
     const found = await this.#folder.look(known)
-    this.#isWarm = true
     const isHeld = known !== undefined && known === this.#newest && this.vote.isHolding
     if (isHeld && found.trouble?.why === 'place-lost' && !found.isReplaced) {
       return await this.#folder.mend(known)

@@ -38,6 +38,13 @@ describe('two machines get a third voter', () => {
     expect(nas.sent).toEqual({ ...before, read: before.read + 6 })
   })
 
+  it('and know at once how slow its place is', async () => {
+    const garden = planted()
+    garden.places[0].answerMs = 500
+    for (const machine of garden.machines) machine.start()
+    expect((await garden.whole()).leader.standing?.leaseTtlMs).toBe(5_000)
+  })
+
   it('only when both can speak for one', async () => {
     const garden = planted()
     const [founder, other] = garden.machines
@@ -192,6 +199,17 @@ describe('when the place fails', () => {
     expect(leader.standing?.limit?.why).toBe('place-away')
     nas.answerMs = 20
     await garden.whole()
+  })
+
+  it('it is not called slow by a machine that was cut off from everything', async () => {
+    const { garden, nas, leader } = await whole()
+    garden.world.network.partition([])
+    nas.answerMs = 8_000
+    await garden.run(4_000)
+    garden.world.network.heal()
+    nas.answerMs = 20
+    await garden.whole()
+    expect(leader.standing?.leaseTtlMs).toBeUndefined()
   })
 
   it('the next gets a third voter after ten minutes', async () => {
