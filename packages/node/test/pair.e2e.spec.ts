@@ -3,7 +3,7 @@ import { once } from 'node:events'
 import { text } from 'node:stream/consumers'
 import { fileURLToPath } from 'node:url'
 import { type PairReport, whyNotContained } from '@mycelium/drills/testing'
-import { describe, it } from 'vitest'
+import { describe, it, vi } from 'vitest'
 import { BUNDLE, NO_CACHE } from './bundle.ts'
 
 const DRILL_MS_MAX = 400_000
@@ -13,11 +13,19 @@ const WITH_BUG = [
   fileURLToPath(new URL('../src/bin.ts', import.meta.url)),
 ]
 
+/** Types are stripped once. What runs of changed sources is no coverage. */
+const OF_SOURCES = {
+  NODE_COMPILE_CACHE: fileURLToPath(
+    new URL('../../../node_modules/.cache/sources', import.meta.url),
+  ),
+  NODE_V8_COVERAGE: '',
+}
+
 async function drill(args: readonly string[], signal: AbortSignal, bug?: string) {
   const line = ['drill', 'state', '--two', '-o', 'json', '--slack', '3', ...args]
   const child = spawn(process.execPath, [...(bug === undefined ? [BUNDLE] : WITH_BUG), ...line], {
     stdio: ['ignore', 'pipe', 'pipe'],
-    env: { ...process.env, ...NO_CACHE, KNOWN_BUG: bug },
+    env: { ...process.env, ...NO_CACHE, ...(bug && { ...OF_SOURCES, KNOWN_BUG: bug }) },
     signal,
   })
   const [stdout, stderr] = await Promise.all([
@@ -32,7 +40,9 @@ async function drill(args: readonly string[], signal: AbortSignal, bug?: string)
 const why = whyNotContained()
 const name = `two daemons and a place${why && ` (not tried: ${why})`}`
 
-// Most of the time each of them waits.
+// Most of the time a drill waits. More than two would starve each other's start.
+vi.setConfig({ maxConcurrency: 2 })
+
 describe.skipIf(why !== '')(name, { timeout: DRILL_MS_MAX, concurrent: true }, () => {
   it('go on where status says so, and lose nothing', async ({ expect, signal }) => {
     const report = await drill(['--faults', '6'], signal)
@@ -45,12 +55,12 @@ describe.skipIf(why !== '')(name, { timeout: DRILL_MS_MAX, concurrent: true }, (
   })
 
   it.for([
-    ['a vote that another holds is taken after a time', 'cut', 'well'],
-    ['the vote is taken in the folder on which the NAS is not mounted', 'cut', 'empty'],
-    ['old records of the vote are deleted', 'turns', 'well'],
-  ] as const)('fail the drill if %s', async ([bug, kind, place], { expect, signal }) => {
-    const report = await drill(['--faults', '4', '--kinds', kind, '--place', place], signal, bug)
-    expect(report.problem).toMatch(/acknowledges writes, and must not|has lost records/)
+    ['a vote that another holds is taken after a time', 'well'],
+    ['the vote is taken in the folder on which the NAS is not mounted', 'empty'],
+    ['the bucket replaces records', 'well'],
+  ] as const)('fail the drill if %s', async ([bug, place], { expect, signal }) => {
+    const report = await drill(['--faults', '4', '--kinds', 'cut', '--place', place], signal, bug)
+    expect(report.problem).toMatch(/acknowledges writes, and must not/)
     expect(report.exitCode).toBe(1)
   })
 })

@@ -11,7 +11,7 @@ import { BrokenPromiseError } from './until.ts'
 /** The aim is 3 s, and is printed; only a fault takes this long. */
 const WRITE_MS_MAX = 10_000
 /** A machine that must not go on would have by then. */
-const WATCH_MS = 3_500
+const WATCH_MS = 3_000
 /** A busy machine may be taken for dead just when the place begins to fail. */
 const SETUPS_MAX = 10
 
@@ -150,7 +150,7 @@ async function expectSilence(
   nodes: readonly DrillNode[],
   from: number,
 ): Promise<void> {
-  await setTimeout(Math.max(0, from + WATCH_MS - performance.now()), undefined, {
+  await setTimeout(WATCH_MS, undefined, {
     signal: deps.signal,
   })
   const writer = nodes.find((node) => deps.wroteAt(node, from) !== undefined)
@@ -171,7 +171,7 @@ async function takeTurns(deps: TrialDeps, { victim, other }: Cast): Promise<void
     const isClear = said?.pair?.limit?.why === 'waiting' || deps.wroteAt(victim, from) !== undefined
     return isClear ? undefined : (said?.message ?? 'no answer')
   }, 'saying for whom it waits')
-  await expectSilence(deps, [victim], performance.now())
+  await expectSilence(deps, [victim], from)
   other.up()
 }
 

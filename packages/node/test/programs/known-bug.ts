@@ -2,7 +2,15 @@
 import { registerHooks } from 'node:module'
 import { PAIR_BUGS } from '../../../spores/sim/pair/known-bugs.ts'
 
-const bug = PAIR_BUGS.find(({ name }) => name === process.env['KNOWN_BUG'])
+/** It passes the race of `place add`. */
+const REPLACING_BUCKET = {
+  name: 'the bucket replaces records',
+  file: 'drills/src/drill/faulty-bucket.ts',
+  right: 'isCreation && found',
+  wrong: "isCreation && found && !path.includes('/third-')",
+}
+
+const bug = [...PAIR_BUGS, REPLACING_BUCKET].find(({ name }) => name === process.env['KNOWN_BUG'])
 if (bug === undefined) throw new RangeError('KNOWN_BUG must name a known bug')
 
 registerHooks({
