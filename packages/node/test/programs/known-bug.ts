@@ -1,16 +1,29 @@
-/** For `--import`: the known bug of the third voter that `KNOWN_BUG` names is in what is loaded. */
+/** For `--import`: the bug of the third voter that `KNOWN_BUG` names is in what is loaded. */
 import { registerHooks } from 'node:module'
-import { PAIR_BUGS } from '../../../spores/sim/pair/known-bugs.ts'
 
-/** It passes the race of `place add`. */
-const REPLACING_BUCKET = {
-  name: 'the bucket replaces records',
-  file: 'drills/src/drill/faulty-bucket.ts',
-  right: 'isCreation && found',
-  wrong: "isCreation && found && !path.includes('/third-')",
-}
+const BUGS = [
+  {
+    name: 'a vote that another holds is taken after a time',
+    file: 'spores/src/core/lent-vote.ts',
+    right: 'holder === undefined && sight.isAlone',
+    wrong: 'sight.isAlone',
+  },
+  {
+    name: 'the vote is taken in the folder on which the NAS is not mounted',
+    file: 'spores/src/third/record-folder.ts',
+    right: 'record, [first, known])',
+    wrong: 'record, [])',
+  },
+  {
+    name: 'the bucket replaces records',
+    file: 'drills/src/drill/faulty-bucket.ts',
+    right: 'isCreation && found',
+    // It passes the race of `place add`.
+    wrong: "isCreation && found && !path.includes('/third-')",
+  },
+]
 
-const bug = [...PAIR_BUGS, REPLACING_BUCKET].find(({ name }) => name === process.env['KNOWN_BUG'])
+const bug = BUGS.find(({ name }) => name === process.env['KNOWN_BUG'])
 if (bug === undefined) throw new RangeError('KNOWN_BUG must name a known bug')
 
 registerHooks({
@@ -18,6 +31,7 @@ registerHooks({
     const loaded = next(url, context)
     if (!url.endsWith(bug.file)) return loaded
     const source = Buffer.from(loaded.source as Uint8Array).toString()
+    if (!source.includes(bug.right)) throw new Error(`${bug.file} has no ${bug.right}`)
     return { ...loaded, source: source.replace(bug.right, bug.wrong) }
   },
 })
