@@ -108,6 +108,18 @@ describe.skipIf(why !== '')(name, { timeout: TIMEOUT_MS }, () => {
     expect({ code, files }).toEqual({ code: 0, files: [] })
   })
 
+  it('--two: outlives the leader of two machines, be that its host or its backup', async () => {
+    const args = ['drill', 'failover', '--two', '--seconds', '1', '--kills', '2']
+    const { code, report, progress, files } = await mycelium<FailoverReport>(args)
+    expect(report, progress).toMatchObject({
+      failures: [],
+      missing: 0,
+      connectionSurvived: true,
+      kills: [true, false].map((ranVm) => ({ how: 'machine', ranVm })),
+    })
+    expect({ code, files }).toEqual({ code: 0, files: [] })
+  })
+
   it('--running: in a network that is there, also without root, and deletes its VMs', async () => {
     const folder = mkdtempSync(join(tmpdir(), 'running-e2e-'))
     chmodSync(folder, 0o711)

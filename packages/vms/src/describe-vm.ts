@@ -16,7 +16,11 @@ const KEEPERS_MIN = 3
  * @param candidates - nodes that host VMs
  */
 export function describeVm(
-  { keeperCount, gateway }: Pick<VmsPart, 'keeperCount' | 'gateway'>,
+  {
+    keeperCount,
+    gateway,
+    pair,
+  }: Pick<VmsPart, 'keeperCount' | 'gateway'> & Partial<Pick<VmsPart, 'pair'>>,
   definition: VmDefinition,
   now: VmView,
   candidates: readonly HostCandidate[],
@@ -58,6 +62,7 @@ export function describeVm(
       protectedBy: protectedBy.length,
       hosts: hosts.length,
       keeperCount,
+      pair,
       lastLines: now.record?.lastLines,
       wanted: wantedBy(definition),
     }).concat(...failures),
@@ -114,6 +119,7 @@ function messageOf(vm: {
   readonly protectedBy: number
   readonly hosts: number
   readonly keeperCount: number
+  readonly pair: VmsPart['pair']
   readonly lastLines: readonly string[] | undefined
   /** What node could hold a copy. */
   readonly wanted: string
@@ -128,9 +134,11 @@ function messageOf(vm: {
     case 'running': {
       if (vm.backups === 0) return 'runs, not protected'
       if (vm.protectedBy >= vm.backups) {
+        if (vm.pair?.mayDie.length === 2) return 'protected'
+        if (vm.pair) return 'held twice, but not every death is borne now: status says why'
         return vm.keeperCount === 0 || vm.keeperCount >= KEEPERS_MIN
           ? 'protected'
-          : 'held twice, but lost with the node that alone votes: a third node protects it'
+          : 'held twice, but lost with the node that alone votes: a place or a third node protects it'
       }
       const isHeld = vm.unprotected === 'hold' && vm.protectedBy === 0
       const waits = 'what it says waits for a backup'

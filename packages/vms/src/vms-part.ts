@@ -13,6 +13,7 @@ import type { AbortOptions, NodeId } from '@mycelium/interface'
 import { AsyncDisposableStack } from '@mycelium/interface/disposal'
 import { createUnixChannels, type UnixChannels } from '@mycelium/rhizomorph'
 import type { NodeLinks } from '@mycelium/rhizomorph/component'
+import type { PairStanding } from '@mycelium/spores'
 import type { PrimaryState } from '@mycelium/spores/component'
 import { Consoles } from './consoles.ts'
 import { VMS_PREFIX } from './constants.ts'
@@ -120,6 +121,11 @@ export class VmsPart implements AsyncDisposable {
     return this.#voters.length
   }
 
+  /** Where two machines and a place vote, if this node is one of them. */
+  get pair(): PairStanding | undefined {
+    return this.#deps.primary.status().pair
+  }
+
   get definitions(): Definitions {
     if (this.#definitions?.isWhole === true) return this.#definitions
     throw new NotReadyError('the VMs of the network are not known here yet')
@@ -154,7 +160,7 @@ export class VmsPart implements AsyncDisposable {
         vmLinks: transport('vm-links'),
         askNode: (to, question) => links.ask(to, question),
         leaseDoor,
-        ttlMsMin: () => this.#deps.primary.status().pair?.leaseTtlMs ?? 0,
+        ttlMsMin: () => this.pair?.leaseTtlMs ?? 0,
         refusals: hosting.refusals,
         failures: hosting.failures,
         bootImage: async ({ image }) => await this.images.ensure(image, this.#peers, this.#stopped),

@@ -65,7 +65,7 @@ test('what node would help is told, whatever waits for it, and why others cannot
 })
 
 test.each([
-  [2, 'held twice, but lost with the node that alone votes: a third node protects it'],
+  [2, 'held twice, but lost with the node that alone votes: a place or a third node protects it'],
   [3, 'protected'],
 ])('of %i nodes that keep the state one may go', (keeperCount, message) => {
   const now = runs({ state: 'running', inSync: [b] })
@@ -73,6 +73,15 @@ test.each([
     state: 'running',
     message,
   })
+})
+
+test.each([
+  [[a, b], 'protected'],
+  [[b], 'held twice, but not every death is borne now: status says why'],
+])('of two with a place %j may go', (mayDie, message) => {
+  const now = runs({ state: 'running', inSync: [b] })
+  const voters = { keeperCount: 2, gateway: undefined, pair: { mayDie } }
+  expect(describeVm(voters, db, now, []).message).toBe(message)
 })
 
 test.each([

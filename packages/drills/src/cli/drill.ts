@@ -17,6 +17,7 @@ import {
   DEATHS,
   DEATHS_OF_PAIR,
   DEATHS_OF_RUNNING,
+  DEATHS_OF_TWO,
   type FailoverInit,
 } from '../drill/failover-options.ts'
 import { describeFailovers } from '../drill/failover-report.ts'
@@ -97,6 +98,12 @@ function addFailover(drill: Command, act: Act): void {
     .command('failover')
     .description('Protects a VM with Redis in it, and lets the machines die that run it.')
     .option('--running', 'in the network of this node, instead of one of its own')
+    .addOption(
+      new Option(
+        '--two',
+        'two machines and a place vote, and either dies, whichever leads',
+      ).conflicts(['running', 'backups', 'qemu']),
+    )
     .option('--kills <count>', 'how many', integer(0, 10_000), 5)
     .addOption(
       new Option('--deaths <list>', `kinds, one after the other: ${KINDS.join(', ')}`)
@@ -126,7 +133,11 @@ interface FailoverOptions extends Omit<FailoverInit, 'deaths'>, NodeOptions {
 
 /** With `-o json` the result is a {@link FailoverReport} with its schema. */
 async function failover(options: FailoverOptions, context: CommandContext): Promise<number> {
-  const { running = false, deaths = running ? DEATHS_OF_RUNNING : DEATHS_OF_PAIR } = options
+  const { running = false, two = false } = options
+  const { deaths = two ? DEATHS_OF_TWO : running ? DEATHS_OF_RUNNING : DEATHS_OF_PAIR } = options
+  if (two && deaths.some((death) => !DEATHS_OF_TWO.includes(death))) {
+    throw new UsageError(`--two has deaths ${DEATHS_OF_TWO.join(', ')}`)
+  }
   const init = { ...options, deaths }
   if (deaths.includes('both') && options.backups < 2) {
     throw new UsageError('--deaths both needs --backups 2: one more must live')

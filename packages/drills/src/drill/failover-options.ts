@@ -24,6 +24,9 @@ export const DEATHS_OF_PAIR: readonly Death[] = (Object.keys(DEATHS) as Death[])
 /** What can be asked of a network that others use too. */
 export const DEATHS_OF_RUNNING: readonly Death[] = ['failover', 'move']
 
+/** What takes a voter away. A machine that is only cut off still sees the drill's folder. */
+export const DEATHS_OF_TWO: readonly Death[] = ['machine', 'freeze', 'node']
+
 /** The VM of a drill: Redis and its system need no more. */
 export const MEMORY_MIB = 256
 export const REDIS_PORT = 6_379
@@ -47,6 +50,8 @@ export interface FailoverInit {
   readonly mbit: number
   /** Of QEMUs beside the one on $PATH: machines that may host the VM take them in turn. */
   readonly qemu: readonly string[]
+  /** Two machines and a place vote, and either dies. The gateway keeps no state. */
+  readonly two?: boolean
   /** By which deadlines are stretched. */
   readonly slack: number
 }

@@ -6,6 +6,8 @@ export interface DeathReport {
   readonly how: Death
   /** The machine led the network's shared state too: that needs another leader first. */
   readonly ledPrimary: boolean
+  /** With `--two`. False: it held the copy, and the guest of the survivor had to run on. */
+  readonly ranVm?: boolean
   /**
    * Until a backup missed it. Null, as the next two: the VM stayed where it was, or whoever took it
    * over is no machine of the drill's own.
@@ -103,8 +105,10 @@ export function describeFailovers(report: FailoverReport): readonly string[] {
 
 /** Who led the shared state is apart: another must lead before it grants the lease. */
 function gapsByKind(kills: readonly DeathReport[]): readonly string[] {
-  const nameOf = ({ how, ledPrimary }: DeathReport): string =>
-    ledPrimary ? `${how}, which led the shared state` : how
+  const nameOf = ({ how, ledPrimary, ranVm }: DeathReport): string =>
+    how +
+    (ranVm === false ? ' of the backup' : '') +
+    (ledPrimary ? ', which led the shared state' : '')
   const names = [...new Set(kills.map(nameOf))]
   if (names.length < 2) return []
   return names.map((name) => {

@@ -1,3 +1,4 @@
+import { join } from 'node:path'
 import { setTimeout } from 'node:timers/promises'
 import type { Clock } from '@mycelium/interface'
 import { PAGE_BYTES } from '@mycelium/ram'
@@ -19,6 +20,7 @@ import { type DeathReport, type FailoverReport, reportOf, UNSEEN } from './failo
 import { Formation } from './formation.ts'
 import { BrokenPromiseError } from './until.ts'
 import { VM_IMAGES } from './vm-images.ts'
+import { PAIR_TURNS, VmPair } from './vm-pair.ts'
 import { createWire, sendIfAlive, type Wire } from './wire.ts'
 import { WriterProcess } from './writer-process.ts'
 
@@ -65,6 +67,7 @@ class FailoverDrill implements AsyncDisposable {
   readonly #deps: FailoverDeps
   readonly #init: FailoverInit
   readonly #formation: Formation
+  readonly #pair: VmPair | undefined
   readonly #gateway: DrillNode
   readonly #gatewayPrefix: readonly string[]
   readonly #deaths: DeathReport[] = []
@@ -94,13 +97,13 @@ class FailoverDrill implements AsyncDisposable {
     this.#gateway = gateway
     this.#gatewayPrefix = place.prefix
     this.#formation = new Formation({ signal, progress }, { nodes, slack: init.slack })
+    this.#pair = init.two ? new VmPair(this.#formation) : undefined
   }
 
   async run(): Promise<FailoverReport> {
     const { signal, note } = this.#deps
-    await this.#formation.form()
-    note(`${this.#gateway.name} makes a VM that runs Redis, and leads to it`)
-    const { vm } = await this.#gateway.command('vm.create', {
+    const maker = await this.#form()
+    const { vm } = await maker.command('vm.create', {
       name: VM,
       image: VM_IMAGES.failover,
       memoryMebibytes: MEMORY_MIB,
@@ -119,8 +122,8 @@ class FailoverDrill implements AsyncDisposable {
       note(`a client writes numbered keys to ${address}:${REDIS_PORT}, over one connection`)
       for (let number = 0; number < this.#init.kills; number++) {
         await this.#work(writer, this.#init.seconds * 1_000)
-        const death = this.#init.deaths[number % this.#init.deaths.length] ?? 'host'
-        await this.#survive(death, writer)
+        if (this.#pair) await this.#surviveEither(this.#pair, number, writer)
+        else await this.#survive(this.#deathOf(number), writer)
       }
       await this.#work(writer, this.#init.seconds * 1_000)
       const verdict = await writer.conclude(runId, this.#init.slack)
@@ -146,12 +149,50 @@ class FailoverDrill implements AsyncDisposable {
 
   // ---- acts ------------------------------------------------------------------------------------
 
-  async #survive(how: Death, writer: WriterProcess): Promise<void> {
+  /** @returns who makes the VM */
+  async #form(): Promise<DrillNode> {
+    const { note, folder } = this.#deps
+    const { name } = this.#gateway
+    if (this.#pair === undefined) {
+      await this.#formation.form()
+      note(`${name} makes a VM that runs Redis, and leads to it`)
+      return this.#gateway
+    }
+    await this.#pair.form(join(folder, 'place'))
+    note(`formed: 2 voters and a place; ${name} keeps no state, and leads to a VM that runs Redis`)
+    return this.#pair.authority
+  }
+
+  #deathOf(number: number): Death {
+    const { deaths } = this.#init
+    return deaths[number % deaths.length] ?? 'host'
+  }
+
+  async #surviveEither(pair: VmPair, number: number, writer: WriterProcess): Promise<void> {
+    const { victim, host } = await pair.turn(number)
+    if ((await this.#show(host)).vm.node !== host.id) {
+      await pair.authority.command('vm.migrate', { name: VM })
+      await this.#waitProtected()
+      await pair.waitWhole()
+    }
+    const before = await this.#show(host)
+    const how = this.#deathOf(Math.floor(number / PAIR_TURNS.length))
+    await this.#survive(how, writer, victim !== host)
+    if (victim === host) return
+    const { vm, here } = await this.#show(host)
+    if (vm.epoch === before.vm.epoch && here?.qemuPid === before.here?.qemuPid) return
+    throw new BrokenPromiseError(`the guest of ${host.name} was stopped when the other died`)
+  }
+
+  async #survive(
+    how: Death,
+    writer: WriterProcess,
+    hitsBackup = how === 'backup' || how === 'loss',
+  ): Promise<void> {
     const { note, clock } = this.#deps
     const { vm } = await this.#show(this.#gateway)
     const active = this.#nodeOf(vm.node)
     const [backup] = vm.protectedBy
-    const hitsBackup = how === 'backup' || how === 'loss'
     const victim = hitsBackup ? this.#nodeOf(backup) : active
     const here = await this.#show(victim)
     const ledPrimary = (await this.#formation.leader()) === victim
@@ -165,7 +206,8 @@ class FailoverDrill implements AsyncDisposable {
     const times = hasStayed ? UNSEEN : await this.#takeover(victim, diedAt)
     using copy = new CopyWatch(hasStayed ? undefined : here.here)
     const { gapMs, problem } = await writer.report(this.#bound(TAKEOVER_MS_MAX))
-    this.#deaths.push({ how, ledPrimary, ...times, clientGapMs: gapMs })
+    const ran = this.#pair && { ranVm: !hitsBackup }
+    this.#deaths.push({ how, ledPrimary, ...ran, ...times, clientGapMs: gapMs })
     note(
       problem === undefined
         ? `the client's connection goes on; it waited ${gapMs} ms for one answer`

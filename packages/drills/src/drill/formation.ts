@@ -30,20 +30,26 @@ export class Formation {
     this.#slack = slack
   }
 
-  /** The first node founds a network, the others join it. */
+  /** Resolves when all keep the state. */
   async form(): Promise<void> {
+    await this.gather()
+    const ms = await this.waitVoters()
+    this.#context.progress(`formed: ${this.nodes.length} voters after ${ms} ms`)
+  }
+
+  /** The first node founds a network, the others join it. @param stateless - who keeps none */
+  async gather(stateless: readonly DrillNode[] = []): Promise<void> {
     const [founder, ...others] = this.nodes
     if (!founder) return
     await founder.found('drill')
     founder.up()
     await this.#waitReady([founder])
     for (const node of others) {
-      const { token } = await founder.command('token.create', {})
+      const kind = stateless.includes(node) ? ({ nodeType: 'rhizomorph' } as const) : {}
+      const { token } = await founder.command('token.create', kind)
       await node.join(token)
       node.up()
     }
-    const ms = await this.waitVoters()
-    this.#context.progress(`formed: ${this.nodes.length} voters after ${ms} ms`)
   }
 
   async leader(): Promise<DrillNode> {

@@ -1,0 +1,69 @@
+import { mkdir } from 'node:fs/promises'
+import type { DrillNode } from './drill-node.ts'
+import type { Formation } from './formation.ts'
+
+/** What the machine that dies has done until then, in turn: the hardest come first. */
+export const PAIR_TURNS = [
+  { leads: true, runs: true },
+  { leads: true, runs: false },
+  { leads: false, runs: true },
+  { leads: false, runs: false },
+] as const
+
+/** Two machines that keep the state and host a VM, a folder, and a gateway that keeps nothing. */
+export class VmPair {
+  readonly #formation: Formation
+  readonly #keepers: readonly [DrillNode, DrillNode]
+  readonly #gateway: DrillNode
+
+  constructor(formation: Formation) {
+    const [one, other, gateway] = formation.nodes
+    if (!one || !other || !gateway) throw new TypeError('formation must have three nodes')
+    this.#formation = formation
+    this.#keepers = [one, other]
+    this.#gateway = gateway
+  }
+
+  /** It may make and move VMs, as the gateway may not. */
+  get authority(): DrillNode {
+    return this.#keepers[0]
+  }
+
+  /** @param folder - of the place, which is made */
+  async form(folder: string): Promise<void> {
+    await this.#formation.gather([this.#gateway])
+    await this.#formation.wait(async () => {
+      const looks = await Promise.all(this.#formation.nodes.map((node) => node.look()))
+      const areThere = looks.every((status) => status?.isReady) && looks[0]?.primary.learners === 1
+      return areThere ? undefined : looks.map((status) => status?.message).join('; ')
+    }, 'the start of the nodes')
+    await mkdir(folder)
+    await this.authority.command('place.add', { url: folder })
+    await this.waitWhole()
+  }
+
+  /** When either may die: the one that is to, and the one on which the VM must run before. */
+  async turn(number: number): Promise<{ readonly victim: DrillNode; readonly host: DrillNode }> {
+    const { leads, runs } = PAIR_TURNS[number % PAIR_TURNS.length] ?? PAIR_TURNS[0]
+    await this.waitWhole()
+    const leader = await this.#formation.leader()
+    const victim = leads ? leader : this.#otherThan(leader)
+    return { victim, host: runs ? victim : this.#otherThan(victim) }
+  }
+
+  #otherThan(node: DrillNode): DrillNode {
+    const [one, other] = this.#keepers
+    return node === one ? other : one
+  }
+
+  /** Until both say that either may die. */
+  async waitWhole(): Promise<void> {
+    await this.#formation.wait(async () => {
+      for (const node of this.#keepers) {
+        const { pair, message = 'no answer' } = (await node.look())?.primary ?? {}
+        if (pair?.mayDie.length !== 2) return `${node.name}: ${message}`
+      }
+      return undefined
+    }, 'the third vote')
+  }
+}

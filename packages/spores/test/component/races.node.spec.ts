@@ -1,0 +1,55 @@
+import { mkdtempSync, rmSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { createMembership } from '@mycelium/identity'
+import { createMemoryStore } from '@mycelium/identity/testing'
+import type { MessageTransport, NodeId } from '@mycelium/interface'
+import { createMemoryTransports } from '@mycelium/interface/testing'
+import { createVirtualClock } from '@mycelium/simulator'
+import { expect, it, onTestFinished } from 'vitest'
+import { RACE_MS_MAX, RACES_MAX } from '../../src/component/places/constants.ts'
+import { Races } from '../../src/component/places/races.ts'
+import { sealLogin } from '../../src/component/places/record.ts'
+
+/** A founder, and a folder for it to race in. */
+async function racer() {
+  const membership = await createMembership({ store: createMemoryStore() })
+  await membership.createNetwork({ name: 'garden' })
+  const { node } = membership
+  const clock = createVirtualClock()
+  const [transport] = createMemoryTransports({ clock }, [node]).transports
+  const seed = membership.nodePrivateKey().subarray(0, 32)
+  const races = new Races({ clock, membership, seed }, transport as MessageTransport)
+  const url = mkdtempSync(join(tmpdir(), 'races-'))
+  onTestFinished(async () => {
+    await races[Symbol.asyncDispose]()
+    await membership[Symbol.asyncDispose]()
+    rmSync(url, { recursive: true })
+  })
+  const ask = async (race: string, call: object, from: NodeId = node): Promise<string> =>
+    Buffer.from(await races.answer(from, Buffer.from(JSON.stringify({ race, call })))).toString()
+  return { ask, clock, node, open: { type: 'open', url } }
+}
+
+it('races for authorities only, and touches no file but those of a race', async () => {
+  const { ask, open } = await racer()
+  expect(await ask('1', open, 'member' as NodeId)).toContain('only authorities')
+  expect(await ask('1', open)).toBe('{}')
+  expect(await ask('1', { type: 'remove', path: 'race-1' })).toBe('{}')
+  expect(await ask('1', { type: 'remove', path: 'notes.txt' })).toContain('error')
+})
+
+it('does not use the log-in of one place at another', async () => {
+  const { ask, open, node } = await racer()
+  const sealed = sealLogin({ user: 'me', password: 'made-up' }, `${open.url}/other`, [node])[node]
+  expect(await ask('1', { ...open, sealed })).toContain('for another node or purpose')
+})
+
+it('holds few races, and ends those that nobody ends', async () => {
+  const { ask, open, clock } = await racer()
+  for (let race = 0; race < RACES_MAX; race++) expect(await ask(`${race}`, open)).toBe('{}')
+  expect(await ask('more', open)).toContain('other places are being tried')
+  clock.advanceSync(RACE_MS_MAX)
+  expect(await ask('0', { type: 'serves' })).toContain('took too long')
+  expect(await ask('more', open)).toBe('{}')
+})
