@@ -70,6 +70,7 @@ beforeEach(() => {
     {
       ...{ clock, near, vmLinks, leaseDoor, logger, refusals: (refused = new Refusals(clock)) },
       failures: (failed = new Refusals(clock, 'failed')),
+      ttlMsMin: () => db.ttlMs + 0.5,
       askNode: async () => await Promise.reject(new Error('nobody asks')),
       bootImage: async () => await Promise.resolve(files),
       hasEnded: async () => await Promise.resolve(true),
@@ -108,7 +109,8 @@ it('a host that comes is set up once, hears what is new, and is told to end', as
   expect(await next(messages)).toEqual({ type: 'surroundings', surroundings })
   const disk = { folder: '/disks/db-0123456789abcdef', sizeBytes: 8_192, imagePath: '/image' }
   const { hardware } = db
-  const setup = { self: SELF, isFirst: true, disk, kernelPath: '/kernel', hardware }
+  const ttlMs = db.ttlMs + 1 // as a slow place asks
+  const setup = { self: SELF, ttlMs, isFirst: true, disk, kernelPath: '/kernel', hardware }
   expect(await next(messages)).toMatchObject({ type: 'setup', setup })
   hosts.want(db, { ...surroundings, peers: [] })
   expect(await next(messages)).toMatchObject({ surroundings: { peers: [] } })
