@@ -22,9 +22,11 @@ export interface RecordFolderDeps extends ThirdDeps {
 export interface Finding {
   readonly newest?: StoredRecord
   readonly trouble?: Trouble
-  /** Another record of the pair stands at the number of the known one. */
+  /** The known record is gone, and the other may have got in. */
   readonly isReplaced?: boolean
 }
+
+const LOST: Finding = { trouble: { why: 'place-lost' } }
 
 const TROUBLE_BY_CODE: Readonly<Record<string, Trouble['why']>> = {
   ERR_PLACE_FULL: 'place-full',
@@ -85,19 +87,38 @@ export class RecordFolder {
   }
 
   /**
-   * Makes the holder's record again, and held ones down to those that are left: so the other
-   * finds the vote held, whichever number it knows.
+   * Makes held records from those that are left up to the holder's own: so the other finds the vote
+   * held, whichever number it knows. The own one is last, for a look that finds it finds all well.
    */
   async mend(held: StoredRecord): Promise<Finding> {
     return await this.#visit(async (place) => {
-      const lowest = Math.max(2, held.number - RECORDS_AT_ONCE_MAX)
       const first = this.#first
-      for (let { number } = held; first !== undefined && number >= lowest; number--) {
-        const record = signVote(this.#deps, this.#pairing, { ...held, number })
-        if (!(await this.#create(place, record, [first]))) break
+      if (first === undefined) return LOST
+      let last = await this.#lastLeft(place, first, held.number)
+      const end = Math.min(held.number, last.number + RECORDS_AT_ONCE_MAX)
+      // One that the other holds may be old, or made since the loss: nothing tells which.
+      while (last.holder !== this.#pairing.other) {
+        if (last.number === end) return await this.#look(place, held)
+        const record = signVote(this.#deps, this.#pairing, { ...held, number: last.number + 1 })
+        const isMade = await this.#create(place, record, [first, last])
+        const next = isMade ? record : await this.#read(place, record.number)
+        if (next === undefined) return LOST
+        last = next
       }
-      return await this.#look(place, held)
+      return { ...LOST, isReplaced: true }
     })
+  }
+
+  /** By halving: a place that goes back in time loses its newest records. */
+  async #lastLeft(place: Place, first: StoredRecord, lost: number): Promise<StoredRecord> {
+    let [last, missing] = [first, lost]
+    while (missing - last.number > 1) {
+      const number = Math.floor((last.number + missing) / 2)
+      const found = await this.#read(place, number)
+      if (found === undefined) missing = number
+      else last = found
+    }
+    return last
   }
 
   async #look(place: Place, known: StoredRecord | undefined): Promise<Finding> {
@@ -107,9 +128,9 @@ export class RecordFolder {
     const [first, last, following] = await Promise.all([read(1), read(from), read(from + 1)])
     if (first === undefined) return { trouble: { ...founded?.trouble, why: 'place-empty' } }
     this.#first ??= first
-    if (last === undefined) return { trouble: { why: 'place-lost' } }
+    if (last === undefined) return LOST
     if (known !== undefined && Buffer.compare(known.bytes, last.bytes) !== 0) {
-      return { trouble: { why: 'place-lost' }, isReplaced: true }
+      return { ...LOST, isReplaced: true }
     }
     let newest = last
     for (let next = following; next !== undefined; next = await read(newest.number + 1)) {
