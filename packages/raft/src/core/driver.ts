@@ -462,6 +462,8 @@ export class RaftDriver<Result> {
     this.#policy.applied(entry)
     this.#ports.applied(entry, undefined)
     if (membership !== undefined) this.#switch(membership)
+    // Or its next start would ask the voters of before, which may be gone for good.
+    this.writeCommit()
     this.#proposals.applied(entry, undefined, refusal)
   }
 

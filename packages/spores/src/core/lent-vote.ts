@@ -21,7 +21,7 @@ export interface VoteRecord {
   readonly holder: RaftId | undefined
   /** Of its writer: random. */
   readonly life: string
-  /** The voter had acknowledged this much at least. */
+  /** This much at least was agreed on, or acknowledged by the voter. */
   readonly end: EntryId
   /** By the writer's clock; for people. */
   readonly at: UnixMs
@@ -35,6 +35,8 @@ export interface Sight {
   readonly term: Term
   /** The last entry that is synchronised on the own disk. */
   readonly durable: EntryId
+  /** The last of those that is known to be committed. */
+  readonly agreed: EntryId
   /** At the leader: what the other has acknowledged. */
   readonly match: LogIndex
   /** Of the entry there; `undefined`: not known. */
@@ -169,10 +171,11 @@ export class LentVote {
     }
   }
 
-  #want(hold: 'taking' | 'freeing', { unixMs: at }: Sight): void {
+  #want(hold: 'taking' | 'freeing', { agreed, unixMs: at }: Sight): void {
     const { self, life } = this.#init
     const number = (this.#newest?.number ?? 0) + 1
     const holder = hold === 'taking' ? self : undefined
+    if (hold === 'taking') this.#reach(agreed)
     this.#hold = hold
     this.#wanted = { number, holder, life, end: this.#end, at }
   }

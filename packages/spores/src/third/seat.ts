@@ -84,7 +84,7 @@ export class Seat {
     }
   }
 
-  tick({ leader, term, progress, membership }: RaftStatus): void {
+  tick({ leader, term, commit, progress, membership }: RaftStatus): void {
     const { clock, storage } = this.#deps
     const { third, self, other } = this.pairing
     const { voters, votersOutgoing } = membership
@@ -99,7 +99,9 @@ export class Seat {
     if (isAlone || this.visits.hasFailed) this.#troubledAt = now
     if (voters.includes(third) || votersOutgoing.includes(third)) {
       const isPlaceWell = this.visits.trouble(now) === undefined
-      const log = { durable, match, matchTerm: storage.term(match) }
+      const index = Math.min(commit, durable.index)
+      const agreed = { index, term: storage.term(index) ?? 0 }
+      const log = { durable, agreed, match, matchTerm: storage.term(match) }
       this.vote.tick({ leader, term, ...log, isAlone, isPlaceWell, unixMs: this.#unixMs }, now)
     }
     const isWaiting = isAlone && this.#newest?.holder === other

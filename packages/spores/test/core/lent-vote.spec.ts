@@ -11,6 +11,7 @@ const BACK: Sight = {
   leader: 'a',
   term: 2,
   durable,
+  agreed: durable,
   match: 10,
   matchTerm: 2,
   isAlone: false,

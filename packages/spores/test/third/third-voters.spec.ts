@@ -1,33 +1,7 @@
-import { createWorld } from '@mycelium/simulator'
 import { describe, expect, it } from 'vitest'
-import { Garden, type GardenInit } from '../../sim/pair/garden.ts'
-import type { Machine } from '../../sim/pair/machine.ts'
 import { LOOK_EVERY_MS, PLACE_AWAY_MS_MAX } from '../../src/constants.ts'
 import { pathOf } from '../../src/third/record-wire.ts'
-
-function planted(init: Partial<GardenInit> = {}): Garden {
-  return new Garden(createWorld({ seed: 1 }), {
-    hasSpare: false,
-    syncMsMax: 5,
-    loadMsMax: 100,
-    ...init,
-  })
-}
-
-async function whole(init?: Partial<GardenInit>) {
-  const garden = planted(init)
-  for (const machine of garden.machines.slice(0, 2)) machine.start()
-  const roles = await garden.whole()
-  const third = garden.third ?? ''
-  const records = (): number | undefined => garden.judge.thirds.get(pathOf(third, ''))?.number
-  return { garden, nas: garden.places[0], third, records, ...roles }
-}
-
-async function expectNoWrite(garden: Garden, machine: Machine): Promise<void> {
-  const from = garden.world.clock.now()
-  await garden.run(8_000)
-  expect(machine.wroteAt).toBeLessThanOrEqual(from)
-}
+import { expectNoWrite, planted, whole } from './pair-kit.ts'
 
 describe('two machines get a third voter', () => {
   it('that is no member to anybody, and costs the place a look a minute', async () => {
@@ -158,6 +132,28 @@ describe('when a machine fails', () => {
     follower.crash()
     leader.start()
     await garden.writes(leader)
+  })
+
+  it('either leads after a power cut, though nothing was written since they paired', async () => {
+    const { garden, follower } = await whole({ loadMsMax: 1e9 })
+    await garden.run(1_000)
+    for (const machine of garden.machines) machine.crash()
+    follower.start()
+    await garden.until('it leads', () => garden.leader === follower, 10_000)
+  })
+
+  it('a holder whose disk is from before it took the vote does not go on', async () => {
+    const { garden, leader, follower } = await whole()
+    await garden.run(1_000)
+    const backup = leader.disk.backUp()
+    await garden.run(1_000)
+    follower.crash()
+    await garden.writes(leader)
+    leader.crash()
+    leader.disk.restore(backup)
+    leader.start()
+    await expectNoWrite(garden, leader)
+    expect(leader.standing?.limit?.why).toBe('behind')
   })
 
   it('one whose disk is from a backup does not take the vote', async () => {
