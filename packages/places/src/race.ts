@@ -69,6 +69,8 @@ async function withName<T>(owners: readonly View[], use: (path: string) => Promi
 /** One creates, all read. Gives how long each read took. */
 async function show({ views, path, abort }: Round, owner: View): Promise<number[]> {
   const data = randomBytes(16)
+  // Amazon answers 403 for what is missing, if the key may not list.
+  if ((await owner.read(path, abort)) !== undefined) throw new PlaceUnfitError('wrong-content')
   await owner.create(path, data, abort)
   if (!isSame(data, await owner.read(path, abort))) throw new PlaceUnfitError('wrong-content')
   const begun = performance.now()

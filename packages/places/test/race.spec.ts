@@ -44,3 +44,10 @@ it('proves nothing by nothing, and can be aborted', async () => {
   const signal = AbortSignal.abort(new Error('enough'))
   await expect(provePlace([createMemoryPlace()], { signal })).rejects.toThrow('enough')
 })
+
+it('refuses a log-in that is not told what is missing', async () => {
+  const place = createMemoryPlace()
+  const read: Place['read'] = async (path) =>
+    (await place.read(path)) ?? Promise.reject(new Error('it answers 403'))
+  await expect(provePlace([{ ...place, read }])).rejects.toThrow('403')
+})

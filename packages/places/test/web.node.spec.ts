@@ -96,3 +96,17 @@ it('bounds the calls that wait, and ends them by abort and by disposal', async (
   await place[Symbol.asyncDispose]()
   expect([...new Set(await Promise.all(rest))]).toEqual([expect.stringContaining('is closed')])
 })
+
+it.each([
+  ['MOVE', 504, false],
+  ['MOVE', 403, true],
+  ['PUT', 504, true],
+])('deletes no folder that may still be moving: %s %i', async (failing, status, isDeleted) => {
+  const methods: string[] = []
+  const place = await placeAt('dav://HOST/garden', ({ method = '' }, out) => {
+    methods.push(method)
+    out.writeHead({ GET: 404, [failing]: status }[method] ?? 201).end()
+  })
+  await expect(place.create('a', data)).rejects.toThrow(`${status}`)
+  expect(methods.includes('DELETE')).toBe(isDeleted)
+})

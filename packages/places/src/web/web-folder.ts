@@ -1,4 +1,4 @@
-import { PlaceDeniedError } from '@mycelium/interface'
+import { PlaceDeniedError, PlaceFullError } from '@mycelium/interface'
 import type { PlaceFile } from '@mycelium/interface'
 import { checkKnown } from '../known-files.ts'
 import { CONTENT, createdFile, createdFolder, foldersOf, unfinishedName } from '../layout.ts'
@@ -77,17 +77,20 @@ export class WebDav extends WebFolder {
     if (beside.length === 0) await this.#makeFolders(path, signal)
     const unfinished = `${foldersOf(path).at(-1) ?? ''}${unfinishedName()}/`
     const headers = { destination: `${this.address.base}${createdFolder(path)}/`, overwrite: 'F' }
+    let isMoveSent = false
     try {
       await this.#change({ method: 'MKCOL', path: unfinished }, signal)
       await this.#change({ method: 'PUT', path: unfinished + CONTENT, body }, signal)
+      isMoveSent = true
       await this.#change({ method: 'MOVE', path: unfinished, headers }, signal)
       return true
     } catch (error) {
       // Who loses narrowly is not told 412, but whatever the server makes of a failed rename.
-      const [found] = await Promise.all([
-        read(path),
-        this.ask({ method: 'DELETE', path: unfinished }, signal),
-      ])
+      const found = await read(path)
+      const isRefused = error instanceof PlaceDeniedError || error instanceof PlaceFullError
+      // Emptied while it moves, the folder would block its name for good.
+      const mayMove = isMoveSent && !isRefused && found === undefined
+      if (!mayMove) await this.ask({ method: 'DELETE', path: unfinished }, signal)
       if (found === undefined) throw error
       return false
     }
