@@ -1,4 +1,3 @@
-import { randomBytes } from 'node:crypto'
 import { connect as connectSocket } from 'node:net'
 import type { Duplex } from 'node:stream'
 import type {
@@ -9,8 +8,9 @@ import type {
   LeaseInit,
   LeaseView,
   NodeId,
+  Random,
 } from '@mycelium/interface'
-import { createUptimeClock, withClock } from '@mycelium/interface/system'
+import { createSystemRandom, createUptimeClock, withClock } from '@mycelium/interface/system'
 import {
   LEASE_NAME_BYTES_MAX,
   LEASE_NODE_BYTES_MAX,
@@ -45,6 +45,8 @@ export const REQUESTS_MAX = 256
 export interface LeaseClientOverDeps {
   /** Must go on while the machine sleeps. @default `createUptimeClock()` */
   readonly clock: Clock
+  /** For the tokens of leases, which nobody may guess. @default `createSystemRandom()` */
+  readonly random?: Random
   readonly link: LeaseLinkFactory
 }
 
@@ -150,6 +152,7 @@ function checkMs(what: string, value: number, min: number, max: number): void {
 
 class LinkedLeaseClient implements LeaseClient {
   readonly #clock: Clock
+  readonly #random: Random
   readonly #self: NodeId
   readonly #stopBudgetMs: number
   readonly #unavailableAfterMs: number
@@ -163,6 +166,7 @@ class LinkedLeaseClient implements LeaseClient {
     const { self } = init
     checkBytes('self', Buffer.byteLength(self), 1, LEASE_NODE_BYTES_MAX)
     this.#clock = deps.clock
+    this.#random = deps.random ?? createSystemRandom()
     this.#self = self
     this.#stopBudgetMs = init.stopBudgetMs ?? STOP_BUDGET_MS
     this.#unavailableAfterMs = init.unavailableAfterMs ?? UNAVAILABLE_AFTER_MS
@@ -198,7 +202,7 @@ class LinkedLeaseClient implements LeaseClient {
         request: {
           name,
           holder: this.#self,
-          token: randomBytes(LEASE_TOKEN_BYTES),
+          token: this.#random.bytes(LEASE_TOKEN_BYTES),
           ttlMs,
           record: record.slice(),
           wait,

@@ -39,7 +39,7 @@ export function createPrimaryLeases(
   const { clock, random, transport, leaders, loop } = withClockAndRandom(deps, createUptimeClock)
   const link = { clock, random: random.fork('link'), transport, leaders, loop }
   return createLeaseClientOver(
-    { clock, link: (handlers) => new LeaderLink(link, handlers) },
+    { clock, random: random.fork('tokens'), link: (handlers) => new LeaderLink(link, handlers) },
     { ...init, self: transport.self },
   )
 }
