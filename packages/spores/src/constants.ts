@@ -324,6 +324,18 @@ export const PLACE_PAUSE_MS_MAX = 2_000
 /** A place that owes an answer for so long is not counted on; the answer is still waited for. */
 export const PLACE_SILENT_MS = 2_000
 
+/** A check waits for the other machine's word too, which may be that the place is silent. */
+export const PLACE_CHECK_MS_MAX: number = PLACE_SILENT_MS + 500
+
+/** One stamp that is missed proves nothing: an older write may have landed late. */
+export const PROBE_DOUBTS_MAX = 3
+
+/** A disk that has stored nothing for so long is not counted on. */
+export const DISK_STUCK_MS = 2_000
+
+/** Then its machine asks the other to lead. Cards pause for some seconds, and go on. */
+export const DISK_STUCK_MS_MAX = 10_000
+
 /** One call of a place: longer than sleeping disks take to turn. */
 export const PLACE_CALL_MS_MAX = 15_000
 

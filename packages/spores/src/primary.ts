@@ -99,8 +99,8 @@ export interface Primary extends Startable {
   ready(options?: AbortOptions): Promise<void>
   status(): PrimaryStatus
   /**
-   * Tries the place of the third voter now, for `status`, which otherwise learns within a minute
-   * that it is away and within an hour that it is full. Resolves within 2 s.
+   * Both machines try the place of the third voter now, for `status`, which otherwise learns within
+   * a minute that it is away and within an hour that it is full or a copy. Resolves within 2.5 s.
    */
   checkPlace?(): Promise<void>
   /** As the leader sees it. Rejects `ERR_KV_UNAVAILABLE`. */

@@ -99,10 +99,8 @@ export class Garden {
     await this.until('a write is answered', () => machine.wroteAt > from, msMax)
   }
 
-  async checkPlaces(): Promise<void> {
-    await this.during(
-      Promise.all(this.machines.map(async ({ life }) => life?.keeper.thirds?.check())),
-    )
+  async checkPlaces(asked: readonly Machine[] = this.machines): Promise<void> {
+    await this.during(Promise.all(asked.map(async ({ life }) => life?.keeper.thirds?.check())))
   }
 
   /** An operator wants all to vote but this one. False: not all of that is written down. */

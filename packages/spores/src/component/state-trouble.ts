@@ -33,7 +33,7 @@ function troubleOf({ phase, leader, message, error }: Standing): string | undefi
   if (phase !== 'member' || leader !== undefined) return undefined
   return (
     `${message}. To do: start the other nodes that keep it (mycelium members), or, if most are ` +
-    'lost for good, stop this one and mycelium kv restore --from-disk'
+    'lost for good and stay off, stop this one and mycelium kv restore --from-disk'
   )
 }
 

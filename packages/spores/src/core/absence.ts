@@ -1,6 +1,7 @@
 import type { MonotonicMs } from '@mycelium/interface'
 import type { LogIndex } from '@mycelium/raft/core'
 import { GOOD_BYE_MS, TICK_GAP_MS_MAX } from '../constants.ts'
+import { Stall } from './stall.ts'
 
 /** In election timeouts. The leader is first, so that it goes on when only the link is cut. */
 const LEADER_PATIENCE = 0.5
@@ -11,12 +12,11 @@ const STUCK_PATIENCE = 2
 /** Whether the other machine of a pair is missed. Only time in which this process ran counts. */
 export class Absence {
   readonly #electionMs: number
+  readonly #disk = new Stall()
   #countedAt: MonotonicMs
   #heardAt: MonotonicMs = -Infinity
   #leftAt: MonotonicMs = -Infinity
   #silentMs = 0
-  #stuckMs = 0
-  #match: LogIndex = 0
   #isLeader = false
 
   constructor({ electionMs }: { readonly electionMs: number }, now: MonotonicMs) {
@@ -26,7 +26,7 @@ export class Absence {
 
   get isAlone(): boolean {
     const patience = this.#isLeader ? LEADER_PATIENCE : OTHERS_PATIENCE
-    const isStuck = this.#stuckMs >= STUCK_PATIENCE * this.#electionMs
+    const isStuck = this.#disk.ms >= STUCK_PATIENCE * this.#electionMs
     return isStuck || this.#silentMs >= patience * this.#electionMs
   }
 
@@ -48,10 +48,8 @@ export class Absence {
     now: MonotonicMs,
   ): void {
     const passedMs = Math.min(now - this.#countedAt, TICK_GAP_MS_MAX)
-    const isStuck = led?.match === this.#match && led.match < led.durable
     this.#silentMs += Math.min(passedMs, now - this.#heardAt)
-    this.#stuckMs = isStuck ? this.#stuckMs + passedMs : 0
-    this.#match = led?.match ?? 0
+    this.#disk.tick({ stored: led?.match ?? 0, due: led?.durable ?? 0 }, now)
     this.#isLeader = led !== undefined
     this.#countedAt = now
   }

@@ -43,6 +43,8 @@ export interface Sight {
   readonly matchTerm: Term | undefined
   /** The other has been of no help for too long. */
   readonly isAlone: boolean
+  /** Nothing of this machine speaks against taking a free vote. */
+  readonly isFit: boolean
   /** Nothing is known against the place. */
   readonly isPlaceWell: boolean
   readonly unixMs: UnixMs
@@ -100,6 +102,14 @@ export class LentVote {
     return true
   }
 
+  /** The other holds the vote by this record, and this member cannot have freed it before. */
+  isRival({ number, holder }: VoteRecord): boolean {
+    const { self, other } = this.#init
+    const own = this.#newest
+    if (own?.holder !== self || holder !== other || number < own.number) return false
+    return this.isHolding || number <= own.number + 1
+  }
+
   /** Another record stands where the newest stood: the place has let somebody else in. */
   replaced(): void {
     if (this.isHolding) this.#hold = 'idle'
@@ -139,7 +149,7 @@ export class LentVote {
   #takeIfDue(sight: Sight): void {
     if (this.#newest === undefined || this.isBehind(sight.durable)) return
     const { holder } = this.#newest
-    const isToBeHad = holder === undefined && sight.isAlone
+    const isToBeHad = holder === undefined && sight.isAlone && sight.isFit
     // An earlier life may have sent `free`: only the next number tells. Nobody else can free it.
     if (isToBeHad || holder === this.#init.self) this.#want('taking', sight)
   }

@@ -2,6 +2,7 @@
 import type { NodeId, UnixMs } from '@mycelium/interface'
 import type { RaftId } from '@mycelium/raft/core'
 import { PAIR_LEASE_BASE_MS, PAIR_LEASE_MS_MIN } from '../constants.ts'
+import type { ProbeReport } from './probes.ts'
 
 /** What keeps one machine from taking the vote. Their numbers travel: append only. */
 export const TROUBLES = [
@@ -12,6 +13,9 @@ export const TROUBLES = [
   'place-full',
   'place-empty',
   'place-lost',
+  'place-apart',
+  'split',
+  'disk-stuck',
 ] as const
 
 export interface Trouble {
@@ -31,6 +35,9 @@ export interface Trouble {
  * - `catching-up`: it lacks what the other wrote alone, or the vote is on its way back.
  * - `place-away`, `place-full`: the place does not answer it, or takes nothing from it.
  * - `place-empty`, `place-lost`: it finds no records there, or fewer than there were.
+ * - `place-apart`: it does not find there what the other writes: each has a copy.
+ * - `split`: both have held the vote at once, and their states may differ.
+ * - `disk-stuck`: its disk stores nothing.
  * - `behind`: its log is older than the records say.
  * - `served`: it serves the place itself.
  */
@@ -72,6 +79,7 @@ export interface SeatReport {
   readonly trouble?: Trouble
   readonly troubleMs: number
   readonly slowestMs: number
+  readonly probes: ProbeReport
 }
 
 export interface PairSide {
@@ -95,7 +103,8 @@ export function standingOf(
   const areBoth = isHeard(one) && isHeard(other) && !one.report.isAlone
   return {
     place: place.id,
-    ...(areBoth ? ofBoth([one, other], place.servedBy) : ofOne(one, other.node)),
+    ...(alarmOf(sides) ??
+      (areBoth ? ofBoth([one, other], place.servedBy) : ofOne(one, other.node))),
     ...(leaseTtlMs > PAIR_LEASE_MS_MIN && { leaseTtlMs }),
   }
 }
@@ -104,10 +113,23 @@ function isHeard(side: PairSide): side is HeardSide {
   return side.report !== undefined
 }
 
+function isHolding(report: SeatReport | undefined): boolean {
+  return report?.vote === 'mine' && report.trouble?.why !== 'disk-stuck'
+}
+
+/** Whoever has the vote, it is worth nothing. */
+function alarmOf(sides: readonly PairSide[]): Verdict | undefined {
+  for (const why of ['split', 'place-apart'] as const) {
+    const side = sides.find(({ report }) => report?.trouble?.why === why)
+    if (side !== undefined) return { mayDie: [], limit: { why, node: side.node } }
+  }
+  return undefined
+}
+
 function ofOne({ node, report }: PairSide, missed: NodeId): Verdict {
   const { vote, trouble, newest } = report ?? {}
   const since = newest && { since: newest.at }
-  if (vote === 'mine') return { mayDie: [], limit: { why: 'alone', node, ...since } }
+  if (isHolding(report)) return { mayDie: [], limit: { why: 'alone', node, ...since } }
   if (vote === 'theirs') return { mayDie: [], limit: { why: 'waiting', node: missed, ...since } }
   return { mayDie: [], limit: trouble ? { ...trouble, node } : { why: 'silent', node: missed } }
 }
@@ -118,7 +140,7 @@ function ofBoth(sides: readonly [HeardSide, HeardSide], servedBy: NodeId | undef
     return { mayDie: [], limit: { why: 'forming' } }
   const isFree = sides.every(({ report }) => report.vote === 'free')
   const goesOn = ({ report }: HeardSide): boolean =>
-    report.vote === 'mine' || (isFree && report.trouble === undefined)
+    isHolding(report) || (isFree && report.trouble === undefined)
   const mayDie = sides
     .filter((side) => side.node !== servedBy && goesOn(side === one ? other : one))
     .map(({ node }) => node)

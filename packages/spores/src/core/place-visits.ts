@@ -23,7 +23,7 @@ export class PlaceVisits {
   #writtenAt: MonotonicMs = -Infinity
   #pauseMs = 0
   #triedNumber = 0
-  #isProbeAsked = false
+  #asked: 'look' | 'probe' | undefined
 
   constructor(now: MonotonicMs) {
     this.#troubleAt = now
@@ -31,7 +31,7 @@ export class PlaceVisits {
 
   /** Nothing is under way or asked for. */
   get isAtRest(): boolean {
-    return this.#current === undefined && !this.#isProbeAsked
+    return this.#current === undefined && this.#asked === undefined
   }
 
   /** The last visit did not go well, or none has ended yet. */
@@ -49,8 +49,8 @@ export class PlaceVisits {
     return this.#trouble === undefined ? 0 : Math.floor(now - this.#troubleAt)
   }
 
-  askProbe(): void {
-    this.#isProbeAsked = true
+  ask(type: 'look' | 'probe'): void {
+    if (this.#asked !== 'probe') this.#asked = type
   }
 
   /**
@@ -66,11 +66,13 @@ export class PlaceVisits {
     const isEager = wanted !== undefined || isWaiting || this.#trouble !== undefined
     if (isNew || !isEager) this.#pauseMs = 0
     const dueAt = this.#endedAt + (isEager ? this.#pauseMs : LOOK_EVERY_MS)
-    const isDue = this.#current === undefined && (now >= dueAt || this.#isProbeAsked)
+    const isDue = this.#current === undefined && (now >= dueAt || this.#asked !== undefined)
     if (!isNew && !isDue) return undefined
     const isProbe =
-      this.#isProbeAsked || this.#trouble !== undefined || now - this.#writtenAt >= PROBE_EVERY_MS
-    this.#isProbeAsked = false
+      this.#asked === 'probe' ||
+      this.#trouble !== undefined ||
+      now - this.#writtenAt >= PROBE_EVERY_MS
+    this.#asked = undefined
     this.#triedNumber = wanted ?? this.#triedNumber
     this.#current =
       wanted === undefined

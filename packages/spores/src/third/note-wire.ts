@@ -68,6 +68,10 @@ function writeSeat(writer: ByteWriter, seat: SeatReport): void {
   writer.number(VOTE_STATES.indexOf(seat.vote))
   writer.number(seat.troubleMs)
   writer.number(seat.slowestMs)
+  writer.number(seat.probes.asked)
+  writer.number(seat.probes.answered)
+  writer.number(seat.probes.written)
+  writer.flag(seat.probes.isShared)
 }
 
 function readSeat(reader: ByteReader): SeatReport {
@@ -89,5 +93,11 @@ function readSeat(reader: ByteReader): SeatReport {
     vote: reader.oneOf(VOTE_STATES),
     troubleMs: reader.number(),
     slowestMs: reader.number(),
+    probes: {
+      asked: reader.number(),
+      answered: reader.number(),
+      written: reader.number(),
+      isShared: reader.flag(),
+    },
   }
 }

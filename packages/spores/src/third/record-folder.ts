@@ -24,6 +24,8 @@ export interface Finding {
   readonly trouble?: Trouble
   /** The known record is gone, and the other may have got in. */
   readonly isReplaced?: boolean
+  /** In the probe of the other; 0: none. */
+  readonly stamp?: number
 }
 
 const LOST: Finding = { trouble: { why: 'place-lost' } }
@@ -62,13 +64,25 @@ export class RecordFolder {
   }
 
   /** Does the place take a file? Only after a look that went well, for it makes folders. */
-  async probe(): Promise<Finding> {
-    const { third, self, other } = this.#pairing
-    const path = pathOf(third, self < other ? 'probe-a' : 'probe-b')
+  async probe(stamp: number): Promise<Finding> {
+    const path = this.#probePath('self')
     return await this.#visit(async (place) => {
-      await this.#call((options) => place.write(path, Uint8Array.of(1), options))
+      await this.#call((options) => place.write(path, Buffer.from(String(stamp)), options))
       return {}
     })
+  }
+
+  async readProbe(): Promise<Finding> {
+    return await this.#visit(async (place) => {
+      const bytes = await this.#call((options) => place.read(this.#probePath('other'), options))
+      return { stamp: Number(new TextDecoder().decode(bytes)) || 0 }
+    })
+  }
+
+  #probePath(whose: 'self' | 'other'): string {
+    const { third, self, other } = this.#pairing
+    const first = self < other ? 'self' : 'other'
+    return pathOf(third, whose === first ? 'probe-a' : 'probe-b')
   }
 
   /** Creates the record that follows `known`, or finds out what stands there. */

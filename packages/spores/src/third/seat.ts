@@ -2,11 +2,14 @@
 import type { Clock, Logger, Random } from '@mycelium/interface'
 import type { LogStorage, RaftStatus } from '@mycelium/raft'
 import { durableEnd } from '@mycelium/raft/core'
+import { DISK_STUCK_MS } from '../constants.ts'
 import { Absence } from '../core/absence.ts'
 import { LentVote, NO_ENTRY } from '../core/lent-vote.ts'
-import type { SeatReport } from '../core/pair-standing.ts'
+import type { SeatReport, Trouble } from '../core/pair-standing.ts'
 import { PlaceVisits, type Visit } from '../core/place-visits.ts'
+import { Probes } from '../core/probes.ts'
 import { type PlaceCall, SlowestCall } from '../core/slowest-call.ts'
+import { Stall } from '../core/stall.ts'
 import { SporesRecordError } from '../errors.ts'
 import type { ThirdDeps } from '../third-types.ts'
 import type { Marks } from './marks.ts'
@@ -39,12 +42,15 @@ export class Seat {
   readonly vote: LentVote
   readonly absence: Absence
   readonly visits: PlaceVisits
+  readonly probes: Probes = new Probes()
+  readonly disk: Stall = new Stall()
   readonly #deps: SeatDeps
   readonly #folder: RecordFolder
   readonly #slowest = new SlowestCall()
   readonly #ended = new AbortController()
   #newest: StoredRecord | undefined
   #isSettled = false
+  #isSplit = false
   /** Calls from before may have waited for a process, a connection, or the end of an outage. */
   #troubledAt = Infinity
 
@@ -73,9 +79,24 @@ export class Seat {
     this.#ended.abort(new Error('the third voter is of no concern here any more'))
   }
 
+  /** Both machines are to probe now. */
+  check(): void {
+    this.visits.ask('probe')
+    this.probes.ask(this.#unixMs)
+  }
+
+  /** What the other says. */
+  noted({ newest, probes, trouble }: SeatReport): void {
+    if (trouble?.why === 'split') this.#split()
+    this.told(newest)
+    const visit = this.probes.told(probes)
+    if (visit !== undefined) this.visits.ask(visit)
+  }
+
   /** A record that the other, or an earlier life, has seen at the place. */
   told(record: RecordBytes | undefined): void {
-    if (record === undefined || record.number <= (this.#newest?.number ?? 0)) return
+    if (record === undefined || record.number < (this.#newest?.number ?? 0)) return
+    if (this.#newest && Buffer.compare(record.bytes, this.#newest.bytes) === 0) return
     try {
       this.#learn(readVote(this.#deps, this.pairing, record))
     } catch (error) {
@@ -84,7 +105,7 @@ export class Seat {
     }
   }
 
-  tick({ leader, term, commit, progress, membership }: RaftStatus): void {
+  tick({ leader, term, commit, lastIndex, progress, membership }: RaftStatus): void {
     const { clock, storage } = this.#deps
     const { third, self, other } = this.pairing
     const { voters, votersOutgoing } = membership
@@ -93,16 +114,20 @@ export class Seat {
     const match = progress.get(other)?.match ?? 0
     this.#isSettled = voters.includes(third) && votersOutgoing.length === 0
     this.#slowest.tick(now)
+    this.disk.tick({ stored: durable.index, due: lastIndex }, now)
     this.absence.tick(leader === self ? { match, durable: durable.index } : undefined, now)
     const { isAlone } = this.absence
     // Who hears nobody may be cut off itself.
     if (isAlone || this.visits.hasFailed) this.#troubledAt = now
-    if (voters.includes(third) || votersOutgoing.includes(third)) {
+    if (!this.#isSplit && (voters.includes(third) || votersOutgoing.includes(third))) {
       const isPlaceWell = this.visits.trouble(now) === undefined
       const index = Math.min(commit, durable.index)
       const agreed = { index, term: storage.term(index) ?? 0 }
       const log = { durable, agreed, match, matchTerm: storage.term(match) }
-      this.vote.tick({ leader, term, ...log, isAlone, isPlaceWell, unixMs: this.#unixMs }, now)
+      // In a copy of its own each would win; with a disk that hangs it would only block the other.
+      const isFit = !this.probes.isApart && this.disk.ms < DISK_STUCK_MS
+      const pair = { isAlone: isAlone, isFit, isPlaceWell }
+      this.vote.tick({ leader, term, ...log, ...pair, unixMs: this.#unixMs }, now)
     }
     const isWaiting = isAlone && this.#newest?.holder === other
     const visit = this.visits.next({ wanted: this.vote.wanted?.number, isWaiting }, now)
@@ -110,12 +135,10 @@ export class Seat {
   }
 
   report(): SeatReport {
-    const { clock, storage } = this.#deps
     const { third, other } = this.pairing
-    const now = clock.now()
+    const now = this.#deps.clock.now()
     const vote = this.#voteState()
-    const isBehind = vote !== 'theirs' && this.vote.isBehind(durableEnd(storage))
-    const trouble = isBehind ? { why: 'behind' as const } : this.visits.trouble(now)
+    const trouble = this.#ownTrouble(vote) ?? this.visits.trouble(now)
     return {
       third,
       other,
@@ -126,7 +149,17 @@ export class Seat {
       ...(trouble && { trouble }),
       troubleMs: this.visits.troubleMs(now),
       slowestMs: this.#slowest.ms,
+      probes: this.probes.own,
     }
+  }
+
+  /** What no single visit tells. */
+  #ownTrouble(vote: SeatReport['vote']): Trouble | undefined {
+    if (this.#isSplit) return { why: 'split' }
+    if (this.probes.isApart) return { why: 'place-apart' }
+    if (this.disk.ms >= DISK_STUCK_MS) return { why: 'disk-stuck' }
+    const isBehind = vote !== 'theirs' && this.vote.isBehind(durableEnd(this.#deps.storage))
+    return isBehind ? { why: 'behind' } : undefined
   }
 
   #voteState(): SeatReport['vote'] {
@@ -143,10 +176,12 @@ export class Seat {
   async #visit(visit: Visit): Promise<void> {
     const { clock, logger } = this.#deps
     const before = this.visits.trouble(visit.at)?.why
+    const { asked } = this.probes.theirs
     const { newest, trouble, isReplaced } = await this.#find(visit)
     if (this.#ended.signal.aborted) return
     if (isReplaced) this.vote.replaced()
     if (newest !== undefined) this.#learn(newest)
+    if (visit.type !== 'look') this.probes.did({ answered: asked })
     this.visits.ended(visit, trouble, clock.now())
     if (trouble?.why !== before) {
       const fields = { third: this.pairing.third, ...trouble }
@@ -159,17 +194,42 @@ export class Seat {
   async #find({ type }: Visit): Promise<Finding> {
     const [known, { wanted }] = [this.#newest, this.vote]
     if (known !== undefined && wanted !== undefined) return await this.#folder.append(known, wanted)
-    const found = await this.#folder.look(known)
+    const found = await this.#look(known)
     const isHeld = known !== undefined && known === this.#newest && this.vote.isHolding
     if (isHeld && found.trouble?.why === 'place-lost' && !found.isReplaced) {
       return await this.#folder.mend(known)
     }
     if (type === 'look' || found.trouble !== undefined) return found
-    return { ...found, ...(await this.#folder.probe()) }
+    const written = this.probes.nextStamp(this.#unixMs)
+    const probed = await this.#folder.probe(written)
+    if (probed.trouble === undefined) this.probes.did({ written })
+    return { ...found, ...probed }
+  }
+
+  async #look(known: StoredRecord | undefined): Promise<Finding> {
+    const { expected } = this.probes
+    if (expected === undefined || this.probes.isApart) return await this.#folder.look(known)
+    const [read, found] = await Promise.all([this.#folder.readProbe(), this.#folder.look(known)])
+    if (read.stamp !== undefined && found.trouble === undefined) {
+      this.probes.compare({ expected, found: read.stamp }, this.#unixMs)
+      const { third } = this.pairing
+      if (this.probes.isApart) this.#deps.logger.log('error', 'the place is not shared', { third })
+    }
+    return { ...read, ...found }
+  }
+
+  /** It speaks for this third no more, and keeps the record that proves it. */
+  #split(): void {
+    if (this.#isSplit) return
+    this.#isSplit = true
+    this.vote.replaced()
+    const { third } = this.pairing
+    this.#deps.logger.log('error', 'both machines have held the third vote', { third })
   }
 
   #learn(record: StoredRecord): void {
-    if (!this.vote.learn(record)) return
+    if (this.vote.isRival(record)) this.#split()
+    if (this.#isSplit || !this.vote.learn(record)) return
     const { marks, logger } = this.#deps
     const { third } = this.pairing
     const { number, holder } = record

@@ -1,21 +1,24 @@
 /**
  * All third voters of one keeper: those that vote, and those that a leader offers. An offer becomes
- * a voter only when the other machine has read its first record and could write beside it. That
- * proves that both mean the same place, and that both can speak for a third.
+ * a voter only when the other machine has read its first record, and each the other's probe beside
+ * it. That proves that both have the same place, and that both can speak for a third.
  */
 import type { MonotonicMs } from '@mycelium/interface'
 import type { EntryId, Message, RaftId, RaftMember, RaftStatus, ThirdVoter } from '@mycelium/raft'
-import { LEAVE_MS_MAX, PLACE_SILENT_MS, PLACES_MAX } from '../constants.ts'
+import { DISK_STUCK_MS_MAX, LEAVE_MS_MAX, PLACE_CHECK_MS_MAX, PLACES_MAX } from '../constants.ts'
 import { nodeOf, type ThirdsPort } from '../core/members-desk.ts'
 import { type PairSide, type PairStanding, standingOf } from '../core/pair-standing.ts'
 import { addressOf, isThird, machinesOf, PLACE_ID, seatsOf, thirdId } from '../core/third-names.ts'
-import { isAccepted, isStillborn, isWorn, placesToTry } from '../core/third-offers.ts'
+import { isAccepted, isCopied, isStillborn, isWorn, placesToTry } from '../core/third-offers.ts'
 import { NoteBoard, type NoteBoardDeps } from './note-board.ts'
 import type { Note } from './note-wire.ts'
 import { randomName, Seat, type SeatDeps } from './seat.ts'
 
 export interface ThirdVotersDeps extends Omit<SeatDeps, 'taken' | 'visited'>, NoteBoardDeps {
-  readonly member: () => Pick<RaftMember<unknown>, 'id' | 'state' | 'status' | 'campaign'>
+  readonly member: () => Pick<
+    RaftMember<unknown>,
+    'id' | 'state' | 'status' | 'campaign' | 'transferLeadership'
+  >
 }
 
 /** A leader's search for a new third voter. */
@@ -91,8 +94,18 @@ export class ThirdVoters implements ThirdVoter, ThirdsPort {
     this.#board.address(machinesOf([...new Set(all)]).filter((one) => one !== id))
     this.#keepSeats(new Map([...this.#offered(status), ...seatsOf(membership, id)]))
     for (const seat of this.#seats.values()) seat.tick(status)
+    if (status.leader === id && status.transferee === undefined) this.#handOverIfStuck()
     this.#post()
     for (const look of this.#waiting) look()
+  }
+
+  /** Its heartbeats would keep the other from going on. */
+  #handOverIfStuck(): void {
+    for (const { disk, pairing } of this.#seats.values()) {
+      if (disk.ms < DISK_STUCK_MS_MAX || !this.standing()?.mayDie.includes(nodeOf(pairing.self)))
+        continue
+      this.#deps.member().transferLeadership(pairing.other)
+    }
   }
 
   /** What this member offers, or is offered: each third with the other of its pair. */
@@ -132,7 +145,8 @@ export class ThirdVoters implements ThirdVoter, ThirdsPort {
   #noted({ from, isLeaving, seats }: Note): void {
     for (const [third, seat] of this.#seats) {
       if (seat.pairing.other !== from) continue
-      seat.told(seats.find((one) => one.third === third)?.newest)
+      const report = seats.find((one) => one.third === third)
+      if (report !== undefined) seat.noted(report)
       if (isLeaving) seat.absence.left(this.#deps.clock.now())
     }
     this.tick()
@@ -170,7 +184,9 @@ export class ThirdVoters implements ThirdVoter, ThirdsPort {
   // ---- for the plan of members
 
   isListed(third: RaftId): boolean {
-    const theirs = this.#board.of(this.#seats.get(third)?.pairing.other)?.places ?? []
+    const seat = this.#seats.get(third)
+    if (seat && isCopied([seat.report(), this.#board.reportOf(seat.pairing)])) return false
+    const theirs = this.#board.of(seat?.pairing.other)?.places ?? []
     return [...this.#placeIds(), ...theirs].includes(addressOf(third).place)
   }
 
@@ -216,11 +232,14 @@ export class ThirdVoters implements ThirdVoter, ThirdsPort {
 
   // ---- for people
 
-  /** Looks at the place and writes to it now. Resolves when the standing shows what came of it. */
+  /** Both machines try the place now. Resolves when the standing shows what came of it. */
   async check(): Promise<void> {
-    for (const { visits } of this.#seats.values()) visits.askProbe()
+    for (const seat of this.#seats.values()) seat.check()
     this.tick()
-    await this.#until(({ visits }) => visits.isAtRest, PLACE_SILENT_MS)
+    await this.#until(({ visits, probes, absence, pairing }) => {
+      const isAway = absence.isAlone || this.#board.reportOf(pairing) === undefined
+      return visits.isAtRest && (isAway || probes.isAnswered)
+    }, PLACE_CHECK_MS_MAX)
   }
 
   /** `undefined`: there is no third voter, and none is to be expected. */

@@ -15,6 +15,7 @@ const BACK: Sight = {
   match: 10,
   matchTerm: 2,
   isAlone: false,
+  isFit: true,
   isPlaceWell: true,
   unixMs: 0,
 }

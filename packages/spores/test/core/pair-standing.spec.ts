@@ -1,6 +1,7 @@
 import type { NodeId } from '@mycelium/interface'
 import { expect, it } from 'vitest'
 import { type PairSide, type SeatReport, standingOf } from '../../src/core/pair-standing.ts'
+import { NO_PROBES } from '../../src/core/probes.ts'
 import { SlowestCall } from '../../src/core/slowest-call.ts'
 import { pairWords } from '../../src/core/status-words.ts'
 
@@ -15,6 +16,7 @@ const WELL: SeatReport = {
   newest: { number: 2, at: 0, bytes: new Uint8Array() },
   troubleMs: 0,
   slowestMs: 250,
+  probes: NO_PROBES,
 }
 
 function words(a: Said, b: Said, servedBy?: NodeId): string {

@@ -111,6 +111,17 @@ describe('when a machine fails', () => {
     await garden.writes(leader, 3_000)
   })
 
+  it('a leader whose disk hangs says so, and the other goes on', async () => {
+    const { garden, leader, follower } = await whole()
+    leader.isDiskStuck = true
+    await garden.run(3_000)
+    const { node } = leader
+    for (const { standing } of garden.machines) {
+      expect(standing).toMatchObject({ mayDie: [node], limit: { why: 'disk-stuck', node } })
+    }
+    await garden.writes(follower, 15_000)
+  })
+
   it('nobody takes the vote because both stood still', async () => {
     const { garden, records } = await whole()
     for (const { process } of garden.machines) process?.pause()
@@ -186,6 +197,15 @@ describe('when the place fails', () => {
     expect(follower.standing).toMatchObject(standing)
     nas.weather = 'well'
     await garden.writes(follower, 3_000)
+  })
+
+  it('for one machine alone, a check at the other shows it', async () => {
+    const { garden, nas, leader, follower } = await whole()
+    await garden.run(1_000)
+    nas.unmountedAt.add(follower.node)
+    await garden.checkPlaces([leader])
+    const { node } = follower
+    expect(leader.standing).toMatchObject({ mayDie: [node], limit: { why: 'place-empty', node } })
   })
 
   it('one that does not answer is not counted on', async () => {

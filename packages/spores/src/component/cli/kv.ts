@@ -138,7 +138,7 @@ async function restoreState(
   if (!options.yes) {
     throw new UsageError(
       'a restored state takes the place of the one that there is, everywhere, and what it lacks ' +
-        'is forgotten: only when most keepers are lost for good; if so, give --yes',
+        'is forgotten: only when most keepers are lost for good and stay off; if so, give --yes',
     )
   }
   const what = { what: 'the backup', bytesMax: BACKUP_BYTES_MAX }
