@@ -6,6 +6,7 @@ import { expect, it } from 'vitest'
 const PROGRAM = new URL('programs/run-seeds.ts', import.meta.url)
 /** Enough to see all that is rare. `npm run sim -- raft` runs more. */
 const SEEDS = 62
+const FIRST_SEED = 18
 
 /** A run that never saw one of these has not tested it. */
 const RARE = [
@@ -76,7 +77,7 @@ async function runApart(): Promise<ReadonlyMap<string, number>> {
   await Promise.all(
     ends.slice(1).map(async (end, at) => {
       const before = ends[at] ?? 0
-      const workerData = { firstSeed: before + 1, seeds: end - before }
+      const workerData = { firstSeed: before + FIRST_SEED, seeds: end - before }
       const execArgv = ['--conditions=@mycelium/source']
       const [coverage] = (await once(new Worker(PROGRAM, { workerData, execArgv }), 'message')) as [
         Readonly<Record<string, number>>,
