@@ -16,11 +16,13 @@ export function tuneEngine(): void {
   // The user has chosen.
   if (/jitless|lite-mode|sparkplug|maglev|turbofan|--(no-)?opt\b/.test(given)) return
   for (const name of compilers) setFlagsFromString(`--no-${name}`)
+  setFlagsFromString('--optimize-for-size')
   const meter = new BusyMeter()
   const timer = setInterval(() => {
     const { user, system } = process.cpuUsage()
     if (!meter.isBusy({ nowMs: process.uptime() * 1_000, usedMs: (user + system) / 1_000 })) return
     clearInterval(timer)
+    setFlagsFromString('--no-optimize-for-size')
     for (const name of compilers) setFlagsFromString(`--${name}`)
   }, LOOK_MS).unref()
 }

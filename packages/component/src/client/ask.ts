@@ -1,4 +1,5 @@
 import { request, STATUS_CODES } from 'node:http'
+import { connect, type Socket } from 'node:net'
 import type { AbortOptions } from '@mycelium/interface'
 import { CODE_OF_UNCODED } from '../constants.ts'
 import { NoAnswerError, NotReadyError, NotRunningError, SilentError } from '../errors.ts'
@@ -45,8 +46,10 @@ export async function ask(
   try {
     return await new Promise((resolve, reject) => {
       const headers = { 'content-type': 'application/json', connection: 'close' }
+      // An agent would compile Node's pattern of IPv6 addresses: 5 ms of each command.
+      const createConnection = (): Socket => connect({ path: socket })
       const asked = request(
-        { socketPath: socket, method, path, headers, ...(signal && { signal }) },
+        { createConnection, method, path, headers, ...(signal && { signal }) },
         (response) => {
           const chunks: Buffer[] = []
           let bytes = 0

@@ -1,5 +1,5 @@
 /** Of one processor: more than a daemon takes that only keeps in touch. */
-const IDLE_SHARE = 0.1
+const IDLE_SHARE = 0.05
 /** More than a start takes. More: work runs slowly for longer. Less: a start counts as work. */
 const BURST_MS = 1_000
 

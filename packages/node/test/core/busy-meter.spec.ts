@@ -6,6 +6,6 @@ it('a start and a day of idling are no work, and are no credit for work that fol
   const [nowMs, usedMs] = [86_400_000, 2_000_000]
   expect(meter.isBusy({ nowMs: 700, usedMs: 700 })).toBe(false)
   expect(meter.isBusy({ nowMs, usedMs })).toBe(false)
-  expect(meter.isBusy({ nowMs: nowMs + 5_000, usedMs: usedMs + 1_500 })).toBe(false)
-  expect(meter.isBusy({ nowMs: nowMs + 5_000, usedMs: usedMs + 1_501 })).toBe(true)
+  expect(meter.isBusy({ nowMs: nowMs + 5_000, usedMs: usedMs + 1_250 })).toBe(false)
+  expect(meter.isBusy({ nowMs: nowMs + 5_000, usedMs: usedMs + 1_251 })).toBe(true)
 })
