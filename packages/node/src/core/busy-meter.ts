@@ -1,7 +1,9 @@
 /** Of one processor: more than a daemon takes that only keeps in touch. */
-const IDLE_SHARE = 0.05
-/** More than a start takes. More: work runs slowly for longer. Less: a start counts as work. */
-const BURST_MS = 1_000
+const IDLE_SHARE = 0.03
+/** Beyond that share. More: work runs slowly for longer. Less: a new peer counts as work. */
+const BURST_MS = 400
+/** What a start may use beside that, and by when it is over. */
+const START = { usedMs: 700, nowMs: 5_000 } as const
 
 /** Both since the process began. */
 interface Reading {
@@ -17,8 +19,11 @@ export class BusyMeter {
 
   isBusy(reading: Reading): boolean {
     const leakedMs = (reading.nowMs - this.#last.nowMs) * IDLE_SHARE
-    this.#levelMs = Math.max(0, this.#levelMs + reading.usedMs - this.#last.usedMs - leakedMs)
+    const usedMs = reading.usedMs - this.#last.usedMs
+    const isStart = this.#last.nowMs < START.nowMs
     this.#last = reading
+    if (isStart) return reading.usedMs > START.usedMs + BURST_MS
+    this.#levelMs = Math.max(0, this.#levelMs + usedMs - leakedMs)
     return this.#levelMs > BURST_MS
   }
 }
