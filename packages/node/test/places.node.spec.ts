@@ -1,5 +1,5 @@
 /** One network through all of `mycelium place`; each test begins where the one before has ended. */
-import { mkdirSync, readdirSync, readFileSync, renameSync, statSync } from 'node:fs'
+import { mkdirSync, readdirSync, readFileSync, renameSync, rmSync, statSync } from 'node:fs'
 import { join } from 'node:path'
 import { gunzipSync } from 'node:zlib'
 import { ask } from '@mycelium/component'
@@ -147,6 +147,20 @@ it('a machine goes on alone, also after its own restart', async () => {
   expect((await at('b', 'place', 'add', home.folder)).stderr).toContain('does not race')
 })
 
+it('alone, it takes a new log-in', async () => {
+  const [before] = await placesAt('b')
+  const added = await must('b', 'place', 'add', store.urlOf('garden'), ...login())
+  expect(added).toContain('one machine raced')
+  expect(await placesAt('b')).toEqual([before])
+})
+
+it('alone, it finds a lost list of places in its own state', async () => {
+  await stop('b')
+  rmSync(home.path('b/places.json'))
+  await start('b')
+  await untilStatus('b', /goes on alone.*, leads/)
+})
+
 it('a damaged list of places comes from the state again', async () => {
   home.put('a/places.json', '[{"id":')
   await start('a')
@@ -184,4 +198,17 @@ it('says that the folder is not mounted, and without a place one machine decides
   await must('a', 'place', 'remove', home.path('nas'))
   await untilStatus('a', /^state +one voter/m)
   await must('b', 'kv', 'put', 'written', 'without')
+})
+
+it('a machine that is alone keeps a removed place until that has lost its vote', async () => {
+  await must('a', 'place', 'add', store.urlOf('garden'), ...login())
+  await untilStatus('a', WELL)
+  await stop('b')
+  await untilStatus('a', /goes on alone.*, leads/)
+  await must('a', 'place', 'remove', store.urlOf('garden'))
+  await stop('a')
+  await start('a')
+  expect(await placesAt('a')).toEqual([])
+  await untilStatus('a', /^state +one voter.*, leads/m)
+  await expect.poll(() => readFileSync(home.path('a/places.json'), 'utf8'), PATIENCE).toBe('[]')
 })

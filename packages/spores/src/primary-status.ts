@@ -2,6 +2,7 @@ import type { NodeId } from '@mycelium/interface'
 import type { MembersView } from './core/model.ts'
 import type { PairStanding } from './core/pair-standing.ts'
 import { pairWords, wordsOf } from './core/status-words.ts'
+import { addressOf, isThird } from './core/third-names.ts'
 import type { GroupName } from './group.ts'
 import type { Keeper } from './keeper.ts'
 
@@ -20,6 +21,8 @@ export interface PrimaryStatus {
   readonly view?: MembersView
   /** Of two keepers with a place: what may die now, and why not more. */
   readonly pair?: PairStanding
+  /** Ids of the places that have a third voter, if any: two while one replaces the other. */
+  readonly votingPlaces?: readonly string[]
   /** Why it has failed. */
   readonly error?: Error
   /** In words, for people. */
@@ -33,6 +36,8 @@ export function statusOf(keeper: Keeper): PrimaryStatus {
   const { group, leader } = view
   const phase = isMember ? 'member' : keeper.isRemoved ? 'removed' : 'waiting'
   const pair = isMember ? keeper.thirds?.standing() : undefined
+  const { voters, votersOutgoing } = keeper.raft.status().membership
+  const thirds = [...voters, ...votersOutgoing].filter(isThird)
   return {
     phase,
     group,
@@ -40,6 +45,7 @@ export function statusOf(keeper: Keeper): PrimaryStatus {
     isLeader: keeper.isInCharge,
     view,
     ...(pair && { pair }),
+    ...(thirds.length > 0 && { votingPlaces: thirds.map((id) => addressOf(id).place) }),
     message: pair === undefined ? wordsOf(view, phase) : pairWords(pair),
   }
 }

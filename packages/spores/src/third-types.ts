@@ -9,6 +9,8 @@ export interface NamedPlace {
   readonly place: Place
   /** The node with whose machine it dies. */
   readonly servedBy?: NodeId
+  /** It is to lose its third voter, for which a machine that is alone still needs it. */
+  readonly isRemoved?: boolean
 }
 
 export interface ThirdDeps {

@@ -162,7 +162,7 @@ export class ThirdVoters implements ThirdVoter, ThirdsPort {
   }
 
   #placeIds(): readonly string[] {
-    const ids = this.#deps.places().map(({ id }) => id)
+    const ids = this.#deps.places().flatMap(({ id, isRemoved }) => (isRemoved ? [] : id))
     return ids.filter((id) => PLACE_ID.test(id)).slice(0, PLACES_MAX)
   }
 

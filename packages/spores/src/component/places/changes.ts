@@ -28,9 +28,14 @@ export async function addPlace(
   }
   const keepers = keepersIn(context, await context.primary.members(options))
   const logins = login && sealLogin(login, url, keepers.slice(0, LOGIN_HOLDERS_MAX))
-  const racers = keepers.slice(0, 2)
+  const known = context.keptPlaces.all.find((one) => one.id === id)?.record
+  const { why, node } = context.primary.status().pair?.limit ?? {}
+  // A survivor must be able to renew its log-in.
+  const racers = known && why === 'alone' && node ? [node] : keepers.slice(0, 2)
   const { namesCount, serves } = await context.races.run({ url, logins }, racers, options)
-  const success = [putOf(context, { url, serves, logins })]
+  const success = [
+    putOf(context, { url, serves: { ...servesOf(known, keepers), ...serves }, logins }),
+  ]
   await context.state.transact({ compare: [], success }, options)
   return { id, racers, namesCount, keepersCount: keepers.length }
 }
@@ -84,9 +89,16 @@ async function newServes(
   // Only when it has found the records: the folder of a NAS that is not mounted is a local one.
   const isInUse = pair?.place === id && (pair.limit?.why ?? 'served') === 'served'
   if (node in record.serves || place === undefined || !isInUse) return {}
-  const keepers = keepersIn(context, view)
-  const kept = Object.entries(record.serves).filter(([one]) => keepers.includes(one as NodeId))
-  return { serves: { ...Object.fromEntries(kept), [node]: await place.isServedHere(options) } }
+  const kept = servesOf(record, keepersIn(context, view))
+  return { serves: { ...kept, [node]: await place.isServedHere(options) } }
+}
+
+function servesOf(
+  record: PlaceRecord | undefined,
+  keepers: readonly NodeId[],
+): PlaceRecord['serves'] {
+  const all = Object.entries(record?.serves ?? {})
+  return Object.fromEntries(all.filter(([node]) => keepers.includes(node as NodeId)))
 }
 
 /** Those that are heard first, and of them the voters. */

@@ -1,4 +1,4 @@
-import type { AbortOptions } from '@mycelium/interface'
+import type { ReadOptions } from '@mycelium/interface'
 import { Serial } from '@mycelium/interface/serial'
 import { Mirror } from '../../mirror.ts'
 import { PLACES_MAX, PLACES_PREFIX, TEND_AGAIN_MS, TEND_MS } from './constants.ts'
@@ -24,6 +24,7 @@ export class PlaceFollower implements AsyncDisposable {
     }
     this.#mirror = new Mirror(this.#context, { prefix: PLACES_PREFIX, changed })
     void this.#mirror.whole.then(changed) // the last one may have gone while this node was off
+    this.#lookIn(TEND_MS) // without a majority the mirror tells nothing
   }
 
   /** Resolves when the copy has all that was written before. */
@@ -46,14 +47,19 @@ export class PlaceFollower implements AsyncDisposable {
   }
 
   async #look(): Promise<void> {
-    const { keptPlaces, logger } = this.#context
+    const { keptPlaces, logger, primary } = this.#context
     const options = { signal: this.#stopped.signal }
     try {
+      if (keptPlaces.usable.length === 0 && primary.status().votingPlaces !== undefined) {
+        // The copy is lost, and there may be no majority without it.
+        await this.#read({ ...options, consistency: 'stale' })
+      }
+      this.#isStale ||= keptPlaces.hasRemoved
       while (this.#isStale) {
         this.#isStale = false
         await this.#read(options)
       }
-      if (keptPlaces.all.length === 0) return
+      if (keptPlaces.all.length === 0 && !keptPlaces.hasRemoved) return
       await (await import('./changes.ts')).completePlaces(this.#context, options)
       this.#lookIn(this.#isStale ? 0 : TEND_MS)
     } catch (error) {
@@ -63,8 +69,8 @@ export class PlaceFollower implements AsyncDisposable {
     }
   }
 
-  async #read(options: AbortOptions): Promise<void> {
-    const { state, keptPlaces } = this.#context
+  async #read(options: ReadOptions): Promise<void> {
+    const { state, keptPlaces, primary } = this.#context
     const { items } = await state.range({ prefix: PLACES_PREFIX }, options)
     const first = items.toSorted((one, other) => Number(one.createRevision - other.createRevision))
     await keptPlaces.keep(
@@ -72,6 +78,7 @@ export class PlaceFollower implements AsyncDisposable {
         id: key.slice(PLACES_PREFIX.length),
         value: Buffer.from(value).toString('base64'),
       })),
+      primary.status().votingPlaces ?? [],
     )
   }
 }

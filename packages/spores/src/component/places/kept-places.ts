@@ -14,10 +14,11 @@ type Deps = NodeContext & { readonly network: NetworkId }
 export class KeptPlaces implements AsyncDisposable {
   /** The preferred one first. */
   all: readonly KnownPlace[] = []
-  /** Those that this node can use. */
+  /** Those that this node can use, with removed ones that still vote. */
   usable: readonly NamedPlace[] = []
   readonly #deps: Deps
   readonly #file: string
+  #opened: readonly KnownPlace[] = []
   #written = '[]'
 
   constructor(deps: Deps) {
@@ -38,8 +39,20 @@ export class KeptPlaces implements AsyncDisposable {
     }
   }
 
-  /** A place is used only when the next start will know it. Rejects as the disk does. */
-  async keep(stored: readonly StoredPlace[]): Promise<void> {
+  get hasRemoved(): boolean {
+    return this.#opened.length > this.all.length
+  }
+
+  /**
+   * A place is used only when the next start will know it. Rejects as the disk does.
+   *
+   * @param voting - ids of those that stay though they are not listed
+   */
+  async keep(listed: readonly StoredPlace[], voting: readonly string[]): Promise<void> {
+    const removed = this.#opened
+      .filter(({ id }) => voting.includes(id) && !listed.some((one) => one.id === id))
+      .map(({ id, value }) => ({ id, value, isRemoved: true as const }))
+    const stored = [...listed, ...removed]
     const text = JSON.stringify(stored)
     if (text === this.#written) return
     await writeStateFile(this.#file, text)
@@ -52,7 +65,7 @@ export class KeptPlaces implements AsyncDisposable {
   }
 
   async #use(stored: readonly StoredPlace[]): Promise<void> {
-    const before = this.all
+    const before = this.#opened
     const all: KnownPlace[] = []
     for (const one of stored) {
       try {
@@ -63,10 +76,11 @@ export class KeptPlaces implements AsyncDisposable {
         this.#deps.logger.log('warn', 'a place is left out', { id: one.id, error: String(error) })
       }
     }
-    this.all = all
-    this.usable = all.flatMap(({ id, place, servers: [servedBy, other] }) => {
+    this.#opened = all
+    this.all = all.filter(({ isRemoved }) => !isRemoved)
+    this.usable = all.flatMap(({ id, place, isRemoved = false, servers: [servedBy, other] }) => {
       // Nodes that both serve it share a computer: it dies with neither of them.
-      return place ? { id, place, ...(servedBy && !other && { servedBy }) } : []
+      return place ? { id, place, isRemoved, ...(servedBy && !other && { servedBy }) } : []
     })
     for (const { place } of before) {
       if (!all.some((one) => one.place === place)) await place?.[Symbol.asyncDispose]()

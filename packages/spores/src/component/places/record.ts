@@ -22,6 +22,8 @@ export type PlaceRecord = z.output<typeof placeRecord>
 export interface StoredPlace {
   readonly id: string
   readonly value: string
+  /** It stands there no more. */
+  readonly isRemoved?: true
 }
 
 export function idOf(url: string): string {
