@@ -46,7 +46,7 @@ export const KNOWN_BUGS: readonly KnownBug[] = [
   },
   {
     name: 'an entry of an older term is committed by counting',
-    seed: 2,
+    seed: 1,
     file: 'core/leader.ts',
     right: 'raft.log.maybeCommit({ term: raft.term, index })',
     wrong: 'raft.log.maybeCommit({ term: raft.log.term(index) ?? 0, index })',
@@ -88,7 +88,7 @@ export const KNOWN_BUGS: readonly KnownBug[] = [
   },
   {
     name: 'a read before the leader has committed in its term',
-    seed: 1,
+    seed: 4,
     file: 'core/leader.ts',
     right: 'const hasOwnCommit = log.term(log.committed) === raft.term',
     wrong: 'const hasOwnCommit = log.committed > 0',
@@ -161,7 +161,7 @@ export const KNOWN_BUGS: readonly KnownBug[] = [
   },
   {
     name: 'a snapshot older than the change that adds its receiver is refused',
-    seed: 2,
+    seed: 9,
     file: 'core/follower.ts',
     right: '  if (id.index <= log.committed) return false\n',
     wrong: `  if (id.index <= log.committed) return false

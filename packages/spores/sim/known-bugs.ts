@@ -63,7 +63,7 @@ export const KNOWN_BUGS: readonly KnownBug[] = [
   },
   {
     name: 'leases are granted at once after a restore',
-    seed: 136,
+    seed: 54,
     file: SERVER,
     right: 'this.#leasesFrom = now + LEASE_TTL_MS_MAX',
     wrong: 'this.#leasesFrom = now',
@@ -77,7 +77,7 @@ export const KNOWN_BUGS: readonly KnownBug[] = [
   },
   {
     name: 'a time to live goes on after its end was proposed',
-    seed: 46,
+    seed: 2,
     file: 'spores/src/core/ttl-clocks.ts',
     right: 'if (ttlMs === undefined || this.#ending.has(id)) return false',
     wrong: 'if (ttlMs === undefined) return false',

@@ -27,6 +27,8 @@ const BUGS: readonly KnownBug[] = [
     file: VOTE,
     right: 'mayGoOn && hasAll && hasThisTerm',
     wrong: 'mayGoOn && hasAll',
+    // What a taking records as agreed on hides it nearly always.
+    also: { file: VOTE, right: 'this.#reach(agreed)', wrong: '{}' },
   },
   {
     name: 'the third voter acknowledges before the own disk',
@@ -44,7 +46,7 @@ const BUGS: readonly KnownBug[] = [
   },
   {
     name: 'freeing the vote counts as not done when no answer comes',
-    seed: 2,
+    seed: 1,
     file: SEAT,
     right: 'if (isReplaced) this.vote.replaced()',
     wrong: 'if (trouble) this.vote.resume()',
@@ -89,7 +91,7 @@ const BUGS: readonly KnownBug[] = [
   },
   {
     name: 'one third voter is kept for all pairs',
-    seed: 8,
+    seed: 1,
     file: VOTERS,
     right: 'name: randomName(this.#deps.random)',
     wrong: 'name: place',
