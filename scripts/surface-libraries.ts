@@ -192,9 +192,9 @@ const isOurs = (node: ts.Node): boolean =>
   node.getSourceFile().fileName.startsWith(join(root, 'packages')) &&
   !node.getSourceFile().fileName.includes('/node_modules/')
 
-/** Not a parameter or a member. */
+/** Not a parameter, a member, or a whole module as `import * as` names it. */
 const isTopLevel = (node: ts.Node): boolean =>
-  ts.isSourceFile(node.parent) || ts.isVariableDeclaration(node)
+  !ts.isSourceFile(node) && (ts.isSourceFile(node.parent) || ts.isVariableDeclaration(node))
 
 export function surfaceOfLibraries(): Surface {
   const manifests = globSync('packages/*/package.json', { cwd: root }).map((file) => ({
