@@ -23,7 +23,7 @@ export type {
 } from './core/model.ts'
 export { PrimaryState, type PrimaryStateInit } from './core/primary-state.ts'
 export type { HistoryLimits } from './core/key-value-history.ts'
-export type { PairLimit, PairStanding } from './core/pair-standing.ts'
+export type { PairLimit, PairStanding, Trouble } from './core/pair-standing.ts'
 export { pairWords } from './core/status-words.ts'
 export type { NamedPlace, ThirdDeps } from './third-types.ts'
 export type { SessionLimits } from './core/sessions.ts'
