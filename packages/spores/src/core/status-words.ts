@@ -55,7 +55,10 @@ function limitWords(
     case 'alone':
       return `${name} goes on alone${time}`
     case 'waiting':
-      return `${name} is away, and only it has what was written${time}; if it is lost: make sure that it stays off, then kv restore`
+      return (
+        `${name} is away, and only it has what was written${time}; ` +
+        'if it is lost: make sure that it stays off, then kv restore'
+      )
     case 'catching-up':
       return `${name} is catching up`
     case 'place-away':
@@ -69,7 +72,7 @@ function limitWords(
     case 'place-apart':
       return `${name} does not find at the place what the other writes: it is copied, not shared`
     case 'split':
-      return 'both have gone on alone, and their states may differ: stop both, and kv restore on one'
+      return 'both have gone on alone, their states may differ: stop both, and kv restore on one'
     case 'disk-stuck':
       return `the disk of ${name} hangs`
     case 'behind':
