@@ -138,7 +138,7 @@ function messageOf(vm: {
         if (vm.pair) return 'held twice, but not every death is borne now: status says why'
         return vm.keeperCount === 0 || vm.keeperCount >= KEEPERS_MIN
           ? 'protected'
-          : 'held twice, but lost with the node that alone votes: a place or a third node protects it'
+          : 'held twice, but lost with the node that alone votes: add a place or a third node'
       }
       const isHeld = vm.unprotected === 'hold' && vm.protectedBy === 0
       const waits = 'what it says waits for a backup'

@@ -65,7 +65,7 @@ test('what node would help is told, whatever waits for it, and why others cannot
 })
 
 test.each([
-  [2, 'held twice, but lost with the node that alone votes: a place or a third node protects it'],
+  [2, 'held twice, but lost with the node that alone votes: add a place or a third node'],
   [3, 'protected'],
 ])('of %i nodes that keep the state one may go', (keeperCount, message) => {
   const now = runs({ state: 'running', inSync: [b] })
