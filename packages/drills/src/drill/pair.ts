@@ -83,7 +83,8 @@ class PairDrill implements AsyncDisposable {
 
   async #form(): Promise<void> {
     const formation = this.#formation
-    await formation.form()
+    await formation.gather()
+    await formation.waitVoters()
     const listens = (): Promise<string | undefined> =>
       Promise.resolve(this.#url === undefined ? this.#bucket.complaint : undefined)
     await formation.wait(listens, 'the start of the place')
