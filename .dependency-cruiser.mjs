@@ -7,6 +7,7 @@ const layers = [
   ['component'],
   ['rhizomorph'],
   ['ram', 'spores', 'tasks', 'endpoints', 'gateway', 'nbd'],
+  ['storage'],
   ['endophyte'],
   ['vms'],
   ['drills'],

@@ -138,6 +138,9 @@ importers:
       '@mycelium/ram':
         specifier: workspace:^
         version: link:../ram
+      '@mycelium/storage':
+        specifier: workspace:^
+        version: link:../storage
       '@mycelium/volume':
         specifier: workspace:^
         version: link:../volume
@@ -540,6 +543,34 @@ importers:
       zod:
         specifier: 4.6.7
         version: 4.6.7
+
+  packages/storage:
+    dependencies:
+      '@mycelium/disk':
+        specifier: workspace:^
+        version: link:../disk
+      '@mycelium/interface':
+        specifier: workspace:^
+        version: link:../interface
+      '@mycelium/nbd':
+        specifier: workspace:^
+        version: link:../nbd
+      '@mycelium/volume':
+        specifier: workspace:^
+        version: link:../volume
+    devDependencies:
+      '@mycelium/lease':
+        specifier: workspace:^
+        version: link:../lease
+      '@mycelium/rhizomorph':
+        specifier: workspace:^
+        version: link:../rhizomorph
+      '@mycelium/simulator':
+        specifier: workspace:^
+        version: link:../simulator
+      fast-check:
+        specifier: 4.10.2
+        version: 4.10.2
 
   packages/tasks:
     dependencies:

@@ -21,6 +21,7 @@ const libraries = [
   'endpoints',
   'gateway',
   'nbd',
+  'storage',
   'endophyte',
   'vms',
   'drills',

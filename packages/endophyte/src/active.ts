@@ -8,7 +8,7 @@ import type {
   VmPort,
 } from '@mycelium/interface'
 import type { BackupStatus, RamPrimary, TrackerInfo } from '@mycelium/ram'
-import { readBootId } from './boot-id.ts'
+import { readBootId } from '@mycelium/storage'
 import { GUARD_LEAD_MS, RELEASE_MS_MAX } from './constants.ts'
 import { decodeVmRecord, type VmDeparture } from './core/vm-record.ts'
 import type { DiskSource } from './disk/disk-source.ts'

@@ -3,9 +3,9 @@ import { readFileSync } from 'node:fs'
 import type { NodeId } from '@mycelium/interface'
 import { LEASE_RECORD_BYTES_MAX, LEASE_TTL_MS_MAX, LEASE_TTL_MS_MIN } from '@mycelium/lease/core'
 import { BACKUPS_MAX } from '@mycelium/ram'
+import { DISK_BYTES_MAX } from '@mycelium/storage/core'
 import { expect, it } from 'vitest'
 import { INTERVAL_MS_MAX, INTERVAL_MS_MIN, RELEASE_MS_MAX } from '../src/constants.ts'
-import { DISK_BYTES_MAX } from '../src/core/disk-history.ts'
 import { HELD_BYTES_MAX } from '../src/core/output-gate.ts'
 import {
   MEMORY_BYTES_MAX,

@@ -1,10 +1,6 @@
-/** What was written to a guest's disk, in whole blocks. */
-export interface DiskWrite {
-  readonly offset: number
-  readonly length: number
-  /** Absent: zeroes. */
-  readonly bytes?: Uint8Array
-}
+import type { DiskWrite } from '@mycelium/storage/core'
+
+export type { DiskWrite }
 
 /** What a write takes in memory and in messages, at most. */
 export function costOf({ bytes }: DiskWrite): number {

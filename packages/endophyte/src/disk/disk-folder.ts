@@ -4,19 +4,19 @@ import { openPrivateFolder, readPrivateFile, replaceFile } from '@mycelium/disk'
 import type { BlockVolume, FencingEpoch } from '@mycelium/interface'
 import { AsyncDisposableStack } from '@mycelium/interface/disposal'
 import { type ByteAccess, createByteAccess, openFileVolume } from '@mycelium/volume'
+import { RegionMarks } from '@mycelium/storage'
 import {
   DISK_BYTES_MAX,
   type DiskEnd,
   DiskHistory,
   type DiskOrigin,
   originOf,
-} from '../core/disk-history.ts'
+} from '@mycelium/storage/core'
 import type { DiskInit } from '../core/qemu-command.ts'
 import { type DiskState, decodeDiskState, encodeDiskState } from '../core/disk-state.ts'
 import type { DiskWrite } from '../core/disk-write.ts'
 import { DiskError } from '../errors.ts'
 import { Journal } from './journal.ts'
-import { RegionMarks } from './region-marks.ts'
 
 const STATE_BYTES_MAX = 4_096
 const COPY_BYTES = 2 ** 20
@@ -80,8 +80,9 @@ export class DiskFolder {
     const bytes = await readPrivateFile(statePath, STATE_BYTES_MAX)
     const state = bytes ? decodeDiskState(bytes, statePath) : ({ kind: 'incomplete' } as const)
     const journal = stack.adopt(await Journal.open(join(folder, 'journal')), (one) => one.close())
-    const marks = stack.adopt(await RegionMarks.open(join(folder, 'marks'), sizeBytes), (one) =>
-      one.close(),
+    const marks = stack.adopt(
+      await RegionMarks.open(join(folder, 'marks'), sizeBytes, DiskError),
+      (one) => one.close(),
     )
     const opened = new DiskFolder({ volume, journal, marks, statePath, state })
     await opened.#recover()

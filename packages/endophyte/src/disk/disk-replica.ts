@@ -1,14 +1,14 @@
 import { diskRefusalOf } from '@mycelium/disk'
 import type { BulkChannel, FencingEpoch } from '@mycelium/interface'
 import { Serial } from '@mycelium/interface/serial'
-import type { DiskMap } from '../core/disk-map.ts'
+import { chunksOf, groupChunks, readChunks, sumOfChunk } from '@mycelium/storage'
+import type { DiskMap } from '@mycelium/storage/core'
 import {
   DiskReplicaCore,
   type DiskReplicaEffect,
   type DiskReplicaInput,
 } from '../core/disk-replica.ts'
 import { DiskError } from '../errors.ts'
-import { chunksOf, groupChunks, readChunks, sumOfChunk } from './chunks.ts'
 import type { DiskFolder } from './disk-folder.ts'
 import { SharedChannel } from './shared-channel.ts'
 import { decodeDiskMessage, type DiskMessage, encodeDiskMessage } from './wire.ts'

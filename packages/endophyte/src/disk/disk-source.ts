@@ -1,14 +1,19 @@
 import type { BulkChannel, NodeId } from '@mycelium/interface'
 import { CHUNK_BYTES_MAX } from '@mycelium/ram'
-import { type DiskHistory, lackingAt, REGION_BYTES } from '../core/disk-history.ts'
-import { DiskMap } from '../core/disk-map.ts'
+import { CHUNK_BYTES, chunksOf, groupChunks, readChunks, sumOfChunk } from '@mycelium/storage'
+import {
+  type DiskHistory,
+  DiskMap,
+  lackingAt,
+  REGION_BYTES,
+  SUM_BYTES,
+} from '@mycelium/storage/core'
 import { type DiskWrite, groupWrites } from '../core/disk-write.ts'
 import { DiskError } from '../errors.ts'
-import { CHUNK_BYTES, chunksOf, groupChunks, readChunks, sumOfChunk } from './chunks.ts'
 import { ALL_EPOCHS } from './disk-folder.ts'
 import type { ServedDisk } from './served-disk.ts'
 import { SharedChannel } from './shared-channel.ts'
-import { decodeDiskMessage, encodeDiskMessage, HEAD_BYTES, SUM_BYTES } from './wire.ts'
+import { decodeDiskMessage, encodeDiskMessage, HEAD_BYTES } from './wire.ts'
 
 /** Chunks that a backup may lack when its disk begins to follow: 4 MiB. */
 const REST_CHUNKS_MAX = 64

@@ -13,8 +13,13 @@
  * | 20 | 4 | CRC-32 of the payload and of bytes 0 to 19 |
  */
 import { crc32 } from 'node:zlib'
-import { type DiskEnd, type DiskOrigin, REGION_BYTES } from '../core/disk-history.ts'
-import { DiskMap } from '../core/disk-map.ts'
+import {
+  type DiskEnd,
+  DiskMap,
+  type DiskOrigin,
+  REGION_BYTES,
+  SUM_BYTES,
+} from '@mycelium/storage/core'
 import { type DiskWrite, WRITE_HEAD_BYTES } from '../core/disk-write.ts'
 import { DiskError } from '../errors.ts'
 
@@ -32,7 +37,6 @@ export type DiskMessage =
   /** Active to backup. `epoch` 0: of no epoch, it fills. */
   | { readonly type: 'writes'; readonly epoch: number; readonly writes: readonly DiskWrite[] }
 
-export const SUM_BYTES = 16
 export const HEAD_BYTES = 24
 const VERSION = 1
 const MAGIC = 0x4b53444d // 'MDSK'
@@ -154,12 +158,12 @@ export function decodeDiskMessage(bytes: Uint8Array, sizeBytes: number): DiskMes
     case 'origin': {
       if (payload.length === 0) return { type }
       if (payload.length < 8) throw new DiskError('a part of an origin')
-      const later = DiskMap.decode(payload.subarray(8), sizeBytes, REGION_BYTES)
+      const later = DiskMap.decode(payload.subarray(8), sizeBytes, REGION_BYTES, DiskError)
       const fencing = viewOf(payload).getBigUint64(0, true)
       return { type, origin: { fencing, epoch: value, later } }
     }
     case 'compare':
-      return { type, regions: DiskMap.decode(payload, sizeBytes, REGION_BYTES) }
+      return { type, regions: DiskMap.decode(payload, sizeBytes, REGION_BYTES, DiskError) }
     case 'sums':
       if (payload.length % SUM_BYTES > 0) throw new DiskError('a part of a sum')
       return { type, first: value, sums: payload }

@@ -1,8 +1,8 @@
 import { open } from 'node:fs/promises'
 import { join } from 'node:path'
 import { createMemoryDisk } from '@mycelium/interface/testing'
+import { DiskHistory } from '@mycelium/storage/core'
 import { describe, expect, test } from 'vitest'
-import { DiskHistory } from '../../src/core/disk-history.ts'
 import { DiskSource } from '../../src/disk/disk-source.ts'
 import { ServedDisk } from '../../src/disk/served-disk.ts'
 import {

@@ -1,8 +1,7 @@
 import { crc32 } from 'node:zlib'
 import fc from 'fast-check'
+import { DiskMap, REGION_BYTES } from '@mycelium/storage/core'
 import { expect, test } from 'vitest'
-import { REGION_BYTES } from '../../src/core/disk-history.ts'
-import { DiskMap } from '../../src/core/disk-map.ts'
 import {
   decodeDiskMessage,
   type DiskMessage,

@@ -1,7 +1,7 @@
 import type { FileHandle } from 'node:fs/promises'
 import { createWholeFile, openPrivateFile, readAll, writeAll } from '@mycelium/disk'
-import { REGION_BYTES } from '../core/disk-history.ts'
-import { DiskMap } from '../core/disk-map.ts'
+import { REGION_BYTES } from './core/disk-history.ts'
+import { DiskMap, type Refusal } from './core/disk-map.ts'
 
 /**
  * Regions of a disk that may hold what no other host has: marked, durably, before the guest writes
@@ -18,7 +18,8 @@ export class RegionMarks {
     this.#map = map
   }
 
-  static async open(path: string, sizeBytes: number): Promise<RegionMarks> {
+  /** @throws a `Refused`: the file is that of a larger disk */
+  static async open(path: string, sizeBytes: number, Refused: Refusal): Promise<RegionMarks> {
     const none = new DiskMap(sizeBytes, REGION_BYTES)
     const file =
       (await openPrivateFile(path, { access: 'write-through' })) ??
@@ -26,7 +27,7 @@ export class RegionMarks {
     try {
       const bytes = new Uint8Array(none.bytes.length)
       await readAll(file, bytes, 0)
-      return new RegionMarks(file, DiskMap.decode(bytes, sizeBytes, REGION_BYTES))
+      return new RegionMarks(file, DiskMap.decode(bytes, sizeBytes, REGION_BYTES, Refused))
     } catch (error) {
       await file.close()
       throw error

@@ -1,9 +1,9 @@
 import { hash } from 'node:crypto'
 import type { BlockVolume } from '@mycelium/interface'
-import { REGION_BYTES } from '../core/disk-history.ts'
-import type { DiskMap } from '../core/disk-map.ts'
-import type { DiskWrite } from '../core/disk-write.ts'
-import { SUM_BYTES } from './wire.ts'
+import { REGION_BYTES } from './core/disk-history.ts'
+import type { DiskMap } from './core/disk-map.ts'
+import type { DiskWrite } from './core/disk-write.ts'
+import { SUM_BYTES } from './constants.ts'
 
 /** Larger: fewer sums and messages. Smaller: less is sent again for one block that differs. */
 export const CHUNK_BYTES: number = 64 * 1024
@@ -41,14 +41,22 @@ export async function readChunks(
   volume: BlockVolume,
   chunks: readonly number[],
 ): Promise<readonly DiskWrite[]> {
-  return await Promise.all(chunks.map((chunk) => readChunk(volume, chunk)))
+  return await Promise.all(chunks.map((chunk) => readUnlessEmpty(volume, chunk)))
 }
 
-async function readChunk(volume: BlockVolume, chunk: number): Promise<DiskWrite> {
+async function readUnlessEmpty(volume: BlockVolume, chunk: number): Promise<DiskWrite> {
   const offset = chunk * CHUNK_BYTES
   const length = Math.min(CHUNK_BYTES, volume.sizeBytes - offset)
   const [extent] = await volume.extents(offset, length)
   if (extent && extent.kind !== 'data' && extent.length >= length) return { offset, length }
+  return await readChunk(volume, { offset, length })
+}
+
+/** From the disk, whatever its extents say: zeroes can be damaged too. */
+export async function readChunk(
+  volume: BlockVolume,
+  { offset, length }: DiskWrite,
+): Promise<DiskWrite> {
   const bytes = Buffer.allocUnsafeSlow(length)
   await volume.read(offset, bytes)
   return bytes.equals(ZEROES.subarray(0, length)) ? { offset, length } : { offset, length, bytes }

@@ -38,11 +38,8 @@ test('what both have stays, and what either has is joined', () => {
 
 test('only the map of a disk of the same size is read', () => {
   const map = DiskMap.full(11 * PART, PART)
-  expect([...DiskMap.decode(map.bytes, 11 * PART, PART)]).toEqual([...map])
-  const code = 'ERR_ENDOPHYTE_DISK'
+  expect([...DiskMap.decode(map.bytes, 11 * PART, PART, SyntaxError)]).toEqual([...map])
   for (const parts of [3, 10, 17]) {
-    expect(() => DiskMap.decode(map.bytes, parts * PART, PART)).toThrow(
-      expect.objectContaining({ code }) as Error,
-    )
+    expect(() => DiskMap.decode(map.bytes, parts * PART, PART, SyntaxError)).toThrow(SyntaxError)
   }
 })

@@ -1,4 +1,5 @@
-import { DiskError } from '../errors.ts'
+/** The class of error by which a caller refuses what it cannot read. */
+export type Refusal = new (why: string) => Error
 
 /** Parts of a disk, all of one length but for the last: those that were written to, say. */
 export class DiskMap {
@@ -23,14 +24,19 @@ export class DiskMap {
   /**
    * Takes what {@link bytes} gave.
    *
-   * @throws {DiskError} `ERR_ENDOPHYTE_DISK`: it is of another disk
+   * @throws a `Refused`: it is of another disk
    */
-  static decode(bytes: Uint8Array, sizeBytes: number, partBytes: number): DiskMap {
+  static decode(
+    bytes: Uint8Array,
+    sizeBytes: number,
+    partBytes: number,
+    Refused: Refusal,
+  ): DiskMap {
     const map = new DiskMap(sizeBytes, partBytes)
     const last = bytes.at(-1) ?? 0
     const unused = map.#bits.length * 8 - map.partsMax
     if (bytes.length !== map.#bits.length || last >>> (8 - unused) !== 0) {
-      throw new DiskError(`a map of ${bytes.length} bytes is not one of this disk`)
+      throw new Refused(`a map of ${bytes.length} bytes is not one of this disk`)
     }
     for (let part = 0; part < map.partsMax; part++) {
       if (((bytes[part >>> 3] ?? 0) & (1 << (part & 7))) !== 0) map.#put(part)

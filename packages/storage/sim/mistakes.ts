@@ -1,0 +1,63 @@
+/** Known mistakes, each as a change to the text of a core: the cores have no switches for them. */
+export interface Mistake {
+  /** Begins with the number of the invariant that it breaks. */
+  readonly name: string
+  readonly file: string
+  readonly right: string
+  readonly wrong: string
+}
+
+const mistake = (name: string, file: string, right: string, wrong: string): Mistake => ({
+  name,
+  file,
+  right,
+  wrong,
+})
+
+export const MISTAKES: readonly Mistake[] = [
+  mistake('1: a write is answered when sent', 'owner', 'this.#applied >= sequence', 'true'),
+  mistake('1: writes pass a comparison', 'equalize', 'state.held.add(range)', ''),
+  mistake(
+    '1: marks go while a copy is away',
+    'owner',
+    'sessions.length < state.peers.size',
+    'false',
+  ),
+  mistake('1: a new disk is taken for the old', 'copy', 'disk !== hello.disk', 'false'),
+  mistake('2: any epoch is greeted', 'copy', 'if (this.#isOutdated(hello))', 'if (false)'),
+  mistake('2: the promise is not durable', 'copy', 'epoch === promised', 'true'),
+  mistake(
+    '3: answered before the record is',
+    'owner-state',
+    'copyOn(this.record, node)',
+    'copyOn(this.proposed ?? this.record, node)',
+  ),
+  mistake('4: a failover compares nothing', 'failover', 'sources.length > 1', 'false'),
+  mistake('5: a flush is ignored', 'copy', "yield* this.#ask({ type: 'flush' })", 'DONE'),
+  mistake(
+    '5: a failed flush is tried again',
+    'copy',
+    "if (result.type === 'done') return result",
+    "return result.type === 'done' ? result : yield* this.#flush(job)",
+  ),
+  mistake('6: a reboot goes unnoticed', 'failover', '?.boot === boot', ''),
+  mistake('7: nothing is sent again after a reboot', 'tend', 'session.boot !== peer.boot', 'false'),
+  mistake(
+    '7: answered writes are forgotten',
+    'owner',
+    'forgetUpTo(this.#durable)',
+    'forgetUpTo(this.#applied)',
+  ),
+  mistake(
+    '8: overlapping writes race',
+    'copy',
+    'isWriting(later) || isWriting(earlier)',
+    'isWriting(later) !== isWriting(earlier)',
+  ),
+  mistake(
+    '9: the last copy is given up',
+    'next-record',
+    'survivors.length < record.copiesMin',
+    'false',
+  ),
+]

@@ -1,0 +1,175 @@
+/** A machine with one copy: the real core over a disk that is slow, fills, rots and loses power. */
+import type { NodeId, Random } from '@mycelium/interface'
+import type { Coverage, Trace, VirtualClock } from '@mycelium/simulator'
+import { Alarm } from '../src/alarm.ts'
+import {
+  Copy,
+  type CopyHeader,
+  type CopyInput,
+  type DiskOperation,
+  type DiskResult,
+} from '../src/core/copy.ts'
+import { DAMAGED, DONE, faultOf, partsOf, type Range, type Reply } from '../src/core/messages.ts'
+
+/** A block holds the number of the write that it is of. */
+export const BLOCK = 2
+export const SIZES = {
+  blockBytes: 2,
+  chunkBytes: 4,
+  regionBytes: 8,
+  pieceBytes: 6,
+  logBytesMax: 48,
+} as const
+export const BLOCKS_MAX = 40
+
+export interface Stage {
+  readonly clock: VirtualClock
+  readonly random: Random
+  readonly coverage: Coverage
+  readonly trace: Trace
+}
+
+export const blocksOf = ({ offset, length }: Range): number[] =>
+  Array.from({ length: length / BLOCK }, (_, at) => offset / BLOCK + at)
+export const tagsOf = (bytes: Uint8Array): Uint16Array => new Uint16Array(bytes.slice().buffer)
+export const bytesOf = (tags: readonly number[]): Uint8Array =>
+  new Uint8Array(Uint16Array.from(tags).buffer)
+
+export class SimMachine {
+  readonly node: NodeId
+  readonly cache: Uint16Array = new Uint16Array(BLOCKS_MAX)
+  readonly platter: Uint16Array = new Uint16Array(BLOCKS_MAX)
+  readonly rotten: Set<number> = new Set()
+  readonly sessions: Map<number, { reply(id: number, reply: Reply): void; lose(): void }> =
+    new Map()
+  header: CopyHeader | undefined
+  marks: Set<number> = new Set()
+  boot = 'boot'
+  downUntil = 0
+  frozenUntil = 0
+  fullUntil = 0
+  failsNextFlush = false
+  readonly #stage: Stage
+  readonly #dirty = new Set<number>()
+  readonly #alarm: Alarm
+  #core = new Copy(this.boot, SIZES.regionBytes)
+  #lastName = 0
+
+  constructor(stage: Stage, node: NodeId) {
+    this.#stage = stage
+    this.node = node
+    this.#alarm = new Alarm(stage.clock, () => this.step({ type: 'tick' }))
+  }
+
+  get hasFailed(): boolean {
+    return this.#core.hasFailed || this.header?.failedBoot === this.boot
+  }
+
+  step(input: CopyInput): void {
+    const { clock, random } = this.#stage
+    const core = this.#core
+    for (const effect of core.step(input, clock.now())) {
+      if (effect.type === 'reply') {
+        this.sessions.get(effect.session)?.reply(effect.id, effect.reply)
+        continue
+      }
+      const at = Math.max(clock.now(), this.frozenUntil) + random.below(random.below(8) ? 4 : 30)
+      clock.schedule(at, () => {
+        if (core === this.#core)
+          this.step({ type: 'disk', id: effect.id, result: this.#do(effect.operation) })
+      })
+    }
+    this.#alarm.set(core.nextDeadline())
+  }
+
+  /** The process dies; the cache stays. */
+  kill(downMs: number): void {
+    // A failure that nobody has noted yet dies with it: the README names that limit.
+    if (this.#core.hasFailed && this.header?.failedBoot !== this.boot) this.#losePower()
+    this.#core = new Copy(this.boot, SIZES.regionBytes)
+    this.downUntil = this.#stage.clock.now() + downMs
+    for (const session of this.sessions.values()) session.lose()
+    this.sessions.clear()
+  }
+
+  reboot(downMs: number): void {
+    this.#losePower()
+    this.kill(downMs)
+  }
+
+  wipe(): void {
+    this.header = undefined
+    for (const blocks of [this.cache, this.platter]) blocks.fill(0)
+    for (const set of [this.marks, this.rotten, this.#dirty]) set.clear()
+  }
+
+  #losePower(): void {
+    this.#writeBack(() => this.#stage.random.below(2) === 0)
+    this.cache.set(this.platter)
+    this.boot = `boot${++this.#lastName}`
+  }
+
+  #writeBack(isWritten: () => boolean): void {
+    for (const block of this.#dirty) if (isWritten()) this.platter[block] = this.cache[block]!
+    this.#dirty.clear()
+  }
+
+  #read(range: Range): number[] | undefined {
+    const blocks = blocksOf(range)
+    return blocks.some((at) => this.rotten.has(at))
+      ? undefined
+      : blocks.map((at) => this.cache[at]!)
+  }
+
+  #do(operation: DiskOperation): DiskResult {
+    const { clock, coverage, random } = this.#stage
+    const isFull = clock.now() < this.fullUntil
+    switch (operation.type) {
+      case 'open':
+        this.header ??= { disk: `disk${++this.#lastName}`, promised: 0n, failedBoot: '' }
+        return { type: 'opened', header: this.header, marks: [...this.marks] }
+      case 'save':
+        if (isFull) return faultOf('full')
+        this.header = operation.header
+        return DONE
+      case 'write':
+      case 'zero':
+        for (const [at, block] of blocksOf(operation).entries()) {
+          if (isFull && random.below(2) === 0) return faultOf('full')
+          this.cache[block] = operation.type === 'zero' ? 0 : tagsOf(operation.bytes)[at]!
+          this.#dirty.add(block)
+          if (this.rotten.delete(block)) coverage.hit('rotten block written')
+        }
+        return DONE
+      case 'flush': {
+        const fails = this.failsNextFlush
+        this.failsNextFlush = false
+        this.#writeBack(() => !fails)
+        return fails ? faultOf('broken') : DONE
+      }
+      case 'read': {
+        const tags = this.#read(operation)
+        return tags ? { type: 'data', bytes: bytesOf(tags) } : faultOf('damaged')
+      }
+      case 'hashes': {
+        const chunks = [...partsOf(operation, SIZES.chunkBytes)]
+        return { type: 'hashed', hashes: chunks.map((one) => this.#read(one)?.join() ?? DAMAGED) }
+      }
+      case 'mark':
+        for (const region of operation.regions) this.marks.add(region)
+        return DONE
+      case 'unmark':
+        coverage.hit('unmarked')
+        this.marks = new Set(operation.keep)
+        return DONE
+      case 'erase':
+        coverage.hit('erased')
+        this.wipe()
+        return DONE
+      case 'extents':
+      case 'grow':
+      case 'close':
+        return DONE
+    }
+  }
+}

@@ -1,0 +1,158 @@
+/** The real core of an owner, with its lines and its lease. Nobody tells it of a successor. */
+import type { NodeId } from '@mycelium/interface'
+import { Alarm } from '../src/alarm.ts'
+import type { Outcome, OwnerEffect } from '../src/core/owner-state.ts'
+import { type Operation, Owner, type OwnerInput } from '../src/core/owner.ts'
+import type { VolumeRecord } from '../src/core/record.ts'
+import type { Line } from '../src/data-path.ts'
+import { type SimMachine, SIZES, type Stage } from './sim-machine.ts'
+import type { StorageOracle } from './storage-oracle.ts'
+
+export const SLOW_MS = 400
+
+export interface Cluster extends Stage {
+  readonly machines: ReadonlyMap<NodeId, SimMachine>
+  readonly oracle: StorageOracle
+  epoch: bigint
+  grantorAwayUntil: number
+  lastSession: number
+}
+
+export class SimOwner {
+  isOpen = false
+  isDead = false
+  frozenUntil = 0
+  readonly #cluster: Cluster
+  readonly #epoch: bigint
+  readonly #core: Owner
+  readonly #alarm: Alarm
+  readonly #lines = new Map<number, Line>()
+  readonly #answers = new Map<number, (outcome: Outcome) => void>()
+  #lastId = 0
+
+  constructor(cluster: Cluster, self: NodeId) {
+    const { clock, oracle } = cluster
+    const { record } = oracle
+    this.#cluster = cluster
+    const epoch = (this.#epoch = ++cluster.epoch)
+    this.#core = new Owner({ ...SIZES, self, epoch, record, slowMs: SLOW_MS }, clock.now())
+    this.#alarm = new Alarm(clock, () => this.#step({ type: 'tick' }))
+    this.begin({ type: 'open' }, () => {
+      this.isOpen = true
+      cluster.coverage.hit('opened')
+      oracle.opened(record.copiesMin === 1)
+    })
+  }
+
+  get sizeBytes(): number {
+    return this.#core.record.sizeBytes
+  }
+
+  get unanswered(): number {
+    return this.#answers.size
+  }
+
+  /** @returns its cancel */
+  begin(operation: Operation, answer: (outcome: Outcome) => void = () => {}): () => void {
+    const id = ++this.#lastId
+    this.#answers.set(id, answer)
+    this.#step({ type: 'begin', id, operation })
+    return () => {
+      if (this.#answers.delete(id)) this.#step({ type: 'cancel', id })
+    }
+  }
+
+  die(): void {
+    this.isDead = true
+    for (const line of this.#lines.values()) line.close()
+  }
+
+  #step(input: OwnerInput): void {
+    if (this.isDead) return
+    for (const effect of this.#core.step(input, this.#cluster.clock.now())) {
+      if (!this.isDead) this.#carryOut(effect)
+    }
+    this.#alarm.set(this.#core.nextDeadline())
+  }
+
+  #carryOut(effect: OwnerEffect): void {
+    const { coverage, trace, clock, epoch } = this.#cluster
+    switch (effect.type) {
+      case 'connect':
+        return void this.#lines.set(effect.session, this.#connect(effect.session, effect.node))
+      case 'send':
+        return this.#lines.get(effect.session)?.send(effect.id, effect.request)
+      case 'disconnect':
+        this.#lines.get(effect.session)?.close()
+        return void this.#lines.delete(effect.session)
+      case 'record':
+        return this.#write(effect.record)
+      case 'answer':
+        trace.add(`${clock.now()} ${effect.id}`)
+        // The driver answers only while the lease lasts.
+        if (epoch === this.#epoch) this.#answers.get(effect.id)?.(effect.outcome)
+        return void this.#answers.delete(effect.id)
+      case 'waiting':
+        return coverage.hit(`waiting: ${effect.reason ?? 'over'}`)
+      case 'damaged':
+        return coverage.hit('damaged everywhere')
+      case 'ended':
+        coverage.hit(`ended: ${effect.fault}`)
+        return this.die()
+    }
+  }
+
+  #write(record: VolumeRecord): void {
+    const cluster = this.#cluster
+    const later = this.#lane(() => cluster.grantorAwayUntil)
+    later(() => {
+      if (cluster.epoch !== this.#epoch) return
+      for (const { state } of record.copies) cluster.coverage.hit(`recorded: ${state}`)
+      if (record.continuity > cluster.oracle.record.continuity) cluster.coverage.hit('writes lost')
+      cluster.oracle.recorded(record)
+      later(() => this.#step({ type: 'recorded' }))
+    })
+  }
+
+  /** Late, but in order. */
+  #lane(notBefore: () => number): (arrive: () => void) => void {
+    const { clock, random } = this.#cluster
+    let at = 0
+    return (arrive) => {
+      at = Math.max(
+        at,
+        Math.max(clock.now(), notBefore()) + random.below(random.below(30) ? 5 : 80),
+      )
+      clock.schedule(at, arrive)
+    }
+  }
+
+  #connect(own: number, node: NodeId): Line {
+    const { clock, machines, oracle } = this.#cluster
+    const machine = machines.get(node)!
+    const session = ++this.#cluster.lastSession
+    const there = this.#lane(() => Math.max(machine.frozenUntil, this.frozenUntil))
+    const back = this.#lane(() => this.frozenUntil)
+    const lose = (): void => back(() => this.#step({ type: 'lost', session: own }))
+    there(() => {
+      if (clock.now() < machine.downUntil) return lose()
+      machine.sessions.set(session, {
+        lose,
+        reply: (id, reply) => {
+          if (reply.type !== 'fault') oracle.obeyed(machine, this.#epoch)
+          back(() => this.#step({ type: 'reply', session: own, id, reply }))
+        },
+      })
+    })
+    return {
+      send: (id, request) =>
+        there(() => {
+          if (machine.sessions.has(session)) machine.step({ type: 'request', session, id, request })
+        }),
+      close: () =>
+        there(() => {
+          if (machine.sessions.delete(session)) machine.step({ type: 'ended', session })
+        }),
+    }
+  }
+}

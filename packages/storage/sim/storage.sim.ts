@@ -1,0 +1,233 @@
+/** One volume on some of four machines: work under faults, then all heals and must become whole. */
+import type { NodeId } from '@mycelium/interface'
+import {
+  chooseSwarm,
+  createCoverage,
+  createSeededRandom,
+  createTrace,
+  createVirtualClock,
+  type SimulationResult,
+} from '@mycelium/simulator'
+import type { Range } from '../src/core/messages.ts'
+import { isInSync } from '../src/core/record.ts'
+import { BLOCK, BLOCKS_MAX, blocksOf, bytesOf, SimMachine, tagsOf } from './sim-machine.ts'
+import { type Cluster, SimOwner, SLOW_MS } from './sim-owner.ts'
+import { demand, StorageOracle } from './storage-oracle.ts'
+
+export const name = 'storage'
+
+const NODES = ['a', 'b', 'c', 'd'] as NodeId[]
+const FAULTS = [
+  'kill',
+  'reboot',
+  'blackout',
+  'freeze',
+  'cut',
+  'full',
+  'fsync',
+  'rot',
+  'wipe',
+  'failover',
+  'zombie',
+  'grantor',
+  'move',
+  'grow',
+  'scrub',
+] as const
+const STEPS = 300
+
+export function simulate(seed: number): SimulationResult {
+  return new Run(seed).run()
+}
+
+class Run {
+  readonly #cluster: Cluster
+  /** Blocks that have rotted anywhere. */
+  readonly #rotted = new Set<number>()
+  #owner: SimOwner
+  #zombie: SimOwner | undefined
+  #lastTag = 0
+
+  constructor(seed: number) {
+    const random = createSeededRandom(seed, name)
+    const stage = {
+      random,
+      clock: createVirtualClock(),
+      coverage: createCoverage(),
+      trace: createTrace(),
+    }
+    const machines = new Map(NODES.map((node) => [node, new SimMachine(stage, node)]))
+    const copies = NODES.slice(0, 2 + random.below(2)).map((node) => {
+      machines.get(node)!.header = { disk: 'disk', promised: 0n, failedBoot: '' }
+      return { node, disk: 'disk', boot: 'boot', state: 'in-sync', isLeaving: false } as const
+    })
+    const copiesMin = random.below(4) === 0 ? 2 : 1
+    const oracle = new StorageOracle(machines, {
+      uid: '',
+      sizeBytes: 25 * BLOCK,
+      copiesMin,
+      continuity: 1,
+      copies,
+    })
+    this.#cluster = { ...stage, machines, oracle, epoch: 0n, grantorAwayUntil: 0, lastSession: 0 }
+    this.#owner = new SimOwner(this.#cluster, this.#pick(NODES))
+  }
+
+  run(): SimulationResult {
+    const { clock, random, oracle, trace, coverage } = this.#cluster
+    const faults = [...chooseSwarm(this.#cluster, FAULTS)]
+    const calm = this.#pick([4, 12, 30])
+    for (let step = 0; step < STEPS; step++) {
+      if (this.#owner.isDead) this.#failOver()
+      if (faults.length > 0 && random.below(calm) === 0) this.#inflict(this.#pick(faults))
+      if (this.#owner.isOpen && this.#owner.unanswered < 12) this.#work(this.#owner)
+      if (this.#zombie?.isOpen && this.#zombie.unanswered < 12) this.#work(this.#zombie)
+      clock.advanceSync(random.below(40) === 0 ? 2 * SLOW_MS : random.below(this.#pick([1, 30])))
+      oracle.check()
+    }
+    this.#heal()
+    return { traceHash: trace.hash, coverage: coverage.counts, virtualMs: clock.now() }
+  }
+
+  #pick<Value>(values: readonly Value[]): Value {
+    return values[this.#cluster.random.below(values.length)]!
+  }
+
+  #failOver(): void {
+    this.#owner.die()
+    this.#owner = new SimOwner(this.#cluster, this.#pick(NODES))
+  }
+
+  #work(owner: SimOwner): void {
+    const { random, oracle, clock } = this.#cluster
+    const count = 1 + random.below(3)
+    const end = random.below(2) === 0 ? 6 : owner.sizeBytes / BLOCK
+    const range = { offset: random.below(end - count + 1) * BLOCK, length: count * BLOCK }
+    const choice = random.below(10)
+    if (choice === 0) owner.begin({ type: 'flush' }, oracle.flush())
+    else if (choice < 4) this.#read(owner, range)
+    else if (choice === 4)
+      owner.begin({ type: 'zero', ...range, mayUnmap: true }, oracle.write(blocksOf(range), 0))
+    else {
+      const cancel = this.#write(owner, range)
+      if (random.below(30) === 0) clock.schedule(clock.now() + random.below(20), cancel)
+    }
+  }
+
+  #write(owner: SimOwner, range: Range): () => void {
+    const [tag, blocks] = [++this.#lastTag, blocksOf(range)]
+    const bytes = bytesOf(blocks.map(() => tag))
+    return owner.begin({ type: 'write', ...range, bytes }, this.#cluster.oracle.write(blocks, tag))
+  }
+
+  #read(owner: SimOwner, range: Range): void {
+    const judge = this.#cluster.oracle.read(blocksOf(range))
+    owner.begin({ type: 'read', ...range }, (outcome) => {
+      if (outcome.type === 'data') judge(tagsOf(outcome.bytes))
+      else
+        demand(
+          blocksOf(range).some((block) => this.#rotted.has(block)),
+          'a read failed for nothing',
+        )
+    })
+  }
+
+  #inflict(fault: (typeof FAULTS)[number]): void {
+    const { clock, random, machines, oracle } = this.#cluster
+    const machine = machines.get(this.#pick(NODES))!
+    const ms = random.below(this.#pick([20, 3 * SLOW_MS]))
+    const until = clock.now() + ms
+    const owner = this.#owner
+    switch (fault) {
+      case 'kill':
+        return machine.kill(ms)
+      case 'reboot':
+        return machine.reboot(ms)
+      case 'blackout':
+        for (const one of machines.values()) one.reboot(random.below(ms + 1))
+        return random.below(2) === 0 ? this.#failOver() : undefined
+      case 'freeze':
+        return void (machine.frozenUntil = until)
+      case 'cut':
+        return machine.sessions.forEach((session) => session.lose())
+      case 'full':
+        return void (machine.fullUntil = until)
+      case 'fsync':
+        return machine.hasFailed ? machine.reboot(ms) : void (machine.failsNextFlush = true)
+      case 'rot': {
+        const block = random.below(owner.sizeBytes / BLOCK)
+        this.#rotted.add(block)
+        return void (machine.header && machine.rotten.add(block))
+      }
+      case 'wipe':
+        if (oracle.inSync().every((one) => one.machine === machine)) return
+        machine.kill(ms)
+        return machine.wipe()
+      case 'failover':
+        return this.#failOver()
+      case 'zombie':
+        this.#zombie?.die()
+        this.#zombie = owner
+        owner.frozenUntil = until
+        return void (this.#owner = new SimOwner(this.#cluster, machine.node))
+      case 'grantor':
+        return void (this.#cluster.grantorAwayUntil = until)
+      case 'move': {
+        const nodes = NODES.filter(() => random.below(3) > 0)
+        return void (
+          owner.isOpen &&
+          nodes.length >= oracle.record.copiesMin &&
+          owner.begin({ type: 'move', nodes })
+        )
+      }
+      case 'grow': {
+        const sizeBytes = Math.min(BLOCKS_MAX * BLOCK, owner.sizeBytes + 3 * BLOCK)
+        return void (owner.isOpen && owner.begin({ type: 'grow', sizeBytes }))
+      }
+      case 'scrub':
+        return void (owner.isOpen && owner.begin({ type: 'scrub' }))
+    }
+  }
+
+  #heal(): void {
+    const { clock, machines, oracle, coverage } = this.#cluster
+    this.#zombie?.die()
+    for (const machine of machines.values()) {
+      machine.failsNextFlush = false
+      if (machine.hasFailed) machine.reboot(0)
+    }
+    clock.advanceSync(8 * SLOW_MS)
+    const left = oracle.inSync()
+    const isLost = (block: number): boolean =>
+      left.every(({ machine }) => machine.rotten.has(block))
+    if (left.length === 0) return coverage.hit('every copy in sync was wiped')
+    // Opened with too few copies, an owner takes nothing from those that come later: see Limits.
+    const isHeldUp = oracle.record.copiesMin > 1 && (this.#rotted.size > 0 || left.length < 2)
+    if (this.#owner.isDead || isHeldUp) this.#failOver()
+    const owner = this.#owner
+    const until = (what: string, isDone: () => boolean = () => owner.unanswered === 0): void => {
+      for (let round = 0; round < 200 && !isDone(); round++) clock.advanceSync(SLOW_MS / 2)
+      demand(isDone(), `all is healed, but ${what}`)
+    }
+    until('it does not open', () => owner.isOpen)
+    const lost = [...this.#rotted].filter(isLost)
+    if (lost.length > 0 && oracle.record.copiesMin > 1) return coverage.hit('stuck at a lost block')
+    for (const block of [0, ...lost]) this.#write(owner, { offset: block * BLOCK, length: BLOCK })
+    until('operations wait')
+    until('a copy is behind', () =>
+      oracle.record.copies.every((one) => isInSync(one) && !one.isLeaving),
+    )
+    oracle.checkEqual('8, copies differ at rest')
+    owner.begin({ type: 'scrub' })
+    this.#read(owner, { offset: 0, length: owner.sizeBytes })
+    until('the scrub does not end')
+    demand(
+      oracle.inSync().every(({ machine }) => machine.rotten.size === 0),
+      'the scrub left damage',
+    )
+    until('marks stay', () => oracle.inSync().every(({ machine }) => machine.marks.size === 0))
+    owner.begin({ type: 'close' }, oracle.flush())
+    until('it does not close')
+    coverage.hit('whole again')
+  }
+}

@@ -1,0 +1,25 @@
+import type { Clock, MonotonicMs } from '@mycelium/interface'
+
+/** The one timer of a core. */
+export class Alarm {
+  readonly #clock: Clock
+  readonly #ring: () => void
+  #at: MonotonicMs | undefined
+  #cancel: (() => void) | undefined
+
+  constructor(clock: Clock, ring: () => void) {
+    this.#clock = clock
+    this.#ring = ring
+  }
+
+  set(at: MonotonicMs | undefined): void {
+    if (at === this.#at) return
+    this.#cancel?.()
+    this.#at = at
+    if (at === undefined) return
+    this.#cancel = this.#clock.schedule(at, () => {
+      this.#at = undefined
+      this.#ring()
+    })
+  }
+}

@@ -1,0 +1,216 @@
+/** The files of one copy: those of `@mycelium/volume`, `marks`, and `copy.json`. */
+import { access, rm } from 'node:fs/promises'
+import { join } from 'node:path'
+import {
+  diskRefusalOf,
+  openPrivateFolder,
+  readPrivateFile,
+  removeFile,
+  replaceFile,
+  syncFolder,
+} from '@mycelium/disk'
+import {
+  type BlockVolume,
+  type Logger,
+  type Random,
+  VolumeCorruptError,
+  VolumeFullError,
+  VolumeIoError,
+} from '@mycelium/interface'
+import type { FileVolumeOptions } from '@mycelium/volume'
+import { CHUNK_BYTES, readChunk, sumOfChunk } from './chunks.ts'
+import type { CopyHeader, DiskOperation, DiskResult } from './core/copy.ts'
+import { REGION_BYTES } from './core/disk-history.ts'
+import { DiskMap } from './core/disk-map.ts'
+import type { DiskWrite } from './core/disk-write.ts'
+import { DAMAGED, DONE, faultOf, partsOf, type Range } from './core/messages.ts'
+import { encodeJson, newUid } from './core/record.ts'
+import { StorageClosedError, StorageFormatError } from './errors.ts'
+import { RegionMarks } from './region-marks.ts'
+
+/** Gives the blocks of a copy, as `openFileVolume` does. */
+export type OpenBlocks = (folder: string, options: FileVolumeOptions) => Promise<BlockVolume>
+
+export interface CopyFolderDeps {
+  readonly random: Random
+  readonly openBlocks: OpenBlocks
+  readonly logger?: Logger
+}
+
+/** Of `copy.json`, and of the marks beside it. */
+const VERSION = 1
+const HEADER_BYTES_MAX = 1024
+/** Epochs are promised in `copy.json`, for they change while the blocks are open. */
+const writer = { epoch: 1n }
+
+/** Does what the core of a copy says; that keeps apart what must not run at once. */
+export class CopyFolder {
+  readonly #deps: CopyFolderDeps
+  readonly #folder: string
+  readonly #headerPath: string
+  readonly #marksPath: string
+  #blocks: BlockVolume | undefined
+  #marks: RegionMarks | undefined
+  #wanted = new Set<number>()
+
+  constructor(deps: CopyFolderDeps, folder: string) {
+    this.#deps = deps
+    this.#folder = folder
+    this.#headerPath = join(folder, 'copy.json')
+    this.#marksPath = join(folder, 'marks')
+  }
+
+  /** Never rejects. */
+  async perform(operation: DiskOperation): Promise<DiskResult> {
+    try {
+      return (await this.#perform(operation)) ?? DONE
+    } catch (error) {
+      if (error instanceof VolumeFullError || diskRefusalOf(error)?.kind === 'full')
+        return faultOf('full')
+      const fields = { folder: this.#folder, operation: operation.type, error: String(error) }
+      this.#deps.logger?.log('warn', 'storage:disk', fields)
+      return faultOf(operation.type === 'read' && isDamage(error) ? 'damaged' : 'broken')
+    }
+  }
+
+  get #volume(): BlockVolume {
+    if (this.#blocks === undefined) throw new StorageClosedError()
+    return this.#blocks
+  }
+
+  async #perform(operation: DiskOperation): Promise<DiskResult | void> {
+    switch (operation.type) {
+      case 'open':
+        return await this.#open(operation.sizeBytes)
+      case 'save':
+        return await this.#save(operation.header)
+      case 'write':
+        return await this.#volume.write(operation.offset, operation.bytes)
+      case 'zero':
+        return await this.#volume.writeZeroes(operation.offset, operation.length, {
+          unmap: operation.mayUnmap,
+        })
+      case 'grow':
+        if (operation.sizeBytes > this.#volume.sizeBytes)
+          await this.#volume.resize(operation.sizeBytes)
+        return
+      case 'flush':
+        return await this.#volume.flush()
+      case 'read': {
+        const bytes = new Uint8Array(operation.length)
+        await this.#volume.read(operation.offset, bytes)
+        return { type: 'data', bytes }
+      }
+      case 'extents':
+        return {
+          type: 'layout',
+          extents: await this.#volume.extents(operation.offset, operation.length),
+        }
+      case 'hashes':
+        return { type: 'hashed', hashes: await hashesOf(this.#volume, operation) }
+      case 'mark':
+        for (const region of operation.regions) this.#wanted.add(region)
+        return await this.#saveMarks()
+      case 'unmark':
+        this.#wanted = new Set(operation.keep)
+        return await this.#saveMarks()
+      case 'close':
+        return await this.#close()
+      case 'erase':
+        await this.#close()
+        // First: what a crash leaves of the rest is then nobody's copy.
+        await removeFile(this.#headerPath)
+        return await rm(this.#folder, { recursive: true })
+    }
+  }
+
+  async #open(sizeBytes: number): Promise<DiskResult> {
+    await openPrivateFolder(this.#folder)
+    const bytes = await readPrivateFile(this.#headerPath, HEADER_BYTES_MAX)
+    const found = bytes && decodeHeader(this.#headerPath, bytes)
+    // The header is made last. A file that is missing beside it must not pass for an empty one.
+    if (found) await access(this.#marksPath)
+    else await this.#close()
+    this.#blocks ??= await this.#deps.openBlocks(
+      this.#folder,
+      found ? { writer } : { writer, sizeBytes },
+    )
+    if (this.#marks === undefined) {
+      this.#marks = await RegionMarks.open(
+        this.#marksPath,
+        this.#blocks.sizeBytes,
+        StorageFormatError,
+      )
+      this.#wanted = new Set(this.#marks.map)
+    }
+    const header = found ?? { disk: newUid(this.#deps.random), promised: 0n, failedBoot: '' }
+    // A process that was killed may have left either in the cache alone.
+    await this.#saveMarks()
+    await (found ? syncFolder(this.#folder) : this.#save(header))
+    return { type: 'opened', header, marks: [...this.#wanted] }
+  }
+
+  async #save(header: CopyHeader): Promise<void> {
+    const fields = { version: VERSION, ...header, promised: String(header.promised) }
+    await replaceFile(this.#headerPath, encodeJson(fields))
+  }
+
+  async #saveMarks(): Promise<void> {
+    if (this.#marks === undefined) throw new StorageClosedError()
+    await this.#marks.change(() => {
+      const map = new DiskMap(this.#volume.sizeBytes, REGION_BYTES)
+      for (const region of this.#wanted) map.add(region * REGION_BYTES, 1)
+      return map
+    })
+  }
+
+  async #close(): Promise<void> {
+    const closing = [this.#marks?.close(), this.#blocks?.[Symbol.asyncDispose]()] as const
+    this.#marks = this.#blocks = undefined
+    await Promise.all(closing)
+  }
+}
+
+/** A sector that cannot be read is mended like one that reads wrong: by writing it. */
+const isDamage = (error: unknown): boolean =>
+  error instanceof VolumeCorruptError || error instanceof VolumeIoError
+
+async function hashesOf(volume: BlockVolume, range: Range): Promise<string[]> {
+  const hashOf = (chunk: DiskWrite): string => Buffer.from(sumOfChunk(chunk)).toString('base64url')
+  const chunks = [...partsOf(range, CHUNK_BYTES)]
+  const [extent] = await volume.extents(range.offset, range.length)
+  if (extent?.kind === 'hole' && extent.length === range.length) {
+    return new Array<string>(chunks.length).fill(hashOf(range))
+  }
+  const hashes: string[] = []
+  for (const chunk of chunks) {
+    try {
+      hashes.push(hashOf(await readChunk(volume, chunk)))
+    } catch (error) {
+      if (!isDamage(error)) throw error
+      hashes.push(DAMAGED)
+    }
+  }
+  return hashes
+}
+
+function decodeHeader(path: string, bytes: Buffer): CopyHeader {
+  try {
+    const { version, disk, promised, failedBoot } = JSON.parse(bytes.toString()) as Record<
+      string,
+      unknown
+    >
+    if (version !== VERSION)
+      throw new RangeError(`version must be ${VERSION}, got ${String(version)}`)
+    if (
+      typeof disk === 'string' &&
+      typeof promised === 'string' &&
+      typeof failedBoot === 'string'
+    ) {
+      return { disk, promised: BigInt(promised), failedBoot }
+    }
+    throw new TypeError('a field is missing')
+  } catch (cause) {
+    throw new StorageFormatError(`${path}: ${(cause as Error).message}`, { cause })
+  }
+}

@@ -1,0 +1,17 @@
+/**
+ * Where two disks may differ. It needs nothing of Node, so that cores can import it.
+ *
+ * @packageDocumentation
+ */
+export { SUM_BYTES } from './constants.ts'
+export {
+  DISK_BYTES_MAX,
+  DiskHistory,
+  lackingAt,
+  originOf,
+  REGION_BYTES,
+} from './core/disk-history.ts'
+export type { DiskEnd, DiskOrigin } from './core/disk-history.ts'
+export { DiskMap } from './core/disk-map.ts'
+export type { Refusal } from './core/disk-map.ts'
+export type { DiskWrite } from './core/disk-write.ts'

@@ -1,0 +1,288 @@
+/**
+ * One copy of a volume, without I/O: whom it obeys, in which order, and what is durable when.
+ *
+ * A region is marked before it is written to, and unmarked only when the owner knows that all
+ * copies hold the same there, durably. So two copies differ at most where one of them has a mark.
+ */
+import type { FencingEpoch, MonotonicMs } from '@mycelium/interface'
+import { RETRY_MS } from '../constants.ts'
+import {
+  type Change,
+  DONE,
+  faultOf,
+  type Hello,
+  isFault,
+  overlaps,
+  type Query,
+  regionsOf,
+  type Reply,
+  type Request,
+} from './messages.ts'
+import { type Procedure, Procedures } from './procedures.ts'
+
+export interface CopyHeader {
+  readonly disk: string
+  readonly promised: FencingEpoch
+  /** The boot under which a flush failed: until the next one, reads may show what no disk has. */
+  readonly failedBoot: string
+}
+
+/** All but changes are durable when they are done. */
+export type DiskOperation =
+  | Change
+  | Query
+  /** Makes the copy if there is none. It may be open already. */
+  | { readonly type: 'open'; readonly sizeBytes: number }
+  | { readonly type: 'save'; readonly header: CopyHeader }
+  | { readonly type: 'mark'; readonly regions: readonly number[] }
+  | { readonly type: 'unmark'; readonly keep: readonly number[] }
+  | { readonly type: 'flush' | 'close' | 'erase' }
+
+export type DiskResult =
+  | Reply
+  | { readonly type: 'opened'; readonly header: CopyHeader; readonly marks: readonly number[] }
+
+export type CopyInput =
+  | {
+      readonly type: 'request'
+      readonly session: number
+      readonly id: number
+      readonly request: Request
+    }
+  | { readonly type: 'ended'; readonly session: number }
+  | { readonly type: 'disk'; readonly id: number; readonly result: DiskResult }
+  | { readonly type: 'tick' }
+
+export type CopyEffect =
+  | { readonly type: 'reply'; readonly session: number; readonly id: number; readonly reply: Reply }
+  | { readonly type: 'disk'; readonly id: number; readonly operation: DiskOperation }
+
+interface Job {
+  readonly session: number
+  readonly id: number
+  readonly request: Request | { readonly type: 'leave' }
+  /** Nobody waits for it any more: it does not wait for room. */
+  isAbandoned: boolean
+}
+
+const isAlone = ({ type }: Job['request']): boolean =>
+  type === 'hello' || type === 'leave' || type === 'grow' || type === 'erase' || type === 'destroy'
+const isWriting = ({ type }: Job['request']): boolean =>
+  type === 'write' || type === 'zero' || type === 'unmark'
+
+function mustFollow(later: Job['request'], earlier: Job['request']): boolean {
+  if (isAlone(later) || isAlone(earlier)) return true
+  if ('offset' in later && 'offset' in earlier) {
+    return (isWriting(later) || isWriting(earlier)) && overlaps(later, earlier)
+  }
+  return isWriting(earlier) && (isWriting(later) || !('offset' in later))
+}
+
+export class Copy {
+  readonly #boot: string
+  readonly #regionBytes: number
+  readonly #procedures = new Procedures()
+  readonly #jobs = new Set<Job>()
+  readonly #results = new Map<number, DiskResult>()
+  readonly #effects: CopyEffect[] = []
+  /** Known while the disk is open. */
+  #header: CopyHeader | undefined
+  #marks = new Set<number>()
+  #sizeBytes = 0
+  /** The one that it obeys. */
+  #session: number | undefined
+  #hasFailed = false
+  #lastId = 0
+  #now = 0
+  #retryAt: MonotonicMs | undefined
+
+  constructor(boot: string, regionBytes: number) {
+    this.#boot = boot
+    this.#regionBytes = regionBytes
+  }
+
+  get isIdle(): boolean {
+    return this.#procedures.count === 0
+  }
+
+  /** Then it must not be forgotten: the disk may have refused the note of it too. */
+  get hasFailed(): boolean {
+    return this.#hasFailed
+  }
+
+  nextDeadline(): MonotonicMs | undefined {
+    return this.isIdle ? undefined : this.#retryAt
+  }
+
+  step(input: CopyInput, now: MonotonicMs): CopyEffect[] {
+    this.#now = now
+    if (now >= (this.#retryAt ?? Infinity)) this.#retryAt = undefined
+    switch (input.type) {
+      case 'request':
+        if (
+          input.request.type === 'hello'
+            ? !this.#isOutdated(input.request)
+            : input.request.type === 'destroy'
+        ) {
+          for (const job of this.#jobs) job.isAbandoned = true
+        }
+        this.#add({ ...input, isAbandoned: false })
+        break
+      case 'ended':
+        for (const job of this.#jobs) job.isAbandoned ||= job.session === input.session
+        this.#add({ ...input, id: 0, request: { type: 'leave' }, isAbandoned: true })
+        break
+      case 'disk':
+        this.#results.set(input.id, input.result)
+        break
+      case 'tick':
+        break
+    }
+    while (this.#procedures.turn());
+    return this.#effects.splice(0)
+  }
+
+  #isOutdated({ epoch }: Hello): boolean {
+    return epoch < (this.#header?.promised ?? 0n)
+  }
+
+  #add(job: Job): void {
+    const before = [...this.#jobs].filter(({ request }) => mustFollow(job.request, request))
+    this.#jobs.add(job)
+    this.#procedures.add(this.#run(job, before))
+  }
+
+  *#run(job: Job, before: readonly Job[]): Procedure {
+    yield () => !before.some((other) => this.#jobs.has(other))
+    const reply = yield* this.#serve(job)
+    // What follows a write that was not done would rest on it.
+    if (isFault(reply, 'broken') && job.session === this.#session) this.#session = undefined
+    this.#jobs.delete(job)
+    if (job.request.type !== 'leave') this.#reply(job, reply)
+  }
+
+  #reply({ session, id }: Job, reply: Reply): void {
+    this.#effects.push({ type: 'reply', session, id, reply })
+  }
+
+  *#serve(job: Job): Procedure<Reply> {
+    const { request } = job
+    if (request.type === 'leave') return yield* this.#leave(job)
+    if (request.type === 'destroy') return yield* this.#erase(job)
+    if (this.#hasFailed) return faultOf('failed')
+    if (request.type === 'hello') return yield* this.#greet(job, request)
+    if (job.session !== this.#session) return faultOf('broken')
+    if ('offset' in request && request.offset + request.length > this.#sizeBytes) {
+      return faultOf('broken')
+    }
+    switch (request.type) {
+      case 'write':
+      case 'zero': {
+        const marked = yield* this.#mark(job, regionsOf(request, this.#regionBytes))
+        const reply = marked.type === 'done' ? yield* this.#do(job, request) : marked
+        return reply.type === 'done' ? reply : faultOf('broken')
+      }
+      case 'grow':
+        return yield* this.#grow(job, request.sizeBytes)
+      case 'flush':
+        return yield* this.#flush(job)
+      case 'marks':
+        return { type: 'marked', regions: [...this.#marks] }
+      case 'unmark':
+        this.#marks = new Set(request.keep.filter((region) => this.#marks.has(region)))
+        return yield* this.#do(job, { type: 'unmark', keep: [...this.#marks] })
+      case 'erase':
+        return yield* this.#erase(job)
+      case 'read':
+      case 'extents':
+      case 'hashes':
+        return yield* this.#do(job, request)
+    }
+  }
+
+  *#greet(job: Job, hello: Hello): Procedure<Reply> {
+    const { epoch, sizeBytes } = hello
+    const opened = yield* this.#withRoom(job, { type: 'open', sizeBytes })
+    if (opened.type !== 'opened') return opened
+    const { disk, promised, failedBoot } = (this.#header = opened.header)
+    if (failedBoot === this.#boot) return faultOf('failed')
+    if (this.#isOutdated(hello)) return faultOf('fenced')
+    this.#session = undefined
+    this.#marks = new Set(opened.marks)
+    this.#sizeBytes = 0
+    const header = (this.#header = { disk, promised: epoch, failedBoot })
+    let reply = epoch === promised ? DONE : yield* this.#do(job, { type: 'save', header })
+    if (reply.type === 'done') reply = yield* this.#grow(job, sizeBytes)
+    if (reply.type === 'done' && disk !== hello.disk && !hello.isNew) {
+      reply = yield* this.#mark(job, regionsOf({ offset: 0, length: sizeBytes }, this.#regionBytes))
+    }
+    if (reply.type !== 'done') return reply
+    this.#session = job.session
+    return { type: 'welcome', disk, boot: this.#boot }
+  }
+
+  *#erase(job: Job): Procedure<Reply> {
+    this.#session = this.#header = undefined
+    return yield* this.#do(job, { type: 'erase' })
+  }
+
+  *#leave(job: Job): Procedure<Reply> {
+    if ((this.#session ?? job.session) !== job.session) return DONE
+    this.#session = undefined
+    // The system tells of a write that it lost only to who has the file open.
+    if (this.#header !== undefined && !this.#hasFailed) yield* this.#flush(job)
+    this.#header = undefined
+    return yield* this.#do(job, { type: 'close' })
+  }
+
+  /** Flushes even if it is large enough: a greeting rests on that. */
+  *#grow(job: Job, sizeBytes: number): Procedure<Reply> {
+    const reply = yield* this.#do(job, { type: 'grow', sizeBytes })
+    this.#sizeBytes = Math.max(this.#sizeBytes, sizeBytes)
+    return reply.type === 'done' ? yield* this.#flush(job) : reply
+  }
+
+  *#mark(job: Job, wanted: readonly number[]): Procedure<Reply> {
+    const regions = wanted.filter((region) => !this.#marks.has(region))
+    if (regions.length === 0) return DONE
+    const reply = yield* this.#do(job, { type: 'mark', regions })
+    if (reply.type === 'done') for (const region of regions) this.#marks.add(region)
+    return reply
+  }
+
+  /** Never repeated: the system may have dropped what it could not write, and says so once. */
+  *#flush(job: Job): Procedure<Reply> {
+    const result = yield* this.#ask({ type: 'flush' })
+    if (this.#hasFailed) return faultOf('failed')
+    if (result.type === 'done') return result
+    this.#hasFailed = job.isAbandoned = true
+    const header = this.#header && { ...this.#header, failedBoot: this.#boot }
+    if (header) yield* this.#do(job, { type: 'save', header })
+    return faultOf('failed')
+  }
+
+  *#do(job: Job, operation: DiskOperation): Procedure<Reply> {
+    const result = yield* this.#withRoom(job, operation)
+    return result.type === 'opened' ? DONE : result
+  }
+
+  *#withRoom(job: Job, operation: DiskOperation): Procedure<DiskResult> {
+    for (let isFirst = true; ; isFirst = false) {
+      const result = yield* this.#ask(operation)
+      if (result.type !== 'fault' || result.fault !== 'full') return result
+      if (isFirst && !job.isAbandoned) this.#reply(job, result)
+      const at = (this.#retryAt ??= this.#now + RETRY_MS)
+      yield () => job.isAbandoned || this.#now >= at
+      if (job.isAbandoned) return faultOf('broken')
+    }
+  }
+
+  *#ask(operation: DiskOperation): Procedure<DiskResult> {
+    const id = ++this.#lastId
+    this.#effects.push({ type: 'disk', id, operation })
+    yield () => this.#results.has(id)
+    const result = this.#results.get(id) ?? faultOf('broken')
+    this.#results.delete(id)
+    return result
+  }
+}

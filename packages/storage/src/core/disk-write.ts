@@ -1,0 +1,7 @@
+/** What was written to a disk, in whole blocks. */
+export interface DiskWrite {
+  readonly offset: number
+  readonly length: number
+  /** Absent: zeroes. */
+  readonly bytes?: Uint8Array
+}

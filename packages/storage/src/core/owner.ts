@@ -1,0 +1,372 @@
+/**
+ * The holder of a volume's lease, without I/O. It numbers changes, sends them to the copies, and
+ * answers when every copy has them that a successor could find in sync.
+ */
+import type { MonotonicMs, NodeId } from '@mycelium/interface'
+import { COPIES_MAX } from '../constants.ts'
+import { equalize } from './equalize.ts'
+import { takeOver } from './failover.ts'
+import {
+  type Change,
+  DONE,
+  faultOf,
+  isFault,
+  overlaps,
+  type Query,
+  regionsOf,
+  type Reply,
+} from './messages.ts'
+import { isSameRecord, nextRecord } from './next-record.ts'
+import {
+  type Outcome,
+  type OwnerConfig,
+  type OwnerEffect,
+  OwnerState,
+  type Peer,
+  type ScrubResult,
+  type WaitReason,
+} from './owner-state.ts'
+import { type Procedure, Procedures } from './procedures.ts'
+import { copyOn, isInSync, type VolumeRecord } from './record.ts'
+import { anyEnded, askAll, type Session } from './session.ts'
+import { endLaggards, tend } from './tend.ts'
+
+/** `open` is answered before any other is begun. The bytes of a write are the owner's for good. */
+export type Operation =
+  | Change
+  | Query
+  | { readonly type: 'open' | 'flush' | 'scrub' | 'close' }
+  | { readonly type: 'move'; readonly nodes: readonly NodeId[] }
+
+export type OwnerInput =
+  | { readonly type: 'begin'; readonly id: number; readonly operation: Operation }
+  /** A change that is not numbered yet never will be. */
+  | { readonly type: 'cancel'; readonly id: number }
+  | { readonly type: 'reply'; readonly session: number; readonly id: number; readonly reply: Reply }
+  | { readonly type: 'lost'; readonly session: number }
+  | { readonly type: 'recorded' | 'tick' }
+
+/** Looks at the time in each `slowMs`. */
+const TICKS = 20
+
+export class Owner {
+  readonly #state: OwnerState
+  readonly #procedures = new Procedures()
+  readonly #operations = new Map<number, Procedure>()
+  readonly #tending = new Map<NodeId, Procedure>()
+  /** Of copies that have left the record, until their files are gone. */
+  readonly #erasing = new Set<Session>()
+  /** By all copies that count. */
+  #applied = -1
+  #durable = -1
+  #proposedAt = 0
+  #tickAt = 0
+  #waiting: WaitReason | undefined
+
+  constructor(config: OwnerConfig, now: MonotonicMs) {
+    this.#state = new OwnerState(config)
+    this.#state.now = now
+    this.#adopt(config.record)
+    // Supersedes what an earlier owner under the same lease may have had under way.
+    this.#propose(config.record)
+    this.#procedures.add(this.#unmarkQuiet())
+    this.#procedures.add(this.#keepLogShort())
+  }
+
+  get record(): VolumeRecord {
+    return this.#state.record
+  }
+
+  nextDeadline(): MonotonicMs {
+    return this.#tickAt
+  }
+
+  step(input: OwnerInput, now: MonotonicMs): OwnerEffect[] {
+    const state = this.#state
+    state.now = now
+    const isTick = now >= this.#tickAt
+    if (isTick) this.#tickAt = now + state.config.slowMs / TICKS
+    this.#take(input)
+    endLaggards(state)
+    do this.#count()
+    while (this.#procedures.turn())
+    if (state.proposed === undefined) {
+      const next = nextRecord(state)
+      if (!isSameRecord(next, state.record)) this.#propose(next)
+    }
+    if (isTick) this.#report()
+    return state.effects.splice(0)
+  }
+
+  #take(input: OwnerInput): void {
+    switch (input.type) {
+      case 'begin': {
+        const procedure = this.#answer(input.id, input.operation)
+        this.#operations.set(input.id, procedure)
+        return this.#procedures.add(procedure)
+      }
+      case 'cancel': {
+        const procedure = this.#operations.get(input.id)
+        this.#operations.delete(input.id)
+        return procedure && this.#procedures.cancel(procedure)
+      }
+      case 'reply':
+        return this.#session(input.session)?.receive(input.id, input.reply)
+      case 'lost':
+        return this.#session(input.session)?.end('broken')
+      case 'recorded':
+        return this.#state.proposed && this.#adopt(this.#state.proposed)
+      case 'tick':
+        return
+    }
+  }
+
+  #session(id: number): Session | undefined {
+    for (const { session } of this.#state.peers.values()) if (session?.id === id) return session
+    return [...this.#erasing].find((session) => session.id === id)
+  }
+
+  #propose(record: VolumeRecord): void {
+    this.#state.proposed = record
+    this.#proposedAt = this.#state.now
+    this.#state.emit({ type: 'record', record })
+  }
+
+  #adopt(record: VolumeRecord): void {
+    const state = this.#state
+    state.record = record
+    state.proposed = undefined
+    for (const [node, tending] of this.#tending) {
+      if (copyOn(record, node)) continue
+      const session = state.peers.get(node)?.session
+      if (session) this.#procedures.add(this.#erase(session))
+      this.#procedures.cancel(tending)
+      this.#tending.delete(node)
+      state.peers.delete(node)
+    }
+    for (const { node, disk, boot, state: was } of record.copies) {
+      if (state.peers.has(node)) continue
+      const peer: Peer = {
+        node,
+        disk,
+        boot,
+        session: undefined,
+        applied: -1,
+        durable: -1,
+        isInLog: false,
+        lostRound: 1,
+        trouble: was === 'failed' ? was : undefined,
+        patienceMs: state.config.slowMs,
+      }
+      const tending = tend(state, peer)
+      state.peers.set(node, peer)
+      this.#tending.set(node, tending)
+      this.#procedures.add(tending)
+    }
+  }
+
+  /** Only in a session that was greeted: should the node get a copy again, that ends it. */
+  *#erase(session: Session): Procedure {
+    if (session.phase !== 'greeting') {
+      this.#erasing.add(session)
+      yield* session.ask({ type: 'erase' })
+      this.#erasing.delete(session)
+    }
+    session.end('broken')
+  }
+
+  #count(): void {
+    const state = this.#state
+    this.#applied = this.#durable = state.log.last
+    for (const peer of state.peers.values()) {
+      if (!state.isCounted(peer)) {
+        peer.isInLog = false
+        continue
+      }
+      if (peer.session?.phase === 'current') {
+        peer.applied = (peer.session.firstUnapplied ?? state.log.last + 1) - 1
+      }
+      // What a new disk confirms says nothing of the one that the record still names.
+      const copy = copyOn(state.record, peer.node)
+      if (isInSync(copy) && copy?.disk !== peer.disk) this.#applied = this.#durable = -1
+      this.#applied = Math.min(this.#applied, peer.applied)
+      this.#durable = Math.min(this.#durable, peer.durable)
+    }
+    state.log.forgetUpTo(this.#durable)
+  }
+
+  #report(): void {
+    const state = this.#state
+    const { slowMs } = state.config
+    for (const session of this.#erasing) if (session.waitedMs >= slowMs) session.end('broken')
+    const needed = [...state.peers.values()].filter((peer) => state.isCounted(peer))
+    if (needed.every(({ trouble }) => trouble === 'failed'))
+      state.emit({ type: 'ended', fault: 'failed' })
+    let reason: WaitReason | undefined
+    if (needed.some(({ trouble, session }) => trouble ?? (session?.waitedMs ?? 0) >= slowMs))
+      reason = 'copies'
+    if (needed.some(({ trouble, session }) => trouble === 'full' || session?.isFull))
+      reason = 'full'
+    if (state.proposed && state.now - this.#proposedAt >= slowMs) reason = 'record'
+    if (reason !== this.#waiting) state.emit({ type: 'waiting', reason })
+    this.#waiting = reason
+  }
+
+  *#answer(id: number, operation: Operation): Procedure {
+    const outcome = (yield* this.#perform(operation)) ?? DONE
+    this.#operations.delete(id)
+    this.#state.emit({ type: 'answer', id, outcome })
+  }
+
+  #perform(operation: Operation): Procedure<Outcome | void> {
+    switch (operation.type) {
+      case 'open':
+        return this.#open()
+      case 'write':
+      case 'zero':
+        return this.#change(operation)
+      case 'grow':
+        return this.#grow(operation.sizeBytes)
+      case 'flush':
+        return this.#flush()
+      case 'read':
+      case 'extents':
+      case 'hashes':
+        return this.#query(operation)
+      case 'scrub':
+        return this.#scrub()
+      case 'move':
+        return this.#move(operation.nodes)
+      case 'close':
+        return this.#close()
+    }
+  }
+
+  /** With too few copies for a write it opens all the same: to be read, and to get new ones. */
+  *#open(): Procedure {
+    const state = this.#state
+    const isShort = (): boolean =>
+      [...state.peers.values()].filter(({ isInLog }) => isInLog).length < state.record.copiesMin
+    yield* takeOver(state, () => this.#durable >= 0 || isShort())
+  }
+
+  *#change(change: Change): Procedure {
+    const state = this.#state
+    const { logBytesMax, pieceBytes } = state.config
+    state.unadmitted++
+    try {
+      yield () =>
+        state.log.bytes + pieceBytes <= logBytesMax &&
+        !state.sessions('joining', 'current').some(({ isCongested }) => isCongested) &&
+        (change.type === 'grow' || ![...state.held].some((range) => overlaps(range, change)))
+    } finally {
+      state.unadmitted--
+    }
+    const sequence = state.log.add(change)
+    if (change.type === 'grow') state.sizeBytes = Math.max(state.sizeBytes, change.sizeBytes)
+    else state.touch(change)
+    for (const session of state.sessions('joining', 'current')) session.apply(change, sequence)
+    yield () => this.#applied >= sequence
+  }
+
+  *#flush(): Procedure {
+    const sequence = this.#state.log.last
+    if (this.#durable < sequence) this.#state.round++
+    yield () => this.#durable >= sequence
+  }
+
+  /** The copies first: a size that their disks refuse must not get into the record. */
+  *#grow(sizeBytes: number): Procedure {
+    const state = this.#state
+    yield* this.#change({ type: 'grow', sizeBytes })
+    state.wanted.sizeBytes = Math.max(state.wanted.sizeBytes, sizeBytes)
+    yield () => state.record.sizeBytes >= sizeBytes
+  }
+
+  *#query(query: Query): Procedure<Reply> {
+    const state = this.#state
+    for (let mended: readonly Session[] = []; ;) {
+      const sources = yield* state.sources()
+      const source = sources.find(({ isFull }) => !isFull) ?? sources[0]
+      const reply = yield* source.ask(query)
+      if (isFault(reply, 'broken')) continue
+      if (!isFault(reply, 'damaged')) return reply
+      if (sources.every((one) => mended.includes(one)) && !anyEnded(mended)) {
+        // A disk may spoil again what was mended.
+        const replies = yield* askAll(sources, query)
+        if (!anyEnded(sources)) return replies.find(({ type }) => type === 'data') ?? reply
+      }
+      mended = yield* state.sources()
+      const regions = regionsOf(query, state.config.regionBytes)
+      yield* equalize(state, { sources: mended, isByMajority: true }, regions)
+    }
+  }
+
+  *#scrub(): Procedure<Outcome> {
+    const state = this.#state
+    let [repairedBytes, lostBytes] = [0, 0]
+    for (let region = 0; region * state.config.regionBytes < state.sizeBytes;) {
+      const sources = yield* state.sources()
+      const found: ScrubResult = yield* equalize(state, { sources, isByMajority: true }, [region])
+      if (anyEnded(sources)) continue
+      repairedBytes += found.repairedBytes
+      lostBytes += found.lostBytes
+      region++
+    }
+    return { type: 'scrubbed', repairedBytes, lostBytes }
+  }
+
+  /** `broken`: a later move has taken its place, or earlier ones fill the record. */
+  *#move(nodes: readonly NodeId[]): Procedure<Reply> {
+    const state = this.#state
+    const present = (state.proposed ?? state.record).copies.map(({ node }) => node)
+    if (new Set([...present, ...nodes]).size > 2 * COPIES_MAX) return faultOf('broken')
+    state.wanted.nodes = nodes
+    const isThere = (): boolean =>
+      state.proposed === undefined &&
+      state.record.copies.length === nodes.length &&
+      nodes.every((node) => isInSync(copyOn(state.record, node)))
+    yield () => isThere() || state.wanted.nodes !== nodes
+    const reply = isThere() ? DONE : faultOf('broken')
+    yield () => this.#erasing.size === 0
+    return reply
+  }
+
+  *#close(): Procedure {
+    yield* this.#flush()
+    yield* this.#unmark(++this.#state.round)
+    yield () => this.#state.proposed === undefined
+  }
+
+  *#keepLogShort(): Procedure {
+    const { log, config } = this.#state
+    for (;;) {
+      yield () => log.bytes >= config.logBytesMax / 2
+      yield* this.#flush()
+    }
+  }
+
+  /** Regions in use keep their marks: each new one costs a write to the disk. */
+  *#unmarkQuiet(): Procedure {
+    const state = this.#state
+    for (let clean = 0; ;) {
+      yield () => state.touched.size > 0 || clean !== state.lastSession
+      const [round, sessions] = [++state.round, state.lastSession]
+      yield* state.pause(state.config.slowMs)
+      if (yield* this.#unmark(round)) clean = sessions
+    }
+  }
+
+  /** Unmarks what was last written to before a round, if every copy of the record has done that. */
+  *#unmark(round: number): Procedure<boolean> {
+    const state = this.#state
+    yield () => state.sessions('current').every((session) => session.round >= round)
+    const sessions = state.sessions('current')
+    if (sessions.length < state.peers.size) return false
+    const isNamed = ({ node, disk }: Session): boolean => copyOn(state.record, node)?.disk === disk
+    if (!sessions.every(isNamed)) return false
+    for (const [region, last] of state.touched) if (last < round) state.touched.delete(region)
+    yield* askAll(sessions, { type: 'unmark', keep: [...state.touched.keys()] })
+    return true
+  }
+}

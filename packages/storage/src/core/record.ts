@@ -1,0 +1,103 @@
+/** What the lease of a volume says about it. */
+import type { NodeId, Random } from '@mycelium/interface'
+import { BLOCK_BYTES, COPIES_MAX, NODE_BYTES_MAX, VOLUME_BYTES_MAX } from '../constants.ts'
+import { StorageFormatError } from '../errors.ts'
+
+/** Only `in-sync` is relied on; the others tell people why a copy is not. */
+export type CopyState = 'in-sync' | 'joining' | 'stale' | 'full' | 'failed'
+
+export interface CopyRecord {
+  readonly node: NodeId
+  /** Names the files of the copy since they were made. Empty: it never was in sync. */
+  readonly disk: string
+  /** Of its machine. Under any other, the copy holds only what was flushed. */
+  readonly boot: string
+  readonly state: CopyState
+  /** It is removed when all that stay are in sync. */
+  readonly isLeaving: boolean
+}
+
+export interface VolumeSpec {
+  /** A multiple of 4,096. Only what is written takes room. */
+  readonly sizeBytes: number
+  /** While fewer copies are in sync, writes wait. @default 1 */
+  readonly copiesMin?: number
+}
+
+export interface VolumeRecord extends Required<VolumeSpec> {
+  /** Tells the volume from earlier ones of its id. */
+  readonly uid: string
+  /** Grows with each writer that does not resume, and when unflushed writes may have been lost. */
+  readonly continuity: number
+  readonly copies: readonly CopyRecord[]
+}
+
+const VERSION = 1
+const STATES: readonly CopyState[] = ['in-sync', 'joining', 'stale', 'full', 'failed']
+
+/** @throws {RangeError} */
+export function checkSize(sizeBytes: number, min: number = BLOCK_BYTES): void {
+  const isWhole = Number.isInteger(sizeBytes) && sizeBytes % BLOCK_BYTES === 0
+  if (isWhole && sizeBytes >= min && sizeBytes <= VOLUME_BYTES_MAX) return
+  throw new RangeError(
+    `sizeBytes must be a multiple of ${BLOCK_BYTES} in ${min}..${VOLUME_BYTES_MAX}, ` +
+      `got ${sizeBytes}`,
+  )
+}
+
+/** @throws {RangeError} */
+export function checkNodes(
+  nodes: readonly NodeId[],
+  copiesMin: number,
+  max: number = COPIES_MAX,
+): void {
+  if (!(Number.isInteger(copiesMin) && copiesMin >= 1 && copiesMin <= COPIES_MAX)) {
+    throw new RangeError(`copiesMin must be in 1..${COPIES_MAX}, got ${copiesMin}`)
+  }
+  const isName = (node: NodeId): boolean =>
+    typeof node === 'string' && node !== '' && encodeJson(node).length - 2 <= NODE_BYTES_MAX
+  const count = new Set(nodes.filter(isName)).size
+  if (count === nodes.length && count >= copiesMin && count <= max) return
+  throw new RangeError(`nodes must be ${copiesMin} to ${max} different ones, got [${nodes.join()}]`)
+}
+
+export const newUid = (random: Random): string =>
+  Array.from(random.bytes(16), (byte) => byte.toString(16).padStart(2, '0')).join('')
+
+export const encodeJson = (value: unknown): Uint8Array =>
+  new TextEncoder().encode(JSON.stringify(value))
+
+export const encodeRecord = (record: VolumeRecord): Uint8Array =>
+  encodeJson({ version: VERSION, ...record })
+
+/** @throws {StorageFormatError} `ERR_STORAGE_FORMAT` */
+export function decodeRecord(bytes: Uint8Array): VolumeRecord {
+  try {
+    const text = new TextDecoder('utf-8', { fatal: true }).decode(bytes)
+    const { version, ...record } = JSON.parse(text) as VolumeRecord & { version: number }
+    if (version !== VERSION) throw new RangeError(`version must be ${VERSION}, got ${version}`)
+    const { copies, uid, continuity } = record
+    checkSize(record.sizeBytes)
+    checkNodes(
+      copies.map(({ node }) => node),
+      record.copiesMin,
+      2 * COPIES_MAX,
+    )
+    const isWhole = /^[0-9a-f]{32}$/.test(uid) && Number.isSafeInteger(continuity)
+    if (isWhole && copies.every(isCopy) && copies.some(isInSync)) return record
+    throw new RangeError('a field is missing or wrong')
+  } catch (cause) {
+    throw new StorageFormatError(`the record of a volume: ${(cause as Error).message}`, { cause })
+  }
+}
+
+const isCopy = ({ disk, boot, state, isLeaving }: CopyRecord): boolean =>
+  typeof disk === 'string' &&
+  typeof boot === 'string' &&
+  typeof isLeaving === 'boolean' &&
+  STATES.includes(state)
+
+export const isInSync = (copy: CopyRecord | undefined): boolean => copy?.state === 'in-sync'
+
+export const copyOn = (record: VolumeRecord | undefined, node: NodeId): CopyRecord | undefined =>
+  record?.copies.find((copy) => copy.node === node)

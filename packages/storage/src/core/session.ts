@@ -1,0 +1,154 @@
+import type { MonotonicMs, NodeId } from '@mycelium/interface'
+import { REQUESTS_MAX } from '../constants.ts'
+import { type Change, type Fault, faultOf, isFault, type Reply, type Request } from './messages.ts'
+import type { Procedure } from './procedures.ts'
+
+/** What is sent in a session arrives in order, or the session ends. */
+export type SessionEffect =
+  | { readonly type: 'connect'; readonly session: number; readonly node: NodeId }
+  | {
+      readonly type: 'send'
+      readonly session: number
+      readonly id: number
+      readonly request: Request
+    }
+  | { readonly type: 'disconnect'; readonly session: number }
+
+interface Host {
+  readonly now: MonotonicMs
+  emit(effect: SessionEffect): void
+}
+
+interface Call {
+  readonly request: Request
+  /** Of a change in the log. */
+  readonly sequence: number | undefined
+  sentAt: MonotonicMs
+  reply?: Reply
+}
+
+const ANSWERS: Partial<Record<Request['type'], Reply['type']>> = {
+  hello: 'welcome',
+  read: 'data',
+  extents: 'layout',
+  hashes: 'hashed',
+  marks: 'marked',
+}
+
+/** The owner's end of one connection to a copy. Any fault but damage and want of room ends it. */
+export class Session {
+  readonly id: number
+  readonly node: NodeId
+  /**
+   * From `joining` on it is sent every change. `current`: it has, or was sent, all that there is,
+   * so what it answers from now on is the truth.
+   */
+  phase: 'greeting' | 'greeted' | 'joining' | 'current' | 'ended' = 'greeting'
+  /** Why it ended. */
+  fault: Fault | undefined
+  /** The last round of flushes that it has answered while `current`; 0: none. */
+  round = 0
+  disk = ''
+  boot = ''
+  readonly #host: Host
+  readonly #sent = new Map<number, Call>()
+  readonly #queued: Call[] = []
+  readonly #withoutRoom = new Set<number>()
+  /** Ascending. */
+  readonly #unapplied = new Set<number>()
+  #lastId = 0
+
+  constructor(host: Host, id: number, node: NodeId) {
+    this.#host = host
+    this.id = id
+    this.node = node
+    host.emit({ type: 'connect', session: id, node })
+  }
+
+  get isEnded(): boolean {
+    return this.phase === 'ended'
+  }
+
+  get isFull(): boolean {
+    return this.#withoutRoom.size > 0
+  }
+
+  /** Changes take half of the window at most, so that reads pass those that wait for room. */
+  get isCongested(): boolean {
+    return this.#unapplied.size >= REQUESTS_MAX / 2
+  }
+
+  /** For its oldest request. */
+  get waitedMs(): number {
+    return this.#host.now - (this.#sent.values().next().value?.sentAt ?? this.#host.now)
+  }
+
+  /** The sequence of the oldest change that it was sent and has not confirmed. */
+  get firstUnapplied(): number | undefined {
+    return this.#unapplied.values().next().value
+  }
+
+  apply(change: Change, sequence: number): void {
+    this.#unapplied.add(sequence)
+    this.ask(change, sequence)
+  }
+
+  /** Sends at once. @returns what waits for the reply */
+  ask(request: Request, sequence?: number): Procedure<Reply> {
+    const call: Call = { request, sequence, sentAt: 0 }
+    if (!this.isEnded) this.#queued.push(call)
+    this.#send()
+    return this.#replyTo(call)
+  }
+
+  *#replyTo(call: Call): Procedure<Reply> {
+    yield () => call.reply !== undefined || this.isEnded
+    return call.reply ?? faultOf('broken')
+  }
+
+  receive(id: number, reply: Reply): void {
+    const call = this.#sent.get(id)
+    if (call === undefined) return
+    if (isFault(reply, 'full')) return void this.#withoutRoom.add(id)
+    if (!answers(reply, call.request))
+      return this.end(reply.type === 'fault' ? reply.fault : 'broken')
+    call.reply = reply
+    this.#sent.delete(id)
+    this.#withoutRoom.delete(id)
+    if (call.sequence !== undefined) this.#unapplied.delete(call.sequence)
+    this.#send()
+  }
+
+  end(fault: Fault): void {
+    if (this.isEnded) return
+    this.phase = 'ended'
+    this.fault = fault
+    this.#sent.clear()
+    this.#queued.length = 0
+    this.#host.emit({ type: 'disconnect', session: this.id })
+  }
+
+  #send(): void {
+    for (const call of this.#queued.splice(0, REQUESTS_MAX - this.#sent.size)) {
+      const id = ++this.#lastId
+      call.sentAt = this.#host.now
+      this.#sent.set(id, call)
+      this.#host.emit({ type: 'send', session: this.id, id, request: call.request })
+    }
+  }
+}
+
+function answers(reply: Reply, request: Request): boolean {
+  if (request.type !== 'read') return reply.type === (ANSWERS[request.type] ?? 'done')
+  return reply.type === 'data' ? reply.bytes.length === request.length : isFault(reply, 'damaged')
+}
+
+/** Asks all at once. */
+export function* askAll(sessions: readonly Session[], request: Request): Procedure<Reply[]> {
+  const replies: Reply[] = []
+  for (const call of sessions.map((session) => session.ask(request))) replies.push(yield* call)
+  return replies
+}
+
+export const anyEnded = (sessions: readonly Session[]): boolean =>
+  sessions.some(({ isEnded }) => isEnded)

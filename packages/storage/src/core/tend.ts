@@ -1,0 +1,122 @@
+/** The life of one copy as its owner sees it: greeted, brought up to date, followed, lost. */
+import { equalize, markedOn } from './equalize.ts'
+import type { OwnerState, Peer } from './owner-state.ts'
+import type { Procedure } from './procedures.ts'
+import { copyOn } from './record.ts'
+import { anyEnded, Session } from './session.ts'
+
+/** In `slowMs`. Pauses between sessions double from the first to the longest. */
+const PAUSE_FIRST = 1 / 20
+/** Writes may wait for a copy in sync; any other may hold them up with each of its tries. */
+const PAUSE_MAX = { recorded: 1 / 5, other: 6 }
+/** In `slowMs`. No flush takes longer on a disk that works; writes wait less for one that joins. */
+const PATIENCE_MAX = { recorded: 64, other: 4 }
+
+/** Runs while the copy is in the record. */
+export function* tend(state: OwnerState, peer: Peer): Procedure {
+  for (let pause = PAUSE_FIRST; ; pause *= 2) {
+    const session = (peer.session = new Session(state, ++state.lastSession, peer.node))
+    yield* greet(state, peer, session)
+    yield () => state.isRecovered || session.isEnded
+    if (!session.isEnded) {
+      if (peer.isInLog) replay(state, peer, session)
+      else yield* join(state, peer, session)
+    }
+    if (!session.isEnded) yield* follow(state, peer, session)
+    const { fault } = session
+    if (fault === 'fenced') state.emit({ type: 'ended', fault })
+    if (peer.trouble !== 'failed')
+      peer.trouble = fault === 'full' || fault === 'failed' ? fault : 'stale'
+    if (session.round > 0) pause = PAUSE_FIRST
+    pause = Math.min(pause, state.isRecorded(peer) ? PAUSE_MAX.recorded : PAUSE_MAX.other)
+    yield* state.pause(pause * state.config.slowMs)
+  }
+}
+
+function* greet(state: OwnerState, peer: Peer, session: Session): Procedure {
+  const diskOf = (): string => copyOn(state.proposed ?? state.record, peer.node)?.disk ?? ''
+  const { sizeBytes, config } = state
+  const reply = yield* session.ask({
+    type: 'hello',
+    epoch: config.epoch,
+    sizeBytes,
+    disk: diskOf(),
+    isNew: false,
+  })
+  if (reply.type !== 'welcome' || session.isEnded) return
+  const isKnown = reply.disk === diskOf()
+  if (isKnown && peer.trouble === 'failed' && reply.boot === peer.boot) return session.end('failed')
+  if (!isKnown) {
+    // Another disk under the old name. While nobody could fill it, the old one is waited for.
+    const hasSource = state
+      .sessions('current')
+      .some((one) => one.round > 0 && state.isRecorded(one))
+    if (!hasSource) return session.end('broken')
+  }
+  if (reply.disk !== peer.disk) {
+    peer.isInLog = false
+    peer.disk = reply.disk
+  }
+  peer.trouble = undefined
+  session.disk = reply.disk
+  session.boot = reply.boot
+  session.phase = 'greeted'
+}
+
+function replay(state: OwnerState, peer: Peer, session: Session): void {
+  if (session.boot !== peer.boot) peer.applied = peer.durable
+  peer.boot = session.boot
+  for (const [sequence, change] of state.log.after(peer.applied)) session.apply(change, sequence)
+  session.phase = 'current'
+}
+
+function* join(state: OwnerState, peer: Peer, target: Session): Procedure {
+  peer.boot = target.boot
+  target.phase = 'joining'
+  yield* target.ask({ type: 'grow', sizeBytes: state.sizeBytes })
+  while (!target.isEnded) {
+    yield () => target.isEnded || state.sessions('current').length > 0
+    const sources = state.sessions('current')
+    const regions = yield* markedOn([...sources, target])
+    const { lostBytes } = yield* equalize(state, { sources, target, isByMajority: true }, regions)
+    if (anyEnded([...sources, target])) continue
+    // What it has in the place of a lost block may be old, and would be read as if it were not.
+    if (lostBytes > 0) return target.end('damaged')
+    target.phase = 'current'
+    return
+  }
+}
+
+/** One flush at a time: all who ask meanwhile share the next. */
+function* follow(state: OwnerState, peer: Peer, session: Session): Procedure {
+  for (;;) {
+    const [round, sequence, since] = [state.round, state.log.last, state.now]
+    yield* session.ask({ type: 'flush' })
+    if (session.isEnded) break
+    if (state.now - since < state.config.slowMs) peer.patienceMs = state.config.slowMs
+    session.round = round
+    peer.durable = sequence
+    peer.isInLog = true
+    yield () => state.round > round || session.isEnded
+  }
+  peer.lostRound = ++state.round
+}
+
+/** Ends the sessions of slow and full copies that hold anything up, if there is a better one. */
+export function endLaggards(state: OwnerState): void {
+  const { slowMs } = state.config
+  const isWell = ({ isFull, waitedMs }: Session): boolean => !isFull && waitedMs < slowMs
+  for (const peer of state.peers.values()) {
+    const { session } = peer
+    if (session === undefined || session.isEnded || isWell(session)) continue
+    if (!session.isFull && (session.phase === 'greeting' || session.waitedMs < peer.patienceMs))
+      continue
+    if (!session.isFull && session.phase === 'joining' && state.unadmitted === 0) continue
+    const others = state.sessions(state.isRecovered ? 'current' : 'greeted')
+    if (!others.some((one) => state.isRecorded(one) && isWell(one))) continue
+    // One that is slow each time must get its work done some time.
+    const max = state.isRecorded(peer) ? PATIENCE_MAX.recorded : PATIENCE_MAX.other
+    if (!session.isFull) peer.patienceMs = Math.min(2 * peer.patienceMs, max * slowMs)
+    session.end(session.isFull ? 'full' : 'broken')
+  }
+}

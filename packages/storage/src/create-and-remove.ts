@@ -1,0 +1,91 @@
+/** A volume is there while its record is: copies are made before it, and erased after it. */
+import type { FencingLeases, LeaseView, Logger, NodeId, Random } from '@mycelium/interface'
+import { isFault, type Reply, type Request } from './core/messages.ts'
+import {
+  checkNodes,
+  checkSize,
+  type CopyRecord,
+  encodeRecord,
+  newUid,
+  type VolumeSpec,
+} from './core/record.ts'
+import { copyName } from './data-path.ts'
+import { StorageCopyError, StorageExistsError } from './errors.ts'
+import { acquireUnchanged, giveUp, recordIn } from './volume-leases.ts'
+
+export interface Errands {
+  readonly leases: FencingLeases
+  readonly random: Random
+  readonly logger?: Logger
+  /** Rejects if the copy does not answer in time. */
+  ask(node: NodeId, name: string, request: Request, signal?: AbortSignal): Promise<Reply>
+}
+
+export async function createVolume(
+  errands: Errands,
+  { id, spec, on }: { id: string; spec: VolumeSpec; on: readonly NodeId[] },
+  signal: AbortSignal,
+): Promise<void> {
+  const { sizeBytes, copiesMin = 1 } = spec
+  checkSize(sizeBytes)
+  checkNodes(on, copiesMin)
+  const nodes = [...on]
+  const { lease } = await acquireUnchanged(errands.leases, id, refuseExisting, { signal })
+  try {
+    const base = { uid: newUid(errands.random), sizeBytes, copiesMin, continuity: 1 }
+    const name = copyName(id, base)
+    const hello: Request = { type: 'hello', epoch: lease.epoch, sizeBytes, disk: '', isNew: true }
+    const making = nodes.map((node) => copyOf(node, errands.ask(node, name, hello, signal)))
+    const copies = await Promise.all(making).catch(async (error: unknown) => {
+      await Promise.allSettled(making)
+      await destroy(errands, name, nodes)
+      signal.throwIfAborted()
+      throw error
+    })
+    await lease.update(encodeRecord({ ...base, copies }), { signal })
+  } finally {
+    await giveUp(lease)
+  }
+}
+
+export async function removeVolume(
+  errands: Errands,
+  id: string,
+  signal: AbortSignal,
+): Promise<void> {
+  const { lease, found } = await acquireUnchanged(errands.leases, id, recordIn, {
+    signal,
+    wait: false,
+  })
+  await lease.update(new Uint8Array(), { signal }).finally(() => giveUp(lease))
+  await destroy(
+    errands,
+    copyName(id, found),
+    found.copies.map(({ node }) => node),
+  )
+}
+
+function refuseExisting(id: string, { record }: LeaseView): void {
+  if (record.length > 0) throw new StorageExistsError(id)
+}
+
+async function copyOf(node: NodeId, asked: Promise<Reply>): Promise<CopyRecord> {
+  const reply = await asked.catch((cause: unknown) => {
+    throw new StorageCopyError(node, String(cause), { cause })
+  })
+  if (reply.type !== 'welcome') {
+    throw new StorageCopyError(node, isFault(reply, 'full') ? 'its disk is full' : 'see its log')
+  }
+  return { node, disk: reply.disk, boot: reply.boot, state: 'in-sync', isLeaving: false }
+}
+
+/** A copy that cannot be reached stays where it is. */
+async function destroy(errands: Errands, name: string, nodes: readonly NodeId[]): Promise<void> {
+  const destroying = nodes.map(async (node) => {
+    const error = await errands
+      .ask(node, name, { type: 'destroy' })
+      .then((reply) => reply.type === 'fault' && reply.fault, String)
+    if (error !== false) errands.logger?.log('warn', 'storage:left', { node, name, error })
+  })
+  await Promise.all(destroying)
+}

@@ -1,0 +1,333 @@
+import { join, resolve } from 'node:path'
+import { lockFolder, openPrivateFolder } from '@mycelium/disk'
+import {
+  type AbortOptions,
+  type BulkChannelProvider,
+  type Clock,
+  type Defaulted,
+  type FencingLease,
+  type FencingLeases,
+  type Logger,
+  type NodeId,
+  type Random,
+  type Startable,
+  type TypedEvents,
+  VolumeClosedError,
+  VolumeFencedError,
+} from '@mycelium/interface'
+import { TypedTarget } from '@mycelium/interface/events'
+import { createUptimeClock, withClockAndRandom } from '@mycelium/interface/system'
+import { openFileVolume } from '@mycelium/volume'
+import { readBootId } from './boot-id.ts'
+import { ChannelPath } from './channel-path.ts'
+import { SLOW_MS } from './constants.ts'
+import type { OpenBlocks } from './copy-folder.ts'
+import type { VolumeRecord, VolumeSpec } from './core/record.ts'
+import { createVolume, type Errands, removeVolume } from './create-and-remove.ts'
+import { askOnce, type DataPath } from './data-path.ts'
+import { StorageBusyError, StorageClosedError, StorageWritesLostError } from './errors.ts'
+import { attachByNbd } from './nbd-attachment.ts'
+import { type EmbeddedEngineEvents, OwnerDriver } from './owner-driver.ts'
+import { OwnedVolume, type ReplicatedVolume } from './replicated-volume.ts'
+import type {
+  AcquireOptions,
+  OpenOptions,
+  VolumeAttachment,
+  VolumeEngine,
+} from './volume-engine.ts'
+import { acquireUnchanged, giveUp, leaseNameOf, recordIn } from './volume-leases.ts'
+import { WORD } from './wire.ts'
+
+export interface EmbeddedEngineDeps {
+  /** Whoever may open one for `storage/` may read, write and erase every copy of this node. */
+  readonly channels: BulkChannelProvider
+  readonly leases: FencingLeases
+  /** That of `leases`: `validUntil` is read by it. Both have the same default. */
+  readonly clock: Clock
+  readonly random: Random
+  /** @default openFileVolume */
+  readonly openBlocks?: OpenBlocks
+  readonly logger?: Logger
+}
+
+export interface EmbeddedEngineInit {
+  /** As `channels` and `leases` call this node. */
+  readonly self: NodeId
+  /** For copies and sockets; made with mode 0700. */
+  readonly folder: string
+  /**
+   * A copy that leaves a request unanswered for so long is left behind; 100 to 600,000. Shorter:
+   * writes wait less for a dead one. Longer: a busy one need not catch up so often.
+   *
+   * @default 5_000
+   */
+  readonly slowMs?: number
+  /** Changes whenever the folder may have lost unflushed writes. @default the kernel's boot id */
+  readonly boot?: string
+}
+
+/** Keeps copies for all nodes between `start` and `stop`, which ends open volumes at once. */
+export interface EmbeddedEngine extends VolumeEngine, Startable, TypedEvents<EmbeddedEngineEvents> {
+  open(
+    id: string,
+    init: { readonly writer?: FencingLease },
+    options?: OpenOptions,
+  ): Promise<ReplicatedVolume>
+  attach(
+    id: string,
+    writer: FencingLease,
+    options?: OpenOptions,
+  ): Promise<VolumeAttachment<ReplicatedVolume>>
+}
+
+/**
+ * The engine that needs nothing but the nodes: whole copies in their folders.
+ *
+ * @throws {RangeError} a value of `init` is out of range
+ */
+export function createEmbeddedEngine(
+  deps: Defaulted<EmbeddedEngineDeps>,
+  init: EmbeddedEngineInit,
+): EmbeddedEngine {
+  const { self, folder, slowMs = SLOW_MS, boot = readBootId() } = init
+  if (!(slowMs >= 100 && slowMs <= 600_000))
+    throw new RangeError(`slowMs must be in 100..600000, got ${slowMs}`)
+  if (boot === '' || !WORD.test(boot))
+    throw new RangeError(`boot must be 1 to 36 letters, digits, _ and -, got ${boot}`)
+  const clock = deps.clock ?? createUptimeClock()
+  return new Engine(withClockAndRandom({ ...deps, clock }), { self, folder, slowMs, boot })
+}
+
+/** For making, erasing and closing, which must end: so long, or `slowMs` if that is longer. */
+const ERRAND_MS = 15_000
+
+class Engine extends TypedTarget<EmbeddedEngineEvents> implements EmbeddedEngine {
+  readonly #deps: EmbeddedEngineDeps
+  readonly #init: Required<EmbeddedEngineInit>
+  readonly #stopped = new AbortController()
+  /** Ids that are open or being opened. */
+  readonly #taken = new Set<string>()
+  readonly #drivers = new Set<OwnerDriver>()
+  readonly #opened = new Set<AsyncDisposable>()
+  readonly #calls = new Set<Promise<unknown>>()
+  #running: { readonly path: DataPath; readonly unlock: () => Promise<void> } | undefined
+  #starting: Promise<void> | undefined
+  #stopping: Promise<void> | undefined
+
+  constructor(deps: EmbeddedEngineDeps, init: Required<EmbeddedEngineInit>) {
+    super()
+    this.#deps = deps
+    this.#init = init
+  }
+
+  async start(options?: AbortOptions): Promise<void> {
+    options?.signal?.throwIfAborted()
+    this.#stopped.signal.throwIfAborted()
+    await (this.#starting ??= this.#start())
+  }
+
+  async #start(): Promise<void> {
+    const folder = await openPrivateFolder(this.#init.folder)
+    const unlock = await lockFolder(folder, 'mycelium-storage')
+    if (unlock === undefined) throw new StorageBusyError(`the folder ${folder}`)
+    try {
+      const deps = { ...this.#deps, openBlocks: this.#deps.openBlocks ?? openFileVolume }
+      const path = new ChannelPath(deps, { ...this.#init, folder: join(folder, 'copies') })
+      this.#running = { path, unlock }
+    } catch (error) {
+      await unlock()
+      throw error
+    }
+  }
+
+  async stop(): Promise<void> {
+    await (this.#stopping ??= this.#stop())
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    await this.stop()
+  }
+
+  async #stop(): Promise<void> {
+    this.#stopped.abort(new StorageClosedError())
+    await Promise.allSettled([this.#starting ?? Promise.resolve(), ...this.#calls])
+    for (const driver of this.#drivers) driver.end(new VolumeClosedError(driver.id))
+    await Promise.all([...this.#opened].map((one) => one[Symbol.asyncDispose]()))
+    await this.#running?.path[Symbol.asyncDispose]()
+    await this.#running?.unlock()
+  }
+
+  create(
+    id: string,
+    spec: VolumeSpec,
+    on: readonly NodeId[],
+    options?: AbortOptions,
+  ): Promise<void> {
+    return this.#call(options, (signal) => createVolume(this.#errands, { id, spec, on }, signal))
+  }
+
+  remove(id: string, options?: AbortOptions): Promise<void> {
+    return this.#call(options, (signal) => removeVolume(this.#errands, id, signal))
+  }
+
+  status(id: string, options?: AbortOptions): Promise<VolumeRecord> {
+    return this.#call(options, async (signal) =>
+      recordIn(id, await this.#deps.leases.read(leaseNameOf(id), { signal })),
+    )
+  }
+
+  acquire(id: string, options?: AcquireOptions): Promise<FencingLease> {
+    return this.#call(options, async (signal) => {
+      const { lease } = await acquireUnchanged(this.#deps.leases, id, recordIn, {
+        ...options,
+        signal,
+      })
+      return lease
+    })
+  }
+
+  open(
+    id: string,
+    { writer }: { readonly writer?: FencingLease },
+    options?: OpenOptions,
+  ): Promise<OwnedVolume> {
+    return this.#call(options, async (signal) => {
+      const lease = writer ?? (await this.acquire(id, { signal, wait: false }))
+      const driver = await this.#own(id, lease, signal, {
+        resume: options?.resume,
+        isWriter: writer !== undefined,
+      }).catch(async (error: unknown) => {
+        if (writer === undefined) await giveUp(lease)
+        throw error
+      })
+      const close = async (): Promise<void> => {
+        await this.#errand(this.#stopped.signal, (until) =>
+          driver.run({ type: 'close' }, until),
+        ).catch((error: unknown) =>
+          this.#deps.logger?.log('warn', 'storage:unflushed', { id, error: String(error) }),
+        )
+        driver.end(new VolumeClosedError(id))
+        if (writer === undefined) await giveUp(lease)
+        this.#opened.delete(volume)
+      }
+      const volume = new OwnedVolume({ id, writer: writer?.epoch, driver, close })
+      this.#opened.add(volume)
+      return volume
+    })
+  }
+
+  attach(
+    id: string,
+    writer: FencingLease,
+    options?: OpenOptions,
+  ): Promise<VolumeAttachment<ReplicatedVolume>> {
+    return this.#call(options, async () => {
+      const volume = await this.open(id, { writer }, options)
+      const place = { folder: resolve(this.#init.folder, 'nbd'), uid: volume.uid }
+      const attachment = await attachByNbd(volume, place).catch(async (error: unknown) => {
+        await volume[Symbol.asyncDispose]()
+        throw error
+      })
+      this.#opened.add(attachment)
+      const dispose = async (): Promise<void> => {
+        await attachment[Symbol.asyncDispose]()
+        this.#opened.delete(attachment)
+      }
+      return { ...attachment, [Symbol.asyncDispose]: dispose }
+    })
+  }
+
+  async #own(
+    id: string,
+    lease: FencingLease,
+    signal: AbortSignal,
+    { resume, isWriter }: { resume: number | undefined; isWriter: boolean },
+  ): Promise<OwnerDriver> {
+    const name = leaseNameOf(id)
+    if (lease.name !== name)
+      throw new RangeError(`writer must be the lease ${name}, got ${lease.name}`)
+    for (const driver of this.#drivers) driver.endIfFenced()
+    // Before the record is read: an owner that closes meanwhile may still change it.
+    if (this.#taken.has(id)) throw new StorageBusyError(`volume ${id}`)
+    this.#taken.add(id)
+    let driver: OwnerDriver | undefined
+    const onEnded = (): void => {
+      this.#taken.delete(id)
+      if (driver) this.#drivers.delete(driver)
+    }
+    try {
+      const view = await this.#deps.leases.read(name, { signal })
+      if (view.epoch !== lease.epoch || lease.lost.aborted) throw new VolumeFencedError(id)
+      if (view.holder !== this.#init.self) {
+        throw new RangeError(`writer must be held by ${this.#init.self}, got one of ${view.holder}`)
+      }
+      const found = recordIn(id, view)
+      // After a new user, no earlier one may go on with what it remembers of the disk.
+      const continuity = found.continuity + (isWriter && resume === undefined ? 1 : 0)
+      driver = new OwnerDriver(
+        // Later: a listener must not enter the core while its effects are carried out.
+        {
+          ...this.#deps,
+          path: this.#path,
+          lease,
+          onEnded,
+          emit: (type, detail) => queueMicrotask(() => this.emit(type, detail)),
+        },
+        { ...this.#init, id, record: { ...found, continuity } },
+      )
+      this.#drivers.add(driver)
+      await driver.run({ type: 'open' }, signal)
+      if (resume !== undefined && resume !== driver.record.continuity)
+        throw new StorageWritesLostError(id)
+      return driver
+    } catch (error) {
+      if (driver) driver.end(error)
+      else onEnded()
+      throw error
+    }
+  }
+
+  get #errands(): Errands {
+    return {
+      ...this.#deps,
+      ask: (node, name, request, signal = this.#stopped.signal) =>
+        this.#errand(signal, (until) =>
+          askOnce((listener) => this.#path.connect(node, name, listener), request, until),
+        ),
+    }
+  }
+
+  async #errand<Result>(
+    signal: AbortSignal,
+    work: (until: AbortSignal) => Promise<Result>,
+  ): Promise<Result> {
+    const { clock } = this.#deps
+    const ms = Math.max(ERRAND_MS, this.#init.slowMs)
+    const late = new AbortController()
+    const cancel = clock.schedule(clock.now() + ms, () =>
+      late.abort(new Error(`no answer in ${ms} ms`)),
+    )
+    return await work(AbortSignal.any([signal, late.signal])).finally(cancel)
+  }
+
+  get #path(): DataPath {
+    if (this.#running === undefined) throw new StorageClosedError()
+    return this.#running.path
+  }
+
+  /** `stop` aborts it, and waits for it. */
+  async #call<Result>(
+    options: AbortOptions | undefined,
+    work: (signal: AbortSignal) => Promise<Result>,
+  ): Promise<Result> {
+    if (this.#running === undefined) throw new StorageClosedError()
+    const signal = AbortSignal.any([
+      this.#stopped.signal,
+      ...(options?.signal ? [options.signal] : []),
+    ])
+    signal.throwIfAborted()
+    const call = work(signal)
+    this.#calls.add(call)
+    return await call.finally(() => this.#calls.delete(call))
+  }
+}

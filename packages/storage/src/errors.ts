@@ -1,0 +1,86 @@
+import { KnownError } from '@mycelium/interface/errors'
+
+/** No volume has this id. */
+export class StorageNotFoundError extends KnownError<typeof StorageNotFoundError> {
+  static readonly kind = { name: 'StorageNotFoundError', code: 'ERR_STORAGE_NOT_FOUND' } as const
+  readonly volume: string
+
+  constructor(volume: string, options?: ErrorOptions) {
+    super(`there is no volume ${volume}`, options)
+    this.volume = volume
+  }
+}
+
+/** A volume has this id already. */
+export class StorageExistsError extends KnownError<typeof StorageExistsError> {
+  static readonly kind = { name: 'StorageExistsError', code: 'ERR_STORAGE_EXISTS' } as const
+  readonly volume: string
+
+  constructor(volume: string, options?: ErrorOptions) {
+    super(`volume ${volume} exists already`, options)
+    this.volume = volume
+  }
+}
+
+/** The volume is open in this engine or is being moved, or another engine has the folder. */
+export class StorageBusyError extends KnownError<typeof StorageBusyError> {
+  static readonly kind = { name: 'StorageBusyError', code: 'ERR_STORAGE_BUSY' } as const
+  readonly what: string
+
+  constructor(what: string, options?: ErrorOptions) {
+    super(`${what} is in use`, options)
+    this.what = what
+  }
+}
+
+/** A node did not make its copy of a new volume. */
+export class StorageCopyError extends KnownError<typeof StorageCopyError> {
+  static readonly kind = { name: 'StorageCopyError', code: 'ERR_STORAGE_COPY' } as const
+  readonly node: string
+
+  constructor(node: string, why: string, options?: ErrorOptions) {
+    super(`${node} cannot keep a copy: ${why}`, options)
+    this.node = node
+  }
+}
+
+/** Answered writes may be gone, or written over: their writer must start anew. */
+export class StorageWritesLostError extends KnownError<typeof StorageWritesLostError> {
+  static readonly kind = {
+    name: 'StorageWritesLostError',
+    code: 'ERR_STORAGE_WRITES_LOST',
+  } as const
+  readonly volume: string
+
+  constructor(volume: string, options?: ErrorOptions) {
+    super(`volume ${volume} may not be as its user left it: start that anew`, options)
+    this.volume = volume
+  }
+}
+
+/** Too few nodes are fit for the copies. */
+export class StoragePlacementError extends KnownError<typeof StoragePlacementError> {
+  static readonly kind = { name: 'StoragePlacementError', code: 'ERR_STORAGE_PLACEMENT' } as const
+
+  constructor(why: string, options?: ErrorOptions) {
+    super(`the volume cannot be placed: ${why}`, options)
+  }
+}
+
+/** A record, a file or a message is damaged, or of another version. */
+export class StorageFormatError extends KnownError<typeof StorageFormatError> {
+  static readonly kind = { name: 'StorageFormatError', code: 'ERR_STORAGE_FORMAT' } as const
+
+  constructor(why: string, options?: ErrorOptions) {
+    super(`storage cannot read this: ${why}`, options)
+  }
+}
+
+/** The engine does not run. */
+export class StorageClosedError extends KnownError<typeof StorageClosedError> {
+  static readonly kind = { name: 'StorageClosedError', code: 'ERR_STORAGE_CLOSED' } as const
+
+  constructor(options?: ErrorOptions) {
+    super('the storage engine does not run', options)
+  }
+}

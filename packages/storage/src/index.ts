@@ -1,0 +1,33 @@
+/**
+ * Volumes with copies on several machines, that outlive any one of them.
+ *
+ * @packageDocumentation
+ */
+export { readBootId } from './boot-id.ts'
+export { CHUNK_BYTES, chunksOf, groupChunks, readChunks, sumOfChunk } from './chunks.ts'
+export type { OpenBlocks } from './copy-folder.ts'
+export type { ScrubResult, WaitReason } from './core/owner-state.ts'
+export { placeCopies } from './core/placement.ts'
+export type { DataClass, PlacementWish, StorageCandidate, StorageTrust } from './core/placement.ts'
+export type { CopyRecord, CopyState, VolumeRecord, VolumeSpec } from './core/record.ts'
+export { createEmbeddedEngine } from './embedded-engine.ts'
+export type { EmbeddedEngine, EmbeddedEngineDeps, EmbeddedEngineInit } from './embedded-engine.ts'
+export {
+  StorageBusyError,
+  StorageClosedError,
+  StorageCopyError,
+  StorageExistsError,
+  StorageFormatError,
+  StorageNotFoundError,
+  StoragePlacementError,
+  StorageWritesLostError,
+} from './errors.ts'
+export type { EmbeddedEngineEvents } from './owner-driver.ts'
+export { RegionMarks } from './region-marks.ts'
+export type { ReplicatedVolume } from './replicated-volume.ts'
+export type {
+  AcquireOptions,
+  OpenOptions,
+  VolumeAttachment,
+  VolumeEngine,
+} from './volume-engine.ts'

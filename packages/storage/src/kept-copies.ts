@@ -1,0 +1,82 @@
+import { join } from 'node:path'
+import type { Clock } from '@mycelium/interface'
+import { Alarm } from './alarm.ts'
+import { CopyFolder, type CopyFolderDeps } from './copy-folder.ts'
+import { Copy, type CopyInput } from './core/copy.ts'
+import { REGION_BYTES } from './core/disk-history.ts'
+import type { Line, LineListener } from './data-path.ts'
+
+export interface KeptCopiesDeps extends CopyFolderDeps {
+  readonly clock: Clock
+}
+
+export interface KeptCopiesInit {
+  readonly folder: string
+  readonly boot: string
+}
+
+interface Kept {
+  readonly name: string
+  readonly core: Copy
+  readonly files: CopyFolder
+  readonly alarm: Alarm
+  readonly sessions: Map<number, LineListener['onReply']>
+}
+
+/** The copies of this node. Each is open while somebody has a line to it. */
+export class KeptCopies {
+  readonly #deps: KeptCopiesDeps
+  readonly #init: KeptCopiesInit
+  readonly #kept = new Map<string, Kept>()
+  readonly #working = new Set<Promise<void>>()
+  #lastSession = 0
+
+  constructor(deps: KeptCopiesDeps, init: KeptCopiesInit) {
+    this.#deps = deps
+    this.#init = init
+  }
+
+  connect(name: string, onReply: LineListener['onReply']): Line {
+    const kept: Kept = this.#kept.get(name) ?? {
+      name,
+      core: new Copy(this.#init.boot, REGION_BYTES),
+      files: new CopyFolder(this.#deps, join(this.#init.folder, name)),
+      alarm: new Alarm(this.#deps.clock, () => this.#step(kept, { type: 'tick' })),
+      sessions: new Map(),
+    }
+    const session = ++this.#lastSession
+    this.#kept.set(name, kept)
+    kept.sessions.set(session, onReply)
+    return {
+      send: (id, request) => {
+        if (kept.sessions.has(session)) this.#step(kept, { type: 'request', session, id, request })
+      },
+      close: () => {
+        if (kept.sessions.delete(session)) this.#step(kept, { type: 'ended', session })
+      },
+    }
+  }
+
+  /** After the last line was closed: resolves when the files are. */
+  async idle(): Promise<void> {
+    while (this.#working.size > 0) await Promise.all(this.#working)
+  }
+
+  #step(kept: Kept, input: CopyInput): void {
+    const { core, sessions } = kept
+    for (const effect of core.step(input, this.#deps.clock.now())) {
+      const { id } = effect
+      if (effect.type === 'reply') {
+        queueMicrotask(() => sessions.get(effect.session)?.(id, effect.reply))
+        continue
+      }
+      const work = kept.files.perform(effect.operation).then((result) => {
+        this.#working.delete(work)
+        this.#step(kept, { type: 'disk', id, result })
+      })
+      this.#working.add(work)
+    }
+    kept.alarm.set(core.nextDeadline())
+    if (sessions.size === 0 && core.isIdle && !core.hasFailed) this.#kept.delete(kept.name)
+  }
+}

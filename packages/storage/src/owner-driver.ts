@@ -1,0 +1,179 @@
+import {
+  type Clock,
+  type FencingLease,
+  type Logger,
+  type NodeId,
+  VolumeFencedError,
+  VolumeIoError,
+} from '@mycelium/interface'
+import { Alarm } from './alarm.ts'
+import { CHUNK_BYTES } from './chunks.ts'
+import { BLOCK_BYTES, LOG_BYTES_MAX, PIECE_BYTES, RETRY_MS } from './constants.ts'
+import { REGION_BYTES } from './core/disk-history.ts'
+import type { Outcome, OwnerEffect, WaitReason } from './core/owner-state.ts'
+import { type Operation, Owner, type OwnerInput } from './core/owner.ts'
+import { encodeRecord, type VolumeRecord } from './core/record.ts'
+import { copyName, type DataPath, type Line } from './data-path.ts'
+
+/** Of the volumes that are open, or being opened, in this engine. */
+export interface EmbeddedEngineEvents {
+  /** The record was written. */
+  record: { readonly id: string; readonly record: VolumeRecord }
+  /** Writes wait, and why; without a reason: no longer. */
+  waiting: { readonly id: string; readonly reason: WaitReason | undefined }
+  /** No copy that can be reached has the block at this offset whole. */
+  damaged: { readonly id: string; readonly offset: number }
+}
+
+interface OwnerDriverDeps {
+  readonly clock: Clock
+  readonly path: DataPath
+  readonly lease: FencingLease
+  readonly logger?: Logger
+  emit<Type extends keyof EmbeddedEngineEvents>(
+    type: Type,
+    detail: EmbeddedEngineEvents[Type],
+  ): void
+  onEnded(): void
+}
+
+interface OwnerDriverInit {
+  readonly id: string
+  readonly self: NodeId
+  readonly record: VolumeRecord
+  readonly slowMs: number
+}
+
+/** Carries out what the core of an owner says. It begins with its first operation. */
+export class OwnerDriver {
+  readonly #deps: OwnerDriverDeps
+  readonly id: string
+  readonly #core: Owner
+  readonly #lines = new Map<number, Line>()
+  readonly #calls = new Map<number, PromiseWithResolvers<Outcome>>()
+  readonly #ended = new AbortController()
+  readonly #tick: Alarm
+  #cancelRetry: (() => void) | undefined
+  #lastId = 0
+
+  constructor(deps: OwnerDriverDeps, init: OwnerDriverInit) {
+    const { clock, lease } = deps
+    const sizes = {
+      blockBytes: BLOCK_BYTES,
+      chunkBytes: CHUNK_BYTES,
+      regionBytes: REGION_BYTES,
+      pieceBytes: PIECE_BYTES,
+      logBytesMax: LOG_BYTES_MAX,
+    }
+    this.#deps = deps
+    this.id = init.id
+    this.#core = new Owner({ ...init, ...sizes, epoch: lease.epoch }, clock.now())
+    this.#tick = new Alarm(clock, () => this.#step({ type: 'tick' }))
+  }
+
+  get record(): VolumeRecord {
+    return this.#core.record
+  }
+
+  async run(operation: Operation, signal?: AbortSignal): Promise<Outcome> {
+    this.#ended.signal.throwIfAborted()
+    signal?.throwIfAborted()
+    const id = ++this.#lastId
+    const call = Promise.withResolvers<Outcome>()
+    const abort = (): void => {
+      call.reject(signal?.reason)
+      this.#step({ type: 'cancel', id })
+    }
+    this.#calls.set(id, call)
+    signal?.addEventListener('abort', abort)
+    try {
+      this.#step({ type: 'begin', id, operation })
+      return await call.promise
+    } finally {
+      this.#calls.delete(id)
+      signal?.removeEventListener('abort', abort)
+    }
+  }
+
+  /** At once. All that waits, and all that comes later, is rejected with the reason. */
+  end(reason: unknown): void {
+    if (this.#ended.signal.aborted) return
+    this.#ended.abort(reason)
+    this.#tick.set(undefined)
+    this.#cancelRetry?.()
+    for (const line of this.#lines.values()) line.close()
+    for (const call of this.#calls.values()) call.reject(reason)
+    this.#deps.onEnded()
+  }
+
+  /** By the time too: a process that was frozen sees replies before its timers. */
+  endIfFenced(): void {
+    const { clock, lease } = this.#deps
+    if (lease.lost.aborted || clock.now() >= lease.validUntil) {
+      this.end(new VolumeFencedError(this.id, { cause: lease.lost.reason }))
+    }
+  }
+
+  #step(input: OwnerInput): void {
+    this.endIfFenced()
+    if (this.#ended.signal.aborted) return
+    const effects = this.#core.step(input, this.#deps.clock.now())
+    this.#tick.set(this.#core.nextDeadline())
+    for (const effect of effects) if (!this.#ended.signal.aborted) this.#carryOut(effect)
+  }
+
+  #carryOut(effect: OwnerEffect): void {
+    const id = this.id
+    switch (effect.type) {
+      case 'connect':
+        return this.#connect(effect.session, effect.node)
+      case 'send':
+        return this.#lines.get(effect.session)?.send(effect.id, effect.request)
+      case 'disconnect':
+        this.#lines.get(effect.session)?.close()
+        return void this.#lines.delete(effect.session)
+      case 'record':
+        return this.#write(effect.record)
+      case 'answer':
+        return this.#calls.get(effect.id)?.resolve(effect.outcome)
+      case 'waiting':
+        return this.#deps.emit('waiting', { id, reason: effect.reason })
+      case 'damaged':
+        return this.#deps.emit('damaged', { id, offset: effect.offset })
+      case 'ended':
+        return this.end(
+          effect.fault === 'fenced'
+            ? new VolumeFencedError(id)
+            : new VolumeIoError(id, 'the disks of all copies in sync have failed'),
+        )
+    }
+  }
+
+  #connect(session: number, node: NodeId): void {
+    const line = this.#deps.path.connect(node, copyName(this.id, this.record), {
+      onReply: (id, reply) => this.#step({ type: 'reply', session, id, reply }),
+      onLost: (error) => {
+        this.#deps.logger?.log('debug', 'storage:lost', { id: this.id, node, error: String(error) })
+        this.#step({ type: 'lost', session })
+      },
+    })
+    this.#lines.set(session, line)
+  }
+
+  /** The same again until it is certain, for as long as the lease lasts. */
+  #write(record: VolumeRecord): void {
+    const { clock, lease, logger } = this.#deps
+    const { signal } = this.#ended
+    lease.update(encodeRecord(record), { signal }).then(
+      () => {
+        this.#deps.emit('record', { id: this.id, record: structuredClone(record) })
+        this.#step({ type: 'recorded' })
+      },
+      (error: unknown) => {
+        if (signal.aborted) return
+        logger?.log('debug', 'storage:record', { id: this.id, error: String(error) })
+        this.#cancelRetry = clock.schedule(clock.now() + RETRY_MS, () => this.#write(record))
+      },
+    )
+  }
+}

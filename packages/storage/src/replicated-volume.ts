@@ -1,0 +1,189 @@
+import assert from 'node:assert/strict'
+import {
+  type AbortOptions,
+  type BlockVolume,
+  type Bytes,
+  checkBlockRange,
+  type FencingEpoch,
+  type NodeId,
+  VolumeClosedError,
+  VolumeCorruptError,
+  VolumeReadOnlyError,
+} from '@mycelium/interface'
+import { BLOCK_BYTES, PIECE_BYTES, ZEROES_BYTES } from './constants.ts'
+import { partsOf } from './core/messages.ts'
+import type { Outcome, ScrubResult } from './core/owner-state.ts'
+import type { Operation } from './core/owner.ts'
+import { checkNodes, checkSize } from './core/record.ts'
+import { StorageBusyError } from './errors.ts'
+import type { OwnerDriver } from './owner-driver.ts'
+
+/**
+ * An open volume of the embedded engine. An aborted change may still be done, in whole or in part,
+ * but never after one that is begun later. Disposing waits for what is under way, which may be
+ * waiting for copies: abort that, or stop the engine.
+ */
+export interface ReplicatedVolume extends BlockVolume {
+  /** For `resume` of the next owner. */
+  readonly continuity: number
+  /** Reads all that the copies in sync have stored, and mends what is damaged or differs. */
+  scrub(options?: AbortOptions): Promise<ScrubResult>
+  /**
+   * Adds, replaces and removes copies. Resolves when exactly these nodes have one, all in sync;
+   * no other is given up before. The wish is recorded: an abort ends only the waiting, and the next
+   * owner goes on with it. Rejects `ERR_STORAGE_BUSY` when a later call takes its place.
+   */
+  moveTo(nodes: readonly NodeId[], options?: AbortOptions): Promise<void>
+}
+
+interface OwnedVolumeInit {
+  readonly id: string
+  readonly writer: FencingEpoch | undefined
+  readonly driver: OwnerDriver
+  /** Called once, when nothing is under way. */
+  readonly close: () => Promise<void>
+}
+
+type WriteOptions = AbortOptions & { readonly fua?: boolean }
+type Ask = (operation: Operation) => Promise<Outcome>
+
+/** Checks arguments, and cuts operations to the size of messages. */
+export class OwnedVolume implements ReplicatedVolume {
+  readonly id: string
+  readonly blockBytes: number = BLOCK_BYTES
+  readonly writer?: FencingEpoch
+  readonly #init: OwnedVolumeInit
+  readonly #underWay = new Set<Promise<unknown>>()
+  #closing: Promise<void> | undefined
+
+  constructor(init: OwnedVolumeInit) {
+    this.id = init.id
+    if (init.writer !== undefined) this.writer = init.writer
+    this.#init = init
+  }
+
+  get sizeBytes(): number {
+    return this.#init.driver.record.sizeBytes
+  }
+
+  get uid(): string {
+    return this.#init.driver.record.uid
+  }
+
+  get continuity(): number {
+    return this.#init.driver.record.continuity
+  }
+
+  read(offset: number, target: Uint8Array, options?: AbortOptions): Promise<void> {
+    const fill = async (ask: Ask, from: number, length: number, step: number): Promise<void> => {
+      for (const part of partsOf({ offset: from, length }, step)) {
+        const outcome = await ask({ type: 'read', ...part })
+        if (outcome.type === 'data') target.set(outcome.bytes, part.offset - offset)
+        else if (part.length > BLOCK_BYTES) await fill(ask, part.offset, part.length, BLOCK_BYTES)
+        else throw new VolumeCorruptError(this.id, part.offset)
+      }
+    }
+    return this.#run(options, async (ask) => {
+      checkBlockRange(this, offset, target.length)
+      await fill(ask, offset, target.length, PIECE_BYTES)
+    })
+  }
+
+  write(offset: number, source: Bytes, options?: WriteOptions): Promise<void> {
+    return this.#change(options, async (ask) => {
+      const all = source instanceof Uint8Array ? source : Buffer.concat([...source])
+      checkBlockRange(this, offset, all.length)
+      for (const part of partsOf({ offset, length: all.length }, PIECE_BYTES)) {
+        const from = part.offset - offset
+        // Copied: every copy gets the same, also when it is sent again after the answer.
+        const bytes = new Uint8Array(all.subarray(from, from + part.length))
+        await ask({ type: 'write', ...part, bytes })
+      }
+    })
+  }
+
+  flush(options?: AbortOptions): Promise<void> {
+    return this.#run(options, async (ask) => {
+      if (this.writer !== undefined) await ask({ type: 'flush' })
+    })
+  }
+
+  writeZeroes(
+    offset: number,
+    length: number,
+    options?: WriteOptions & { readonly unmap?: boolean },
+  ): Promise<void> {
+    return this.#change(options, async (ask) => {
+      checkBlockRange(this, offset, length)
+      for (const part of partsOf({ offset, length }, ZEROES_BYTES)) {
+        await ask({ type: 'zero', ...part, mayUnmap: options?.unmap ?? true })
+      }
+    })
+  }
+
+  /** As zeroes: what is left undefined would differ from copy to copy. */
+  discard(offset: number, length: number, options?: AbortOptions): Promise<void> {
+    return this.writeZeroes(offset, length, options)
+  }
+
+  extents(
+    offset: number,
+    length: number,
+    options?: AbortOptions,
+  ): ReturnType<BlockVolume['extents']> {
+    return this.#run(options, async (ask) => {
+      checkBlockRange(this, offset, length)
+      const outcome = await ask({ type: 'extents', offset, length })
+      assert(outcome.type === 'layout')
+      return outcome.extents
+    })
+  }
+
+  resize(sizeBytes: number, options?: AbortOptions): Promise<void> {
+    return this.#change(options, async (ask) => {
+      checkSize(sizeBytes, this.sizeBytes)
+      await ask({ type: 'grow', sizeBytes })
+    })
+  }
+
+  async scrub(options?: AbortOptions): Promise<ScrubResult> {
+    const outcome = await this.#init.driver.run({ type: 'scrub' }, options?.signal)
+    assert(outcome.type === 'scrubbed')
+    return { repairedBytes: outcome.repairedBytes, lostBytes: outcome.lostBytes }
+  }
+
+  async moveTo(nodes: readonly NodeId[], options?: AbortOptions): Promise<void> {
+    const { driver } = this.#init
+    if (this.writer === undefined) throw new VolumeReadOnlyError(this.id)
+    checkNodes(nodes, driver.record.copiesMin)
+    const outcome = await driver.run({ type: 'move', nodes: [...nodes] }, options?.signal)
+    if (outcome.type !== 'done') throw new StorageBusyError(`volume ${this.id}, by another move,`)
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    await (this.#closing ??= Promise.allSettled(this.#underWay).then(this.#init.close))
+  }
+
+  #change(options: WriteOptions | undefined, work: (ask: Ask) => Promise<void>): Promise<void> {
+    return this.#run(options, async (ask) => {
+      if (this.writer === undefined) throw new VolumeReadOnlyError(this.id)
+      await work(ask)
+      if (options?.fua === true) await ask({ type: 'flush' })
+    })
+  }
+
+  async #run<Result>(
+    options: AbortOptions | undefined,
+    work: (ask: Ask) => Promise<Result>,
+  ): Promise<Result> {
+    if (this.#closing !== undefined) throw new VolumeClosedError(this.id)
+    options?.signal?.throwIfAborted()
+    const working = work((operation) => this.#init.driver.run(operation, options?.signal))
+    this.#underWay.add(working)
+    try {
+      return await working
+    } finally {
+      this.#underWay.delete(working)
+    }
+  }
+}

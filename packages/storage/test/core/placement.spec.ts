@@ -1,0 +1,54 @@
+import type { NodeId } from '@mycelium/interface'
+import { expect, test } from 'vitest'
+import {
+  placeCopies,
+  type PlacementWish,
+  type StorageCandidate,
+  type StorageTrust,
+} from '../../src/core/placement.ts'
+import { StoragePlacementError } from '../../src/errors.ts'
+
+const GIB = 2 ** 30
+const candidate = (
+  node: string,
+  zone: string,
+  gib: number,
+  more: Partial<StorageCandidate> = {},
+): StorageCandidate => ({
+  node: node as NodeId,
+  nodeClass: 'sclerotium',
+  zone,
+  freeBytes: gib * GIB,
+  load: 0,
+  ...more,
+})
+const candidates = [
+  candidate('a', 'north', 90, { load: 0.5 }),
+  candidate('b', 'north', 60),
+  candidate('c', 'south', 10, { nodeClass: 'hypha' }),
+  candidate('d', 'south', 10, { nodeClass: 'rhizomorph' }),
+  candidate('e', 'west', 0),
+  candidate('f', 'east', 99),
+]
+const trust: StorageTrust = {
+  scoreOf: (node) => (node === 'f' ? 0.1 : 0.9),
+  domainOf: (node) => (node === 'a' ? 'b' : node),
+}
+const place = (wish: Partial<PlacementWish>, among = candidates): string =>
+  placeCopies({ sizeBytes: GIB, ...wish }, among, trust).join('')
+
+test.each<[Partial<PlacementWish>, string]>([
+  [{}, 'bca'],
+  [{ dataClass: 'public' }, 'fbc'],
+  [{ dataClass: 'sensitive' }, 'bd'],
+  [{ dataClass: 'critical' }, 'b'],
+  [{ keep: ['e', 'f', 'gone'] as NodeId[], copies: 2 }, 'eb'],
+])('%j is placed on %s, in any order', (wish, nodes) => {
+  expect([place(wish), place(wish, candidates.toReversed())]).toEqual([nodes, nodes])
+})
+
+test('a number that was asked for is kept or refused', () => {
+  expect(() => place({ copies: 5 })).toThrow(StoragePlacementError)
+  expect(() => place({}, [])).toThrow(StoragePlacementError)
+  for (const copies of [0, 1.5, 6]) expect(() => place({ copies })).toThrow(RangeError)
+})

@@ -1,0 +1,24 @@
+/** In a mount namespace of its own: the only copy is on a file system that fills up. */
+import { execFileSync } from 'node:child_process'
+import { randomBytes } from 'node:crypto'
+import { mkdirSync, rmSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { A, holds, ID, MIB, Network } from '../storage-kit.ts'
+
+const network = await Network.of([])
+const folder = join(network.root, A)
+mkdirSync(folder)
+execFileSync('mount', ['-t', 'tmpfs', '-o', 'mode=700,size=4m', 'none', folder])
+writeFileSync(join(folder, 'filler'), new Uint8Array(3 * MIB))
+await network.start(A)
+await network.engine(A).create(ID, { sizeBytes: 16 * MIB }, [A])
+const volume = await network.open(A)
+network.engine(A).addEventListener('waiting', ({ detail }) => {
+  if (detail.reason === 'full') rmSync(join(folder, 'filler'), { force: true })
+})
+const data = randomBytes(2 * MIB)
+await volume.write(3 * MIB, data, { fua: true })
+console.log(await holds(volume, 3 * MIB, data))
+await network.stop(A)
+execFileSync('umount', [folder])
+await network[Symbol.asyncDispose]()

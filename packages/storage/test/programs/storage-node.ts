@@ -1,0 +1,16 @@
+/** An engine. Each message makes it attach the volume, and is answered with how to reach that. */
+import type { NodeId } from '@mycelium/interface'
+import { startNode } from '../start-node.ts'
+
+const [root = '', socketPath = '', self, id = ''] = process.argv.slice(2)
+process.on('disconnect', () => process.exit())
+const { engine } = await startNode({ root, socketPath }, { self: self as NodeId, slowMs: 1_000 })
+
+async function attach(ttlMs: number): Promise<void> {
+  const writer = await engine.acquire(id, { ttlMs })
+  const { uri, blockdev } = await engine.attach(id, writer, { resume: 1 })
+  process.send?.({ uri, blockdev })
+}
+
+process.on('message', (ttlMs: number) => void attach(ttlMs))
+process.send?.('ready')

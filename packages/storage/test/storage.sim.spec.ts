@@ -1,0 +1,37 @@
+import { execFile } from 'node:child_process'
+import { join } from 'node:path'
+import { promisify } from 'node:util'
+import { runSeeds } from '@mycelium/simulator'
+import { expect, test } from 'vitest'
+import { MISTAKES } from '../sim/mistakes.ts'
+import * as simulation from '../sim/storage.sim.ts'
+
+test('200 seeds keep the invariants, and see what is rare', async () => {
+  const { coverage } = await runSeeds(simulation, { packageName: 'storage', seeds: 200 })
+  const rare = [
+    'ended: fenced',
+    'ended: failed',
+    'recorded: full',
+    'recorded: joining',
+    'waiting: full',
+    'waiting: record',
+    'writes lost',
+    'damaged everywhere',
+    'erased',
+  ]
+  expect(Object.keys(coverage)).toEqual(expect.arrayContaining(rare))
+  expect(coverage['whole again']).toBeGreaterThan(180)
+})
+
+test('a failover whose source dies goes on with a copy that came late', () => {
+  expect(simulation.simulate(553).coverage['whole again']).toBe(1)
+})
+
+test('each mistake that is put back is found', async ({ signal }) => {
+  const args = [
+    '--conditions=@mycelium/source',
+    join(import.meta.dirname, 'programs/find-mistakes.ts'),
+  ]
+  const { stdout } = await promisify(execFile)(process.execPath, args, { signal })
+  for (const { name } of MISTAKES) expect(stdout).toMatch(new RegExp(`${name} => violated: \\d`))
+})

@@ -1,0 +1,58 @@
+import { crc32 } from 'node:zlib'
+import { expect, test } from 'vitest'
+import { PIECE_BYTES, VOLUME_BYTES_MAX, ZEROES_BYTES } from '../src/constants.ts'
+import type { Reply, Request } from '../src/core/messages.ts'
+import { StorageFormatError } from '../src/errors.ts'
+import { decodeReply, decodeRequest, encodeFrame } from '../src/wire.ts'
+
+const encode = (message: Request | Reply): Uint8Array => encodeFrame({ id: 7, message }, crc32)
+const hello: Request = {
+  type: 'hello',
+  epoch: 2n ** 63n + 1n,
+  sizeBytes: 4096,
+  disk: 'd',
+  isNew: true,
+}
+
+test('messages at their bounds are read as they were written', () => {
+  const requests: Request[] = [
+    hello,
+    { type: 'zero', offset: 2 ** 41, length: ZEROES_BYTES, mayUnmap: false },
+    { type: 'read', offset: 0, length: PIECE_BYTES },
+    { type: 'grow', sizeBytes: VOLUME_BYTES_MAX },
+    { type: 'unmark', keep: [] },
+  ]
+  const replies: Reply[] = [
+    { type: 'marked', regions: [0, 9, 2 ** 20 - 1] },
+    { type: 'hashed', hashes: [''] },
+    { type: 'layout', extents: [{ length: VOLUME_BYTES_MAX, kind: 'hole' }] },
+    { type: 'fault', fault: 'broken' },
+  ]
+  for (const message of requests)
+    expect(decodeRequest(encode(message), crc32)).toEqual({ id: 7, message })
+  for (const message of replies)
+    expect(decodeReply(encode(message), crc32)).toEqual({ id: 7, message })
+})
+
+test('version 1 stays as it is', () => {
+  expect(Buffer.from(encode(hello)).toString('hex', 4)).toBe(
+    '01000100' + '0700000000000000' + '0100000000000080' + '0010000000000000' + '64',
+  )
+})
+
+test('what is beyond a bound, cut off or changed is refused', () => {
+  const length = PIECE_BYTES + 4096
+  const whole = encode(hello)
+  const frames = [
+    encode({ type: 'write', offset: 0, length, bytes: new Uint8Array(length) }),
+    encode({ type: 'write', offset: 0, length: 4096, bytes: new Uint8Array(1) }),
+    encode({ type: 'read', offset: 0, length }),
+    encode({ type: 'read', offset: 1, length: 4096 }),
+    encode({ type: 'zero', offset: 0, length: ZEROES_BYTES + 4096, mayUnmap: true }),
+    encode({ type: 'unmark', keep: [2 ** 20] }),
+    encode({ ...hello, disk: 'x'.repeat(37) }),
+    encode({ type: 'done' }),
+    ...[...whole].flatMap((byte, at) => [whole.subarray(0, at), whole.with(at, byte ^ 1)]),
+  ]
+  for (const frame of frames) expect(() => decodeRequest(frame, crc32)).toThrow(StorageFormatError)
+})
