@@ -9,6 +9,8 @@ import { BLOCK_BYTES, REGION_BLOCKS } from './constants.ts'
 export const HOLE = 0
 /** Zeroes that take room. */
 export const ZERO = 1
+/** In the place of a sum that was damaged: a block fits it as rarely as any wrong one. */
+export const LOST = 0xffff_ffff
 
 /** The seal of a region that was never written to. */
 export const UNTOUCHED = 0

@@ -14,7 +14,7 @@ import {
   VolumeIoError,
   VolumeReadOnlyError,
 } from '@mycelium/interface'
-import { fits, HOLE, sumOf, ZERO } from './block-sums.ts'
+import { fits, HOLE, LOST, sumOf, ZERO } from './block-sums.ts'
 import {
   BLOCK_BYTES,
   EXTENT_REGIONS_MAX,
@@ -117,7 +117,7 @@ export class FileVolume implements BlockVolume {
         this.#inSpans(range, (span, start, end) => {
           const from = start * BLOCK_BYTES - offset
           const part = bytes.subarray(from, from + (end - start) * BLOCK_BYTES)
-          return this.#change(span, [start, end], async () => {
+          return this.#change(span, [start, end], part, async () => {
             const written = this.#image.write(part, start * BLOCK_BYTES)
             setSums(span, start, part)
             await written
@@ -285,8 +285,19 @@ export class FileVolume implements BlockVolume {
     }
   }
 
-  /** Runs what writes to blocks and sets their sums. */
-  async #change(span: Span, [start, end]: Blocks, write: () => Promise<void>): Promise<void> {
+  /**
+   * Runs what writes to blocks and sets their sums.
+   *
+   * @param bytes - what it writes; `undefined`: zeroes
+   */
+  async #change(
+    span: Span,
+    [start, end]: Blocks,
+    bytes: Uint8Array | undefined,
+    write: () => Promise<void>,
+  ): Promise<void> {
+    const before: number[] = []
+    for (let at = start; at < end; at++) before.push(span.get(at))
     const regions = span.regionsOf(start, end)
     try {
       await Promise.all(regions.map((region) => this.#store.beginWrite(region)))
@@ -299,6 +310,11 @@ export class FileVolume implements BlockVolume {
           () => setSums(span, start, found),
           () => {}, // then neither can anybody else read them
         )
+        // But a repair that failed must not give the damage a sum that fits.
+        for (const [index, sum] of before.entries()) {
+          const wanted = bytes ? blockAt(bytes, index) : blockAt(ZEROES, 0)
+          if (sum === LOST || fits(wanted, sum)) span.set(start + index, sum)
+        }
         throw error
       }
     } finally {
@@ -317,7 +333,7 @@ export class FileVolume implements BlockVolume {
       this.#inSpans(range, async (span, start, end) => {
         for (const run of span.runs(start, end, isWanted)) {
           if ((run[1] - run[0]) * BLOCK_BYTES < bytesMin) continue
-          await this.#change(span, run, () => write(span, run))
+          await this.#change(span, run, undefined, () => write(span, run))
         }
       }),
     )

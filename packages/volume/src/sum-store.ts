@@ -1,5 +1,4 @@
-import { VolumeCorruptError } from '@mycelium/interface'
-import { isSealed, sealOf, sumOf, type SumPage, UNTOUCHED, VOID } from './block-sums.ts'
+import { isSealed, LOST, sealOf, sumOf, type SumPage, UNTOUCHED, VOID } from './block-sums.ts'
 import { BLOCK_BYTES, PAGE_BYTES, REGION_BLOCKS, REGION_BYTES, REGIONS_MAX } from './constants.ts'
 import { SharedSync } from './shared-sync.ts'
 import type { StoredFile } from './stored-file.ts'
@@ -24,8 +23,6 @@ export interface Region {
 }
 
 export interface SumStoreInit {
-  /** Of the volume. */
-  readonly id: string
   readonly image: StoredFile
   readonly sums: StoredFile
   /** Makes the image durable. */
@@ -66,11 +63,7 @@ export class SumStore {
     this.#syncSums = new SharedSync(() => init.sums.sync())
   }
 
-  /**
-   * The regions from `first` to `last`, for one operation, which gives them back.
-   *
-   * @throws {VolumeCorruptError} `ERR_VOLUME_CORRUPT`: the sums of one are damaged
-   */
+  /** The regions from `first` to `last`, for one operation, which gives them back. */
   async use(first: number, last: number): Promise<readonly Region[]> {
     const regions: Region[] = []
     try {
@@ -136,7 +129,7 @@ export class SumStore {
     const page = await this.#readPage(index)
     const isMarked = this.#isVoid(index, page)
     if (isMarked) await this.#sumAnew(index, page)
-    else if (!isSealed(page)) throw new VolumeCorruptError(this.#init.id, index * REGION_BYTES)
+    else if (!isSealed(page)) page.fill(LOST, 1)
     this.#regions.set(index, {
       index,
       page,

@@ -90,18 +90,36 @@ describe('damage is found', () => {
     assert.deepEqual([target[0], target[1]], [3 ^ 4, 3])
   })
 
-  test('in the sums: their region is lost, the others are not', async () => {
+  test('in the sums: their region is lost until it is written, the others are not', async () => {
     await write(1, 1)
     await write(REGION_BLOCKS, 2)
     await opened.volume[Symbol.asyncDispose]()
     open()
     await opened.sums.rot(PAGE_BYTES + 100)
     await isDamaged(read(REGION_BLOCKS))
-    await isDamaged(write(REGION_BLOCKS, 3))
     assert.equal(await read(1), 1)
     const [extent] = await opened.volume.extents(REGION_BYTES, REGION_BYTES)
     assert.deepEqual(extent, { length: REGION_BYTES, kind: 'data' })
     assert.equal((await damage()).length, REGION_BLOCKS)
+    await write(REGION_BLOCKS, 3)
+    await opened.volume[Symbol.asyncDispose]()
+    open()
+    assert.equal(await read(REGION_BLOCKS), 3)
+    await isDamaged(read(REGION_BLOCKS + 1))
+  })
+
+  test.each([
+    ['data', 1, () => write(1, 1)],
+    ['zeroes', 0, () => opened.volume.writeZeroes(0, BLOCK_BYTES, { unmap: false })],
+    ['a block without a sum', REGION_BLOCKS, () => write(REGION_BLOCKS, 1)],
+  ])('after a repair of %s that found no room', async (_, at, repair) => {
+    await write(1, 1)
+    await opened.sums.rot(PAGE_BYTES + 100)
+    await opened.image.rot(at * BLOCK_BYTES)
+    const full = Object.assign(new Error('no room'), { code: 'ENOSPC' })
+    vi.spyOn(files.image, 'write').mockRejectedValueOnce(full)
+    await assert.rejects(repair(), { code: 'ERR_VOLUME_FULL' })
+    await isDamaged(read(at))
   })
 })
 
