@@ -32,7 +32,10 @@ export async function createVolume(
   const nodes = [...on]
   const { lease } = await acquireUnchanged(errands.leases, id, refuseExisting, { signal })
   try {
-    const base = { uid: newUid(errands.random), sizeBytes, copiesMin, continuity: 1 }
+    const uid = newUid(errands.random)
+    // By chance, so that no user of an earlier volume of this id can resume on this one.
+    const continuity = Number.parseInt(uid.slice(0, 12), 16)
+    const base = { uid, sizeBytes, copiesMin, continuity }
     const name = copyName(id, base)
     const hello: Request = { type: 'hello', epoch: lease.epoch, sizeBytes, disk: '', isNew: true }
     const making = nodes.map((node) => copyOf(node, errands.ask(node, name, hello, signal)))

@@ -182,6 +182,62 @@ test('reads and the scrub mend damage, and name what no copy has', async () => {
   })
 })
 
+test('damage among zeroes is mended too', async () => {
+  const volume = await begin([A, B])
+  await volume.write(0, Buffer.alloc(MIB), { fua: true })
+  await network.until(BOTH)
+  await network.spoil(A, 0)
+  await volume.scrub()
+  expect(isEqual(A, B)).toBe(true)
+  await Promise.all([network.spoil(A, 0), network.spoil(B, 4096)])
+  await volume.scrub()
+  expect(await volume.scrub()).toEqual({ repairedBytes: 0, lostBytes: 0 })
+})
+
+test('a copy whose sums are damaged takes writes, and is mended', async () => {
+  const first = await begin([A, B], { copiesMin: 2 })
+  await first.write(0, data)
+  await first[Symbol.asyncDispose]()
+  await network.stop(B)
+  await network.spoil(B, 100, 'sums')
+  await network.start(B)
+  const volume = await network.open(A)
+  await volume.write(data.length, block)
+  await volume.scrub()
+  expect(await volume.scrub()).toEqual({ repairedBytes: 0, lostBytes: 0 })
+  expect(isEqual(A, B)).toBe(true)
+})
+
+test('reads that were given up do not pile up before a frozen copy', async () => {
+  const volume = await begin([A], { isInMemory: true })
+  const frozen = Promise.withResolvers<void>()
+  let reads = 0
+  network.disks.get(A)!.onOperation = ({ type }) => {
+    if (type === 'read') reads++
+    return frozen.promise
+  }
+  for (let count = 0; count < 2 * REQUESTS_MAX; count++) {
+    const impatient = new AbortController()
+    const reading = volume.read(0, new Uint8Array(4096), { signal: impatient.signal })
+    impatient.abort()
+    await expect(reading).rejects.toThrow()
+  }
+  frozen.resolve()
+  await volume.write(0, block)
+  expect(reads).toBeLessThanOrEqual(REQUESTS_MAX)
+})
+
+test('the user of a removed volume is not resumed on a new one of its id', async () => {
+  const { continuity: resume } = await begin([A])
+  await network.release()
+  const engine = network.engine(A)
+  await engine.remove(ID)
+  await engine.create(ID, { sizeBytes: SIZE }, [A])
+  await (await network.open(A))[Symbol.asyncDispose]()
+  const resumed = engine.open(ID, { writer: network.writer! }, { resume })
+  await expect(resumed).rejects.toMatchObject({ code: 'ERR_STORAGE_WRITES_LOST' })
+})
+
 test('the largest volume is thin, and discard gives room back', async () => {
   const volume = await begin([A, B], { sizeBytes: VOLUME_BYTES_MAX })
   const taken = (): number => Math.round((statSync(network.fileOf(B)).blocks * 512) / MIB)

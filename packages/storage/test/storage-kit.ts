@@ -109,8 +109,8 @@ export class Network implements AsyncDisposable {
     return join(this.copiesOn(node)[0]!, name)
   }
 
-  async spoil(node: NodeId, offset: number): Promise<void> {
-    const file = await open(this.fileOf(node), 'r+')
+  async spoil(node: NodeId, offset: number, name?: string): Promise<void> {
+    const file = await open(this.fileOf(node, name), 'r+')
     await file.write('rot', offset)
     await file.close()
   }

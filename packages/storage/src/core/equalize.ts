@@ -119,10 +119,11 @@ function spread(
 ): Procedure<Reply>[] {
   work.state.touch(range)
   work.repairedBytes += range.length * to.length
+  // Zeroes that may be unmapped are not written where the sums say zeroes, damaged or not.
   const isZero = bytes.every((byte) => byte === 0)
   return to.map((session) =>
     session.ask(
-      isZero ? { type: 'zero', ...range, mayUnmap: true } : { type: 'write', ...range, bytes },
+      isZero ? { type: 'zero', ...range, mayUnmap: false } : { type: 'write', ...range, bytes },
     ),
   )
 }

@@ -102,8 +102,15 @@ export class Session {
   }
 
   *#replyTo(call: Call): Procedure<Reply> {
-    yield () => call.reply !== undefined || this.isEnded
-    return call.reply ?? faultOf('broken')
+    try {
+      yield () => call.reply !== undefined || this.isEnded
+      return call.reply ?? faultOf('broken')
+    } finally {
+      // Cancelled: a caller that gives up and asks again must not fill the queue.
+      const isQuestion = call.request.type in ANSWERS
+      const at = isQuestion && call.reply === undefined ? this.#queued.indexOf(call) : -1
+      if (at >= 0) this.#queued.splice(at, 1)
+    }
   }
 
   receive(id: number, reply: Reply): void {

@@ -8,7 +8,8 @@ const { engine } = await startNode({ root, socketPath }, { self: self as NodeId,
 
 async function attach(ttlMs: number): Promise<void> {
   const writer = await engine.acquire(id, { ttlMs })
-  const { uri, blockdev } = await engine.attach(id, writer, { resume: 1 })
+  const { continuity: resume } = await engine.status(id)
+  const { uri, blockdev } = await engine.attach(id, writer, { resume })
   process.send?.({ uri, blockdev })
 }
 
