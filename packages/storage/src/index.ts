@@ -6,6 +6,8 @@
 export { readBootId } from './boot-id.ts'
 export { CHUNK_BYTES, chunksOf, groupChunks, readChunks, sumOfChunk } from './chunks.ts'
 export type { OpenBlocks } from './copy-folder.ts'
+export type { DiskMap, Refusal } from './core/disk-map.ts'
+export type { DiskWrite } from './core/disk-write.ts'
 export type { ScrubResult, WaitReason } from './core/owner-state.ts'
 export { placeCopies } from './core/placement.ts'
 export type { DataClass, PlacementWish, StorageCandidate, StorageTrust } from './core/placement.ts'

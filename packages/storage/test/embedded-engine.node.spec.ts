@@ -183,7 +183,7 @@ test('reads and the scrub mend damage, and name what no copy has', async () => {
 })
 
 test('damage among zeroes is mended too', async () => {
-  const volume = await begin([A, B])
+  const volume = await begin([A, B], { sizeBytes: MIB })
   await volume.write(0, Buffer.alloc(MIB), { fua: true })
   await network.until(BOTH)
   await network.spoil(A, 0)
@@ -195,7 +195,7 @@ test('damage among zeroes is mended too', async () => {
 })
 
 test('a copy whose sums are damaged takes writes, and is mended', async () => {
-  const first = await begin([A, B], { copiesMin: 2 })
+  const first = await begin([A, B], { copiesMin: 2, sizeBytes: 3 * MIB })
   await first.write(0, data)
   await first[Symbol.asyncDispose]()
   await network.stop(B)
