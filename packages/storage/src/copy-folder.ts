@@ -1,4 +1,4 @@
-/** The files of one copy: those of `@mycelium/volume`, `marks`, and `copy.json`. */
+/** The files of one copy: those of `@mycelium/volume`, its marks, and `copy.json`. */
 import { access, rm } from 'node:fs/promises'
 import { join } from 'node:path'
 import {
@@ -39,6 +39,11 @@ export interface CopyFolderDeps {
 
 /** Of `copy.json`, and of the marks beside it. */
 const VERSION = 1
+/**
+ * A mark counts if it is in either. One that a disk has lost would let old blocks pass for new, and
+ * a sum could not tell such damage from a crash in the middle of a change.
+ */
+const MARKS_FILES = ['marks', 'marks.2']
 const HEADER_BYTES_MAX = 1024
 /** Epochs are promised in `copy.json`, for they change while the blocks are open. */
 const writer = { epoch: 1n }
@@ -48,16 +53,16 @@ export class CopyFolder {
   readonly #deps: CopyFolderDeps
   readonly #folder: string
   readonly #headerPath: string
-  readonly #marksPath: string
+  readonly #marksPaths: readonly string[]
   #blocks: BlockVolume | undefined
-  #marks: RegionMarks | undefined
+  readonly #marks: RegionMarks[] = []
   #wanted = new Set<number>()
 
   constructor(deps: CopyFolderDeps, folder: string) {
     this.#deps = deps
     this.#folder = folder
     this.#headerPath = join(folder, 'copy.json')
-    this.#marksPath = join(folder, 'marks')
+    this.#marksPaths = MARKS_FILES.map((name) => join(folder, name))
   }
 
   /** Never rejects. */
@@ -129,19 +134,15 @@ export class CopyFolder {
     const bytes = await readPrivateFile(this.#headerPath, HEADER_BYTES_MAX)
     const found = bytes && decodeHeader(this.#headerPath, bytes)
     // The header is made last. A file that is missing beside it must not pass for an empty one.
-    if (found) await access(this.#marksPath)
+    if (found) await Promise.all(this.#marksPaths.map((path) => access(path)))
     else await this.#close()
     this.#blocks ??= await this.#deps.openBlocks(
       this.#folder,
       found ? { writer } : { writer, sizeBytes },
     )
-    if (this.#marks === undefined) {
-      this.#marks = await RegionMarks.open(
-        this.#marksPath,
-        this.#blocks.sizeBytes,
-        StorageFormatError,
-      )
-      this.#wanted = new Set(this.#marks.map)
+    for (const path of this.#marksPaths.slice(this.#marks.length)) {
+      this.#marks.push(await RegionMarks.open(path, this.#blocks.sizeBytes, StorageFormatError))
+      this.#wanted = new Set(this.#marks.flatMap(({ map }) => [...map]))
     }
     const header = found ?? { disk: newUid(this.#deps.random), promised: 0n, failedBoot: '' }
     // A process that was killed may have left either in the cache alone.
@@ -156,17 +157,21 @@ export class CopyFolder {
   }
 
   async #saveMarks(): Promise<void> {
-    if (this.#marks === undefined) throw new StorageClosedError()
-    await this.#marks.change(() => {
+    if (this.#marks.length < MARKS_FILES.length) throw new StorageClosedError()
+    const wanted = (): DiskMap => {
       const map = new DiskMap(this.#volume.sizeBytes, REGION_BYTES)
       for (const region of this.#wanted) map.add(region * REGION_BYTES, 1)
       return map
-    })
+    }
+    await Promise.all(this.#marks.map((marks) => marks.change(wanted)))
   }
 
   async #close(): Promise<void> {
-    const closing = [this.#marks?.close(), this.#blocks?.[Symbol.asyncDispose]()] as const
-    this.#marks = this.#blocks = undefined
+    const closing = [
+      ...this.#marks.splice(0).map((marks) => marks.close()),
+      this.#blocks?.[Symbol.asyncDispose](),
+    ] as const
+    this.#blocks = undefined
     await Promise.all(closing)
   }
 }
