@@ -69,7 +69,7 @@ export async function run(
       const [options, command] = given.slice(-2) as [Options, Command]
       const context = await createContext(program, streams, typed)
       // They were loaded, and their commands do not fit in.
-      if (unloaded !== undefined && composition !== BUILT_IN) throw unloaded
+      if (unloaded instanceof Error && composition !== BUILT_IN) throw unloaded
       place = (options as NodeOptions).dataDir
       const found = seeksNode(command) ? await findNode(options as NodeOptions, context) : options
       exitCode = await action(found as Options, context)
