@@ -70,6 +70,10 @@ it('a command and an idle daemon load only what they use', async () => {
 })
 
 it('the pack names no folder of the machine that built it', () => {
-  const pack = readFileSync(join(BUNDLE, '../cli.pack'))
-  expect(pack.includes(join(BUNDLE, '../..'))).toBe(false)
+  const pack = readFileSync(join(BUNDLE, '../cli.js'))
+  const bytecode = (pack.toString().match(/(?<=^\/\/).+/gm) ?? []).map((text) =>
+    Buffer.from(text, 'base64'),
+  )
+  expect(bytecode).not.toEqual([])
+  expect(Buffer.concat([pack, ...bytecode]).includes(join(BUNDLE, '../..'))).toBe(false)
 })

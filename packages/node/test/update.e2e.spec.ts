@@ -10,7 +10,7 @@ let folder: string
 
 beforeEach(() => {
   folder = mkdtempSync(join(tmpdir(), 'mycelium-update-'))
-  for (const name of ['package.json', 'dist/bin.js', 'dist/cli.pack', 'prebuilds']) {
+  for (const name of ['package.json', 'dist/bin.js', 'dist/cli.js', 'prebuilds']) {
     cpSync(join(BUNDLE, '../..', name), join(folder, name), { recursive: true })
   }
 })
@@ -31,7 +31,7 @@ describe('a program that runs during an update', () => {
 
   it('runs nothing of a file that was written over', () => {
     const { status, stderr } = doctor('overwrites')
-    expect(stderr).toContain('cli.pack was written over while this program ran')
+    expect(stderr).toContain('cli.js was written over while this program ran')
     expect(status).toBe(1)
   })
 })

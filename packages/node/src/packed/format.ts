@@ -2,10 +2,11 @@
  * The file that holds the parts of the program (ADR 0028): a line with the length of the
  * index, the index, then entries, each followed by the mark of its build. An entry is a part (a
  * CommonJS module, as the text of a function of {@link PARAMETERS}) or the bytecode of one.
+ * For tools that read a package it is valid JavaScript: index and bytecode are comments.
  */
 
 /** Beside `bin.js`. */
-export const PACK_FILE = 'cli.pack'
+export const PACK_FILE = 'cli.js'
 /** Where stack traces and coverage see the parts. A checkout has them there, with source maps. */
 export const PARTS_FOLDER = 'parts'
 /** What parts call for `import` of a file outside: as long as that word, so source maps hold. */
@@ -30,6 +31,9 @@ export function bytecodeName(part: string): string {
 }
 
 const HEAD_BYTES = 10
+const COMMENT = '//'
+
+const isBytecode = (name: string): boolean => name.endsWith('.bytecode')
 
 interface Index {
   readonly mark: string
@@ -39,16 +43,20 @@ interface Index {
 
 /** @param build - differs where the entries do */
 export function writePack(entries: ReadonlyMap<string, Buffer>, build: string): Buffer {
-  const mark = `\n// ${build}\n`
+  const mark = `\n;// ${build}\n`
+  const texts = [...entries].map(
+    ([name, bytes]) =>
+      [name, isBytecode(name) ? Buffer.from(COMMENT + bytes.toString('base64')) : bytes] as const,
+  )
   const places: Record<string, [number, number]> = {}
   let start = 0
-  for (const [name, { length }] of entries) {
+  for (const [name, { length }] of texts) {
     places[name] = [start, length]
     start += length + mark.length
   }
-  const index = `${JSON.stringify({ mark, places } satisfies Index)}\n`
+  const index = `;${COMMENT}${JSON.stringify({ mark, places } satisfies Index)}\n`
   const head = `${Buffer.byteLength(index)}\n`.padStart(HEAD_BYTES)
-  const marked = [...entries.values()].flatMap((bytes) => [bytes, Buffer.from(mark)])
+  const marked = texts.flatMap(([, bytes]) => [bytes, Buffer.from(mark)])
   return Buffer.concat([Buffer.from(head + index), ...marked])
 }
 
@@ -57,13 +65,17 @@ export function readPack(
   read: (start: number, size: number) => Buffer,
 ): (name: string) => Buffer | undefined {
   const indexBytes = Number(read(0, HEAD_BYTES).toString())
-  const { mark, places } = JSON.parse(read(HEAD_BYTES, indexBytes).toString()) as Index
+  const index = read(HEAD_BYTES, indexBytes).toString()
+  const { mark, places } = JSON.parse(index.slice(index.indexOf('{'))) as Index
   return (name) => {
     const place = places[name]
     if (place === undefined) return undefined
     const [start, size] = place
     const bytes = read(HEAD_BYTES + indexBytes + start, size + mark.length)
-    if (bytes.toString('latin1', size) === mark) return bytes.subarray(0, size)
-    throw new Error(`${PACK_FILE} was written over while this program ran: start it again`)
+    if (bytes.toString('latin1', size) !== mark) {
+      throw new Error(`${PACK_FILE} was written over while this program ran: start it again`)
+    }
+    if (!isBytecode(name)) return bytes.subarray(0, size)
+    return Buffer.from(bytes.toString('latin1', COMMENT.length, size), 'base64')
   }
 }

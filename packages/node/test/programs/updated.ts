@@ -10,7 +10,7 @@ const dist = dirname(process.argv[1] ?? '')
 let isUpdated = false
 
 function update(): void {
-  const pack = join(dist, 'cli.pack')
+  const pack = join(dist, 'cli.js')
   if (process.env['UPDATE'] === 'overwrites') writeFileSync(pack, readFileSync(pack).subarray(1))
   else for (const folder of [dist, join(dist, '../prebuilds')]) rmSync(folder, { recursive: true })
   isUpdated = true
