@@ -1,5 +1,6 @@
 /** A volume is there while its record is: copies are made before it, and erased after it. */
 import type { FencingLeases, LeaseView, Logger, NodeId, Random } from '@mycelium/interface'
+import { keyCheckOf } from './cipher.ts'
 import { isFault, type Reply, type Request } from './core/messages.ts'
 import {
   checkNodes,
@@ -26,16 +27,17 @@ export async function createVolume(
   { id, spec, on }: { id: string; spec: VolumeSpec; on: readonly NodeId[] },
   signal: AbortSignal,
 ): Promise<void> {
-  const { sizeBytes, copiesMin = 1 } = spec
+  const { sizeBytes, copiesMin = 1, key } = spec
   checkSize(sizeBytes)
   checkNodes(on, copiesMin)
   const nodes = [...on]
+  const uid = newUid(errands.random)
+  const encryption = key === undefined ? {} : { keyCheck: keyCheckOf(key, uid) }
   const { lease } = await acquireUnchanged(errands.leases, id, refuseExisting, { signal })
   try {
-    const uid = newUid(errands.random)
     // By chance, so that no user of an earlier volume of this id can resume on this one.
     const continuity = Number.parseInt(uid.slice(0, 12), 16)
-    const base = { uid, sizeBytes, copiesMin, continuity }
+    const base = { uid, sizeBytes, copiesMin, continuity, ...encryption }
     const name = copyName(id, base)
     const hello: Request = { type: 'hello', epoch: lease.epoch, sizeBytes, disk: '', isNew: true }
     const making = nodes.map((node) => copyOf(node, errands.ask(node, name, hello, signal)))

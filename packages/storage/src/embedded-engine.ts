@@ -20,6 +20,7 @@ import { createUptimeClock, withClockAndRandom } from '@mycelium/interface/syste
 import { openFileVolume } from '@mycelium/volume'
 import { readBootId } from './boot-id.ts'
 import { ChannelPath } from './channel-path.ts'
+import { blockKeyOf } from './cipher.ts'
 import { SLOW_MS } from './constants.ts'
 import type { OpenBlocks } from './copy-folder.ts'
 import type { VolumeRecord, VolumeSpec } from './core/record.ts'
@@ -194,7 +195,7 @@ class Engine extends TypedTarget<EmbeddedEngineEvents> implements EmbeddedEngine
     return this.#call(options, async (signal) => {
       const lease = writer ?? (await this.acquire(id, { signal, wait: false }))
       const driver = await this.#own(id, lease, signal, {
-        resume: options?.resume,
+        ...options,
         isWriter: writer !== undefined,
       }).catch(async (error: unknown) => {
         if (writer === undefined) await giveUp(lease)
@@ -210,7 +211,13 @@ class Engine extends TypedTarget<EmbeddedEngineEvents> implements EmbeddedEngine
         if (writer === undefined) await giveUp(lease)
         this.#opened.delete(volume)
       }
-      const volume = new OwnedVolume({ id, writer: writer?.epoch, driver, close })
+      const volume = new OwnedVolume({
+        id,
+        writer: writer?.epoch,
+        driver,
+        close,
+        key: options?.key,
+      })
       this.#opened.add(volume)
       return volume
     })
@@ -221,7 +228,8 @@ class Engine extends TypedTarget<EmbeddedEngineEvents> implements EmbeddedEngine
     writer: FencingLease,
     options?: OpenOptions,
   ): Promise<VolumeAttachment<ReplicatedVolume>> {
-    return this.#call(options, async () => {
+    return this.#call(options, async (signal) => {
+      blockKeyOf(id, await this.status(id, { signal }), options?.key)
       const volume = await this.open(id, { writer }, options)
       const place = { folder: resolve(this.#init.folder, 'nbd'), uid: volume.uid }
       const attachment = await attachByNbd(volume, place).catch(async (error: unknown) => {
@@ -241,7 +249,7 @@ class Engine extends TypedTarget<EmbeddedEngineEvents> implements EmbeddedEngine
     id: string,
     lease: FencingLease,
     signal: AbortSignal,
-    { resume, isWriter }: { resume: number | undefined; isWriter: boolean },
+    { resume, key, isWriter }: OpenOptions & { isWriter: boolean },
   ): Promise<OwnerDriver> {
     const name = leaseNameOf(id)
     if (lease.name !== name)
@@ -262,6 +270,7 @@ class Engine extends TypedTarget<EmbeddedEngineEvents> implements EmbeddedEngine
         throw new RangeError(`writer must be held by ${this.#init.self}, got one of ${view.holder}`)
       }
       const found = recordIn(id, view)
+      if (key !== undefined) blockKeyOf(id, found, key)
       // After a new user, no earlier one may go on with what it remembers of the disk.
       const continuity = found.continuity + (isWriter && resume === undefined ? 1 : 0)
       driver = new OwnerDriver(

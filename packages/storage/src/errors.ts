@@ -58,6 +58,17 @@ export class StorageWritesLostError extends KnownError<typeof StorageWritesLostE
   }
 }
 
+/** The key is missing, or is not that of the volume. */
+export class StorageKeyError extends KnownError<typeof StorageKeyError> {
+  static readonly kind = { name: 'StorageKeyError', code: 'ERR_STORAGE_KEY' } as const
+  readonly volume: string
+
+  constructor(volume: string, why: string, options?: ErrorOptions) {
+    super(`volume ${volume} ${why}`, options)
+    this.volume = volume
+  }
+}
+
 /** Too few nodes are fit for the copies. */
 export class StoragePlacementError extends KnownError<typeof StoragePlacementError> {
   static readonly kind = { name: 'StoragePlacementError', code: 'ERR_STORAGE_PLACEMENT' } as const

@@ -20,6 +20,7 @@ export {
   StorageCopyError,
   StorageExistsError,
   StorageFormatError,
+  StorageKeyError,
   StorageNotFoundError,
   StoragePlacementError,
   StorageWritesLostError,

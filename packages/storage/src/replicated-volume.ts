@@ -10,6 +10,7 @@ import {
   VolumeCorruptError,
   VolumeReadOnlyError,
 } from '@mycelium/interface'
+import { blockKeyOf, decrypt, encrypt } from './cipher.ts'
 import { BLOCK_BYTES, PIECE_BYTES, ZEROES_BYTES } from './constants.ts'
 import { partsOf } from './core/messages.ts'
 import type { Outcome, ScrubResult } from './core/owner-state.ts'
@@ -40,6 +41,7 @@ interface OwnedVolumeInit {
   readonly id: string
   readonly writer: FencingEpoch | undefined
   readonly driver: OwnerDriver
+  readonly key: Uint8Array | undefined
   /** Called once, when nothing is under way. */
   readonly close: () => Promise<void>
 }
@@ -47,19 +49,26 @@ interface OwnedVolumeInit {
 type WriteOptions = AbortOptions & { readonly fua?: boolean }
 type Ask = (operation: Operation) => Promise<Outcome>
 
-/** Checks arguments, and cuts operations to the size of messages. */
+/** Checks arguments, encrypts, and cuts operations to the size of messages. */
 export class OwnedVolume implements ReplicatedVolume {
   readonly id: string
   readonly blockBytes: number = BLOCK_BYTES
   readonly writer?: FencingEpoch
   readonly #init: OwnedVolumeInit
   readonly #underWay = new Set<Promise<unknown>>()
+  readonly #blockKey: Uint8Array | undefined
   #closing: Promise<void> | undefined
 
   constructor(init: OwnedVolumeInit) {
     this.id = init.id
     if (init.writer !== undefined) this.writer = init.writer
     this.#init = init
+    this.#blockKey = init.key && blockKeyOf(init.id, init.driver.record, init.key)
+  }
+
+  /** None if it is not encrypted. Throws if it is, and was opened without its key. */
+  requireBlockKey(): Uint8Array | undefined {
+    return this.#blockKey ?? blockKeyOf(this.id, this.#init.driver.record, undefined)
   }
 
   get sizeBytes(): number {
@@ -85,7 +94,9 @@ export class OwnedVolume implements ReplicatedVolume {
     }
     return this.#run(options, async (ask) => {
       checkBlockRange(this, offset, target.length)
+      const key = this.requireBlockKey()
       await fill(ask, offset, target.length, PIECE_BYTES)
+      if (key) decrypt(key, offset, target)
     })
   }
 
@@ -93,10 +104,12 @@ export class OwnedVolume implements ReplicatedVolume {
     return this.#change(options, async (ask) => {
       const all = source instanceof Uint8Array ? source : Buffer.concat([...source])
       checkBlockRange(this, offset, all.length)
+      const key = this.requireBlockKey()
       for (const part of partsOf({ offset, length: all.length }, PIECE_BYTES)) {
         const from = part.offset - offset
         // Copied: every copy gets the same, also when it is sent again after the answer.
         const bytes = new Uint8Array(all.subarray(from, from + part.length))
+        if (key) encrypt(key, part.offset, bytes)
         await ask({ type: 'write', ...part, bytes })
       }
     })
@@ -115,6 +128,7 @@ export class OwnedVolume implements ReplicatedVolume {
   ): Promise<void> {
     return this.#change(options, async (ask) => {
       checkBlockRange(this, offset, length)
+      this.requireBlockKey()
       for (const part of partsOf({ offset, length }, ZEROES_BYTES)) {
         await ask({ type: 'zero', ...part, mayUnmap: options?.unmap ?? true })
       }

@@ -57,6 +57,23 @@ function engineCase(
 
 /** What an open volume must do is in `blockVolumeCases` of `@mycelium/interface/testing`. */
 export const volumeEngineCases: readonly ComplianceCase<VolumeEngineSetup>[] = [
+  engineCase('an encrypted volume is read with its key alone', async (one, other, nodes) => {
+    const [id, key] = ['secret', filled(7).subarray(0, 64)]
+    const refusal = { code: 'ERR_STORAGE_KEY' }
+    await one.create(id, { ...spec, key }, nodes)
+    const writer = await one.acquire(id)
+    await assert.rejects(one.attach(id, writer), refusal)
+    await assert.rejects(one.open(id, { writer }, { key: new Uint8Array(64) }), refusal)
+    await assert.rejects(one.open(ID, {}, { key }), refusal)
+    {
+      await using volume = await one.open(id, { writer }, { key })
+      await volume.write(0, filled(1), { fua: true })
+    }
+    await writer.release()
+    await using volume = await other.open(id, {}, { key })
+    await expectFilled(volume, 0, 1)
+    await expectFilled(volume, 2 ** 20, 0)
+  }),
   engineCase('a new volume is zeroes, and known everywhere', async (_, other) => {
     const { sizeBytes, copies } = await other.status(ID)
     assert.equal(sizeBytes, spec.sizeBytes)

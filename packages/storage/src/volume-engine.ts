@@ -22,6 +22,11 @@ export interface OpenOptions extends AbortOptions {
    * was there since.
    */
   readonly resume?: number
+  /**
+   * That of its spec; any other rejects `ERR_STORAGE_KEY`. So do `attach`, reads and writes of an
+   * encrypted volume without it: it opens only to be looked after.
+   */
+  readonly key?: Uint8Array
 }
 
 /** A volume as a disk of other programs on this machine. Disposing does not release the lease. */

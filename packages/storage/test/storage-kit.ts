@@ -11,7 +11,7 @@ import {
   type LeaseServer,
 } from '@mycelium/lease'
 import { decodeRecord } from '../src/core/record.ts'
-import type { EmbeddedEngine, ReplicatedVolume } from '../src/index.ts'
+import type { EmbeddedEngine, OpenOptions, ReplicatedVolume } from '../src/index.ts'
 import { startNode, type TestNode } from './start-node.ts'
 
 export const MIB: number = 2 ** 20
@@ -83,10 +83,10 @@ export class Network implements AsyncDisposable {
     this.writer = undefined
   }
 
-  async open(node: NodeId): Promise<ReplicatedVolume> {
+  async open(node: NodeId, options?: OpenOptions): Promise<ReplicatedVolume> {
     await this.release()
     this.writer = await this.engine(node).acquire(ID, { ttlMs: 60_000 })
-    return await this.engine(node).open(ID, { writer: this.writer })
+    return await this.engine(node).open(ID, { writer: this.writer }, options)
   }
 
   /** Waits until the record is so: the states of its copies, with spaces between. */

@@ -22,9 +22,13 @@ export interface VolumeSpec {
   readonly sizeBytes: number
   /** While fewer copies are in sync, writes wait. @default 1 */
   readonly copiesMin?: number
+  /** 64 random bytes: copies get only ciphertext. It is stored nowhere, and cannot be changed. */
+  readonly key?: Uint8Array
 }
 
-export interface VolumeRecord extends Required<VolumeSpec> {
+export interface VolumeRecord extends Required<Omit<VolumeSpec, 'key'>> {
+  /** Of an encrypted volume: tells its key from others. */
+  readonly keyCheck?: string
   /** Tells the volume from earlier ones of its id. */
   readonly uid: string
   /** Grows with each writer that does not resume, and when unflushed writes may have been lost. */
@@ -76,14 +80,15 @@ export function decodeRecord(bytes: Uint8Array): VolumeRecord {
     const text = new TextDecoder('utf-8', { fatal: true }).decode(bytes)
     const { version, ...record } = JSON.parse(text) as VolumeRecord & { version: number }
     if (version !== VERSION) throw new RangeError(`version must be ${VERSION}, got ${version}`)
-    const { copies, uid, continuity } = record
+    const { copies, uid, continuity, keyCheck = uid } = record
     checkSize(record.sizeBytes)
     checkNodes(
       copies.map(({ node }) => node),
       record.copiesMin,
       2 * COPIES_MAX,
     )
-    const isWhole = /^[0-9a-f]{32}$/.test(uid) && Number.isSafeInteger(continuity)
+    const isWhole =
+      [uid, keyCheck].every((hex) => /^[0-9a-f]{32}$/.test(hex)) && Number.isSafeInteger(continuity)
     if (isWhole && copies.every(isCopy) && copies.some(isInSync)) return record
     throw new RangeError('a field is missing or wrong')
   } catch (cause) {

@@ -21,6 +21,7 @@ test('version 1 is read, and nothing else', () => {
   const changes = [
     { version: 2 },
     { uid: '..' },
+    { keyCheck: null },
     { sizeBytes: '4096' },
     { copies: [copy, copy] },
     { copies: [{ ...copy, state: 'stale' }] },
@@ -35,7 +36,7 @@ test('version 1 is read, and nothing else', () => {
 
 test('the largest record fits a lease', () => {
   const copies = names(2 * COPIES_MAX).map((node) => ({ ...copy, node }))
-  expect(encodeRecord({ ...record, copies }).length).toBeLessThan(4000)
+  expect(encodeRecord({ ...record, keyCheck: uid, copies }).length).toBeLessThan(4000)
   checkNodes(names(COPIES_MAX), COPIES_MAX)
   for (const nodes of [[], names(COPIES_MAX + 1), names(1, NODE_BYTES_MAX + 1)]) {
     expect(() => checkNodes(nodes, 1)).toThrow(RangeError)
