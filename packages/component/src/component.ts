@@ -38,6 +38,8 @@ export interface Component<
   readonly starts?: 'always' | 'wanted'
   /** It is wanted while a key of the shared state begins so. */
   readonly records?: string
+  /** It answers for `trust` in the context of all components. @default false */
+  readonly isJudge?: boolean
   /** Whether its settings, or what an earlier daemon has left, want it when the node starts. */
   isWantedAtStart?(config: ConfigOf<Shape>, paths: Paths): boolean | Promise<boolean>
   /** Imports its code, once in the life of a daemon. Absent: it has no part in a daemon. */

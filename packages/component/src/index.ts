@@ -103,3 +103,12 @@ export {
   yesOrNo,
 } from './settings.ts'
 export { readStateFile, writeStateFile } from './state-file.ts'
+export type {
+  Computation,
+  Compute,
+  FinalOptions,
+  FinalResult,
+  Judge,
+  Standing,
+  Trust,
+} from './trust.ts'

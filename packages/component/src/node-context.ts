@@ -11,6 +11,7 @@ import type {
 } from '@mycelium/interface'
 import type { MemberStatus } from './node-commands.ts'
 import type { Paths } from './paths.ts'
+import type { Trust } from './trust.ts'
 
 /** What a component may use while no daemon runs. */
 export interface OfflineContext {
@@ -36,6 +37,8 @@ export interface NodeContext extends OfflineContext {
   readonly transport: Fabric['transport']
   /** As `mycelium nodes` lists them. */
   readonly members: () => readonly MemberStatus[]
+  /** Whom to give work and data, and what the network has decided. */
+  readonly trust: Trust
   /** Multiaddrs on which the node is to listen. */
   readonly listen: readonly string[]
   /** It forwards between members that cannot reach each other. */

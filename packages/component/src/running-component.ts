@@ -2,6 +2,7 @@ import type { AbortOptions, NodeId } from '@mycelium/interface'
 import type { CommandSpecs, Handlers } from './command-spec.ts'
 import type { Metric } from './core/metric.ts'
 import type { NodeDescription, Offer } from './node-context.ts'
+import type { Judge } from './trust.ts'
 
 /** One thing that must be well for the node to serve. */
 export interface Check {
@@ -33,6 +34,8 @@ export interface RunningComponent<
   status?(): ComponentStatus
   /** Of the one component by which the network manages its nodes. */
   readonly management?: Management
+  /** Of the one component that declares `isJudge`. */
+  readonly judge?: Judge
 }
 
 export interface ComponentStatus {

@@ -2,11 +2,13 @@ import {
   type Check,
   type Component,
   type ComponentStatus,
+  type Judge,
   type Management,
   NotReadyError,
   type Offer,
   type Paths,
   type RunningComponent,
+  type Trust,
   withRemedy,
 } from '@mycelium/component'
 import type { Metric } from '@mycelium/component/core'
@@ -14,6 +16,7 @@ import type { AbortOptions } from '@mycelium/interface'
 import { ComponentSlot, type SlotDeps } from './component-slot.ts'
 import type { NodeCommand } from './composition.ts'
 import { renderMetrics } from './core/metrics.ts'
+import { type JudgeSource, trustBy } from './trust.ts'
 
 /** So long a component stays that nobody wants: commands come in bursts. */
 export const LINGER_MS = 60_000
@@ -23,7 +26,8 @@ export const RETRY_MS = 5_000
 const LOOK_MS = 500
 
 /** Runs the components of a daemon, each as long as it is wanted. */
-export class ComponentHost implements AsyncDisposable {
+export class ComponentHost implements AsyncDisposable, JudgeSource {
+  readonly trust: Trust = trustBy(this)
   readonly #deps: SlotDeps
   readonly #slots: ComponentSlot[] = []
   /** Commands wait until the node listens. */
@@ -41,6 +45,19 @@ export class ComponentHost implements AsyncDisposable {
 
   get management(): Management | undefined {
     return this.#slots.find(({ running }) => running?.management)?.running?.management
+  }
+
+  get judge(): Judge | undefined {
+    return this.#slots.find(({ component }) => component.isJudge)?.running?.judge
+  }
+
+  async withJudge<Result>(work: (judge: Judge) => Promise<Result>): Promise<Result> {
+    const slot = this.#slots.find(({ component }) => component.isJudge)
+    if (slot === undefined) throw new NotReadyError('no component of this node judges')
+    return await this.#use(slot, async ({ judge }) => {
+      if (judge === undefined) throw new Error(`${slot.component.name} has no judge`)
+      return await work(judge)
+    })
   }
 
   /** Makes those that start with the node: their protocols are there when the first peer comes. */
@@ -70,13 +87,21 @@ export class ComponentHost implements AsyncDisposable {
   ): Promise<unknown> {
     const slot = this.#slots.find(({ component }) => component === owner)
     if (slot === undefined) throw new TypeError(`owner must be of this node, got ${owner.name}`)
+    return await this.#use(slot, async ({ handlers }) => {
+      if (handlers[name] === undefined) throw new Error(`${owner.name} has no handler of ${name}`)
+      return await handlers[name](input, options)
+    })
+  }
+
+  async #use<Result>(
+    slot: ComponentSlot,
+    work: (running: RunningComponent) => Promise<Result>,
+  ): Promise<Result> {
     await this.#begun.promise
     if (this.#isStopped) throw new NotReadyError('the node stops')
     slot.calls++
     try {
-      const { handlers } = await slot.start()
-      if (handlers[name] === undefined) throw new Error(`${owner.name} has no handler of ${name}`)
-      return await handlers[name](input, options)
+      return await work(await slot.start())
     } finally {
       slot.calls--
       slot.wantedAt = this.#deps.clock.now()

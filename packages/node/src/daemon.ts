@@ -223,12 +223,14 @@ class RunningNode implements AsyncDisposable, ViewedNode {
         return transport
       },
       members: () => this.view.members(),
+      trust: host.trust,
       listen: config.listen,
       isRelay: config.relay,
       isTemporary,
       version,
     })
-    return new ComponentHost({ ...deps, contextOf, config }, composition.components)
+    const host = new ComponentHost({ ...deps, contextOf, config }, composition.components)
+    return host
   }
 
   async #makeExchange({ membership, audit }: NodeParts, fabric: Fabric): Promise<PeerExchange> {
