@@ -5,6 +5,22 @@
 import type { NodeId } from '@mycelium/interface'
 import type { Reply, Request } from './core/messages.ts'
 
+export interface DataPathChoice {
+  readonly kind: 'native' | 'typescript'
+  /** Why it is not native. */
+  readonly reason?: string
+}
+
+/** Where the native threads of other nodes connect. Nothing listens before the first one asks. */
+export interface LanesInit {
+  /** Addresses to listen on. */
+  readonly hosts: readonly string[]
+  /** Of TCP. @default any */
+  readonly port?: number
+  /** Hosts under which others reach this node now. @default `hosts` */
+  readonly reachable?: () => readonly string[]
+}
+
 /** To one copy: requests arrive in order, or it is lost. No method throws. */
 export interface Line {
   send(id: number, request: Request): void

@@ -25,7 +25,7 @@ import { SLOW_MS } from './constants.ts'
 import type { OpenBlocks } from './copy-folder.ts'
 import type { VolumeRecord, VolumeSpec } from './core/record.ts'
 import { createVolume, type Errands, removeVolume } from './create-and-remove.ts'
-import { askOnce, type DataPath } from './data-path.ts'
+import { askOnce, type DataPath, type DataPathChoice, type LanesInit } from './data-path.ts'
 import { StorageBusyError, StorageClosedError, StorageWritesLostError } from './errors.ts'
 import { attachByNbd } from './nbd-attachment.ts'
 import { type EmbeddedEngineEvents, OwnerDriver } from './owner-driver.ts'
@@ -65,10 +65,19 @@ export interface EmbeddedEngineInit {
   readonly slowMs?: number
   /** Changes whenever the folder may have lost unflushed writes. @default the kernel's boot id */
   readonly boot?: string
+  /** `auto`: native where it can be had. `native`: else `start` rejects. @default 'auto' */
+  readonly dataPath?: 'auto' | DataPathChoice['kind']
+  /** Without it, owners on other nodes reach the copies of this one in TypeScript only. */
+  readonly lanes?: LanesInit
 }
+
+type Config = EmbeddedEngineInit & { readonly slowMs: number; readonly boot: string }
 
 /** Keeps copies for all nodes between `start` and `stop`, which ends open volumes at once. */
 export interface EmbeddedEngine extends VolumeEngine, Startable, TypedEvents<EmbeddedEngineEvents> {
+  readonly dataPath: DataPathChoice
+  /** Requests of NBD clients that were answered without JavaScript so far. */
+  readonly nativeRequests: number
   open(
     id: string,
     init: { readonly writer?: FencingLease },
@@ -90,21 +99,23 @@ export function createEmbeddedEngine(
   deps: Defaulted<EmbeddedEngineDeps>,
   init: EmbeddedEngineInit,
 ): EmbeddedEngine {
-  const { self, folder, slowMs = SLOW_MS, boot = readBootId() } = init
+  const { slowMs = SLOW_MS, boot = readBootId() } = init
   if (!(slowMs >= 100 && slowMs <= 600_000))
     throw new RangeError(`slowMs must be in 100..600000, got ${slowMs}`)
   if (boot === '' || !WORD.test(boot))
     throw new RangeError(`boot must be 1 to 36 letters, digits, _ and -, got ${boot}`)
   const clock = deps.clock ?? createUptimeClock()
-  return new Engine(withClockAndRandom({ ...deps, clock }), { self, folder, slowMs, boot })
+  return new Engine(withClockAndRandom({ ...deps, clock }), { ...init, slowMs, boot })
 }
 
 /** For making, erasing and closing, which must end: so long, or `slowMs` if that is longer. */
 const ERRAND_MS = 15_000
 
 class Engine extends TypedTarget<EmbeddedEngineEvents> implements EmbeddedEngine {
+  readonly dataPath: DataPathChoice = { kind: 'typescript', reason: 'there is no addon' }
+  readonly nativeRequests = 0
   readonly #deps: EmbeddedEngineDeps
-  readonly #init: Required<EmbeddedEngineInit>
+  readonly #init: Config
   readonly #stopped = new AbortController()
   /** Ids that are open or being opened. */
   readonly #taken = new Set<string>()
@@ -115,7 +126,7 @@ class Engine extends TypedTarget<EmbeddedEngineEvents> implements EmbeddedEngine
   #starting: Promise<void> | undefined
   #stopping: Promise<void> | undefined
 
-  constructor(deps: EmbeddedEngineDeps, init: Required<EmbeddedEngineInit>) {
+  constructor(deps: EmbeddedEngineDeps, init: Config) {
     super()
     this.#deps = deps
     this.#init = init

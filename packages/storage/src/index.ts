@@ -12,6 +12,7 @@ export type { ScrubResult, WaitReason } from './core/owner-state.ts'
 export { placeCopies } from './core/placement.ts'
 export type { DataClass, PlacementWish, StorageCandidate, StorageTrust } from './core/placement.ts'
 export type { CopyRecord, CopyState, VolumeRecord, VolumeSpec } from './core/record.ts'
+export type { DataPathChoice, LanesInit } from './data-path.ts'
 export { createEmbeddedEngine } from './embedded-engine.ts'
 export type { EmbeddedEngine, EmbeddedEngineDeps, EmbeddedEngineInit } from './embedded-engine.ts'
 export {

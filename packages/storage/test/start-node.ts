@@ -24,7 +24,7 @@ export async function startNode(
   const leases = createLeaseClient({}, { self, socketPath })
   const engine = createEmbeddedEngine(
     { channels, leases, ...deps },
-    { ...init, folder: join(root, self) },
+    { lanes: { hosts: ['127.0.0.1'] }, ...init, folder: join(root, self) },
   )
   await Promise.all([channels.start(), leases.ready()])
   await engine.start()
