@@ -26,7 +26,7 @@ import { median, spread } from '../../../scripts/statistics.ts'
 import { migrationEnd } from '../src/qemu/migration.ts'
 import type { Qemu } from '../src/qemu/qemu.ts'
 import { hashOf, startBackup } from './kit/backup.ts'
-import { cpuSecondsOf, ownCpuSeconds } from './kit/cpu.ts'
+import { cpuSecondsOf, ownCpuSeconds } from '../../../scripts/processor-time.ts'
 import {
   boot,
   type Guest,

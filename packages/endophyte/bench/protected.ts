@@ -7,7 +7,7 @@
 import { median, spread } from '../../../scripts/statistics.ts'
 import type { Child } from '../test/network/child.ts'
 import { makeNetworkKit, type NetworkHost, whyNoTap } from '../test/network/network-kit.ts'
-import { cpuSecondsOf } from './kit/cpu.ts'
+import { cpuSecondsOf } from '../../../scripts/processor-time.ts'
 import type { LoadCommand, LoadReport } from './kit/redis-load.ts'
 
 const LOAD_MS = 1_500

@@ -3,16 +3,16 @@
  * qemu-nbd, alternating. Two images of the same content, from the page cache: what another program
  * writes to ours would be damage. On the disk of the folder for temporary files (`TMPDIR`).
  */
-import { type ChildProcess, execFile, spawn } from 'node:child_process'
+import { type ChildProcess, spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { existsSync } from 'node:fs'
 import { copyFile, mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
-import { promisify } from 'node:util'
 import { AsyncDisposableStack } from '@mycelium/interface/disposal'
 import { openFileVolume } from '@mycelium/volume'
+import { fio } from '../../../scripts/fio.ts'
 import { median, spread } from '../../../scripts/statistics.ts'
 import { missingTools } from '../../../scripts/system.ts'
 import { createNbdServer } from '../src/index.ts'
@@ -26,10 +26,10 @@ interface Pattern {
   readonly name: string
   readonly unit: string
   readonly args: readonly string[]
-  readonly bytes: number
+  readonly depth: number
 }
-const SMALL = { unit: 'per s', bytes: 1 }
-const LARGE = { unit: 'MiB/s', bytes: MIB }
+const SMALL = { unit: 'per s', depth: 16 }
+const LARGE = { unit: 'MiB/s', depth: 4 }
 const PATTERNS: readonly Pattern[] = [
   { name: 'read 4 KiB anywhere, 16 at once', args: ['--rw=randread', '--bs=4k'], ...SMALL },
   { name: 'write 4 KiB anywhere, 16 at once', args: ['--rw=randwrite', '--bs=4k'], ...SMALL },
@@ -37,30 +37,17 @@ const PATTERNS: readonly Pattern[] = [
   { name: 'write 1 MiB in a row, 4 at once', args: ['--rw=write', '--bs=1m'], ...LARGE },
 ]
 
-interface Direction {
-  readonly iops: number
-  readonly bw_bytes: number
-}
-
-async function fio(socketPath: string, { args, bytes }: Pattern): Promise<number> {
-  const { stdout } = await promisify(execFile)('fio', [
-    '--name=bench',
+async function measure(socketPath: string, { args, depth }: Pattern): Promise<number> {
+  const { perSecond } = await fio([
     '--ioengine=nbd',
     `--uri=nbd+unix:///?socket=${socketPath}`,
-    `--iodepth=${bytes === 1 ? 16 : 4}`,
+    `--iodepth=${depth}`,
     `--size=${SIZE_BYTES}`,
     '--time_based',
     `--runtime=${SAMPLE_SECONDS}`,
-    '--output-format=json',
     ...args,
   ])
-  const report = JSON.parse(stdout.slice(stdout.indexOf('{'))) as {
-    readonly jobs: readonly { readonly read: Direction; readonly write: Direction }[]
-  }
-  const { read, write } = report.jobs[0] ?? { read: undefined, write: undefined }
-  const found = read?.iops === 0 ? write : read
-  if (found === undefined) throw new Error('fio says nothing')
-  return bytes === 1 ? found.iops : found.bw_bytes / bytes
+  return perSecond
 }
 
 async function startPeer(image: string, socketPath: string): Promise<ChildProcess> {
@@ -101,8 +88,8 @@ export async function bench(): Promise<readonly object[]> {
     for (const pattern of PATTERNS) {
       const found: { readonly ours: number[]; readonly peer: number[] } = { ours: [], peer: [] }
       for (let sample = 0; sample < SAMPLES; sample++) {
-        found.ours.push(await fio(server.socketPath ?? '', pattern))
-        found.peer.push(await fio(peerSocket, pattern))
+        found.ours.push(await measure(server.socketPath ?? '', pattern))
+        found.peer.push(await measure(peerSocket, pattern))
       }
       figures.push({
         name: pattern.name,

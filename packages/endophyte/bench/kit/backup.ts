@@ -10,7 +10,7 @@ import type { NodeId } from '@mycelium/interface'
 import { createBackup, createBoottimeClock, type Region } from '@mycelium/ram'
 import { createSystemRandom } from '@mycelium/identity'
 import { createUnixChannels } from '@mycelium/rhizomorph'
-import { ownCpuSeconds } from './cpu.ts'
+import { ownCpuSeconds } from '../../../../scripts/processor-time.ts'
 import { type GuestHost, type GuestInit, startGuest } from './guest.ts'
 
 /** What the backup is told at its start. */

@@ -9,7 +9,7 @@ import { carryOut } from '@mycelium/drills/testing'
 import type { KnownPeer } from '@mycelium/fabric'
 import type { NodeId } from '@mycelium/interface'
 import type { ClientConfig, Contender, Member } from './contender.ts'
-import { environment, freePorts, MemberProcess } from './member-process.ts'
+import { environment, freePorts, MemberProcess } from '../../../../scripts/member-process.ts'
 
 const MEMBERS = 3
 

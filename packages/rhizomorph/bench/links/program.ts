@@ -1,12 +1,10 @@
-import { type ChildProcess, execFileSync, spawn } from 'node:child_process'
+import { type ChildProcess, spawn } from 'node:child_process'
 import { once } from 'node:events'
-import { readFileSync } from 'node:fs'
 import { basename } from 'node:path'
 import { fileURLToPath } from 'node:url'
+import { cpuSecondsOf } from '../../../../scripts/processor-time.ts'
 import type { Answer, Question } from './answering.ts'
 import type { Namespace } from './shaped-network.ts'
-
-const TICK_MS = 1_000 / Number(execFileSync('getconf', ['CLK_TCK'], { encoding: 'utf8' }))
 
 /** Another process of the benchmark, which does what it is told. */
 export class Program<Order> implements AsyncDisposable {
@@ -30,12 +28,9 @@ export class Program<Order> implements AsyncDisposable {
     })
   }
 
-  /** Processor time since its start, in milliseconds, user and system (proc(5)). */
+  /** Processor time since its start, in milliseconds, user and system. */
   processorMs(): number {
-    const stat = readFileSync(`/proc/${this.#child.pid}/stat`, 'utf8')
-    // The name, in parentheses, may hold anything; `state` is the first field after it.
-    const fields = stat.slice(stat.lastIndexOf(')') + 2).split(' ')
-    return (Number(fields[11]) + Number(fields[12])) * TICK_MS
+    return cpuSecondsOf(this.#child.pid ?? 0) * 1_000
   }
 
   async ask<Report>(order: Order): Promise<Report> {

@@ -1,9 +1,9 @@
+/** The servers of benchmarks. */
 import { type ChildProcess, spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { closeSync, openSync, readFileSync } from 'node:fs'
 import { createServer } from 'node:net'
 import { setTimeout as delay } from 'node:timers/promises'
-import type { Member } from './contender.ts'
 
 /** Whatever ends the benchmark ends the members. */
 const LEASH = ['--pdeathsig', 'KILL', '--']
@@ -21,7 +21,7 @@ const PORTS = 12_000
 const PORT_TRIES = 1_000
 
 /** A member as a process of its own. */
-export class MemberProcess implements Member {
+export class MemberProcess {
   readonly pid: number
   readonly #child: ChildProcess
   readonly #logFile: string
