@@ -1,0 +1,101 @@
+/**
+ * Volumes by NBD beside Ceph and qemu-nbd, in turns, all on the disk of the folder for temporary
+ * files (`TMPDIR`). Processor time is that of the servers: Ceph's client in fio is not counted.
+ */
+import { execFileSync } from 'node:child_process'
+import { mkdtempSync, rmSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { AsyncDisposableStack } from '@mycelium/interface/disposal'
+import { cpuSecondsOf } from '../../../scripts/processor-time.ts'
+import { median, spread } from '../../../scripts/statistics.ts'
+import { missingTools } from '../../../scripts/system.ts'
+import { startCeph } from './storage/ceph.ts'
+import type { Contender, Site } from './storage/contender.ts'
+import { startEngines } from './storage/engines.ts'
+import { durable, fill, large, type Load, small } from './storage/loads.ts'
+import { startQemuNbd } from './storage/qemu-nbd.ts'
+
+const SAMPLES = 5
+const RATE = 'per s'
+const COST = 'us of processor time'
+
+type Sample = Record<typeof RATE | typeof COST, number>
+type Side = readonly [Contender, Load]
+interface Row {
+  readonly ours: Side
+  readonly peer: Side
+  readonly unit: keyof Sample
+}
+
+async function startRows(site: () => Site): Promise<Row[]> {
+  const ceph = await startCeph(site())
+  const direct = await startQemuNbd(site(), 'none')
+  const cached = await startQemuNbd(site(), 'writeback')
+  const one = await startEngines(site(), { copies: 1 })
+  const three = await startEngines(site(), { copies: 3 })
+  const encrypted = await startEngines(site(), { copies: 3, isEncrypted: true })
+  const fallback = await startEngines(site(), { copies: 3, dataPath: 'typescript' })
+  const [write, read] = [small('write', 16), small('read', 16)]
+  const alone = [write, read, large('write'), large('read')]
+  const beside = (ours: Contender, peer: Contender, loads: readonly Load[]): Row[] =>
+    loads.map((load) => ({ ours: [ours, load], peer: [peer, load], unit: RATE }))
+  return [
+    ...beside(three, ceph, [small('write', 1), write, small('write', 64), read, durable]),
+    ...beside(three, ceph, [write, durable]).map((row): Row => ({ ...row, unit: COST })),
+    ...beside(one, direct, alone),
+    // Copies use the page cache; so does this one.
+    ...beside(one, cached, alone),
+    { ours: [three, durable], peer: [direct, write], unit: RATE },
+    ...beside(three, direct, [durable]),
+    ...beside(three, one, [durable]),
+    ...beside(encrypted, three, [write]),
+    ...beside(fallback, three, [write]),
+  ]
+}
+
+async function sampleOf([contender, load]: Side, folder: string): Promise<Sample> {
+  // Nobody pays for what the one before has left unwritten.
+  execFileSync('sync', ['--file-system', folder])
+  const seconds = (): number => contender.pids.reduce((sum, pid) => sum + cpuSecondsOf(pid), 0)
+  const before = seconds()
+  const { count, perSecond } = await load.run(contender)
+  return { [RATE]: perSecond, [COST]: ((seconds() - before) / count) * 1e6 }
+}
+
+const nameOf = ([contender, load]: Side): string => `${contender.name}: ${load.name}`
+
+async function measure(rows: readonly Row[], folder: string): Promise<object[]> {
+  const sides = rows.flatMap(({ ours, peer }) => [ours, peer])
+  for (const contender of new Set(sides.map(([one]) => one))) await fill(contender)
+  const runs = new Map(sides.map((side) => [nameOf(side), { side, samples: [] as Sample[] }]))
+  for (let round = 1; round <= SAMPLES; round++) {
+    console.error(`round ${round} of ${SAMPLES}`)
+    for (const { side, samples } of runs.values()) samples.push(await sampleOf(side, folder))
+  }
+  return rows.map(({ ours, peer, unit }) => {
+    const valuesOf = (side: Side): number[] =>
+      runs.get(nameOf(side))?.samples.map((sample) => sample[unit]) ?? []
+    return {
+      name: nameOf(ours),
+      unit,
+      samples: SAMPLES,
+      ours: median(valuesOf(ours)),
+      oursSpread: spread(valuesOf(ours)),
+      peerName: peer[1] === ours[1] ? peer[0].name : nameOf(peer),
+      peer: median(valuesOf(peer)),
+    }
+  })
+}
+
+export async function bench(): Promise<readonly object[]> {
+  const lack = missingTools(
+    ['fio', 'qemu-nbd', 'ceph-mon', 'ceph-osd', 'rbd'],
+    'fio qemu-utils ceph-mon ceph-osd ceph-common',
+  )
+  if (lack !== undefined) throw new Error(lack)
+  const root = mkdtempSync(join(tmpdir(), 'storage-bench-'))
+  await using stack = new AsyncDisposableStack()
+  stack.defer(() => rmSync(root, { recursive: true }))
+  return await measure(await startRows(() => ({ stack, folder: mkdtempSync(`${root}/`) })), root)
+}

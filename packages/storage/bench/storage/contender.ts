@@ -1,0 +1,24 @@
+import { join } from 'node:path'
+import type { AsyncDisposableStack } from '@mycelium/interface/disposal'
+import { MemberProcess } from '../../../../scripts/member-process.ts'
+
+export const SIZE_BYTES: number = 2 ** 28
+
+/** A disk of {@link SIZE_BYTES}, and all processes that serve it. */
+export interface Contender {
+  readonly name: string
+  readonly pids: readonly number[]
+  readonly reach: { readonly nbd: string } | { readonly rbd: string; readonly config: string }
+}
+
+/** An empty folder, and what ends the processes. */
+export interface Site {
+  readonly folder: string
+  readonly stack: InstanceType<typeof AsyncDisposableStack>
+}
+
+export function startServer({ folder, stack }: Site, command: readonly string[]): MemberProcess {
+  const server = new MemberProcess(command, join(folder, 'servers.log'))
+  stack.defer(() => server.kill())
+  return server
+}

@@ -1,0 +1,60 @@
+/** `FOLDER NODE`: one node of `FOLDER/plan`. Writes `FOLDER/NODE.ready` when it serves. */
+import assert from 'node:assert/strict'
+import { randomBytes } from 'node:crypto'
+import { readFile, writeFile } from 'node:fs/promises'
+import { join } from 'node:path'
+import type { NodeId } from '@mycelium/interface'
+import { createLeaseClient } from '@mycelium/lease'
+import { type createNodeCertificate, createTlsChannels } from '@mycelium/rhizomorph'
+import { createEmbeddedEngine } from '../../src/index.ts'
+import { SIZE_BYTES } from './contender.ts'
+
+export interface Plan {
+  readonly socketPath: string
+  readonly dataPath?: 'typescript'
+  readonly isEncrypted?: true
+  readonly nodes: readonly {
+    readonly node: NodeId
+    readonly port: number
+    readonly credentials: ReturnType<typeof createNodeCertificate>
+  }[]
+}
+
+export interface Ready {
+  /** Empty but for the owner. */
+  readonly uri: string
+  readonly dataPath: string
+}
+
+const [folder = '', name] = process.argv.slice(2)
+const plan = JSON.parse(await readFile(join(folder, 'plan'), 'utf8')) as Plan
+const { socketPath, nodes, dataPath = 'auto' } = plan
+const own = nodes.find(({ node }) => node === name)
+assert(own)
+const [self, host] = [own.node, '127.0.0.1']
+const peers = nodes
+  .filter((other) => other !== own)
+  .map(({ node, port, credentials: { fingerprint } }) => ({
+    node,
+    fingerprint,
+    paths: [{ host, port }],
+  }))
+const listen = { host, port: own.port }
+const channels = createTlsChannels({}, { ...own.credentials, local: self, peers, listen })
+const leases = createLeaseClient({}, { self, socketPath })
+// No copy is left behind for being slow: with fewer, the figures would be too good.
+const init = { self, folder: join(folder, self), dataPath, slowMs: 600_000 } as const
+const engine = createEmbeddedEngine({ channels, leases }, { ...init, lanes: { hosts: [host] } })
+await Promise.all([channels.start(), leases.ready()])
+await engine.start()
+
+async function serve(id: string): Promise<string> {
+  const secret = plan.isEncrypted ? { key: randomBytes(64) } : {}
+  const on = nodes.map(({ node }) => node)
+  await engine.create(id, { ...secret, sizeBytes: SIZE_BYTES, copiesMin: on.length }, on)
+  return (await engine.attach(id, await engine.acquire(id), secret)).uri
+}
+
+const uri = own === nodes[0] ? await serve('bench') : ''
+const ready: Ready = { uri, dataPath: engine.dataPath.kind }
+await writeFile(join(folder, `${self}.ready`), JSON.stringify(ready))

@@ -1,0 +1,53 @@
+import assert from 'node:assert/strict'
+import { execFile } from 'node:child_process'
+import { promisify } from 'node:util'
+import { fio, type Requests } from '../../../../scripts/fio.ts'
+import { type Contender, SIZE_BYTES } from './contender.ts'
+
+const SAMPLE_SECONDS = 1
+const DURABLE_WRITES = 8_000
+/** A prime number of blocks: steps of it lead all over the disk. */
+const STRIDE_BYTES = 7_919 * 4_096
+
+export interface Load {
+  readonly name: string
+  readonly run: (contender: Contender) => Promise<Requests>
+}
+
+function job({ reach }: Contender, args: readonly string[]): Promise<Requests> {
+  const all = [`--size=${SIZE_BYTES}`, '--randrepeat=0', '--norandommap', ...args]
+  if ('nbd' in reach) return fio(['--ioengine=nbd', `--uri=${reach.nbd}`, ...all])
+  const image = ['--ioengine=rbd', '--clientname=admin', '--pool=rbd', `--rbdname=${reach.rbd}`]
+  return fio([...image, ...all], { ...process.env, CEPH_CONF: reach.config })
+}
+
+/** Nobody is measured on holes. */
+export async function fill(contender: Contender): Promise<void> {
+  await job(contender, ['--rw=write', '--bs=1m', '--iodepth=4'])
+}
+
+function timed(name: string, depth: number, args: readonly string[]): Load {
+  const all = [...args, `--iodepth=${depth}`, '--time_based', `--runtime=${SAMPLE_SECONDS}`]
+  return { name: `${name}, ${depth} at once`, run: (contender) => job(contender, all) }
+}
+
+export const small = (verb: 'read' | 'write', depth: number): Load =>
+  timed(`${verb} 4 KiB anywhere`, depth, [`--rw=rand${verb}`, '--bs=4k'])
+
+export const large = (verb: 'read' | 'write'): Load =>
+  timed(`${verb} 1 MiB in a row`, 4, [`--rw=${verb}`, '--bs=1m'])
+
+/** Each with FUA, which fio does not send by NBD. Ceph answers every write only when it is. */
+export const durable: Load = {
+  name: 'write 4 KiB durably, 16 at once',
+  run: async (contender) => {
+    const { reach } = contender
+    if ('rbd' in reach) return await small('write', 16).run(contender)
+    const how = ['-w', '-t', 'writethrough', '-d', '16', '-s', '4096', '--pattern=165']
+    const where = ['-c', `${DURABLE_WRITES}`, '-S', `${STRIDE_BYTES}`, '-f', 'raw', reach.nbd]
+    const { stdout } = await promisify(execFile)('qemu-img', ['bench', ...how, ...where])
+    const seconds = Number(/completed in ([\d.]+) seconds/.exec(stdout)?.[1])
+    assert(seconds > 0, stdout)
+    return { count: DURABLE_WRITES, perSecond: DURABLE_WRITES / seconds }
+  },
+}
