@@ -2,7 +2,7 @@ import type { AbortOptions, FencingEpoch, MonotonicMs, NodeId } from './base.ts'
 
 export interface LeaseView {
   readonly name: string
-  /** Highest epoch ever granted; 0n: never. */
+  /** Highest epoch ever granted; 0n: never, or forgotten after a release without a record. */
   readonly epoch: FencingEpoch
   readonly holder?: NodeId // absent: free
   /** The holder's small public record, at most 4 KiB (for a VM: in-sync backups, state). */

@@ -34,11 +34,11 @@ export {
   type UpdateRequest,
   validUntil,
 } from './core/lease-messages.ts'
+export { forgettableNames, LEASE_NAMES_MAX } from './core/forgetting.ts'
+export type { LeaseEntry } from './core/lease-entry.ts'
 export {
-  LEASE_NAMES_MAX,
   LEASE_WAITERS_MAX,
   LEASE_WATCHERS_MAX,
-  type LeaseEntry,
   LeaseTable,
   type LeaseTableEffect,
   type LeaseTableInput,

@@ -19,7 +19,8 @@ import { join } from 'node:path'
 import { crc32 } from 'node:zlib'
 import { FolderSyncError, createWholeFile, removeUnfinished, writeAll } from '@mycelium/disk'
 import { decode, encode } from 'cborg'
-import type { LeaseEntry } from './core/lease-table.ts'
+import { forgettableNames } from './core/forgetting.ts'
+import type { LeaseEntry } from './core/lease-entry.ts'
 import { LeaseFrameError, LeaseLogCorruptError, LeaseLogWriteError } from './errors.ts'
 import { decodeLeaseEntry, encodeLeaseEntry } from './wire.ts'
 
@@ -162,13 +163,14 @@ export class LeaseLog {
   }
 
   /**
-   * Writes all entries into a new file that replaces the log.
+   * Writes all entries that must be kept into a new file that replaces the log.
    *
    * @throws {LeaseLogWriteError} the old log stays in use, or with `doubt`: none is
    */
   async compact(): Promise<void> {
     const salt = randomBytes(4).readUInt32BE()
     const frames: Buffer[] = []
+    for (const name of forgettableNames([...this.#durable.values()])) this.#durable.delete(name)
     const all = [...this.#durable.values()]
     let number = 0
     for (let i = 0; i < all.length; i += LOG_BATCH_ENTRIES_MAX) {

@@ -15,7 +15,7 @@ import {
   LEASE_TTL_MS_MIN,
 } from './core/lease-messages.ts'
 import type { LeaseRefusal, LeaseReply, LeaseRequest } from './core/lease-messages.ts'
-import type { LeaseEntry } from './core/lease-table.ts'
+import type { LeaseEntry } from './core/lease-entry.ts'
 import { LeaseFrameError } from './errors.ts'
 
 /** A record, a name, two node ids, tokens and keys, with room. */

@@ -4,8 +4,9 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import type { NodeId } from '@mycelium/interface'
 import { afterEach, beforeEach, describe, test } from 'vitest'
+import { LEASE_NAMES_MAX } from '../src/core/forgetting.ts'
 import { LEASE_RECORD_BYTES_MAX, LEASE_TOKEN_BYTES } from '../src/core/lease-messages.ts'
-import type { LeaseEntry } from '../src/core/lease-table.ts'
+import type { LeaseEntry } from '../src/core/lease-entry.ts'
 import { LOG_BATCH_ENTRIES_MAX, LeaseLog } from '../src/lease-log.ts'
 
 let folder: string
@@ -157,4 +158,18 @@ describe('compaction', () => {
     assert.equal((await recover()).entries[0]?.epoch, 1n)
     assert.deepEqual(readdirSync(folder), ['leases.log'])
   })
+})
+
+test('compaction forgets released names beyond the bound, but not the highest epoch', async () => {
+  const { log } = await LeaseLog.open(folder)
+  const { holder: _, ...spent } = entry('highest', 9n, 0)
+  await log.append([spent, entry('held', 1n, 0)])
+  for (let first = 0; first < LEASE_NAMES_MAX; first += LOG_BATCH_ENTRIES_MAX) {
+    const named = (_: unknown, at: number) => ({ ...spent, epoch: 1n, name: `n${first + at}` })
+    await log.append(Array.from({ length: LOG_BATCH_ENTRIES_MAX }, named))
+  }
+  await log.compact()
+  await log.close()
+  const names = (await recover()).entries.map(({ name }) => name)
+  assert.deepEqual([names.length, ...names.slice(0, 3)], [LEASE_NAMES_MAX, 'highest', 'held', 'n2'])
 })

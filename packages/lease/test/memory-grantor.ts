@@ -1,6 +1,7 @@
 import type { NodeId } from '@mycelium/interface'
 import { createVirtualClock, type VirtualClock } from '@mycelium/simulator'
-import type { LeaseEntry, LeaseTableInput } from '../src/core/lease-table.ts'
+import type { LeaseEntry } from '../src/core/lease-entry.ts'
+import type { LeaseTableInput } from '../src/core/lease-table.ts'
 import { LeaseTable } from '../src/core/lease-table.ts'
 import { createLeaseClientOver, type LeaseClient } from '../src/lease-client.ts'
 import type { LeaseLink, LeaseLinkHandlers } from '../src/lease-link.ts'

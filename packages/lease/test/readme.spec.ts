@@ -29,7 +29,7 @@ it('the limits are the constants', () => {
       'name of a lease, name of a node',
       `${core.LEASE_NAME_BYTES_MAX} and ${core.LEASE_NODE_BYTES_MAX} bytes`,
     ],
-    ['names of a grantor, never forgotten', grouped(core.LEASE_NAMES_MAX)],
+    ['names that are held, are watched or have a record', grouped(core.LEASE_NAMES_MAX)],
     [
       'requests that wait for one lease, watches of it',
       `${core.LEASE_WAITERS_MAX} and ${core.LEASE_WATCHERS_MAX}`,

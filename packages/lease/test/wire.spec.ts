@@ -10,7 +10,7 @@ import {
   LEASE_TOKEN_BYTES,
 } from '../src/core/lease-messages.ts'
 import type { LeaseReply, LeaseRequest } from '../src/core/lease-messages.ts'
-import type { LeaseEntry } from '../src/core/lease-table.ts'
+import type { LeaseEntry } from '../src/core/lease-entry.ts'
 import {
   FrameCutter,
   LEASE_ENTRY_BYTES_MAX,

@@ -1,6 +1,7 @@
 import { once } from 'node:events'
+import { LEASE_NAMES_MAX } from '@mycelium/lease/core'
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
-import { createSimpleCalls, type HeldLock, type SimpleCalls } from '../src/index.ts'
+import { createSimpleCalls, type HeldLock, LEASES_PREFIX, type SimpleCalls } from '../src/index.ts'
 import { TestGroup } from './client/group-kit.ts'
 
 let group: TestGroup
@@ -50,6 +51,20 @@ describe('one key', () => {
 describe('a lock', () => {
   const tryLock = (): Promise<HeldLock> =>
     group.drive(two.lock('job', (held) => held, { wait: false }))
+
+  it('can have ever new names, and one that was forgotten goes on above its epoch', async () => {
+    const epochOf = (name: string): Promise<bigint> => one.lock(name, ({ epoch }) => epoch)
+    const first = await group.drive(epochOf('job'))
+    const rounds = LEASE_NAMES_MAX / 64 + 2
+    for (let round = 0; round < rounds; round++) {
+      await group.drive(
+        Promise.all(Array.from({ length: 64 }, (_, at) => epochOf(`${round}-${at}`))),
+      )
+    }
+    expect(await group.drive(two.get(`${LEASES_PREFIX}job`))).toBeUndefined()
+    expect(await group.drive(epochOf('job'))).toBeGreaterThan(first)
+    await expect(group.drive(two.get(`${LEASES_PREFIX}job`))).rejects.toThrow('UTF-8')
+  })
 
   it('is held by one at a time, also of one node and beyond its time to live', async () => {
     const { clock } = group

@@ -4,7 +4,8 @@
  * Per name, not for all: a renewal of one lease does not wait for the disk because of another.
  */
 import type { LeaseReply } from './lease-messages.ts'
-import type { LeaseEntry, LeaseTableEffect } from './lease-table.ts'
+import type { LeaseEntry } from './lease-entry.ts'
+import type { LeaseTableEffect } from './lease-table.ts'
 
 /** What leaves the grantor. */
 export type OutwardEffect = Exclude<LeaseTableEffect, { readonly type: 'persist' }>

@@ -17,7 +17,9 @@
  * one the same, which recognises what was granted already. If it rather says `not-durable` with
  * `doubt`, who asked about these names is refused, and learns less than the next one would tell.
  */
-import type { FencingEpoch, LeaseView, MonotonicMs, NodeId } from '@mycelium/interface'
+import type { FencingEpoch, LeaseView, MonotonicMs } from '@mycelium/interface'
+import { highestOf, isSpent, LEASE_NAMES_MAX, type LeaseNumbers, NO_NUMBERS } from './forgetting.ts'
+import { type LeaseEntry, NO_BYTES, unknownEntry, viewOf } from './lease-entry.ts'
 import type {
   AcquireRequest,
   LeaseClaim,
@@ -28,8 +30,6 @@ import type {
   UpdateRequest,
 } from './lease-messages.ts'
 
-/** Names are never forgotten (their epochs must not repeat), so there must be a bound. */
-export const LEASE_NAMES_MAX = 4096
 /** A lease is wanted by the backups of one thing: a handful. */
 export const LEASE_WAITERS_MAX = 64
 /** Watches of one lease. */
@@ -37,23 +37,6 @@ export const LEASE_WATCHERS_MAX = 64
 
 /** Names a request until it is answered, and a watch until it is cancelled; given by the shell. */
 export type RequestKey = number
-
-/** The durable part of a lease. */
-export interface LeaseEntry {
-  readonly name: string
-  readonly epoch: FencingEpoch
-  readonly version: bigint
-  /** Absent: free. */
-  readonly holder?: NodeId
-  readonly ttlMs: number
-  readonly record: Uint8Array
-  /** Of the current grant, or of the last one when free. Empty: handed over and not claimed yet. */
-  readonly token: Uint8Array
-  /** Number of the last update of this grant. */
-  readonly sequence: number
-  /** Who handed over to `holder`: recognises a repeated `transfer`. */
-  readonly prior?: { readonly epoch: FencingEpoch; readonly token: Uint8Array }
-}
 
 export type LeaseTableInput =
   | { readonly type: 'request'; readonly key: RequestKey; readonly request: LeaseRequest }
@@ -119,20 +102,8 @@ interface Lease {
   doubt: boolean
 }
 
-const NO_BYTES = new Uint8Array(0)
-
-/** @param version - below that of every entry that is written from now on */
-function unknownEntry(name: string, version: bigint): LeaseEntry {
-  return {
-    name,
-    epoch: 0n,
-    version,
-    ttlMs: 0,
-    record: NO_BYTES,
-    token: NO_BYTES,
-    sequence: 0,
-  }
-}
+const isAttended = ({ doubt, waiters, watchers }: Lease): boolean =>
+  doubt || waiters.length + watchers.size > 0
 
 /** Takes the same time wherever the bytes differ; an empty one equals nothing. */
 function isSameToken(ours: Uint8Array, theirs: Uint8Array): boolean {
@@ -148,17 +119,14 @@ function readOf({ entry, expiresAt }: Lease, now: MonotonicMs): LeaseView {
   return now < expiresAt ? viewOf(entry) : free
 }
 
-function viewOf(entry: LeaseEntry): LeaseView {
-  const { name, epoch, holder, record, version } = entry
-  return { name, epoch, record, version, ...(holder === undefined ? {} : { holder }) }
-}
-
 /** Who holds what, and who gets it next. One per grantor. */
 export class LeaseTable {
   readonly #leases = new Map<string, Lease>()
   /** Where the waiter or watcher of a key is. */
   readonly #names = new Map<RequestKey, string>()
   readonly #epochFloor: FencingEpoch
+  #highest = NO_NUMBERS
+  #hasForgotten = false
   #effects: LeaseTableEffect[] = []
   /** Names about which this step persists something. */
   readonly #persisted = new Set<string>()
@@ -298,7 +266,7 @@ export class LeaseTable {
     this.#change(lease, {
       name: entry.name,
       epoch,
-      version: entry.version + 1n,
+      version: this.#lastOf(entry).version + 1n,
       holder,
       ttlMs,
       record,
@@ -426,6 +394,7 @@ export class LeaseTable {
   #restore(entry: LeaseEntry, now: MonotonicMs): void {
     const lease = this.#leases.get(entry.name)
     const expiresAt = now + entry.ttlMs
+    this.#highest = highestOf(this.#highest, entry)
     if (lease !== undefined) {
       lease.entry = entry
       lease.expiresAt = expiresAt
@@ -443,12 +412,19 @@ export class LeaseTable {
     if (first !== undefined) this.#grant(lease, first, this.#nextEpoch(lease.entry), now)
   }
 
-  #nextEpoch({ epoch }: LeaseEntry): FencingEpoch {
+  /** A name that is not known may be one that was forgotten. */
+  #lastOf(entry: LeaseEntry): LeaseNumbers {
+    return entry.epoch === 0n && this.#hasForgotten ? highestOf(this.#highest, entry) : entry
+  }
+
+  #nextEpoch(entry: LeaseEntry): FencingEpoch {
+    const { epoch } = this.#lastOf(entry)
     return (epoch > this.#epochFloor ? epoch : this.#epochFloor) + 1n
   }
 
   #change(lease: Lease, entry: LeaseEntry): void {
     lease.entry = entry
+    this.#highest = highestOf(this.#highest, entry)
     this.#persisted.add(entry.name)
     this.#effects.push({ type: 'persist', entry })
   }
@@ -474,12 +450,22 @@ export class LeaseTable {
   /** Undefined: the table is full and does not know the name. */
   #lease(name: string): Lease | undefined {
     const known = this.#leases.get(name)
-    if (known !== undefined || this.#leases.size >= LEASE_NAMES_MAX) return known
+    if (known !== undefined || !this.#makeRoom()) return known
     const watchers = new Set<RequestKey>()
     const entry = this.#unknown(name)
     const lease = { entry, expiresAt: 0, waiters: [], watchers, doubt: false }
     this.#leases.set(name, lease)
     return lease
+  }
+
+  #makeRoom(): boolean {
+    for (const [name, lease] of this.#leases) {
+      if (this.#leases.size < LEASE_NAMES_MAX) break
+      if (!isSpent(lease.entry) || isAttended(lease)) continue
+      this.#leases.delete(name)
+      this.#hasForgotten = true
+    }
+    return this.#leases.size < LEASE_NAMES_MAX
   }
 
   /** Perhaps a backup does not know it: versions go on above all that there were, as epochs do. */
@@ -489,8 +475,7 @@ export class LeaseTable {
 
   /** A name that was only asked for takes no place. */
   #forgetIfUnused(lease: Lease): void {
-    if (lease.entry.epoch !== 0n || lease.doubt) return
-    if (lease.waiters.length + lease.watchers.size === 0) this.#leases.delete(lease.entry.name)
+    if (lease.entry.epoch === 0n && !isAttended(lease)) this.#leases.delete(lease.entry.name)
   }
 
   #refuseWaiter(waiter: Waiter, name: string, why: LeaseRefusal): void {

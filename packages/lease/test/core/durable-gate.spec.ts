@@ -3,7 +3,8 @@ import fc from 'fast-check'
 import { describe, test } from 'vitest'
 import { DurableGate } from '../../src/core/durable-gate.ts'
 import type { OutwardEffect } from '../../src/core/durable-gate.ts'
-import type { LeaseEntry, LeaseTableEffect } from '../../src/core/lease-table.ts'
+import type { LeaseEntry } from '../../src/core/lease-entry.ts'
+import type { LeaseTableEffect } from '../../src/core/lease-table.ts'
 import { TTL_MS, token } from './lease-table-kit.ts'
 
 const RUNS = 500

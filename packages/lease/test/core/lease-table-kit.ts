@@ -2,8 +2,8 @@ import type { NodeId } from '@mycelium/interface'
 import type { AcquireRequest, LeaseReply, LeaseRequest } from '../../src/core/lease-messages.ts'
 import { LEASE_TOKEN_BYTES } from '../../src/core/lease-messages.ts'
 import { LeaseTable } from '../../src/core/lease-table.ts'
+import type { LeaseEntry } from '../../src/core/lease-entry.ts'
 import type {
-  LeaseEntry,
   LeaseTableEffect,
   LeaseTableInput,
   LeaseTableOptions,

@@ -3,7 +3,7 @@ import fc from 'fast-check'
 import type { NodeId } from '@mycelium/interface'
 import { test } from 'vitest'
 import type { LeaseRequest } from '../../src/core/lease-messages.ts'
-import type { LeaseEntry } from '../../src/core/lease-table.ts'
+import type { LeaseEntry } from '../../src/core/lease-entry.ts'
 import { Grantor, TTL_MS, acquireOf, token } from './lease-table-kit.ts'
 
 const RUNS = 1_000

@@ -4,10 +4,12 @@
  * or, when nothing is under way for a name, after a quorum round: so nobody is told anything by a
  * leader that has been replaced.
  */
-import type { KeyValue, MonotonicMs, NodeId } from '@mycelium/interface'
+import type { KeyValue, MonotonicMs, Mutation, NodeId } from '@mycelium/interface'
 import {
   decodeLeaseEntry,
   encodeLeaseEntry,
+  forgettableNames,
+  LEASE_NAMES_MAX,
   type LeaseClientFrame,
   type LeaseEntry,
   type LeaseReply,
@@ -26,11 +28,15 @@ export interface LeaseDeskPorts {
   reply(to: NodeId, frame: { readonly id: number; readonly reply: LeaseReply }): void
 }
 
+/** Looking for names to forget reads all entries: it waits until so many are too many. */
+const FORGET_BATCH = 32
+
 /** What is on its way into the log about one name: one entry at a time, the newest next. */
 interface Writing {
   /** Runs when what is under way is applied. */
   after: (() => void)[]
-  next: { readonly value: Uint8Array; readonly after: (() => void)[] } | undefined
+  /** Without a value, the name is erased. */
+  next: { readonly value: Uint8Array | undefined; readonly after: (() => void)[] } | undefined
 }
 
 /** What a node has asked and was not answered yet, by its own numbers. */
@@ -52,6 +58,7 @@ interface Asked {
 export class LeaseDesk {
   readonly #ports: LeaseDeskPorts
   readonly #table: LeaseTable
+  readonly #epochFloor: bigint
   /** What is applied about each name. */
   readonly #written = new Map<string, Uint8Array>()
   readonly #writing = new Map<string, Writing>()
@@ -71,12 +78,10 @@ export class LeaseDesk {
     { epochFloor, now }: { readonly epochFloor: bigint; readonly now: MonotonicMs },
   ) {
     this.#ports = ports
+    this.#epochFloor = epochFloor
     const leases: LeaseEntry[] = []
     for (const { key, value } of entries) {
-      const entry = decodeLeaseEntry(value)
-      // After a restore versions go on above all that there were, as epochs do.
-      const { version } = entry
-      leases.push(version < epochFloor ? { ...entry, version: version + epochFloor } : entry)
+      leases.push(this.#entryOf(value))
       this.#written.set(key.slice(LEASES_PREFIX.length), value)
     }
     this.#table = new LeaseTable(leases, now, { epochFloor })
@@ -187,13 +192,16 @@ export class LeaseDesk {
     writing.next = { value, after: writing.next?.after ?? [] }
   }
 
-  #write(name: string, value: Uint8Array, after: (() => void)[]): void {
+  #write(name: string, value: Uint8Array | undefined, after: (() => void)[]): void {
     const writing: Writing = { after, next: undefined }
     this.#writing.set(name, writing)
     const key = LEASES_PREFIX + name
     const before = this.#written.get(name)
     const compare = before === undefined ? { key, modRevision: 0n } : { key, value: before }
-    const transaction = { compare: [compare], success: [{ type: 'put', key, value } as const] }
+    const change: Mutation = value
+      ? { type: 'put', key, value }
+      : { type: 'delete', range: { key } }
+    const transaction = { compare: [compare], success: [change] }
     this.#ports.propose({ type: 'transact', transaction }, (isApplied) => {
       const { next } = writing
       if (!isApplied) {
@@ -204,11 +212,27 @@ export class LeaseDesk {
         this.#retries.add(name)
         return
       }
-      this.#written.set(name, value)
+      if (value) this.#written.set(name, value)
+      else this.#written.delete(name)
       this.#writing.delete(name)
       if (next !== undefined) this.#write(name, next.value, next.after)
       for (const then of writing.after) then()
+      if (before === undefined) this.#forgetNames()
     })
+  }
+
+  #forgetNames(): void {
+    if (this.#written.size - this.#writing.size < LEASE_NAMES_MAX + FORGET_BATCH) return
+    const quiet = [...this.#written].filter(([name]) => !this.#writing.has(name))
+    const names = forgettableNames(quiet.map(([, value]) => this.#entryOf(value)))
+    for (const name of names) this.#write(name, undefined, [])
+  }
+
+  /** After a restore versions go on above all that there were, as epochs do. */
+  #entryOf(value: Uint8Array): LeaseEntry {
+    const entry = decodeLeaseEntry(value)
+    const { version } = entry
+    return version < this.#epochFloor ? { ...entry, version: version + this.#epochFloor } : entry
   }
 
   /**
