@@ -5,7 +5,7 @@ const layers = [
   ['identity', 'raft', 'lease', 'images', 'places', 'volume'],
   ['fabric'],
   ['component'],
-  ['rhizomorph'],
+  ['rhizomorph', 'consensus'],
   ['ram', 'spores', 'tasks', 'endpoints', 'gateway', 'nbd'],
   ['storage'],
   ['endophyte'],

@@ -60,6 +60,28 @@ importers:
         specifier: ^4.6.7
         version: 4.6.7
 
+  packages/consensus:
+    dependencies:
+      '@mycelium/disk':
+        specifier: workspace:^
+        version: link:../disk
+      '@mycelium/identity':
+        specifier: workspace:^
+        version: link:../identity
+      '@mycelium/interface':
+        specifier: workspace:^
+        version: link:../interface
+    devDependencies:
+      '@mycelium/fabric':
+        specifier: workspace:^
+        version: link:../fabric
+      '@mycelium/simulator':
+        specifier: workspace:^
+        version: link:../simulator
+      fast-check:
+        specifier: 4.10.2
+        version: 4.10.2
+
   packages/disk:
     dependencies:
       '@mycelium/interface':

@@ -15,6 +15,7 @@ const libraries = [
   'fabric',
   'component',
   'rhizomorph',
+  'consensus',
   'ram',
   'spores',
   'tasks',

@@ -6,7 +6,10 @@ import { compareBytes, readDocument } from './fields.ts'
 import type { Crypto, DocumentKind, Envelope, Signer } from './model.ts'
 
 /** What is signed: `mycelium/<kind>/1`, a zero byte, the body. */
-export function signedBytes(kind: DocumentKind, body: Uint8Array): Uint8Array {
+export function signedBytes(
+  kind: DocumentKind | `consensus-${string}`,
+  body: Uint8Array,
+): Uint8Array {
   const prefix = new TextEncoder().encode(`mycelium/${kind}/1\0`)
   const bytes = new Uint8Array(prefix.byteLength + body.byteLength)
   bytes.set(prefix)

@@ -1,0 +1,68 @@
+import type { NodeId } from '@mycelium/interface'
+import { KnownError } from '@mycelium/interface/errors'
+
+/** Bytes are not the one encoding of what they should be, or exceed a bound. */
+export class MalformedError extends KnownError<typeof MalformedError> {
+  static readonly kind = { name: 'MalformedError', code: 'ERR_CONSENSUS_MALFORMED' } as const
+}
+
+/** A certificate or evidence does not prove what it says. */
+export class UnprovenError extends KnownError<typeof UnprovenError> {
+  static readonly kind = { name: 'UnprovenError', code: 'ERR_CONSENSUS_UNPROVEN' } as const
+}
+
+/** Not started, or stopped; `cause`, if by a failure. */
+export class ConsensusClosedError extends KnownError<typeof ConsensusClosedError> {
+  static readonly kind = { name: 'ConsensusClosedError', code: 'ERR_CONSENSUS_CLOSED' } as const
+
+  constructor(options?: ErrorOptions) {
+    super('not started, or stopped', options)
+  }
+}
+
+/** Too many calls are open. */
+export class ConsensusBusyError extends KnownError<typeof ConsensusBusyError> {
+  static readonly kind = { name: 'ConsensusBusyError', code: 'ERR_CONSENSUS_BUSY' } as const
+}
+
+/** Another change of the key came first. This one is never decided. */
+export class SupersededError extends KnownError<typeof SupersededError> {
+  static readonly kind = { name: 'SupersededError', code: 'ERR_CONSENSUS_SUPERSEDED' } as const
+
+  constructor(key: string) {
+    super(`another change of ${JSON.stringify(key)} came first: read it, then propose again`)
+  }
+}
+
+/** So many members said no that the others are no quorum. */
+export class RejectedError extends KnownError<typeof RejectedError> {
+  static readonly kind = { name: 'RejectedError', code: 'ERR_CONSENSUS_REJECTED' } as const
+  readonly rejectedBy: readonly NodeId[]
+
+  constructor(key: string, rejectedBy: readonly NodeId[]) {
+    super(`the change of ${JSON.stringify(key)} is rejected by ${rejectedBy.join(', ')}`)
+    this.rejectedBy = rejectedBy
+  }
+}
+
+/** Its time passed, and this node saw no decision. */
+export class ExpiredError extends KnownError<typeof ExpiredError> {
+  static readonly kind = { name: 'ExpiredError', code: 'ERR_CONSENSUS_EXPIRED' } as const
+}
+
+/** A quorum signed for another state than this node has. It stops. */
+export class DivergedError extends KnownError<typeof DivergedError> {
+  static readonly kind = { name: 'DivergedError', code: 'ERR_CONSENSUS_DIVERGED' } as const
+
+  constructor(height: number) {
+    super(
+      `a quorum has another state before height ${height} than this node: ` +
+        'compare the versions of the members, and keep their folders, which may convict liars',
+    )
+  }
+}
+
+/** The folder of votes is in use, damaged, of another log or of a newer version. */
+export class VoteFolderError extends KnownError<typeof VoteFolderError> {
+  static readonly kind = { name: 'VoteFolderError', code: 'ERR_CONSENSUS_FOLDER' } as const
+}

@@ -1,0 +1,43 @@
+/**
+ * Agreement that liars cannot break: decisions of a group in one order, results that several peers
+ * compute and none can copy, evidence that anybody checks, and the trust that follows.
+ *
+ * @packageDocumentation
+ */
+export { CONSENSUS_MESSAGE_BYTES, MEMBERS_MAX } from './constants.ts'
+export type { DecisionCertificate, Header, Proven, Roster, Vote } from './core/certificate.ts'
+export type { Change, ChangeEntry, Entry } from './core/entry.ts'
+export type { LastState, Lineage, LogGenesis } from './core/lineage.ts'
+export { decodeMemberChange, encodeMemberChange, MEMBERS_KEY } from './core/members.ts'
+export type { MemberChange, Seat } from './core/members.ts'
+export type { Signed } from './core/signed.ts'
+export { identityScoreOf, TRUST_PREFERRED } from './core/trust.ts'
+export type { Standing, TrustCause } from './core/trust.ts'
+export {
+  checkDecisionCertificate,
+  checkLineage,
+  createSeat,
+  decodeDecisionCertificate,
+  decodeLineage,
+  decodeLogGenesis,
+  decodeSeat,
+  encodeDecisionCertificate,
+  encodeLineage,
+  encodeLogGenesis,
+  encodeSeat,
+  foundLog,
+} from './documents.ts'
+export type { FoundLogInit } from './documents.ts'
+export {
+  ConsensusBusyError,
+  ConsensusClosedError,
+  DivergedError,
+  ExpiredError,
+  MalformedError,
+  RejectedError,
+  SupersededError,
+  UnprovenError,
+  VoteFolderError,
+} from './errors.ts'
+export type { StoredRecord, VoteStore } from './vote-store.ts'
+export type { Hash } from './wire.ts'

@@ -1,0 +1,148 @@
+/**
+ * Shapes of canonical CBOR, each said once for writing and for reading. A structure is the list of
+ * its fields in the order of their declaration: that order is part of the format.
+ */
+import { decodeCanonical, encodeCanonical, type CborValue } from '@mycelium/identity/core'
+import type { NodeId } from '@mycelium/interface'
+import { MalformedError } from './errors.ts'
+
+/** SHA-256 in lower-case hexadecimal; 32 bytes on the wire. */
+export type Hash = string
+
+export interface Codec<Value> {
+  write(value: Value): CborValue
+  /** @throws {MalformedError} */
+  read(cbor: CborValue | undefined): Value
+}
+
+export function encode<Value>(codec: Codec<Value>, value: Value): Uint8Array {
+  return encodeCanonical(codec.write(value))
+}
+
+/** @throws {MalformedError} `ERR_CONSENSUS_MALFORMED`, and nothing else */
+export function decode<Value>(codec: Codec<Value>, input: Uint8Array, bytesMax: number): Value {
+  let cbor: CborValue
+  try {
+    cbor = decodeCanonical(input, { bytesMax })
+  } catch (cause) {
+    throw new MalformedError((cause as Error).message, { cause })
+  }
+  return codec.read(cbor)
+}
+
+function expected(what: string): never {
+  throw new MalformedError(`expected ${what}`)
+}
+
+function plain<Value extends CborValue>(
+  what: string,
+  fits: (cbor: unknown) => boolean,
+): Codec<Value> {
+  return {
+    write: (value) => value,
+    read: (cbor) => (fits(cbor) ? (cbor as Value) : expected(what)),
+  }
+}
+
+export const integer = (min = 0, max: number = Number.MAX_SAFE_INTEGER): Codec<number> =>
+  plain(`an integer of ${min} to ${max}`, (it) => typeof it === 'number' && it >= min && it <= max)
+
+export const bytes = (min: number, max: number = min): Codec<Uint8Array> =>
+  plain(
+    `${min} to ${max} bytes`,
+    (it) => it instanceof Uint8Array && it.length >= min && it.length <= max,
+  )
+
+export const text = (charsMax: number): Codec<string> =>
+  plain(`at most ${charsMax} characters`, (it) => typeof it === 'string' && it.length <= charsMax)
+
+export const oneOf = <const Value extends string | number | boolean>(
+  ...values: Value[]
+): Codec<Value> => plain(values.join(' or '), (it) => values.includes(it as Value))
+
+export const NODE: Codec<NodeId> = plain(
+  'the id of a node',
+  (it) => typeof it === 'string' && /^12D3KooW[1-9A-HJ-NP-Za-km-z]{44}$/.test(it),
+)
+
+const DIGEST = bytes(32)
+const codeOf = (digit: number): number => digit + (digit < 10 ? 48 : 87)
+const digitOf = (code: number): number => code - (code < 97 ? 48 : 87)
+
+export const HASH: Codec<Hash> = {
+  write(hash) {
+    const digest = new Uint8Array(hash.length >> 1)
+    for (let at = 0; at < digest.length; at++) {
+      digest[at] = (digitOf(hash.charCodeAt(2 * at)) << 4) | digitOf(hash.charCodeAt(2 * at + 1))
+    }
+    return digest
+  },
+  read(cbor) {
+    const codes: number[] = []
+    for (const byte of DIGEST.read(cbor)) codes.push(codeOf(byte >> 4), codeOf(byte & 15))
+    return String.fromCharCode(...codes)
+  },
+}
+
+function itemsOf(cbor: CborValue | undefined, min: number, max: number): readonly CborValue[] {
+  const fits = Array.isArray(cbor) && cbor.length >= min && cbor.length <= max
+  return fits ? (cbor as readonly CborValue[]) : expected(`a list of ${min} to ${max}`)
+}
+
+export const list = <Item>(item: Codec<Item>, max: number, min = 0): Codec<readonly Item[]> => ({
+  write: (items) => items.map((it) => item.write(it)),
+  read: (cbor) => itemsOf(cbor, min, max).map((it) => item.read(it)),
+})
+
+export const pair = <A, B>(first: Codec<A>, second: Codec<B>): Codec<readonly [A, B]> => ({
+  write: ([a, b]) => [first.write(a), second.write(b)],
+  read(cbor) {
+    const [a, b] = itemsOf(cbor, 2, 2)
+    return [first.read(a), second.read(b)]
+  },
+})
+
+export const optional = <Value>(codec: Codec<Value>): Codec<Value | undefined> => ({
+  write: (value) => (value === undefined ? null : codec.write(value)),
+  read: (cbor) => (cbor === null ? undefined : codec.read(cbor)),
+})
+
+/** As a string of bytes: lists nest only so deep in canonical CBOR. */
+export const nested = <Value>(codec: Codec<Value>, bytesMax: number): Codec<Value> => ({
+  write: (value) => encode(codec, value),
+  read: (cbor) => decode(codec, bytes(0, bytesMax).read(cbor), bytesMax),
+})
+
+type Fields<Value> = { readonly [Name in keyof Value]-?: Codec<Value[Name]> }
+
+export function struct<Value>(fields: Fields<Value>): Codec<Value> {
+  const names = Object.keys(fields) as (keyof Value)[]
+  return {
+    write: (value) => names.map((name) => fields[name].write(value[name])),
+    read(cbor) {
+      const items = itemsOf(cbor, names.length, names.length)
+      const value = {} as Value
+      names.forEach((name, index) => (value[name] = fields[name].read(items[index])))
+      return value
+    },
+  }
+}
+
+/** The fields of each case of a union, by its `type`. */
+export type Cases<Value extends { readonly type: string }> = {
+  readonly [Case in Value as Case['type']]: Fields<Omit<Case, 'type'>>
+}
+
+/** A structure whose first field, `type`, says which others follow. */
+export function union<Value extends { readonly type: string }>(cases: Cases<Value>): Codec<Value> {
+  const codecs = new Map<unknown, Codec<Value>>()
+  for (const [type, fields] of Object.entries<object>(cases)) {
+    codecs.set(type, struct({ type: oneOf(type), ...fields } as unknown as Fields<Value>))
+  }
+  const codecOf = (type: unknown): Codec<Value> =>
+    codecs.get(type) ?? expected(Object.keys(cases).join(' or '))
+  return {
+    write: (value) => codecOf(value.type).write(value),
+    read: (cbor) => codecOf(Array.isArray(cbor) ? cbor[0] : undefined).read(cbor),
+  }
+}
