@@ -9,10 +9,11 @@ import {
   WELCOME_RESERVE_BYTES,
 } from './constants.ts'
 import type { Authority } from './authority.ts'
+import { isSclerotium } from './core/certificate.ts'
 import { decodeEnvelope } from './core/envelope.ts'
 import { decodeFact } from './core/facts.ts'
 import { nodeIdOf } from './core/ids.ts'
-import type { Crypto, NodeType, RefusalReason, Statement } from './core/model.ts'
+import type { Crypto, RefusalReason, Statement } from './core/model.ts'
 import type { NetworkState } from './core/network-state.ts'
 import { encodeToken, tokenKeyOf } from './core/token.ts'
 import type { PeerAddresses, Welcome } from './core/welcome.ts'
@@ -157,9 +158,6 @@ export class Admission {
     return member
   }
 }
-
-/** Kinds of nodes that stay: each becomes an authority, so that no machine is needed for ever. */
-const isSclerotium = (nodeType: NodeType): boolean => nodeType.startsWith('sclerotium')
 
 function stateOf(token: TokenRecord, now: number): TokenInfo['state'] {
   if (token.isRevoked === true) return 'revoked'

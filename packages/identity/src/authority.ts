@@ -10,6 +10,7 @@ import { encodeCertificate } from './core/certificate.ts'
 import { encodeEnvelope, signEnvelope } from './core/envelope.ts'
 import { encodeFact, isCoSigned } from './core/facts.ts'
 import { encodeKeyRotation } from './core/key-chain.ts'
+import { allowsFact } from './core/mandate.ts'
 import type {
   Certificate,
   Crypto,
@@ -22,7 +23,7 @@ import type {
 } from './core/model.ts'
 import type { CoSignedDocument } from './core/service-messages.ts'
 import { createSigner } from './crypto.ts'
-import { NotAuthorityError, NotMemberError } from './errors.ts'
+import { NotAuthorityError, NotMemberError, UndecidedError } from './errors.ts'
 import { unixSecondsOf } from './handshake-run.ts'
 import type { MemberRecords, NetworkRecords } from './network-records.ts'
 import { areEqual } from './wire.ts'
@@ -80,6 +81,7 @@ export class Authority {
   async state(statement: Statement, init: { expiresAt?: UnixSeconds } = {}): Promise<void> {
     const { records } = this.#deps
     const { state } = this.#member()
+    this.#checkAllowed(statement)
     const issuer = records.signer.publicKey
     const body = encodeFact({
       network: state.network,
@@ -120,6 +122,15 @@ export class Authority {
     }
   }
 
+  /** As {@link revokeNode}, with what a decision says, and only what is not stated yet. */
+  async exclude(node: Uint8Array, lastNumber: number): Promise<void> {
+    const { state } = this.#member()
+    if (!state.isNodeRevoked(node))
+      await this.state({ kind: 'node-revoked', node, reason: 'removed' })
+    if (state.authorities.some((key) => areEqual(key, node)))
+      await this.removeAuthority(node, lastNumber)
+  }
+
   /**
    * A member under a new key: a certificate like its present one, and its place as an authority.
    * The old certificate counts until it expires: that is the overlap.
@@ -141,27 +152,29 @@ export class Authority {
   }
 
   /** The key itself goes to members that ask for it by its hash. */
-  async rotateIsolationKey(): Promise<void> {
-    const { records, random, crypto } = this.#deps
-    this.#member()
-    const key = random.bytes(KEY_BYTES)
-    // Before anybody hears of it: a fact whose key nobody has would lock all out.
-    await records.addIsolationKey(key)
-    await this.state({
+  async rotateIsolationKey(key: Uint8Array = this.#deps.random.bytes(KEY_BYTES)): Promise<void> {
+    const { records, crypto } = this.#deps
+    const statement: Statement = {
       kind: 'isolation-rotated',
       isolationHash: crypto.sha256(key),
       overlapUntil: this.#now() + ROTATION_OVERLAP_S,
-    })
+    }
+    this.#checkAllowed(statement)
+    // Before anybody hears of it: a fact whose key nobody has would lock all out.
+    await records.addIsolationKey(key)
+    await this.state({ ...statement, overlapUntil: this.#now() + ROTATION_OVERLAP_S })
   }
 
   /** `scheduled` needs the old key on this node, `emergency` a threshold of authorities. */
-  async rotateNetworkKey(cause: KeyRotation['cause']): Promise<void> {
-    const { records, random } = this.#deps
+  async rotateNetworkKey(
+    cause: KeyRotation['cause'],
+    newSeed: Uint8Array = this.#deps.random.bytes(KEY_BYTES),
+  ): Promise<void> {
+    const { records } = this.#deps
     const { state } = this.#member()
     const now = this.#now()
     const [oldKey] = state.networkKeys(now)
     if (oldKey === undefined) throw new Error('a network without a key')
-    const newSeed = random.bytes(KEY_BYTES)
     const next = createSigner(newSeed)
     const body = encodeKeyRotation({
       network: state.network,
@@ -172,28 +185,28 @@ export class Authority {
       overlapUntil: now + ROTATION_OVERLAP_S,
       cause,
     })
-    const rotation =
-      cause === 'scheduled'
-        ? encodeEnvelope(
-            signEnvelope({
-              kind: 'key-rotation',
-              body,
-              signers: [await this.#networkSigner(oldKey), next],
-            }),
-          )
-        : await this.#sign('key-rotation', body, [next])
+    const old = cause === 'scheduled' ? await this.networkSigner() : undefined
+    // Whoever lost it rotates by the authorities instead.
+    if (cause === 'scheduled' && old === undefined) throw new NotAuthorityError()
+    const rotation = old
+      ? encodeEnvelope(signEnvelope({ kind: 'key-rotation', body, signers: [old, next] }))
+      : await this.#sign('key-rotation', body, [next])
+    this.#checkAllowed({ kind: 'key-rotated', rotation })
     await records.writeKey('network-key', newSeed)
     await this.state({ kind: 'key-rotated', rotation })
   }
 
-  async #networkSigner(publicKey: Uint8Array): Promise<Signer> {
+  /** `undefined`: the present key of the network is not here. */
+  async networkSigner(): Promise<Signer | undefined> {
+    const [present] = this.#member().state.networkKeys(this.#now())
     const seed = await this.#deps.records.readKey('network-key')
     const signer = seed === undefined ? undefined : createSigner(seed)
-    // Whoever lost it rotates by the authorities instead.
-    if (signer === undefined || !areEqual(signer.publicKey, publicKey)) {
-      throw new NotAuthorityError()
-    }
-    return signer
+    return signer && present && areEqual(signer.publicKey, present) ? signer : undefined
+  }
+
+  #checkAllowed(statement: Statement): void {
+    const issuer = this.#deps.records.signer.publicKey
+    if (!allowsFact(this.#member().state.mandate, { statement, issuer })) throw new UndecidedError()
   }
 
   async #sign(

@@ -77,6 +77,15 @@ export class NotAuthorityError extends KnownError<typeof NotAuthorityError> {
   }
 }
 
+/** The members decide this together, and have not. Nothing was changed. */
+export class UndecidedError extends KnownError<typeof UndecidedError> {
+  static readonly kind = { name: 'UndecidedError', code: 'ERR_IDENTITY_UNDECIDED' } as const
+
+  constructor(options?: ErrorOptions) {
+    super('in this network members and keys change by a decision, not by one signature', options)
+  }
+}
+
 /** Not enough authorities signed: they cannot be reached, or they do not want to. */
 export class ThresholdError extends KnownError<typeof ThresholdError> {
   static readonly kind = { name: 'ThresholdError', code: 'ERR_IDENTITY_THRESHOLD' } as const

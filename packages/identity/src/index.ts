@@ -50,6 +50,8 @@ export {
 } from './core/genesis.ts'
 export { networkIdOf, nodeIdOf, publicKeyIn, publicKeyOf } from './core/ids.ts'
 export { decodeKeyRotation, encodeKeyRotation } from './core/key-chain.ts'
+export { type Act, type Mandate, permitOf } from './core/mandate.ts'
+export type { Mandated } from './mandated.ts'
 export { decodeToken, encodeToken } from './core/token.ts'
 export { createCrypto, createSigner } from './crypto.ts'
 export {
@@ -66,6 +68,7 @@ export {
   TokenError,
   TokenExpiredError,
   TokenForeignError,
+  UndecidedError,
 } from './errors.ts'
 export { decodeCanonical, encodeCanonical } from './wire.ts'
 export type { CborMap, CborValue, DecodeLimits } from './wire.ts'

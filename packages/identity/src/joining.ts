@@ -20,6 +20,7 @@ const JOIN_REASONS: Partial<Record<RefusalReason, string>> = {
   'certificate-not-yet-valid':
     'a certificate from there begins in the future: a clock is or was wrong, here or there',
   incompatible: 'the versions of the programs do not fit',
+  distrusted: 'the members have not decided to admit this node, or not as a node of this type',
   revoked: 'this node was revoked',
   busy: 'nobody can be admitted at present: try again, or see the log there (a full disk?)',
 }

@@ -375,6 +375,7 @@ export class MemberHost implements HandshakeHost, ServiceHost {
   async #letGo({ node, peer }: Session): Promise<ServiceMessage> {
     const { serial, authority, clock } = this.#deps
     if (!authority.isAuthority) return { kind: 'denied', reason: 'not-authority' }
+    if (this.#member().state.mandate) return { kind: 'denied', reason: 'not-wanted' }
     this.#leaving.set(node, clock.now() + LEAVE_MS)
     await serial.run(async () => {
       const { state } = this.#member()

@@ -24,12 +24,19 @@ import { isRenewalDue } from './core/renewal.ts'
 import { nodeRotationBody } from './core/transcript.ts'
 import type { PeerAddresses } from './core/welcome.ts'
 import { createSigner } from './crypto.ts'
-import { JoinError, MemberAlreadyError, NotMemberError, ThresholdError } from './errors.ts'
+import {
+  JoinError,
+  MemberAlreadyError,
+  NotMemberError,
+  ThresholdError,
+  UndecidedError,
+} from './errors.ts'
 import { Founding } from './founding.ts'
 import { unixSecondsOf } from './handshake-run.ts'
 import { fetchIsolationKeys } from './isolation-keys.ts'
 import { dialIssuers, readToken } from './joining.ts'
 import type { Joining } from './joining.ts'
+import { createMandated, type Mandated } from './mandated.ts'
 import { describeSession, MemberHost } from './member-host.ts'
 import { Libp2pMembershipService } from './membership-service.ts'
 import type { MembershipComponents, MembershipService } from './membership-service.ts'
@@ -122,7 +129,7 @@ export class MemberNode extends TypedTarget<MembershipEvents> implements Members
       peers: () => this.#peersForJoiner(),
       spread: (envelopes, from) => {
         this.#service?.enforce(true)
-        this.#service?.push(envelopes, from)
+        if (envelopes.length > 0) this.#service?.push(envelopes, from)
         this.#askForIsolationKeys()
       },
       sweep: () => this.#sweep(),
@@ -135,6 +142,15 @@ export class MemberNode extends TypedTarget<MembershipEvents> implements Members
 
   get publicKey(): Uint8Array {
     return this.#records.signer.publicKey
+  }
+
+  get mandated(): Mandated {
+    return createMandated({
+      records: this.#records,
+      authority: this.#authority,
+      serial: this.#serial,
+      kept: (envelopes) => this.#host.kept(envelopes),
+    })
   }
 
   get state(): NetworkState | undefined {
@@ -270,6 +286,7 @@ export class MemberNode extends TypedTarget<MembershipEvents> implements Members
 
   async rotateNodeKey(): Promise<NodeId> {
     const { own, state } = this.#member()
+    if (state.mandate) throw new UndecidedError()
     const seed = this.#deps.random.bytes(KEY_BYTES)
     const next = createSigner(seed)
     const envelope = await this.#certifyNext(next)
@@ -324,7 +341,7 @@ export class MemberNode extends TypedTarget<MembershipEvents> implements Members
         () => false,
       )
     }
-    if (!isHeard && this.#authority.isAuthority && others.length > 0) {
+    if (!isHeard && !state.mandate && this.#authority.isAuthority && others.length > 0) {
       await this.revoke({ serial: own.serial }, 'left')
     }
     await this.#service?.settled()

@@ -44,6 +44,8 @@ export interface AuthorityInit {
   /** In hex. */
   readonly genesisNodes: readonly string[]
   readonly threshold: number
+  /** The facts were decided together: their issuer cannot undo one by contradicting it. */
+  readonly areDecided?: boolean
 }
 
 export interface Authorities<T extends SignedFact> {
@@ -203,6 +205,7 @@ class Program<T extends SignedFact> {
         else signed.push(fact)
       }
     }
+    if (init.areDecided) return
     for (const slot of conflictsOf(facts)) this.#disputed.set(slot, [])
     for (const fact of facts) this.#disputed.get(slotOf(fact))?.push(fact)
   }

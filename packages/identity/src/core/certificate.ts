@@ -24,6 +24,9 @@ export const NODE_TYPES: readonly NodeType[] = [
   'hypha',
 ]
 
+/** Kinds of nodes that stay: each becomes an authority, so that no machine is needed for ever. */
+export const isSclerotium = (nodeType: NodeType): boolean => nodeType.startsWith('sclerotium')
+
 /** Letters, digits and `._:/-`: names that need no quotes anywhere. */
 const LABEL = /^[A-Za-z0-9._:/-]+$/
 

@@ -5,9 +5,12 @@ import { compareBytes } from './fields.ts'
 import type { FactRecord } from './fact-record.ts'
 import type { Foundation } from './foundations.ts'
 import type { SignedRotation } from './key-chain.ts'
-import type { UnixSeconds } from './model.ts'
+import { type Mandate, permitFor } from './mandate.ts'
+import type { Fact, UnixSeconds } from './model.ts'
 
 interface IsolationRotation {
+  /** Its place in the mandate, which goes before the date that its issuer gave it. */
+  readonly place: number
   readonly at: UnixSeconds
   readonly hash: Uint8Array
   readonly overlapUntil: UnixSeconds
@@ -21,12 +24,22 @@ export class FactView {
   readonly rotations: SignedRotation[] = []
   /** Facts that make authorities, and rotations of the network key. */
   readonly foundations: Foundation[] = []
+  readonly acts: { readonly fact: Fact; readonly permit: string }[] = []
   readonly #isolation: IsolationRotation[] = []
+  readonly #permits: readonly string[]
+
+  constructor(mandate?: Mandate) {
+    this.#permits = mandate?.permits ?? []
+  }
 
   /** @param isDisputed - its issuer said something else under this number: it permits nothing */
   take(record: FactRecord, isDisputed: boolean): void {
     const { fact, rotation } = record
     const { statement } = fact
+    const { kind } = statement
+    if (isDisputed && (kind === 'isolation-rotated' || kind === 'authority-added')) return
+    const permit = permitFor(fact)
+    if (permit !== undefined) this.acts.push({ fact, permit })
     switch (statement.kind) {
       case 'certificate-revoked':
         this.revokedSerials.add(hexOf(statement.serial))
@@ -45,18 +58,19 @@ export class FactView {
         this.foundations.push(record)
         return
       case 'isolation-rotated':
-        if (isDisputed) return
         this.#isolation.push({
+          place: this.#permits.indexOf(permit ?? ''),
           at: fact.at,
           hash: statement.isolationHash,
           overlapUntil: statement.overlapUntil,
         })
         this.#isolation.sort(
-          (one, other) => one.at - other.at || compareBytes(one.hash, other.hash),
+          (one, other) =>
+            one.place - other.place || one.at - other.at || compareBytes(one.hash, other.hash),
         )
         return
       case 'authority-added':
-        if (!isDisputed) this.foundations.push(record)
+        this.foundations.push(record)
         return
       case 'authority-removed':
         return // see authority-rules.ts

@@ -27,6 +27,7 @@ import { isCoSigned } from './facts.ts'
 import type { Foundation } from './foundations.ts'
 import { verifyGenesis, type VerifiedGenesis } from './genesis.ts'
 import { chainOf, type SignedRotation } from './key-chain.ts'
+import { allowsFact, allowsMember, type Mandate } from './mandate.ts'
 import type {
   Certificate,
   Crypto,
@@ -55,6 +56,7 @@ export function createNetworkState(deps: NetworkStateDeps, init: NetworkStateIni
 }
 
 class FactNetworkState implements NetworkState {
+  mandate: Mandate | undefined
   readonly #crypto: Crypto
   readonly #verified: VerifiedGenesis
   readonly #ownRotations: readonly SignedRotation[]
@@ -139,6 +141,17 @@ class FactNetworkState implements NetworkState {
     return this.#held.size
   }
 
+  get acts(): NetworkState['acts'] {
+    return this.#view.acts.toSorted(
+      (one, other) => one.fact.at - other.fact.at || compareTexts(one.permit, other.permit),
+    )
+  }
+
+  obey(mandate: Mandate | undefined): readonly Uint8Array[] {
+    this.mandate = mandate
+    return this.#settleAll().map(({ envelope }) => envelope)
+  }
+
   networkKeys(now: UnixSeconds): readonly Uint8Array[] {
     const last = this.rotations.at(-1)
     if (last === undefined) return [this.genesis.networkKey]
@@ -192,6 +205,7 @@ class FactNetworkState implements NetworkState {
   #timesOf(certificate: Certificate, now: UnixSeconds): RefusalReason | undefined {
     const { serial, subject, epoch } = certificate
     if (this.isCertificateRevoked(serial) || this.isNodeRevoked(subject)) return 'revoked'
+    if (!allowsMember(this, certificate)) return 'distrusted'
     // Its signers know of rotations that this member has not heard of.
     if (epoch > this.rotations.length) return 'stale-key-chain'
     const isOfOldKey = this.rotations
@@ -290,6 +304,7 @@ class FactNetworkState implements NetworkState {
 
   /** Finds out what a fact that was just held changes. Returns the facts that now are kept. */
   #settle(record: FactRecord): readonly FactRecord[] {
+    if (!allowsFact(this.mandate, record.fact)) return []
     const { candidates } = this.#authorities
     const slot = [...(this.#slots.get(slotOf(record)) ?? [])]
     const isDisputed = slot.some(({ hash }) => hash !== record.hash)
@@ -337,7 +352,7 @@ class FactNetworkState implements NetworkState {
     const overruled = [...this.#kept.values(), ...this.#held.values()].filter((record) => {
       const isOfCandidate = isLasting(record) && candidates.has(record.issuer)
       const mayCount = isCoSigned(record.fact.statement) ? possible.has(record) : isOfCandidate
-      return mayCount && !this.#isCertain(record)
+      return mayCount && allowsFact(this.mandate, record.fact) && !this.#isCertain(record)
     })
     const sorted = overruled.toSorted((one, other) => compareTexts(one.id, other.id))
     return new Set(sorted.slice(0, OVERRULED_FACTS_MAX))
@@ -357,6 +372,7 @@ class FactNetworkState implements NetworkState {
   }
 
   #counts(record: FactRecord): boolean {
+    if (!allowsFact(this.mandate, record.fact)) return false
     if (isCoSigned(record.fact.statement)) return this.#authorities.counting.has(record)
     const { all, removed } = this.#authorities
     const last = removed.get(record.issuer)?.lastNumber ?? Infinity
@@ -365,19 +381,20 @@ class FactNetworkState implements NetworkState {
 
   #evaluate(): Authorities<FactRecord> {
     const relevant = [...this.#slots.values()].flatMap((slot) => {
-      const records = [...slot]
+      const records = [...slot].filter(({ fact }) => allowsFact(this.mandate, fact))
       const isAboutAuthorities = records.some(({ fact }) => isCoSigned(fact.statement))
       return isAboutAuthorities ? records.filter(isLasting) : []
     })
     return evaluateAuthorities(relevant, {
       genesisNodes: this.genesis.genesisNodes.map(hexOf),
       threshold: this.genesis.quorum.authorityThreshold,
+      areDecided: this.mandate !== undefined,
     })
   }
 
   #rebuildView(): void {
-    const conflicts = conflictsOf(this.#kept.values())
-    this.#view = new FactView()
+    const conflicts = conflictsOf(this.mandate ? [] : this.#kept.values())
+    this.#view = new FactView(this.mandate)
     this.#rotations = undefined
     for (const record of this.#kept.values()) {
       if (this.#counts(record)) this.#view.take(record, conflicts.has(slotOf(record)))

@@ -1,7 +1,9 @@
 import type { Foundation } from './foundations.ts'
+import type { Mandate } from './mandate.ts'
 import type {
   Certificate,
   Crypto,
+  Fact,
   Genesis,
   KeyRotation,
   NetworkId,
@@ -57,6 +59,12 @@ export interface NetworkState {
    *   alone, and the oldest are forgotten.
    */
   add(envelope: Uint8Array, now: UnixSeconds): FactVerdict
+  /** Absent: the signatures of authorities are enough. */
+  readonly mandate: Mandate | undefined
+  /** Facts that it does not permit are held. Returns the envelopes of those that it frees. */
+  obey(mandate: Mandate | undefined): readonly Uint8Array[]
+  /** The facts of members and keys that have effect, oldest first, and the permit of each. */
+  readonly acts: readonly { readonly fact: Fact; readonly permit: string }[]
   /** The highest number of this issuer's facts that was ever added; 0: none. */
   lastNumberOf(publicKey: Uint8Array): number
   /** Facts that are kept. */

@@ -1,0 +1,79 @@
+/** What is left to one authority in a network whose members decide together. */
+import type { NodeId } from '@mycelium/interface'
+import { areEqual } from '../wire.ts'
+import { hexOf } from './authority-rules.ts'
+import { isSclerotium } from './certificate.ts'
+import { decodeEnvelope } from './envelope.ts'
+import { nodeIdOf } from './ids.ts'
+import { decodeKeyRotation } from './key-chain.ts'
+import type { Certificate, Fact, Genesis, KeyRotation, Statement } from './model.ts'
+
+/** What the members have decided. Authorities carry it out, and can do nothing beyond it. */
+export interface Mandate {
+  /** A certificate of anybody else counts for nothing. */
+  readonly members: readonly NodeId[]
+  /** By {@link permitOf}, oldest first: other facts of members and keys do not count. */
+  readonly permits: readonly string[]
+}
+
+/** What a fact does to members or keys, as far as it can be said before it is stated. */
+export type Act =
+  | Extract<Statement, { kind: `authority-${string}` | 'node-revoked' | 'certificate-revoked' }>
+  | ({ readonly kind: 'key-rotated' } & Pick<KeyRotation, 'newKey' | 'cause'>)
+  | {
+      readonly kind: 'isolation-rotated'
+      readonly issuer: Uint8Array
+      readonly isolationHash: Uint8Array
+    }
+
+/** The name by which a mandate allows it. */
+export function permitOf(act: Act): string {
+  switch (act.kind) {
+    case 'authority-added':
+      return `${act.kind} ${nodeIdOf(act.node)}`
+    case 'authority-removed':
+      return `${act.kind} ${nodeIdOf(act.node)} ${act.lastNumber}`
+    case 'node-revoked':
+      return `${act.kind} ${nodeIdOf(act.node)} ${act.reason}`
+    case 'certificate-revoked':
+      return `${act.kind} ${hexOf(act.serial)}`
+    case 'key-rotated':
+      return `${act.kind} ${hexOf(act.newKey)} ${act.cause}`
+    case 'isolation-rotated':
+      return `${act.kind} ${nodeIdOf(act.issuer)} ${hexOf(act.isolationHash)}`
+  }
+}
+
+/** `undefined`: it needs none. */
+export function permitFor({
+  statement,
+  issuer,
+}: Pick<Fact, 'statement' | 'issuer'>): string | undefined {
+  if (statement.kind === 'token-used' || statement.kind === 'token-revoked') return undefined
+  if (statement.kind === 'isolation-rotated') return permitOf({ ...statement, issuer })
+  if (statement.kind !== 'key-rotated') return permitOf(statement)
+  return permitOf({ ...statement, ...decodeKeyRotation(decodeEnvelope(statement.rotation).body) })
+}
+
+export function allowsFact(
+  mandate: Mandate | undefined,
+  fact: Pick<Fact, 'statement' | 'issuer'>,
+): boolean {
+  if (mandate === undefined) return true
+  const permit = permitFor(fact)
+  return permit === undefined || mandate.permits.includes(permit)
+}
+
+/** A member that was not admitted as a full node cannot be certified as one. */
+export function allowsMember(
+  { mandate, genesis }: { readonly mandate: Mandate | undefined; readonly genesis: Genesis },
+  { subject, nodeType }: Pick<Certificate, 'subject' | 'nodeType'>,
+): boolean {
+  if (mandate === undefined) return true
+  if (!mandate.members.includes(nodeIdOf(subject))) return false
+  return (
+    !isSclerotium(nodeType) ||
+    genesis.genesisNodes.some((key) => areEqual(key, subject)) ||
+    mandate.permits.includes(permitOf({ kind: 'authority-added', node: subject }))
+  )
+}
