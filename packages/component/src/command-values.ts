@@ -35,6 +35,10 @@ export const member = z.lazy(() =>
     rttMs: z.number().optional(),
     /** By how much its clock is ahead of that of this node, if that is known. */
     clockAheadMs: z.number().optional(),
+    /** 0 to 1000, of a member that decides. */
+    trust: z.int().optional(),
+    /** It gets no work and no new data. */
+    isBarred: z.boolean().optional(),
     addresses: z.array(z.string()),
     message: z.string(),
   }),

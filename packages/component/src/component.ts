@@ -80,6 +80,8 @@ export function defineComponent<
 export interface OfflinePart<Specs extends CommandSpecs = CommandSpecs> {
   /** Of its commands whose `where` is not `daemon`. */
   handlers?(context: OfflineContext): Handlers<Specs, 'offline'>
+  /** Of the judge, before any command: what the network has decided holds without a daemon too. */
+  open?(context: OfflineContext): Promise<void>
   /** `init` has just made the network, with this node as its first member. */
   found?(context: OfflineContext): Promise<void>
 }

@@ -155,6 +155,7 @@ export class DaemonView {
       const isWell = isDegraded !== true
       const state = !isConnected ? 'away' : isWell ? 'connected' : 'degraded'
       const clockAheadMs = clocks.get(node)
+      const { points, rank } = components.trust.standingOf(node)
       return {
         node,
         ...(seen && { nodeType: seen.nodeType as NodeTypeName, roles: [...seen.roles] }),
@@ -163,6 +164,8 @@ export class DaemonView {
         state,
         ...(peer?.roundTripMs !== undefined && { rttMs: peer.roundTripMs }),
         ...(clockAheadMs !== undefined && { clockAheadMs }),
+        ...(points !== undefined && { trust: points }),
+        ...(rank === 'barred' && { isBarred: true }),
         addresses: isSelf ? [...fabric.addresses] : [...exchange.addressesOf(node)],
         message:
           connectionInWords(state, peer?.isRelayed === true, isSelf) + clockNoteOf(clockAheadMs),

@@ -35,6 +35,7 @@ import type { Executor } from './handlers.ts'
 import type { LeveledLogger } from './logger.ts'
 import { type NodeParts, offlineContextOf, openNodeParts } from './node-parts.ts'
 import { PeerExchange } from './peer-exchange.ts'
+import { scoresBy } from './trust.ts'
 import { WarningWatch } from './warning-watch.ts'
 
 export interface DaemonDeps {
@@ -162,7 +163,10 @@ class RunningNode implements AsyncDisposable, ViewedNode {
     const { paths, effective } = this.init
     const { clock } = this
     const { logger } = this.#deps
-    const parts = this.#ends.use(await openNodeParts({ logger, clock }, { paths, effective }))
+    const trust = scoresBy(() => this.running?.components.judge)
+    const parts = this.#ends.use(
+      await openNodeParts({ logger, clock, trust }, { paths, effective }),
+    )
     const { membership } = parts
     if (membership.status().network === undefined) {
       throw new NotReadyError('this node is a member of no network', {

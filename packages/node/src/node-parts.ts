@@ -27,6 +27,7 @@ import {
   openKeyFile,
   type SecurityMonitor,
   type Signer,
+  type TrustSource,
 } from '@mycelium/identity'
 import type { Clock, Logger, NodeId } from '@mycelium/interface'
 import { AsyncDisposableStack } from '@mycelium/interface/disposal'
@@ -76,7 +77,7 @@ const NO_AUDIT: NodeParts['audit'] = {
  * @param deps - a command is short: it needs no clock that counts suspend
  */
 export async function openNodeParts(
-  deps: { readonly logger: Logger; readonly clock?: Clock },
+  deps: { readonly logger: Logger; readonly clock?: Clock; readonly trust?: TrustSource },
   { paths, effective, access = 'mend' }: NodePartsInit,
 ): Promise<NodeParts> {
   const { logger, clock = createSystemClock() } = deps
@@ -92,7 +93,7 @@ export async function openNodeParts(
   const isReadOnly = access === 'read'
   const store = opened.use(await createFileStore({ folder, isReadOnly, onDropped }))
   await checkComplete(store, folder)
-  const membershipDeps = { store, clock, random, logger, audit: early }
+  const membershipDeps = { ...deps, store, clock, random, audit: early }
   const { membership, passphrase } = await unlock(
     membershipDeps,
     effective.config.keyPassphraseFile,

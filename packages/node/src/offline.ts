@@ -75,6 +75,11 @@ async function executeOn(
   { signal }: AbortOptions,
 ): Promise<unknown> {
   await using parts = await openNodeParts({ logger: SILENT }, init)
+  const { composition, config } = init.effective
+  const judge = composition.components.find(({ isJudge }) => isJudge)
+  if (judge && (await judge.isWantedAtStart?.(config, init.paths))) {
+    await (await judge.loadOffline?.())?.open?.(offlineContextOf(parts, judge))
+  }
   const logger = createLogger({ level: 'error', form: 'text', write: () => {}, unixMs: Date.now })
   const executor: Executor = {
     parts,

@@ -1,4 +1,5 @@
 import type { Judge, Trust } from '@mycelium/component'
+import type { TrustSource } from '@mycelium/identity'
 
 /** How a node comes by its judge. */
 export interface JudgeSource {
@@ -16,5 +17,16 @@ export function trustBy(source: JudgeSource): Trust {
     verifyFinally: (task, options) => source.withJudge((one) => one.verifyFinally(task, options)),
     report: (evidence, options) => source.withJudge((one) => one.report(evidence, options)),
     compute: undefined,
+  }
+}
+
+/** For the score of a handshake. Never as history: a liar is let in until the members decide. */
+export function scoresBy(judge: () => Judge | undefined): TrustSource {
+  return {
+    historyOf: () => undefined,
+    consensusOf: (node) => {
+      const points = judge()?.standingOf(node).points
+      return points && 500 + Math.floor(points / 2)
+    },
   }
 }

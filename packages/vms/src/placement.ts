@@ -1,4 +1,4 @@
-import type { KnownOffer } from '@mycelium/component'
+import type { KnownOffer, Trust } from '@mycelium/component'
 import type { Fabric } from '@mycelium/fabric'
 import type { Clock, NodeId } from '@mycelium/interface'
 import type { PrimaryState } from '@mycelium/spores/component'
@@ -15,6 +15,7 @@ const HOLDERS_MS = 5_000
 
 export interface PlacementDeps extends Pick<PrimaryState, 'directory' | 'listLeases'> {
   readonly clock: Clock
+  readonly trust: Pick<Trust, 'standingOf'>
   readonly fabric: Pick<Fabric, 'nodeId' | 'roundTripMs'>
   /** What nodes that are reached say of a service that they offer. */
   readonly offersOf: (service: string) => readonly KnownOffer[]
@@ -54,7 +55,8 @@ export class Placement {
       const { details } = offers.find(({ node }) => node === candidate.node) ?? {}
       const unfit = refusalIn(details, definition)
       const failure = refusalIn(details, definition, 'failed')
-      return { ...candidate, ...(unfit && { unfit }), ...(failure && { failure }) }
+      const { rank } = this.#deps.trust.standingOf(candidate.node)
+      return { ...candidate, rank, ...(unfit && { unfit }), ...(failure && { failure }) }
     })
   }
 

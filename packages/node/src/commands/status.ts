@@ -138,13 +138,19 @@ async function showNodes(options: NodeOptions, context: CommandContext): Promise
 }
 
 function renderMembers(members: readonly MemberStatus[]): readonly string[] {
-  const rows = members.map(({ node, nodeType, isSelf, isAuthority, state, rttMs, message }) => [
+  const hasTrust = members.some(({ trust, isBarred }) => trust !== undefined || isBarred)
+  const ifTrust = (cell: string): string[] => (hasTrust ? [cell] : [])
+  const rows = members.map(({ node, nodeType, isSelf, isAuthority, state, rttMs, ...rest }) => [
     `${node}${isSelf ? ' *' : ''}`,
     nodeType ?? '',
     isAuthority ? 'yes' : '',
+    ...ifTrust(`${rest.trust ?? ''} ${rest.isBarred ? 'barred' : ''}`.trim()),
     state,
     rttMs === undefined ? '' : `${rttMs.toFixed(1)} ms`,
-    message,
+    rest.message,
   ])
-  return renderTable(['NODE', 'TYPE', 'AUTHORITY', 'STATE', 'RTT', 'MESSAGE'], rows)
+  return renderTable(
+    ['NODE', 'TYPE', 'AUTHORITY', ...ifTrust('TRUST'), 'STATE', 'RTT', 'MESSAGE'],
+    rows,
+  )
 }

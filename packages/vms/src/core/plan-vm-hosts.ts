@@ -13,6 +13,8 @@ export interface HostCandidate {
   readonly rivals: number
   /** Leads to VMs: whoever kills it cuts them off, so that it should not run them too. */
   readonly isGateway: boolean
+  /** What the network has found out about it. @default 'trusted' */
+  readonly rank?: 'trusted' | 'unproven' | 'barred'
   /** To the node that plans, in ms; absent: not measured. */
   readonly rttMs?: number
   /** Why it cannot go on with the guest, for people; absent: it can. */
@@ -42,7 +44,7 @@ export interface VmHostsPlan {
  * ones where some are missing: of all that can and have the memory, those without VMs that should
  * be apart from it, that are no gateway, with the fewest VMs, then the nearest. Too many go from
  * the end, and never the active. With nobody to take the part of a lost one that keeps it: it may
- * come back.
+ * come back. A barred node gets no new VM, and a trusted one goes before one with as many VMs.
  */
 export function planVmHosts(plan: VmHostsPlan): readonly NodeId[] {
   const { hosts, backups, memoryMebibytes, active, lost, candidates } = plan
@@ -53,12 +55,14 @@ export function planVmHosts(plan: VmHostsPlan): readonly NodeId[] {
     hasRoom(candidate, memoryMebibytes, role)
   const able = candidates
     .filter(({ node }) => !hosts.includes(node) && !lost.has(node) && !unfit.has(node))
+    .filter(({ rank }) => rank !== 'barred')
     .filter(mayBe('backup'))
     .toSorted(
       (one, other) =>
         one.rivals - other.rivals ||
         Number(one.isGateway) - Number(other.isGateway) ||
         one.vms - other.vms ||
+        Number(one.rank === 'unproven') - Number(other.rank === 'unproven') ||
         (one.rttMs ?? Infinity) - (other.rttMs ?? Infinity) ||
         (one.node < other.node ? -1 : 1),
     )

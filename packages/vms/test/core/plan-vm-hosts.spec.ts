@@ -33,6 +33,16 @@ function planned({ hosts = '', backups = 1, active, lost = '', candidates = [] }
 }
 
 describe('hosts of a new VM', () => {
+  it('are trusted nodes before unproven ones, and never barred ones', () => {
+    const candidates = [
+      candidate('a', { rank: 'barred' }),
+      candidate('b', { rank: 'unproven' }),
+      candidate('c'),
+    ]
+    expect(planned({ backups: 2, candidates })).toBe('cb')
+    expect(planned({ hosts: 'c', active: 'c', candidates })).toBe('cb')
+  })
+
   it('are nodes with few VMs, then near ones, then in the order of their names', () => {
     const candidates = [
       candidate('a', { vms: 1 }),
