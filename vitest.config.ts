@@ -64,6 +64,7 @@ const inParallel = (maxWorkers: number, groupOrder: number) => {
 export default defineConfig({
   test: {
     globalSetup: ['scripts/end-with-parent.ts'],
+    reporters: ['default', './scripts/vitest-last-line.ts'],
     sequence: { sequencer: LongFirst },
     projects: [
       {

@@ -106,11 +106,11 @@ export function judge(report: Counts | undefined, exitCode: number | null): Coun
 }
 
 /** The sum, as the last line of CI. */
-export function summarize(all: readonly Counts[]): {
+export function summarize(all: readonly Pick<Counts, 'passed' | 'failed' | 'skipped'>[]): {
   readonly line: string
   readonly isOk: boolean
 } {
-  const sum = (of: (counts: Counts) => number): number =>
+  const sum = (of: (counts: (typeof all)[number]) => number): number =>
     all.reduce((total, counts) => total + of(counts), 0)
   const [passed, failed] = [sum((counts) => counts.passed), sum((counts) => counts.failed)]
   const skipped = sum((counts) => counts.skipped.length)

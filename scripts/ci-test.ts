@@ -127,7 +127,7 @@ describe("vitest's JSON", () => {
   })
 })
 
-test("vitest's report has the reason that a test gave when it ran", () => {
+test('vitest reports the reason of a skip, and ends with what passed and failed', () => {
   const folder = join(scratch, 'vitest')
   mkdirSync(folder)
   symlinkSync(join(root, 'node_modules'), join(folder, 'node_modules'))
@@ -136,7 +136,12 @@ test("vitest's report has the reason that a test gave when it ran", () => {
   const reporter = join(root, 'scripts/vitest-skip-reasons.ts')
   const file = join(folder, 'report.json')
   const args = ['--root', folder, '--reporter=json', `--outputFile=${file}`, '--reporter', reporter]
-  spawnSync(process.execPath, [join(root, 'node_modules/vitest/vitest.mjs'), 'run', ...args])
+  writeFileSync(join(folder, 'b.spec.ts'), "throw new Error('not loaded')\n")
+  writeFileSync(join(folder, 'c.spec.ts'), "import { it } from 'vitest'\nit('t', () => {})\n")
+  args.push('--reporter', join(root, 'scripts/vitest-last-line.ts'))
+  const vitest = join(root, 'node_modules/vitest/vitest.mjs')
+  const { stdout } = spawnSync(process.execPath, [vitest, 'run', ...args], { encoding: 'utf8' })
+  assert.match(stdout, /^1 passed, 1 failed, 1 skipped$/m)
   assert.deepEqual(countVitest(readFileSync(file, 'utf8')).skipped, ['t: no KVM'])
 })
 
