@@ -24,6 +24,18 @@ export class ByteReader {
     return this.#at === this.#end
   }
 
+  /** Of the next byte, in the whole binary. */
+  get offset(): number {
+    return this.#at
+  }
+
+  /** The next byte, which stays. @throws {MalformedError} none is left */
+  peek(): number {
+    const byte = this.byte()
+    this.#at--
+    return byte
+  }
+
   /** @throws {MalformedError} none is left */
   byte(): number {
     const byte = this.#at < this.#end ? this.#bytes[this.#at] : undefined

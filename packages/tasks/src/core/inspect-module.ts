@@ -24,6 +24,17 @@ export interface ModuleDemands {
   readonly memoryPagesMax: number
 }
 
+/** What must be known of a module to rewrite its code. */
+export interface ModuleLayout {
+  readonly demands: ModuleDemands
+  /** Of each function. */
+  readonly parameterCounts: readonly number[]
+  /** Of each table. */
+  readonly elementsMax: readonly number[]
+  /** Of the length of the code section, if there is one. */
+  readonly codeOffset: number | undefined
+}
+
 /** `\0asm`, version 1. */
 const HEAD: readonly number[] = [0x00, 0x61, 0x73, 0x6d, 0x01, 0x00, 0x00, 0x00]
 const FUNCTION_TYPE = 0x60
@@ -53,6 +64,11 @@ const SECTION = {
 
 /** @throws {TaskModuleError} `ERR_TASKS_MODULE`, with the reason */
 export function inspectModule(bytes: Uint8Array): ModuleDemands {
+  return layoutOf(bytes).demands
+}
+
+/** @throws {TaskModuleError} as {@link inspectModule} */
+export function layoutOf(bytes: Uint8Array): ModuleLayout {
   if (bytes.length > MODULE_BYTES_MAX) {
     throw new TaskModuleError(`${bytes.length} bytes, more than ${MODULE_BYTES_MAX}`)
   }
@@ -65,19 +81,22 @@ export function inspectModule(bytes: Uint8Array): ModuleDemands {
 }
 
 class ModuleInspection {
-  readonly #types: string[] = []
+  readonly #types: { readonly text: string; readonly parameterCount: number }[] = []
   /** Of each function: the index of its type. */
   readonly #functions: number[] = []
   readonly #exports: Map<string, { readonly kind: number; readonly index: number }> = new Map()
   #demands: ModuleDemands | undefined
+  #elementsMax: readonly number[] = []
 
-  inspect(bytes: Uint8Array): ModuleDemands {
+  inspect(bytes: Uint8Array): ModuleLayout {
+    let codeOffset: number | undefined
     const file = new ByteReader(bytes)
     for (const byte of HEAD) {
       if (file.byte() !== byte) throw new MalformedError('it is no WebAssembly of version 1')
     }
     while (!file.isAtEnd) {
       const id = file.byte()
+      if (id === SECTION.code) codeOffset = file.offset
       const section = file.part(file.u32())
       if (this.#readSection(id, section) && !section.isAtEnd) {
         throw new MalformedError(`section ${id} is longer than its content`)
@@ -85,7 +104,8 @@ class ModuleInspection {
     }
     if (this.#demands === undefined) throw new MalformedError('it declares no memory')
     this.#checkExports()
-    return this.#demands
+    const parameterCounts = this.#functions.map((type) => this.#types[type]?.parameterCount ?? 0)
+    return { demands: this.#demands, parameterCounts, elementsMax: this.#elementsMax, codeOffset }
   }
 
   /** False: its content is left to the engine. */
@@ -105,7 +125,7 @@ class ModuleInspection {
         }
         return true
       case SECTION.table:
-        checkTables(section)
+        this.#elementsMax = readTables(section)
         return true
       case SECTION.memory:
         this.#readMemory(section)
@@ -132,15 +152,16 @@ class ModuleInspection {
 
   #readType(section: ByteReader): void {
     if (section.byte() !== FUNCTION_TYPE) throw new MalformedError('a type is no function')
-    const readTypes = (): string => {
+    const readTypes = (): string[] => {
       const types: string[] = []
       for (let count = section.u32(); count > 0; count--) {
         types.push(readValueType(section).toString(16))
       }
-      return types.join()
+      return types
     }
     const parameters = readTypes()
-    this.#types.push(`${parameters}>${readTypes()}`)
+    const text = `${parameters.join()}>${readTypes().join()}`
+    this.#types.push({ text, parameterCount: parameters.length })
   }
 
   #readMemory(section: ByteReader): void {
@@ -167,7 +188,7 @@ class ModuleInspection {
   #checkFunction(name: string, type: string, shown: string): void {
     const { kind, index = -1 } = this.#exports.get(name) ?? {}
     const found = kind === KIND_FUNCTION ? this.#types[this.#functions[index] ?? -1] : undefined
-    if (found !== type) throw new MalformedError(`it must export ${name}: ${shown}`)
+    if (found?.text !== type) throw new MalformedError(`it must export ${name}: ${shown}`)
   }
 }
 
@@ -177,15 +198,17 @@ function readCount(section: ByteReader, what: string, max: number): number {
   return count
 }
 
-function checkTables(section: ByteReader): void {
-  let elements = 0
+function readTables(section: ByteReader): number[] {
+  const maxima: number[] = []
   for (let count = section.u32(); count > 0; count--) {
     readValueType(section)
-    elements += readLimits(section, 'table').max
+    maxima.push(readLimits(section, 'table').max)
   }
+  const elements = maxima.reduce((sum, max) => sum + max, 0)
   if (elements > TABLE_ELEMENTS_MAX) {
     throw new MalformedError(`its tables have ${elements} elements, over ${TABLE_ELEMENTS_MAX}`)
   }
+  return maxima
 }
 
 function readLimits(section: ByteReader, what: string): { min: number; max: number } {

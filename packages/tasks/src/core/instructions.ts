@@ -5,8 +5,8 @@
  */
 import { type ByteReader, MalformedError } from './byte-reader.ts'
 
-const PREFIX_MISC = 0xfc
-const PREFIX_SIMD = 0xfd
+export const PREFIX_MISC = 0xfc
+export const PREFIX_SIMD = 0xfd
 const PREFIX_THREADS = 0xfe
 const RELAXED_SIMD_MIN = 0x100
 /** In the alignment of a memory access: the number of a memory follows. */
@@ -46,9 +46,10 @@ export function skipInstruction(code: ByteReader): void {
     case 0x02: // block
     case 0x03: // loop
     case 0x04: // if
+    case 0xd0: // ref.null
+      return skipType(code)
     case 0x41: // i32.const
     case 0x42: // i64.const
-    case 0xd0: // ref.null
       return code.skipSigned()
     case 0x0c: // br
     case 0x0d: // br_if
@@ -79,6 +80,16 @@ export function skipInstruction(code: ByteReader): void {
     default:
       throw new MalformedError(`instruction ${hex(opcode)} is not allowed`)
   }
+}
+
+/**
+ * None, a value type, or the index of a type. Other types have more bytes, which would be read as
+ * instructions here and hide those that follow.
+ */
+function skipType(code: ByteReader): void {
+  const first = code.peek()
+  if (first > 0x40 && first < 0x80) readValueType(code)
+  else code.skipSigned()
 }
 
 /** Saturating conversions and what concerns many bytes or elements at once. */
