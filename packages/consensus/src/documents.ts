@@ -18,6 +18,7 @@ import {
   type LogGenesis,
 } from './core/lineage.ts'
 import { SEAT, SEAT_BODY, sortSeats, vacantSeatOf, type Seat } from './core/members.ts'
+import { RESULT_CERTIFICATE, type ResultCertificate } from './core/results/certificate.ts'
 import { sign } from './core/signed.ts'
 import type { VoteStore } from './vote-store.ts'
 import { decode, encode } from './wire.ts'
@@ -109,3 +110,9 @@ export const encodeDecisionCertificate = (certificate: DecisionCertificate): Uin
 /** @throws {MalformedError} `ERR_CONSENSUS_MALFORMED` */
 export const decodeDecisionCertificate = (bytes: Uint8Array): DecisionCertificate =>
   decode(DECISION_CERTIFICATE, bytes, 2 * ENTRY_BYTES_MAX)
+
+export const encodeResultCertificate = (certificate: ResultCertificate): Uint8Array =>
+  encode(RESULT_CERTIFICATE, certificate)
+/** @throws {MalformedError} `ERR_CONSENSUS_MALFORMED` */
+export const decodeResultCertificate = (bytes: Uint8Array): ResultCertificate =>
+  decode(RESULT_CERTIFICATE, bytes, ENTRY_BYTES_MAX)

@@ -66,3 +66,26 @@ export class DivergedError extends KnownError<typeof DivergedError> {
 export class VoteFolderError extends KnownError<typeof VoteFolderError> {
   static readonly kind = { name: 'VoteFolderError', code: 'ERR_CONSENSUS_FOLDER' } as const
 }
+
+/** How far one worker got. */
+export type WorkerOutcome = { readonly worker: NodeId } & (
+  | { readonly type: 'silent' | 'committed' }
+  /** `result`: SHA-256 of its output. */
+  | { readonly type: 'opened'; readonly result: string }
+  | { readonly type: 'failed' | 'cheated'; readonly code: string; readonly why: string }
+)
+
+/** Too few workers gave the same result in time. */
+export class NoResultError extends KnownError<typeof NoResultError> {
+  static readonly kind = { name: 'NoResultError', code: 'ERR_CONSENSUS_NO_RESULT' } as const
+  readonly results: readonly WorkerOutcome[]
+
+  constructor(equalMin: number, results: readonly WorkerOutcome[]) {
+    const said = results.map((one) => {
+      if (one.type === 'opened') return `${one.worker}: result ${one.result.slice(0, 8)}`
+      return `${one.worker}: ${'why' in one ? one.why : one.type}`
+    })
+    super(`no result that ${equalMin} workers agree on (${said.join('; ')})`)
+    this.results = results
+  }
+}

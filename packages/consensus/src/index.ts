@@ -20,10 +20,12 @@ export {
   decodeDecisionCertificate,
   decodeLineage,
   decodeLogGenesis,
+  decodeResultCertificate,
   decodeSeat,
   encodeDecisionCertificate,
   encodeLineage,
   encodeLogGenesis,
+  encodeResultCertificate,
   encodeSeat,
   foundLog,
 } from './documents.ts'
@@ -41,3 +43,10 @@ export {
 } from './errors.ts'
 export type { StoredRecord, VoteStore } from './vote-store.ts'
 export type { Hash } from './wire.ts'
+export type { VerifiedResult } from './core/results/asker.ts'
+export type { ProvenResult, ResultCertificate, Sealed } from './core/results/certificate.ts'
+export type { Commitment, OfSpec, Opening, Seal, Spec, Task } from './core/results/documents.ts'
+export type { ResultEvidence } from './core/results/evidence.ts'
+export { NoResultError, type WorkerOutcome } from './errors.ts'
+export { createVerifier } from './verifier.ts'
+export type { Verifier, VerifierDeps, VerifierEvents, VerifyOptions } from './verifier-types.ts'

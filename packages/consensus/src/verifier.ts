@@ -1,0 +1,312 @@
+/** Transport, timers and promises around the cores of asker and worker. */
+import { createCrypto, nodeIdOf, publicKeyIn, type Crypto } from '@mycelium/identity'
+import type { AbortOptions, Defaulted, NodeId } from '@mycelium/interface'
+import { TypedTarget } from '@mycelium/interface/events'
+import { withClockAndRandom } from '@mycelium/interface/system'
+import { HOUR_MS } from './constants.ts'
+import {
+  AskerCore,
+  type AskerInput,
+  type Question,
+  type VerifiedResult,
+} from './core/results/asker.ts'
+import {
+  ASKER_BYTES_MAX,
+  ASKER_TASKS_MAX,
+  LIARS_MAX,
+  PAYLOAD_BYTES_MAX,
+  PIECE_BYTES_MAX,
+  PROGRAM_CHARS_MAX,
+} from './core/results/bounds.ts'
+import type { IsFinal } from './core/results/certificate.ts'
+import { NONCE_BYTES, type Seal, type Spec, type Task } from './core/results/documents.ts'
+import {
+  decodeResultMessage,
+  encodeResultMessage,
+  RESULT_MARK,
+  type PeerDeps,
+  type PeerEffect,
+} from './core/results/messages.ts'
+import { WorkerCore, type WorkerInput } from './core/results/worker.ts'
+import { hashOfBytes, unlessRefused, type Signed } from './core/signed.ts'
+import { ConsensusBusyError, ConsensusClosedError, NoResultError } from './errors.ts'
+import type { Verifier, VerifierDeps, VerifierEvents, VerifyOptions } from './verifier-types.ts'
+import type { Hash } from './wire.ts'
+
+/** What a member of a group adds, for final results. */
+export interface Finality {
+  readonly isFinal: IsFinal
+  /** Has the group decide the seal. Resolves with the proof. */
+  order(spec: Signed<Spec>, seal: Signed<Seal>, options: AbortOptions): Promise<Uint8Array>
+}
+
+/** A seal with its proof must fit. */
+const MESSAGE_BYTES_MIN = 32_768
+/** By how much the clocks of asker and worker may differ. */
+const SKEW_MS = 300_000
+const TIMEOUT_MS_MAX = HOUR_MS - 2 * SKEW_MS
+const TIMEOUT_MS_DEFAULT = 60_000
+const PATIENCE_MS_DEFAULT = 2_000
+const WAITING_MAX = 1_024
+
+interface Call extends PromiseWithResolvers<VerifiedResult> {
+  readonly question: Omit<Question, 'spec'> & { readonly spec: Omit<Spec, 'expiresAt'> }
+  /** None while it waits. */
+  core?: AskerCore
+  cancelTimer?: (() => void) | undefined
+  ordering?: AbortController
+}
+
+/**
+ * A peer that asks others for verified results, and computes for them.
+ *
+ * @throws {RangeError} the signer is not that of the transport, or its messages are too short
+ */
+export function createVerifier(deps: Defaulted<VerifierDeps>): Verifier {
+  return new PeerVerifier(withClockAndRandom(deps))
+}
+
+export class PeerVerifier extends TypedTarget<VerifierEvents> implements Verifier {
+  readonly #deps: VerifierDeps
+  readonly #peer: PeerDeps
+  readonly #finality: Finality | undefined
+  readonly #worker: WorkerCore
+  readonly #waiting = new Set<Call>()
+  readonly #open = new Map<Hash, Call>()
+  readonly #computing = new Map<Hash, AbortController>()
+  readonly #stopping = new AbortController()
+  #isRunning = false
+  #cancelWorkerTimer: (() => void) | undefined
+
+  constructor(deps: VerifierDeps, finality?: Finality, crypto: Crypto = createCrypto()) {
+    super()
+    const { signer, transport } = deps
+    const node = nodeIdOf(signer.publicKey)
+    if (node !== transport.self) {
+      throw new RangeError(`signer must have the key of ${transport.self}, got that of ${node}`)
+    }
+    const { messageBytesMax } = transport
+    checkRange('transport.messageBytesMax', messageBytesMax, [MESSAGE_BYTES_MIN, Infinity])
+    const pieceBytes = Math.min(PIECE_BYTES_MAX, Math.floor(messageBytesMax / 2))
+    this.#deps = deps
+    this.#peer = { crypto, author: { node, signer }, pieceBytes }
+    this.#finality = finality
+    this.#worker = new WorkerCore(this.#peer, finality?.isFinal)
+  }
+
+  async start(options: AbortOptions = {}): Promise<void> {
+    const { signal } = this.#stopping
+    options.signal?.throwIfAborted()
+    if (signal.aborted) throw new ConsensusClosedError()
+    if (this.#isRunning) return
+    this.#isRunning = true
+    this.#deps.transport.addEventListener(
+      'message',
+      ({ detail }) => this.#receive(detail.from, detail.message),
+      { signal },
+    )
+    await Promise.resolve()
+  }
+
+  async stop(): Promise<void> {
+    this.#isRunning = false
+    this.#stopping.abort()
+    this.#cancelWorkerTimer?.()
+    const closed = new ConsensusClosedError()
+    for (const call of [...this.#waiting, ...this.#open.values()]) call.reject(closed)
+    for (const computing of this.#computing.values()) computing.abort(closed)
+    await Promise.allSettled(Array.from(this.#open.values(), ({ promise }) => promise))
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    await this.stop()
+  }
+
+  async verify(task: Task, options: VerifyOptions): Promise<VerifiedResult> {
+    return await this.ask(task, options, undefined)
+  }
+
+  /** As `verify`; with a group, which decides the seal, the result is final. */
+  async ask(task: Task, options: VerifyOptions, group: Spec['group']): Promise<VerifiedResult> {
+    const { signal } = options
+    if (!this.#isRunning) throw new ConsensusClosedError()
+    signal?.throwIfAborted()
+    if (this.#waiting.size >= WAITING_MAX) {
+      throw new ConsensusBusyError(`${WAITING_MAX} tasks wait already: ask for fewer at once`)
+    }
+    const question = this.#questionOf(task, options, group)
+    const call: Call = { ...Promise.withResolvers<VerifiedResult>(), question }
+    const abort = (): void => call.reject(signal?.reason)
+    signal?.addEventListener('abort', abort)
+    try {
+      this.#waiting.add(call)
+      this.#openWaiting()
+      return await call.promise
+    } finally {
+      signal?.removeEventListener('abort', abort)
+      this.#stepAsker(call, { type: 'cancel' })
+      call.ordering?.abort()
+      this.#waiting.delete(call)
+      if (call.core !== undefined) this.#open.delete(call.core.id)
+      this.#openWaiting()
+    }
+  }
+
+  #questionOf(
+    { program, input }: Task,
+    options: VerifyOptions,
+    group: Spec['group'],
+  ): Call['question'] {
+    const {
+      liarsMax = 1,
+      timeoutMs = TIMEOUT_MS_DEFAULT,
+      patienceMs = PATIENCE_MS_DEFAULT,
+    } = options
+    checkRange('liarsMax', liarsMax, [0, LIARS_MAX])
+    checkRange('timeoutMs', timeoutMs, [1, TIMEOUT_MS_MAX])
+    checkRange('patienceMs', patienceMs, [0, TIMEOUT_MS_MAX])
+    checkRange('program.length', program.length, [0, PROGRAM_CHARS_MAX])
+    checkRange('input.length', input.length, [0, PAYLOAD_BYTES_MAX])
+    const workers = [...new Set(options.peers)].slice(0, 2 * liarsMax + 1)
+    if (workers.length <= liarsMax) {
+      throw new RangeError(`peers must be more than liarsMax (${liarsMax}), got ${workers.length}`)
+    }
+    const keyless = workers.find((node) => publicKeyIn(node) === undefined)
+    if (keyless !== undefined) throw new RangeError(`peers must have Ed25519 keys, got ${keyless}`)
+    const spec = {
+      asker: this.#peer.author.node,
+      program,
+      input: hashOfBytes(this.#peer.crypto, input),
+      inputBytes: input.length,
+      workers,
+      liarsMax,
+      nonce: this.#deps.random.bytes(NONCE_BYTES),
+      group,
+    }
+    return { spec, input, timeoutMs, patienceMs }
+  }
+
+  /** No more than a worker takes of one asker. */
+  #openWaiting(): void {
+    const { clock } = this.#deps
+    for (const call of this.#waiting) {
+      const calls = [...this.#open.values(), call]
+      const bytes = calls.reduce((sum, { question }) => sum + question.input.length, 0)
+      if (!this.#isRunning || calls.length > ASKER_TASKS_MAX || bytes > ASKER_BYTES_MAX) return
+      this.#waiting.delete(call)
+      const { question } = call
+      const expiresAt = Math.floor(clock.unixMs()) + question.timeoutMs + SKEW_MS
+      const spec = { ...question.spec, expiresAt }
+      try {
+        call.core = new AskerCore(this.#peer, { ...question, spec }, clock.now())
+        this.#open.set(call.core.id, call)
+        this.#stepAsker(call, { type: 'tick' })
+      } catch (error) {
+        call.reject(error) // not the call whose end made room for it
+      }
+    }
+  }
+
+  #receive(from: NodeId, bytes: Uint8Array): void {
+    if (!this.#isRunning || bytes[0] !== RESULT_MARK) return
+    const message = unlessRefused(() => decodeResultMessage(bytes))
+    if (message === undefined) return
+    let spec: Hash
+    switch (message.type) {
+      case 'open':
+      case 'input':
+      case 'seal':
+      case 'want-output':
+      case 'close':
+        return this.#stepWorker({ type: 'message', from, message })
+      case 'commit':
+        spec = message.commitment.body.spec
+        break
+      case 'reveal':
+        spec = message.opening.body.spec
+        break
+      case 'want-input':
+      case 'decline':
+      case 'output':
+        spec = message.spec
+    }
+    const call = this.#open.get(spec)
+    if (call !== undefined) this.#stepAsker(call, { type: 'message', from, message })
+  }
+
+  #stepAsker(call: Call, input: AskerInput): void {
+    const { core } = call
+    if (core === undefined) return
+    const effects = core.step(input, this.#deps.clock.now())
+    call.cancelTimer?.()
+    call.cancelTimer = this.#at(core.nextDeadline(), () => this.#stepAsker(call, { type: 'tick' }))
+    for (const effect of effects) {
+      if (effect.type === 'result') call.resolve(effect.result)
+      else if (effect.type === 'no-result') {
+        call.reject(new NoResultError(call.question.spec.liarsMax + 1, effect.results))
+      } else if (effect.type === 'order') {
+        call.ordering = new AbortController()
+        this.#finality
+          ?.order(effect.spec, effect.seal, { signal: call.ordering.signal })
+          .then((sealProof) => this.#stepAsker(call, { type: 'ordered', sealProof }))
+          .catch(call.reject)
+      } else this.#carryOut(effect)
+    }
+  }
+
+  #stepWorker(input: WorkerInput): void {
+    const { clock } = this.#deps
+    const effects = this.#worker.step(input, { now: clock.now(), unixMs: clock.unixMs() })
+    this.#cancelWorkerTimer?.()
+    const tick = (): void => this.#stepWorker({ type: 'tick' })
+    this.#cancelWorkerTimer = this.#at(this.#worker.nextDeadline(), tick)
+    for (const effect of effects) {
+      if (effect.type === 'compute') void this.#compute(effect.spec, effect.task)
+      else if (effect.type === 'abort') {
+        this.#computing.get(effect.spec)?.abort()
+        this.#computing.delete(effect.spec)
+      } else this.#carryOut(effect)
+    }
+  }
+
+  /** Never rejects. */
+  async #compute(spec: Hash, task: Task): Promise<void> {
+    const computing = new AbortController()
+    const { signal } = computing
+    this.#computing.set(spec, computing)
+    let input: WorkerInput
+    try {
+      const output: unknown = await this.#deps.compute?.(task, { signal })
+      if (!(output instanceof Uint8Array)) throw new Error('it computes no bytes for others')
+      // A copy: the program may use its buffer again.
+      input = { type: 'computed', spec, output: new Uint8Array(output) }
+    } catch (error) {
+      const { code, message } = Object(error) as { code?: unknown; message?: unknown }
+      const failure = {
+        code: typeof code === 'string' ? code : NoResultError.kind.code,
+        why: typeof message === 'string' ? message : 'it failed without a word',
+      }
+      input = { type: 'failed', spec, failure }
+    }
+    if (signal.aborted) return
+    this.#computing.delete(spec)
+    this.#stepWorker(input)
+  }
+
+  #carryOut(effect: PeerEffect): void {
+    if (effect.type === 'evidence') return this.emit('evidence', effect.evidence)
+    const { transport } = this.#deps
+    const bytes = encodeResultMessage(effect.message)
+    if (effect.to === transport.self) queueMicrotask(() => this.#receive(effect.to, bytes))
+    else transport.send(effect.to, bytes)
+  }
+
+  #at(time: number, callback: () => void): (() => void) | undefined {
+    return time === Infinity ? undefined : this.#deps.clock.schedule(time, callback)
+  }
+}
+
+function checkRange(name: string, value: number, [min, max]: readonly [number, number]): void {
+  if (Number.isInteger(value) && value >= min && value <= max) return
+  throw new RangeError(`${name} must be an integer in ${min}..${max}, got ${value}`)
+}
