@@ -260,7 +260,7 @@ class Engine extends TypedTarget<EmbeddedEngineEvents> implements EmbeddedEngine
     id: string,
     lease: FencingLease,
     signal: AbortSignal,
-    { resume, key, isWriter }: OpenOptions & { isWriter: boolean },
+    { resume, key, away = [], isWriter }: OpenOptions & { isWriter: boolean },
   ): Promise<OwnerDriver> {
     const name = leaseNameOf(id)
     if (lease.name !== name)
@@ -293,7 +293,7 @@ class Engine extends TypedTarget<EmbeddedEngineEvents> implements EmbeddedEngine
           onEnded,
           emit: (type, detail) => queueMicrotask(() => this.emit(type, detail)),
         },
-        { ...this.#init, id, record: { ...found, continuity } },
+        { ...this.#init, id, away, record: { ...found, continuity } },
       )
       this.#drivers.add(driver)
       await driver.run({ type: 'open' }, signal)

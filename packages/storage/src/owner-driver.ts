@@ -42,6 +42,7 @@ interface OwnerDriverInit {
   readonly self: NodeId
   readonly record: VolumeRecord
   readonly slowMs: number
+  readonly away: readonly NodeId[]
 }
 
 /** Carries out what the core of an owner says. It begins with its first operation. */

@@ -22,6 +22,8 @@ export interface OpenOptions extends AbortOptions {
    * was there since.
    */
   readonly resume?: number
+  /** Nodes that seem dead. Once another copy in sync answers, theirs are not waited for. */
+  readonly away?: readonly NodeId[]
   /**
    * That of its spec; any other rejects `ERR_STORAGE_KEY`. So do `attach`, reads and writes of an
    * encrypted volume without it: it opens only to be looked after.

@@ -32,7 +32,9 @@ function* recover(state: OwnerState): Procedure {
   const isIntact = ({ node, boot }: Session): boolean => copyOn(record, node)?.boot === boot
   const greeted = (): Session[] => state.sessions('greeted').filter((one) => state.isRecorded(one))
   const isAwaited = (one: Session): boolean =>
-    state.isRecorded(one) && state.peers.get(one.node)?.trouble === undefined
+    state.isRecorded(one) &&
+    state.peers.get(one.node)?.trouble === undefined &&
+    state.config.away?.includes(one.node) !== true
   /** The loss is recorded before its traces are wiped out. */
   function* beforeUse(source: Session): Procedure {
     if (isIntact(source)) return

@@ -11,6 +11,8 @@ export interface OwnerConfig {
   readonly self: NodeId
   readonly epoch: FencingEpoch
   readonly record: VolumeRecord
+  /** A failover does not wait for their greeting. */
+  readonly away?: readonly NodeId[]
   /** All other times of an owner are multiples of this one. */
   readonly slowMs: number
   readonly blockBytes: number
