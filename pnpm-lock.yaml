@@ -429,6 +429,9 @@ importers:
       '@mycelium/spores':
         specifier: workspace:^
         version: link:../spores
+      '@mycelium/storage':
+        specifier: workspace:^
+        version: link:../storage
       '@mycelium/tasks':
         specifier: workspace:^
         version: link:../tasks
@@ -581,6 +584,12 @@ importers:
         specifier: workspace:^
         version: link:../volume
     devDependencies:
+      '@mycelium/component':
+        specifier: workspace:^
+        version: link:../component
+      '@mycelium/identity':
+        specifier: workspace:^
+        version: link:../identity
       '@mycelium/lease':
         specifier: workspace:^
         version: link:../lease
@@ -590,9 +599,15 @@ importers:
       '@mycelium/simulator':
         specifier: workspace:^
         version: link:../simulator
+      '@mycelium/spores':
+        specifier: workspace:^
+        version: link:../spores
       fast-check:
         specifier: 4.10.2
         version: 4.10.2
+      zod:
+        specifier: 4.6.7
+        version: 4.6.7
 
   packages/tasks:
     dependencies:

@@ -3,6 +3,7 @@ import { drillsComponent } from '@mycelium/drills'
 import { endpointsComponent } from '@mycelium/endpoints/component'
 import { linksComponent } from '@mycelium/rhizomorph/component'
 import { placesComponent, stateComponent } from '@mycelium/spores/component'
+import { volumesComponent } from '@mycelium/storage/component'
 import { tasksComponent } from '@mycelium/tasks/component'
 import { vmComponents } from '@mycelium/vms'
 
@@ -13,6 +14,7 @@ export const COMPONENTS: readonly Component[] = [
   linksComponent,
   endpointsComponent,
   tasksComponent,
+  volumesComponent,
   ...vmComponents,
   drillsComponent,
 ]

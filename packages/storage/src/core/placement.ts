@@ -13,6 +13,8 @@ export interface StorageCandidate {
   readonly freeBytes: number
   /** From 0, idle, to 1. */
   readonly load: number
+  /** Chosen only where others are too few. */
+  readonly isUnproven?: boolean
 }
 
 /** Whom data may be given to. */
@@ -31,9 +33,11 @@ export interface PlacementWish {
   readonly dataClass?: DataClass
   /** Candidates that have a copy: they keep it if they are still trusted, whatever their room. */
   readonly keep?: readonly NodeId[]
+  /** Chosen before others, if they are fit. */
+  readonly prefer?: readonly NodeId[]
 }
 
-const COPIES_DEFAULT = 3
+export const COPIES_DEFAULT = 3
 /** Where classes of nodes are named, the copies are in different domains too. */
 const DEMANDS: Readonly<Record<DataClass, { score: number; classes?: readonly string[] }>> = {
   critical: { score: 0.9, classes: ['sclerotium'] },
@@ -54,6 +58,21 @@ export function placeCopies(
   candidates: readonly StorageCandidate[],
   trust: StorageTrust,
 ): NodeId[] {
+  const { sizeBytes, copies: needed = 1, dataClass = 'standard' } = wish
+  const chosen = chooseFit(wish, candidates, trust)
+  if (chosen.length >= needed) return chosen
+  throw new StoragePlacementError(
+    `${chosen.length} of ${candidates.length} nodes are fit for ${sizeBytes} bytes of ` +
+      `${dataClass} data, and it needs ${needed}`,
+  )
+}
+
+/** As {@link placeCopies}, but content with as many as are fit. */
+export function chooseFit(
+  wish: PlacementWish,
+  candidates: readonly StorageCandidate[],
+  trust: StorageTrust,
+): NodeId[] {
   const { sizeBytes, copies = COPIES_DEFAULT, dataClass = 'standard', keep = [] } = wish
   checkSize(sizeBytes)
   if (!(Number.isInteger(copies) && copies >= 1 && copies <= COPIES_MAX)) {
@@ -67,6 +86,7 @@ export function placeCopies(
   const { score, classes } = DEMANDS[dataClass]
   const chosen: StorageCandidate[] = []
   const isKept = ({ node }: StorageCandidate): boolean => keep.includes(node)
+  const isPreferred = ({ node }: StorageCandidate): boolean => wish.prefer?.includes(node) ?? false
   const domainOf = ({ node }: StorageCandidate): string => (classes ? trust.domainOf(node) : node)
   const isFit = (one: StorageCandidate): boolean =>
     trust.scoreOf(one.node) >= score &&
@@ -82,6 +102,8 @@ export function placeCopies(
       .sort(
         (one, other) =>
           Number(isKept(other)) - Number(isKept(one)) ||
+          Number(isPreferred(other)) - Number(isPreferred(one)) ||
+          Number(one.isUnproven === true) - Number(other.isUnproven === true) ||
           neighbours(one) - neighbours(other) ||
           worth(other) - worth(one) ||
           (one.node < other.node ? -1 : 1),
@@ -89,10 +111,5 @@ export function placeCopies(
     if (best === undefined) break
     chosen.push(best)
   }
-  const needed = wish.copies ?? 1
-  if (chosen.length >= needed) return chosen.map(({ node }) => node)
-  throw new StoragePlacementError(
-    `${chosen.length} of ${candidates.length} nodes are fit for ${sizeBytes} bytes of ` +
-      `${dataClass} data, and it needs ${needed}`,
-  )
+  return chosen.map(({ node }) => node)
 }

@@ -1,0 +1,106 @@
+import { mkdirSync, readdirSync, readFileSync } from 'node:fs'
+import { afterAll, beforeAll, expect, it, vi } from 'vitest'
+import { must, Place } from './commands-kit.ts'
+import { Machine, PATIENCE, qemuIo, TEST_MS_MAX } from './volumes-kit.ts'
+
+vi.setConfig({ testTimeout: TEST_MS_MAX, hookTimeout: TEST_MS_MAX })
+
+// One network grows from test to test. Ann and Bob are full nodes, and Ann is the one voter.
+const place = new Place()
+const ann = new Machine(place, 'ann')
+const bob = new Machine(place, 'bob')
+const rae = new Machine(place, 'rae')
+beforeAll(() => ann.found())
+afterAll(() => place[Symbol.asyncDispose]())
+
+it('makes a volume on one machine', async () => {
+  expect((await ann.type('list')).stdout).toContain('There are no volumes')
+  expect((await ann.type('create secret --size 8M --encrypt')).stdout).toContain(
+    '8 MiB, encrypted: only 1 copy',
+  )
+  await ann.use('secret', 'write -P 65 0 1M')
+})
+
+it.each([
+  ['create secret --size 1M', 'exists already'],
+  ['create Web --size 1M', 'a-z, 0-9 and -'],
+  ['create web --size 10', 'as 500M, 10G'],
+  ['create web --size 1M --copies 2', 'nodes needed: 2, reached: 1'],
+  ['create web --size 1M --copies 1 --copies-min 2', 'cannot have only 1'],
+  ['show web', 'there is no volume web'],
+  ['resize secret --size 1M', 'can only grow'],
+  ['change secret', 'say what is to change'],
+])('refuses volume %s', async (words, why) => {
+  const { exitCode, stderr } = await ann.type(words)
+  expect(stderr).toContain(why)
+  expect(exitCode).toBeGreaterThan(1)
+})
+
+it('gives copies to machines that join, and the key only to those that may use it', async () => {
+  await bob.join(ann)
+  await rae.join(ann, '--type', 'rhizomorph')
+  await ann.untilHealthyOn('secret', [ann, bob, rae])
+  await vi.waitFor(() => bob.use('secret', 'read -P 65 0 1M'), PATIENCE)
+  const files = readdirSync(rae.copiesFolder, { recursive: true, withFileTypes: true }).filter(
+    (one) => one.isFile(),
+  )
+  const stored = Buffer.concat(files.map((one) => readFileSync(`${one.parentPath}/${one.name}`)))
+  expect([stored.length > 2 ** 20, stored.includes('A'.repeat(64))]).toEqual([true, false])
+  await expect(rae.use('secret')).rejects.toThrow('may not use')
+  expect((await rae.type('delete secret')).stderr).toContain('only full nodes')
+  await ann.type(`change secret --allow ${rae.node}`)
+  await rae.use('secret', 'read -P 65 0 1M')
+})
+
+it('is resized and scrubbed from one node while another uses it, and not taken', async () => {
+  const name = 'secret'
+  const { uri } = await bob.ask('volume.attach', { name })
+  expect((await ann.type('resize secret --size 16M')).stdout).toContain('has 16 MiB')
+  await qemuIo(uri, 'write -P 66 15M 1M')
+  expect((await ann.type('scrub secret')).stdout).toContain('nothing was damaged')
+  expect((await ann.type('show secret')).stdout).toMatch(new RegExp(`used on +${bob.node}`))
+  expect((await ann.type('delete secret')).stderr).toContain(`in use on ${bob.node}`)
+  await expect(ann.use(name)).rejects.toThrow(`in use on ${bob.node}`)
+  await expect(bob.use(name)).rejects.toThrow('in use on this node')
+  await bob.ask('volume.detach', { name })
+})
+
+it('replaces a node that stays away; back, it catches up and erases what is over', async () => {
+  await ann.ask('volume.create', {
+    name: 'moved',
+    sizeBytes: 2 ** 20,
+    copies: 2,
+    on: [ann.node, rae.node],
+  })
+  await ann.type('create gone --size 1M')
+  await ann.use('moved', 'write -P 67 0 1M')
+  await rae.stop()
+  mkdirSync(`${rae.copiesFolder}/aaa-unknown.${'0'.repeat(32)}`)
+  const { uri, continuity } = await ann.ask('volume.attach', { name: 'secret' })
+  await qemuIo(uri, 'write -P 68 0 1M')
+  await ann.ask('volume.detach', { name: 'secret' })
+  await Promise.all([ann.type('delete gone'), ann.untilHealthyOn('moved', [ann, bob])])
+  await vi.waitFor(
+    async () => expect(await must('status', ...ann.at)).toContain('secret: 2 of 3 copies in sync'),
+    PATIENCE,
+  )
+  const counts = (): number[] =>
+    ['gone', 'moved', 'secret', 'aaa'].map((name) => rae.copiesOf(name).length)
+  expect(counts()).toEqual([1, 1, 1, 1])
+  await rae.start()
+  await ann.untilHealthyOn('secret', [ann, bob, rae])
+  await vi.waitFor(() => expect(counts()).toEqual([0, 0, 1, 1]), PATIENCE)
+  // Tending is no other user.
+  await ann.ask('volume.attach', { name: 'secret', resume: continuity })
+  await ann.ask('volume.detach', { name: 'secret' })
+  await rae.use('secret', 'read -P 68 0 1M')
+  await bob.use('moved', 'read -P 67 0 1M')
+  await expect(ann.ask('volume.attach', { name: 'secret', resume: continuity })).rejects.toThrow(
+    'as its user left it',
+  )
+})
+
+it('gives up the copy of a node that was removed', async () => {
+  await must('revoke', rae.node, ...ann.at)
+  await ann.untilHealthyOn('secret', [ann, bob])
+})

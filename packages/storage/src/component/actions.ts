@@ -1,0 +1,145 @@
+/** What `mycelium volume` does, and says. */
+import { type ClientInit, EXIT_FAILED, EXIT_OK, UsageError } from '@mycelium/component'
+import {
+  type Action,
+  type CommandContext,
+  type NodeOptions,
+  pathsOf,
+  renderDuration,
+  renderTable,
+} from '@mycelium/component/cli'
+import type { DataClass } from '../core/placement.ts'
+import { carryOut, type VolumeView } from './commands.ts'
+import { countInSync } from './metrics.ts'
+import { parseSize, renderSize } from './sizes.ts'
+import type { VolumeChange } from './volumes.ts'
+
+/** Arguments and options of all its commands. */
+export interface Typed extends NodeOptions, VolumeChange {
+  readonly name: string
+  readonly folder: string | undefined
+  readonly size?: string
+  readonly copiesMin?: number
+  readonly class?: DataClass
+  readonly encrypt?: boolean
+}
+
+const at = (typed: Typed, { signal }: CommandContext): ClientInit => ({
+  paths: pathsOf(typed),
+  signal,
+})
+
+function say(
+  context: CommandContext,
+  verb: string,
+  value: object,
+  lines: readonly string[],
+): number {
+  context.result(`mycelium.volume.${verb}/1`, value, () => lines.map((line) => context.typed(line)))
+  return EXIT_OK
+}
+
+export const ACTIONS = {
+  async create(typed, context) {
+    const { name, size = '', copies, copiesMin, class: dataClass, encrypt, on, allow } = typed
+    const input = {
+      name,
+      sizeBytes: parseSize(size),
+      copies,
+      copiesMin,
+      dataClass,
+      encrypt,
+      on,
+      allow,
+    }
+    const view = await carryOut('volume.create', input, at(typed, context))
+    return say(context, 'create', view, [
+      `volume ${name} has ${renderSize(view.sizeBytes)}${view.isEncrypted ? ', encrypted' : ''}: ${view.message}`,
+      `Use it: mycelium volume mount ${name} FOLDER`,
+    ])
+  },
+  async list(typed, context) {
+    const { volumes } = await carryOut('volume.list', {}, at(typed, context))
+    const rows = volumes.map((view) => [
+      view.name,
+      renderSize(view.sizeBytes),
+      view.state,
+      `${countInSync(view)}/${view.copiesWanted}`,
+      view.usedOn ?? '-',
+    ])
+    const lines =
+      rows.length === 0
+        ? ['There are no volumes. Make one: mycelium volume create NAME --size 10G']
+        : renderTable(['NAME', 'SIZE', 'STATE', 'COPIES', 'USED ON'], rows)
+    return say(context, 'list', { volumes }, lines)
+  },
+  async show(typed, context) {
+    const view = await carryOut('volume.show', { name: typed.name }, at(typed, context))
+    return say(context, 'show', view, linesOf(view))
+  },
+  async change(typed, context) {
+    const { name, copies, on, allow } = typed
+    if ((copies ?? on ?? allow) === undefined)
+      throw new UsageError('say what is to change: --copies, --on or --allow')
+    const view = await carryOut('volume.change', { name, copies, on, allow }, at(typed, context))
+    return say(context, 'change', view, [
+      `volume ${name} is changed, and its copies follow: mycelium volume show ${name}`,
+    ])
+  },
+  async resize(typed, context) {
+    const { name, size = '' } = typed
+    const view = await carryOut(
+      'volume.resize',
+      { name, sizeBytes: parseSize(size) },
+      at(typed, context),
+    )
+    const when =
+      view.belongsTo === undefined ? 'its next mount' : `the next start of ${view.belongsTo}`
+    return say(context, 'resize', view, [
+      `volume ${name} has ${renderSize(view.sizeBytes)}, to be used from ${when} on`,
+    ])
+  },
+  async scrub(typed, context) {
+    const result = await carryOut('volume.scrub', { name: typed.name }, at(typed, context))
+    say(context, 'scrub', result, [`volume ${typed.name} is scrubbed: ${findingsOf(result)}`])
+    return result.lostBytes > 0 ? EXIT_FAILED : EXIT_OK
+  },
+  async delete(typed, context) {
+    const { name } = typed
+    await carryOut('volume.delete', { name }, at(typed, context))
+    return say(context, 'delete', { name }, [`volume ${name} is deleted, with its data`])
+  },
+} satisfies Record<string, Action<Typed>>
+
+function findingsOf({
+  repairedBytes,
+  lostBytes,
+}: {
+  repairedBytes: number
+  lostBytes: number
+}): string {
+  if (repairedBytes + lostBytes === 0) return 'nothing was damaged'
+  return `${renderSize(repairedBytes)} mended, ${lostBytes > 0 ? renderSize(lostBytes) : 'nothing'} lost`
+}
+
+function linesOf(view: VolumeView): readonly string[] {
+  const { scrub, belongsTo } = view
+  const ago = renderDuration(Math.max(0, Date.now() - (scrub?.at ?? 0)))
+  return renderTable(
+    ['volume', belongsTo === undefined ? view.name : `${view.name}, of ${belongsTo}`],
+    [
+      ['state', `${view.state}: ${view.message}`],
+      ['size', renderSize(view.sizeBytes)],
+      ['class', `${view.dataClass}, ${view.isEncrypted ? '' : 'not '}encrypted`],
+      ['used on', view.usedOn ?? 'no node'],
+      ['allowed', ['full nodes', ...view.allow].join(', ')],
+      ['data path', view.dataPath],
+      ['scrubbed', scrub ? `${ago} ago: ${findingsOf(scrub)}` : 'not yet'],
+      ['copies', `${view.copiesWanted} wanted, ${view.copiesMin} needed for a write`],
+      ...view.copies.map(({ node, state, isReached, isLeaving }) => [
+        '',
+        `${node}  ${state}${isReached ? '' : ', away'}${isLeaving ? ', leaving' : ''}`,
+      ]),
+    ],
+  )
+}

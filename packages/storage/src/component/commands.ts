@@ -1,0 +1,162 @@
+import { type Client, clientOf, type CommandSpecs, nodeId, nothing } from '@mycelium/component'
+import * as z from 'zod'
+import { BLOCK_BYTES, COPIES_MAX, TTL_MS, VOLUME_BYTES_MAX } from '../constants.ts'
+
+export const DATA_CLASSES = ['critical', 'sensitive', 'standard', 'public'] as const
+/** Of a list of nodes. */
+const NODES_MAX = 64
+/** The lease of a dead holder may have to run out first. */
+const LEASE_MS = 120_000
+/** For what reads whole copies, or waits for a user. */
+const WEEK_MS = 7 * 86_400_000
+
+export const volumeName = z.lazy(() =>
+  z
+    .string()
+    .regex(/^[a-z0-9][a-z0-9-]{0,51}$/, 'must be 1 to 52 of a-z, 0-9 and -, and not begin with -'),
+)
+const sizeBytes = z.lazy(() =>
+  z.int().min(BLOCK_BYTES).max(VOLUME_BYTES_MAX).multipleOf(BLOCK_BYTES),
+)
+const named = z.lazy(() => z.object({ name: volumeName }))
+const changeable = () => ({
+  name: volumeName,
+  copies: z.int().min(1).max(COPIES_MAX).optional(),
+  /** Preferred for copies. */
+  on: z.array(nodeId).max(NODES_MAX).optional(),
+  /** They may use it, beside full nodes. */
+  allow: z.array(nodeId).max(NODES_MAX).optional(),
+})
+
+export const scrubResult = z.lazy(() => z.object({ repairedBytes: z.int(), lostBytes: z.int() }))
+export const waitReason = z.lazy(() => z.enum(['full', 'copies', 'record']))
+
+const view = z.lazy(() =>
+  z.object({
+    name: z.string(),
+    /** Names its lease and its files. */
+    id: z.string(),
+    sizeBytes: z.int(),
+    state: z.enum(['healthy', 'degraded', 'waiting', 'damaged', 'unavailable', 'incomplete']),
+    message: z.string(),
+    copiesWanted: z.int(),
+    copiesMin: z.int(),
+    dataClass: z.enum(DATA_CLASSES),
+    isEncrypted: z.boolean(),
+    allow: z.array(nodeId),
+    belongsTo: z.string().optional(),
+    usedOn: z.string().optional(),
+    waitsFor: waitReason.optional(),
+    /** Of the node that has it open, or else of this one. */
+    dataPath: z.string(),
+    /** `at`: milliseconds since 1970. */
+    scrub: z.object({ at: z.int(), ...scrubResult.unwrap().shape }).optional(),
+    copies: z.array(
+      z.object({
+        node: nodeId,
+        state: z.enum(['in-sync', 'joining', 'stale', 'full', 'failed']),
+        isReached: z.boolean(),
+        isLeaving: z.boolean(),
+      }),
+    ),
+  }),
+)
+
+export type VolumeView = z.output<typeof view>
+
+const READS = { authority: 'read', where: 'daemon' } as const
+const CHANGES = {
+  authority: 'operate',
+  where: 'daemon',
+  isAudited: true,
+  silenceMs: LEASE_MS,
+} as const
+
+/** What a node can be asked about volumes. */
+export const VOLUME_COMMANDS = {
+  'volume.create': {
+    summary: 'Makes a volume, with copies on several nodes.',
+    ...CHANGES,
+    input: z.lazy(() =>
+      z.object({
+        ...changeable(),
+        sizeBytes,
+        copiesMin: z.int().min(1).max(COPIES_MAX).default(1),
+        dataClass: z.enum(DATA_CLASSES).default('standard'),
+        encrypt: z.boolean().default(false),
+      }),
+    ),
+    output: view,
+  },
+  'volume.list': {
+    summary: 'Lists the volumes of the network.',
+    ...READS,
+    input: nothing,
+    output: z.lazy(() => z.object({ volumes: z.array(view) })),
+  },
+  'volume.show': {
+    summary: 'Shows a volume and its copies.',
+    ...READS,
+    input: named,
+    output: view,
+  },
+  'volume.change': {
+    summary: 'Changes how many copies a volume has, and who may use it.',
+    ...CHANGES,
+    input: z.lazy(() => z.object(changeable())),
+    output: view,
+  },
+  'volume.resize': {
+    summary: 'Makes a volume larger.',
+    ...CHANGES,
+    input: z.lazy(() => z.object({ name: volumeName, sizeBytes })),
+    output: view,
+  },
+  'volume.scrub': {
+    summary: 'Reads all copies of a volume, and mends what is damaged.',
+    ...CHANGES,
+    silenceMs: WEEK_MS,
+    input: named,
+    output: scrubResult,
+  },
+  'volume.delete': {
+    summary: 'Deletes a volume with all its data.',
+    ...CHANGES,
+    input: named,
+    output: nothing,
+  },
+  'volume.attach': {
+    summary: 'Serves a volume on an NBD socket, until this daemon ends or loses the lease.',
+    ...CHANGES,
+    silenceMs: WEEK_MS,
+    input: z.lazy(() =>
+      z.object({
+        name: volumeName,
+        ttlMs: z.int().min(100).max(60_000).default(TTL_MS),
+        wait: z.boolean().default(false),
+        /** The `continuity` of the attachment that is to go on. */
+        resume: z.int().min(0).optional(),
+        checkBlank: z.boolean().default(false),
+      }),
+    ),
+    output: z.lazy(() =>
+      z.object({
+        uri: z.string(),
+        socket: z.string(),
+        exportName: z.string(),
+        continuity: z.int(),
+        sizeBytes: z.int(),
+        /** With `checkBlank`: it has nothing but zeroes. */
+        isBlank: z.boolean().optional(),
+      }),
+    ),
+  },
+  'volume.detach': {
+    summary: 'Ends what volume.attach began.',
+    ...CHANGES,
+    input: named,
+    output: z.lazy(() => z.object({ wasAttached: z.boolean() })),
+  },
+} as const satisfies CommandSpecs
+
+export const carryOut: Client<typeof VOLUME_COMMANDS> = clientOf(VOLUME_COMMANDS)

@@ -1,0 +1,53 @@
+import { join } from 'node:path'
+import {
+  codeOf,
+  type Component,
+  defineComponent,
+  EXIT_CONFLICT,
+  EXIT_NOT_READY,
+  EXIT_USAGE,
+} from '@mycelium/component'
+import * as z from 'zod'
+import { addVolume } from './cli.ts'
+import { VOLUME_COMMANDS } from './commands.ts'
+import { volumeMetrics } from './metrics.ts'
+import { listCopies, VOLUMES_PREFIX } from './places.ts'
+import { VOLUMES_SHAPE } from './settings.ts'
+
+const REMEDIES: Readonly<Record<string, string>> = {
+  ERR_STORAGE_NOT_FOUND: 'see mycelium volume list',
+  ERR_STORAGE_EXISTS: 'choose another name',
+  ERR_STORAGE_PLACEMENT: 'ask for less room, fewer copies or a lower class, or add a machine',
+}
+
+/** Volumes of the network, in a node. It runs on every node of a network that has one. */
+export const volumesComponent: Component = defineComponent({
+  name: 'volumes',
+  needs: ['links', 'state'],
+  records: VOLUMES_PREFIX,
+  isWantedAtStart: async (_, { dataFolder }) =>
+    (await listCopies(join(dataFolder, 'components', 'volumes'))).length > 0,
+  settings: { shape: VOLUMES_SHAPE },
+  commands: VOLUME_COMMANDS,
+  cli: addVolume,
+  idleMetrics: volumeMetrics([]),
+  status: {
+    fields: { volumes: z.string().optional() },
+    lines: ({ volumes }: { readonly volumes?: string }) =>
+      volumes === undefined ? [] : [['volumes', volumes]],
+  },
+  words: {
+    exitCodes: {
+      ERR_STORAGE_NOT_FOUND: EXIT_USAGE,
+      ERR_STORAGE_EXISTS: EXIT_CONFLICT,
+      ERR_STORAGE_WRITES_LOST: EXIT_CONFLICT,
+      ERR_STORAGE_PLACEMENT: EXIT_NOT_READY,
+      ERR_STORAGE_COPY: EXIT_NOT_READY,
+    },
+    remedyOf: (error) => REMEDIES[codeOf(error)],
+    sentences: {
+      'state of a volume': ({ volume, state, why }) => `volume ${volume} is ${state}: ${why}`,
+    },
+  },
+  load: async () => (await import('./running.ts')).createVolumes,
+})

@@ -1,0 +1,43 @@
+import type { BulkChannel, BulkChannelProvider, NodeId } from '@mycelium/interface'
+
+/** The channels of an engine, which itself asks nobody who they are. */
+export class GuardedChannels implements BulkChannelProvider {
+  readonly #channels: BulkChannelProvider
+  readonly #admitted = new Set<BulkChannel>()
+  /** Until it is set, nobody may. */
+  mayOpen: (node: NodeId, id: string) => boolean = () => false
+
+  constructor(channels: BulkChannelProvider) {
+    this.#channels = channels
+  }
+
+  open(...given: Parameters<BulkChannelProvider['open']>): Promise<BulkChannel> {
+    return this.#channels.open(...given)
+  }
+
+  accept(...given: Parameters<BulkChannelProvider['accept']>): AsyncIterable<BulkChannel> {
+    return this.#admit(this.#channels.accept(...given))
+  }
+
+  /** Ends the channels of those who may no longer. */
+  review(): void {
+    for (const channel of this.#admitted) {
+      if (channel.state === 'closed' || !this.#judge(channel)) this.#admitted.delete(channel)
+    }
+  }
+
+  async *#admit(incoming: AsyncIterable<BulkChannel>): AsyncIterable<BulkChannel> {
+    for await (const channel of incoming) {
+      if (!this.#judge(channel)) continue
+      this.#admitted.add(channel)
+      yield channel
+    }
+  }
+
+  #judge(channel: BulkChannel): boolean {
+    const [, id = ''] = /\/([\w-]+)[.][0-9a-f]+$/.exec(channel.purpose) ?? []
+    if (this.mayOpen(channel.remote, id)) return true
+    channel.abort(new Error('this node may not open the volume'))
+    return false
+  }
+}

@@ -1,0 +1,11 @@
+/** This package as a part of a node. It needs the optional peer dependencies. */
+export { VOLUME_COMMANDS, type VolumeView } from './commands.ts'
+export { volumesComponent } from './component.ts'
+export type {
+  AttachOptions,
+  NewVolume,
+  UsedVolume,
+  VolumeChange,
+  Volumes,
+  VolumesOfNode,
+} from './volumes.ts'

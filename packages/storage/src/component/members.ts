@@ -1,0 +1,125 @@
+import { statfs } from 'node:fs/promises'
+import { availableParallelism, loadavg } from 'node:os'
+import type { NodeContext, Offer, SharedState } from '@mycelium/component'
+import { publicKeyOf } from '@mycelium/identity'
+import type { NodeId } from '@mycelium/interface'
+import type { StorageTrust } from '../core/placement.ts'
+import type { KnownNode } from '../core/plan-volume.ts'
+import type { Answer, Calls } from './calls.ts'
+import type { VolumeDefinition } from './definition.ts'
+import type { VolumesConfig } from './settings.ts'
+
+/** Offered by each node whose engine runs. */
+const SERVICE = 'mycelium-volumes'
+/** A node that has yet to prove itself gets standard data, and none that is sensitive. */
+const SCORES = { trusted: 1, unproven: 0.5, barred: 0 } as const
+
+type MembersDeps = Pick<NodeContext, 'membership' | 'members' | 'fabric' | 'folder' | 'trust'> &
+  Pick<SharedState, 'directory'> & { readonly calls: Calls }
+
+/** The nodes of the network, as far as volumes care: who may do what, and who has room. */
+export class Members {
+  readonly #deps: MembersDeps
+  readonly #config: VolumesConfig
+
+  constructor(deps: MembersDeps, config: VolumesConfig) {
+    this.#deps = deps
+    this.#config = config
+  }
+
+  get trust(): StorageTrust {
+    return {
+      scoreOf: (node) => SCORES[this.#deps.trust.standingOf(node).rank],
+      domainOf: (node) => node,
+    }
+  }
+
+  /** What the network has decided. */
+  get copiesLeast(): number {
+    return Number(this.#deps.trust.policy('volumes.copies') ?? 1)
+  }
+
+  get offer(): Offer {
+    const { zone, volumeCopies } = this.#config
+    return {
+      service: SERVICE,
+      details: { ...(zone !== '' && { zone: [zone] }), copies: [String(volumeCopies)] },
+    }
+  }
+
+  get authorities(): readonly NodeId[] {
+    return this.#deps.membership.status().network?.authorities ?? []
+  }
+
+  /** They are reached, and their engine runs. */
+  get serving(): readonly NodeId[] {
+    return this.#deps.directory
+      .offersOf(SERVICE)
+      .filter(({ isReached }) => isReached)
+      .map(({ node }) => node)
+  }
+
+  get all(): readonly NodeId[] {
+    return this.#deps.members().map(({ node }) => node as NodeId)
+  }
+
+  readonly isReached = (node: NodeId): boolean => {
+    const { nodeId, peers } = this.#deps.fabric
+    return node === nodeId || peers.some(({ peer }) => peer === node)
+  }
+
+  /** Who may open it. */
+  usersOf(definition: VolumeDefinition | undefined): readonly string[] {
+    const allowed = definition?.allow.filter((node) => !this.isRemoved(node)) ?? []
+    return [...new Set([...this.authorities, ...allowed])]
+  }
+
+  isRemoved(node: string): boolean {
+    return this.#deps.membership.state?.isNodeRevoked(publicKeyOf(node)) === true
+  }
+
+  /** From what is known here, as if they had all the room. */
+  describe(nodes: readonly NodeId[]): KnownNode[] {
+    const offers = this.#deps.directory.offersOf(SERVICE)
+    const members = this.#deps.members()
+    return [...new Set(nodes)].map((node) => {
+      const details = offers.find((one) => one.node === node)?.details
+      const { nodeType, isAuthority } = members.find((one) => one.node === node) ?? {}
+      const isClient = nodeType === 'hypha' && isAuthority !== true
+      return {
+        node,
+        nodeClass: nodeType === 'hypha' || nodeType === 'rhizomorph' ? nodeType : 'sclerotium',
+        presence: this.isRemoved(node) ? 'removed' : this.isReached(node) ? 'reached' : 'away',
+        takesCopies: !isClient && details?.['copies']?.[0] !== 'false',
+        zone: details?.['zone']?.[0] ?? '',
+        freeBytes: Number.MAX_SAFE_INTEGER,
+        load: 0,
+        isUnproven: this.#deps.trust.standingOf(node).rank === 'unproven',
+      }
+    })
+  }
+
+  /** Those that answer, with their figures of now. */
+  async measure(nodes: readonly KnownNode[], signal: AbortSignal): Promise<KnownNode[]> {
+    const answers = await Promise.allSettled(
+      nodes.map(async (one) => ({
+        ...one,
+        ...(await this.#deps.calls.ask(one.node, { type: 'figures' }, signal)),
+      })),
+    )
+    return answers.flatMap((one) => (one.status === 'fulfilled' ? one.value : []))
+  }
+
+  async ownFigures(): Promise<Answer<'figures'>> {
+    const { bavail, bsize } = await statfs(this.#deps.folder)
+    const [, runnable = 0] = loadavg()
+    // Never 1: among busy machines room still counts.
+    const load = runnable / (runnable + availableParallelism())
+    return {
+      freeBytes: bavail * bsize,
+      load,
+      zone: this.#config.zone,
+      takesCopies: this.#config.volumeCopies,
+    }
+  }
+}

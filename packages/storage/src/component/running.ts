@@ -1,0 +1,121 @@
+import type { RunningComponent } from '@mycelium/component'
+import { Mirror } from '@mycelium/spores'
+import { StorageClosedError } from '../errors.ts'
+import type { VOLUME_COMMANDS } from './commands.ts'
+import { volumeMetrics } from './metrics.ts'
+import { listCopies, VOLUMES_PREFIX } from './places.ts'
+import type { VolumesConfig } from './settings.ts'
+import type { VolumesPart, VolumesPartDeps } from './volumes-part.ts'
+import type { Volumes, VolumesOfNode } from './volumes.ts'
+
+/** After a start that failed, as on a full disk. */
+const RETRY_MS = 5_000
+
+/** Others may need the component where there is no volume: the engine comes with the first one. */
+class LazyPart implements AsyncDisposable {
+  readonly #context: VolumesPartDeps
+  readonly #config: VolumesConfig
+  #loading: Promise<VolumesPart> | undefined
+  #mirror: Mirror | undefined
+  #cancelRetry: (() => void) | undefined
+  #isEnded = false
+  part: VolumesPart | undefined
+  failure: string | undefined
+
+  constructor(context: VolumesPartDeps, config: VolumesConfig) {
+    this.#context = context
+    this.#config = config
+  }
+
+  async start(): Promise<void> {
+    this.#mirror = new Mirror(this.#context, {
+      prefix: VOLUMES_PREFIX,
+      changed: () => this.#wake(),
+    })
+    if ((await listCopies(this.#context.folder)).length > 0) this.#wake()
+  }
+
+  use<Result>(work: (part: VolumesPart) => Promise<Result>): Promise<Result> {
+    return this.#context.askState(async () => await work(await this.#load()))
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    this.#isEnded = true
+    await this.#mirror?.stop()
+    await this.#loading?.catch(() => {}) // told to whoever wanted it
+    this.#cancelRetry?.()
+    await this.part?.[Symbol.asyncDispose]()
+  }
+
+  #wake(): void {
+    const { clock } = this.#context
+    this.#load().catch((error: unknown) => {
+      this.failure = String(error)
+      this.#cancelRetry?.()
+      if (!this.#isEnded)
+        this.#cancelRetry = clock.schedule(clock.now() + RETRY_MS, () => this.#wake())
+    })
+  }
+
+  async #load(): Promise<VolumesPart> {
+    if (this.#isEnded) throw new StorageClosedError()
+    this.#loading ??= import('./volumes-part.ts')
+      .then(
+        async ({ VolumesPart }) =>
+          (this.part = await VolumesPart.start(this.#context, this.#config)),
+      )
+      .catch((error: unknown) => {
+        this.#loading = undefined
+        throw error
+      })
+    return await this.#loading
+  }
+}
+
+export function createVolumes(
+  context: VolumesPartDeps,
+  config: VolumesConfig,
+): RunningComponent<typeof VOLUME_COMMANDS> {
+  const lazy = new LazyPart(context, config)
+  const volumes: Volumes = {
+    create: (...given) => lazy.use(({ desk }) => desk.create(...given)),
+    show: (...given) => lazy.use(({ desk }) => desk.show(...given)),
+    change: (...given) => lazy.use(({ desk }) => desk.change(...given)),
+    remove: (...given) => lazy.use(({ desk }) => desk.remove(...given)),
+    attach: (...given) => lazy.use(({ desk }) => desk.attach(...given)),
+  }
+  return {
+    start: () => lazy.start(),
+    provides: { volumes } satisfies VolumesOfNode,
+    handlers: {
+      'volume.create': (input, options) => volumes.create(input, options),
+      'volume.list': (_, options) =>
+        lazy.use(async ({ desk }) => ({ volumes: await desk.list(options) })),
+      'volume.show': ({ name }, options) => volumes.show(name, options),
+      'volume.change': async ({ name, ...change }, options) => {
+        await volumes.change(name, change, options)
+        return await volumes.show(name, options)
+      },
+      'volume.resize': ({ name, sizeBytes }, options) =>
+        lazy.use(({ desk }) => desk.resize(name, sizeBytes, options)),
+      'volume.scrub': ({ name }, options) => lazy.use(({ desk }) => desk.scrub(name, options)),
+      'volume.delete': async ({ name }, options) => {
+        await lazy.use(({ desk }) => desk.refuseOwned(name, options))
+        await volumes.remove(name, options)
+        return {}
+      },
+      'volume.attach': (input, options) =>
+        lazy.use(({ sockets }) => sockets.attach(input, options)),
+      'volume.detach': ({ name }) => lazy.use(({ sockets }) => sockets.detach(name)),
+    },
+    isBusy: () => lazy.part?.isBusy ?? false,
+    offers: () => lazy.part?.offers ?? [],
+    metrics: () => volumeMetrics(lazy.part?.views ?? []),
+    status: () => ({ fields: lazy.part?.statusFields ?? {} }),
+    checks: () => {
+      const message = lazy.part ? lazy.part.trouble : lazy.failure
+      return message === undefined ? [] : [{ name: 'volumes', ok: false, message }]
+    },
+    [Symbol.asyncDispose]: () => lazy[Symbol.asyncDispose](),
+  }
+}

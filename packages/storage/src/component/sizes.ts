@@ -1,0 +1,24 @@
+import { UsageError } from '@mycelium/component'
+import { BLOCK_BYTES, VOLUME_BYTES_MAX } from '../constants.ts'
+
+const UNITS = 'KMGT'
+
+/** As `truncate` reads them: G, Gi and GiB count in 1,024, GB in 1,000. Up to whole blocks. */
+export function parseSize(text: string): number {
+  const [, digits, unit = '', suffix] =
+    /^(\d+(?:\.\d+)?) ?([KMGT])(I|IB|B)?$/.exec(text.toUpperCase()) ?? []
+  const bytes = Number(digits) * (suffix === 'B' ? 1_000 : 1_024) ** (UNITS.indexOf(unit) + 1)
+  if (bytes > 0 && bytes <= VOLUME_BYTES_MAX) return Math.ceil(bytes / BLOCK_BYTES) * BLOCK_BYTES
+  throw new UsageError(
+    `a size must be as 500M, 10G or 1.5T, and at most ${renderSize(VOLUME_BYTES_MAX)}, ` +
+      `got ${JSON.stringify(text)}`,
+  )
+}
+
+export function renderSize(bytes: number): string {
+  const index = Math.max(
+    0,
+    [...UNITS].findLastIndex((_, at) => bytes >= 1_024 ** (at + 1)),
+  )
+  return `${Number((bytes / 1_024 ** (index + 1)).toFixed(2))} ${UNITS[index]}iB`
+}

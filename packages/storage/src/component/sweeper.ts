@@ -1,0 +1,65 @@
+import { rename, rm } from 'node:fs/promises'
+import { join } from 'node:path'
+import { isLeftBehind } from '../core/plan-volume.ts'
+import { isCopyName } from '../data-path.ts'
+import type { DeskDeps } from './desk.ts'
+import { copiesFolderOf, listCopies } from './places.ts'
+
+/** Of a folder that is being erased: half a copy must never pass for one. */
+const ERASED = '.erased'
+
+/** Erases the copies of volumes that were deleted or moved while this node was away. */
+export class Sweeper {
+  readonly #deps: DeskDeps
+  readonly #folder: string
+  /** Of no volume that the shared state knows, as after an older one was restored. */
+  readonly #strays = new Set<string>()
+  /** The volume whose copy here nobody may open now. */
+  barred: string | undefined
+  hasWork = true
+
+  constructor(deps: DeskDeps, folder: string) {
+    this.#deps = deps
+    this.#folder = folder
+  }
+
+  /** @param isKept - says so from memory, so that a node at rest asks nobody */
+  async sweep(isKept: (id: string) => boolean, signal: AbortSignal): Promise<void> {
+    const names = (await listCopies(this.#folder)).filter((name) => !this.#strays.has(name))
+    this.hasWork = names.length > 0
+    for (const name of names) {
+      const path = join(copiesFolderOf(this.#folder), name)
+      const [id = '', uid = ''] = name.split('.')
+      if (name.endsWith(ERASED)) await rm(path, { recursive: true, force: true })
+      if (!isCopyName(name) || isKept(id) || !(await this.#isOrphan(id, uid, signal))) continue
+      // Asked again behind the bar: an owner that wants a copy here has recorded that before.
+      this.barred = id
+      try {
+        if (!(await this.#isOrphan(id, uid, signal))) continue
+        await rename(path, path + ERASED)
+      } finally {
+        this.barred = undefined
+      }
+      await rm(path + ERASED, { recursive: true, force: true })
+      this.#deps.logger.log('info', 'a copy that no volume needs was erased', { path })
+    }
+  }
+
+  async #isOrphan(id: string, uid: string, signal: AbortSignal): Promise<boolean> {
+    const { self, definitions, holders, holdings, logger, members } = this.#deps
+    // In this order, a volume that is deleted meanwhile is not taken for a stray.
+    const isDefined = (await definitions.list({ signal })).some((one) => one.id === id)
+    const { record } = await holders.standing(id, signal)
+    if (await definitions.wasDeleted(id, { signal })) return true
+    // An owner on this node needs no channel, so the bar does not stop it.
+    if (record)
+      return !holdings.has(id) && isLeftBehind({ node: self, uid }, record, members.isReached)
+    if (isDefined) return false
+    const name = `${id}.${uid}`
+    this.#strays.add(name)
+    logger.log('warn', 'a copy of an unknown volume is kept', {
+      path: join(copiesFolderOf(this.#folder), name),
+    })
+    return false
+  }
+}
