@@ -23,7 +23,9 @@ import { NONCE_BYTES, type Seal, type Spec, type Task } from './core/results/doc
 import {
   decodeResultMessage,
   encodeResultMessage,
+  isOfAsker,
   RESULT_MARK,
+  specOf,
   type PeerDeps,
   type PeerEffect,
 } from './core/results/messages.ts'
@@ -211,26 +213,8 @@ export class PeerVerifier extends TypedTarget<VerifierEvents> implements Verifie
     if (!this.#isRunning || bytes[0] !== RESULT_MARK) return
     const message = unlessRefused(() => decodeResultMessage(bytes))
     if (message === undefined) return
-    let spec: Hash
-    switch (message.type) {
-      case 'open':
-      case 'input':
-      case 'seal':
-      case 'want-output':
-      case 'close':
-        return this.#stepWorker({ type: 'message', from, message })
-      case 'commit':
-        spec = message.commitment.body.spec
-        break
-      case 'reveal':
-        spec = message.opening.body.spec
-        break
-      case 'want-input':
-      case 'decline':
-      case 'output':
-        spec = message.spec
-    }
-    const call = this.#open.get(spec)
+    if (isOfAsker(message)) return this.#stepWorker({ type: 'message', from, message })
+    const call = this.#open.get(specOf(this.#peer.crypto, message))
     if (call !== undefined) this.#stepAsker(call, { type: 'message', from, message })
   }
 

@@ -24,7 +24,6 @@ import {
   isSoundSpec,
   OPENING,
   SEAL,
-  SPEC,
   type Commitment,
   type Hidden,
   type Opening,
@@ -35,6 +34,7 @@ import {
 import { Download } from './download.ts'
 import { inOrder } from './evidence.ts'
 import {
+  specOf,
   tidy,
   type AskerMessage,
   type Failure,
@@ -129,7 +129,7 @@ export class WorkerCore {
   }
 
   #take(from: NodeId, message: AskerMessage, time: Time): void {
-    const id = this.#idOf(message)
+    const id = specOf(this.#deps.crypto, message)
     const job = this.#open.get(id) ?? this.#ended.get(id)
     if (job === undefined) {
       if (message.type === 'open' && message.spec.signer === from) this.#begin(id, message, time)
@@ -148,11 +148,6 @@ export class WorkerCore {
       case 'close':
         return this.#end(job, CLOSED)
     }
-  }
-
-  #idOf(message: AskerMessage): Hash {
-    if (message.type === 'open') return hashOf(this.#deps.crypto, SPEC, message.spec.body)
-    return message.type === 'seal' ? message.seal.body.spec : message.spec
   }
 
   #begin(id: Hash, { spec, head }: AskerMessage & { type: 'open' }, { now, unixMs }: Time): void {

@@ -1,0 +1,37 @@
+import { execFile } from 'node:child_process'
+import { join } from 'node:path'
+import { promisify } from 'node:util'
+import { runSeeds } from '@mycelium/simulator'
+import { expect, it } from 'vitest'
+import * as results from '../../sim/results.sim.ts'
+import { TRICKS } from '../../sim/results/liar.ts'
+import { MISTAKES } from '../../sim/results/mistakes.ts'
+
+const timeout = 180_000
+
+it(
+  '200 seeds: no wrong or copied result counts, nobody honest is convicted',
+  { timeout },
+  async () => {
+    const { coverage } = await runSeeds(results, { packageName: 'consensus', seeds: 200 })
+    const kinds = ['commitments', 'seals', 'opening', 'result']
+    for (const event of [
+      ...TRICKS.map((trick) => `liar: ${trick}`),
+      ...kinds.flatMap((kind) => [`evidence: ${kind}`, `forgery refused: ${kind}`]),
+      ...['guess failed', 'no-result', 'process crashed', 'clock leapt', 'message lost'],
+    ]) {
+      expect(coverage[event] ?? 0, event).toBeGreaterThan(5)
+    }
+  },
+)
+
+it('each mistake that is put back is found', { timeout }, async () => {
+  const program = join(import.meta.dirname, '../../sim/results/put-back.ts')
+  const { stdout } = await promisify(execFile)(process.execPath, [
+    '--conditions=@mycelium/source',
+    program,
+  ])
+  expect(stdout.trim().split('\n')).toEqual(
+    MISTAKES.map(({ name, foundAs }): unknown => expect.stringContaining(`${name}: ${foundAs}`)),
+  )
+})
