@@ -7,8 +7,11 @@ import {
   proveDecision,
   type DecisionCertificate,
   type Roster,
+  type Vote,
 } from './core/certificate.ts'
 import type { Entry } from './core/entry.ts'
+import { equivocationsAmong, EVIDENCE, proveEvidence, type Evidence } from './core/evidence.ts'
+import { finalityIn } from './core/finality.ts'
 import {
   GENESIS,
   LINEAGE,
@@ -18,10 +21,15 @@ import {
   type LogGenesis,
 } from './core/lineage.ts'
 import { SEAT, SEAT_BODY, sortSeats, vacantSeatOf, type Seat } from './core/members.ts'
-import { RESULT_CERTIFICATE, type ResultCertificate } from './core/results/certificate.ts'
-import { sign } from './core/signed.ts'
+import {
+  proveResult,
+  RESULT_CERTIFICATE,
+  type ProvenResult,
+  type ResultCertificate,
+} from './core/results/certificate.ts'
+import { hashOf, sign, type Signed } from './core/signed.ts'
 import type { VoteStore } from './vote-store.ts'
-import { decode, encode } from './wire.ts'
+import { decode, encode, nested, union, type Hash } from './wire.ts'
 
 const GENESIS_BYTES_MAX = 2 * GENESIS_DATA_BYTES_MAX
 const LINEAGE_BYTES_MAX = GENESIS_BYTES_MAX + MEMBER_CHANGES_MAX * 8_192
@@ -116,3 +124,66 @@ export const encodeResultCertificate = (certificate: ResultCertificate): Uint8Ar
 /** @throws {MalformedError} `ERR_CONSENSUS_MALFORMED` */
 export const decodeResultCertificate = (bytes: Uint8Array): ResultCertificate =>
   decode(RESULT_CERTIFICATE, bytes, ENTRY_BYTES_MAX)
+
+/**
+ * What a certificate proves. A final one needs the members of its log.
+ *
+ * @throws {UnprovenError} `ERR_CONSENSUS_UNPROVEN`
+ */
+export function checkResultCertificate(
+  certificate: ResultCertificate,
+  roster?: Roster,
+): ProvenResult {
+  const crypto = createCrypto()
+  return proveResult(crypto, certificate, roster && finalityIn(crypto, roster))
+}
+
+/**
+ * Who is proven faulty. The kinds `votes` and `result` need the members of their log.
+ *
+ * @throws {UnprovenError} `ERR_CONSENSUS_UNPROVEN`: nobody
+ */
+export const checkEvidence = (evidence: Evidence, roster?: Roster): NodeId[] =>
+  proveEvidence(createCrypto(), evidence, roster)
+
+export const evidenceIdOf = (evidence: Evidence): Hash => hashOf(createCrypto(), EVIDENCE, evidence)
+
+/**
+ * Evidence against each member of whom two of these votes exclude each other. If a height ever has
+ * two decisions and less than a quorum lies, `votesAt` of the honest members convicts f+1 or more.
+ */
+export function findEquivocations(votes: Iterable<Signed<Vote>>, roster: Roster): Evidence[] {
+  return equivocationsAmong(createCrypto(), roster, votes)
+}
+
+/** Evidence with all that an outsider needs to check it. */
+export interface Dossier {
+  readonly lineage: Lineage
+  readonly evidence: Evidence
+}
+
+const DOSSIER = union<Dossier & { readonly type: 'dossier/1' }>({
+  'dossier/1': { lineage: LINEAGE, evidence: nested(EVIDENCE, ENTRY_BYTES_MAX) },
+})
+
+export const encodeDossier = (dossier: Dossier): Uint8Array =>
+  encode(DOSSIER, { ...dossier, type: 'dossier/1' })
+
+/** @throws {MalformedError} `ERR_CONSENSUS_MALFORMED` */
+export function decodeDossier(bytes: Uint8Array): Dossier {
+  const { lineage, evidence } = decode(DOSSIER, bytes, LINEAGE_BYTES_MAX + ENTRY_BYTES_MAX)
+  return { lineage, evidence }
+}
+
+/**
+ * Compare `log` with the id that you know: the kind `result` is only as good as its judges.
+ *
+ * @throws {UnprovenError} `ERR_CONSENSUS_UNPROVEN`
+ */
+export function checkDossier({ lineage, evidence }: Dossier): {
+  readonly log: Hash
+  readonly culprits: readonly NodeId[]
+} {
+  const roster = checkLineage(lineage)
+  return { log: roster.log, culprits: checkEvidence(evidence, roster) }
+}

@@ -15,21 +15,28 @@ export { identityScoreOf, TRUST_PREFERRED } from './core/trust.ts'
 export type { Standing, TrustCause } from './core/trust.ts'
 export {
   checkDecisionCertificate,
+  checkDossier,
+  checkEvidence,
   checkLineage,
+  checkResultCertificate,
   createSeat,
   decodeDecisionCertificate,
+  decodeDossier,
   decodeLineage,
   decodeLogGenesis,
   decodeResultCertificate,
   decodeSeat,
   encodeDecisionCertificate,
+  encodeDossier,
   encodeLineage,
   encodeLogGenesis,
   encodeResultCertificate,
   encodeSeat,
+  evidenceIdOf,
+  findEquivocations,
   foundLog,
 } from './documents.ts'
-export type { FoundLogInit } from './documents.ts'
+export type { Dossier, FoundLogInit } from './documents.ts'
 export {
   ConsensusBusyError,
   ConsensusClosedError,
@@ -50,3 +57,20 @@ export type { ResultEvidence } from './core/results/evidence.ts'
 export { NoResultError, type WorkerOutcome } from './errors.ts'
 export { createVerifier } from './verifier.ts'
 export type { Verifier, VerifierDeps, VerifierEvents, VerifyOptions } from './verifier-types.ts'
+export { createConsensus } from './consensus.ts'
+export type {
+  Consensus,
+  ConsensusDeps,
+  ConsensusEvents,
+  ConsensusInit,
+  ConsensusStatus,
+  DecideOptions,
+  Decision,
+  DecisionsOptions,
+  FinalOptions,
+  PendingChange,
+  Proposal,
+  TrustPoint,
+} from './consensus-types.ts'
+export { decodeEvidence, encodeEvidence, type Evidence } from './core/evidence.ts'
+export { openVoteFolder, type VoteFolder } from './vote-folder.ts'

@@ -3,6 +3,7 @@ import { createCrypto, nodeIdOf, publicKeyIn, type Crypto } from '@mycelium/iden
 import type { AbortOptions, Defaulted, NodeId } from '@mycelium/interface'
 import { TypedTarget } from '@mycelium/interface/events'
 import { withClockAndRandom } from '@mycelium/interface/system'
+import { checkRange } from './check-range.ts'
 import { HOUR_MS } from './constants.ts'
 import {
   AskerCore,
@@ -288,9 +289,4 @@ export class PeerVerifier extends TypedTarget<VerifierEvents> implements Verifie
   #at(time: number, callback: () => void): (() => void) | undefined {
     return time === Infinity ? undefined : this.#deps.clock.schedule(time, callback)
   }
-}
-
-function checkRange(name: string, value: number, [min, max]: readonly [number, number]): void {
-  if (Number.isInteger(value) && value >= min && value <= max) return
-  throw new RangeError(`${name} must be an integer in ${min}..${max}, got ${value}`)
 }

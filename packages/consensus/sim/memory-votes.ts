@@ -1,0 +1,36 @@
+import type { Signer } from '@mycelium/identity'
+import type { StoredRecord, VoteStore } from '../src/vote-store.ts'
+
+/** A store that outlives the members that use it. */
+export class MemoryVotes implements VoteStore {
+  readonly signer: Signer
+  heights: Uint8Array[][] = []
+  /** Before a write is durable, and before its writer learns it: a crash never resolves them. */
+  beforeWrite: (() => Promise<void>) | undefined
+  afterWrite: (() => Promise<void> | undefined) | undefined
+  #snapshot: Uint8Array | undefined
+
+  constructor(signer: Signer) {
+    this.signer = signer
+  }
+
+  async append(records: readonly StoredRecord[]): Promise<void> {
+    await this.beforeWrite?.()
+    for (const { height, data } of records) (this.heights[height] ??= []).push(data)
+    await this.afterWrite?.()
+  }
+
+  read(height: number): Promise<Uint8Array[]> {
+    return Promise.resolve([...(this.heights[height] ?? [])])
+  }
+
+  async writeSnapshot(snapshot: Uint8Array): Promise<void> {
+    await this.beforeWrite?.()
+    this.#snapshot = snapshot
+    await this.afterWrite?.()
+  }
+
+  readSnapshot(): Promise<Uint8Array | undefined> {
+    return Promise.resolve(this.#snapshot)
+  }
+}

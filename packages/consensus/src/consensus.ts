@@ -1,0 +1,343 @@
+/** The calls of a member, as promises over its driver and its verifier. */
+import { createCrypto, type Crypto } from '@mycelium/identity'
+import type { AbortOptions, Defaulted, NodeId, UnixMs } from '@mycelium/interface'
+import { TypedTarget } from '@mycelium/interface/events'
+import { withClockAndRandom } from '@mycelium/interface/system'
+import { checkRange } from './check-range.ts'
+import type * as Api from './consensus-types.ts'
+import {
+  CONSENSUS_MESSAGE_BYTES,
+  KEY_CHARS_MAX,
+  PROPOSAL_MS_DEFAULT,
+  PROPOSAL_MS_MAX,
+} from './constants.ts'
+import { SNAPSHOT_HEIGHTS, VIEW_MS_DEFAULT, VIEW_MS_MAX } from './constants.ts'
+import { certificateOf, leafOf } from './core/batch.ts'
+import { DECISION_CERTIFICATE, type DecisionCertificate, type Vote } from './core/certificate.ts'
+import type { Item } from './core/claim.ts'
+import type { Change, ChangeEntry, Entry } from './core/entry.ts'
+import { encodeEvidence, type Evidence } from './core/evidence.ts'
+import { finalityIn, SEAL_ENTRY } from './core/finality.ts'
+import type { Ledger } from './core/ledger.ts'
+import type { LastState, Lineage, LogGenesis } from './core/lineage.ts'
+import { MEMBERS_KEY } from './core/members.ts'
+import type { VerifiedResult } from './core/results/asker.ts'
+import { RESULT_CERTIFICATE, type Sealed } from './core/results/certificate.ts'
+import type { Task } from './core/results/documents.ts'
+import { unlessRefused, type Signed } from './core/signed.ts'
+import { barredUntilOf } from './core/trust.ts'
+import { Driver, type News, type Platform } from './driver.ts'
+import {
+  ConsensusBusyError,
+  ConsensusClosedError,
+  ExpiredError,
+  RejectedError,
+  SupersededError,
+} from './errors.ts'
+import { decisionOf, proposalOf } from './history.ts'
+import { Opinions } from './opinions.ts'
+import type { VerifyOptions } from './verifier-types.ts'
+import { PeerVerifier, type Finality } from './verifier.ts'
+import { Waiters } from './waiters.ts'
+import { encode } from './wire.ts'
+
+type Dropped = Extract<News, { type: 'dropped' }>
+type Outcome = DecisionCertificate | Dropped
+
+/**
+ * A member of the log that `init.genesis` founds, or a follower while the log does not name it.
+ *
+ * @throws {RangeError} the signer is not that of the transport, or its messages are too short
+ * @throws {UnprovenError} `ERR_CONSENSUS_UNPROVEN`: a founder has not signed its seat
+ */
+export function createConsensus(
+  deps: Defaulted<Api.ConsensusDeps>,
+  init: Api.ConsensusInit,
+): Api.Consensus {
+  const platform = {
+    crypto: createCrypto(),
+    defer: setImmediate,
+    snapshotHeights: SNAPSHOT_HEIGHTS,
+  }
+  return new Member(withClockAndRandom(deps), init, platform)
+}
+
+export class Member extends TypedTarget<Api.ConsensusEvents> implements Api.Consensus {
+  readonly #deps: Api.ConsensusDeps
+  readonly #crypto: Crypto
+  readonly #genesis: LogGenesis
+  readonly #driver: Driver
+  readonly #verifier: PeerVerifier
+  readonly #opinions: Opinions
+  readonly #entries = new Waiters<Outcome>()
+  readonly #readers = new Waiters<void>()
+  #state: 'new' | 'running' | 'stopped' = 'new'
+  #starting: Promise<void> | undefined
+  #failure: ErrorOptions | undefined
+  /** It grows with each call, so that two equal changes are two proposals, of which one wins. */
+  #lastExpiry = 0
+
+  constructor(deps: Api.ConsensusDeps, init: Api.ConsensusInit, platform: Platform) {
+    super()
+    const { genesis, viewMs = VIEW_MS_DEFAULT } = init
+    const { messageBytesMax } = deps.transport
+    checkRange('viewMs', viewMs, [1, VIEW_MS_MAX])
+    checkRange('transport.messageBytesMax', messageBytesMax, [CONSENSUS_MESSAGE_BYTES, Infinity])
+    this.#deps = deps
+    this.#crypto = platform.crypto
+    this.#genesis = genesis
+    this.#opinions = new Opinions(deps.approve)
+    const listener = { hear: this.#hear.bind(this), fail: this.#fail.bind(this) }
+    this.#driver = new Driver(deps, { genesis, viewMs }, platform, listener)
+    const finality: Finality = {
+      isFinal: (sealed) => finalityIn(this.#crypto, this.#ledger.roster)(sealed),
+      order: (spec, seal, options) => this.#order({ spec, seal }, options),
+    }
+    this.#verifier = new PeerVerifier(deps, finality, this.#crypto)
+    this.#verifier.addEventListener('evidence', ({ detail }) => {
+      this.#offer({ type: 'evidence', data: encodeEvidence(detail) })
+      this.emit('evidence', detail)
+    })
+  }
+
+  get status(): Api.ConsensusStatus {
+    return this.#driver.status
+  }
+
+  async start({ signal }: AbortOptions = {}): Promise<void> {
+    signal?.throwIfAborted()
+    if (this.#state === 'new') {
+      await (this.#starting ??= this.#driver.start())
+      await this.#verifier.start()
+    }
+    if (this.#state === 'new') this.#state = 'running'
+    this.#checkRunning()
+  }
+
+  async stop(): Promise<void> {
+    this.#state = 'stopped'
+    this.#opinions.cancelAll()
+    this.#entries.rejectAll(new ConsensusClosedError(this.#failure))
+    this.#readers.resolve('height', () => {})
+    await Promise.allSettled([this.#driver.stop(), this.#verifier.stop(), this.#starting])
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    await this.stop()
+  }
+
+  async decide(change: Change, options: Api.DecideOptions = {}): Promise<Api.Decision> {
+    this.#checkRunning()
+    const entry = this.#entryOf(change, options)
+    let item: Item
+    try {
+      item = this.#prove(entry)
+    } catch (cause) {
+      throw new RangeError(`change: ${(cause as Error).message}`, { cause })
+    }
+    const outcome = await this.#submit(item, options)
+    if (!('reason' in outcome)) return decisionOf(item.id, entry, outcome)
+    if (outcome.reason === 'superseded' && options.expiresAt !== undefined) {
+      // Taken up again, it may be superseded by itself.
+      const since = { ...options, after: BigInt(entry.after), until: this.status.height }
+      for await (const decision of this.decisions(since)) {
+        if (decision.id === item.id) return decision
+        if (decision.key === entry.key) break
+      }
+      this.#checkRunning()
+    }
+    throw errorOf(outcome, entry.key)
+  }
+
+  async *decisions(options: Api.DecisionsOptions = {}): AsyncGenerator<Api.Decision> {
+    const { after = 0n, until = Infinity, signal } = options
+    this.#checkRunning()
+    checkRange('after', Number(after), [0, Infinity])
+    for (let height = Number(after) + 1; height <= until && this.#state === 'running';) {
+      signal?.throwIfAborted()
+      if (height > this.status.height) await this.#readers.wait('height', signal)
+      else yield* await this.#driver.history.decisionsAt(height++)
+    }
+    if (this.#failure !== undefined) throw new ConsensusClosedError(this.#failure)
+  }
+
+  pending(): Api.PendingChange[] {
+    const waiting = [...this.#driver.replica.pool.waiting.values()]
+    return waiting.flatMap(({ item: { id, entry }, approvals, rejectedBy }) => {
+      if (entry.type !== 'change') return []
+      const approvedBy = [...approvals.keys()].sort()
+      return { ...proposalOf(id, entry), approvedBy, rejectedBy: [...rejectedBy].sort() }
+    })
+  }
+
+  async verify(task: Task, options: VerifyOptions): Promise<VerifiedResult> {
+    return await this.#verifier.verify(task, options)
+  }
+
+  async verifyFinally(task: Task, options: Api.FinalOptions = {}): Promise<VerifiedResult> {
+    const { log, height, liarsMax } = this.status
+    const asked = { ...options, liarsMax, peers: this.#workers(options.peers) }
+    const result = await this.#verifier.ask(task, asked, { log, height: Number(height) + 1 })
+    this.#offer({ type: 'result', data: encode(RESULT_CERTIFICATE, result.certificate) })
+    return result
+  }
+
+  async report(evidence: Evidence, options: AbortOptions = {}): Promise<boolean> {
+    this.#checkRunning()
+    const item = this.#prove({ type: 'evidence', data: encodeEvidence(evidence) })
+    const outcome = await this.#submit(item, options)
+    if ('reason' in outcome && outcome.reason === 'busy') throw errorOf(outcome, MEMBERS_KEY)
+    return !('reason' in outcome)
+  }
+
+  trustOf(node: NodeId): number | undefined {
+    const { members, trust } = this.#ledger
+    return members.includes(node) ? trust.standingOf(node)?.trust : undefined
+  }
+
+  barredUntil(node: NodeId): UnixMs | undefined {
+    const standing = this.#ledger.trust.standingOf(node)
+    const until = standing === undefined ? 0 : barredUntilOf(standing)
+    return until > this.#time ? until : undefined
+  }
+
+  async explainTrust(node: NodeId): Promise<Api.TrustPoint[]> {
+    const explained: Api.TrustPoint[] = []
+    for (const point of this.#ledger.trust.pointsOf(node)) {
+      while (this.#state === 'running' && point.height > this.status.height) {
+        await this.#readers.wait('height', undefined)
+      }
+      this.#checkRunning()
+      explained.push(await this.#driver.history.explain(point))
+    }
+    return explained
+  }
+
+  lineage(): Lineage {
+    return { genesis: this.#genesis, changes: [...this.#ledger.changes] }
+  }
+
+  lastState(): LastState {
+    const { roster, height, value, trust } = this.#ledger
+    const standings = trust.snapshot().pages.map(([standing]) => standing)
+    return { log: roster.log, height, value, standings }
+  }
+
+  async votesAt(height: bigint): Promise<Signed<Vote>[]> {
+    checkRange('height', Number(height), [1, Infinity])
+    return await this.#driver.history.votesAt(Number(height))
+  }
+
+  get #ledger(): Ledger {
+    return this.#driver.replica.ledger
+  }
+
+  get #time(): UnixMs {
+    return this.#ledger.timeAt(this.#deps.clock.unixMs())
+  }
+
+  #entryOf({ key, data }: Change, options: Api.DecideOptions): ChangeEntry {
+    const time = this.#time
+    this.#lastExpiry = Math.min(
+      Math.max(this.#lastExpiry + 1, time + PROPOSAL_MS_DEFAULT),
+      time + PROPOSAL_MS_MAX,
+    )
+    const { expiresAt = this.#lastExpiry } = options
+    const after = Number(options.after ?? this.status.height)
+    if (typeof key !== 'string' || !(data instanceof Uint8Array)) {
+      throw new TypeError(`change must have text and bytes, got ${typeof key} and ${typeof data}`)
+    }
+    checkRange('change.key.length', key.length, [0, KEY_CHARS_MAX])
+    checkRange('after', after, [0, Number.MAX_SAFE_INTEGER])
+    checkRange('expiresAt', expiresAt, [0, time + PROPOSAL_MS_MAX])
+    const proposer = this.#deps.transport.self
+    return { type: 'change', key, data: new Uint8Array(data), after, proposer, expiresAt }
+  }
+
+  /** By lot, those first who may work and can. Who is barred is asked only if too few are not. */
+  #workers(preferred: readonly NodeId[] | undefined): NodeId[] {
+    const { random, transport, compute } = this.#deps
+    const { members, liarsMax } = this.status
+    const able = preferred ?? [...transport.peers(), ...(compute ? [transport.self] : [])]
+    const drawn = members
+      .map((node) => ({ node, lot: random.below(2 ** 31) + (able.includes(node) ? 0 : 2 ** 31) }))
+      .sort((one, other) => one.lot - other.lot)
+      .map(({ node }) => node)
+    const free = drawn.filter((node) => this.barredUntil(node) === undefined)
+    return free.length > liarsMax ? free : [...new Set([...free, ...drawn])]
+  }
+
+  async #order(sealed: Omit<Sealed, 'sealProof'>, options: AbortOptions): Promise<Uint8Array> {
+    const item = this.#prove({ type: 'seal', data: encode(SEAL_ENTRY, sealed) })
+    const outcome = await this.#submit(item, options)
+    if ('reason' in outcome) throw errorOf(outcome, MEMBERS_KEY)
+    return encode(DECISION_CERTIFICATE, outcome)
+  }
+
+  #prove(entry: Entry): Item {
+    return this.#ledger.prove(leafOf(this.#crypto, entry))
+  }
+
+  async #submit(item: Item, { signal }: AbortOptions): Promise<Outcome> {
+    this.#checkRunning()
+    signal?.throwIfAborted()
+    const outcome = this.#entries.wait(item.id, signal)
+    this.#driver.step({ type: 'submit', item })
+    return await outcome
+  }
+
+  /** For what nobody waits for. */
+  #offer(entry: Entry): void {
+    const item = unlessRefused(() => this.#prove(entry))
+    if (item !== undefined) this.#driver.step({ type: 'submit', item })
+  }
+
+  #hear(news: readonly News[]): void {
+    for (const one of news) if (this.#state !== 'stopped') this.#carryOut(one)
+    if (!news.some(({ type }) => type === 'decided')) return
+    this.#readers.resolve('height', () => {})
+    this.emit('height', this.status)
+  }
+
+  #carryOut(news: News): void {
+    switch (news.type) {
+      case 'consider':
+        return void this.#opinions.ask(proposalOf(news.id, news.entry), (isApproved) =>
+          this.#driver.step({ type: 'opinion', id: news.id, isApproved }),
+        )
+      case 'decided':
+        return news.decided.batch.leaves.forEach(({ id }, index) => {
+          this.#opinions.cancel(id)
+          this.#entries.resolve(id, () => certificateOf(news.decided, index))
+        })
+      case 'dropped':
+        this.#opinions.cancel(news.id)
+        return this.#entries.resolve(news.id, () => news)
+      case 'evidence':
+        return this.emit('evidence', news.evidence)
+    }
+  }
+
+  #fail(cause: Error): void {
+    this.#failure = { cause }
+    void this.stop()
+    this.emit('error', cause)
+  }
+
+  #checkRunning(): void {
+    if (this.#state !== 'running') throw new ConsensusClosedError(this.#failure)
+  }
+}
+
+function errorOf({ reason, rejectedBy }: Dropped, key: string): Error {
+  switch (reason) {
+    case 'superseded':
+      return new SupersededError(key)
+    case 'rejected':
+      return new RejectedError(key, rejectedBy)
+    case 'expired':
+      return new ExpiredError('no decision in time: too few members are there, or have approved')
+    case 'busy':
+      return new ConsensusBusyError('too many entries of this node wait: try again later')
+  }
+}

@@ -1,0 +1,72 @@
+/** The seals of a log, each until its task expires, so that no spec is sealed twice. */
+import type { NodeId, UnixMs } from '@mycelium/interface'
+import { FOLLOWER_SHARES, SEALS_MAX } from '../constants.ts'
+import { HASH, integer, list, struct, text, type Codec, type Hash } from '../wire.ts'
+import { AHEAD_MS_MAX, type SealClaim, type Verdict } from './claim.ts'
+import { isFinalAmong } from './finality.ts'
+import { FOLLOWERS } from './room.ts'
+
+export interface KeptSeal {
+  readonly id: Hash
+  readonly expiresAt: UnixMs
+  readonly accounts: readonly string[]
+}
+
+export const KEPT_SEAL: Codec<KeptSeal> = struct<KeptSeal>({
+  id: HASH,
+  expiresAt: integer(),
+  accounts: list(text(64), 2),
+})
+
+const accountsOf = (asker: NodeId, members: readonly NodeId[]): string[] =>
+  members.includes(asker) ? [asker] : [asker, FOLLOWERS]
+
+export class SealBook {
+  readonly #seals = new Map<Hash, KeptSeal>()
+  /** Of each account; the first to expire first. */
+  readonly #queues = new Map<string, KeptSeal[]>()
+
+  constructor(kept: readonly KeptSeal[]) {
+    for (const seal of kept) this.#keep(seal)
+  }
+
+  get count(): number {
+    return this.#seals.size
+  }
+
+  snapshot(): KeptSeal[] {
+    return [...this.#seals.values()]
+  }
+
+  /** Seals of one height do not see each other: an account may overrun by a batch. */
+  judge({ id, spec }: SealClaim, members: readonly NodeId[], time: UnixMs): Verdict {
+    if (spec.expiresAt < time) return 'expired'
+    if (this.#seals.has(id) || !isFinalAmong(members, spec)) return 'superseded'
+    for (const account of accountsOf(spec.asker, members)) {
+      const max = SEALS_MAX * (account === FOLLOWERS ? FOLLOWER_SHARES : 1)
+      if ((this.#queues.get(account)?.at(-max)?.expiresAt ?? -1) >= time) return 'busy'
+    }
+    return spec.expiresAt > time + AHEAD_MS_MAX ? 'later' : 'now'
+  }
+
+  add({ id, spec }: SealClaim, members: readonly NodeId[]): void {
+    this.#keep({ id, expiresAt: spec.expiresAt, accounts: accountsOf(spec.asker, members) })
+  }
+
+  forget(time: UnixMs): void {
+    for (const [account, queue] of this.#queues) {
+      const first = queue.findIndex(({ expiresAt }) => expiresAt >= time)
+      for (const { id } of queue.splice(0, first < 0 ? Infinity : first)) this.#seals.delete(id)
+      if (first < 0) this.#queues.delete(account)
+    }
+  }
+
+  #keep(seal: KeptSeal): void {
+    this.#seals.set(seal.id, seal)
+    for (const account of seal.accounts) {
+      const queue = this.#queues.get(account) ?? []
+      queue.splice(queue.findLastIndex((it) => it.expiresAt <= seal.expiresAt) + 1, 0, seal)
+      this.#queues.set(account, queue)
+    }
+  }
+}

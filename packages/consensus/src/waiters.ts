@@ -1,0 +1,29 @@
+/** Calls that wait for something with a name. One that is aborted leaves nothing behind. */
+export class Waiters<Value> {
+  readonly #calls = new Map<string, Set<PromiseWithResolvers<Value>>>()
+
+  async wait(name: string, signal: AbortSignal | undefined): Promise<Value> {
+    signal?.throwIfAborted()
+    const call = Promise.withResolvers<Value>()
+    const calls = this.#calls.get(name) ?? new Set()
+    this.#calls.set(name, calls.add(call))
+    const abort = (): void => call.reject(signal?.reason)
+    signal?.addEventListener('abort', abort)
+    try {
+      return await call.promise
+    } finally {
+      signal?.removeEventListener('abort', abort)
+      calls.delete(call)
+      if (calls.size === 0) this.#calls.delete(name)
+    }
+  }
+
+  /** @param valueOf - not called if nobody waits */
+  resolve(name: string, valueOf: () => Value): void {
+    for (const call of this.#calls.get(name) ?? []) call.resolve(valueOf())
+  }
+
+  rejectAll(error: Error): void {
+    for (const calls of this.#calls.values()) for (const call of calls) call.reject(error)
+  }
+}
