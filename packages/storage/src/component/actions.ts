@@ -1,5 +1,6 @@
 /** What `mycelium volume` does, and says. */
-import { type ClientInit, EXIT_FAILED, EXIT_OK, UsageError } from '@mycelium/component'
+import { resolve } from 'node:path'
+import { type Paths, EXIT_FAILED, EXIT_OK, UsageError } from '@mycelium/component'
 import {
   type Action,
   type CommandContext,
@@ -22,9 +23,20 @@ export interface Typed extends NodeOptions, VolumeChange {
   readonly copiesMin?: number
   readonly class?: DataClass
   readonly encrypt?: boolean
+  readonly device?: boolean
+  readonly socket?: boolean
+  readonly wait?: boolean
+  readonly force?: boolean
 }
 
-const at = (typed: Typed, { signal }: CommandContext): ClientInit => ({
+const PREPARED = {
+  made: ', with a new file system',
+  grown: ', and its file system has grown',
+  kept: '',
+  foreign: '',
+}
+
+const at = (typed: Typed, { signal }: CommandContext): { paths: Paths; signal: AbortSignal } => ({
   paths: pathsOf(typed),
   signal,
 })
@@ -108,6 +120,29 @@ export const ACTIONS = {
     const { name } = typed
     await carryOut('volume.delete', { name }, at(typed, context))
     return say(context, 'delete', { name }, [`volume ${name} is deleted, with its data`])
+  },
+  async mount(typed, context) {
+    const { name, folder, device, socket, wait = false } = typed
+    if ([folder, device, socket].filter(Boolean).length !== 1)
+      throw new UsageError('give one of a folder, --device and --socket')
+    const as = folder ? { folder: resolve(folder) } : device ? 'device' : 'socket'
+    const { mount } = await import('./mount/mount.ts')
+    const mounted = await mount({ name, as, wait, ...at(typed, context) })
+    if (mounted.way === 'fuse2fs')
+      context.note('It is mounted by fuse2fs, which keeps no journal: a crash can damage files.')
+    return say(context, 'mount', { name, ...mounted }, [
+      `volume ${name} is at ${mounted.at}${PREPARED[mounted.fileSystem ?? 'kept']}`,
+      `When you are done: mycelium volume unmount ${name}`,
+    ])
+  },
+  async unmount(typed, context) {
+    const { name, force = false } = typed
+    const { unmount } = await import('./mount/mount.ts')
+    const result = await unmount({ name, force, ...at(typed, context) })
+    const how = result.isWhole ? '' : '; it was cut off, and what was not flushed may be missing'
+    return say(context, 'unmount', { name, ...result }, [
+      `volume ${name} is ${result.wasMounted ? 'unmounted' : 'not mounted here'}${how}`,
+    ])
   },
 } satisfies Record<string, Action<Typed>>
 

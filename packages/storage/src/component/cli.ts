@@ -1,8 +1,16 @@
 import { nodeId } from '@mycelium/component'
-import { type AddCommand, addNodeOptions, checkArgument, integer } from '@mycelium/component/cli'
-import { COPIES_MAX } from '../constants.ts'
+import {
+  type AddCommand,
+  addNodeOptions,
+  checkArgument,
+  integer,
+  internalOf,
+  serveUntilEnd,
+} from '@mycelium/component/cli'
+import { COPIES_MAX, VOLUME_BYTES_MAX } from '../constants.ts'
 import type { ACTIONS, Typed } from './actions.ts'
 import { DATA_CLASSES, VOLUME_COMMANDS } from './commands.ts'
+import type { RelayInit } from './mount/relay.ts'
 
 type Command = Parameters<AddCommand>[0]
 
@@ -45,6 +53,33 @@ export const addVolume: AddCommand = (program, act) => {
   addWishes(plain('change'))
   plain('scrub')
   plain('delete')
+  add('mount', 'Makes a volume a folder of this machine, a block device or an NBD socket.')
+    .argument('[folder]', 'an empty one; a new volume gets a file system')
+    .option('--device', 'as a block device')
+    .option('--socket', 'as an NBD socket, for QEMU and libnbd')
+    .option('--wait', 'until no other node uses it')
+  add('unmount', 'Ends a mount, so that another node can have the volume.').option(
+    '--force',
+    'also while nothing can be written: what waits is lost',
+  )
+  addRelay(program, act)
+}
+
+const addRelay: AddCommand = (program, act) => {
+  internalOf(program)
+    .command('volume-relay')
+    .exitOverride()
+    .requiredOption('--folder <path>')
+    .requiredOption('--daemon <socket>')
+    .requiredOption('--name <name>')
+    .requiredOption('--resume <continuity>', '', integer(0, Number.MAX_SAFE_INTEGER))
+    .requiredOption('--bytes <size>', '', integer(1, VOLUME_BYTES_MAX))
+    .action(
+      act(async (init: RelayInit) => {
+        const ended = serveUntilEnd({ isDetached: true })
+        return await (await import('./mount/relay.ts')).runRelay(init, ended)
+      }),
+    )
 }
 
 function addWishes(command: Command): Command {

@@ -1,0 +1,58 @@
+/** What is mounted, connected and running is asked of the kernel: notes of ours could be stale. */
+import { existsSync, readdirSync, readFileSync } from 'node:fs'
+import type { MountFiles } from './mount-files.ts'
+
+/** Empty if it is not there, or has just gone. */
+function textOf(path: string): string {
+  try {
+    return readFileSync(path, 'utf8').trim()
+  } catch {
+    return ''
+  }
+}
+
+const blockDevices = (): string[] => (existsSync('/sys/block') ? readdirSync('/sys/block') : [])
+
+/** The latest first. */
+export function mounts(): { readonly source: string; readonly target: string }[] {
+  const unescape = (field: string): string =>
+    field.replaceAll(/\\(\d{3})/g, (_, octal: string) => String.fromCharCode(parseInt(octal, 8)))
+  return textOf('/proc/self/mounts')
+    .split('\n')
+    .map((line) => line.split(' ').map(unescape))
+    .map(([source = '', target = '']) => ({ source, target }))
+    .reverse()
+}
+
+export const freeNbdDevice = (): string | undefined =>
+  blockDevices().find(
+    (name) =>
+      /^nbd\d+$/.test(name) && existsSync(`/dev/${name}`) && !existsSync(`/sys/block/${name}/pid`),
+  )
+
+/** Another for each connection of an nbd device. */
+export const connectionOf = (name: string): string => `${name} ${textOf(`/sys/block/${name}/pid`)}`
+
+export function deviceOf(files: MountFiles): string | undefined {
+  const name = blockDevices().find(
+    (one) =>
+      textOf(`/sys/block/${one}/loop/backing_file`) === files.disk ||
+      connectionOf(one) === textOf(files.device),
+  )
+  return name && `/dev/${name}`
+}
+
+export const relayWords = ({ folder }: MountFiles): string[] => [
+  'internal',
+  'volume-relay',
+  '--folder',
+  folder,
+]
+
+/** The ids of the processes that were started as the relay of this mount. */
+export function relaysOf(files: MountFiles): number[] {
+  const words = `\0${relayWords(files).join('\0')}\0`
+  return readdirSync('/proc')
+    .filter((pid) => /^\d+$/.test(pid) && textOf(`/proc/${pid}/cmdline`).includes(words))
+    .map(Number)
+}

@@ -1,0 +1,33 @@
+import { hash } from 'node:crypto'
+import { realpath } from 'node:fs/promises'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import type { Paths } from '@mycelium/component'
+import { openPrivateFolder } from '@mycelium/disk'
+
+export const isRoot = (): boolean => process.geteuid?.() === 0
+
+/** Outside the daemon's folders: root must not act on what another user can change. */
+export async function mountFolderOf({ dataFolder }: Paths, name: string): Promise<string> {
+  const base = isRoot() ? '/run' : (process.env['XDG_RUNTIME_DIR'] ?? tmpdir())
+  const all = await openPrivateFolder(join(base, `mycelium-mounts-${process.geteuid?.()}`))
+  const node = await realpath(dataFolder).catch(() => dataFolder)
+  return join(await realpath(all), hash('sha256', `${node} ${name}`).slice(0, 16))
+}
+
+export const filesIn = (folder: string) => ({
+  folder,
+  relay: join(folder, 'relay'),
+  socket: join(folder, 'relay', 'nbd'),
+  /** There once the relay has given up. */
+  failed: join(folder, 'failed'),
+  /** Where `nbdfuse` is mounted, and the volume in it. */
+  fuse: join(folder, 'fuse'),
+  disk: join(folder, 'fuse', 'disk'),
+  /** Names the kernel's nbd device, and who connected it. */
+  device: join(folder, 'device'),
+  /** What the programs that stay have said. */
+  log: join(folder, 'log'),
+})
+
+export type MountFiles = Readonly<ReturnType<typeof filesIn>>

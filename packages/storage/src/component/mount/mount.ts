@@ -1,0 +1,207 @@
+/**
+ * The command mounts, not the daemon: under its unit that has no privileges, and nobody would see
+ * its mounts. From below: the daemon's socket, the relay, a device or a file, a file system.
+ */
+import { constants, existsSync } from 'node:fs'
+import { access, mkdir, readdir, rm, writeFile } from 'node:fs/promises'
+import {
+  codeOf,
+  ConflictError,
+  NotReadyError,
+  type Paths,
+  type ResultOf,
+  UsageError,
+} from '@mycelium/component'
+import { lockFolder, openPrivateFolder } from '@mycelium/disk'
+import { carryOut, type VOLUME_COMMANDS } from '../commands.ts'
+import { renderSize } from '../sizes.ts'
+import { FILE_SYSTEM_BYTES_MIN, type Preparation, prepareFileSystem } from './file-system.ts'
+import { connectionOf, freeNbdDevice, mounts, relaysOf, relayWords } from './kernel.ts'
+import { filesIn, isRoot, type MountFiles, mountFolderOf } from './mount-files.ts'
+import { findProgram, leaveRunning, requireProgram, run } from './programs.ts'
+import { endRelay, takeDown } from './take-down.ts'
+
+interface Named {
+  readonly name: string
+  readonly paths: Paths
+  readonly signal: AbortSignal
+}
+
+interface MountInit extends Named {
+  readonly as: 'socket' | 'device' | { readonly folder: string }
+  readonly wait: boolean
+}
+
+type Way = 'socket' | 'nbd' | 'loop' | 'fuse2fs'
+type Attached = ResultOf<(typeof VOLUME_COMMANDS)['volume.attach']>
+
+export interface Mounted {
+  /** A folder, a device, or the URI of a socket. */
+  readonly at: string
+  readonly way: Way
+  readonly fileSystem?: Preparation
+}
+
+export async function mount(init: MountInit): Promise<Mounted> {
+  const { name, as, wait, paths, signal } = init
+  const way = await chooseWay(as)
+  await using files = await lockFiles(init)
+  if (files.wereThere) {
+    throw new ConflictError(
+      `volume ${name} is mounted here, or was and is not cleared away. ` +
+        `To do: mycelium volume unmount ${name}`,
+    )
+  }
+  let attached: Attached | undefined
+  try {
+    const checkBlank = typeof as === 'object'
+    if (checkBlank) await checkEmpty(as.folder)
+    attached = await carryOut('volume.attach', { name, wait, checkBlank }, { paths, signal })
+    await startRelay(init, files, attached)
+    if (as === 'socket') return { way, at: `nbd+unix:///${name}?socket=${encodeURI(files.socket)}` }
+    const disk = await makeDisk(init, files, way)
+    if (as === 'device') return { way, at: disk }
+    return await mountFolder(init, files, { ...attached, ...as, disk, way })
+  } catch (error) {
+    await takeDown(files)
+    if (attached) await detach(init)
+    await rm(files.folder, { recursive: true })
+    throw error
+  }
+}
+
+/** @returns `isWhole` false: the mount had failed, and writes may be missing */
+export async function unmount(
+  init: Named & { readonly force: boolean },
+): Promise<{ wasMounted: boolean; isWhole: boolean }> {
+  await using files = await lockFiles(init)
+  if (init.force) endRelay(files)
+  const isWorking = (): boolean => !init.force && !existsSync(files.failed)
+  const hadRelay = relaysOf(files).length > 0
+  if (hadRelay && isWorking()) await checkWritable(init)
+  await takeDown(files)
+  const isWhole = !files.wereThere || (hadRelay && isWorking())
+  await rm(files.folder, { recursive: true })
+  return { wasMounted: (await detach(init)) || files.wereThere, isWhole }
+}
+
+/** Else `umount` would wait where nothing can interrupt it. */
+async function checkWritable({ name, paths, signal }: Named): Promise<void> {
+  const trouble = await carryOut('volume.show', { name }, { paths, signal }).then(
+    ({ state, message }) => (state === 'waiting' || state === 'unavailable' ? message : undefined),
+    (error: Error) => error.message,
+  )
+  if (trouble !== undefined)
+    throw new NotReadyError(`${trouble}; or give up what is not written yet, with --force`)
+}
+
+async function detach({ name, paths }: Named): Promise<boolean> {
+  try {
+    return (await carryOut('volume.detach', { name }, { paths })).wasAttached
+  } catch (error) {
+    if (codeOf(error) === 'ERR_NODE_NOT_RUNNING') return false
+    throw error
+  }
+}
+
+async function lockFiles({
+  name,
+  paths,
+}: Named): Promise<MountFiles & AsyncDisposable & { wereThere: boolean }> {
+  const files = filesIn(await openPrivateFolder(await mountFolderOf(paths, name)))
+  const unlock = await lockFolder(files.folder, 'mycelium-mount')
+  if (unlock === undefined)
+    throw new ConflictError(`another command mounts or unmounts volume ${name} just now`)
+  return { ...files, wereThere: existsSync(files.log), [Symbol.asyncDispose]: unlock }
+}
+
+const mayUse = (path: string): Promise<boolean> =>
+  access(path, constants.R_OK | constants.W_OK).then(
+    () => true,
+    () => false,
+  )
+
+async function chooseWay(as: MountInit['as']): Promise<Way> {
+  if (as === 'socket') return as
+  if (isRoot() && findProgram('nbd-client')) {
+    if (!freeNbdDevice()) await run('modprobe', ['nbd']).catch(() => {}) // then it has none
+    if (freeNbdDevice()) return 'nbd'
+  }
+  const fix = `${isRoot() ? 'give this machine or container the device' : 'use sudo'}, or --socket`
+  const hasLoop = isRoot() && (await mayUse('/dev/loop-control'))
+  if (as === 'device' && !hasLoop)
+    throw new NotReadyError('a block device needs root and /dev/loop-control', { fix })
+  if (!(await mayUse('/dev/fuse'))) throw new NotReadyError('/dev/fuse cannot be used', { fix })
+  requireProgram('nbdfuse')
+  requireProgram(hasLoop ? 'losetup' : 'fuse2fs')
+  if (!isRoot()) requireProgram('fusermount3')
+  return hasLoop ? 'loop' : 'fuse2fs'
+}
+
+async function checkEmpty(folder: string): Promise<void> {
+  if (!existsSync(folder)) return
+  const names = await readdir(folder).catch(() => undefined)
+  if (names?.length !== 0)
+    throw new UsageError(`${folder} must be an empty folder, or not be there yet`)
+}
+
+async function startRelay(
+  { name, paths, signal }: Named,
+  files: MountFiles,
+  { socket, continuity, sizeBytes }: Attached,
+): Promise<void> {
+  if (!(await mayUse(socket)))
+    throw new NotReadyError('only root and the user of the daemon reach its volumes', {
+      fix: 'use sudo',
+    })
+  const own = [process.execPath, ...process.execArgv, process.argv[1] ?? '']
+  const given = Object.entries({ daemon: paths.socket, name, resume: continuity, bytes: sizeBytes })
+  const words = [...own, ...relayWords(files), ...given.map(([key, value]) => `--${key}=${value}`)]
+  await leaveRunning(words, { ...files, signal, isReady: () => existsSync(files.socket) })
+}
+
+/** @returns the path of a device, or for `fuse2fs` of a file */
+async function makeDisk({ name, signal }: Named, files: MountFiles, way: Way): Promise<string> {
+  const device = way === 'nbd' ? freeNbdDevice() : undefined
+  if (device !== undefined) {
+    await run('nbd-client', ['-unix', files.socket, `/dev/${device}`, '-name', name])
+    await writeFile(files.device, connectionOf(device))
+    return `/dev/${device}`
+  }
+  await mkdir(files.fuse)
+  const words = [requireProgram('nbdfuse'), files.disk, '--unix', files.socket]
+  await leaveRunning(words, { ...files, signal, isReady: () => existsSync(files.disk) })
+  return way === 'fuse2fs' ? files.disk : await run('losetup', ['--find', '--show', files.disk])
+}
+
+async function mountFolder(
+  { name, signal }: Named,
+  files: MountFiles,
+  { disk, folder, way, ...volume }: Attached & { disk: string; folder: string; way: Way },
+): Promise<Mounted> {
+  if (volume.isBlank === true && volume.sizeBytes < FILE_SYSTEM_BYTES_MIN) {
+    throw new UsageError(
+      `a file system needs ${renderSize(FILE_SYSTEM_BYTES_MIN)}: see mycelium volume resize`,
+    )
+  }
+  await mkdir(folder, { recursive: true })
+  const fileSystem = await prepareFileSystem(disk, volume)
+  signal.throwIfAborted()
+  const isReady = (): boolean => mounts().some(({ source }) => source === disk)
+  const mounting =
+    way === 'fuse2fs'
+      ? leaveRunning([requireProgram(way), disk, folder, '-f', '-o', 'fakeroot'], {
+          ...files,
+          signal,
+          isReady,
+        })
+      : run('mount', ['-o', 'nosuid,nodev', disk, folder])
+  await mounting.catch((cause: unknown) => {
+    if (fileSystem !== 'foreign') throw cause
+    throw new NotReadyError(`volume ${name} has data, but no file system that mounts here`, {
+      cause,
+      fix: `look at it with mycelium volume mount ${name} --device`,
+    })
+  })
+  return { at: folder, way, fileSystem }
+}

@@ -1,0 +1,93 @@
+/** The programs of the system that a mount is made with. */
+import { spawn } from 'node:child_process'
+import { once } from 'node:events'
+import { existsSync } from 'node:fs'
+import { open, readFile } from 'node:fs/promises'
+import { basename, isAbsolute, join } from 'node:path'
+import { text } from 'node:stream/consumers'
+import { NotReadyError } from '@mycelium/component'
+import { pause } from '../waiting.ts'
+
+/** Of Debian and Ubuntu. */
+const PACKAGES = {
+  e2fsck: 'e2fsprogs',
+  'mkfs.ext4': 'e2fsprogs',
+  resize2fs: 'e2fsprogs',
+  fuse2fs: 'fuse2fs',
+  fusermount3: 'fuse3',
+  losetup: 'mount',
+  mount: 'mount',
+  umount: 'mount',
+  modprobe: 'kmod',
+  'nbd-client': 'nbd-client',
+  nbdfuse: 'libnbd-bin',
+} as const
+const START_MS_MAX = 60_000
+const POLL_MS = 20
+
+type Program = keyof typeof PACKAGES
+
+export function findProgram(name: Program): string | undefined {
+  const folders = [...(process.env['PATH'] ?? '').split(':'), '/usr/sbin', '/sbin']
+  return folders
+    .filter(isAbsolute)
+    .map((folder) => join(folder, name))
+    .find(existsSync)
+}
+
+export function requireProgram(name: Program): string {
+  const path = findProgram(name)
+  if (path !== undefined) return path
+  throw new NotReadyError(`${name} is missing`, {
+    fix: `install it (apt install ${PACKAGES[name]})`,
+  })
+}
+
+/**
+ * In a session of its own, so that Ctrl-C leaves no file system half made or half grown.
+ *
+ * @param exitCodeMax - the highest that means success
+ */
+export async function run(
+  name: Program,
+  args: readonly string[],
+  exitCodeMax = 0,
+): Promise<string> {
+  const child = spawn(requireProgram(name), args, {
+    detached: true,
+    stdio: ['ignore', 'pipe', 'pipe'],
+  })
+  const [out, said] = await Promise.all([
+    text(child.stdout),
+    text(child.stderr),
+    once(child, 'exit'),
+  ])
+  if (child.exitCode !== null && child.exitCode <= exitCodeMax) return out.trim()
+  throw failed(name, said || out)
+}
+
+/** Starts a program that outlives this one. */
+export async function leaveRunning(
+  [path = '', ...args]: readonly string[],
+  { log, isReady, signal }: { log: string; isReady: () => boolean; signal: AbortSignal },
+): Promise<void> {
+  await using file = await open(log, 'a', 0o600)
+  const child = spawn(path, args, { cwd: '/', detached: true, stdio: ['ignore', file.fd, file.fd] })
+  await once(child, 'spawn')
+  child.unref()
+  for (let waitedMs = 0; !isReady(); waitedMs += POLL_MS) {
+    if (
+      signal.aborted ||
+      (child.exitCode ?? child.signalCode) !== null ||
+      waitedMs > START_MS_MAX
+    ) {
+      child.kill()
+      signal.throwIfAborted()
+      throw failed(basename(path), await readFile(log, 'utf8'))
+    }
+    await pause(POLL_MS, signal)
+  }
+}
+
+const failed = (name: string, said: string): NotReadyError =>
+  new NotReadyError(`${name} failed: ${said.trim().replaceAll(/\s+/g, ' ').slice(-400)}`)
