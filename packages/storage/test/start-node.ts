@@ -1,5 +1,5 @@
 import { join } from 'node:path'
-import { createLeaseClient } from '@mycelium/lease'
+import { createLeaseClient, type LeaseClient } from '@mycelium/lease'
 import { createUnixChannels, type UnixChannels } from '@mycelium/rhizomorph'
 import {
   createEmbeddedEngine,
@@ -11,6 +11,7 @@ import {
 export interface TestNode {
   readonly engine: EmbeddedEngine
   readonly channels: UnixChannels
+  readonly leases: LeaseClient
   stop(): Promise<void>
 }
 
@@ -31,5 +32,5 @@ export async function startNode(
   const stop = async (): Promise<void> => {
     for (const part of [engine, channels, leases]) await part.stop()
   }
-  return { engine, channels, stop }
+  return { engine, channels, leases, stop }
 }

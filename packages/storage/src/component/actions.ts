@@ -65,8 +65,9 @@ export const ACTIONS = {
       allow,
     }
     const view = await carryOut('volume.create', input, at(typed, context))
+    const how = view.isEncrypted ? ', encrypted' : ''
     return say(context, 'create', view, [
-      `volume ${name} has ${renderSize(view.sizeBytes)}${view.isEncrypted ? ', encrypted' : ''}: ${view.message}`,
+      `volume ${name} has ${renderSize(view.sizeBytes)}${how}: ${view.message}`,
       `Use it: mycelium volume mount ${name} FOLDER`,
     ])
   },
@@ -154,7 +155,8 @@ function findingsOf({
   lostBytes: number
 }): string {
   if (repairedBytes + lostBytes === 0) return 'nothing was damaged'
-  return `${renderSize(repairedBytes)} mended, ${lostBytes > 0 ? renderSize(lostBytes) : 'nothing'} lost`
+  const lost = lostBytes > 0 ? renderSize(lostBytes) : 'nothing'
+  return `${renderSize(repairedBytes)} mended, ${lost} lost`
 }
 
 function linesOf(view: VolumeView): readonly string[] {

@@ -149,8 +149,9 @@ export class Desk implements Volumes {
     const signal = this.#signal(options)
     const { volume, record } = await this.#find(name, signal, { needsCopy: options.wait !== true })
     if (!members.usersOf(volume).includes(self)) {
+      const allow = [...volume.allow, self].join()
       throw new NotReadyError(`this node may not use volume ${name}`, {
-        fix: `on a full node, mycelium volume change ${name} --allow ${[...volume.allow, self].join()}`,
+        fix: `on a full node, mycelium volume change ${name} --allow ${allow}`,
       })
     }
     if ((options.resume ?? record.continuity) !== record.continuity)

@@ -19,7 +19,7 @@ interface HoldersDeps {
   readonly leases: FencingLeases
   readonly engine: VolumeEngine
   readonly calls: Calls
-  readonly definitions: Definitions
+  readonly definitions: Pick<Definitions, 'change'>
 }
 
 /** Dealings with whichever node holds the lease of a volume: a user, a steward, or a dead one. */

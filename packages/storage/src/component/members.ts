@@ -3,6 +3,7 @@ import { availableParallelism, loadavg } from 'node:os'
 import type { NodeContext, Offer, SharedState } from '@mycelium/component'
 import { publicKeyOf } from '@mycelium/identity'
 import type { NodeId } from '@mycelium/interface'
+import { COPIES_MAX } from '../constants.ts'
 import type { StorageTrust } from '../core/placement.ts'
 import type { KnownNode } from '../core/plan-volume.ts'
 import type { Answer, Calls } from './calls.ts'
@@ -36,7 +37,7 @@ export class Members {
 
   /** What the network has decided. */
   get copiesLeast(): number {
-    return Number(this.#deps.trust.policy('volumes.copies') ?? 1)
+    return Math.min(COPIES_MAX, Number(this.#deps.trust.policy('volumes.copies')) || 1)
   }
 
   get offer(): Offer {

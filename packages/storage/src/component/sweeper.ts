@@ -47,9 +47,10 @@ export class Sweeper {
 
   async #isOrphan(id: string, uid: string, signal: AbortSignal): Promise<boolean> {
     const { self, definitions, holders, holdings, logger, members } = this.#deps
-    // In this order, a volume that is deleted meanwhile is not taken for a stray.
-    const isDefined = (await definitions.list({ signal })).some((one) => one.id === id)
     const { record } = await holders.standing(id, signal)
+    // In this order, a volume that is deleted meanwhile is not taken for a stray.
+    const isDefined =
+      record !== undefined || (await definitions.list({ signal })).some((one) => one.id === id)
     if (await definitions.wasDeleted(id, { signal })) return true
     // An owner on this node needs no channel, so the bar does not stop it.
     if (record)

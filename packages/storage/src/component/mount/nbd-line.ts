@@ -49,7 +49,7 @@ export class NbdLine {
     })
   }
 
-  /** Resolves with the number of the error, 0 for none; with nothing if the connection has ended. */
+  /** Resolves with the number of the error, 0 for none; with nothing if the line has ended. */
   async ask(request: NbdRequest): Promise<number | undefined> {
     await this.#greeted.promise
     if (this.#socket.destroyed) return undefined

@@ -1,0 +1,80 @@
+import { execFile, spawnSync } from 'node:child_process'
+import { existsSync } from 'node:fs'
+import { mkdir, readFile, statfs, writeFile } from 'node:fs/promises'
+import { promisify } from 'node:util'
+import { afterAll, beforeAll, expect, it, onTestFinished, vi } from 'vitest'
+import { BUNDLE } from './bundle.ts'
+import { mycelium, Place } from './commands-kit.ts'
+import { Machine, PATIENCE, qemuIo, TEST_MS_MAX } from './volumes-kit.ts'
+
+vi.setConfig({ testTimeout: TEST_MS_MAX, hookTimeout: TEST_MS_MAX })
+
+const mayMount =
+  existsSync('/dev/fuse') && spawnSync('unshare', ['--mount', 'losetup', '--find']).status === 0
+const why = mayMount ? '' : ' (not tried: needs the right to mount, FUSE and loop devices)'
+const run = promisify(execFile)
+const place = new Place()
+const ann = new Machine(place, 'ann')
+const folder = place.path('my files')
+beforeAll(() => ann.found())
+afterAll(() => place[Symbol.asyncDispose]())
+
+/** By the program itself, which leaves a process of its own behind. */
+async function mount(name: string, as: string): Promise<{ at: string; fileSystem?: string }> {
+  onTestFinished(async () => void (await ann.type(`unmount ${name} --force`)))
+  const { stdout } = await run(process.execPath, [
+    BUNDLE,
+    'volume',
+    'mount',
+    name,
+    as,
+    '-o',
+    'json',
+    ...ann.at,
+  ])
+  return JSON.parse(stdout) as { at: string }
+}
+
+it('a mount outlives its daemon: writes wait for the next one', async () => {
+  await ann.type('create raw --size 16M')
+  const { at } = await mount('raw', '--socket')
+  await expect(mount('raw', '--socket')).rejects.toThrow('is mounted here')
+  await ann.stop()
+  const writing = qemuIo(at, 'write -P 7 15M 512')
+  expect((await ann.type('unmount raw')).stderr).toContain('--force')
+  await Promise.all([ann.start(), writing])
+  expect((await ann.type('unmount raw')).stdout).toBe('volume raw is unmounted\n')
+  await ann.use('raw', 'read -P 7 15M 512')
+})
+
+it.skipIf(!mayMount)(`no file system is made over data, wherever it lies${why}`, async () => {
+  await expect(mount('raw', folder)).rejects.toThrow('has data, but no file system')
+  await qemuIo((await mount('raw', '--device')).at, 'read -P 0 0 15M', 'read -P 7 15M 512')
+})
+
+it.skipIf(!mayMount)(`a folder keeps its files, and grows with its volume${why}`, async () => {
+  await ann.type('create web --size 16M --encrypt')
+  expect(await mount('web', folder)).toMatchObject({ fileSystem: 'made' })
+  await writeFile(`${folder}/note`, 'what matters')
+  await ann.type('resize web --size 64M')
+  await ann.type('unmount web')
+  expect(await mount('web', folder)).toMatchObject({ fileSystem: 'grown' })
+  expect(await readFile(`${folder}/note`, 'utf8')).toBe('what matters')
+  expect((await statfs(folder)).blocks * 4096).toBeGreaterThan(48 * 2 ** 20)
+})
+
+it.skipIf(!mayMount)(`writes wait for room, and the node says so${why}`, async () => {
+  await mkdir(ann.copiesFolder, { recursive: true })
+  await run('mount', ['-t', 'tmpfs', '-o', 'size=9M,mode=700', 'none', ann.copiesFolder])
+  onTestFinished(async () => void (await run('umount', ['--lazy', ann.copiesFolder])))
+  await ann.type('create tight --size 8M')
+  await run('mount', ['-o', 'remount,size=2M', ann.copiesFolder])
+  const writing = ann.use('tight', 'write -P 9 0 4M', 'read -P 9 0 4M')
+  await vi.waitFor(async () => {
+    expect((await ann.type('show tight')).stdout).toContain('writes wait, for a disk is full')
+    const { exitCode, stdout } = await mycelium('status', ...ann.at)
+    expect([exitCode, stdout]).toEqual([3, expect.stringContaining('tight: writes wait')])
+  }, PATIENCE)
+  await run('mount', ['-o', 'remount,size=16M', ann.copiesFolder])
+  await writing
+})
