@@ -611,6 +611,9 @@ importers:
 
   packages/tasks:
     dependencies:
+      '@mycelium/consensus':
+        specifier: workspace:^
+        version: link:../consensus
       '@mycelium/interface':
         specifier: workspace:^
         version: link:../interface

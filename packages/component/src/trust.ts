@@ -23,6 +23,9 @@ export type Compute = (task: Computation, options: AbortOptions) => Promise<Uint
 export interface FinalOptions extends AbortOptions {
   /** Who can compute it. Those of them are asked that decide. */
   readonly peers: readonly NodeId[]
+  /** Both as `VerifyOptions` of `@mycelium/consensus`. */
+  readonly timeoutMs?: number
+  readonly patienceMs?: number
 }
 
 export interface FinalResult {

@@ -204,7 +204,7 @@ export function simulate(seed: number): SimulationResult {
     honest.every(({ calls }) => calls.size === 0),
     'L1: a call does not settle',
   )
-  // A worker signs for no expiry that it has seen pass, also if that was by a clock which was ahead.
+  // A worker signs for no expiry that it has seen pass, even by a clock which was ahead.
   clock.advanceSync(7_300_000)
   const before = record.certificates.length
   record.pick(honest)?.ask()

@@ -46,5 +46,8 @@ export const SPECIALTIES_MAX = 16
 /** UTF-8 bytes of the name of a capability. */
 export const CAPABILITY_NAME_BYTES_MAX = 64
 
+/** Liars among the workers of a verified task: 31 workers are the most. */
+export const LIARS_MAX = 15
+
 /** Bytes of a frame beside its module, input or output. */
 export const FRAME_OVERHEAD_BYTES = 16_384

@@ -104,6 +104,23 @@ export class TaskUnplacedError extends KnownError<typeof TaskUnplacedError> {
   }
 }
 
+/** All workers that suit a verified task could be liars. */
+export class TaskTooFewError extends KnownError<typeof TaskTooFewError> {
+  static readonly kind = { name: 'TaskTooFewError', code: 'ERR_TASKS_TOO_FEW' } as const
+  readonly got: number
+  readonly liarsMax: number
+
+  constructor(
+    { got, liarsMax }: Pick<TaskTooFewError, 'got' | 'liarsMax'>,
+    options?: ErrorOptions,
+  ) {
+    const needed = `${liarsMax + 1} workers, and ${2 * liarsMax + 1} to outvote liars`
+    super(`verifying the task takes ${needed}; it has ${got}`, options)
+    this.got = got
+    this.liarsMax = liarsMax
+  }
+}
+
 /** How one worker failed a task. */
 export interface TaskAttempt {
   readonly worker: NodeId

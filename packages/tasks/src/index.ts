@@ -5,7 +5,7 @@
  * @packageDocumentation
  */
 export type { ModuleDemands } from './core/inspect-module.ts'
-export type { Capability, LimitExceeded } from './core/dispatch-types.ts'
+export type { Capability, LimitExceeded, SuitedWorker, WorkerRank } from './core/dispatch-types.ts'
 export type { TaskDispatcherInit } from './dispatcher-config.ts'
 export {
   TASK_LIMITS,
@@ -20,6 +20,7 @@ export {
   TaskQueueFullError,
   TasksClosedError,
   TaskTimeoutError,
+  TaskTooFewError,
   TaskTrapError,
   TaskUnplacedError,
 } from './errors.ts'
@@ -27,7 +28,9 @@ export {
   acceptFirst,
   type ResultVerifier,
   type TaskClaim,
+  type TaskResult,
   type VerificationContext,
+  type WholeTask,
 } from './result-verifier.ts'
 export type { TaskRunnerConfig, TaskRunnerInit } from './runner-config.ts'
 export {
@@ -36,7 +39,6 @@ export {
   type TaskDispatcher,
   type TaskDispatcherDeps,
   type TaskDispatcherEvents,
-  type TaskResult,
   type WorkerView,
 } from './task-dispatcher.ts'
 export { loadTaskModule, type TaskModule } from './task-module.ts'
@@ -54,3 +56,6 @@ export {
   type TaskServiceDeps,
   type TaskServiceInit,
 } from './task-service.ts'
+export { type ResultJudge, verifiedBy, type VerifiedByOptions } from './verified-by.ts'
+export { computeWith } from './verified-task.ts'
+export type { WorkerTrust } from './worker-trust.ts'

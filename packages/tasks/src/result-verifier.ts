@@ -1,5 +1,32 @@
+import type { VerifiedResult } from '@mycelium/consensus'
 import type { AbortOptions, NodeId } from '@mycelium/interface'
-import type { LimitExceeded } from './core/dispatch-types.ts'
+import type { LimitExceeded, SuitedWorker } from './core/dispatch-types.ts'
+import type { TaskModule } from './task-module.ts'
+
+export interface TaskResult {
+  readonly output: Uint8Array
+  /** Whose output it is. */
+  readonly worker: NodeId
+  /** With `verifiedBy`: who agreed, who lied, and whether a group has judged. */
+  readonly verified?: Omit<VerifiedResult, 'output'> & { readonly isFinal: boolean }
+}
+
+/** A task that no worker has seen yet, with the bounds of its call and of the dispatcher. */
+export interface WholeTask {
+  readonly module: TaskModule
+  readonly input: Uint8Array
+  readonly timeoutMs: number
+  readonly deadlineMs: number
+  readonly outputBytesMax: number
+  readonly attemptsMax: number
+  /** Aborts with the call, and when the dispatcher stops. */
+  readonly signal: AbortSignal
+  /** All that suit it: at least `countMin`, if the task waits for workers. Rejects as `run`. */
+  workers(options: {
+    readonly countMin: number
+    readonly without: readonly NodeId[]
+  }): Promise<readonly SuitedWorker[]>
+}
 
 /** What one worker says a task comes to: nobody has checked it yet. */
 export interface TaskClaim {
@@ -28,14 +55,12 @@ export interface VerificationContext extends AbortOptions {
  * Decides what is accepted as the result of a task: the place of verification by several workers.
  * One that trusts a worker takes its claim; others have the task computed again, once in a while or
  * always, by nodes that are not the first one, and compare.
- *
- * Commit and reveal needs claims that are bound before they are seen. It comes with two further
- * frames of a worker (a commitment in place of the output, the output when all are sealed), and so
- * with the next version of the protocol; what a dispatcher asks of a verifier stays.
  */
 export interface ResultVerifier {
   /** Resolves with the claim that is accepted; rejects when none is: `run` rejects the same. */
   verify(claim: TaskClaim, context: VerificationContext): Promise<TaskClaim>
+  /** Is called in place of `verify`, for claims that must be bound before any is seen. */
+  compute?(task: WholeTask): Promise<TaskResult>
 }
 
 /** Takes what the first worker says. For tasks whose results nobody else depends on. */

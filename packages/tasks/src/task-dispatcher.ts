@@ -8,6 +8,7 @@ import type {
   Capability,
   DispatchEffect,
   DispatchInput,
+  SuitedWorker,
   TaskDemand,
   TaskEnd,
 } from './core/dispatch-types.ts'
@@ -27,14 +28,23 @@ import {
   TaskUnplacedError,
 } from './errors.ts'
 import { FrameChannel } from './frame-channel.ts'
-import { acceptFirst, type ResultVerifier, type TaskClaim } from './result-verifier.ts'
+import {
+  acceptFirst,
+  type ResultVerifier,
+  type TaskClaim,
+  type TaskResult,
+  type WholeTask,
+} from './result-verifier.ts'
 import { bytesOfModule, type TaskModule } from './task-module.ts'
 import { decodeWorkerFrame, encodeRequesterFrame } from './wire.ts'
+import type { WorkerTrust } from './worker-trust.ts'
 
 export interface TaskDispatcherDeps {
   readonly clock: Clock
   /** Decides what is accepted as a result. @default {@link acceptFirst} */
   readonly verifier?: ResultVerifier
+  /** Decides who gets work. @default all are trusted */
+  readonly trust?: WorkerTrust
 }
 
 export interface DispatchOptions extends AbortOptions {
@@ -49,12 +59,6 @@ export interface DispatchOptions extends AbortOptions {
    * does: with `ERR_TASKS_LIMIT` if all offer too little. @default true
    */
   readonly waitsForWorkers?: boolean
-}
-
-export interface TaskResult {
-  readonly output: Uint8Array
-  /** Whose output it is. */
-  readonly worker: NodeId
 }
 
 /** A worker as the dispatcher sees it. */
@@ -106,7 +110,10 @@ export function createTaskDispatcher(
   return new ChannelDispatcher(withClock(deps), resolveDispatcherConfig(init))
 }
 
-interface PendingTask extends PromiseWithResolvers<TaskClaim> {
+/** The workers for a demand with `suitedMin`, else a claim. */
+type Outcome = TaskClaim | readonly SuitedWorker[]
+
+interface PendingTask extends PromiseWithResolvers<Outcome> {
   readonly module: TaskModule
   readonly input: Uint8Array
   readonly demand: TaskDemand
@@ -126,6 +133,8 @@ class ChannelDispatcher extends TypedTarget<TaskDispatcherEvents> implements Tas
   readonly #tasks: Map<number, PendingTask> = new Map()
   readonly #channels: Map<number, AddedChannel> = new Map()
   readonly #inputs: DispatchInput[] = []
+  /** Tasks that the verifier has taken over, with the bytes of their inputs. */
+  readonly #handedOver: Map<AbortController, number> = new Map()
   #numbers = 0
   #isStopped = false
   #cancelTimer: (() => void) | undefined
@@ -135,7 +144,7 @@ class ChannelDispatcher extends TypedTarget<TaskDispatcherEvents> implements Tas
     this.#clock = deps.clock
     this.#verifier = deps.verifier ?? acceptFirst
     this.#config = config
-    this.#core = new DispatchCore(config)
+    this.#core = new DispatchCore(config, (node) => deps.trust?.standingOf(node).rank ?? 'trusted')
   }
 
   get workers(): readonly WorkerView[] {
@@ -165,8 +174,11 @@ class ChannelDispatcher extends TypedTarget<TaskDispatcherEvents> implements Tas
   ): Promise<TaskResult> {
     const { signal } = options
     const demand = demandOf(module, input, options)
+    const compute = this.#verifier.compute?.bind(this.#verifier)
+    if (compute !== undefined)
+      return await this.#handOver(compute, { module, input, demand }, signal)
     const again = async (without: readonly NodeId[]): Promise<TaskClaim> =>
-      await this.#compute(module, input, { ...demand, without }, signal)
+      (await this.#submit(module, input, { ...demand, without }, signal)) as TaskClaim
     const context = { module: module.hash, input, again, ...(signal && { signal }) }
     const { worker, answer } = await this.#verifier.verify(await again([]), context)
     if (answer.type === 'output') return { output: answer.output, worker }
@@ -179,6 +191,7 @@ class ChannelDispatcher extends TypedTarget<TaskDispatcherEvents> implements Tas
   async stop(): Promise<void> {
     this.#isStopped = true
     for (const task of this.#tasks.keys()) this.#cancel(task, new TasksClosedError('dispatcher'))
+    for (const task of this.#handedOver.keys()) task.abort(new TasksClosedError('dispatcher'))
     const channels = [...this.#channels.values()]
     for (const { channel } of channels) channel.abort(new TasksClosedError('dispatcher'))
     await Promise.all(channels.map(async ({ ended }) => await ended))
@@ -189,16 +202,42 @@ class ChannelDispatcher extends TypedTarget<TaskDispatcherEvents> implements Tas
     await this.stop()
   }
 
-  async #compute(
+  async #handOver(
+    compute: (task: WholeTask) => Promise<TaskResult>,
+    { module, input, demand }: Pick<PendingTask, 'module' | 'input' | 'demand'>,
+    callers: AbortSignal | undefined,
+  ): Promise<TaskResult> {
+    const { tasksMax, tasksBytesMax, outputBytesMax, attemptsMax } = this.#config
+    const bytes = [...this.#handedOver.values()].reduce((sum, one) => sum + one, input.length)
+    if (this.#handedOver.size >= tasksMax || bytes > tasksBytesMax) {
+      throw new TaskQueueFullError('tasks', tasksMax)
+    }
+    const own = new AbortController()
+    const signal = callers === undefined ? own.signal : AbortSignal.any([own.signal, callers])
+    const workers: WholeTask['workers'] = async ({ countMin: suitedMin, without }) => {
+      const asked = { ...demand, suitedMin, without }
+      return (await this.#submit(module, input, asked, signal)) as readonly SuitedWorker[]
+    }
+    const { timeoutMs, deadlineMs } = demand
+    const bounds = { timeoutMs, deadlineMs, outputBytesMax, attemptsMax }
+    this.#handedOver.set(own, input.length)
+    try {
+      return await compute({ module, input, signal, workers, ...bounds })
+    } finally {
+      this.#handedOver.delete(own)
+    }
+  }
+
+  async #submit(
     module: TaskModule,
     input: Uint8Array,
     demand: TaskDemand,
     signal: AbortSignal | undefined,
-  ): Promise<TaskClaim> {
+  ): Promise<Outcome> {
     if (this.#isStopped) throw new TasksClosedError('dispatcher')
     signal?.throwIfAborted()
     const task = ++this.#numbers
-    const pending = { ...Promise.withResolvers<TaskClaim>(), module, input, demand }
+    const pending = { ...Promise.withResolvers<Outcome>(), module, input, demand }
     this.#tasks.set(task, pending)
     const abort = (): void => this.#cancel(task, signal?.reason)
     signal?.addEventListener('abort', abort, { once: true })
@@ -294,6 +333,8 @@ class ChannelDispatcher extends TypedTarget<TaskDispatcherEvents> implements Tas
     switch (end.type) {
       case 'answered':
         return task.resolve({ worker: end.worker, answer: end.answer })
+      case 'suited':
+        return task.resolve(end.workers)
       case 'cancelled':
         return // rejected with its reason
       case 'queue-full':

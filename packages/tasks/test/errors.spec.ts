@@ -15,6 +15,7 @@ const samples = [
   new errors.TaskCrashedError('exit code 1', { cause }),
   new errors.TaskQueueFullError('tasks', 64, { cause }),
   new errors.TaskUnplacedError(10, { cause }),
+  new errors.TaskTooFewError({ got: 1, liarsMax: 1 }, { cause }),
   new errors.TaskFailedError([attempt], { cause }),
   new errors.TaskFrameError('not a map', { cause }),
   new errors.TasksClosedError('runner', { cause }),

@@ -1,4 +1,4 @@
-import { EXIT_OK, UsageError } from '@mycelium/component'
+import { EXIT_OK, NotReadyError, UsageError } from '@mycelium/component'
 import {
   type AddCommand,
   addNodeOptions,
@@ -10,7 +10,8 @@ import {
   readBounded,
   writeNewFile,
 } from '@mycelium/component/cli'
-import { carryOut, TASK_SECONDS_MAX, taskCapability } from './commands.ts'
+import { LIARS_MAX } from '../constants.ts'
+import { carryOut, type CommandResult, TASK_SECONDS_MAX, taskCapability } from './commands.ts'
 
 /** A module and its input, with what is around them, must fit into a request to the daemon. */
 const TASK_BYTES_MAX = 700_000
@@ -22,6 +23,8 @@ interface TaskOptions extends NodeOptions {
   readonly result?: string
   readonly timeout: number
   readonly requires?: readonly string[]
+  readonly verify?: true
+  readonly liars?: number
 }
 
 /** Adds `mycelium task run`. */
@@ -41,6 +44,12 @@ export const addTask: AddCommand = (program, act) => {
     )
     .option('--requires <list>', 'what the node must be able to do, as ffmpeg@6', (list) =>
       list.split(',').map((text) => checkArgument(text.trim(), taskCapability)),
+    )
+    .option('--verify', 'three nodes compute it, and two must agree')
+    .option(
+      '--liars <count>',
+      'verifies it against so many liars, by twice as many nodes and one',
+      integer(1, LIARS_MAX),
     )
   addNodeOptions(run).action(
     act(async (options: TaskOptions, context) => {
@@ -65,21 +74,40 @@ async function runTask(
       ? Buffer.alloc(0)
       : await readBounded({ file: inputFile, what: 'the input beside the module', bytesMax })
   const silenceMs = ANSWER_MS + 3 * timeoutSeconds * 1_000
-  const { output, worker } = await carryOut(
+  const liarsMax = options.liars ?? (options.verify ? 1 : 0)
+  const { output, worker, verified } = await carryOut(
     'task.run',
     {
       module: module.toString('base64'),
       input: input.toString('base64'),
       timeoutSeconds,
       requires: [...requires],
+      liarsMax,
     },
     { paths: pathsOf(options), signal: context.signal, silenceMs },
   )
+  if (liarsMax > 0 && verified === undefined) {
+    throw new NotReadyError('the daemon is of a version that verifies no results', {
+      fix: 'start it again with this one',
+    })
+  }
   const bytes = Buffer.from(output, 'base64')
   if (result !== undefined) await writeNewFile(result, async () => await Promise.resolve(bytes))
   const printed = result === undefined ? { worker, output } : { worker, file: result }
-  context.result('mycelium.task.run/1', printed, () => [
+  context.result('mycelium.task.run/1', { ...printed, verified }, () => [
     result === undefined ? output : `${bytes.byteLength} bytes by ${worker} in ${result}`,
   ])
+  if (verified !== undefined) for (const line of linesOf(verified)) context.note(line)
   return EXIT_OK
+}
+
+function linesOf({
+  agreeing,
+  liars,
+  isFinal,
+}: NonNullable<CommandResult<'task.run'>['verified']>): string[] {
+  return [
+    `Verified: ${agreeing.length} ${isFinal ? 'deciding members' : 'nodes'} computed the same.`,
+    ...liars.map((node) => `${node} lied, and gets no tasks of this node for two days.`),
+  ]
 }

@@ -9,6 +9,7 @@ import {
   textList,
 } from '@mycelium/component'
 import * as z from 'zod'
+import { LIARS_MAX } from '../constants.ts'
 
 /** How long a task may take on one node: longer work is better cut into tasks. */
 export const TASK_SECONDS_MAX = 600
@@ -32,9 +33,19 @@ export const TASKS_COMMANDS = {
         timeoutSeconds: z.int().min(1).max(TASK_SECONDS_MAX).default(10),
         /** Who cannot do these does not get it. */
         requires: taskCapabilities.default([]),
+        /** So many of its workers may lie; 0: it is not verified, unless a policy says so. */
+        liarsMax: z.int().min(0).max(LIARS_MAX).default(0),
       }),
     ),
-    output: z.lazy(() => z.object({ output: z.string(), worker: nodeId })),
+    output: z.lazy(() =>
+      z.object({
+        output: z.string(),
+        worker: nodeId,
+        verified: z
+          .object({ agreeing: z.array(nodeId), liars: z.array(nodeId), isFinal: z.boolean() })
+          .optional(),
+      }),
+    ),
   },
 } as const satisfies CommandSpecs
 

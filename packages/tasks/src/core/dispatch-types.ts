@@ -21,6 +21,14 @@ export interface WorkerOffer {
   readonly timeoutMsMax: number
 }
 
+/** `unproven` gets work only where too few are `trusted`; `barred` gets none. */
+export type WorkerRank = 'trusted' | 'unproven' | 'barred'
+
+export interface SuitedWorker {
+  readonly node: NodeId
+  readonly rank: WorkerRank
+}
+
 /** What a task asks of whoever computes it. */
 export interface TaskDemand {
   /** Hash of its module. */
@@ -37,6 +45,8 @@ export interface TaskDemand {
   readonly without: readonly NodeId[]
   /** Else it ends when no worker that is there suits it. */
   readonly waitsForWorkers: boolean
+  /** It is given to nobody, and ends with those who suit it, when they are so many. */
+  readonly suitedMin?: number
 }
 
 /** The task is larger than it may be. */
@@ -54,6 +64,7 @@ export type WorkerAnswer =
 /** How a task ends. */
 export type TaskEnd =
   | { readonly type: 'answered'; readonly worker: NodeId; readonly answer: WorkerAnswer }
+  | { readonly type: 'suited'; readonly workers: readonly SuitedWorker[] }
   | { readonly type: 'cancelled' }
   /** A bound of the dispatcher. */
   | { readonly type: 'queue-full' }

@@ -2,7 +2,7 @@
  * Decides which worker computes which task. A task has one worker at a time and one end; a worker
  * that dies, fails or is silent loses it to another.
  */
-import type { MonotonicMs } from '@mycelium/interface'
+import type { MonotonicMs, NodeId } from '@mycelium/interface'
 import type {
   Assignment,
   DispatchConfig,
@@ -13,6 +13,7 @@ import type {
   TaskState,
   WorkerAnswer,
   WorkerOffer,
+  WorkerRank,
 } from './dispatch-types.ts'
 import { choose, RunTimes, transferMs } from './placement.ts'
 import { WorkerState } from './worker-state.ts'
@@ -31,6 +32,7 @@ const LOCAL_CODES: ReadonlySet<string> = new Set(['ERR_TASKS_TIMEOUT', 'ERR_TASK
 
 export class DispatchCore {
   readonly #config: DispatchConfig
+  readonly #rankOf: (node: NodeId) => WorkerRank
   readonly #tasks: Map<number, TaskState> = new Map()
   readonly #workers: Map<number, WorkerState> = new Map()
   readonly #times = new RunTimes()
@@ -41,7 +43,8 @@ export class DispatchCore {
   #pingsMade = 0
   #effects: DispatchEffect[] = []
 
-  constructor(config: DispatchConfig) {
+  constructor(config: DispatchConfig, rankOf: (node: NodeId) => WorkerRank = () => 'trusted') {
+    this.#rankOf = rankOf
     this.#config = config
   }
 
@@ -240,10 +243,14 @@ export class DispatchCore {
   #place(now: MonotonicMs): void {
     if (this.#waiting.length === 0) return
     let freeSlots = 0
-    for (const worker of this.#workers.values()) freeSlots += Math.max(0, worker.freeSlots)
+    for (const worker of this.#workers.values()) {
+      worker.rank = this.#rankOf(worker.node)
+      freeSlots += Math.max(0, worker.freeSlots)
+    }
     const left: TaskState[] = []
     for (const task of this.#waiting) {
-      const worker = freeSlots > 0 ? choose(this.#workers.values(), task, this.#times) : undefined
+      const mayGo = freeSlots > 0 && task.demand.suitedMin === undefined
+      const worker = mayGo ? choose(this.#workers.values(), task, this.#times) : undefined
       if (worker === undefined) left.push(task)
       else {
         this.#assign(task, worker, now)
@@ -254,9 +261,8 @@ export class DispatchCore {
     const workers = [...this.#workers.values()]
     if (workers.some(({ offer }) => offer === undefined)) return
     for (const task of left) {
-      if (task.demand.waitsForWorkers) continue
-      if (workers.some((worker) => worker.suits(task.demand))) continue
-      this.#settle(task, endOfUnsuited(workers, task), now)
+      const end = endOfWaiting(workers, task)
+      if (end !== undefined) this.#settle(task, end, now)
     }
   }
 
@@ -290,6 +296,18 @@ export class DispatchCore {
 
 function isFresh(worker: WorkerState, task: TaskState): boolean {
   return !task.tried.has(worker.node) && worker.suits(task.demand)
+}
+
+/** When all workers have said what they offer. Nothing: it waits on. */
+function endOfWaiting(workers: readonly WorkerState[], task: TaskState): TaskEnd | undefined {
+  const { demand } = task
+  const suits = (worker: WorkerState): boolean => worker.suits(demand)
+  if (!demand.waitsForWorkers && !workers.some(suits)) return endOfUnsuited(workers, task)
+  if (demand.suitedMin === undefined) return undefined
+  // A node may have several channels.
+  const suited = new Map(workers.filter(suits).map(({ node, rank }) => [node, { node, rank }]))
+  if (demand.waitsForWorkers && suited.size < demand.suitedMin) return undefined
+  return { type: 'suited', workers: [...suited.values()] }
 }
 
 /** Names the bound that all workers have in common, if that is the reason. */

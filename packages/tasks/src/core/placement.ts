@@ -66,16 +66,21 @@ function specialistFactor({ offer }: WorkerState, { demand }: TaskState): number
 
 /**
  * The worker for a task, among those that suit it and have a free place. Who had it before is asked
- * again only when nobody else suits it, busy or not.
+ * again only when nobody else suits it, busy or not; an unproven one only when no trusted one
+ * does, or may turn out to.
  */
 export function choose(
   workers: Iterable<WorkerState>,
   task: TaskState,
   times: RunTimes,
 ): WorkerState | undefined {
-  const suitable = [...workers].filter((worker) => worker.suits(task.demand))
+  const all = [...workers]
+  const suitable = all.filter((worker) => worker.suits(task.demand))
   const others = suitable.filter(({ node }) => !task.tried.has(node))
-  const candidates = others.length > 0 ? others : suitable
+  const fresh = others.length > 0 ? others : suitable
+  const isTrusted = ({ rank }: WorkerState): boolean => rank === 'trusted'
+  const hasTrusted = fresh.some(isTrusted) || all.some((one) => isTrusted(one) && !one.offer)
+  const candidates = hasTrusted ? fresh.filter(isTrusted) : fresh
   let best: { readonly worker: WorkerState; readonly ms: number } | undefined
   for (const worker of candidates) {
     if (worker.freeSlots <= 0) continue

@@ -1,6 +1,6 @@
 import type { MonotonicMs, NodeId } from '@mycelium/interface'
 import { SHELF_BYTES_MAX, SHELF_MODULES_MAX } from '../constants.ts'
-import type { Assignment, TaskDemand, WorkerOffer } from './dispatch-types.ts'
+import type { Assignment, TaskDemand, WorkerOffer, WorkerRank } from './dispatch-types.ts'
 import { ModuleShelf } from './module-shelf.ts'
 
 /** Weight of a new sample in smoothed times, as of the round-trip time in RFC 6298. */
@@ -27,6 +27,7 @@ export class WorkerState {
     modulesMax: SHELF_MODULES_MAX,
   })
   offer: WorkerOffer | undefined
+  rank: WorkerRank = 'trusted'
   othersCount = 0
   heardAt: MonotonicMs
   ping: { readonly nonce: number; readonly sentAt: MonotonicMs } | undefined
@@ -68,6 +69,7 @@ export class WorkerState {
     const { offer } = this
     return (
       offer !== undefined &&
+      this.rank !== 'barred' &&
       demand.memoryPagesMax <= offer.memoryPagesMax &&
       demand.inputBytes <= offer.inputBytesMax &&
       demand.timeoutMs <= offer.timeoutMsMax &&

@@ -1,0 +1,80 @@
+/** Verified results in a daemon. Loaded only by nodes that lend processors or ask for them. */
+import type { NodeContext } from '@mycelium/component'
+import {
+  createVerifier,
+  encodeEvidence,
+  type ResultEvidence,
+  type Verifier,
+} from '@mycelium/consensus'
+import type { ResultVerifier } from '../result-verifier.ts'
+import type { TaskRunner } from '../task-runner.ts'
+import { verifiedBy } from '../verified-by.ts'
+import { computeWith } from '../verified-task.ts'
+import type { Shunned } from './shunned.ts'
+
+/** A smaller group bears no liar, and so judges nobody. */
+const JUDGES_MIN = 4
+/** Evidence that is being handed in, and for how long: a liar can make any amount. */
+const REPORTS_MAX = 16
+const REPORT_MS_MAX = 60_000
+
+export class NodeVerifier implements AsyncDisposable {
+  readonly #deps: NodeContext
+  readonly #verifier: Verifier
+  readonly #isLending: boolean
+  readonly #reports = new Set<AbortController>()
+
+  constructor(deps: NodeContext, runner: TaskRunner | undefined) {
+    const { clock, random, signer, trust } = deps
+    const compute = runner && computeWith(runner)
+    const transport = deps.transport('task-results')
+    this.#deps = deps
+    this.#verifier = createVerifier({
+      clock,
+      random,
+      signer,
+      transport,
+      ...(compute && { compute }),
+    })
+    this.#verifier.addEventListener('evidence', ({ detail }) => void this.#report(detail))
+    if (compute !== undefined) trust.compute = compute
+    this.#isLending = compute !== undefined
+  }
+
+  async start(): Promise<void> {
+    await this.#verifier.start()
+  }
+
+  bearing(liarsMax: number, { until: shunned }: Shunned): ResultVerifier {
+    const { clock, random, logger, trust } = this.#deps
+    const options = { clock, random, logger, verifier: this.#verifier, liarsMax, shunned }
+    return verifiedBy(this.#hasJudges() ? { ...options, judge: trust } : options)
+  }
+
+  #hasJudges(): boolean {
+    return this.#deps.members().filter(({ isAuthority }) => isAuthority).length >= JUDGES_MIN
+  }
+
+  /** Never rejects. */
+  async #report(evidence: ResultEvidence): Promise<void> {
+    if (this.#reports.size >= REPORTS_MAX || !this.#hasJudges()) return
+    const { clock, logger, trust } = this.#deps
+    const report = new AbortController()
+    const cancel = clock.schedule(clock.now() + REPORT_MS_MAX, () => report.abort())
+    this.#reports.add(report)
+    try {
+      await trust.report(encodeEvidence(evidence), { signal: report.signal })
+    } catch (error) {
+      logger.log('warn', 'evidence was not taken', { type: evidence.type, error: String(error) })
+    } finally {
+      cancel()
+      this.#reports.delete(report)
+    }
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    if (this.#isLending) this.#deps.trust.compute = undefined
+    for (const report of this.#reports) report.abort()
+    await this.#verifier.stop()
+  }
+}

@@ -1,0 +1,56 @@
+/** A module with its input as a task of `@mycelium/consensus`, and the worker's end of that. */
+import type { Task } from '@mycelium/consensus'
+import type { AbortOptions } from '@mycelium/interface'
+import { SHELF_BYTES_MAX, SHELF_MODULES_MAX } from './constants.ts'
+import { makeDeterministic } from './core/deterministic.ts'
+import { ModuleShelf } from './core/module-shelf.ts'
+import { TaskFrameError, TaskModuleError, TaskTrapError } from './errors.ts'
+import type { WholeTask } from './result-verifier.ts'
+import { bytesOfModule, hashOfModule, loadTaskModule, type TaskModule } from './task-module.ts'
+import type { TaskRunner } from './task-runner.ts'
+
+/** Workers answer for results under this name: what changes any output needs a new one. */
+const PROGRAM = 'mycelium-wasm/1'
+/** Three numbers of 32 bits: the time, the longest output, the length of the module. */
+const HEAD_BYTES = 12
+
+/** The module is part of the input, so that whoever judges a result later has all of it. */
+export function packTask(task: WholeTask): Task {
+  const head = Buffer.alloc(HEAD_BYTES)
+  head.writeUInt32LE(task.timeoutMs, 0)
+  head.writeUInt32LE(task.outputBytesMax, 4)
+  head.writeUInt32LE(task.module.byteLength, 8)
+  return { program: PROGRAM, input: Buffer.concat([head, bytesOfModule(task.module), task.input]) }
+}
+
+/**
+ * The `compute` of `createVerifier` for a worker of verified tasks. It makes each module
+ * deterministic itself, for an asker could leave that out to have it convicted.
+ */
+export function computeWith(
+  runner: TaskRunner,
+): (task: Task, options: AbortOptions) => Promise<Uint8Array> {
+  const shelf = new ModuleShelf<TaskModule>({
+    bytesMax: SHELF_BYTES_MAX,
+    modulesMax: SHELF_MODULES_MAX,
+  })
+  return async ({ program, input }, options) => {
+    const packed = Buffer.from(input.buffer, input.byteOffset, input.length)
+    const inputAt = packed.length < HEAD_BYTES ? Infinity : HEAD_BYTES + packed.readUInt32LE(8)
+    if (program !== PROGRAM || inputAt > packed.length) {
+      throw new TaskFrameError(`it is no task of ${PROGRAM}`)
+    }
+    const limits = { timeoutMs: packed.readUInt32LE(0), outputBytesMax: packed.readUInt32LE(4) }
+    const binary = input.subarray(HEAD_BYTES, inputAt)
+    const hash = hashOfModule(binary)
+    try {
+      const module = shelf.use(hash) ?? loadTaskModule(makeDeterministic(binary))
+      shelf.put(hash, module, module.byteLength)
+      return await runner.run(module, input.subarray(inputAt), { ...options, ...limits })
+    } catch (error) {
+      if (!(error instanceof TaskTrapError || error instanceof TaskModuleError)) throw error
+      // Code and message travel, and the asker makes the same error of them.
+      throw Object.assign(new Error(error.why, { cause: error }), { code: error.code })
+    }
+  }
+}
