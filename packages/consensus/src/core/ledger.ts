@@ -2,7 +2,18 @@
 import type { Crypto } from '@mycelium/identity/core'
 import type { NodeId, UnixMs } from '@mycelium/interface'
 import { ENTRY_BYTES_MAX, KEY_CHARS_MAX, KEYS_MAX, MEMBER_CHANGES_MAX } from '../constants.ts'
-import { decode, encode, HASH, integer, list, pair, struct, text, type Hash } from '../wire.ts'
+import {
+  decode,
+  encode,
+  HASH,
+  integer,
+  list,
+  pair,
+  struct,
+  text,
+  type Codec,
+  type Hash,
+} from '../wire.ts'
 import { certificateOf, type Decided, type Leaf } from './batch.ts'
 import {
   DECISION_CERTIFICATE,
@@ -31,7 +42,7 @@ interface Snapshot {
   readonly trust: TrustState
 }
 
-const SNAPSHOT = struct<Snapshot>({
+export const SNAPSHOT: Codec<Snapshot> = struct<Snapshot>({
   height: integer(),
   time: integer(),
   value: HASH,

@@ -1,0 +1,174 @@
+/** Every decoder of the package, with what a real group has said and written as its samples. */
+import assert from 'node:assert/strict'
+import { createCrypto } from '@mycelium/identity'
+import { ENTRY_BYTES_MAX } from '../../src/constants.ts'
+import { SEAL_ENTRY } from '../../src/core/finality.ts'
+import { SNAPSHOT } from '../../src/core/ledger.ts'
+import {
+  decodeMessage,
+  decodeNote,
+  encodeMessage,
+  encodeNote,
+  type Message,
+} from '../../src/core/messages.ts'
+import { COMMITMENT, SEAL } from '../../src/core/results/documents.ts'
+import { inOrder } from '../../src/core/results/evidence.ts'
+import {
+  decodeResultMessage,
+  encodeResultMessage,
+  RESULT_MARK,
+  type ResultMessage,
+} from '../../src/core/results/messages.ts'
+import { sign } from '../../src/core/signed.ts'
+import * as api from '../../src/index.ts'
+import { decode, encode, type Codec } from '../../src/wire.ts'
+import { change, Group } from '../../test/group-kit.ts'
+
+export interface Decoder {
+  readonly samples: readonly Uint8Array[]
+  /** What the bytes are when they are written again, and the check of what they say. */
+  read(bytes: Uint8Array): { readonly again: Uint8Array; check(): void }
+}
+
+function decoder<Value>(
+  read: (bytes: Uint8Array) => Value,
+  write: (value: Value) => Uint8Array,
+  values: readonly NoInfer<Value>[],
+  check?: (value: Value) => unknown,
+): Decoder {
+  return {
+    samples: values.map(write),
+    read(bytes) {
+      const value = read(bytes)
+      return { again: write(value), check: () => void check?.(value) }
+    },
+  }
+}
+
+const ofCodec = <Value>(codec: Codec<Value>, value: Value): Decoder =>
+  decoder(
+    (bytes) => decode(codec, bytes, ENTRY_BYTES_MAX),
+    (one) => encode(codec, one),
+    [value],
+  )
+
+/** The last of each type. */
+const eachType = <Value extends { type: string }>(values: readonly Value[]): Value[] => [
+  ...new Map(values.map((value) => [value.type, value])).values(),
+]
+
+/** With those that a calm group has no need of. */
+function messagesOf(
+  heard: readonly Uint8Array[],
+  written: readonly Uint8Array[],
+): Record<string, Decoder> {
+  const notes = eachType(written.map(decodeNote))
+  const { block, value } = notes.find((note) => note.type === 'block') ?? assert.fail()
+  const { quorum } = notes.find((note) => note.type === 'quorum') ?? assert.fail()
+  const piece = { spec: value, offset: 7, data: Uint8Array.of(1) }
+  const ofMembers = eachType<Message>([
+    ...heard.filter(([mark]) => mark !== RESULT_MARK).map(decodeMessage),
+    ...(['at', 'ask', 'enter', 'want', 'block'] as const).map((type) => ({
+      type,
+      height: 2,
+      proof: [quorum],
+      value,
+      block,
+    })),
+    { type: 'reject', ids: [value] },
+    { type: 'decided', heights: [[quorum, block]] },
+  ])
+  const ofResults = eachType<ResultMessage>([
+    ...heard.filter(([mark]) => mark === RESULT_MARK).map(decodeResultMessage),
+    ...(['input', 'output', 'want-input', 'want-output'] as const).map((type) => ({
+      type,
+      ...piece,
+    })),
+    { type: 'decline', spec: value, code: 'ERR', why: 'müde' },
+  ])
+  return {
+    decodeMessage: decoder(decodeMessage, encodeMessage, ofMembers),
+    decodeResultMessage: decoder(decodeResultMessage, encodeResultMessage, ofResults),
+    decodeNote: decoder(decodeNote, encodeNote, [...notes, { type: 'view', view: 2 }]),
+  }
+}
+
+function evidenceOf(group: Group, certificate: api.ResultCertificate): api.Evidence[] {
+  const crypto = createCrypto()
+  const opening = certificate.openings[0] ?? assert.fail()
+  const author = group.machines.find(({ node }) => node === opening.signer) ?? assert.fail()
+  const { body } = opening
+  const commit = (digest: string): api.Signed<api.Commitment> =>
+    sign(author, COMMITMENT, { ...body, digest })
+  const seal = (digest: string): api.Signed<api.Seal> =>
+    sign(author, SEAL, { ...body, digests: [digest, undefined] })
+  return [
+    group.lie(2),
+    {
+      type: 'commitments',
+      pair: inOrder(crypto, COMMITMENT, [commit(body.spec), commit(body.seal)]),
+    },
+    { type: 'seals', pair: inOrder(crypto, SEAL, [seal(body.spec), seal(body.seal)]) },
+    { type: 'opening', pair: [commit(body.spec), opening] },
+    { type: 'result', pair: [certificate, certificate] },
+  ]
+}
+
+export async function gatherDecoders(): Promise<Readonly<Record<string, Decoder>>> {
+  const group = await new Group(4).start()
+  const heard: Uint8Array[] = []
+  for (const { transport } of group.machines)
+    transport.addEventListener('message', ({ detail }) => heard.push(detail.message))
+  const [member, liar] = [group.at(0), group.machines[3] ?? assert.fail()]
+  liar.output = 2
+  const peers = [1, 2, 3].map((index) => group.node(index))
+  const { certificate } = await group.run(
+    member.verifyFinally({ program: 'p', input: Uint8Array.of(1) }, { peers }),
+  )
+  const pardon = { type: 'pardon', node: liar.node } as const
+  await group.run(member.decide(api.encodeMemberChange(pardon)))
+  const decision = await group.run(member.decide(change('key')))
+  const [lineage, seat, evidence] = [
+    member.lineage(),
+    api.createSeat(liar),
+    evidenceOf(group, certificate),
+  ]
+  const roster = api.checkLineage(lineage)
+  const snapshot = (await liar.votes.readSnapshot()) ?? assert.fail()
+  return {
+    ...messagesOf(heard, liar.votes.heights.slice(1).flat()),
+    decodeSeat: decoder(api.decodeSeat, api.encodeSeat, [seat]),
+    decodeLogGenesis: decoder(api.decodeLogGenesis, api.encodeLogGenesis, [
+      { ...group.genesis, previous: member.lastState() },
+    ]),
+    decodeLineage: decoder(api.decodeLineage, api.encodeLineage, [lineage], api.checkLineage),
+    decodeDecisionCertificate: decoder(
+      api.decodeDecisionCertificate,
+      api.encodeDecisionCertificate,
+      [decision.certificate],
+      (one) => api.checkDecisionCertificate(one, roster),
+    ),
+    decodeResultCertificate: decoder(
+      api.decodeResultCertificate,
+      api.encodeResultCertificate,
+      [certificate],
+      (one) => api.checkResultCertificate(one, roster),
+    ),
+    decodeEvidence: decoder(api.decodeEvidence, api.encodeEvidence, evidence, (one) =>
+      api.checkEvidence(one, roster),
+    ),
+    decodeDossier: decoder(
+      api.decodeDossier,
+      api.encodeDossier,
+      [{ lineage, evidence: group.lie(2) }],
+      api.checkDossier,
+    ),
+    decodeMemberChange: decoder(
+      (data) => api.decodeMemberChange({ key: api.MEMBERS_KEY, data }) ?? assert.fail(),
+      (one) => api.encodeMemberChange(one).data,
+      [pardon, { ...pardon, type: 'remove' }, { type: 'seat', seat }],
+    ),
+    'the entry of a seal': ofCodec(SEAL_ENTRY, certificate),
+    'a snapshot': ofCodec(SNAPSHOT, decode(SNAPSHOT, snapshot, Infinity)),
+  }
+}
