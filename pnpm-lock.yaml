@@ -672,6 +672,9 @@ importers:
       '@mycelium/spores':
         specifier: workspace:^
         version: link:../spores
+      '@mycelium/storage':
+        specifier: workspace:^
+        version: link:../storage
       commander:
         specifier: ^15.1.0
         version: 15.1.0

@@ -27,3 +27,4 @@ export {
   type CommandResult,
   type FullStatus,
 } from './node-client.ts'
+export type { RebootReport } from './drill/reboot-report.ts'

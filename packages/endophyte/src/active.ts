@@ -13,6 +13,7 @@ import { GUARD_LEAD_MS, RELEASE_MS_MAX } from './constants.ts'
 import { decodeVmRecord, type VmDeparture } from './core/vm-record.ts'
 import type { DiskSource } from './disk/disk-source.ts'
 import { EpochLoop, type LastEpoch } from './epoch-loop.ts'
+import { errorOf } from './error-of.ts'
 import {
   DiskError,
   GuestEndedError,
@@ -436,8 +437,4 @@ export class ActiveVm {
     await giveBack(lease, clock)
     this.#end.resolve(reason)
   }
-}
-
-function errorOf(error: unknown): Error {
-  return error instanceof Error ? error : new Error(String(error))
 }

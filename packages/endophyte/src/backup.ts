@@ -17,6 +17,7 @@ import {
 } from './core/state-difference.ts'
 import { decodeVmRecord, encodeVmRecord, type VmRecord } from './core/vm-record.ts'
 import type { DiskReplica } from './disk/disk-replica.ts'
+import { errorOf } from './error-of.ts'
 import { GuestEndedError, NotInSyncError, OtherMachineError, StateError } from './errors.ts'
 import { giveBack } from './give-back.ts'
 import type { EndophyteEvents, HeldLeases, VmConfig } from './host-types.ts'
@@ -418,8 +419,4 @@ export const TRANSIENT_REFUSALS: ReadonlyMap<string | undefined, string> = new M
 function fencingOf(purpose: string): bigint | undefined {
   const digits = /\/(\d{1,19})$/.exec(purpose)?.[1]
   return digits === undefined ? undefined : BigInt(digits)
-}
-
-function errorOf(error: unknown): Error {
-  return error instanceof Error ? error : new Error(String(error))
 }

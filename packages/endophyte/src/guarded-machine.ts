@@ -19,7 +19,7 @@ import {
   spawnGuarded,
 } from './guard.ts'
 import { KeptFile } from './kept-file.ts'
-import type { Heirs, Machine, MachineEvents, StoppedState } from './machine.ts'
+import type { Heirs, LoneMachine, Machine, MachineEvents, StoppedState } from './machine.ts'
 import { Preload } from './preload.ts'
 import type { QemuProbe } from './qemu/probe.ts'
 import { createQemu, type Qemu } from './qemu/qemu.ts'
@@ -55,6 +55,13 @@ export interface GuardedMachineInit {
   readonly deviceArguments?: readonly string[]
 }
 
+/** Of an NBD server. */
+interface ExportedDisk {
+  /** Names its socket. */
+  readonly socketFd: number
+  readonly exportName: string
+}
+
 /** Debian's nobody and nogroup, Ubuntu's too: owns no file. */
 const NOBODY: QemuUser = { uid: 65_534, gid: 65_534 }
 
@@ -85,11 +92,19 @@ export class GuardedMachines implements Disposable {
 
   /** As {@link createGuardedMachine}. @throws the system's error: a file cannot be read */
   create(role: QemuRole, region?: Region): Machine {
+    return createGuardedMachine({ ...this.#init, guest: this.keepFiles() }, role, region)
+  }
+
+  /** One that boots from `disk`. @throws as `create` */
+  createLone(disk: ExportedDisk): LoneMachine {
+    return new GuardedMachine({ ...this.#init, guest: this.keepFiles(), exported: disk }, 'run')
+  }
+
+  /** From now on. @throws as `create` */
+  keepFiles(): GuestFiles {
     const { kernelPath, initrdPath } = this.#init.guest
     this.#files ??= { kernel: new KeptFile(kernelPath), initrd: new KeptFile(initrdPath) }
-    const { kernel, initrd } = this.#files
-    const guest = { kernelPath: kernel.path, initrdPath: initrd.path }
-    return createGuardedMachine({ ...this.#init, guest }, role, region)
+    return { kernelPath: this.#files.kernel.path, initrdPath: this.#files.initrd.path }
   }
 
   [Symbol.dispose](): void {
@@ -99,7 +114,7 @@ export class GuardedMachines implements Disposable {
   }
 }
 
-class GuardedMachine extends TypedTarget<MachineEvents> implements Machine {
+class GuardedMachine extends TypedTarget<MachineEvents> implements LoneMachine {
   readonly region: Region
   readonly accelerator: string
   readonly machineType: string
@@ -116,7 +131,11 @@ class GuardedMachine extends TypedTarget<MachineEvents> implements Machine {
   #quota: VcpuQuota | undefined
   #isQuotaRefused = false
 
-  constructor(init: GuardedMachineInit, role: QemuRole, region?: Region) {
+  constructor(
+    { exported, ...init }: GuardedMachineInit & { readonly exported?: ExportedDisk },
+    role: QemuRole,
+    region?: Region,
+  ) {
     super()
     const { qemu, accelerator, guest, memoryBytes, kernelArguments, leaseSocket } = init
     this.accelerator = accelerator
@@ -129,7 +148,7 @@ class GuardedMachine extends TypedTarget<MachineEvents> implements Machine {
     this.disk = disk
     const user = process.getuid?.() === 0 ? NOBODY : undefined
     this.#qemu = createQemu(
-      { spawner: this.#createSpawner(role) },
+      { spawner: this.#createSpawner({ isTracked: role !== 'try' && !exported }) },
       {
         binary: qemu.binary,
         role,
@@ -138,6 +157,7 @@ class GuardedMachine extends TypedTarget<MachineEvents> implements Machine {
         initrdPath: guest.initrdPath,
         ...(user && { user }),
         ...(disk && { serveDisk: (socket) => disk.serve(socket) }),
+        ...(exported && { diskSocketFd: exported.socketFd }),
         machine: {
           ...hardware,
           accelerator,
@@ -146,6 +166,7 @@ class GuardedMachine extends TypedTarget<MachineEvents> implements Machine {
           kernelArguments,
           ...(init.networkCard && { networkCard: init.networkCard }),
           hasDisk: init.disk !== undefined,
+          ...(exported && { diskExport: exported.exportName }),
           deviceArguments: init.deviceArguments ?? [],
         },
       },
@@ -230,6 +251,11 @@ class GuardedMachine extends TypedTarget<MachineEvents> implements Machine {
     this.#quota?.restore()
   }
 
+  async retryDisk(): Promise<void> {
+    const { qmp } = this.#qemu
+    if ((await qmp.execute('query-status')).status === 'io-error') await qmp.execute('cont')
+  }
+
   deliver(frames: Uint8Array): void {
     this.#qemu.deliver(frames)
   }
@@ -300,11 +326,11 @@ class GuardedMachine extends TypedTarget<MachineEvents> implements Machine {
   }
 
   /** QEMU's real parent is the guard, which dies with this process and takes QEMU with it. */
-  #createSpawner(role: QemuRole): QemuSpawner {
+  #createSpawner({ isTracked }: { readonly isTracked: boolean }): QemuSpawner {
     return {
       spawn: async (command, args, descriptors, { user } = {}): Promise<QemuProcess> => {
         const { fd, buffer } = this.#page
-        const preload = role === 'try' ? undefined : Preload.open() // nothing of it is tracked
+        const preload = isTracked ? Preload.open() : undefined
         this.#preload = preload
         const first = descriptors.length
         const guarded = await spawnGuarded({

@@ -7,6 +7,7 @@ import { holdsAll } from './core/disk-state.ts'
 import type { QemuRole } from './core/qemu-command.ts'
 import { decodeVmRecord, encodeVmRecord } from './core/vm-record.ts'
 import type { LastEpoch } from './epoch-loop.ts'
+import { errorOf } from './error-of.ts'
 import { GuestEndedError, NotInSyncError, NotMovedError } from './errors.ts'
 import { giveBack } from './give-back.ts'
 import type {
@@ -286,10 +287,6 @@ export class VmHost extends TypedTarget<EndophyteEvents> implements EndophyteHos
   #settle(reason: Error | undefined): void {
     if (!this.#stopping.signal.aborted) this.#end.resolve(reason)
   }
-}
-
-function errorOf(error: unknown): Error {
-  return error instanceof Error ? error : new Error(String(error))
 }
 
 function stopped(): GuestEndedError {

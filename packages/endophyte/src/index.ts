@@ -8,11 +8,22 @@ import type { Defaulted } from '@mycelium/interface'
 import { withClock } from '@mycelium/interface/system'
 import { LEASE_TTL_MS_MAX, LEASE_TTL_MS_MIN } from '@mycelium/lease/core'
 import { createBoottimeClock, createPacer } from '@mycelium/ram'
+import { BootingVmHost } from './booting/booting-host.ts'
+import type { BootingConfig, BootingHost, BootingHostDeps } from './booting/types.ts'
 import { INTERVAL_MS_MAX, INTERVAL_MS_MIN } from './constants.ts'
 import { GuardedMachines } from './guarded-machine.ts'
 import type { EndophyteHost, EndophyteHostDeps, VmConfig } from './host-types.ts'
 import { VmHost } from './host.ts'
 
+export type {
+  AttachedDisk,
+  BootingConfig,
+  BootingHost,
+  BootingHostDeps,
+  DiskRequest,
+} from './booting/types.ts'
+export type { BootOrder } from './core/boot-turn.ts'
+export { writeImage } from './disk/write-image.ts'
 export type { SocketPlace } from './guard.ts'
 export type {
   DiskInit,
@@ -127,6 +138,16 @@ export function createEndophyteHost(
   )
   void host.ended.then(() => machines[Symbol.dispose]())
   return host
+}
+
+/** @throws {RangeError} `config.ttlMs` is out of range */
+export function createBootingHost(
+  deps: Defaulted<BootingHostDeps>,
+  config: BootingConfig,
+): BootingHost {
+  checkMs('ttlMs', config.ttlMs, LEASE_TTL_MS_MIN, LEASE_TTL_MS_MAX)
+  const machines = new GuardedMachines(deps.machine)
+  return new BootingVmHost(withClock(deps, createBoottimeClock), config, machines)
 }
 
 function checkMs(name: string, value: number, min: number, max: number): void {

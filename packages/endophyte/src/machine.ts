@@ -86,6 +86,12 @@ export interface Machine extends EventSource<MachineEvents>, Brake, AsyncDisposa
   leaveRegion(): Promise<Region>
 }
 
+/** One whose memory nobody copies, and whose disk another process serves. */
+export interface LoneMachine extends Machine {
+  /** If an error of its disk has halted the guest, lets it go on with the same request. */
+  retryDisk(): Promise<void>
+}
+
 /** Whoever can give a lease back for a host that has died. */
 export interface Heirs {
   /** Where they listen: at most 16. Each gets the sealed message over a connection of its own. */

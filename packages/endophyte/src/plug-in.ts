@@ -7,7 +7,7 @@ export interface PlugInDeps {
   readonly machine: Machine
   /** Activated for this host. */
   readonly port: VmPort | undefined
-  readonly commit: OutputCommit
+  readonly commit: Pick<OutputCommit, 'send'>
   readonly lines: StatusLines
   readonly signal: AbortSignal
   /** Another host has the VM. */

@@ -17,6 +17,7 @@
  *   guest.gateway=A.B.C.D
  *   guest.dns=A.B.C.D         answers for names
  *   guest.restart=always      or on-failure: the program is started again when it has ended
+ *   guest.grow=1              the root file system is grown to the size of its device
  */
 #define _GNU_SOURCE
 #include <arpa/inet.h>
@@ -35,6 +36,7 @@
 #include <sys/reboot.h>
 #include <sys/resource.h>
 #include <sys/stat.h>
+#include <sys/statfs.h>
 #include <sys/syscall.h>
 #include <sys/wait.h>
 #include <termios.h>
@@ -45,6 +47,8 @@
 
 /* Of linux/module.h. */
 #define MODULE_INIT_COMPRESSED_FILE 4
+/* Of linux/ext4.h, which older headers lack: takes the new number of blocks. */
+#define EXT4_IOC_RESIZE_FS _IOW('f', 16, uint64_t)
 
 /* Devices appear when their module has probed them: milliseconds, under emulation more. */
 enum { DEVICE_WAITS_MAX = 1000, DEVICE_WAIT_NS = 10000000 };
@@ -196,6 +200,18 @@ static void enter_root(void) {
   if (symlink("/proc/self/fd", "/dev/fd") || symlink("fd/0", "/dev/stdin") ||
       symlink("fd/1", "/dev/stdout") || symlink("fd/2", "/dev/stderr"))
     fail("link", "/dev/fd");
+}
+
+/* The kernel does nothing where the size is the same. A guest that cannot grow runs as it is. */
+static void grow_root(const char *disk) {
+  int device = open(disk, O_RDONLY | O_CLOEXEC), root = open("/", O_RDONLY | O_CLOEXEC);
+  off_t bytes = lseek(device, 0, SEEK_END);
+  struct statfs files;
+  if (bytes < 0 || fstatfs(root, &files) < 0 ||
+      ioctl(root, EXT4_IOC_RESIZE_FS, &(uint64_t){(uint64_t)(bytes / files.f_bsize)}) < 0)
+    printf("guest: cannot grow the file system of %s: %s\n", disk, strerror(errno));
+  close(device);
+  close(root);
 }
 
 static struct sockaddr address_of(uint32_t address) {
@@ -379,6 +395,8 @@ int main(void) {
   insert_modules();
   enter_root();
   read_settings();
+  char *disk = next_value("disk", NULL);
+  if (disk && setting("guest.grow")) grow_root(disk);
   configure_network();
   char *address = setting("guest.address"), *dns = setting("guest.dns");
   char *system = next_value("system", NULL);

@@ -9,6 +9,7 @@ import { EXIT_NOT_READY } from '@mycelium/component'
 import {
   type FailoverReport,
   type MajorityReport,
+  type RebootReport,
   type ServiceReport,
   whyNotContained,
 } from '@mycelium/drills/testing'
@@ -161,6 +162,23 @@ describe.skipIf(why !== '')(name, { timeout: TIMEOUT_MS }, () => {
       sessionGapMs: figure,
       requestMs: figure,
       failures: [],
+    })
+    expect({ code, files }).toEqual({ code: 0, files: [] })
+  })
+
+  it('on a volume boots elsewhere with every committed row, and outlives its daemon', async () => {
+    const deaths = ['machine', 'cut', 'freeze', 'daemon']
+    const drill = 'drill failover --survive disk --kills 4 --seconds 1 --deaths'.split(' ')
+    const { code, report, progress, files } = await mycelium<RebootReport>([
+      ...drill,
+      deaths.join(),
+    ])
+    expect(report, progress).toMatchObject({
+      ok: true,
+      bootMs: figure,
+      kills: deaths.map((how) => ({ how, commitMs: how === 'daemon' ? null : figure })),
+      missing: 0,
+      secondCopies: 0,
     })
     expect({ code, files }).toEqual({ code: 0, files: [] })
   })

@@ -31,6 +31,11 @@ export const VM_TTL_MS = 3_500
 export const UNPROTECTED_POLICIES = ['continue', 'hold'] as const
 export const unprotectedPolicy = z.enum(UNPROTECTED_POLICIES).default('continue')
 
+/** What is left of a VM when its host dies: all, or what it has flushed, from which it boots. */
+export const SURVIVALS = ['memory', 'disk'] as const
+/** 4 TiB, as volumes have at most. */
+export const DISK_MEBIBYTES_MAX = 4_194_304
+
 /** Of a guest that has ended by itself. `on-failure`: unless its program ended well. */
 export const restartPolicy = z.enum(['always', 'on-failure', 'no'])
 
@@ -111,6 +116,10 @@ const vm = z.lazy(() =>
     /** Nodes that host VMs, and cannot go on with this one. */
     unable: unable.optional(),
     pacing: vmPacing.exactOptional(),
+    /** Absent: `memory`. */
+    survive: z.enum(SURVIVALS).optional(),
+    /** Its disk, where that is what survives. */
+    volume: z.object({ name: z.string(), mebibytes: z.int(), isEncrypted: z.boolean() }).optional(),
     accelerator: z.enum(['kvm', 'tcg']),
     /** Of its lease: grows with each host that runs it. */
     epoch: z.string(),
@@ -146,6 +155,11 @@ const newVm = z.lazy(() =>
     pacing: vmPacing.exactOptional(),
     apartFrom,
     restart: restartPolicy.default('no'),
+    /** Absent: `memory`. */
+    survive: z.enum(SURVIVALS).optional(),
+    /** Of its volume, with `survive: 'disk'` as the next. Absent: as the disk of its image. */
+    diskMebibytes: z.int().min(1).max(DISK_MEBIBYTES_MAX).optional(),
+    encrypt: z.boolean().optional(),
   }),
 )
 
@@ -162,6 +176,9 @@ export const vmPace = z.lazy(() =>
   }),
 )
 
+/** Of a guest on a volume: its lease came, and QEMU ran, in ms of this machine's uptime. */
+export const vmBoot = z.lazy(() => z.object({ grantedAt: z.number(), runningAt: z.number() }))
+
 /** The host process of a VM on this node. Times in milliseconds, of the last checkpoint. */
 const vmHost = z.lazy(() =>
   z.object({
@@ -176,6 +193,7 @@ const vmHost = z.lazy(() =>
     lagMs: z.number().optional(),
     backlogPages: z.number().optional(),
     pace: vmPace.optional(),
+    boot: vmBoot.optional(),
   }),
 )
 
@@ -291,6 +309,8 @@ export const VM_COMMANDS = {
         lacks: z.array(z.string()),
         /** Nodes that host VMs, and cannot have this one. Absent as in `vm.list`. */
         unable: unable.optional(),
+        /** As it was asked for. A node of the first release ignores that, and leaves this out. */
+        survive: z.enum(SURVIVALS).optional(),
       }),
     ),
   },
@@ -365,6 +385,8 @@ export const VM_COMMANDS = {
     authority: 'operate',
     where: 'daemon',
     isAudited: true,
+    // Its image may still have to be written to its volume.
+    silenceMs: 600_000,
     input: z.object({ name: vmName }),
     output: z.object({ vm }),
   },
@@ -411,6 +433,8 @@ export const VM_COMMANDS = {
     authority: 'admin',
     where: 'daemon',
     isAudited: true,
+    // Copies of its volume that do not answer are waited for.
+    silenceMs: 90_000,
     input: z.object({ name: vmName }),
     output: nothing,
   },

@@ -37,7 +37,7 @@ const images = defineComponent({
 /** Runs on every node of a network that has a VM. */
 const vms = defineComponent({
   name: 'vms',
-  needs: ['links', 'state', 'hosting', 'images'],
+  needs: ['links', 'state', 'hosting', 'images', 'volumes'],
   records: VMS_PREFIX,
   isWantedAtStart: async ({ gateway }, paths) => gateway !== '' || (await hasTraces(paths)),
   settings: VMS_SETTINGS,
@@ -51,5 +51,5 @@ const vms = defineComponent({
   load: async () => (await import('./running.ts')).createVms,
 })
 
-/** Virtual machines of the network, in a node. They need `links` and `state` before them. */
+/** Virtual machines of the network, in a node. They need `links`, `state` and `volumes` first. */
 export const vmComponents: readonly Component[] = [leases, hosting, images, vms]

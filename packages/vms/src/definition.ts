@@ -27,10 +27,10 @@ const node = z
 /** What a VM is: alike for all nodes, and changed by authorities only. */
 const definition = z.object({
   /**
-   * 1: its guest finds whatever is the newest that its host has, and one processor. Daemons that
-   * know no other version leave the others alone.
+   * 1: its guest finds whatever is the newest that its host has, and one processor. 3: it has
+   * `survive`. Daemons leave those alone whose version they do not know.
    */
-  version: z.literal([1, 2]),
+  version: z.literal([1, 2, 3]),
   name: vmName,
   /** Another VM that has this name one day has another. */
   id: z.string().regex(/^[0-9a-f]{16}$/),
@@ -50,7 +50,19 @@ const definition = z.object({
   /** The first boots it when it was never started, or has been stopped. */
   hosts: z.array(node).min(1).max(16),
   gateways: z.array(node).max(GATEWAYS_MAX),
-  /** Absent: it has none, and forgets everything when it is stopped. */
+  /** What is left of it when its host dies. Absent: its memory. */
+  survive: z.enum(['disk']).exactOptional(),
+  /** Its disk, where that is what survives. */
+  volume: z
+    .object({
+      /** At first: it can be grown. */
+      bytes: z.int().min(4_096),
+      isEncrypted: z.boolean(),
+      /** Only `written` boots. `planned`: it may be missing, or hold a part of the image. */
+      stage: z.enum(['planned', 'written', 'removed']),
+    })
+    .exactOptional(),
+  /** Copied with its memory. With neither it forgets everything when it is stopped. */
   disk: z.object({ bytes: z.int().min(4_096) }).optional(),
   /** It has never run. */
   isNew: z.boolean(),
@@ -90,7 +102,10 @@ const definition = z.object({
 export type VmDefinition = z.output<typeof definition>
 
 const checked = definition.refine(
-  ({ version, hardware }) => (version === 1) === (hardware === undefined),
+  ({ version, hardware, survive, volume }) =>
+    (version === 1) === (hardware === undefined) &&
+    (version === 3) === (survive !== undefined) &&
+    (survive === 'disk') === (volume !== undefined),
 )
 
 export function encodeDefinition(value: VmDefinition): Uint8Array {
@@ -116,6 +131,11 @@ export function decodeDefinition(bytes: Uint8Array): VmDefinition | undefined {
 export function afterEnd(vm: VmDefinition, epoch: bigint): VmDefinition {
   if (vm.restart !== 'always') return { ...vm, isStopped: true }
   return { ...vm, isNew: false, bootEpoch: String(epoch) }
+}
+
+/** Another VM of the same name has another. */
+export function volumeNameOf({ name, id }: Pick<VmDefinition, 'name' | 'id'>): string {
+  return `vm-${name}-${id.slice(0, 8)}`
 }
 
 /** Where its address is written down as taken; nothing if it has none. */

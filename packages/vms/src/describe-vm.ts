@@ -3,10 +3,11 @@ import { describePlatform, holdersIn } from '@mycelium/endophyte'
 import type { NodeId } from '@mycelium/interface'
 import type { CommandResult } from './commands.ts'
 import type { HostCandidate } from './core/plan-vm-hosts.ts'
-import { memoryNeeded } from './core/vm-memory.ts'
-import { hostOf, type VmDefinition } from './definition.ts'
+import { type GuestSize, memoryFor } from './core/vm-memory.ts'
+import { hostOf, type VmDefinition, volumeNameOf } from './definition.ts'
 import { stateOf, type VmState, type VmView } from './vm-view.ts'
 import type { VmsPart } from './vms-part.ts'
+import { copiesBeside, diskMessage, type DiskView } from './volume/describe-disk.ts'
 
 /** Of fewer that vote on leases one death may leave no majority, and nobody may take over. */
 const KEEPERS_MIN = 3
@@ -14,6 +15,7 @@ const KEEPERS_MIN = 3
 /**
  * @param now - what its lease tells
  * @param candidates - nodes that host VMs
+ * @param disk - its volume
  */
 export function describeVm(
   {
@@ -24,12 +26,14 @@ export function describeVm(
   definition: VmDefinition,
   now: VmView,
   candidates: readonly HostCandidate[],
+  disk?: DiskView,
 ): CommandResult<'vm.create'>['vm'] {
   const { name, image, memoryMebibytes, cpus, backups, unprotected } = definition
-  const { hosts, network, accelerator, pacing } = definition
+  const { hosts, network, accelerator, pacing, survive, volume } = definition
   const { active, view } = now
   const state = stateOf(definition, now)
-  const protectedBy = state === 'running' ? [...backupsIn(now)] : []
+  const copies = volume ? copiesBeside(disk, active) : Infinity
+  const protectedBy = state === 'running' ? backupsIn(now).slice(0, copies) : []
   const missing = hosts.filter((node) => node !== active && !protectedBy.includes(node))
   const failures = candidates.flatMap(({ node, failure }) =>
     failure && state !== 'stopped' && missing.includes(node)
@@ -52,20 +56,28 @@ export function describeVm(
     cpus,
     unable: unableOf(definition, candidates),
     ...(pacing && { pacing }),
+    ...(survive && { survive }),
+    ...(volume && {
+      volume: {
+        name: volumeNameOf(definition),
+        mebibytes: Math.floor((disk?.sizeBytes ?? volume.bytes) / 2 ** 20),
+        isEncrypted: volume.isEncrypted,
+      },
+    }),
     accelerator,
     epoch: String(view.epoch),
-    message: messageOf({
-      name,
-      state,
-      backups,
-      unprotected,
-      protectedBy: protectedBy.length,
-      hosts: hosts.length,
-      keeperCount,
-      pair,
-      lastLines: now.record?.lastLines,
-      wanted: wantedBy(definition),
-    }).concat(...failures),
+    message: (
+      diskMessage(definition, state, disk) ??
+      messageOf({
+        ...{ name, state, backups, unprotected, survive },
+        protectedBy: protectedBy.length,
+        hosts: hosts.length,
+        keeperCount,
+        pair,
+        lastLines: now.record?.lastLines,
+        wanted: wantedBy(definition),
+      })
+    ).concat(...failures),
   }
 }
 
@@ -77,10 +89,10 @@ export function backupsIn({ record, active }: VmView): readonly NodeId[] {
 
 /** Nodes that cannot go on with a VM, and why. */
 export function unableOf(
-  { hosts, memoryMebibytes }: Pick<VmDefinition, 'hosts' | 'memoryMebibytes'>,
+  { hosts, ...guest }: Pick<VmDefinition, 'hosts'> & GuestSize,
   candidates: readonly HostCandidate[],
 ): { readonly node: NodeId; readonly why: string }[] {
-  const needed = memoryNeeded(memoryMebibytes, 'backup')
+  const needed = memoryFor(guest, 'backup')
   return candidates.flatMap(({ node, unfit, freeMebibytes = Infinity }) => {
     if (unfit !== undefined) return { node, why: unfit }
     if (hosts.includes(node) || freeMebibytes >= needed) return []
@@ -89,12 +101,12 @@ export function unableOf(
 }
 
 /** What lets a node go on with a VM, in words. */
-function wantedBy({ hardware, accelerator, cpus, memoryMebibytes }: VmDefinition): string {
+function wantedBy({ hardware, accelerator, cpus, ...guest }: VmDefinition): string {
   const machine = hardware
     ? `${describePlatform({ accelerator, hardware })} with QEMU`
     : 'with QEMU'
   const processors = cpus > 1 ? `, ${cpus} processors` : ''
-  return `${machine}${processors} and ${memoryNeeded(memoryMebibytes, 'backup')} MiB free`
+  return `${machine}${processors} and ${memoryFor(guest, 'backup')} MiB free`
 }
 
 export function fixOfLost(name: string): string {
@@ -116,6 +128,7 @@ function messageOf(vm: {
   readonly state: VmState
   readonly backups: number
   readonly unprotected: VmDefinition['unprotected']
+  readonly survive: VmDefinition['survive']
   readonly protectedBy: number
   readonly hosts: number
   readonly keeperCount: number
@@ -134,10 +147,11 @@ function messageOf(vm: {
     case 'running': {
       if (vm.backups === 0) return 'runs, not protected'
       if (vm.protectedBy >= vm.backups) {
-        if (vm.pair?.mayDie.length === 2) return 'protected'
+        const safe = vm.survive === 'disk' ? 'its disk is protected' : 'protected'
+        if (vm.pair?.mayDie.length === 2) return safe
         if (vm.pair) return 'held twice, but not every death is borne now: status says why'
         return vm.keeperCount === 0 || vm.keeperCount >= KEEPERS_MIN
-          ? 'protected'
+          ? safe
           : 'held twice, but lost with the node that alone votes: add a place or a third node'
       }
       const isHeld = vm.unprotected === 'hold' && vm.protectedBy === 0

@@ -37,7 +37,7 @@ export interface CandidatesInit {
   readonly nodes: readonly (readonly [NodeId, HostAbilities | undefined])[]
   readonly gateways: readonly NodeId[]
   /** That are there beside it. */
-  readonly vms: readonly (Placed & Pick<VmDefinition, 'hosts' | 'memoryMebibytes'>)[]
+  readonly vms: readonly (Placed & Pick<VmDefinition, 'hosts' | 'memoryMebibytes' | 'survive'>)[]
   readonly holders: Holders
 }
 
@@ -46,9 +46,9 @@ export function hostCandidates(
   { fabric, recordOf }: CandidatesDeps,
   { vm, nodes, gateways, vms, holders }: CandidatesInit,
 ): readonly KnownHost[] {
-  const hosted = vms.map(({ name, hosts, memoryMebibytes }) => {
+  const hosted = vms.map(({ name, hosts, memoryMebibytes, survive }) => {
     const active = holders.get(name)
-    return { hosts, memoryMebibytes, ...(active !== undefined && { active }) }
+    return { hosts, memoryMebibytes, survive, ...(active !== undefined && { active }) }
   })
   const rivals = vms.filter((other) => areApart(vm, other))
   return nodes.map(([node, abilities]) => {

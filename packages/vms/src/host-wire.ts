@@ -6,7 +6,7 @@
 import * as z from 'zod'
 import type { NodeId } from '@mycelium/interface'
 import { guestCpus, guestHardware } from './hardware.ts'
-import { unprotectedPolicy, vmPace, vmPacing } from './commands.ts'
+import { unprotectedPolicy, vmBoot, vmPace, vmPacing } from './commands.ts'
 
 const node = z.string().transform((id) => id as NodeId)
 const base64 = z
@@ -28,6 +28,7 @@ const hostState = z.object({
   lagMs: z.number().optional(),
   backlogPages: z.number().optional(),
   pace: vmPace.optional(),
+  boot: vmBoot.optional(),
   /** Others that can go on with it; of who runs it. */
   backupCount: z.int().optional(),
   /** It did not give the guest away, as this attempt wanted. */
@@ -83,6 +84,8 @@ const setup = z.object({
   isNew: z.boolean(),
   /** Of its lease when it was last to be booted. */
   bootEpoch: z.string(),
+  /** Absent: its memory. */
+  survive: z.enum(['disk']).exactOptional(),
   disk: z
     .object({ folder: z.string(), sizeBytes: z.int(), imagePath: z.string().exactOptional() })
     .optional(),

@@ -46,6 +46,8 @@ export interface LocalHostsDeps {
   /** Asks the daemon of another node for an introduction. */
   readonly askNode: (to: NodeId, question: Uint8Array) => Promise<Uint8Array>
   readonly leaseDoor: PrimaryState['leaseDoor']
+  /** Never rejects. */
+  readonly serveDisk: (channel: BulkChannel) => Promise<void>
   /** With less, a guest would not outlast the other of two machines, whose place is slow. */
   readonly ttlMsMin: () => number
   readonly bootImage: (definition: VmDefinition) => Promise<BootImage>
@@ -136,6 +138,8 @@ export class LocalHosts implements AsyncDisposable {
       await this.#deps.leaseDoor.serve(`${this.#init.self}/${vm}` as NodeId, channel)
     } else if (what === 'control' && channel.remote === hostSocketName(vm)) {
       await this.#attach(vm, channel)
+    } else if (what === 'disk' && channel.remote === hostSocketName(vm)) {
+      await this.#deps.serveDisk(channel)
     } else channel.abort(new Error(`nobody here is for ${channel.purpose}`))
   }
 
@@ -247,7 +251,7 @@ export class LocalHosts implements AsyncDisposable {
       ({ kernelPath, initrdPath, kernelArguments, diskPath: imagePath }) => {
         const { accelerator, hardware, cpus, memoryMebibytes, network, gateways, ttlMs, hosts } =
           definition
-        const { id, disk, isNew, bootEpoch, unprotected, pacing } = definition
+        const { id, disk, isNew, bootEpoch, unprotected, pacing, survive } = definition
         const folder = join(this.#init.diskFolder, diskNameOf(definition))
         const setup = {
           self,
@@ -267,6 +271,7 @@ export class LocalHosts implements AsyncDisposable {
           ttlMs: Math.max(ttlMs, Math.ceil(this.#deps.ttlMsMin())),
           unprotected,
           ...(pacing && { pacing }),
+          ...(survive && { survive }),
           ...(network && { mac: network.mac }),
           ...(disk && { disk: { folder, sizeBytes: disk.bytes, ...(imagePath && { imagePath }) } }),
         }
@@ -341,11 +346,12 @@ export class LocalHosts implements AsyncDisposable {
 }
 
 /** The gateway that is its way out answers for names too. */
-function guestSettingsOf({ name, network, restart }: VmDefinition): string {
+function guestSettingsOf({ name, network, restart, volume }: VmDefinition): string {
   const { address, router } = network ?? {}
   return guestSettingArguments({
     name,
     restart,
+    ...(volume && { growsDisk: true }),
     ...(address !== undefined && {
       network: { address, ...(router !== undefined && { gateway: router }) },
     }),

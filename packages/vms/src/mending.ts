@@ -23,6 +23,8 @@ export interface MendingDeps {
   readonly unfitFor: (definition: VmDefinition) => Promise<ReadonlySet<NodeId>>
   /** Who leads into the network of a VM. */
   readonly gatewaysOf: (definition: VmDefinition) => readonly NodeId[]
+  /** Lets its volume, if it has one, follow its hosts. */
+  readonly placeVolume: (definition: VmDefinition) => Promise<void>
   /** As `Definitions.change`. */
   readonly change: (
     name: string,
@@ -87,6 +89,7 @@ export class Mending implements AsyncDisposable {
         await this.#addGateways(definition)
         await this.#replace(definition, lost, isLooking)
         if (isLooking && definition.disk) await this.#boot(definition)
+        if (isLooking) await this.#deps.placeVolume(definition)
       } catch (error) {
         if (this.#isEnded) return
         logger.log('debug', 'hosts not replaced', { vm: name, error: String(error) })

@@ -15,6 +15,11 @@ export function willsPurpose(vm: string): string {
   return `vm/${vm}/wills/1`
 }
 
+/** Of the channel that keeps its volume served by its daemon. */
+export function diskPurpose(vm: string): string {
+  return `vm/${vm}/disk/1`
+}
+
 /** The VM and the rest of a purpose. */
 export function partsOf(purpose: string): { readonly vm: string; readonly what: string } {
   const [, vm = '', what = ''] = purpose.split('/')

@@ -2,16 +2,15 @@ import type { ConfigOf, RunningComponent } from '@mycelium/component'
 import type { AbortOptions } from '@mycelium/interface'
 import type { VM_COMMANDS } from './commands.ts'
 import { vmMetrics } from './core/vm-figures.ts'
+import { vmCreate, vmPlan } from './create-vm.ts'
 import { reachVm } from './reach-vm.ts'
 import type { VmsShape } from './settings.ts'
 import {
   vmConsole,
-  vmCreate,
   vmDelete,
   vmFailover,
   vmList,
   vmMigrate,
-  vmPlan,
   vmProtect,
   vmShow,
   vmStart,

@@ -1,13 +1,11 @@
 import { rmdir } from 'node:fs/promises'
 import { join } from 'node:path'
 import {
-  codeOf,
   type ConfigOf,
   type KnownOffer,
   type NodeContext,
   NotReadyError,
 } from '@mycelium/component'
-import { decodeVmRecord, encodeVmRecord } from '@mycelium/endophyte'
 import { createCrypto } from '@mycelium/identity'
 import type { AbortOptions, NodeId } from '@mycelium/interface'
 import { AsyncDisposableStack } from '@mycelium/interface/disposal'
@@ -15,6 +13,7 @@ import { createUnixChannels, type UnixChannels } from '@mycelium/rhizomorph'
 import type { NodeLinks } from '@mycelium/rhizomorph/component'
 import type { PairStanding } from '@mycelium/spores'
 import type { PrimaryState } from '@mycelium/spores/component'
+import type { VolumesOfNode } from '@mycelium/storage/component'
 import { Consoles } from './consoles.ts'
 import { VMS_PREFIX } from './constants.ts'
 import { isSameNetwork, parseIpv4Interface } from './core/ipv4.ts'
@@ -37,24 +36,22 @@ import { Placement } from './placement.ts'
 import { gatewaysIn, ServiceGateway } from './service-gateway.ts'
 import type { VmsShape } from './settings.ts'
 import { pause } from './standing-channels.ts'
-import { type VmView, vmViewOf } from './vm-view.ts'
+import { VmLeases } from './vm-leases.ts'
+import { serveDisk } from './volume/serve-disk.ts'
+import { VmVolumes } from './volume/vm-volumes.ts'
 
 /** How late a host hears of what has changed around it. */
 const LOOK_MS = 250
 /** From the start of a gateway, or host, until it is known of. */
 const OFFER_MS_MAX = 5_000
-/** The host of a VM that is to end has so long to end it; then its lease must run out. */
-const WRITE_OFF_MS = 70_000
-/** A new copy of a large guest over a slow link. */
-const FILL_MS_MAX = 9 * 60_000
-const WRITE_OFF_TTL_MS = 1_000
 const SWEEP_MS = 600_000
 /** Nodes that a host asks for its lease where nobody knows who votes. */
 const KEEPERS_MAX = 16
 /** As the channels of hosts: see `host.ts`. */
 const CHANNEL_TIMES = { keepAliveMs: 200, silenceMs: 1_000, graceMs: 1_000 } as const
 
-export interface VmsPartDeps extends NodeContext, NodeLinks, PrimaryState, HostingOfNode {
+export interface VmsPartDeps
+  extends NodeContext, NodeLinks, PrimaryState, HostingOfNode, VolumesOfNode {
   readonly images: ImagesPart
 }
 
@@ -64,6 +61,8 @@ export type VmsPartInit = Pick<ConfigOf<VmsShape>, 'gateway'>
 export class VmsPart implements AsyncDisposable {
   readonly images: ImagesPart
   readonly placement: Placement
+  readonly leases: VmLeases
+  readonly volumes: VmVolumes
   readonly #deps: VmsPartDeps
   readonly #init: VmsPartInit
   readonly #self: NodeId
@@ -89,12 +88,19 @@ export class VmsPart implements AsyncDisposable {
     const folder = hostFolderOf(paths.socket)
     this.#near = createUnixChannels({ clock, random }, { local: DAEMON, folder, ...CHANNEL_TIMES })
     this.images = deps.images
+    this.leases = new VmLeases(deps, this.#stopped.signal)
+    this.volumes = new VmVolumes({
+      volumes: deps.volumes,
+      definitions: () => this.definitions,
+      imagePath: async ({ image }) =>
+        (await this.images.ensure(image, this.#peers, this.#stopped)).diskPath,
+    })
     this.placement = new Placement({
       ...deps,
       offersOf: (service) => this.#offersOf(service),
       gateways: () => this.#gateways.map(({ node }) => node),
       definitions: () => this.#definitions?.all ?? [],
-      activeOf: async (name) => (await this.view(name)).active,
+      activeOf: async (name) => (await this.leases.view(name)).active,
     })
   }
 
@@ -160,6 +166,7 @@ export class VmsPart implements AsyncDisposable {
         vmLinks: transport('vm-links'),
         askNode: (to, question) => links.ask(to, question),
         leaseDoor,
+        serveDisk: (channel) => serveDisk(this.#deps, channel),
         ttlMsMin: () => this.pair?.leaseTtlMs ?? 0,
         refusals: hosting.refusals,
         failures: hosting.failures,
@@ -187,15 +194,16 @@ export class VmsPart implements AsyncDisposable {
         logger,
         self: this.#self,
         reached: () => this.#peers,
-        view: (name) => this.view(name),
+        view: (name) => this.leases.view(name),
         plan: (definition, lost) => this.placement.plan(definition, lost),
         unfitFor: (definition) => this.placement.unfitFor(definition),
         gatewaysOf: (definition) => this.#gatewaysOf(definition),
+        placeVolume: (definition) => this.volumes.follow(definition, this.#stopped),
         change: (name, change) => definitions.change(name, change, this.#stopped),
       }),
     )
     this.#consoles = this.#ends.use(
-      new Consoles({ clock, transport: transport('vm-consoles'), hosts, vms: this }),
+      new Consoles({ clock, transport: transport('vm-consoles'), hosts, vms: this.leases }),
     )
     this.#ends.use(
       await listenForReleases(this.#near.socketPath('release' as NodeId), (message) => {
@@ -237,60 +245,6 @@ export class VmsPart implements AsyncDisposable {
       if (isTold || hosting.abilities === undefined || clock.now() >= until) return hosts
       await pause(clock, LOOK_MS, end)
     }
-  }
-
-  /** What the lease says of a VM; rejects as a read of it. */
-  async view(name: string): Promise<VmView> {
-    return vmViewOf(await this.#deps.primary.leases.read(name, this.#stopped))
-  }
-
-  /** Waits until the lease of a VM says so; rejects `ERR_NODE_NOT_READY` after too long. */
-  async until(
-    name: string,
-    isSo: (view: VmView) => boolean,
-    { withinMs = FILL_MS_MAX, ...options }: AbortOptions & { readonly withinMs?: number } = {},
-  ): Promise<VmView> {
-    const late = AbortSignal.timeout(withinMs)
-    const signal = AbortSignal.any([
-      this.#stopped.signal,
-      late,
-      ...(options.signal ? [options.signal] : []),
-    ])
-    const { clock, primary } = this.#deps
-    // Not watched: that a lease has run out is no change that anybody is told of.
-    while (!signal.aborted) {
-      try {
-        const now = vmViewOf(await primary.leases.read(name, { signal }))
-        if (isSo(now)) return now
-      } catch (error) {
-        // Whoever led the network may have died with the host of the VM.
-        if (!signal.aborted && codeOf(error) !== 'ERR_LEASE_UNAVAILABLE') throw error
-      }
-      await pause(clock, LOOK_MS, signal)
-    }
-    if (!late.aborted) throw signal.reason
-    throw new NotReadyError(`${name} does not get there`, { fix: `mycelium vm show ${name}` })
-  }
-
-  /**
-   * Writes down that a VM has ended which nobody runs any more: what its hosts held is given up.
-   * Settles at once if its guest has ended by itself, or is ended by its host.
-   */
-  async writeOff(name: string): Promise<void> {
-    const signal = AbortSignal.any([this.#stopped.signal, AbortSignal.timeout(WRITE_OFF_MS)])
-    const { leases } = this.#deps.primary
-    for await (const view of leases.watch(name, { signal })) {
-      if (view.record.length === 0 || decodeVmRecord(view.record).state === 'stopped') return
-      const record = encodeVmRecord({ state: 'stopped', inSync: [] })
-      try {
-        const init = { ttlMs: WRITE_OFF_TTL_MS, record, expectVersion: view.version }
-        const lease = await leases.acquire(name, init, { signal })
-        return await lease.release({ signal })
-      } catch (error) {
-        if ((error as { code?: string }).code !== 'ERR_LEASE_CHANGED') throw error
-      }
-    }
-    throw new NotReadyError('the node stops')
   }
 
   /** Hosts of VMs go on. */
@@ -404,7 +358,7 @@ export class VmsPart implements AsyncDisposable {
 
   /** A guest that shut down stays so until it is started again, unless it always should be. */
   async #hasEnded({ name, bootEpoch }: VmDefinition): Promise<boolean> {
-    const { view, record } = await this.view(name)
+    const { view, record } = await this.leases.view(name)
     if (record?.state !== 'stopped' || view.epoch <= BigInt(bootEpoch)) return false
     await this.definitions.change(
       name,

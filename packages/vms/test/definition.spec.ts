@@ -1,5 +1,6 @@
 import { expect, it } from 'vitest'
 import { afterEnd, decodeDefinition, encodeDefinition, macOf } from '../src/definition.ts'
+import { planSurvival } from '../src/volume/plan-survival.ts'
 import { someVm } from './some-vm.ts'
 
 it('a VM of the first version has what its host has, and stays down', () => {
@@ -39,4 +40,11 @@ it('an address of hardware follows from the IPv4 address, and is locally adminis
 
 it.each(['', '{', '{}', '\xff', 'null'])('%j is no definition', (text) => {
   expect(decodeDefinition(Buffer.from(text, 'latin1'))).toBeUndefined()
+})
+
+it('a VM on a volume has a version that earlier daemons leave alone', () => {
+  const planned = planSurvival({ image: 'db', survive: 'disk', unprotected: 'continue' }, 4_097)
+  expect(planned).toMatchObject({ version: 3, isStopped: true, volume: { stage: 'planned' } })
+  expect(decodeDefinition(encodeDefinition(someVm(planned)))).toEqual(someVm(planned))
+  expect(decodeDefinition(encodeDefinition(someVm({ ...planned, version: 2 })))).toBeUndefined()
 })

@@ -109,3 +109,18 @@ test('one that is stopped is on no node, though its lease may not be free yet', 
   expect(shown).toMatchObject({ state: 'stopped', protectedBy: [] })
   expect(shown).not.toHaveProperty('node')
 })
+
+test.each([
+  [[b], 'in-sync', 'its disk is protected'],
+  [[b], 'joining', 'unprotected: its backup is being filled'],
+  [[], 'in-sync', 'unprotected: its backup is being filled'],
+] as const)('on a volume, with standbys %j and another copy %s', (inSync, state, message) => {
+  const volume = { bytes: 2 ** 20, isEncrypted: false, stage: 'written' } as const
+  const vm = someVm({ version: 3, survive: 'disk', volume })
+  const own = { node: a, state: 'in-sync', isReached: true, isLeaving: false } as const
+  const copies = [own, { ...own, node: c, state }]
+  const disk = { sizeBytes: 2 ** 21, state: 'healthy', message: '', copies } as const
+  const now = runs({ state: 'running', inSync })
+  const shown = describeVm({ keeperCount: 3, gateway: undefined }, vm, now, [], disk)
+  expect(shown).toMatchObject({ message, volume: { mebibytes: 2 } })
+})

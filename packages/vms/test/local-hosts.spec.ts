@@ -70,6 +70,7 @@ beforeEach(() => {
     {
       ...{ clock, near, vmLinks, leaseDoor, logger, refusals: (refused = new Refusals(clock)) },
       failures: (failed = new Refusals(clock, 'failed')),
+      serveDisk: () => Promise.resolve(),
       ttlMsMin: () => db.ttlMs + 0.5,
       askNode: async () => await Promise.reject(new Error('nobody asks')),
       bootImage: async () => await Promise.resolve(files),

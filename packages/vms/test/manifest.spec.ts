@@ -160,3 +160,13 @@ describe('a manifest', () => {
     expect(() => plan(LEAST.replace(from, to))).toThrow(refusal)
   })
 })
+
+it('size and encryption of a disk are met where that is what survives', () => {
+  const disk = LEAST.replace('vmSpec: {', 'vmSpec: {diskSize: 2Gi, diskEncryption: yes, ')
+  expect(plan(`${disk}  survive: disk`)).toMatchObject({
+    vm: { survive: 'disk', diskMebibytes: 2_048, encrypt: true },
+    warnings: [],
+  })
+  expect(() => plan(disk)).toThrow('spec.vmSpec.diskEncryption: needs spec.survive: disk')
+  expect(() => plan(`${disk.replace('2Gi', '5Ti')}  survive: disk`)).toThrow('at most 4Ti')
+})

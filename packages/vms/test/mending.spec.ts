@@ -44,6 +44,7 @@ beforeEach(() => {
       return await Promise.resolve([SELF, OTHER, THIRD].filter((node) => !isGone(node)))
     },
     unfitFor: async () => await Promise.resolve(new Set(unfit)),
+    placeVolume: () => Promise.resolve(),
     gatewaysOf: () => gateways,
     change: async (_, change) => {
       definition = (await Promise.resolve(change(definition))) ?? definition

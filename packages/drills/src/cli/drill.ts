@@ -15,6 +15,7 @@ import type { ContainedDrills } from '../drill/contained.ts'
 import {
   type Death,
   DEATHS,
+  DEATHS_OF_DISK,
   DEATHS_OF_PAIR,
   DEATHS_OF_RUNNING,
   DEATHS_OF_TWO,
@@ -35,6 +36,7 @@ import {
   WEATHERS_IN_TURN,
 } from '../drill/pair-options.ts'
 import { describePair } from '../drill/pair-report.ts'
+import { describeReboots } from '../drill/reboot-report.ts'
 import { renderNetworkReport, renderPrimaryReport } from '../drill/report.ts'
 import { describeService } from '../drill/service-report.ts'
 import { addMemoryDrill } from './drill-memory.ts'
@@ -104,6 +106,11 @@ function addFailover(drill: Command, act: Act): void {
         'two machines and a place vote, and either dies, whichever leads',
       ).conflicts(['running', 'backups', 'qemu']),
     )
+    .addOption(
+      new Option('--survive <what>', 'disk: PostgreSQL on a volume, which boots again')
+        .choices(['memory', 'disk'])
+        .default('memory'),
+    )
     .option('--kills <count>', 'how many', integer(0, 10_000), 5)
     .addOption(
       new Option('--deaths <list>', `kinds, one after the other: ${KINDS.join(', ')}`)
@@ -129,10 +136,12 @@ function addFailover(drill: Command, act: Act): void {
 interface FailoverOptions extends Omit<FailoverInit, 'deaths'>, NodeOptions {
   readonly deaths?: readonly Death[]
   readonly running?: boolean
+  readonly survive: 'memory' | 'disk'
 }
 
 /** With `-o json` the result is a {@link FailoverReport} with its schema. */
 async function failover(options: FailoverOptions, context: CommandContext): Promise<number> {
+  if (options.survive === 'disk') return await reboot(options, context)
   const { running = false, two = false } = options
   const { deaths = two ? DEATHS_OF_TWO : running ? DEATHS_OF_RUNNING : DEATHS_OF_PAIR } = options
   if (two && deaths.some((death) => !DEATHS_OF_TWO.includes(death))) {
@@ -151,6 +160,17 @@ async function failover(options: FailoverOptions, context: CommandContext): Prom
   const report = await runFailovers(init, context, paths)
   context.result('mycelium.drill.failover/1', report, () => describeFailovers(report))
   return report.ok ? EXIT_OK : EXIT_FAILED
+}
+
+async function reboot(options: FailoverOptions, context: CommandContext): Promise<number> {
+  const { deaths = DEATHS_OF_DISK, running, two, delay, qemu, dataDir, configDir } = options
+  if (running || two || delay > 0 || qemu.length > 0 || (dataDir ?? configDir)) {
+    throw new UsageError('--survive disk takes only --kills, --deaths, --seconds and --backups')
+  }
+  if (deaths.some((death) => !DEATHS_OF_DISK.includes(death))) {
+    throw new UsageError(`--survive disk has deaths ${DEATHS_OF_DISK.join(', ')}`)
+  }
+  return await contained('reboot', describeReboots)({ ...options, deaths }, context)
 }
 
 /** Machines that others use are not killed, and not slowed down. */
@@ -197,7 +217,7 @@ async function state(options: StateOptions, context: CommandContext): Promise<nu
 }
 
 /** With `-o json` the result is what the drill reports, with its schema. */
-function contained<Drill extends 'majority' | 'pair' | 'service'>(
+function contained<Drill extends 'majority' | 'pair' | 'reboot' | 'service'>(
   drill: Drill,
   describe: (report: ContainedDrills[Drill]['report']) => readonly string[],
 ) {

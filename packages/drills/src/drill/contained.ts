@@ -11,6 +11,8 @@ import type { MajorityReport } from './majority-report.ts'
 import type { MajorityInit } from './majority.ts'
 import type { PairDrillInit } from './pair-options.ts'
 import type { PairReport } from './pair-report.ts'
+import type { RebootReport } from './reboot-report.ts'
+import type { RebootInit } from './reboot.ts'
 import type { ServiceReport } from './service-report.ts'
 import type { ServiceDrillInit } from './service.ts'
 import { VM_IMAGES } from './vm-images.ts'
@@ -20,6 +22,7 @@ export interface ContainedDrills {
   readonly failover: { readonly init: FailoverInit; readonly report: FailoverReport }
   readonly majority: { readonly init: MajorityInit; readonly report: MajorityReport }
   readonly pair: { readonly init: PairDrillInit; readonly report: PairReport }
+  readonly reboot: { readonly init: RebootInit; readonly report: RebootReport }
   readonly service: { readonly init: ServiceDrillInit; readonly report: ServiceReport }
 }
 

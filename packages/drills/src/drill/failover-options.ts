@@ -27,6 +27,19 @@ export const DEATHS_OF_RUNNING: readonly Death[] = ['failover', 'move']
 /** What takes a voter away. A machine that is only cut off still sees the drill's folder. */
 export const DEATHS_OF_TWO: readonly Death[] = ['machine', 'freeze', 'node']
 
+/** What hits the machine that runs a VM whose disk survives. */
+export const DEATHS_OF_DISK: readonly Death[] = [
+  'machine',
+  'cut',
+  'freeze',
+  'daemon',
+  'host',
+  'node',
+  'mute',
+  'move',
+  'failover',
+]
+
 /** The VM of a drill: Redis and its system need no more. */
 export const MEMORY_MIB = 256
 export const REDIS_PORT = 6_379

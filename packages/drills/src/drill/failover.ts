@@ -18,10 +18,11 @@ import {
 } from './failover-options.ts'
 import { type DeathReport, type FailoverReport, reportOf, UNSEEN } from './failover-report.ts'
 import { Formation } from './formation.ts'
+import { inflict, killHost } from './inflict.ts'
 import { BrokenPromiseError } from './until.ts'
 import { VM_IMAGES } from './vm-images.ts'
 import { PAIR_TURNS, VmPair } from './vm-pair.ts'
-import { createWire, sendIfAlive, type Wire } from './wire.ts'
+import { createWire, type Wire } from './wire.ts'
 import { WriterProcess } from './writer-process.ts'
 
 const VM = 'redis'
@@ -199,7 +200,7 @@ class FailoverDrill implements AsyncDisposable {
     await writer.report(this.#bound(TAKEOVER_MS_MAX))
     const diedAt = clock.now()
     if (how === 'both') killHost(await this.#show(this.#nodeOf(backup)))
-    const mend = await this.#kill(how, victim, here)
+    const mend = await inflict(how, { victim, shown: here, asker: this.#gateway })
     note(`${victim.name}, which ${hitsBackup ? 'waits for' : 'runs'} it: ${DEATHS[how]}`)
     const hasStayed = how === 'daemon' || hitsBackup
     if (hitsBackup) await this.#missBackup(victim)
@@ -213,6 +214,8 @@ class FailoverDrill implements AsyncDisposable {
         ? `the client's connection goes on; it waited ${gapMs} ms for one answer`
         : `the client's connection has ended: ${problem}`,
     )
+    if (how === 'loss') await this.#waitProtected()
+    if (how === 'freeze') await setTimeout(FREEZE_MS, undefined, { signal: this.#deps.signal })
     await mend()
     await this.#waitProtected()
     if (copy.hasRun) this.#secondCopies++
@@ -238,54 +241,6 @@ class FailoverDrill implements AsyncDisposable {
       if (pid === undefined) return 'it is not there'
       return pid === before.here?.pid ? undefined : 'another process is there'
     }, `the return of the VM's host on ${node.name}`)
-  }
-
-  /** @returns what brings the machine back */
-  async #kill(how: Death, victim: DrillNode, shown: Shown): Promise<() => Promise<void>> {
-    const start = (): Promise<void> => Promise.resolve(victim.up())
-    switch (how) {
-      case 'host':
-      case 'backup':
-      case 'both':
-        killHost(shown)
-        return () => Promise.resolve()
-      case 'node': {
-        const killed = victim.killDaemon()
-        killHost(shown)
-        await killed
-        return start
-      }
-      case 'daemon':
-        await victim.killDaemon()
-        return start
-      case 'machine':
-        await victim.failMachine()
-        return start
-      case 'loss':
-        await victim.failMachine()
-        return async () => {
-          await this.#waitProtected()
-          victim.up()
-        }
-      case 'freeze':
-        victim.freezeMachine(true)
-        return async () => {
-          await setTimeout(FREEZE_MS, undefined, { signal: this.#deps.signal })
-          victim.freezeMachine(false)
-        }
-      case 'move':
-        await this.#gateway.command('vm.migrate', { name: VM })
-        return () => Promise.resolve()
-      case 'failover':
-        await this.#gateway.command('vm.failover', { name: VM })
-        return () => Promise.resolve()
-      case 'cut':
-        await victim.setConnected(false)
-        return () => victim.setConnected(true)
-      case 'mute':
-        await victim.setHeard(false)
-        return () => victim.setHeard(true)
-    }
   }
 
   /** Waits until another has the VM, and tells how long each step took. */
@@ -405,11 +360,6 @@ class FailoverDrill implements AsyncDisposable {
   #bound(ms: number): number {
     return ms * this.#init.slack
   }
-}
-
-function killHost({ here }: Shown): void {
-  // QEMU may be gone by then: its guard does not wait.
-  for (const pid of [here?.pid, here?.qemuPid]) if (pid) sendIfAlive(pid, 'SIGKILL')
 }
 
 function medianOrNull(values: readonly number[]): number | null {

@@ -3,7 +3,9 @@ import { connect, type Socket } from 'node:net'
 import { setTimeout } from 'node:timers/promises'
 
 /** Between two attempts to connect. */
-const RETRY_MS = 200
+const RETRY_MS = 100
+/** The kernel would ask again only after seconds, which would count as time of the boot. */
+const CONNECT_MS_MAX = 200
 /** For the first answer: a guest that still boots may swallow a question. */
 const GREETING_MS_MAX = 5_000
 
@@ -70,7 +72,7 @@ class Postgres {
     const end = (): void => void socket.destroy(limit.reason as Error)
     limit.addEventListener('abort', end)
     try {
-      await once(socket, 'connect')
+      await once(socket, 'connect', { signal: AbortSignal.timeout(CONNECT_MS_MAX) })
       const postgres = new Postgres(socket)
       postgres.#send('', '\0\x03\0', 'user', 'postgres', '')
       await postgres.#answer()

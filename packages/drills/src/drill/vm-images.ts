@@ -8,5 +8,6 @@ export const VM_IMAGES = {
   failover: 'redis',
   majority: 'postgres',
   pair: undefined,
+  reboot: 'postgres',
   service: undefined,
 } as const satisfies Readonly<Record<string, MadeImage | undefined>>

@@ -38,6 +38,8 @@ export interface QemuMachine extends GuestHardware {
   readonly networkCard?: NetworkCardInit
   /** A disk, served over a descriptor. @default false */
   readonly hasDisk?: boolean
+  /** In place of that: an export of the NBD server whose socket the descriptor names. */
+  readonly diskExport?: string
   /** Further arguments, in order; addresses must be fixed. */
   readonly deviceArguments: readonly string[]
 }
@@ -68,6 +70,9 @@ export const MEMORY_BYTES_MAX: number = 2 ** 40
 export const VCPUS_MAX = 255
 /** COMMAND_LINE_SIZE of Linux on x86-64 and arm64. */
 export const KERNEL_ARGUMENTS_BYTES_MAX = 2_047
+
+/** How long QEMU waits for an NBD server that is away: a year. */
+const RECONNECT_SECONDS = 365 * 86_400
 
 /** The numbers of QEMU's descriptors. On both sides the same, because they stand in its
  * arguments. */
@@ -156,6 +161,7 @@ export function buildQemuArguments(machine: QemuMachine, role: QemuRole): string
     'chardev:console',
     ...networkArguments(machine.networkCard),
     ...(machine.hasDisk === true ? diskArguments(role) : []),
+    ...(machine.diskExport === undefined ? [] : exportArguments(machine.diskExport)),
     ...machine.deviceArguments,
     // A guest that ends must not take QEMU with it: its death would call the backup.
     '-action',
@@ -193,6 +199,20 @@ function diskArguments(role: QemuRole): readonly string[] {
       ? `driver=null-co,${node},read-zeroes=on`
       : `driver=nbd,${node},server.type=fd,server.str=${DESCRIPTOR.disk}`
   return ['-blockdev', disk, '-device', 'virtio-blk-pci,drive=disk']
+}
+
+/** The guest sees no error: it waits for a server that is away, and is halted by a refusal. */
+function exportArguments(name: string): readonly string[] {
+  const blockdev = {
+    driver: 'nbd',
+    'node-name': 'disk',
+    discard: 'unmap',
+    server: { type: 'unix', path: path(DESCRIPTOR.disk) },
+    export: name,
+    'reconnect-delay': RECONNECT_SECONDS,
+  }
+  const device = 'virtio-blk-pci,drive=disk,werror=stop,rerror=stop'
+  return ['-blockdev', JSON.stringify(blockdev), '-device', device]
 }
 
 /** A descriptor as a path: QEMU opens it anew, so permissions of the file count, not those of the

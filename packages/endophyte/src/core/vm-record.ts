@@ -28,6 +28,10 @@ export interface VmRecord {
   readonly departure?: VmDeparture
   /** Of the console of a guest that has ended by itself. */
   readonly lastLines?: readonly string[]
+  /** Of a guest that boots again after a death: who runs it, or did last. */
+  readonly runner?: NodeId
+  /** Is to boot it next. */
+  readonly successor?: NodeId
 }
 
 /** Who holds the guest as it is now. */
@@ -67,13 +71,15 @@ export function decodeVmRecord(bytes: Uint8Array): VmRecord {
     throw new RecordError('the record of the VM is not readable', { cause })
   }
   if (!isVmRecord(value)) throw new RecordError('the record of the VM has another form')
-  const { state, inSync, isWaiting, departure, lastLines } = value
+  const { state, inSync, isWaiting, departure, lastLines, runner, successor } = value
   return {
     state,
     inSync,
     ...(isWaiting === true && { isWaiting }),
     ...(isDeparture(departure) && { departure }),
     ...(isLines(lastLines) && { lastLines }),
+    ...(typeof runner === 'string' && { runner }),
+    ...(typeof successor === 'string' && { successor }),
   }
 }
 

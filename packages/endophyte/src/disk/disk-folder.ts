@@ -1,4 +1,3 @@
-import { open } from 'node:fs/promises'
 import { join } from 'node:path'
 import { openPrivateFolder, readPrivateFile, replaceFile } from '@mycelium/disk'
 import type { BlockVolume, FencingEpoch } from '@mycelium/interface'
@@ -19,8 +18,6 @@ import { DiskError } from '../errors.ts'
 import { Journal } from './journal.ts'
 
 const STATE_BYTES_MAX = 4_096
-const COPY_BYTES = 2 ** 20
-const ZEROES: Buffer = Buffer.alloc(COPY_BYTES)
 
 /**
  * Beyond it the disk is made durable as a whole and the journal begins anew. Longer: more room and
@@ -177,23 +174,6 @@ export class DiskFolder {
   async #setState(state: DiskState): Promise<void> {
     await replaceFile(this.#statePath, encodeDiskState(state))
     this.#state = state
-  }
-
-  /** Copies what a disk that is new holds at first. */
-  async fillFrom(path: string): Promise<void> {
-    await using image = await open(path, 'r')
-    const { size } = await image.stat()
-    if (size > this.volume.sizeBytes) {
-      throw new DiskError(`${path} has ${size} bytes, more than the disk`)
-    }
-    const buffer = Buffer.alloc(COPY_BYTES)
-    for (let offset = 0; offset < size; offset += COPY_BYTES) {
-      buffer.fill(0)
-      await image.read(buffer, 0, COPY_BYTES, offset)
-      const part = buffer.subarray(0, Math.min(COPY_BYTES, this.volume.sizeBytes - offset))
-      if (!part.equals(ZEROES.subarray(0, part.length))) await this.volume.write(offset, part)
-      else await this.volume.writeZeroes(offset, part.length)
-    }
   }
 
   async [Symbol.asyncDispose](): Promise<void> {

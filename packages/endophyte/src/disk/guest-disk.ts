@@ -9,6 +9,7 @@ import { DiskFolder } from './disk-folder.ts'
 import { DiskReplica } from './disk-replica.ts'
 import { DiskSource } from './disk-source.ts'
 import { type DiskUser, ServedDisk } from './served-disk.ts'
+import { writeImage } from './write-image.ts'
 
 /** What the disk has to do with output commit. */
 export interface DiskCommit {
@@ -60,7 +61,7 @@ export class GuestDisk {
     const folder = this.#opened(this.#folder)
     const { imagePath } = this.#init
     if (folder.state.kind !== 'incomplete') return
-    if (imagePath !== undefined) await folder.fillFrom(imagePath)
+    if (imagePath !== undefined) await writeImage(imagePath, folder.volume)
     await folder.endFilling(0n, 0)
   }
 

@@ -44,6 +44,8 @@ export interface QemuInit {
   /** Answers the NBD client of a machine with a disk, from the start of QEMU on. QEMU is killed if
    * the connection ends. */
   readonly serveDisk?: (socket: Duplex) => void
+  /** Names the socket for `machine.diskExport`. Stays the caller's. */
+  readonly diskSocketFd?: number
   /**
    * An unprivileged user for QEMU; needs root. It must be able to read kernel, initrd and the
    * memory file by their own permissions; folders above them do not matter.
@@ -355,7 +357,7 @@ class ProcessQemu extends TypedTarget<QemuEvents> implements Qemu {
     descriptors[DESCRIPTOR.initrd] = initrd.fd
     descriptors[DESCRIPTOR.outgoing] = outgoing.fd
     if (!this.#init.machine.networkCard) descriptors[DESCRIPTOR.network] = 'ignore'
-    if (!this.#init.serveDisk) descriptors[DESCRIPTOR.disk] = 'ignore'
+    if (!this.#init.serveDisk) descriptors[DESCRIPTOR.disk] = this.#init.diskSocketFd ?? 'ignore'
     const process = await this.#deps.spawner.spawn(binary, this.#arguments, descriptors, {
       ...options,
       ...(user && { user }),

@@ -94,6 +94,8 @@ export interface GuestSettings {
   readonly nameServer?: string
   /** @default 'no': it powers off */
   readonly restart?: GuestRestart
+  /** Its root file system is grown to the size of its device. @default false */
+  readonly growsDisk?: boolean
 }
 
 /**
@@ -103,7 +105,7 @@ export interface GuestSettings {
  * @throws {TypeError} a name or an address is none
  */
 export function guestSettingArguments(settings: GuestSettings): string {
-  const { name, network, nameServer, restart } = settings
+  const { name, network, nameServer, restart, growsDisk = false } = settings
   checkAddress('nameServer', nameServer)
   if (name !== undefined && !/^[a-z\d][a-z\d-]{0,62}$/i.test(name)) {
     throw new TypeError(`name must be that of a host, got ${name}`)
@@ -113,6 +115,7 @@ export function guestSettingArguments(settings: GuestSettings): string {
     ...(network ? [networkKernelArguments(network)] : []),
     ...(nameServer === undefined ? [] : [`guest.dns=${nameServer}`]),
     ...(restart === undefined || restart === 'no' ? [] : [`guest.restart=${restart}`]),
+    ...(growsDisk ? ['guest.grow=1'] : []),
   ].join(' ')
 }
 

@@ -12,7 +12,7 @@ import {
 } from '@mycelium/component/cli'
 import { decodeText } from '@mycelium/component/core'
 import { carryOut, type CommandInput, type CommandResult, imageName } from '../commands.ts'
-import { memoryNeeded } from '../core/vm-memory.ts'
+import { memoryFor } from '../core/vm-memory.ts'
 import { isMadeHere } from '../images/made-images.ts'
 import type { Deployment } from './manifest.ts'
 import { createVm, describeNewVm } from './new-vm.ts'
@@ -94,14 +94,22 @@ async function showPlan(
     if (codeOf(error) !== 'ERR_NODE_NOT_RUNNING') throw error
     return { hosts: [], lacks: unknownWithoutNode(vm) }
   })
-  const { name, image, memoryMebibytes, backups, pacing } = vm
+  const { name, image, memoryMebibytes, backups, pacing, survive } = vm
   const { hosts, lacks, unable = [] }: Found = found
   const all = [
     ...warnings,
     ...lacks,
     ...unable.map(({ node, why }) => `${node} cannot have it: ${why}`),
   ]
-  const plan = { name, image, memoryMebibytes, backups, ...(pacing && { pacing }), hosts }
+  const plan = {
+    name,
+    image,
+    memoryMebibytes,
+    backups,
+    ...(pacing && { pacing }),
+    ...(survive && { survive }),
+    hosts,
+  }
   context.result('mycelium.deploy/1', { outcome: 'planned', plan, warnings: all }, () => [
     ...all.map(warningLine),
     ...renderTable(
@@ -129,9 +137,9 @@ async function lacksOf(vm: NewVm, options: DeployOptions, context: CommandContex
   return { hosts: existing.hosts, lacks: [`there is a VM ${vm.name} already: ${how}`] }
 }
 
-function unknownWithoutNode({ image, memoryMebibytes }: NewVm): string[] {
-  const active = memoryNeeded(memoryMebibytes, 'active')
-  const backup = memoryNeeded(memoryMebibytes, 'backup')
+function unknownWithoutNode({ image, ...guest }: NewVm): string[] {
+  const active = memoryFor(guest, 'active')
+  const backup = memoryFor(guest, 'backup')
   const why = 'is not known, because no node runs here'
   return [
     ...(isMadeHere(image) ? [] : [`image: whether there is one with the name ${image} ${why}`]),
@@ -151,13 +159,18 @@ async function findVm(
 /** As `memory 256 MiB, not 512 MiB`. */
 function differencesOf(existing: Vm, wanted: NewVm): string[] {
   const pacing = ({ pacing: said }: Pick<Vm, 'pacing'>): string => JSON.stringify(said ?? {})
-  const network = (isThere: boolean): string => (isThere ? 'yes' : 'no')
+  const yesOrNo = (isSo = false): string => (isSo ? 'yes' : 'no')
+  const disk = existing.volume?.mebibytes ?? 0
   const settings = [
     ['image', existing.image, wanted.image],
     ['memory', `${existing.memoryMebibytes} MiB`, `${wanted.memoryMebibytes} MiB`],
     ['backups', `${existing.backups}`, `${wanted.backups}`],
+    ['survive', existing.survive ?? 'memory', wanted.survive ?? 'memory'],
+    // One that was grown since is as large as it has to be.
+    ['disk', `${disk} MiB`, `${Math.max(disk, wanted.diskMebibytes ?? 0)} MiB`],
+    ['encrypt', yesOrNo(existing.volume?.isEncrypted), yesOrNo(wanted.encrypt)],
     ['pacing', pacing(existing), pacing(wanted)],
-    ['network', network(existing.address !== undefined), network(wanted.network)],
+    ['network', yesOrNo(existing.address !== undefined), yesOrNo(wanted.network)],
   ] as const
   return settings.flatMap(([what, is, shouldBe]) =>
     is === shouldBe ? [] : [`${what} ${is}, not ${shouldBe}`],

@@ -2,7 +2,14 @@
 import { UsageError } from '@mycelium/component'
 import { numberOf, switchOf, unquoted } from '@mycelium/component/core'
 import * as z from 'zod'
-import { imageName, VM_COMMANDS, vmName, vmPacing } from '../commands.ts'
+import {
+  DISK_MEBIBYTES_MAX,
+  imageName,
+  SURVIVALS,
+  VM_COMMANDS,
+  vmName,
+  vmPacing,
+} from '../commands.ts'
 
 const newVm = VM_COMMANDS['vm.create'].input
 type NewVm = z.output<typeof newVm>
@@ -25,7 +32,7 @@ interface Field {
   /** What there is instead of what is wanted; absent: it can be had. */
   readonly instead?: string
   /** With some values nothing is missing. */
-  readonly isMet?: (value: unknown) => boolean
+  readonly isMet?: (value: unknown, all: ReadonlyMap<string, unknown>) => boolean
 }
 
 /** By path, parts joined with dots. */
@@ -90,6 +97,9 @@ const is =
 
 const LINKS_HERE = 'hosts of a VM use every way to each other, by what it can carry'
 
+const SURVIVE = 'spec.survive'
+const DISK = 'spec.vmSpec.diskSize'
+const ENCRYPT = 'spec.vmSpec.diskEncryption'
 const BUFFER = 'spec.distributedRAM.bufferSize'
 const BUFFER_BYTES_MAX = 2 ** 30
 const THRESHOLD = 'spec.distributedRAM.throttleThreshold'
@@ -108,7 +118,16 @@ const ENDOPHYTE_VM: ManifestForm = {
       { schema: whole(1, 1_024), instead: 'a guest has one processor', isMet: is(1) },
     ],
     ['spec.vmSpec.memorySize', { schema: memory }],
-    ['spec.vmSpec.diskSize', { schema: bytes, instead: 'a guest has the disk of its image' }],
+    [SURVIVE, { schema: oneOf(...SURVIVALS) }],
+    [
+      DISK,
+      {
+        schema: bytes,
+        instead: 'a guest has the disk of its image',
+        isMet: (_, all) => all.get(SURVIVE) === 'disk',
+      },
+    ],
+    [ENCRYPT, { schema: yesOrNo }],
     ['spec.vmSpec.osConfig.type', { schema: text }],
     [
       'spec.vmSpec.osConfig.customization',
@@ -203,8 +222,22 @@ export function planDeployment(manifest: unknown, overrides: DeploymentOverrides
     memoryMebibytes: overrides.memoryMebibytes ?? (memorySize && mebibytesOf(memorySize)),
     backups: nodes && (isWithActive ? nodes - 1 : nodes),
     ...pacingOf(values),
+    ...survivalOf(values),
   })
   return { vm, warnings: [...(note === undefined ? [] : [note]), ...warnings] }
+}
+
+function survivalOf(values: ReadonlyMap<string, unknown>): object {
+  const [survive, size, encrypt] = [SURVIVE, DISK, ENCRYPT].map((path) => values.get(path))
+  if (survive !== 'disk') {
+    if (encrypt === true) throw new UsageError(`${ENCRYPT}: needs ${SURVIVE}: disk`)
+    return {}
+  }
+  const diskMebibytes = size === undefined ? undefined : mebibytesOf(size)
+  if ((diskMebibytes ?? 0) > DISK_MEBIBYTES_MAX) {
+    throw new UsageError(`${DISK}: must be at most 4Ti, got ${shown(size)}`)
+  }
+  return { survive, diskMebibytes, encrypt }
 }
 
 /** Only what is said: the rest follows the round trip to the backups. */
@@ -238,7 +271,8 @@ function readFields(
   manifest: object,
 ): { readonly values: ReadonlyMap<string, unknown>; readonly warnings: readonly string[] } {
   const values = new Map<string, unknown>()
-  const warnings: string[] = []
+  /** Whether a wish is met may depend on fields that come later. */
+  const doubts: { readonly line: string; readonly isMet?: () => boolean }[] = []
   const visit = (path: string, said: unknown): void => {
     const field = fields.get(path)
     const value = field === undefined ? said : meantBy(said, field)
@@ -248,17 +282,18 @@ function readFields(
       if (error) throw new UsageError(`${path}: ${error.issues[0]?.message}, got ${shown(value)}`)
       values.set(path, value)
       const { instead, isMet } = field
-      if (instead !== undefined && isMet?.(value) !== true) {
-        warnings.push(`${path}: ${shown(value)} cannot be met here: ${instead}`)
+      if (instead !== undefined) {
+        const line = `${path}: ${shown(value)} cannot be met here: ${instead}`
+        doubts.push({ line, isMet: () => isMet?.(value, values) === true })
       }
     } else if ([...fields.keys()].some((known) => known.startsWith(`${path}.`))) {
       for (const [key, inner] of Object.entries(mappingOf(path, value))) {
         visit(`${path}.${shown(key)}`, inner)
       }
-    } else warnings.push(`${path}: is not known, and ignored`)
+    } else doubts.push({ line: `${path}: is not known, and ignored` })
   }
   for (const [key, value] of Object.entries(manifest)) visit(shown(key), value)
-  return { values, warnings }
+  return { values, warnings: doubts.flatMap(({ line, isMet }) => (isMet?.() ? [] : line)) }
 }
 
 /** Templates put numbers in quotes, and YAML 1.1 has `yes` and `off`. */

@@ -1,4 +1,5 @@
 import { setTimeout } from 'node:timers/promises'
+import { NotReadyError } from '@mycelium/component'
 import { type CommandContext, type NodeOptions, pathsOf } from '@mycelium/component/cli'
 import { carryOut, type CommandOptions, type CommandResult } from '../commands.ts'
 import { newVmLines } from '../core/vm-lines.ts'
@@ -19,6 +20,9 @@ export async function createVm(
   context: CommandContext,
 ): Promise<Vm> {
   const { signal } = context
+  if ((input.survive ?? 'memory') !== 'memory' || input.encrypt || input.diskMebibytes) {
+    await checkDaemon(input, { paths: pathsOf(options), signal })
+  }
   const made = new AbortController()
   const telling = tellSteps(options, { ...context, signal: made.signal })
   try {
@@ -27,6 +31,18 @@ export async function createVm(
     made.abort()
     await telling
   }
+}
+
+/** One of the first release would make another kind of VM, and not say so. */
+async function checkDaemon(
+  { name, image }: CommandOptions<'vm.create'>,
+  init: Parameters<typeof carryOut>[2],
+): Promise<void> {
+  const plan = await carryOut('vm.plan', { name, image, network: false, survive: 'disk' }, init)
+  if (plan.survive !== undefined) return
+  throw new NotReadyError('the daemon is older than this command, and knows no --survive disk', {
+    fix: 'start it again, so that it is of this version',
+  })
 }
 
 /** Never rejects: whether the images come is another's matter. */

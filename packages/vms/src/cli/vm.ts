@@ -1,5 +1,5 @@
 import { stripVTControlCharacters } from 'node:util'
-import { EXIT_OK, nodeId, UsageError } from '@mycelium/component'
+import { EXIT_OK, nodeId } from '@mycelium/component'
 import {
   type Act,
   type AddCommand,
@@ -13,40 +13,15 @@ import {
   pathsOf,
   renderTable,
 } from '@mycelium/component/cli'
-import { type Command, Option } from 'commander'
-import type * as z from 'zod'
+import type { Command } from 'commander'
 import {
   carryOut,
   type CommandName,
   type CommandOptions,
   type CommandResult,
-  restartPolicy,
-  UNPROTECTED_POLICIES,
-  VM_TTL_MS,
   vmName,
-  vmPorts,
 } from '../commands.ts'
-import { createVm, describeNewVm } from './new-vm.ts'
-
-/** While its backups do not keep up. */
-const BEST_EFFORT = { emergencyPause: false, outputCommit: 'best-effort' } as const
-
-interface CreateOptions extends NodeOptions {
-  readonly image: string
-  readonly memory: number
-  readonly cpus: number
-  readonly accelerator?: 'kvm' | 'tcg'
-  readonly backups: number
-  readonly unprotected: (typeof UNPROTECTED_POLICIES)[number]
-  readonly address?: string
-  readonly network: boolean
-  readonly ports?: string
-  readonly ttl: number
-  readonly mbit?: number
-  readonly bestEffort?: boolean
-  readonly apartFrom?: string
-  readonly restart: z.output<typeof restartPolicy>
-}
+import { addCreate } from './vm-create.ts'
 
 interface ProtectOptions extends NodeOptions {
   readonly backups: number
@@ -97,118 +72,6 @@ export const addVm: AddCommand = (program, act) => {
     }),
   )
   addChanges(vm, act)
-}
-
-function addCreate(vm: Command, act: Act): void {
-  const create = vm
-    .command('create')
-    .description('Makes a VM, and starts it on the nodes that have the fewest, gateways last.')
-    .argument('<name>', '1 to 32 of a-z, 0-9 and -, the first a letter')
-    .requiredOption('--image <name>', 'what it boots from; redis and postgres are made here')
-    .option(
-      '--memory <MiB>',
-      'of the guest; who runs it needs up to 3 times as much',
-      integer(64, 1_048_576),
-      256,
-    )
-    .option('--cpus <count>', 'processors, up to what its nodes have', integer(1, 255), 1)
-    .addOption(
-      new Option('--accelerator <name>', 'tcg is slower, and the same on all machines')
-        .choices(['kvm', 'tcg'])
-        .default(undefined, 'kvm, where nodes for all copies share it'),
-    )
-    .option('--backups <count>', 'nodes that hold a copy and can go on with it', integer(0, 4), 1)
-    .addOption(
-      new Option(
-        '--unprotected <policy>',
-        'while no other node has it: what it says is let out or held',
-      )
-        .choices(UNPROTECTED_POLICIES)
-        .default('continue'),
-    )
-    .option('--address <address>', 'as 10.77.0.2 (default: the next free one of a gateway)')
-    .option('--no-network', 'without a network: it is seen by its console alone')
-    .option(
-      '--ports <list>',
-      'of it, as 6379,8080:80: led to from 6379 and 8080 of a gateway without root',
-    )
-    .option('--mbit <count>', 'of what it may send, in Mbit/s', integer(1, 100_000))
-    .option(
-      '--best-effort',
-      'it is never halted: what it says may be seen, and undone by a failover',
-    )
-    .addOption(
-      new Option('--restart <policy>', 'of its program when it has ended')
-        .choices(restartPolicy.options)
-        .default('no'),
-    )
-    .option('--apart-from <vms>', 'names, as a,b: on machines without those, if there are enough')
-    .option(
-      '--ttl <ms>',
-      'so long a host that is silent may count as alive',
-      integer(500, 60_000),
-      VM_TTL_MS,
-    )
-  addNodeOptions(create).action(
-    act(async (given: CreateOptions, context) => {
-      const name = checkArgument(create.args[0] ?? '', vmName)
-      const { input, options } = readCreateOptions(name, given)
-      const made = await createVm(input, options, context)
-      await noteSharing(made, input.apartFrom ?? [], options, context)
-      const lines = context.isForPeople ? await describeNewVm(made, options, context) : []
-      context.result('mycelium.vm.create/1', { vm: made }, () => lines)
-      return EXIT_OK
-    }),
-  )
-}
-
-/** What is wanted, and how the node is reached. */
-function readCreateOptions(
-  name: string,
-  given: CreateOptions,
-): { readonly input: CommandOptions<'vm.create'>; readonly options: NodeOptions } {
-  const { image, memory, cpus, accelerator, backups, unprotected, restart, ...others } = given
-  const { address, network, ports, ttl, mbit, bestEffort = false, apartFrom = '', ...rest } = others
-  const input = {
-    ...{ name, image, memoryMebibytes: memory, cpus, backups, unprotected, ttlMs: ttl, network },
-    restart,
-    ...(accelerator && { accelerator }),
-    ...(address !== undefined && { address }),
-    ...(ports !== undefined && { ports: parsePorts(ports) }),
-    ...(mbit !== undefined && { sendMbitMax: mbit }),
-    ...(bestEffort && { pacing: BEST_EFFORT }),
-    apartFrom:
-      apartFrom === '' ? [] : apartFrom.split(',').map((one) => checkArgument(one.trim(), vmName)),
-  }
-  return { input, options: rest }
-}
-
-/** @throws {UsageError} it is no list of ports */
-function parsePorts(list: string): z.output<typeof vmPorts> {
-  const ports = list.split(',').map((text) => {
-    const [, own, guest = own] = /^\s*(\d{1,5})(?::(\d{1,5}))?\s*$/.exec(text) ?? []
-    if (own !== undefined) return { own: Number(own), guest: Number(guest) }
-    throw new UsageError(`--ports must be as 6379,8080:80, got ${text || 'nothing'}`)
-  })
-  const { data, error } = vmPorts.safeParse(ports)
-  if (data !== undefined) return data
-  throw new UsageError(`--ports ${list}: ${error.issues[0]?.message}`)
-}
-
-/** Says if a VM is not apart from others as it should be. */
-async function noteSharing(
-  { name, hosts }: Vm,
-  apartFrom: readonly string[],
-  options: NodeOptions,
-  { signal, note }: CommandContext,
-): Promise<void> {
-  if (apartFrom.length === 0) return
-  const { vms } = await carryOut('vm.list', {}, { paths: pathsOf(options), signal })
-  const near = vms.filter((vm) => {
-    return apartFrom.includes(vm.name) && vm.hosts.some((host) => hosts.includes(host))
-  })
-  if (near.length === 0) return
-  note(`${name} shares machines with ${near.map((vm) => vm.name).join(', ')}: there are too few`)
 }
 
 async function printConsole(
@@ -278,7 +141,9 @@ function addChanges(vm: Command, act: Act): void {
   )
   const migrate = vm
     .command('migrate')
-    .description('Moves a running VM to another node, without its clients noticing.')
+    .description(
+      'Moves a running VM to another node, unnoticed; with --survive disk it boots there.',
+    )
     .argument('<name>')
     .option('--to <node>', 'which (default: one that holds a copy)')
   addNodeOptions(migrate).action(
@@ -300,7 +165,7 @@ function addChanges(vm: Command, act: Act): void {
   )
   const remove = vm
     .command('delete')
-    .description('Removes a VM that is stopped.')
+    .description('Removes a VM that is stopped, with its disk.')
     .argument('<name>')
   addNodeOptions(remove).action(
     act(async (options: NodeOptions, context) => {
@@ -356,12 +221,20 @@ function renderVm(
   const { vm, here, takeover, output } = shown
   return [
     ...renderVms([vm], typed),
+    ...renderVolume(vm).map((line) => typed(line)),
     ...renderUnable(vm),
     ...(vm.unreachable === undefined ? [] : ['', `not reached from here: ${vm.unreachable}`]),
     ...(here ? ['', `here: ${here.role}, ${here.text}`, ...renderPace(here)] : []),
     ...(takeover ? [`taken over at epoch ${takeover.epoch}`] : []),
     ...(output.length > 0 ? ['', ...output.map(plain)] : []),
   ]
+}
+
+function renderVolume({ volume }: Vm): readonly string[] {
+  if (volume === undefined) return []
+  const { name, mebibytes, isEncrypted } = volume
+  const size = `${mebibytes} MiB${isEncrypted ? ', encrypted' : ''}`
+  return ['', `disk: ${size}; its copies: mycelium volume show ${name}`]
 }
 
 function renderUnable({ name, unable = [] }: Vm): readonly string[] {

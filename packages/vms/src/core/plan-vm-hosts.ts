@@ -1,5 +1,5 @@
 import type { NodeId } from '@mycelium/interface'
-import { type HostRole, memoryNeeded } from './vm-memory.ts'
+import { type GuestSize, type HostRole, memoryFor } from './vm-memory.ts'
 
 /** Nodes that are named where none has the memory. */
 const NAMED_MAX = 5
@@ -25,13 +25,11 @@ export interface HostCandidate {
   readonly freeMebibytes?: number
 }
 
-export interface VmHostsPlan {
+export interface VmHostsPlan extends GuestSize {
   /** As they are, the one that boots it first. */
   readonly hosts: readonly NodeId[]
   /** Wanted beside the active. */
   readonly backups: number
-  /** Of the guest. */
-  readonly memoryMebibytes: number
   /** Runs it now. */
   readonly active?: NodeId
   /** Away for so long that somebody else should have their part. */
@@ -47,12 +45,11 @@ export interface VmHostsPlan {
  * come back. A barred node gets no new VM, and a trusted one goes before one with as many VMs.
  */
 export function planVmHosts(plan: VmHostsPlan): readonly NodeId[] {
-  const { hosts, backups, memoryMebibytes, active, lost, candidates } = plan
+  const { hosts, backups, active, lost, candidates } = plan
   const wanted = backups + 1
   const unfit = new Set(candidates.flatMap((one) => (one.unfit === undefined ? [] : one.node)))
   const staying = hosts.filter((node) => node === active || !(lost.has(node) || unfit.has(node)))
-  const mayBe = (role: HostRole) => (candidate: HostCandidate) =>
-    hasRoom(candidate, memoryMebibytes, role)
+  const mayBe = (role: HostRole) => (candidate: HostCandidate) => hasRoom(candidate, plan, role)
   const able = candidates
     .filter(({ node }) => !hosts.includes(node) && !lost.has(node) && !unfit.has(node))
     .filter(({ rank }) => rank !== 'barred')
@@ -81,26 +78,26 @@ export function planVmHosts(plan: VmHostsPlan): readonly NodeId[] {
 /** Whether a node has the memory for a guest, as far as that is known. */
 export function hasRoom(
   { freeMebibytes = Infinity }: HostCandidate,
-  guestMebibytes: number,
+  guest: GuestSize,
   role: HostRole,
 ): boolean {
-  return freeMebibytes >= memoryNeeded(guestMebibytes, role)
+  return freeMebibytes >= memoryFor(guest, role)
 }
 
 /** What a VM needs, and what there is: one line for whoever wants too much. */
 export function describeLack({
   backups,
-  memoryMebibytes,
   candidates,
-}: Pick<VmHostsPlan, 'backups' | 'memoryMebibytes' | 'candidates'>): string {
-  const needs = [`${memoryNeeded(memoryMebibytes, 'active')} MiB on the node that runs it`]
-  if (backups > 0) needs.push(`${memoryNeeded(memoryMebibytes, 'backup')} MiB on each backup`)
+  ...guest
+}: GuestSize & Pick<VmHostsPlan, 'backups' | 'candidates'>): string {
+  const needs = [`${memoryFor(guest, 'active')} MiB on the node that runs it`]
+  if (backups > 0) needs.push(`${memoryFor(guest, 'backup')} MiB on each backup`)
   const free = candidates
     .toSorted((one, other) => (other.freeMebibytes ?? 0) - (one.freeMebibytes ?? 0))
     .map(({ node, freeMebibytes = 0 }) => `${Math.max(0, freeMebibytes)} MiB on ${node}`)
   const others = free.length > NAMED_MAX ? [`less on ${free.length - NAMED_MAX} more`] : []
   return (
-    `a guest with ${memoryMebibytes} MiB needs ${needs.join(' and ')}; there are ` +
+    `a guest with ${guest.memoryMebibytes} MiB needs ${needs.join(' and ')}; there are ` +
     [...free.slice(0, NAMED_MAX), ...others].join(', ')
   )
 }

@@ -9,6 +9,7 @@ export interface NewVmView {
     readonly unreachable?: string | undefined
     readonly hosts: readonly string[]
     readonly backups: number
+    readonly survive?: string | undefined
     readonly protectedBy: readonly string[]
     readonly unable?: readonly { readonly node: string; readonly why: string }[] | undefined
   }
@@ -29,8 +30,11 @@ export function newVmLines({ vm, endpoints, answers }: NewVmView): readonly stri
   return [...safety, `${addressOf(vm)}; what it says: ${look}`]
 }
 
-function safetyOf({ name, hosts, backups, protectedBy }: NewVmView['vm']): string {
+function safetyOf({ name, hosts, backups, protectedBy, survive }: NewVmView['vm']): string {
   const count = protectedBy.length
+  if (count > 0 && survive === 'disk') {
+    return `${name} runs; if its machine dies, another boots it from all that it has flushed`
+  }
   if (count > 0) return `${name} runs, and ${count} other ${nodes(count)} can go on with it`
   const lost = 'nobody goes on with it if its machine fails'
   if (backups === 0) return `${name} runs without a backup: ${lost}`

@@ -4,9 +4,14 @@ import type { NodeId } from '@mycelium/interface'
 /** `active`: runs the guest. `backup`: holds a copy with which it can go on. */
 export type HostRole = 'active' | 'backup'
 
-/** A VM that hosts have already. */
-export interface HostedVm {
+export interface GuestSize {
   readonly memoryMebibytes: number
+  /** Absent: `memory`. */
+  readonly survive?: 'memory' | 'disk' | undefined
+}
+
+/** A VM that hosts have already. */
+export interface HostedVm extends GuestSize {
   /** The first boots it. */
   readonly hosts: readonly NodeId[]
   /** Runs it now. */
@@ -29,6 +34,14 @@ export function memoryNeeded(guestMebibytes: number, role: HostRole): number {
   return IMAGES[role] * guestMebibytes + Math.min(guestMebibytes, STAGING_MEBIBYTES_MAX)
 }
 
+/** In MiB. Where its memory does not survive, each host keeps the room to boot it. */
+export function memoryFor(
+  { memoryMebibytes, survive = 'memory' }: GuestSize,
+  role: HostRole,
+): number {
+  return survive === 'memory' ? memoryNeeded(memoryMebibytes, role) : memoryMebibytes
+}
+
 /** The largest guest for which there is room: the inverse of {@link memoryNeeded}. */
 export function largestGuest(freeMebibytes: number, role: HostRole): number {
   const images = IMAGES[role]
@@ -39,8 +52,8 @@ export function largestGuest(freeMebibytes: number, role: HostRole): number {
 
 /** What a node keeps for VMs, in MiB: also for those that are stopped, so that they can start. */
 export function memoryTaken(node: NodeId, vms: readonly HostedVm[]): number {
-  return vms.reduce((sum, { memoryMebibytes, hosts, active = hosts[0] }) => {
-    if (node === active) return sum + memoryNeeded(memoryMebibytes, 'active')
-    return hosts.includes(node) ? sum + memoryNeeded(memoryMebibytes, 'backup') : sum
+  return vms.reduce((sum, { hosts, active = hosts[0], ...guest }) => {
+    if (node === active) return sum + memoryFor(guest, 'active')
+    return hosts.includes(node) ? sum + memoryFor(guest, 'backup') : sum
   }, 0)
 }

@@ -33,6 +33,11 @@ export class HostStateTeller {
     this.#change({ role, text: role === 'active' ? 'runs it' : 'waits' })
   }
 
+  /** It has waited, and has booted the guest now. */
+  booted(boot: NonNullable<HostState['boot']>): void {
+    this.#change({ role: 'active', boot })
+  }
+
   /** @param reason - nothing: it was stopped here */
   ended(reason: unknown): void {
     if (diskRefusalOf(reason)) return this.failed(withRemedy(reason))
@@ -54,7 +59,7 @@ export class HostStateTeller {
     this.#change({ text: `not moved: ${why}`, notMoved: { attempt, why } })
   }
 
-  listen(host: EndophyteHost, clock: Clock): void {
+  listen(host: Pick<EndophyteHost, 'addEventListener'>): void {
     host.addEventListener('status', ({ detail }) => this.#change({ text: detail.text }))
     host.addEventListener('machine', ({ detail }) => {
       const { pid, vcpuThreads } = detail
@@ -73,6 +78,9 @@ export class HostStateTeller {
     host.addEventListener('in-sync', ({ detail }) => {
       this.#change({ backupCount: detail.members.length })
     })
+  }
+
+  listenToEpochs(host: EndophyteHost, clock: Clock): void {
     host.addEventListener('pacing', ({ detail }) => {
       if (detail.state !== (this.#state.pace?.state ?? 'normal')) {
         this.#change({ pace: paceOf(detail) })

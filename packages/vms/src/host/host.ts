@@ -1,12 +1,5 @@
 import { generateKeyPairSync, type KeyObject } from 'node:crypto'
 import { withRemedy } from '@mycelium/component'
-import {
-  createEndophyteHost,
-  type EndophyteHost,
-  type EndophyteHostDeps,
-  OtherMachineError,
-  probeQemu,
-} from '@mycelium/endophyte'
 import { createVmPort, type GatewaysVmPort } from '@mycelium/gateway'
 import { createSystemRandom, nodeIdOf, publicKeyIn } from '@mycelium/identity'
 import type { BulkChannel, Clock, NodeId, Random } from '@mycelium/interface'
@@ -28,8 +21,11 @@ import { controlPurpose, leasesPurpose, willsPurpose } from '../purposes.ts'
 import { pause } from '../standing-channels.ts'
 import { remedyOfVms } from '../words.ts'
 import { DaemonChannels } from './daemon-channels.ts'
+import { hostWithDisk } from './disk-role.ts'
+import { type HostedGuest, machineOf } from './guest-role.ts'
 import { HostStateTeller } from './host-state-teller.ts'
 import { KeeperLinks } from './keeper-links.ts'
+import { hostWithMemory } from './memory-role.ts'
 import { RelayedTransport } from './relayed-transport.ts'
 import { Wills } from './wills.ts'
 
@@ -42,12 +38,8 @@ const CHANNEL_TIMES = {
   // One whose process has died is not waited for.
   isRefusalFinal: true,
 } as const
-/** Why a guest is not booted here: another host runs it, or holds more of it. */
-const ELSEWHERE: ReadonlySet<string> = new Set([
-  'ERR_ENDOPHYTE_NOT_IN_SYNC',
-  'ERR_LEASE_HELD',
-  'ERR_LEASE_CHANGED',
-])
+/** By what survives of a VM. */
+const ROLES = { memory: hostWithMemory, disk: hostWithDisk } as const
 /** For the active to write down that the guest has ended. */
 const BACKUP_END_MS = 5_000
 /** A daemon that is started anew finds its hosts within this time. */
@@ -61,7 +53,8 @@ export interface VmHostInit {
 
 /**
  * The host process of one VM. It owns QEMU, its links and its lease, and needs its daemon only to
- * get to know nodes: while there is none the guest runs on, is protected, and is taken over.
+ * get to know nodes: while there is none the guest runs on, is protected, and is taken over. A
+ * guest on a volume waits for its disk meanwhile, which the daemon serves.
  *
  * Resolves when the VM does not run or wait here any more.
  */
@@ -97,7 +90,7 @@ class HostProcess implements AsyncDisposable {
   #setup: HostSetup | undefined
   #surroundings: Surroundings | undefined
   #running: Promise<void> | undefined
-  #host: EndophyteHost | undefined
+  #guest: HostedGuest | undefined
   #keepers: KeeperLinks | undefined
   #wills: Wills | undefined
   #port: GatewaysVmPort | undefined
@@ -134,7 +127,7 @@ class HostProcess implements AsyncDisposable {
       for (const one of Object.values(this.#transports ?? {})) one.daemonLost()
       await pause(clock, REDIAL_MS, signal)
     }
-    await this.#host?.stop()
+    await this.#guest?.host.stop()
     await this.#running
   }
 
@@ -206,11 +199,11 @@ class HostProcess implements AsyncDisposable {
     this.#isEnding = true
     // It follows nobody yet. If it waited, the VM might be started again by then, and end with it.
     if (this.#running === undefined) return this.end()
-    if (this.#epoch === undefined) {
+    if (this.#epoch === undefined && this.#setup?.survive === undefined) {
       await pause(this.#deps.clock, BACKUP_END_MS, this.#ended.signal)
     }
-    if (this.#host === undefined) this.end()
-    else await this.#host.shutDown()
+    if (this.#guest === undefined) this.end()
+    else await this.#guest.host.shutDown()
   }
 
   /** The certificate of its links ends after a day; each setup brings a new one. */
@@ -222,10 +215,10 @@ class HostProcess implements AsyncDisposable {
   /** Told again and again, until it has happened or been tried. */
   async #move({ to, epoch, attempt }: Extract<ToHost, { readonly type: 'move' }>): Promise<void> {
     const wish = `${epoch} ${attempt}`
-    if (this.#host === undefined || epoch !== this.#epoch || wish === this.#attempt) return
+    if (this.#guest === undefined || epoch !== this.#epoch || wish === this.#attempt) return
     this.#attempt = wish
     try {
-      await this.#host.handOver(to)
+      await this.#guest.host.handOver(to)
     } catch (error) {
       this.#teller.notMoved(attempt, (error as Error).message)
     }
@@ -233,7 +226,7 @@ class HostProcess implements AsyncDisposable {
 
   /** Told again and again until it has happened, or nobody wants it any more. */
   #fail(epoch: string): void {
-    const isSurvived = (this.#host?.stats()?.inSync.length ?? 0) > 0
+    const isSurvived = this.#guest?.isSurvived() === true
     // Nothing is put in order: whoever takes over finds what a death leaves behind.
     if (epoch === this.#epoch && isSurvived) process.kill(process.pid, 'SIGKILL')
   }
@@ -258,7 +251,7 @@ class HostProcess implements AsyncDisposable {
     this.#keepers?.setKeepers(surroundings.keepers)
     this.#wills?.setPeers(surroundings.peers)
     if (surroundings.gateways?.length) this.#port?.setGateways(surroundings.gateways)
-    this.#host?.setPeers(surroundings.peers)
+    this.#guest?.host.setPeers?.(surroundings.peers)
   }
 
   #begin(): void {
@@ -306,61 +299,17 @@ class HostProcess implements AsyncDisposable {
     const machine = await machineOf(setup, this.#deps.near.socketPath('release' as NodeId))
     const deps = { clock, leases, channels: hosts, machine, ...(port && { port }) }
     this.#surround(this.#surroundings ?? surroundings)
-    if (setup.isFirst || (setup.disk && !setup.isNew)) {
-      const ended = await this.#takePart(deps, setup, 'active')
-      if (ended !== 'elsewhere') return ended
-    }
-    return await this.#wait(deps, setup)
-  }
-
-  /**
-   * As a backup. A definition of the first version does not say on which machine the guest booted:
-   * on the newest of a QEMU that may be older, or newer, than the one here.
-   */
-  async #wait(deps: EndophyteHostDeps, setup: HostSetup): Promise<Error | undefined> {
-    const ended = await this.#takePart(deps, setup, 'backup')
-    if (ended === 'elsewhere') return undefined
-    const { qemu, hardware } = deps.machine
-    if (!(ended instanceof OtherMachineError) || hardware) return ended
-    const { machineType } = ended
-    if (!qemu.machineTypes.includes(machineType)) return ended
-    const machine = { ...deps.machine, qemu: { ...qemu, machineType } }
-    return await this.#wait({ ...deps, machine }, setup)
-  }
-
-  /** `elsewhere`: it cannot be booted here, because it runs, or has died, on another node. */
-  async #takePart(
-    deps: EndophyteHostDeps,
-    { self, ttlMs, unprotected, pacing, bootEpoch, isNew, disk }: HostSetup,
-    role: 'active' | 'backup',
-  ): Promise<Error | undefined | 'elsewhere'> {
-    const peers = this.#surroundings?.peers ?? []
-    const holderOf = (node: NodeId): NodeId => `${node}/${this.#vm}` as NodeId
-    const options = { ...pacing, vm: this.#vm, self, peers, ttlMs, unprotected, holderOf }
-    const host = createEndophyteHost(deps, options)
-    this.#host = host
-    this.#teller.listen(host, deps.clock)
-    host.addEventListener('lease', ({ detail }) => {
-      this.#epoch = String(detail.epoch)
+    if (this.#ended.signal.aborted) return undefined
+    return await ROLES[setup.survive ?? 'memory'](deps, {
+      ...{ vm: this.#vm, setup, near: this.#deps.near, teller: this.#teller, wills },
+      peers: () => this.#surroundings?.peers ?? [],
+      adopt: (guest) => {
+        this.#guest = guest
+        guest.host.addEventListener('lease', ({ detail }) => {
+          this.#epoch = String(detail.epoch)
+        })
+      },
     })
-    this.#wills?.follow((heirs) => host.setHeirs(heirs))
-    try {
-      if (role === 'backup') await host.startBackup()
-      else {
-        const fromDisk = disk !== undefined && !isNew
-        await host.startActive({ after: BigInt(bootEpoch), isNew, fromDisk })
-      }
-    } catch (error) {
-      await host.stop()
-      const { code = '' } = error as { code?: string }
-      if (role === 'active' && ELSEWHERE.has(code)) return 'elsewhere'
-      throw error
-    }
-    this.#teller.has(role)
-    host.setPeers(this.#surroundings?.peers ?? peers)
-    const reason = await host.ended
-    await host.stop()
-    return reason
   }
 
   async #openLinks(
@@ -405,26 +354,6 @@ class HostProcess implements AsyncDisposable {
     const { members = [] } = this.#surroundings ?? {}
     const until = members.find((member) => member.node === node)?.until ?? 0
     return until > this.#deps.clock.unixMs()
-  }
-}
-
-async function machineOf(
-  setup: HostSetup,
-  leaseSocket: string,
-): Promise<EndophyteHostDeps['machine']> {
-  const { accelerator, hardware, cpus, memoryMebibytes, mac, disk } = setup
-  const { kernelPath, initrdPath, kernelArguments } = setup
-  return {
-    qemu: await probeQemu(hardware),
-    accelerator,
-    ...(hardware && { hardware }),
-    vcpus: cpus,
-    guest: { kernelPath, initrdPath },
-    kernelArguments,
-    memoryBytes: memoryMebibytes * 2 ** 20,
-    leaseSocket,
-    ...(mac !== undefined && { networkCard: { mac } }),
-    ...(disk && { disk }),
   }
 }
 

@@ -84,6 +84,11 @@ export class Wills implements AsyncDisposable {
     this.#links.setNodes(peers)
   }
 
+  /** Nodes whose hosts of the VM live, and are in touch with this one. */
+  get heirs(): readonly NodeId[] {
+    return [...this.#heirs.keys()]
+  }
+
   /** Calls `changed` now, and whenever there are others. */
   follow(changed: (heirs: Heirs) => void): void {
     this.#changed = changed

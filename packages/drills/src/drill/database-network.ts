@@ -1,0 +1,119 @@
+import { Child, ownProgram } from '../demo/child.ts'
+import type { CommandResult } from '../node-client.ts'
+import { DrillNode } from './drill-node.ts'
+import { PROTECTED_MS_MAX } from './failover-options.ts'
+import type { FailoverDeps } from './failover.ts'
+import { Formation } from './formation.ts'
+import type { RowEvent, RowWriterInit } from './row-writer.ts'
+import { BrokenPromiseError } from './until.ts'
+import type { Wire } from './wire.ts'
+
+export const VM = 'database'
+export const PORT = 5_432
+const GATEWAY_ADDRESS = '10.77.0.1/24'
+
+type Vm = CommandResult<'vm.show'>['vm']
+
+/** Machines for a VM that runs PostgreSQL: the first leads to it, the others may host it. */
+export class DatabaseNetwork implements AsyncDisposable {
+  readonly formation: Formation
+  /** Leads to the VM. */
+  readonly gateway: DrillNode
+  readonly #gatewayPrefix: readonly string[]
+
+  constructor(
+    { slack }: { readonly slack: number },
+    deps: Omit<FailoverDeps, 'clock' | 'show'>,
+    { places }: Wire,
+  ) {
+    const { signal, folder, note: progress } = deps
+    const nodes = places.map((place, at) => {
+      const args = at === 0 ? ['--gateway', GATEWAY_ADDRESS, '--no-vms'] : []
+      return new DrillNode({ name: `node-${at + 1}`, place, folder, signal, args })
+    })
+    const [gateway] = nodes
+    if (gateway === undefined) throw new TypeError('there are no places')
+    this.gateway = gateway
+    this.#gatewayPrefix = places[0]?.prefix ?? []
+    this.formation = new Formation({ signal, progress }, { nodes, slack })
+  }
+
+  /** The VM ends too: it would outlive its daemon. */
+  async [Symbol.asyncDispose](): Promise<void> {
+    await Promise.all(this.formation.nodes.map((node) => node.failMachine()))
+  }
+
+  /** Until enough have said that they host VMs. */
+  async waitHosts(backups: number): Promise<void> {
+    await this.formation.wait(async () => {
+      const { hosts } = await this.gateway.command('vm.plan', {
+        name: VM,
+        image: 'postgres',
+        backups,
+      })
+      return hosts.length > backups ? undefined : `there are ${hosts.length}`
+    }, 'finding hosts')
+  }
+
+  /** @returns who runs it */
+  async waitProtected(backups: number): Promise<DrillNode> {
+    const isProtected = ({ protectedBy }: Vm): boolean => protectedBy.length >= backups
+    return await this.waitHost(isProtected, 'protection', PROTECTED_MS_MAX)
+  }
+
+  /** @returns who runs it, once it is so */
+  async waitHost(isSo: (vm: Vm) => boolean, what: string, timeoutMs: number): Promise<DrillNode> {
+    let host: DrillNode | undefined
+    const look = async (): Promise<string | undefined> => {
+      const { vm } = await this.gateway.command('vm.show', { name: VM })
+      host = this.formation.nodes.find(({ id }) => id === vm.node)
+      return host && isSo(vm) ? undefined : vm.message
+    }
+    // Whoever led the network may have died with the VM's host.
+    await this.formation.wait(() => look().catch(String), what, timeoutMs)
+    if (host === undefined) throw new BrokenPromiseError('nobody runs the VM')
+    return host
+  }
+
+  connect(host: string, acknowledged: number): RowClient {
+    return new RowClient({ host, port: PORT, acknowledged }, this.#gatewayPrefix)
+  }
+
+  async until(look: () => string | undefined, what: string, timeoutMs: number): Promise<number> {
+    return await this.formation.wait(() => Promise.resolve(look()), what, timeoutMs)
+  }
+}
+
+/** A client in a process of its own, where the VM can be reached, and what it has told. */
+export class RowClient implements AsyncDisposable {
+  readonly #child: Child<never, RowEvent>
+  acknowledged: number
+  /** Known once the database answers. */
+  missing: number | undefined
+  #hasEnded = false
+
+  constructor({ host, port, acknowledged }: RowWriterInit, prefix: readonly string[]) {
+    this.acknowledged = acknowledged
+    const numbers = ['--port', `${port}`, '--acknowledged', `${acknowledged}`]
+    this.#child = new Child(
+      ['row-writer', '--host', host, ...numbers],
+      (event) => {
+        if (event.type === 'found') this.missing = event.missing
+        else this.acknowledged = event.row
+      },
+      { ...ownProgram(), prefix },
+    )
+    void this.#child.exited.then(() => (this.#hasEnded = true))
+  }
+
+  /** What is missing, in words, unless `isDone`. Throws if it has ended: nothing more will come. */
+  lacks(isDone: boolean): string | undefined {
+    if (isDone) return undefined
+    if (!this.#hasEnded) return 'the database does not answer'
+    throw new BrokenPromiseError(`the client of the VM ended: ${this.#child.complaint}`)
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    await this.#child.stop()
+  }
+}

@@ -1,0 +1,237 @@
+import { setImmediate as nextTurn } from 'node:timers/promises'
+import type { NodeId } from '@mycelium/interface'
+import { AsyncDisposableStack } from '@mycelium/interface/disposal'
+import { TypedTarget } from '@mycelium/interface/events'
+import type { HeldLease } from '@mycelium/lease'
+import { GUARD_LEAD_MS, UPDATE_RETRY_MS } from '../constants.ts'
+import {
+  encodeVmRecord,
+  LAST_LINES_MAX,
+  lastLinesOf,
+  sameMembers,
+  type VmRecord,
+} from '../core/vm-record.ts'
+import { errorOf } from '../error-of.ts'
+import { DiskError, GuestEndedError, NotMovedError, VmLeaseLostError } from '../errors.ts'
+import { giveBack } from '../give-back.ts'
+import type { GuardedMachines } from '../guarded-machine.ts'
+import type { EndophyteEvents } from '../host-types.ts'
+import type { Heirs, LoneMachine } from '../machine.ts'
+import { plugIn } from '../plug-in.ts'
+import { sleep } from '../sleep.ts'
+import { StatusLines } from '../status-lines.ts'
+import { awaitTurn, type Turn } from './await-turn.ts'
+import { DiskCable } from './disk-cable.ts'
+import type { AttachedDisk, BootingConfig, BootingHost, BootingHostDeps } from './types.ts'
+
+/** A guest that its disk has halted repeats the request after so long. */
+const RETRY_MS = 1_000
+const RUNS = 'runs it'
+
+export class BootingVmHost extends TypedTarget<EndophyteEvents> implements BootingHost {
+  readonly #deps: BootingHostDeps
+  readonly #config: BootingConfig
+  readonly #machines: GuardedMachines
+  readonly #ending = new AbortController()
+  readonly #end = Promise.withResolvers<Error | undefined>()
+  readonly #lines = new StatusLines((text) => this.emit('status', { text }))
+  /** Settles, never rejects, when nothing is left. */
+  #ran: Promise<unknown> | undefined
+  #lease: HeldLease | undefined
+  #machine: LoneMachine | undefined
+  #heirs: Heirs | undefined
+  #standbys: readonly NodeId[] = []
+  #lastLines: readonly string[] = []
+  /** What the record is to say when the guest leaves in order. */
+  #farewell: Partial<VmRecord> | undefined
+  #recorded: Promise<void> = Promise.resolve()
+
+  constructor(deps: BootingHostDeps, config: BootingConfig, machines: GuardedMachines) {
+    super()
+    this.#deps = deps
+    this.#config = config
+    this.#machines = machines
+  }
+
+  async run(): Promise<Error | undefined> {
+    if (this.#ran !== undefined) throw new TypeError('a host is started once')
+    const running = this.#run()
+    this.#ran = running.catch(() => {})
+    return await running
+  }
+
+  setStandbys(nodes: readonly NodeId[]): void {
+    if (sameMembers(nodes, this.#standbys)) return
+    this.#standbys = nodes.toSorted()
+    this.#record()
+  }
+
+  setHeirs(heirs: Heirs): void {
+    this.#heirs = heirs
+    this.#machine?.setHeirs(heirs)
+  }
+
+  async shutDown(): Promise<void> {
+    if (this.#lease === undefined) await this.stop()
+    else await this.#leave({ state: 'stopped' }, 'the guest was stopped')
+  }
+
+  async handOver(to: NodeId): Promise<void> {
+    if (this.#lease === undefined || this.#farewell || !this.#standbys.includes(to)) {
+      throw new NotMovedError(`${to} does not wait to boot ${this.#config.vm}`)
+    }
+    await this.#leave({ successor: to }, `the guest boots on ${to}`)
+  }
+
+  async stop(): Promise<void> {
+    this.#finish(undefined)
+    await this.#ran
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    await this.stop()
+  }
+
+  async #run(): Promise<Error | undefined> {
+    const { signal } = this.#ending
+    await using parts = new AsyncDisposableStack()
+    parts.use(this.#machines)
+    try {
+      this.#machines.keepFiles()
+      const turn = await awaitTurn(this.#deps, this.#config, signal)
+      if (turn === undefined) return new GuestEndedError('the guest has shut down')
+      parts.defer(() => giveBack(turn.lease, this.#deps.clock))
+      await this.#boot(turn, parts)
+    } catch (error) {
+      if (!signal.aborted) {
+        this.#finish(errorOf(error))
+        throw error
+      }
+    }
+    return await this.#end.promise
+  }
+
+  async #boot({ lease, away }: Turn, parts: AsyncDisposableStack) {
+    const { attachDisk, clock, port } = this.#deps
+    const { signal } = this.#ending
+    const { epoch: fencing } = lease
+    this.#lease = lease
+    if (lease.lost.aborted) this.#loseLease()
+    lease.lost.addEventListener('abort', () => this.#loseLease(), { signal })
+    this.emit('lease', { epoch: fencing, at: clock.now() })
+    this.#lines.say('waits for its disk')
+    const cable = parts.use(new DiskCable())
+    const activated = port?.activate({ fencing }, { signal })
+    activated?.catch(() => {}) // awaited below
+    const disk = await attachDisk({ signal, ...(away && { away }) })
+    const kept = this.#keep(disk, cable)
+    parts.defer(() => kept)
+    signal.throwIfAborted()
+    const { exportName } = disk
+    const machine = parts.use(this.#machines.createLone({ socketFd: cable.fd, exportName }))
+    this.#machine = machine
+    if (this.#heirs) machine.setHeirs(this.#heirs)
+    machine.bind(lease)
+    await Promise.all([machine.start(), activated])
+    signal.throwIfAborted()
+    this.#listenTo(machine, lease)
+    port?.open()
+    await machine.cont()
+    port?.receive((frames) => machine.deliver(frames))
+    const { pid, accelerator, vcpuThreads } = machine
+    this.emit('machine', { pid, accelerator, vcpuThreads })
+    this.#lines.say(RUNS)
+    this.#record()
+  }
+
+  /** Until the end. The guest goes on only with a disk that has all it was told is written. */
+  async #keep(first: AttachedDisk, cable: DiskCable): Promise<void> {
+    const { signal } = this.#ending
+    try {
+      for (let disk = first; ;) {
+        cable.plugIn(disk.socketPath)
+        await Promise.race([disk.lost, this.#end.promise])
+        cable.unplug()
+        await disk[Symbol.asyncDispose]()
+        if (signal.aborted) return
+        this.#lines.say('runs it, and waits for its disk')
+        disk = await this.#deps.attachDisk({ signal, resume: first.continuity })
+        this.#lines.say(RUNS)
+      }
+    } catch (cause) {
+      this.#finish(new DiskError(`the guest boots again: ${errorOf(cause).message}`, { cause }))
+    }
+  }
+
+  #listenTo(machine: LoneMachine, lease: HeldLease): void {
+    const { port, clock } = this.#deps
+    const { signal } = this.#ending
+    const commit = { send: (frames: Uint8Array) => port?.send(frames) }
+    plugIn({ machine, port, commit, lines: this.#lines, signal, fenced: () => this.#loseLease() })
+    machine.addEventListener('console', ({ detail: { lines } }) => {
+      this.#lastLines = [...this.#lastLines, ...lines].slice(-LAST_LINES_MAX)
+      this.emit('output', { lines })
+    })
+    machine.addEventListener('reset', () => this.emit('reset', {}))
+    machine.addEventListener('paused', () => void this.#retryDisk(machine))
+    machine.addEventListener('shutdown', () => void this.#poweredOff())
+    machine.addEventListener('exited', ({ detail }) => {
+      if (clock.now() >= lease.validUntil - GUARD_LEAD_MS) this.#loseLease()
+      else this.#finish(new GuestEndedError(`QEMU ended: ${detail.reason}`))
+    })
+  }
+
+  async #retryDisk(machine: LoneMachine): Promise<void> {
+    this.#lines.say('the guest is halted until its disk answers without an error')
+    await sleep(this.#deps.clock, RETRY_MS, this.#ending.signal)
+    if (this.#ending.signal.aborted) return
+    this.#lines.say(RUNS)
+    await machine.retryDisk().catch((error: unknown) => this.#finish(errorOf(error)))
+  }
+
+  async #poweredOff(): Promise<void> {
+    // The end is heard on another socket than the console: by then all of that is read.
+    for (let turn = 0; turn < 2; turn++) await nextTurn()
+    const lastLines = lastLinesOf(this.#lastLines)
+    await this.#leave({ state: 'stopped', lastLines }, 'the guest has shut down')
+  }
+
+  /** The record first: the guard gives the lease back as soon as QEMU is dead. */
+  async #leave(farewell: Partial<VmRecord>, why: string): Promise<void> {
+    this.#farewell = { ...this.#farewell, ...farewell }
+    this.#record()
+    await this.#recorded
+    this.#finish(new GuestEndedError(why))
+    await this.#ran
+  }
+
+  #record(): void {
+    const { signal } = this.#ending
+    const lease = this.#lease
+    this.#recorded = this.#recorded.then(async () => {
+      while (lease && !signal.aborted) {
+        const [inSync, runner] = [this.#standbys, this.#config.self]
+        const record = encodeVmRecord({ state: 'running', inSync, runner, ...this.#farewell })
+        try {
+          await lease.update(record, { signal })
+          return this.emit('in-sync', { members: inSync })
+        } catch {
+          // Nobody grants leases now. If that lasts, this one is lost.
+          await sleep(this.#deps.clock, UPDATE_RETRY_MS, signal)
+        }
+      }
+    })
+  }
+
+  #loseLease(): void {
+    const text = `lease ${this.#lease?.epoch} on ${this.#config.vm} is lost: the guest was stopped`
+    this.#finish(new VmLeaseLostError(text, { cause: this.#lease?.lost.reason }))
+  }
+
+  /** The first reason counts. */
+  #finish(reason: Error | undefined): void {
+    this.#ending.abort(reason)
+    this.#end.resolve(reason)
+    void this.#machine?.stop() // also one that still starts
+  }
+}

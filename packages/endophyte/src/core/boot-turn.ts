@@ -1,0 +1,30 @@
+/** Whose turn it is to boot a guest whose memory nobody holds. */
+import type { FencingEpoch, LeaseView, NodeId } from '@mycelium/interface'
+import { decodeVmRecord } from './vm-record.ts'
+
+export interface BootOrder {
+  readonly self: NodeId
+  /** Of the lease when the VM was last to be started: an end until then does not count. */
+  readonly after: FencingEpoch
+  /** This host is to be the first that runs it. */
+  readonly isFirst: boolean
+}
+
+/**
+ * - `called`: it is this host's turn
+ * - `later`: it is another's, who gets a head start
+ * - `any`: it runs, or its host has died: whoever gets the lease next
+ * - `never`: it has ended
+ */
+export type BootTurn = 'called' | 'later' | 'any' | 'never'
+
+/** @throws {RecordError} */
+export function bootTurn(view: Pick<LeaseView, 'epoch' | 'record'>, order: BootOrder): BootTurn {
+  if (view.epoch <= order.after || view.record.length === 0) {
+    return order.isFirst ? 'called' : 'later'
+  }
+  const { state, successor } = decodeVmRecord(view.record)
+  if (state === 'stopped') return 'never'
+  if (successor === undefined) return 'any'
+  return successor === order.self ? 'called' : 'later'
+}

@@ -1,0 +1,28 @@
+import { open } from 'node:fs/promises'
+import type { AbortOptions, BlockVolume } from '@mycelium/interface'
+import { DiskError } from '../errors.ts'
+
+/** At a time; a volume gives back the room of so many zeroes. */
+const COPY_BYTES = 2 ** 20
+
+/**
+ * Copies a raw image to the beginning of a volume, where its zeroes take no room. Does not flush.
+ * Rejects `ERR_ENDOPHYTE_DISK` if it is too large, and as the file and the volume do.
+ */
+export async function writeImage(
+  path: string,
+  volume: BlockVolume,
+  options: AbortOptions = {},
+): Promise<void> {
+  await using image = await open(path, 'r')
+  const { size } = await image.stat()
+  if (size > volume.sizeBytes) throw new DiskError(`${path} has ${size} bytes, more than the disk`)
+  const [buffer, zeroes] = [Buffer.alloc(COPY_BYTES), Buffer.alloc(COPY_BYTES)]
+  for (let offset = 0; offset < size; offset += COPY_BYTES) {
+    buffer.fill(0)
+    await image.read(buffer, 0, COPY_BYTES, offset)
+    const length = Math.min(COPY_BYTES, volume.sizeBytes - offset)
+    if (buffer.equals(zeroes)) await volume.writeZeroes(offset, length, options)
+    else await volume.write(offset, buffer.subarray(0, length), options)
+  }
+}

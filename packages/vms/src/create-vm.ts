@@ -1,0 +1,186 @@
+/** How a new VM is planned and made. */
+import { randomBytes } from 'node:crypto'
+import { ConflictError, NotReadyError, UsageError } from '@mycelium/component'
+import { hostArchitecture } from '@mycelium/images'
+import type { AbortOptions, NodeId } from '@mycelium/interface'
+import type { CommandInput, CommandResult } from './commands.ts'
+import { describeLack } from './core/plan-vm-hosts.ts'
+import { planVmNetwork, type VmNetworkPlan } from './core/plan-vm-network.ts'
+import { hostOf, macOf, type VmDefinition } from './definition.ts'
+import { unableOf } from './describe-vm.ts'
+import { planPlatform, type PlatformPlan } from './fit-hosts.ts'
+import type { FoundImage } from './images/images-part.ts'
+import { portsOf } from './images/made-images.ts'
+import { checkHolding, definitionOf, describeNow, vmDelete, vmStart } from './vm-commands.ts'
+import type { VmsPart } from './vms-part.ts'
+import { checkSurvival, planSurvival } from './volume/plan-survival.ts'
+
+export async function vmCreate(
+  vms: VmsPart,
+  input: CommandInput<'vm.create'>,
+  options: AbortOptions,
+): Promise<CommandResult<'vm.create'>> {
+  const { definitions } = vms
+  const {
+    name,
+    image: imageName,
+    memoryMebibytes,
+    cpus,
+    backups,
+    unprotected,
+    ttlMs,
+    pacing,
+    sendMbitMax,
+    apartFrom,
+  } = input
+  checkSurvival(input)
+  checkHolding(unprotected, backups)
+  if (await definitions.find(name)) throw new ConflictError(`there is a VM ${name} already`)
+  const way = input.network ? await networkFor(vms, input.address, options) : undefined
+  const found = await vms.images.find(imageName, options)
+  checkMemory(input, found)
+  const { ref: image, diskBytes } = found
+  const { platform, hosts } = await platformFor(vms, input, options)
+  const { view } = await vms.leases.view(name)
+  const definition: VmDefinition = {
+    ...planSurvival(input, diskBytes),
+    name,
+    id: randomBytes(8).toString('hex'),
+    image,
+    memoryMebibytes,
+    ...platform,
+    ...(input.accelerator && { keepsAccelerator: true }),
+    cpus,
+    restart: input.restart,
+    backups,
+    unprotected,
+    hosts: [...hosts],
+    gateways: [...(way?.gateways ?? [])],
+    ...(way && {
+      network: { mac: macOf(hostOf(way.address)), address: way.address, router: way.router },
+    }),
+    ports: input.ports ?? portsOf(imageName).map((port) => ({ own: port, guest: port })),
+    ttlMs,
+    apartFrom,
+    ...(pacing && { pacing }),
+    ...(sendMbitMax !== undefined && { sendMbitMax }),
+    isNew: true,
+    bootEpoch: String(view.epoch),
+  }
+  await definitions.create(definition, options)
+  if (definition.volume) return await startOnVolume(vms, definition, options)
+  return { vm: await describeNow(vms, definition, { view }) }
+}
+
+async function startOnVolume(
+  vms: VmsPart,
+  vm: VmDefinition,
+  options: AbortOptions,
+): Promise<CommandResult<'vm.create'>> {
+  try {
+    await vms.volumes.prepare(vm, options)
+  } catch (error) {
+    // If this fails too, the VM stays in the list, and says what to do.
+    await vmDelete(vms, vm, {}).catch(() => {})
+    throw error
+  }
+  return await vmStart(vms, vm, options)
+}
+
+/** What `vm.create` would refuse, all of it, without making anything. */
+export async function vmPlan(
+  vms: VmsPart,
+  input: CommandInput<'vm.plan'>,
+  options: AbortOptions,
+): Promise<CommandResult<'vm.plan'>> {
+  const lacks: string[] = []
+  const note = (error: unknown): void => {
+    const isRefusal = [NotReadyError, UsageError, ConflictError].some((one) => error instanceof one)
+    if (!isRefusal) throw error
+    lacks.push((error as Error).message)
+  }
+  await vms.images
+    .findMade(input.image)
+    .then((found) => {
+      checkSurvival(input)
+      if (found === undefined) return
+      checkMemory(input, found)
+      planSurvival(input, found.diskBytes)
+    })
+    .catch(note)
+  const plan = await platformFor(vms, input, options).catch(note)
+  const hosts = [...(plan?.hosts ?? [])]
+  if (input.network) await networkFor(vms, input.address, options).catch(note)
+  const unable = unableOf({ ...input, hosts }, plan?.candidates ?? [])
+  return { hosts, lacks, unable, ...(input.survive && { survive: input.survive }) }
+}
+
+/** What the files of a guest leave its program, at least, where nobody knows what it needs. */
+const SPARE_MEBIBYTES = 8
+const MEMORY_STEP_MEBIBYTES = 16
+
+/** @throws {UsageError} a guest would find half of its files */
+function checkMemory(
+  { image, memoryMebibytes }: CommandInput<'vm.create'>,
+  { memoryMebibytesMin }: FoundImage,
+): void {
+  if (memoryMebibytes >= memoryMebibytesMin) return
+  const steps = Math.ceil((memoryMebibytesMin + SPARE_MEBIBYTES) / MEMORY_STEP_MEBIBYTES)
+  const enough = steps * MEMORY_STEP_MEBIBYTES
+  throw new UsageError(
+    `the files of ${image} lie in its VM's memory and need ${enough} MiB of it, not ` +
+      `${memoryMebibytes}: --memory ${enough}, or import it with --disk`,
+  )
+}
+
+/** What a new VM finds, and who hosts it. Rejects `ERR_NODE_NOT_READY` if too few can. */
+async function platformFor(
+  vms: VmsPart,
+  input: CommandInput<'vm.create'>,
+  options: AbortOptions,
+): Promise<PlatformPlan> {
+  const { name, apartFrom, backups, memoryMebibytes, survive, cpus, accelerator } = input
+  for (const other of apartFrom) await definitionOf(vms, other)
+  const known = await vms.findHosts({ name, apartFrom }, options)
+  if (known.length === 0) {
+    throw new NotReadyError('no node that is reached can host VMs', {
+      fix: 'install QEMU on some: sudo apt-get install qemu-system-x86',
+    })
+  }
+  const request = { hosts: [], backups, memoryMebibytes, survive, lost: new Set<NodeId>() }
+  const wishes = { architecture: hostArchitecture(), accelerator, cpus }
+  const plan = planPlatform(known, wishes, request)
+  const fit = plan?.candidates.filter(({ unfit }) => unfit === undefined) ?? []
+  if (plan === undefined || fit.length === 0) {
+    const reasons = plan?.candidates.map(({ node, unfit }) => `${node}: ${unfit}`) ?? ['no KVM']
+    throw new NotReadyError(`no node can run it (${reasons.join('; ')})`)
+  }
+  if (plan.hosts.length >= Math.min(backups + 1, fit.length)) return plan
+  throw new NotReadyError(describeLack({ ...request, candidates: fit }), {
+    fix: 'choose a smaller --memory or fewer --backups, or delete VMs',
+  })
+}
+
+async function networkFor(
+  vms: VmsPart,
+  wanted: string | undefined,
+  options: AbortOptions,
+): Promise<VmNetworkPlan> {
+  const leading = await vms.findGateways(options)
+  const gateways = leading.filter(({ isOld }) => !isOld)
+  if (gateways.length === 0 && leading.length > 0) {
+    const nodes = leading.map(({ node }) => node).join(', ')
+    throw new NotReadyError(`no node leads to new VMs: ${nodes} must be updated`)
+  }
+  if (gateways.length === 0) {
+    throw new NotReadyError('no node that is reached leads to VMs', {
+      fix: 'start one with mycelium up --gateway 10.77.0.1/24, or make the VM with --no-network',
+    })
+  }
+  const taken = vms.definitions.all.flatMap(({ network }) =>
+    network ? hostOf(network.address) : [],
+  )
+  const plan = planVmNetwork({ gateways, taken, ...(wanted !== undefined && { wanted }) })
+  if (!('problem' in plan)) return plan
+  throw plan.isTaken ? new ConflictError(plan.problem) : new UsageError(plan.problem)
+}

@@ -1,0 +1,51 @@
+import { type EndophyteHost, type EndophyteHostDeps, probeQemu } from '@mycelium/endophyte'
+import type { BulkChannelProvider, NodeId } from '@mycelium/interface'
+import type { HostSetup } from '../host-wire.ts'
+import type { HostStateTeller } from './host-state-teller.ts'
+import type { Wills } from './wills.ts'
+
+/** What runs a guest here, or waits to, whatever of it survives. */
+export interface HostedGuest {
+  readonly host: Pick<EndophyteHost, 'addEventListener' | 'stop' | 'shutDown' | 'handOver'> &
+    Partial<Pick<EndophyteHost, 'setPeers'>>
+  /** Another host would go on with it. */
+  readonly isSurvived: () => boolean
+}
+
+export interface RoleContext {
+  readonly vm: string
+  readonly setup: HostSetup
+  /** To the daemon of this node. */
+  readonly near: BulkChannelProvider
+  readonly teller: HostStateTeller
+  readonly wills: Wills
+  readonly peers: () => readonly NodeId[]
+  /** From now on the daemon's orders are for this one. */
+  readonly adopt: (guest: HostedGuest) => void
+}
+
+/** Resolves with why the VM does not run or wait here any more. */
+export type GuestRole = (
+  deps: EndophyteHostDeps,
+  context: RoleContext,
+) => Promise<Error | undefined>
+
+export async function machineOf(
+  setup: HostSetup,
+  leaseSocket: string,
+): Promise<EndophyteHostDeps['machine']> {
+  const { accelerator, hardware, cpus, memoryMebibytes, mac, disk } = setup
+  const { kernelPath, initrdPath, kernelArguments } = setup
+  return {
+    qemu: await probeQemu(hardware),
+    accelerator,
+    ...(hardware && { hardware }),
+    vcpus: cpus,
+    guest: { kernelPath, initrdPath },
+    kernelArguments,
+    memoryBytes: memoryMebibytes * 2 ** 20,
+    leaseSocket,
+    ...(mac !== undefined && { networkCard: { mac } }),
+    ...(disk && { disk }),
+  }
+}

@@ -1,0 +1,68 @@
+import { createEndophyteHost, type EndophyteHostDeps, OtherMachineError } from '@mycelium/endophyte'
+import type { NodeId } from '@mycelium/interface'
+import type { GuestRole, RoleContext } from './guest-role.ts'
+
+/** Why a guest is not booted here: another host runs it, or holds more of it. */
+const ELSEWHERE: ReadonlySet<string> = new Set([
+  'ERR_ENDOPHYTE_NOT_IN_SYNC',
+  'ERR_LEASE_HELD',
+  'ERR_LEASE_CHANGED',
+])
+
+/** Runs a guest whose memory survives, or holds a copy of it. */
+export const hostWithMemory: GuestRole = async (deps, context) => {
+  const { isFirst, disk, isNew } = context.setup
+  if (isFirst || (disk && !isNew)) {
+    const ended = await takePart(deps, context, 'active')
+    if (ended !== 'elsewhere') return ended
+  }
+  return await wait(deps, context)
+}
+
+/**
+ * As a backup. A definition of the first version does not say on which machine the guest booted:
+ * on the newest of a QEMU that may be older, or newer, than the one here.
+ */
+async function wait(deps: EndophyteHostDeps, context: RoleContext): Promise<Error | undefined> {
+  const ended = await takePart(deps, context, 'backup')
+  if (ended === 'elsewhere') return undefined
+  const { qemu, hardware } = deps.machine
+  if (!(ended instanceof OtherMachineError) || hardware) return ended
+  const { machineType } = ended
+  if (!qemu.machineTypes.includes(machineType)) return ended
+  const machine = { ...deps.machine, qemu: { ...qemu, machineType } }
+  return await wait({ ...deps, machine }, context)
+}
+
+/** `elsewhere`: it cannot be booted here, because it runs, or has died, on another node. */
+async function takePart(
+  deps: EndophyteHostDeps,
+  { vm, setup, teller, wills, peers, adopt }: RoleContext,
+  role: 'active' | 'backup',
+): Promise<Error | undefined | 'elsewhere'> {
+  const { self, ttlMs, unprotected, pacing, bootEpoch, isNew, disk } = setup
+  const holderOf = (node: NodeId): NodeId => `${node}/${vm}` as NodeId
+  const options = { ...pacing, vm, self, peers: peers(), ttlMs, unprotected, holderOf }
+  const host = createEndophyteHost(deps, options)
+  adopt({ host, isSurvived: () => (host.stats()?.inSync.length ?? 0) > 0 })
+  teller.listen(host)
+  teller.listenToEpochs(host, deps.clock)
+  wills.follow((heirs) => host.setHeirs(heirs))
+  try {
+    if (role === 'backup') await host.startBackup()
+    else {
+      const fromDisk = disk !== undefined && !isNew
+      await host.startActive({ after: BigInt(bootEpoch), isNew, fromDisk })
+    }
+  } catch (error) {
+    await host.stop()
+    const { code = '' } = error as { code?: string }
+    if (role === 'active' && ELSEWHERE.has(code)) return 'elsewhere'
+    throw error
+  }
+  teller.has(role)
+  host.setPeers(peers())
+  const reason = await host.ended
+  await host.stop()
+  return reason
+}

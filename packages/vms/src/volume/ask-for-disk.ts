@@ -1,0 +1,74 @@
+import { type AttachedDisk, DiskError, type DiskRequest } from '@mycelium/endophyte'
+import type { BulkChannelProvider, Clock } from '@mycelium/interface'
+import { DAEMON } from '../host-wire.ts'
+import { diskPurpose } from '../purposes.ts'
+import { pause } from '../standing-channels.ts'
+import {
+  type DiskAnswer,
+  diskAnswer,
+  type DiskWish,
+  encodeDiskMessage,
+  receiveDiskMessage,
+} from './disk-wire.ts'
+
+const RETRY_MS = 200
+/**
+ * A guest waits so long for a daemon that is away, or refuses, while another host could boot it.
+ * Shorter: an update of the daemon costs its memory. Longer: a dead daemon stalls it for longer.
+ */
+export const RESUME_MS_MAX = 60_000
+/** One that does not run yet has nothing to lose. */
+export const BOOT_MS_MAX = 5_000
+
+export interface AskingDeps {
+  readonly clock: Clock
+  readonly near: Pick<BulkChannelProvider, 'open'>
+  /** Another host waits to boot the guest. */
+  readonly isSurvived: () => boolean
+}
+
+/** In a host: has the daemon serve the volume. Rejects `ERR_ENDOPHYTE_DISK` when it gives up. */
+export async function askForDisk(
+  { clock, near, isSurvived }: AskingDeps,
+  { vm, ...known }: Pick<DiskWish, 'id' | 'ttlMs'> & { readonly vm: string },
+  { signal, ...request }: DiskRequest,
+): Promise<AttachedDisk> {
+  const isRunning = request.resume !== undefined
+  const until = clock.now() + (isRunning ? RESUME_MS_MAX : BOOT_MS_MAX)
+  for (;;) {
+    signal.throwIfAborted()
+    const answer = await askOnce(near, vm, { ...known, ...request }, signal).catch(
+      (error: unknown) => ({ why: `the daemon does not answer: ${String(error)}`, isFinal: false }),
+    )
+    if (!('why' in answer)) return answer
+    const isLate = clock.now() >= until && (!isRunning || isSurvived())
+    if (answer.isFinal || isLate) throw new DiskError(answer.why)
+    await pause(clock, RETRY_MS, signal)
+  }
+}
+
+async function askOnce(
+  near: AskingDeps['near'],
+  vm: string,
+  wish: DiskWish,
+  signal: AbortSignal,
+): Promise<AttachedDisk | Extract<DiskAnswer, { readonly type: 'refused' }>> {
+  const channel = await near.open(DAEMON, diskPurpose(vm), { signal })
+  const end = (): void => channel.abort(new Error('the disk is not wanted any more'))
+  signal.addEventListener('abort', end)
+  try {
+    signal.throwIfAborted()
+    await channel.send(encodeDiskMessage(wish))
+    const { message, ended: lost } = await receiveDiskMessage(channel, diskAnswer)
+    if (message.type === 'served') {
+      return { ...message, lost, [Symbol.asyncDispose]: () => Promise.resolve(end()) }
+    }
+    end()
+    return message
+  } catch (error) {
+    end()
+    throw error
+  } finally {
+    signal.removeEventListener('abort', end)
+  }
+}

@@ -1,0 +1,29 @@
+/** What the volume of a VM adds to how that is. */
+import type { NodeId } from '@mycelium/interface'
+import type { VolumeView } from '@mycelium/storage/component'
+import type { VmDefinition } from '../definition.ts'
+import type { VmState } from '../vm-view.ts'
+
+export type DiskView = Pick<VolumeView, 'sizeBytes' | 'state' | 'message' | 'copies'>
+
+/** Copies in sync that would outlive the machine which runs it. */
+export function copiesBeside(disk: DiskView | undefined, active: NodeId | undefined): number {
+  const inSync = disk?.copies.filter(({ state, isReached }) => state === 'in-sync' && isReached)
+  return inSync?.filter(({ node }) => node !== active).length ?? 0
+}
+
+/** Nothing: the words for any VM fit. */
+export function diskMessage(
+  { name, volume }: Pick<VmDefinition, 'name' | 'volume'>,
+  state: VmState,
+  disk: DiskView | undefined,
+): string | undefined {
+  if (volume === undefined) return undefined
+  if (volume.stage === 'removed') return `half deleted. To do: mycelium vm delete ${name}`
+  if (volume.stage === 'planned') {
+    return `its disk is not written yet; if that was interrupted: mycelium vm start ${name}`
+  }
+  if (state === 'stopped') return undefined
+  if (disk?.state === 'waiting' || disk?.state === 'unavailable') return `its disk: ${disk.message}`
+  return state === 'lost' ? 'nobody runs it: it boots when one of its hosts can' : undefined
+}

@@ -1,0 +1,108 @@
+import { setTimeout } from 'node:timers/promises'
+import { codeOf, ConflictError } from '@mycelium/component'
+import { writeImage } from '@mycelium/endophyte'
+import type { AbortOptions } from '@mycelium/interface'
+import type { Volumes, VolumeView } from '@mycelium/storage/component'
+import { type VmDefinition, volumeNameOf } from '../definition.ts'
+import type { Definitions } from '../definitions.ts'
+
+/** The daemon of a guest that was stopped just now may still have its volume open. */
+const CLOSING = { pauseMs: 250, triesMax: 20 } as const
+
+type Stage = NonNullable<VmDefinition['volume']>['stage']
+
+export interface VmVolumesDeps {
+  readonly volumes: Volumes
+  readonly definitions: () => Pick<Definitions, 'find' | 'change'>
+  /** Of the disk of its image, on this machine. */
+  readonly imagePath: (vm: VmDefinition) => Promise<string | undefined>
+}
+
+/**
+ * The volumes of VMs whose disks survive; for other VMs its methods do nothing. A definition comes
+ * before its volume and goes after it, so whatever a crash leaves belongs to a VM that is listed.
+ */
+export class VmVolumes {
+  readonly #deps: VmVolumesDeps
+
+  constructor(deps: VmVolumesDeps) {
+    this.#deps = deps
+  }
+
+  /** Makes it, and writes the image to it, as far as that is still to do. Then the VM may boot. */
+  async prepare(vm: VmDefinition, options: AbortOptions): Promise<void> {
+    const { volumes, definitions, imagePath } = this.#deps
+    if (vm.volume?.stage !== 'planned') return
+    const name = volumeNameOf(vm)
+    const path = await imagePath(vm)
+    const { bytes: sizeBytes, isEncrypted: encrypt } = vm.volume
+    const found = await this.show(vm, options)
+    if (found?.state === 'incomplete') await volumes.remove(name, options)
+    if (found === undefined || found.state === 'incomplete') {
+      const belongsTo = `VM ${vm.name}`
+      await volumes.create({ name, sizeBytes, encrypt, belongsTo, ...placesOf(vm) }, options)
+    }
+    await using disk = await volumes.attach(name, options)
+    // Under the lease: another may have finished meanwhile, and the guest have written since.
+    if ((await definitions().find(vm.name, options))?.volume?.stage !== 'planned') return
+    if (path !== undefined) await writeImage(path, disk.volume, options)
+    await disk.volume.flush(options)
+    await this.#reach(vm, 'written', options)
+  }
+
+  /** Its hosts may open it, and get its new copies. */
+  async follow(vm: VmDefinition, options: AbortOptions = {}): Promise<void> {
+    if (vm.volume?.stage !== 'written') return
+    await this.#deps.volumes.change(
+      volumeNameOf(vm),
+      { ...placesOf(vm), copies: vm.backups + 1 },
+      options,
+    )
+  }
+
+  /** Nothing: there is none. */
+  async show(vm: VmDefinition, options: AbortOptions = {}): Promise<VolumeView | undefined> {
+    return vm.volume && (await this.#deps.volumes.show(volumeNameOf(vm), options).catch(ifMissing))
+  }
+
+  /** Of a VM that is stopped, and never boots again. */
+  async remove(vm: VmDefinition, options: AbortOptions): Promise<void> {
+    if (vm.volume === undefined) return
+    await this.#reach(vm, 'removed', options)
+    for (let tries = 1; ; tries++) {
+      try {
+        return await this.#deps.volumes.remove(volumeNameOf(vm), options).catch(ifMissing)
+      } catch (error) {
+        if (codeOf(error) !== 'ERR_NODE_CONFLICT' || tries === CLOSING.triesMax) throw error
+      }
+      await setTimeout(CLOSING.pauseMs, undefined, options)
+    }
+  }
+
+  async #reach({ name, id }: VmDefinition, stage: Stage, options: AbortOptions): Promise<void> {
+    const change = (now: VmDefinition): VmDefinition | undefined => {
+      checkStopped(now, { id })
+      if (now.volume === undefined || now.volume.stage === 'removed') return undefined
+      return { ...now, volume: { ...now.volume, stage } }
+    }
+    await this.#deps.definitions().change(name, change, options)
+  }
+}
+
+/** @throws {ConflictError} it runs, or is not the one that was meant */
+export function checkStopped(
+  { name, id, isStopped }: VmDefinition,
+  meant: Pick<VmDefinition, 'id'>,
+): void {
+  if (id !== meant.id) throw new ConflictError(`${name} is another VM since a moment ago`)
+  if (!isStopped) throw new ConflictError(`${name} runs: first mycelium vm stop ${name}`)
+}
+
+function placesOf({ hosts }: VmDefinition) {
+  return { copies: hosts.length, on: [...hosts], allow: [...hosts] }
+}
+
+function ifMissing(error: unknown): undefined {
+  if (codeOf(error) !== 'ERR_STORAGE_NOT_FOUND') throw error
+  return undefined
+}
