@@ -410,7 +410,7 @@ describe('scripts/ci.ts, ended', () => {
 
 describe('check:prebuilds', () => {
   test('says for each package that there is nothing for an architecture', () => {
-    const names = ['ram', 'rhizomorph', 'endophyte', 'images', 'gateway', 'node']
+    const names = ['ram', 'rhizomorph', 'endophyte', 'images', 'gateway', 'storage', 'node']
     const checkout = join(scratch, 'prebuilds')
     cpSync(join(root, 'scripts'), join(checkout, 'scripts'), { recursive: true })
     for (const name of names) {

@@ -104,6 +104,7 @@ function write(name: string, notices: readonly Notice[]): void {
 write('ram', compiled)
 write('rhizomorph', [nodeAddonApi])
 write('gateway', [nodeAddonApi])
+write('storage', [nodeAddonApi])
 write('endophyte', [cLibraryIn('guard')])
 write('images', [cLibraryIn('init', 'load')])
 write('node', [...compiled, cLibraryIn('guard', 'init', 'load'), ...bundled()])

@@ -46,10 +46,12 @@ const expected: Readonly<Record<string, readonly string[]>> = {
   endophyte: ['mycelium-guard'],
   images: ['mycelium-init', 'mycelium-load'],
   gateway: ['tap.node'],
+  storage: ['storage.node'],
   node: [
     'ram.node',
     'links.node',
     'tap.node',
+    'storage.node',
     'uffd_shim.so',
     'mycelium-guard',
     'mycelium-init',

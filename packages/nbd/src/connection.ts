@@ -8,7 +8,19 @@ import type { ServedVolume } from './served-volume.ts'
 /** How long a client that does not read may hold up the end of its connection. */
 const LINGER_MS = 5_000
 
+/** A connection whose client has chosen its export. */
+export interface NbdTransmission {
+  readonly stream: Duplex
+  /** Whether reads are answered by structured replies. */
+  readonly isStructured: boolean
+  /** Read from the stream already: the beginning of the requests. */
+  readonly received: Uint8Array
+  /** The end of the handshake, which is still to be written. */
+  readonly unsent: Uint8Array
+}
+
 export interface ConnectionHost {
+  readonly interpose: ((transmission: NbdTransmission) => Duplex) | undefined
   /** Now. */
   exports(): readonly ExportView[]
   /** Of an export that is there. */
@@ -26,7 +38,7 @@ interface Session {
 
 /** One client, from the greeting to the end. */
 export class Connection {
-  readonly #stream: Duplex
+  #stream: Duplex
   readonly #host: ConnectionHost
   readonly #queue = new ByteQueue()
   readonly #handshake: Handshake
@@ -47,19 +59,24 @@ export class Connection {
     this.#timeout = setTimeout(() => {
       this.#fail('no export was chosen in time')
     }, host.handshakeTimeoutMs)
+    this.#listen(stream)
+    this.#proceed()
+  }
+
+  #listen(stream: Duplex): void {
     stream.on('data', (chunk: Uint8Array) => {
       this.#queue.push(chunk)
       this.#proceed()
     })
-    stream.once('end', () => this.end())
+    stream.once('end', () => stream === this.#stream && this.end())
     stream.on('error', () => {}) // a client may go at any moment: `close` follows
     stream.once('close', () => {
+      if (stream !== this.#stream) return
       clearTimeout(this.#timeout)
       clearTimeout(this.#linger)
       this.#isClosed = true
       this.#settle()
     })
-    this.#proceed()
   }
 
   /** Settles when the client is gone and the volume has done all that it asked for. */
@@ -113,7 +130,8 @@ export class Connection {
     }
     // One option at a time: a client that does not read gets no more answers.
     this.#stream.pause()
-    this.#stream.write(action.bytes, () => this.#proceed())
+    if (action.type !== 'transmit' || !this.#interpose(action.agreement, action.bytes))
+      this.#stream.write(action.bytes, () => this.#proceed())
     if (action.type === 'close') {
       if (action.why !== undefined) this.#host.fault(action.why)
       this.end()
@@ -124,6 +142,22 @@ export class Connection {
     const served = this.#host.serve(agreement.exportName)
     if (served === undefined) this.#fail('the export has gone')
     else this.#session = { agreement, served, requests: new Requests(this.#queue, agreement) }
+  }
+
+  /** @returns whether the host takes connections over */
+  #interpose({ isStructured }: Agreement, unsent: Uint8Array): boolean {
+    const { interpose } = this.#host
+    if (interpose === undefined) return false
+    const stream = this.#stream.removeAllListeners('data')
+    while (stream.readableLength > 0) this.#queue.push(stream.read() as Uint8Array)
+    const received = new Uint8Array(this.#queue.length)
+    this.#queue.fill(received, 0)
+    try {
+      this.#listen((this.#stream = interpose({ stream, isStructured, received, unsent })))
+    } catch (error) {
+      this.#fail(`it could not be taken over: ${String(error)}`)
+    }
+    return true
   }
 
   #take(session: Session): void {

@@ -3,6 +3,7 @@
  *
  * @packageDocumentation
  */
+export type { NbdTransmission } from './connection.ts'
 export { NbdClosedError, NbdFolderLockedError } from './errors.ts'
 export { createNbdServer } from './server.ts'
 export type { NbdExport, NbdServer, NbdServerInit } from './server.ts'

@@ -4,7 +4,7 @@ import { join } from 'node:path'
 import type { Duplex } from 'node:stream'
 import { lockFolder, openPrivateFolder } from '@mycelium/disk'
 import type { BlockVolume, Logger, Startable } from '@mycelium/interface'
-import { Connection, type ConnectionHost } from './connection.ts'
+import { Connection, type ConnectionHost, type NbdTransmission } from './connection.ts'
 import {
   CONNECTIONS_MAX_DEFAULT,
   EXPORTS_MAX,
@@ -39,6 +39,12 @@ export interface NbdServerInit {
   readonly handshakeTimeoutMs?: number
   /** Told of clients that do not keep the protocol, as warnings `nbd:fault`. */
   readonly logger?: Logger
+  /**
+   * Takes each connection over at the end of its handshake. The server goes on with the stream that
+   * it returns: it reads requests there, and writes each reply as one chunk. If it throws, the
+   * client is disconnected.
+   */
+  readonly interpose?: (transmission: NbdTransmission) => Duplex
 }
 
 /** Serves volumes to NBD clients. Does not close them. */
@@ -90,6 +96,7 @@ class VolumeServer implements NbdServer {
       exports: () => this.#views,
       serve: (name) => this.#served.get(name),
       handshakeTimeoutMs: init.handshakeTimeoutMs ?? HANDSHAKE_TIMEOUT_MS_DEFAULT,
+      interpose: init.interpose,
       fault: (why) => init.logger?.log('warn', 'nbd:fault', { why }),
     }
     this.setExports(init.exports ?? [])

@@ -70,9 +70,15 @@ export class RawClient {
   /** @returns fewer bytes at the end only */
   async #read(length: number): Promise<Buffer> {
     const { stream } = this
-    while (length > 0 && !stream.readableEnded && !stream.destroyed) {
-      const bytes = stream.read(length) as Buffer | null
-      if (bytes !== null) return bytes
+    const parts: Buffer[] = []
+    for (let left = length; left > 0 && !stream.readableEnded && !stream.destroyed;) {
+      // What is there: while some is left, a new listener is told so at once, again and again.
+      const bytes = stream.read(Math.min(left, stream.readableLength || left)) as Buffer | null
+      if (bytes !== null) {
+        parts.push(bytes)
+        left -= bytes.length
+        continue
+      }
       await new Promise<void>((resolve) => {
         const go = (): void => {
           for (const event of ['readable', 'end', 'close']) stream.off(event, go)
@@ -81,7 +87,7 @@ export class RawClient {
         for (const event of ['readable', 'end', 'close']) stream.on(event, go)
       })
     }
-    return Buffer.alloc(0)
+    return Buffer.concat(parts)
   }
 
   /** Settles when the server has closed, without another byte. */

@@ -19,11 +19,37 @@ export const MISTAKES: readonly Mistake[] = [
   mistake('1: writes pass a comparison', 'equalize', 'state.held.add(range)', ''),
   mistake(
     '1: marks go while a copy is away',
-    'owner',
+    'unmark',
     'sessions.length < state.peers.size',
     'false',
   ),
   mistake('1: a new disk is taken for the old', 'copy', 'disk !== hello.disk', 'false'),
+  mistake('1: marks of a deputy are forgotten', 'copy', "recalled.type === 'marked'", 'false'),
+  mistake(
+    '2: a loan outlasts the next request',
+    'copy',
+    "yield* this.#ask({ type: 'recall' })",
+    'DONE',
+  ),
+  mistake(
+    '3: a mandate leaves a copy out',
+    'mandate',
+    'isSteady ?',
+    "state.sessions('current').length > 0 ?",
+  ),
+  mistake(
+    '3: what a deputy sent counts as done',
+    'mandate',
+    'before + copy.applied',
+    'state.log.last',
+  ),
+  mistake('5: what a deputy wrote counts as flushed', 'mandate', 'copy.durable', 'copy.applied'),
+  mistake(
+    '7: the log of a deputy is dropped',
+    'mandate',
+    'state.log.add(change)',
+    'state.log.forgetUpTo(state.log.add(change))',
+  ),
   mistake('2: any epoch is greeted', 'copy', 'if (this.#isOutdated(hello))', 'if (false)'),
   mistake('2: the promise is not durable', 'copy', 'epoch === promised', 'true'),
   mistake(

@@ -9,7 +9,17 @@ import {
   type DiskOperation,
   type DiskResult,
 } from '../src/core/copy.ts'
-import { DAMAGED, DONE, faultOf, partsOf, type Range, type Reply } from '../src/core/messages.ts'
+import {
+  type Change,
+  DAMAGED,
+  DONE,
+  faultOf,
+  partsOf,
+  type Query,
+  type Range,
+  regionsOf,
+  type Reply,
+} from '../src/core/messages.ts'
 
 /** A block holds the number of the write that it is of. */
 export const BLOCK = 2
@@ -28,6 +38,11 @@ export interface Stage {
   readonly coverage: Coverage
   readonly trace: Trace
 }
+
+export type DeputyOrder =
+  | Extract<Change, { type: 'write' }>
+  | (Query & { readonly type: 'read' })
+  | { readonly type: 'flush' }
 
 export const blocksOf = ({ offset, length }: Range): number[] =>
   Array.from({ length: length / BLOCK }, (_, at) => offset / BLOCK + at)
@@ -54,6 +69,10 @@ export class SimMachine {
   readonly #alarm: Alarm
   #core = new Copy(this.boot, SIZES.regionBytes)
   #lastName = 0
+  /** `loan` is 0 after the first refusal. */
+  #lent: { loan: number; readonly marked: number[] } | undefined
+  /** A flush of a deputy has failed, and so do all others of this process. */
+  #isPoisoned = false
 
   constructor(stage: Stage, node: NodeId) {
     this.#stage = stage
@@ -62,7 +81,7 @@ export class SimMachine {
   }
 
   get hasFailed(): boolean {
-    return this.#core.hasFailed || this.header?.failedBoot === this.boot
+    return this.#core.hasFailed || this.#isPoisoned || this.header?.failedBoot === this.boot
   }
 
   step(input: CopyInput): void {
@@ -82,10 +101,30 @@ export class SimMachine {
     this.#alarm.set(core.nextDeadline())
   }
 
+  /** As native/src/storage/loan.cc. */
+  obey(loan: number, order: DeputyOrder): Reply {
+    const lent = this.#lent
+    if (lent?.loan !== loan) {
+      this.#stage.coverage.hit('a deputy came too late')
+      return faultOf('broken')
+    }
+    const regions = order.type === 'write' ? regionsOf(order, SIZES.regionBytes) : []
+    this.#do({ type: 'mark', regions })
+    lent.marked.push(...regions)
+    const reply = this.#do(order) as Reply
+    if (reply.type !== 'fault') return reply
+    lent.loan = 0
+    this.#isPoisoned ||= order.type === 'flush'
+    if (this.#isPoisoned) this.#stage.coverage.hit('a flush of a deputy failed')
+    return reply
+  }
+
   /** The process dies; the cache stays. */
   kill(downMs: number): void {
     // A failure that nobody has noted yet dies with it: the README names that limit.
-    if (this.#core.hasFailed && this.header?.failedBoot !== this.boot) this.#losePower()
+    if (this.hasFailed && this.header?.failedBoot !== this.boot) this.#losePower()
+    this.#lent = undefined
+    this.#isPoisoned = false
     this.#core = new Copy(this.boot, SIZES.regionBytes)
     this.downUntil = this.#stage.clock.now() + downMs
     for (const session of this.sessions.values()) session.lose()
@@ -142,7 +181,7 @@ export class SimMachine {
         }
         return DONE
       case 'flush': {
-        const fails = this.failsNextFlush
+        const fails = this.failsNextFlush || this.#isPoisoned
         this.failsNextFlush = false
         this.#writeBack(() => !fails)
         return fails ? faultOf('broken') : DONE
@@ -166,6 +205,14 @@ export class SimMachine {
         coverage.hit('erased')
         this.wipe()
         return DONE
+      case 'lend':
+        this.#lent = { loan: operation.loan, marked: [] }
+        return DONE
+      case 'recall': {
+        const regions = this.#lent?.marked ?? []
+        this.#lent = undefined
+        return { type: 'marked', regions }
+      }
       case 'extents':
       case 'grow':
       case 'close':

@@ -1,11 +1,12 @@
 /** The real core of an owner, with its lines and its lease. Nobody tells it of a successor. */
 import type { NodeId } from '@mycelium/interface'
 import { Alarm } from '../src/alarm.ts'
-import type { Outcome, OwnerEffect } from '../src/core/owner-state.ts'
+import type { Mandate, Outcome, OwnerEffect } from '../src/core/owner-state.ts'
 import { type Operation, Owner, type OwnerInput } from '../src/core/owner.ts'
 import type { VolumeRecord } from '../src/core/record.ts'
 import type { Line } from '../src/data-path.ts'
-import { type SimMachine, SIZES, type Stage } from './sim-machine.ts'
+import { SimDeputy, type SimLane } from './sim-deputy.ts'
+import { type DeputyOrder, type SimMachine, SIZES, type Stage } from './sim-machine.ts'
 import type { StorageOracle } from './storage-oracle.ts'
 
 export const SLOW_MS = 400
@@ -18,6 +19,9 @@ export interface Cluster extends Stage {
   lastSession: number
 }
 
+const isOrdinary = (operation: Operation): operation is DeputyOrder =>
+  ['read', 'write', 'flush'].includes(operation.type)
+
 export class SimOwner {
   isOpen = false
   isDead = false
@@ -29,6 +33,7 @@ export class SimOwner {
   readonly #lines = new Map<number, Line>()
   readonly #answers = new Map<number, (outcome: Outcome) => void>()
   #lastId = 0
+  #deputy: SimDeputy | undefined
 
   constructor(cluster: Cluster, self: NodeId) {
     const { clock, oracle } = cluster
@@ -56,10 +61,19 @@ export class SimOwner {
   begin(operation: Operation, answer: (outcome: Outcome) => void = () => {}): () => void {
     const id = ++this.#lastId
     this.#answers.set(id, answer)
-    this.#step({ type: 'begin', id, operation })
+    if (this.#deputy && !this.isDead && isOrdinary(operation)) this.#deputy.begin(id, operation)
+    else this.#step({ type: 'begin', id, operation })
     return () => {
       if (this.#answers.delete(id)) this.#step({ type: 'cancel', id })
     }
+  }
+
+  /** At any moment: the core must know when it may not. @returns whether it has asked */
+  askForMandate(): boolean {
+    if (this.#deputy || !this.isOpen) return false
+    const cancel = this.begin({ type: 'lend', loan: ++this.#cluster.lastSession })
+    this.#cluster.clock.schedule(this.#cluster.clock.now() + SLOW_MS / 4, cancel)
+    return true
   }
 
   die(): void {
@@ -85,6 +99,10 @@ export class SimOwner {
       case 'disconnect':
         this.#lines.get(effect.session)?.close()
         return void this.#lines.delete(effect.session)
+      case 'lend':
+        return this.#lend(effect.mandate)
+      case 'recall':
+        return this.#recall()
       case 'record':
         return this.#write(effect.record)
       case 'answer':
@@ -100,6 +118,37 @@ export class SimOwner {
         coverage.hit(`ended: ${effect.fault}`)
         return this.die()
     }
+  }
+
+  #lend({ loan, nodes }: Mandate): void {
+    const { clock, coverage, machines, oracle } = this.#cluster
+    const lanes = nodes.map((node): SimLane => {
+      const machine = machines.get(node)!
+      const there = this.#lane(() => Math.max(machine.frozenUntil, this.frozenUntil))
+      const back = this.#lane(() => this.frozenUntil)
+      return (order, onReply) =>
+        there(() => {
+          const reply = machine.obey(loan, order)
+          if (reply.type !== 'fault') oracle.obeyed(machine, this.#epoch)
+          back(() => this.isDead || onReply(reply))
+        })
+    })
+    const answer = (id: number, outcome: Outcome): void => {
+      coverage.hit('a deputy answered')
+      this.#carryOut({ type: 'answer', id, outcome })
+    }
+    this.#deputy = new SimDeputy(
+      { answer, now: () => clock.now(), stop: () => this.#recall() },
+      lanes,
+    )
+  }
+
+  #recall(): void {
+    const { account, open } = this.#deputy!.recall()
+    this.#deputy = undefined
+    this.#step({ type: 'returned', account })
+    if (open.length > 0) this.#cluster.coverage.hit('handed back unanswered')
+    for (const [id, operation] of open) this.#step({ type: 'begin', id, operation })
   }
 
   #write(record: VolumeRecord): void {

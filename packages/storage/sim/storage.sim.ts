@@ -44,11 +44,13 @@ class Run {
   readonly #cluster: Cluster
   /** Blocks that have rotted anywhere. */
   readonly #rotted = new Set<number>()
+  readonly #hasDeputies: boolean
   #owner: SimOwner
   #zombie: SimOwner | undefined
   #lastTag = 0
 
   constructor(seed: number) {
+    this.#hasDeputies = seed % 2 === 0
     const random = createSeededRandom(seed, name)
     const stage = {
       random,
@@ -79,6 +81,8 @@ class Run {
     const calm = this.#pick([4, 12, 30])
     for (let step = 0; step < STEPS; step++) {
       if (this.#owner.isDead) this.#failOver()
+      if (this.#hasDeputies && random.below(4) === 0 && this.#owner.askForMandate())
+        clock.advanceSync(random.below(SLOW_MS / 4))
       if (faults.length > 0 && random.below(calm) === 0) this.#inflict(this.#pick(faults))
       if (this.#owner.isOpen && this.#owner.unanswered < 12) this.#work(this.#owner)
       if (this.#zombie?.isOpen && this.#zombie.unanswered < 12) this.#work(this.#zombie)

@@ -2,9 +2,17 @@ import { crc32 } from 'node:zlib'
 import type { BulkChannel, BulkChannelProvider, NodeId } from '@mycelium/interface'
 import { REQUESTS_MAX, SESSIONS_MAX } from './constants.ts'
 import { isFault } from './core/messages.ts'
-import { type DataPath, isCopyName, type Line, type LineListener } from './data-path.ts'
+import {
+  type DataPath,
+  isCopyName,
+  type LanesInit,
+  type Line,
+  type LineListener,
+} from './data-path.ts'
 import { StorageClosedError, StorageFormatError } from './errors.ts'
 import { KeptCopies, type KeptCopiesDeps, type KeptCopiesInit } from './kept-copies.ts'
+import { LANE_PURPOSE } from './native/invitation.ts'
+import { LaneDoor } from './native/lane-door.ts'
 import { decodeReply, decodeRequest, encodeFrame, FRAME_BYTES_MAX } from './wire.ts'
 
 interface ChannelPathDeps extends KeptCopiesDeps {
@@ -15,19 +23,24 @@ const PURPOSE = 'storage/'
 /** No frame is changed after it was sent, so the channel need not copy it. */
 const IN_PLACE = { onReleased: (): void => {} }
 
-/** The data path in TypeScript: a channel for each line, none for the own copy. */
+/** A channel for each line, none for the own copy. */
 export class ChannelPath implements DataPath {
   readonly #deps: ChannelPathDeps
   readonly #self: NodeId
   readonly #copies: KeptCopies
+  readonly #door: LaneDoor | undefined
   readonly #stop = new AbortController()
   readonly #served = new Map<BulkChannel, Promise<void>>()
   readonly #accepting: Promise<void>
 
-  constructor(deps: ChannelPathDeps, init: KeptCopiesInit & { readonly self: NodeId }) {
+  constructor(
+    deps: ChannelPathDeps,
+    init: KeptCopiesInit & { readonly self: NodeId; readonly lanes?: LanesInit },
+  ) {
     this.#deps = deps
     this.#self = init.self
     this.#copies = new KeptCopies(deps, init)
+    this.#door = deps.thread && init.lanes && new LaneDoor(deps.thread, init.lanes)
     const incoming = deps.channels.accept(PURPOSE, { signal: this.#stop.signal })
     this.#accepting = this.#accept(incoming).catch((error: unknown) => {
       if (!this.#stop.signal.aborted)
@@ -70,6 +83,7 @@ export class ChannelPath implements DataPath {
     await this.#accepting
     for (const channel of this.#served.keys()) channel.abort(new StorageClosedError())
     await Promise.all(this.#served.values())
+    this.#door?.close()
     await this.#copies.idle()
   }
 
@@ -86,19 +100,24 @@ export class ChannelPath implements DataPath {
 
   async #accept(incoming: AsyncIterable<BulkChannel>): Promise<void> {
     for await (const channel of incoming) {
-      const name = channel.purpose.slice(PURPOSE.length)
-      if (!isCopyName(name)) channel.abort(new StorageFormatError('the name of a copy'))
-      else if (this.#served.size >= SESSIONS_MAX)
+      if (this.#served.size >= SESSIONS_MAX)
         channel.abort(new RangeError(`sessions must be at most ${SESSIONS_MAX}`))
       else
         this.#served.set(
           channel,
-          this.#serve(channel, name).finally(() => this.#served.delete(channel)),
+          this.#serve(channel).finally(() => this.#served.delete(channel)),
         )
     }
   }
 
-  async #serve(channel: BulkChannel, name: string): Promise<void> {
+  async #serve(channel: BulkChannel): Promise<void> {
+    const isLane = channel.purpose.startsWith(LANE_PURPOSE)
+    const name = channel.purpose.slice((isLane ? LANE_PURPOSE : PURPOSE).length)
+    if (!isCopyName(name)) return channel.abort(new StorageFormatError('the name of a copy'))
+    if (isLane) {
+      if (this.#door) return await this.#door.serve(channel, name)
+      return channel.abort(new Error('its data path is TypeScript, or it has no `lanes`'))
+    }
     const abort = (error: unknown): void => channel.abort(error as Error)
     let unanswered = 0
     const line = this.#copies.connect(name, (id, message) => {

@@ -26,3 +26,5 @@ export const TTL_MS = 10_000
 export const RETRY_MS = 250
 /** How long QEMU waits for its NBD server before the guest sees errors: a year. */
 export const RECONNECT_SECONDS: number = 365 * 86_400
+/** Numbers of loans lie from here to twice as much: above all other names in a native thread. */
+export const LOAN_MIN: number = 2 ** 48

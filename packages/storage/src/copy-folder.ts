@@ -1,6 +1,6 @@
 /** The files of one copy: those of `@mycelium/volume`, its marks, and `copy.json`. */
 import { access, rm } from 'node:fs/promises'
-import { join } from 'node:path'
+import { basename, join } from 'node:path'
 import {
   diskRefusalOf,
   openPrivateFolder,
@@ -17,7 +17,7 @@ import {
   VolumeFullError,
   VolumeIoError,
 } from '@mycelium/interface'
-import type { FileVolumeOptions } from '@mycelium/volume'
+import { type FileVolumeOptions, lendImage } from '@mycelium/volume'
 import { CHUNK_BYTES, readChunk, sumOfChunk } from './chunks.ts'
 import type { CopyHeader, DiskOperation, DiskResult } from './core/copy.ts'
 import { REGION_BYTES } from './core/disk-history.ts'
@@ -26,6 +26,8 @@ import type { DiskWrite } from './core/disk-write.ts'
 import { DAMAGED, DONE, faultOf, partsOf, type Range } from './core/messages.ts'
 import { encodeJson, newUid } from './core/record.ts'
 import { StorageClosedError, StorageFormatError } from './errors.ts'
+import { Loan } from './native/loan.ts'
+import type { NativeThread } from './native/thread.ts'
 import { RegionMarks } from './region-marks.ts'
 
 /** Gives the blocks of a copy, as `openFileVolume` does. */
@@ -34,6 +36,7 @@ export type OpenBlocks = (folder: string, options: FileVolumeOptions) => Promise
 export interface CopyFolderDeps {
   readonly random: Random
   readonly openBlocks: OpenBlocks
+  readonly thread?: NativeThread | undefined
   readonly logger?: Logger
 }
 
@@ -57,6 +60,7 @@ export class CopyFolder {
   #blocks: BlockVolume | undefined
   readonly #marks: RegionMarks[] = []
   #wanted = new Set<number>()
+  #loan: Loan | undefined
 
   constructor(deps: CopyFolderDeps, folder: string) {
     this.#deps = deps
@@ -119,6 +123,13 @@ export class CopyFolder {
       case 'unmark':
         this.#wanted = new Set(operation.keep)
         return await this.#saveMarks()
+      case 'lend':
+        return await this.#lend(operation.loan, operation.marks)
+      case 'recall': {
+        const ending = this.#loan?.end()
+        this.#loan = undefined
+        return { type: 'marked', regions: (await ending) ?? [] }
+      }
       case 'close':
         return await this.#close()
       case 'erase':
@@ -149,6 +160,22 @@ export class CopyFolder {
     await this.#saveMarks()
     await (found ? syncFolder(this.#folder) : this.#save(header))
     return { type: 'opened', header, marks: [...this.#wanted] }
+  }
+
+  async #lend(loan: number, marks: ReadonlySet<number>): Promise<void> {
+    const { thread } = this.#deps
+    if (thread === undefined) return
+    const { sizeBytes } = this.#volume
+    const image = await lendImage(this.#volume)
+    const mark = async (region: number): Promise<void> =>
+      void (await this.#perform({ type: 'mark', regions: [region] }))
+    try {
+      const copy = basename(this.#folder)
+      this.#loan = new Loan(thread, { loan, copy, image, sizeBytes, marks, mark })
+    } catch (error) {
+      await image.end({ hasFlushFailed: false })
+      throw error
+    }
   }
 
   async #save(header: CopyHeader): Promise<void> {

@@ -1,6 +1,6 @@
 /**
- * All that moves, sums or stores the bytes of volumes lies behind {@link DataPath}: owners and the
- * engine know no channel, frame or file of a copy.
+ * The core of an owner reaches copies through {@link DataPath}, and knows no channel, frame or file.
+ * What passes it by under a mandate lies in `native/`.
  */
 import type { NodeId } from '@mycelium/interface'
 import type { Reply, Request } from './core/messages.ts'

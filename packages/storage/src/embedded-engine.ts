@@ -20,13 +20,21 @@ import { createUptimeClock, withClockAndRandom } from '@mycelium/interface/syste
 import { openFileVolume } from '@mycelium/volume'
 import { readBootId } from './boot-id.ts'
 import { ChannelPath } from './channel-path.ts'
+import { choosePath } from './choose-path.ts'
 import { blockKeyOf } from './cipher.ts'
 import { SLOW_MS } from './constants.ts'
 import type { OpenBlocks } from './copy-folder.ts'
 import type { VolumeRecord, VolumeSpec } from './core/record.ts'
 import { createVolume, type Errands, removeVolume } from './create-and-remove.ts'
 import { askOnce, type DataPath, type DataPathChoice, type LanesInit } from './data-path.ts'
-import { StorageBusyError, StorageClosedError, StorageWritesLostError } from './errors.ts'
+import {
+  StorageBusyError,
+  StorageClosedError,
+  StorageNoNativeError,
+  StorageWritesLostError,
+} from './errors.ts'
+import { NativeDeputy } from './native/deputy.ts'
+import { NativeThread } from './native/thread.ts'
 import { attachByNbd } from './nbd-attachment.ts'
 import { type EmbeddedEngineEvents, OwnerDriver } from './owner-driver.ts'
 import { OwnedVolume, type ReplicatedVolume } from './replicated-volume.ts'
@@ -104,6 +112,8 @@ export function createEmbeddedEngine(
     throw new RangeError(`slowMs must be in 100..600000, got ${slowMs}`)
   if (boot === '' || !WORD.test(boot))
     throw new RangeError(`boot must be 1 to 36 letters, digits, _ and -, got ${boot}`)
+  if (![undefined, 'auto', 'native', 'typescript'].includes(init.dataPath))
+    throw new RangeError(`dataPath must be auto, native or typescript, got ${init.dataPath}`)
   const clock = deps.clock ?? createUptimeClock()
   return new Engine(withClockAndRandom({ ...deps, clock }), { ...init, slowMs, boot })
 }
@@ -112,8 +122,8 @@ export function createEmbeddedEngine(
 const ERRAND_MS = 15_000
 
 class Engine extends TypedTarget<EmbeddedEngineEvents> implements EmbeddedEngine {
-  readonly dataPath: DataPathChoice = { kind: 'typescript', reason: 'there is no addon' }
-  readonly nativeRequests = 0
+  readonly dataPath: DataPathChoice
+  readonly #thread: NativeThread | undefined
   readonly #deps: EmbeddedEngineDeps
   readonly #init: Config
   readonly #stopped = new AbortController()
@@ -130,6 +140,14 @@ class Engine extends TypedTarget<EmbeddedEngineEvents> implements EmbeddedEngine
     super()
     this.#deps = deps
     this.#init = init
+    const chosen = choosePath(init.dataPath ?? 'auto', deps.openBlocks !== undefined)
+    const isNative = typeof chosen !== 'string'
+    this.dataPath = isNative ? { kind: 'native' } : { kind: 'typescript', reason: chosen }
+    this.#thread = isNative ? new NativeThread(chosen) : undefined
+  }
+
+  get nativeRequests(): number {
+    return this.#thread?.answered ?? 0
   }
 
   async start(options?: AbortOptions): Promise<void> {
@@ -139,11 +157,14 @@ class Engine extends TypedTarget<EmbeddedEngineEvents> implements EmbeddedEngine
   }
 
   async #start(): Promise<void> {
+    const { reason } = this.dataPath
+    if (this.#init.dataPath === 'native' && reason) throw new StorageNoNativeError(reason)
     const folder = await openPrivateFolder(this.#init.folder)
     const unlock = await lockFolder(folder, 'mycelium-storage')
     if (unlock === undefined) throw new StorageBusyError(`the folder ${folder}`)
     try {
-      const deps = { ...this.#deps, openBlocks: this.#deps.openBlocks ?? openFileVolume }
+      const { openBlocks = openFileVolume } = this.#deps
+      const deps = { ...this.#deps, openBlocks, thread: this.#thread }
       const path = new ChannelPath(deps, { ...this.#init, folder: join(folder, 'copies') })
       this.#running = { path, unlock }
     } catch (error) {
@@ -166,6 +187,7 @@ class Engine extends TypedTarget<EmbeddedEngineEvents> implements EmbeddedEngine
     for (const driver of this.#drivers) driver.end(new VolumeClosedError(driver.id))
     await Promise.all([...this.#opened].map((one) => one[Symbol.asyncDispose]()))
     await this.#running?.path[Symbol.asyncDispose]()
+    this.#thread?.stop()
     await this.#running?.unlock()
   }
 
@@ -243,7 +265,9 @@ class Engine extends TypedTarget<EmbeddedEngineEvents> implements EmbeddedEngine
       blockKeyOf(id, await this.status(id, { signal }), options?.key)
       const volume = await this.open(id, { writer }, options)
       const place = { folder: resolve(this.#init.folder, 'nbd'), uid: volume.uid }
-      const attachment = await attachByNbd(volume, place).catch(async (error: unknown) => {
+      const deputy = this.#deputyOf(volume, writer)
+      const attachment = await attachByNbd(volume, place, deputy).catch(async (error: unknown) => {
+        deputy?.close()
         await volume[Symbol.asyncDispose]()
         throw error
       })
@@ -254,6 +278,18 @@ class Engine extends TypedTarget<EmbeddedEngineEvents> implements EmbeddedEngine
       }
       return { ...attachment, [Symbol.asyncDispose]: dispose }
     })
+  }
+
+  /** A thread that cannot start, for want of memory or descriptors, is done without. */
+  #deputyOf(volume: OwnedVolume, lease: FencingLease): NativeDeputy | undefined {
+    if (this.#thread === undefined) return undefined
+    try {
+      const deps = { ...this.#deps, thread: this.#thread, driver: volume.driver, lease }
+      return new NativeDeputy(deps, { ...this.#init, blockKey: volume.requireBlockKey() })
+    } catch (error) {
+      this.#deps.logger?.log('warn', 'storage:thread', { id: volume.id, error: String(error) })
+      return undefined
+    }
   }
 
   async #own(

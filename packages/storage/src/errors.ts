@@ -69,6 +69,15 @@ export class StorageKeyError extends KnownError<typeof StorageKeyError> {
   }
 }
 
+/** `dataPath` is `native`, which cannot be had here. */
+export class StorageNoNativeError extends KnownError<typeof StorageNoNativeError> {
+  static readonly kind = { name: 'StorageNoNativeError', code: 'ERR_STORAGE_NO_NATIVE' } as const
+
+  constructor(why: string, options?: ErrorOptions) {
+    super(`no native data path, for ${why}; dataPath 'auto' does without`, options)
+  }
+}
+
 /** Too few nodes are fit for the copies. */
 export class StoragePlacementError extends KnownError<typeof StoragePlacementError> {
   static readonly kind = { name: 'StoragePlacementError', code: 'ERR_STORAGE_PLACEMENT' } as const

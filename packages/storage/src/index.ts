@@ -22,6 +22,7 @@ export {
   StorageExistsError,
   StorageFormatError,
   StorageKeyError,
+  StorageNoNativeError,
   StorageNotFoundError,
   StoragePlacementError,
   StorageWritesLostError,

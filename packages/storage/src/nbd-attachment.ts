@@ -4,6 +4,7 @@ import { rmdir } from 'node:fs/promises'
 import { join } from 'node:path'
 import { createNbdServer } from '@mycelium/nbd'
 import { RECONNECT_SECONDS } from './constants.ts'
+import type { NativeDeputy } from './native/deputy.ts'
 import type { ReplicatedVolume } from './replicated-volume.ts'
 import type { VolumeAttachment } from './volume-engine.ts'
 
@@ -14,11 +15,16 @@ import type { VolumeAttachment } from './volume-engine.ts'
 export async function attachByNbd(
   volume: ReplicatedVolume,
   { folder, uid }: { readonly folder: string; readonly uid: string },
+  deputy: NativeDeputy | undefined,
 ): Promise<VolumeAttachment<ReplicatedVolume>> {
   const { id, continuity } = volume
   // Short, for the whole path of a socket has 107 bytes.
   const name = hash('sha256', `${uid} ${continuity}`, 'base64url').slice(0, 12)
-  const server = createNbdServer({ folder: join(folder, name), exports: [{ name: id, volume }] })
+  const server = createNbdServer({
+    folder: join(folder, name),
+    exports: [{ name: id, volume }],
+    ...(deputy && { interpose: (transmission) => deputy.interpose(transmission) }),
+  })
   await server.start()
   const path = server.socketPath
   assert(path !== undefined)
@@ -34,7 +40,9 @@ export async function attachByNbd(
       'reconnect-delay': RECONNECT_SECONDS,
     },
     [Symbol.asyncDispose]: async () => {
+      deputy?.resign()
       await server.stop()
+      deputy?.close()
       await rmdir(join(folder, name)).catch(() => {}) // a successor may be in it
       await volume[Symbol.asyncDispose]()
     },

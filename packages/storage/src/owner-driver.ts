@@ -10,7 +10,8 @@ import { Alarm } from './alarm.ts'
 import { CHUNK_BYTES } from './chunks.ts'
 import { BLOCK_BYTES, LOG_BYTES_MAX, PIECE_BYTES, RETRY_MS } from './constants.ts'
 import { REGION_BYTES } from './core/disk-history.ts'
-import type { Outcome, OwnerEffect, WaitReason } from './core/owner-state.ts'
+import type { Account } from './core/mandate.ts'
+import type { Mandate, Outcome, OwnerEffect, WaitReason } from './core/owner-state.ts'
 import { type Operation, Owner, type OwnerInput } from './core/owner.ts'
 import { encodeRecord, type VolumeRecord } from './core/record.ts'
 import { copyName, type DataPath, type Line } from './data-path.ts'
@@ -23,6 +24,14 @@ export interface EmbeddedEngineEvents {
   waiting: { readonly id: string; readonly reason: WaitReason | undefined }
   /** No copy that can be reached has the block at this offset whole. */
   damaged: { readonly id: string; readonly offset: number }
+}
+
+/** Who reads and writes under a mandate. */
+export interface Deputy {
+  /** @returns false: it cannot, and is to be recalled */
+  serve(mandate: Mandate): boolean
+  /** It has stopped on return. */
+  recall(): Account
 }
 
 interface OwnerDriverDeps {
@@ -56,6 +65,8 @@ export class OwnerDriver {
   readonly #tick: Alarm
   #cancelRetry: (() => void) | undefined
   #lastId = 0
+  #candidate: Deputy | undefined
+  #deputy: Deputy | undefined
 
   constructor(deps: OwnerDriverDeps, init: OwnerDriverInit) {
     const { clock, lease } = deps
@@ -74,6 +85,23 @@ export class OwnerDriver {
 
   get record(): VolumeRecord {
     return this.#core.record
+  }
+
+  get steadyNodes(): NodeId[] | undefined {
+    return this.#ended.signal.aborted ? undefined : this.#core.steadyNodes
+  }
+
+  /** Resolves when the deputy has got its mandate, or gets none. */
+  async lend(deputy: Deputy, loan: number, signal: AbortSignal): Promise<void> {
+    this.#candidate = deputy
+    await this.run({ type: 'lend', loan }, signal)
+  }
+
+  /** Takes the mandate back, if there is one. */
+  recall(): void {
+    const account = this.#deputy?.recall()
+    this.#deputy = undefined
+    if (account) this.#step({ type: 'returned', account })
   }
 
   async run(operation: Operation, signal?: AbortSignal): Promise<Outcome> {
@@ -100,6 +128,7 @@ export class OwnerDriver {
   end(reason: unknown): void {
     if (this.#ended.signal.aborted) return
     this.#ended.abort(reason)
+    this.recall()
     this.#tick.set(undefined)
     this.#cancelRetry?.()
     for (const line of this.#lines.values()) line.close()
@@ -133,6 +162,11 @@ export class OwnerDriver {
       case 'disconnect':
         this.#lines.get(effect.session)?.close()
         return void this.#lines.delete(effect.session)
+      case 'lend':
+        this.#deputy = this.#candidate
+        return this.#deputy?.serve(effect.mandate) ? undefined : this.recall()
+      case 'recall':
+        return this.recall()
       case 'record':
         return this.#write(effect.record)
       case 'answer':

@@ -75,6 +75,10 @@ export class OwnedVolume implements ReplicatedVolume {
     return this.#init.driver.record.sizeBytes
   }
 
+  get driver(): OwnerDriver {
+    return this.#init.driver
+  }
+
   get uid(): string {
     return this.#init.driver.record.uid
   }

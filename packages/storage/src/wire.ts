@@ -8,11 +8,11 @@
  * | 5 | 1 | type |
  * | 6 | 2 | flag, or which fault |
  * | 8 | 8 | id |
- * | 16 | 8 | offset, or epoch |
+ * | 16 | 8 | offset, epoch, or loan |
  * | 24 | 8 | length, or size |
  */
 import { VOLUME_EXTENTS_MAX } from '@mycelium/interface'
-import { BLOCK_BYTES, PIECE_BYTES, VOLUME_BYTES_MAX, ZEROES_BYTES } from './constants.ts'
+import { BLOCK_BYTES, LOAN_MIN, PIECE_BYTES, VOLUME_BYTES_MAX, ZEROES_BYTES } from './constants.ts'
 import { REGION_BYTES } from './core/disk-history.ts'
 import { DiskMap } from './core/disk-map.ts'
 import type { Extent, Reply, Request } from './core/messages.ts'
@@ -41,6 +41,7 @@ const REQUESTS = [
   'unmark',
   'erase',
   'destroy',
+  'lend',
 ] as const
 const REPLIES = ['done', 'welcome', 'data', 'layout', 'hashed', 'marked', 'fault'] as const
 const FIRST_REPLY = 128
@@ -89,6 +90,8 @@ function fieldsOf(message: Request | Reply): Partial<Fields> {
       return { ...message, flag: Number(message.mayUnmap) }
     case 'grow':
       return { length: message.sizeBytes }
+    case 'lend':
+      return { offset: message.loan }
     case 'unmark':
       return encodeRegions(message.keep)
     case 'marked':
@@ -164,6 +167,10 @@ function requestOf(type: Request['type'], fields: Fields): Request {
       return { type, offset: inBlocks(offset), length: inBlocks(length, LENGTHS_MAX[type]) }
     case 'grow':
       return { type, sizeBytes: length }
+    case 'lend':
+      if (offset < LOAN_MIN || offset >= 2 * LOAN_MIN)
+        throw new StorageFormatError(`a loan of number ${offset}`)
+      return { type, loan: Number(offset) }
     case 'unmark':
       return { type, keep: decodeRegions(fields) }
     case 'flush':

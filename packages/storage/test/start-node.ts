@@ -28,9 +28,12 @@ export async function startNode(
     { lanes: { hosts: ['127.0.0.1'] }, ...init, folder: join(root, self) },
   )
   await Promise.all([channels.start(), leases.ready()])
-  await engine.start()
   const stop = async (): Promise<void> => {
     for (const part of [engine, channels, leases]) await part.stop()
   }
+  await engine.start().catch(async (error: unknown) => {
+    await stop()
+    throw error
+  })
   return { engine, channels, leases, stop }
 }

@@ -11,7 +11,12 @@ import {
   type LeaseServer,
 } from '@mycelium/lease'
 import { decodeRecord } from '../src/core/record.ts'
-import type { EmbeddedEngine, OpenOptions, ReplicatedVolume } from '../src/index.ts'
+import type {
+  EmbeddedEngine,
+  EmbeddedEngineInit,
+  OpenOptions,
+  ReplicatedVolume,
+} from '../src/index.ts'
 import { startNode, type TestNode } from './start-node.ts'
 
 export const MIB: number = 2 ** 20
@@ -56,14 +61,14 @@ export class Network implements AsyncDisposable {
     return this.nodes.get(node)!.engine
   }
 
-  async start(self: NodeId): Promise<void> {
+  async start(self: NodeId, init: Partial<EmbeddedEngineInit> = {}): Promise<void> {
     const disk = this.disks.get(self)
     const logger = { log: (...line: unknown[]) => void this.logged.push(JSON.stringify(line)) }
     const deps = {
       logger,
       ...(disk && { openBlocks: () => Promise.resolve(disk.open({ writer: 1n })) }),
     }
-    this.nodes.set(self, await startNode(this, { self, boot: `boot${this.#boots}` }, deps))
+    this.nodes.set(self, await startNode(this, { self, boot: `boot${this.#boots}`, ...init }, deps))
   }
 
   async stop(node: NodeId): Promise<void> {

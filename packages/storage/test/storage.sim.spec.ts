@@ -18,6 +18,10 @@ test('200 seeds keep the invariants, and see what is rare', async () => {
     'writes lost',
     'damaged everywhere',
     'erased',
+    'a deputy answered',
+    'a deputy came too late',
+    'a flush of a deputy failed',
+    'handed back unanswered',
   ]
   expect(Object.keys(coverage)).toEqual(expect.arrayContaining(rare))
   expect(coverage['whole again']).toBeGreaterThan(180)

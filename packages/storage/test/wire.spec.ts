@@ -1,6 +1,6 @@
 import { crc32 } from 'node:zlib'
 import { expect, test } from 'vitest'
-import { PIECE_BYTES, VOLUME_BYTES_MAX, ZEROES_BYTES } from '../src/constants.ts'
+import { LOAN_MIN, PIECE_BYTES, VOLUME_BYTES_MAX, ZEROES_BYTES } from '../src/constants.ts'
 import type { Reply, Request } from '../src/core/messages.ts'
 import { StorageFormatError } from '../src/errors.ts'
 import { decodeReply, decodeRequest, encodeFrame } from '../src/wire.ts'
@@ -21,6 +21,7 @@ test('messages at their bounds are read as they were written', () => {
     { type: 'read', offset: 0, length: PIECE_BYTES },
     { type: 'grow', sizeBytes: VOLUME_BYTES_MAX },
     { type: 'unmark', keep: [] },
+    { type: 'lend', loan: 2 * LOAN_MIN - 1 },
   ]
   const replies: Reply[] = [
     { type: 'marked', regions: [0, 9, 2 ** 20 - 1] },
@@ -51,6 +52,7 @@ test('what is beyond a bound, cut off or changed is refused', () => {
     encode({ type: 'zero', offset: 0, length: ZEROES_BYTES + 4096, mayUnmap: true }),
     encode({ type: 'unmark', keep: [2 ** 20] }),
     encode({ ...hello, disk: 'x'.repeat(37) }),
+    ...[LOAN_MIN - 1, 2 * LOAN_MIN].map((loan) => encode({ type: 'lend', loan })),
     encode({ type: 'done' }),
     ...[...whole].flatMap((byte, at) => [whole.subarray(0, at), whole.with(at, byte ^ 1)]),
   ]

@@ -23,6 +23,7 @@ import {
   REGION_BLOCKS,
   SPAN_REGIONS_MAX,
 } from './constants.ts'
+import { createImageLoan, type ImageLoan } from './image-loan.ts'
 import { RangeQueue } from './range-queue.ts'
 import { SharedSync } from './shared-sync.ts'
 import { regionOf, Span } from './span.ts'
@@ -208,6 +209,19 @@ export class FileVolume implements BlockVolume {
       })
       this.#resizing = resizing.catch(() => {})
       await resizing
+    })
+  }
+
+  async lend(): Promise<ImageLoan | undefined> {
+    return await this.#run(undefined, true, async () => {
+      const file = await this.#image.reopen?.()
+      // After it was opened: the system does not tell it of a loss that was told before.
+      await this.#sync.run().catch(async (error: unknown) => {
+        await file?.close()
+        throw error
+      })
+      const fail = (): void => this.#sync.fail(new Error('a flush of the lent image has failed'))
+      return file && createImageLoan(file, this.#store, fail)
     })
   }
 

@@ -14,6 +14,7 @@ import { AsyncDisposableStack } from '@mycelium/interface/disposal'
 import { BLOCK_BYTES, REGION_BYTES } from './constants.ts'
 import { VolumeLockedError, VolumeNotFoundError } from './errors.ts'
 import { FileVolume, type FileVolumeInit, type VolumeWriter } from './file-volume.ts'
+import type { ImageLoan } from './image-loan.ts'
 import { createStoredFile } from './stored-file.ts'
 import { decodeHeader, encodeHeader, HEADER_BYTES_MAX, type VolumeHeader } from './volume-header.ts'
 
@@ -52,6 +53,17 @@ export async function openFileVolume(
   options: FileVolumeOptions = {},
 ): Promise<BlockVolume> {
   return new FileVolume(await openVolumeFiles(folder, options))
+}
+
+/**
+ * Flushes a volume of {@link openFileVolume} that has a writer, and lends its image.
+ *
+ * @throws {TypeError} it is another kind of volume
+ */
+export async function lendImage(volume: BlockVolume): Promise<ImageLoan> {
+  const loan = volume instanceof FileVolume ? await volume.lend() : undefined
+  if (loan === undefined) throw new TypeError(`volume must be one of files, got ${volume.id}`)
+  return loan
 }
 
 /** All that a {@link FileVolume} is made of. */

@@ -4,12 +4,17 @@
  * only once (Rebello et al., Can Applications Recover from fsync Failures?, 2020).
  */
 export class SharedSync {
-  readonly #sync: () => Promise<void>
+  #sync: () => Promise<void>
   #last: Promise<void> = Promise.resolve()
   #next: Promise<void> | undefined
 
   constructor(sync: () => Promise<void>) {
     this.#sync = sync
+  }
+
+  /** One that was made elsewhere has failed. */
+  fail(error: Error): void {
+    this.#sync = () => Promise.reject(error)
   }
 
   /** Settles with the end of one that began after this call. */

@@ -1,5 +1,5 @@
 import { fdatasync, ftruncate, read, write } from 'node:fs'
-import type { FileHandle } from 'node:fs/promises'
+import { type FileHandle, open } from 'node:fs/promises'
 import { HolePuncher } from './hole-puncher.ts'
 
 /** What a volume needs of a file. Positions and lengths in bytes. */
@@ -12,6 +12,8 @@ export interface StoredFile {
   resize(sizeBytes: number): Promise<void>
   /** Gives room back. @returns whether the range reads as zeroes now; if not, nothing happened */
   punchHole(position: number, length: number): Promise<boolean>
+  /** The same file once more, if it is one of the system. */
+  reopen?(): Promise<FileHandle>
   close(): Promise<void>
 }
 
@@ -73,6 +75,10 @@ class SystemFile implements StoredFile {
 
   punchHole(position: number, length: number): Promise<boolean> {
     return this.#holes.punch(position, length)
+  }
+
+  reopen(): Promise<FileHandle> {
+    return open(`/proc/self/fd/${this.#fd}`, 'r+')
   }
 
   async close(): Promise<void> {

@@ -36,6 +36,10 @@ export type DiskOperation =
   | { readonly type: 'save'; readonly header: CopyHeader }
   | { readonly type: 'mark'; readonly regions: readonly number[] }
   | { readonly type: 'unmark'; readonly keep: readonly number[] }
+  /** Nothing but `recall` follows. A disk that cannot be lent just refuses the deputy. */
+  | { readonly type: 'lend'; readonly loan: number; readonly marks: ReadonlySet<number> }
+  /** Gives the new marks when the deputy is out. If a flush of it has failed, so does the next. */
+  | { readonly type: 'recall' }
   | { readonly type: 'flush' | 'close' | 'erase' }
 
 export type DiskResult =
@@ -65,8 +69,15 @@ interface Job {
   isAbandoned: boolean
 }
 
-const isAlone = ({ type }: Job['request']): boolean =>
-  type === 'hello' || type === 'leave' || type === 'grow' || type === 'erase' || type === 'destroy'
+const ALONE = new Set<Job['request']['type']>([
+  'hello',
+  'leave',
+  'grow',
+  'erase',
+  'destroy',
+  'lend',
+])
+const isAlone = ({ type }: Job['request']): boolean => ALONE.has(type)
 const isWriting = ({ type }: Job['request']): boolean =>
   type === 'write' || type === 'zero' || type === 'unmark'
 
@@ -157,8 +168,15 @@ export class Copy {
     const reply = yield* this.#serve(job)
     // What follows a write that was not done would rest on it.
     if (isFault(reply, 'broken') && job.session === this.#session) this.#session = undefined
-    this.#jobs.delete(job)
     if (job.request.type !== 'leave') this.#reply(job, reply)
+    if (job.request.type === 'lend' && reply.type === 'done') yield* this.#recallForNext()
+    this.#jobs.delete(job)
+  }
+
+  *#recallForNext(): Procedure {
+    yield () => this.#jobs.size > 1
+    const recalled = yield* this.#ask({ type: 'recall' })
+    if (recalled.type === 'marked') for (const region of recalled.regions) this.#marks.add(region)
   }
 
   #reply({ session, id }: Job, reply: Reply): void {
@@ -186,6 +204,9 @@ export class Copy {
         return yield* this.#grow(job, request.sizeBytes)
       case 'flush':
         return yield* this.#flush(job)
+      case 'lend':
+        yield* this.#ask({ ...request, marks: this.#marks })
+        return DONE
       case 'marks':
         return { type: 'marked', regions: [...this.#marks] }
       case 'unmark':

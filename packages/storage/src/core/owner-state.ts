@@ -35,8 +35,19 @@ export interface ScrubResult {
 
 export type Outcome = Reply | ({ readonly type: 'scrubbed' } & ScrubResult)
 
+/** See `mandate.ts`. */
+export interface Mandate {
+  readonly loan: number
+  /** Each gets every write; the first is read from. */
+  readonly nodes: readonly NodeId[]
+  readonly sizeBytes: number
+}
+
 export type OwnerEffect =
   | SessionEffect
+  /** Each is the last of its step. `returned` follows when the deputy stops, or is recalled. */
+  | { readonly type: 'lend'; readonly mandate: Mandate }
+  | { readonly type: 'recall' }
   /** To be written into the lease until that succeeds; `recorded` follows. One at a time. */
   | { readonly type: 'record'; readonly record: VolumeRecord }
   | { readonly type: 'answer'; readonly id: number; readonly outcome: Outcome }

@@ -6,6 +6,7 @@ import type { MonotonicMs, NodeId } from '@mycelium/interface'
 import { COPIES_MAX } from '../constants.ts'
 import { equalize } from './equalize.ts'
 import { takeOver } from './failover.ts'
+import { type Account, settle, steadyNodes } from './mandate.ts'
 import {
   type Change,
   DONE,
@@ -18,6 +19,7 @@ import {
 } from './messages.ts'
 import { isSameRecord, nextRecord } from './next-record.ts'
 import {
+  type Mandate,
   type Outcome,
   type OwnerConfig,
   type OwnerEffect,
@@ -30,12 +32,15 @@ import { type Procedure, Procedures } from './procedures.ts'
 import { copyOn, isInSync, type VolumeRecord } from './record.ts'
 import { anyEnded, askAll, type Session } from './session.ts'
 import { endLaggards, tend } from './tend.ts'
+import { unmark, unmarkQuiet } from './unmark.ts'
 
 /** `open` is answered before any other is begun. The bytes of a write are the owner's for good. */
 export type Operation =
   | Change
   | Query
   | { readonly type: 'open' | 'flush' | 'scrub' | 'close' }
+  /** The effect `lend` comes with its answer, or not at all. */
+  | { readonly type: 'lend'; readonly loan: number }
   | { readonly type: 'move'; readonly nodes: readonly NodeId[] }
 
 export type OwnerInput =
@@ -44,6 +49,7 @@ export type OwnerInput =
   | { readonly type: 'cancel'; readonly id: number }
   | { readonly type: 'reply'; readonly session: number; readonly id: number; readonly reply: Reply }
   | { readonly type: 'lost'; readonly session: number }
+  | { readonly type: 'returned'; readonly account: Account }
   | { readonly type: 'recorded' | 'tick' }
 
 /** Looks at the time in each `slowMs`. */
@@ -52,7 +58,7 @@ const TICKS = 20
 export class Owner {
   readonly #state: OwnerState
   readonly #procedures = new Procedures()
-  readonly #operations = new Map<number, Procedure>()
+  readonly #operations = new Map<number, { type: Operation['type']; procedure: Procedure }>()
   readonly #tending = new Map<NodeId, Procedure>()
   /** Of copies that have left the record, until their files are gone. */
   readonly #erasing = new Set<Session>()
@@ -62,6 +68,9 @@ export class Owner {
   #proposedAt = 0
   #tickAt = 0
   #waiting: WaitReason | undefined
+  /** The number under which the copies have just lent their disks. */
+  #loan: number | undefined
+  #lent: { readonly mandate: Mandate; readonly until: MonotonicMs } | undefined
 
   constructor(config: OwnerConfig, now: MonotonicMs) {
     this.#state = new OwnerState(config)
@@ -69,12 +78,18 @@ export class Owner {
     this.#adopt(config.record)
     // Supersedes what an earlier owner under the same lease may have had under way.
     this.#propose(config.record)
-    this.#procedures.add(this.#unmarkQuiet())
+    this.#procedures.add(unmarkQuiet(this.#state))
     this.#procedures.add(this.#keepLogShort())
   }
 
   get record(): VolumeRecord {
     return this.#state.record
+  }
+
+  /** Those of a mandate, if one could be had once reads and writes are answered. */
+  get steadyNodes(): NodeId[] | undefined {
+    const isTaken = [...this.#operations.values()].some(({ type }) => type === 'scrub')
+    return isTaken || this.#waiting || this.#erasing.size > 0 ? undefined : steadyNodes(this.#state)
   }
 
   nextDeadline(): MonotonicMs {
@@ -87,6 +102,10 @@ export class Owner {
     const isTick = now >= this.#tickAt
     if (isTick) this.#tickAt = now + state.config.slowMs / TICKS
     this.#take(input)
+    if (this.#lent) {
+      if (input.type !== 'tick' || now >= this.#lent.until) state.emit({ type: 'recall' })
+      return state.effects.splice(0)
+    }
     endLaggards(state)
     do this.#count()
     while (this.#procedures.turn())
@@ -95,18 +114,31 @@ export class Owner {
       if (!isSameRecord(next, state.record)) this.#propose(next)
     }
     if (isTick) this.#report()
+    if (this.#loan !== undefined) this.#lendIfIdle(this.#loan)
     return state.effects.splice(0)
+  }
+
+  /** For `slowMs` at most: marks must go, and copies that are away be tried again. */
+  #lendIfIdle(loan: number): void {
+    const state = this.#state
+    const nodes = this.steadyNodes
+    this.#loan = undefined
+    if (!nodes || state.log.bytes > 0 || !state.sessions('current').every((one) => one.isIdle))
+      return
+    const mandate = { loan, nodes, sizeBytes: state.record.sizeBytes }
+    this.#lent = { mandate, until: state.now + state.config.slowMs }
+    state.emit({ type: 'lend', mandate })
   }
 
   #take(input: OwnerInput): void {
     switch (input.type) {
       case 'begin': {
         const procedure = this.#answer(input.id, input.operation)
-        this.#operations.set(input.id, procedure)
+        this.#operations.set(input.id, { type: input.operation.type, procedure })
         return this.#procedures.add(procedure)
       }
       case 'cancel': {
-        const procedure = this.#operations.get(input.id)
+        const procedure = this.#operations.get(input.id)?.procedure
         this.#operations.delete(input.id)
         return procedure && this.#procedures.cancel(procedure)
       }
@@ -114,6 +146,9 @@ export class Owner {
         return this.#session(input.session)?.receive(input.id, input.reply)
       case 'lost':
         return this.#session(input.session)?.end('broken')
+      case 'returned':
+        if (this.#lent) settle(this.#state, this.#lent.mandate, input.account)
+        return (this.#lent = undefined)
       case 'recorded':
         return this.#state.proposed && this.#adopt(this.#state.proposed)
       case 'tick':
@@ -233,6 +268,8 @@ export class Owner {
       case 'extents':
       case 'hashes':
         return this.#query(operation)
+      case 'lend':
+        return this.#borrow(operation.loan)
       case 'scrub':
         return this.#scrub()
       case 'move':
@@ -332,9 +369,16 @@ export class Owner {
     return reply
   }
 
+  *#borrow(loan: number): Procedure {
+    yield* this.#flush()
+    yield () => this.#state.sessions('current').every(({ isIdle }) => isIdle)
+    yield* askAll(this.#state.sessions('current'), { type: 'lend', loan })
+    this.#loan = loan
+  }
+
   *#close(): Procedure {
     yield* this.#flush()
-    yield* this.#unmark(++this.#state.round)
+    yield* unmark(this.#state, ++this.#state.round)
     yield () => this.#state.proposed === undefined
   }
 
@@ -344,29 +388,5 @@ export class Owner {
       yield () => log.bytes >= config.logBytesMax / 2
       yield* this.#flush()
     }
-  }
-
-  /** Regions in use keep their marks: each new one costs a write to the disk. */
-  *#unmarkQuiet(): Procedure {
-    const state = this.#state
-    for (let clean = 0; ;) {
-      yield () => state.touched.size > 0 || clean !== state.lastSession
-      const [round, sessions] = [++state.round, state.lastSession]
-      yield* state.pause(state.config.slowMs)
-      if (yield* this.#unmark(round)) clean = sessions
-    }
-  }
-
-  /** Unmarks what was last written to before a round, if every copy of the record has done that. */
-  *#unmark(round: number): Procedure<boolean> {
-    const state = this.#state
-    yield () => state.sessions('current').every((session) => session.round >= round)
-    const sessions = state.sessions('current')
-    if (sessions.length < state.peers.size) return false
-    const isNamed = ({ node, disk }: Session): boolean => copyOn(state.record, node)?.disk === disk
-    if (!sessions.every(isNamed)) return false
-    for (const [region, last] of state.touched) if (last < round) state.touched.delete(region)
-    yield* askAll(sessions, { type: 'unmark', keep: [...state.touched.keys()] })
-    return true
   }
 }

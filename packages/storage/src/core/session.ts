@@ -57,6 +57,7 @@ export class Session {
   /** Ascending. */
   readonly #unapplied = new Set<number>()
   #lastId = 0
+  #silentSince: MonotonicMs | undefined
 
   constructor(host: Host, id: number, node: NodeId) {
     this.#host = host
@@ -80,7 +81,17 @@ export class Session {
 
   /** For its oldest request. */
   get waitedMs(): number {
-    return this.#host.now - (this.#sent.values().next().value?.sentAt ?? this.#host.now)
+    const since = this.#silentSince ?? this.#sent.values().next().value?.sentAt
+    return this.#host.now - (since ?? this.#host.now)
+  }
+
+  get isIdle(): boolean {
+    return this.#sent.size === 0
+  }
+
+  /** A deputy has waited for the copy so long: that counts until its next reply. */
+  backdate(ms: number): void {
+    if (!this.isEnded) this.#silentSince = this.#host.now - ms
   }
 
   /** The sequence of the oldest change that it was sent and has not confirmed. */
@@ -116,6 +127,7 @@ export class Session {
   receive(id: number, reply: Reply): void {
     const call = this.#sent.get(id)
     if (call === undefined) return
+    this.#silentSince = undefined
     if (isFault(reply, 'full')) return void this.#withoutRoom.add(id)
     if (!answers(reply, call.request))
       return this.end(reply.type === 'fault' ? reply.fault : 'broken')
@@ -130,6 +142,7 @@ export class Session {
     if (this.isEnded) return
     this.phase = 'ended'
     this.fault = fault
+    this.#silentSince = undefined
     this.#sent.clear()
     this.#queued.length = 0
     this.#host.emit({ type: 'disconnect', session: this.id })

@@ -1,0 +1,289 @@
+// Registers the addon `storage`. The contract is packages/storage/src/native/addon.ts. OpenSSL and
+// zlib are those of Node itself: where a Node lacks some of them the addon does not load.
+#include <fcntl.h>
+#include <napi.h>
+
+#include "ram/js_error.h"
+#include "storage/front.h"
+#include "storage/lane.h"
+#include "storage/loan.h"
+
+namespace mycelium::storage {
+namespace {
+
+using Info = const Napi::CallbackInfo&;
+using Napi::Value;
+
+uint64_t WholeOf(const Value& value) {
+  const int64_t number = value.As<Napi::Number>().Int64Value();
+  if (number < 0) throw std::invalid_argument("number must not be negative");
+  return number;
+}
+
+template <typename T>
+std::span<const T> SpanOf(const Value& value) {
+  const auto array = value.As<Napi::TypedArrayOf<T>>();
+  if (array.ElementSize() != sizeof(T)) throw std::invalid_argument("array is of another type");
+  return {array.Data(), array.ElementLength()};
+}
+
+UniqueFd Duplicate(const Value& fd) {
+  UniqueFd copy(fcntl(fd.As<Napi::Number>().Int32Value(), F_DUPFD_CLOEXEC, 0));
+  if (!copy.valid()) ThrowErrno("fcntl");
+  return copy;
+}
+
+template <typename Range, typename Convert = std::identity>
+Napi::Array ArrayOf(Napi::Env env, const Range& range, Convert convert = {}) {
+  Napi::Array array = Napi::Array::New(env);
+  uint32_t index = 0;
+  for (const auto& one : range) array.Set(index++, convert(one));
+  return array;
+}
+
+template <typename T>
+std::shared_ptr<T> Named(Loop& loop, const Value& name) {
+  auto found = loop.Find<T>(WholeOf(name));
+  if (found == nullptr) throw std::invalid_argument("name is not known");
+  return found;
+}
+
+Value TakeTold(Loop& loop, Info info) { return ArrayOf(info.Env(), loop.TakeTold()); }
+uint64_t Answered(Loop& loop, Info) { return loop.answered; }
+void Remove(Loop& loop, Info info) { loop.Remove(WholeOf(info[0])); }
+bool IsClosed(Loop& loop, Info info) { return Named<Stream>(loop, info[0])->is_closed(); }
+
+void AddCopyLane(Loop& loop, Info info) {
+  loop.Add(WholeOf(info[0]),
+           std::make_shared<CopyLane>(loop, Duplicate(info[1]), SpanOf<uint8_t>(info[2]),
+                                      info[3].As<Napi::String>()));
+}
+
+void AddOwnerLane(Loop& loop, Info info) {
+  loop.Add(WholeOf(info[0]),
+           std::make_shared<OwnerLane>(loop, Duplicate(info[1]), SpanOf<uint8_t>(info[2])));
+}
+
+void AddLoan(Loop& loop, Info info) {
+  loop.Add(WholeOf(info[0]), std::make_shared<Loan>(loop, Duplicate(info[1]), WholeOf(info[2]),
+                                                    info[3].As<Napi::String>()));
+}
+
+Value TakeWants(Loop& loop, Info info) {
+  return ArrayOf(info.Env(), Named<Loan>(loop, info[0])->TakeWants());
+}
+
+void Grant(Loop& loop, Info info) {
+  Named<Loan>(loop, info[0])
+      ->Grant(static_cast<uint32_t>(WholeOf(info[1])), SpanOf<uint32_t>(info[2]));
+}
+
+bool EndLoan(Loop& loop, Info info) {
+  const auto loan = Named<Loan>(loop, info[0]);
+  loan->Close();
+  return loan->is_over();
+}
+
+bool HasFlushFailed(Loop& loop, Info info) {
+  return Named<Loan>(loop, info[0])->has_flush_failed();
+}
+
+Value SumsOf(Loop& loop, Info info) {
+  const auto& page =
+      Named<Loan>(loop, info[0])->pages().at(static_cast<uint32_t>(WholeOf(info[1])));
+  auto sums = Napi::Uint32Array::New(info.Env(), page.size());
+  std::copy(page.begin(), page.end(), sums.Data());
+  return sums;
+}
+
+void AddFront(Loop& loop, Info info) { loop.Add(WholeOf(info[0]), std::make_shared<Front>(loop)); }
+void Hold(Loop& loop, Info info) { Named<Front>(loop, info[0])->Hold(); }
+
+const char* StateOf(Loop& loop, Info info) {
+  const auto front = Named<Front>(loop, info[0]);
+  if (front->mandate() != nullptr) return "serving";
+  return front->IsDrained() ? "drained" : front->is_busy() ? "busy" : "quiet";
+}
+
+void Serve(Loop& loop, Info info) {
+  const auto terms = info[1].As<Napi::Object>();
+  MandateInit init{.loan = WholeOf(terms["loan"]),
+                   .size_bytes = WholeOf(terms["sizeBytes"]),
+                   .piece_bytes = WholeOf(terms["pieceBytes"]),
+                   .log_bytes_max = WholeOf(terms["logBytesMax"]),
+                   .until_ms = terms.Get("untilMs").As<Napi::Number>(),
+                   .keepers = {},
+                   .key = SpanOf<uint8_t>(terms["key"])};
+  const auto keepers = terms.Get("keepers").As<Napi::Array>();
+  for (uint32_t at = 0; at < keepers.Length(); at++) {
+    init.keepers.push_back(Named<Keeper>(loop, keepers[at]));
+  }
+  Named<Front>(loop, info[0])->Serve(init);
+}
+
+double Extend(Loop& loop, Info info) {
+  Mandate* mandate = Named<Front>(loop, info[0])->mandate();
+  if (mandate == nullptr) return 0;
+  mandate->Extend(info[1].As<Napi::Number>());
+  double waited_ms = 0;
+  for (const auto& copy : mandate->copies()) waited_ms = std::max(waited_ms, copy.WaitedMs());
+  return waited_ms;
+}
+
+// The log in one buffer: thousands of small ones would take ten times as long.
+Value Recall(Loop& loop, Info info) {
+  const Napi::Env env = info.Env();
+  const auto mandate = Named<Front>(loop, info[0])->Recall();
+  if (mandate == nullptr) return env.Undefined();
+  const auto& log = mandate->log();
+  size_t size = 0;
+  for (const auto& change : log) size += change.bytes.size;
+  const auto bytes = Napi::Buffer<uint8_t>::New(env, size);
+  uint8_t* to = bytes.Data();
+  for (const auto& change : log) to = std::copy_n(change.bytes.data(), change.bytes.size, to);
+  Napi::Object account = Napi::Object::New(env);
+  account.Set("bytes", bytes);
+  account.Set("offsets", ArrayOf(env, log, [](const auto& change) { return change.offset; }));
+  account.Set("lengths", ArrayOf(env, log, [](const auto& change) { return change.bytes.size; }));
+  account.Set("regions", ArrayOf(env, mandate->touched()));
+  account.Set("copies", ArrayOf(env, mandate->copies(), [&](const Mandate::Copy& copy) {
+                Napi::Object one = Napi::Object::New(env);
+                one.Set("applied", copy.applied - mandate->forgotten());
+                one.Set("durable", copy.durable - mandate->forgotten());
+                one.Set("waitedMs", copy.WaitedMs());
+                return one;
+              }));
+  return account;
+}
+
+void AddClient(Loop& loop, Info info) {
+  const auto given = info[2].As<Napi::Object>();
+  const Client::Init init{.front = Named<Front>(loop, given["front"]),
+                          .is_structured = given.Get("isStructured").ToBoolean(),
+                          .received = SpanOf<uint8_t>(given["received"]),
+                          .unsent = SpanOf<uint8_t>(given["unsent"])};
+  const auto client = std::make_shared<Client>(loop, Duplicate(info[1]), init);
+  loop.Add(WholeOf(info[0]), client);
+  init.front->Join(client);
+}
+
+Value TakePassed(Loop& loop, Info info) {
+  const auto client = Named<Client>(loop, info[0]);
+  if (client->is_exhausted()) return info.Env().Null();
+  const auto bytes = client->TakePassed();
+  if (bytes.empty()) return info.Env().Undefined();
+  return Napi::Buffer<uint8_t>::Copy(info.Env(), bytes.data(), bytes.size());
+}
+
+void Reply(Loop& loop, Info info) { Named<Client>(loop, info[0])->Reply(SpanOf<uint8_t>(info[1])); }
+bool HasSent(Loop& loop, Info info) {
+  return Named<Client>(loop, info[0])->HasSent(WholeOf(info[1]));
+}
+double Now(Loop&, Info) { return NowMs(); }
+void Trim(Loop& loop, Info) { loop.pool.Trim(); }
+
+void CallBack(Napi::Env env, Napi::Function callback, std::nullptr_t*, std::nullptr_t*) {
+  if (env != nullptr) callback.Call({});
+}
+using Teller = Napi::TypedThreadSafeFunction<std::nullptr_t, std::nullptr_t, CallBack>;
+
+class LoopObject : public Napi::ObjectWrap<LoopObject> {
+ public:
+  static Napi::Function Define(Napi::Env env) {
+    return DefineClass(env, "NativeLoop",
+                       {InstanceMethod<&LoopObject::Stop>("stop"),
+                        Method<TakeTold>("takeTold"),
+                        Method<Answered>("answered"),
+                        Method<Now>("now"),
+                        Method<Trim>("trim"),
+                        Method<Remove>("remove"),
+                        Method<IsClosed>("isClosed"),
+                        Method<AddOwnerLane>("addOwnerLane"),
+                        Method<AddCopyLane>("addCopyLane"),
+                        Method<AddLoan>("addLoan"),
+                        Method<TakeWants>("takeWants"),
+                        Method<Grant>("grant"),
+                        Method<EndLoan>("endLoan"),
+                        Method<HasFlushFailed>("hasFlushFailed"),
+                        Method<SumsOf>("sumsOf"),
+                        Method<AddFront>("addFront"),
+                        Method<Hold>("hold"),
+                        Method<StateOf>("stateOf"),
+                        Method<Serve>("serve"),
+                        Method<Extend>("extend"),
+                        Method<Recall>("recall"),
+                        Method<AddClient>("addClient"),
+                        Method<TakePassed>("takePassed"),
+                        Method<Reply>("reply"),
+                        Method<HasSent>("hasSent")});
+  }
+
+  explicit LoopObject(Info info) : Napi::ObjectWrap<LoopObject>(info) {
+    loop_ = OrThrowJs(info.Env(), [this] {
+      return std::make_unique<Loop>([this] { teller_.NonBlockingCall(); });
+    });
+    teller_ = Teller::New(info.Env(), info[0].As<Napi::Function>(), "storage", 0, 1);
+    // After that of the teller, so that it runs before it.
+    napi_add_env_cleanup_hook(info.Env(), End, this);
+  }
+
+  ~LoopObject() override { LetGo(); }
+
+ private:
+  template <auto kBody>
+  static PropertyDescriptor Method(const char* name) {
+    return InstanceMethod(name, &LoopObject::Locked, napi_default,
+                          const_cast<Body*>(&kConverted<kBody>));
+  }
+
+  using Body = Napi::Value (*)(Loop&, Info);
+  template <auto kBody>
+  static constexpr Body kConverted = [](Loop& loop, Info info) -> Napi::Value {
+    if constexpr (std::is_void_v<decltype(kBody(loop, info))>) {
+      kBody(loop, info);
+      return info.Env().Undefined();
+    } else {
+      return Napi::Value::From(info.Env(), kBody(loop, info));
+    }
+  };
+
+  Napi::Value Locked(Info info) {
+    return OrThrowJs(info.Env(), [&] {
+      if (loop_ == nullptr) throw std::runtime_error("the loop was stopped");
+      const auto lock = loop_->Lock();
+      // SAFETY: `Method` has put it there.
+      return (*static_cast<const Body*>(info.Data()))(*loop_, info);
+    });
+  }
+
+  void Stop(Info) { LetGo(); }
+
+  void LetGo() {
+    if (loop_ == nullptr) return;
+    napi_remove_env_cleanup_hook(Env(), End, this);
+    End(this);
+  }
+
+  static void End(void* self) {
+    static_cast<LoopObject*>(self)->loop_.reset();
+    static_cast<LoopObject*>(self)->teller_.Release();
+  }
+
+  Teller teller_;
+  std::unique_ptr<Loop> loop_;
+};
+
+void Probe(Info info) {
+  OrThrowJs(info.Env(), [] { Ring().Enter(0); });
+}
+
+}  // namespace
+}  // namespace mycelium::storage
+
+static Napi::Object InitStorage(Napi::Env env, Napi::Object exports) {
+  exports.Set("probe", Napi::Function::New<mycelium::storage::Probe>(env, "probe"));
+  exports.Set("NativeLoop", mycelium::storage::LoopObject::Define(env));
+  return exports;
+}
+
+NODE_API_MODULE(storage, InitStorage)

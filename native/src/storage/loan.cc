@@ -1,0 +1,147 @@
+#include "storage/loan.h"
+
+#include <fcntl.h>
+#include <zlib.h>
+
+#include <stdexcept>
+
+namespace mycelium::storage {
+
+namespace {
+
+constexpr uint32_t kHole = 0;
+constexpr uint32_t kZero = 1;
+constexpr uint64_t kPageBytes = kPageBlocks * kBlockBytes;
+// Each newcomer is compared with all of them.
+constexpr size_t kRunningMax = 64;
+
+}  // namespace
+
+uint32_t SumOf(const uint8_t* block) {
+  // With this call the zlib of Node finds out which instructions the processor has.
+  static const uLong start = crc32(0, nullptr, 0);
+  if (IsZeroBlock(block)) return kZero;
+  const auto sum = static_cast<uint32_t>(crc32(start, block, kBlockBytes));
+  return sum > kZero ? sum : sum + 2;
+}
+
+Loan::Loan(Loop& loop, UniqueFd image, uint64_t size_bytes, std::string copy)
+    : Actor(loop), image_(std::move(image)), size_bytes_(size_bytes), copy_(std::move(copy)) {}
+
+void Loan::Ask(Order order) {
+  const bool is_flush = order.kind == Order::kFlush;
+  if (!is_flush && order.offset + order.length > size_bytes_) Close();
+  if (is_closed_) return order.done(false, {});
+  if (!is_flush) IsGranted(order);  // now, so that those who wait share the writing of marks
+  waiting_.push_back({std::move(order), ++last_});
+  Wake();
+}
+
+void Loan::Grant(uint32_t want, std::span<const uint32_t> sums) {
+  if (want % kWants != kMark) {
+    if (sums.size() != kPageBlocks) throw std::invalid_argument("sums must be those of a page");
+    const auto [page, is_new] = pages_.try_emplace(want / kWants);
+    if (is_new) std::copy(sums.begin(), sums.end(), page->second.begin());
+    asked_[want - want % kWants + kToRead] = true;
+  }
+  asked_[want] = true;
+  Wake();
+}
+
+void Loan::Close() {
+  if (std::exchange(is_closed_, true)) return;
+  Wake();
+}
+
+bool Loan::IsGranted(const Order& order) {
+  bool is_granted = true;
+  const auto need = [&](Want kind, uint64_t unit) {
+    for (uint64_t at = order.offset / unit; at * unit < order.offset + order.length; at++) {
+      const auto [want, is_new] = asked_.try_emplace(static_cast<uint32_t>(at * kWants + kind));
+      is_granted &= want->second;
+      if (!is_new) continue;
+      wants_.push_back(want->first);
+      Tell();
+    }
+  };
+  need(order.kind == Order::kWrite ? kToWrite : kToRead, kPageBytes);
+  if (order.kind == Order::kWrite) need(kMark, kMarkBytes);
+  return is_granted;
+}
+
+bool Loan::MustWait(const Order& order) const {
+  return running_.size() >= kRunningMax ||
+         std::any_of(running_.begin(), running_.end(), [&](const Job& other) {
+           return (order.kind == Order::kWrite || other.kind == Order::kWrite) &&
+                  order.offset < other.offset + other.length &&
+                  other.offset < order.offset + order.length;
+         });
+}
+
+void Loan::Run() {
+  if (is_closed_) {
+    waiting_.splice(waiting_.end(), flushes_);
+    for (const Job& job : std::exchange(waiting_, {})) job.done(false, {});
+    if (is_over()) Tell();
+    return;
+  }
+  while (!waiting_.empty()) {
+    const auto job = waiting_.begin();
+    if (job->kind == Order::kFlush) {
+      flushes_.splice(flushes_.end(), waiting_, job);
+      continue;
+    }
+    if (!IsGranted(*job) || MustWait(*job)) break;
+    running_.splice(running_.end(), waiting_, job);
+    Start(job);
+  }
+  Flush();
+}
+
+void Loan::Start(std::list<Job>::iterator job) {
+  const bool is_read = job->kind == Order::kRead;
+  if (is_read) job->bytes = loop_.pool.Take(job->length);
+  const auto ended = [this, self = shared_from_this(), job, is_read](int result) {
+    if (!Settle(*job, result)) Close();
+    job->done(!is_closed_, is_read && !is_closed_ ? job->bytes : Bytes{});
+    running_.erase(job);
+    Wake();
+  };
+  io_uring_sqe& entry =
+      loop_.ring.Add(is_read ? IORING_OP_READ : IORING_OP_WRITE, image_.get(), ended);
+  entry.addr = reinterpret_cast<uintptr_t>(job->bytes.data());
+  entry.len = job->length;
+  entry.off = job->offset;
+}
+
+// Blocks that a write has not reached keep their sums.
+bool Loan::Settle(const Job& job, int result) {
+  const size_t count = std::max(result, 0);
+  for (size_t at = 0; at + kBlockBytes <= count; at += kBlockBytes) {
+    const uint64_t block = (job.offset + at) / kBlockBytes;
+    uint32_t& sum = pages_.at(static_cast<uint32_t>(block / kPageBlocks))[block % kPageBlocks];
+    const uint32_t found = SumOf(job.bytes.data() + at);
+    if (job.kind == Order::kWrite) sum = found;
+    if (found != (sum == kHole ? kZero : sum)) return false;
+  }
+  return count == job.length;
+}
+
+void Loan::Flush() {
+  if (is_flushing_ || flushes_.empty()) return;
+  for (const Job& job : running_) {
+    if (job.kind == Order::kWrite && job.number < flushes_.front().number) return;
+  }
+  const auto ended = [this, self = shared_from_this(), done = flushes_.front().done](int result) {
+    is_flushing_ = false;
+    has_flush_failed_ = result < 0;
+    if (has_flush_failed_) Close();
+    done(!is_closed_, {});
+    Wake();
+  };
+  flushes_.pop_front();
+  is_flushing_ = true;
+  loop_.ring.Add(IORING_OP_FSYNC, image_.get(), ended).fsync_flags = IORING_FSYNC_DATASYNC;
+}
+
+}  // namespace mycelium::storage

@@ -1,0 +1,28 @@
+import { join } from 'node:path'
+import { fileURLToPath } from 'node:url'
+import type { DataPathChoice } from './data-path.ts'
+import type { StorageAddon } from './native/addon.ts'
+
+/** The folder that holds `prebuilds/`: right from src/, from dist/ and from a bundle's dist/. */
+const root = fileURLToPath(new URL('..', import.meta.url))
+
+/** @returns the addon, or why the data path is TypeScript */
+export function choosePath(
+  wish: 'auto' | DataPathChoice['kind'],
+  hasOwnBlocks: boolean,
+): StorageAddon | string {
+  if (wish === 'typescript') return 'it was asked for'
+  if (hasOwnBlocks) return 'blocks come from openBlocks'
+  const module = { exports: {} as StorageAddon }
+  try {
+    process.dlopen(module, join(root, `prebuilds/linux-${process.arch}/storage.node`))
+  } catch (error) {
+    return `the addon does not load: ${(error as Error).message}`
+  }
+  try {
+    module.exports.probe()
+    return module.exports
+  } catch (error) {
+    return `this system gives no io_uring: ${(error as Error).message}`
+  }
+}

@@ -1,0 +1,60 @@
+import { connect } from 'node:net'
+import type { NodeId } from '@mycelium/interface'
+import { expect } from 'vitest'
+import { type Command, RawClient, type Reply } from '../../nbd/test/raw-client.ts'
+import { choosePath } from '../src/choose-path.ts'
+import type { EmbeddedEngine, ReplicatedVolume, VolumeAttachment } from '../src/index.ts'
+import { ID, type Network } from './storage-kit.ts'
+
+const chosen = choosePath('auto', false)
+/** Why tests of the native path cannot run here. An addon that does not load is no excuse. */
+export const noRing: string = typeof chosen === 'string' && /io_uring/.test(chosen) ? chosen : ''
+
+type Attachment = VolumeAttachment<ReplicatedVolume>
+
+/** A client of an attachment. */
+export class Guest implements AsyncDisposable {
+  readonly attachment: Attachment
+  readonly client: RawClient
+  readonly #engine: EmbeddedEngine
+
+  constructor(engine: EmbeddedEngine, attachment: Attachment) {
+    this.#engine = engine
+    this.attachment = attachment
+    this.client = new RawClient(connect(attachment.blockdev['server'] as { path: string }))
+  }
+
+  static async on(network: Network, node: NodeId, key?: Uint8Array): Promise<Guest> {
+    const engine = network.engine(node)
+    await network.release()
+    network.writer = await engine.acquire(ID, { ttlMs: 60_000 })
+    const guest = new Guest(engine, await engine.attach(ID, network.writer, key && { key }))
+    await guest.client.go()
+    return guest
+  }
+
+  ask(command: Command): Promise<Reply> {
+    return this.client.request(command)
+  }
+
+  async write(offset: number, payload: Uint8Array, flags = 0): Promise<void> {
+    expect((await this.ask({ command: 1, offset, payload, flags })).error).toBe(0)
+  }
+
+  async holds(offset: number, bytes: Buffer): Promise<boolean> {
+    const { error, payload } = await this.ask({ command: 0, offset, length: bytes.length })
+    return error === 0 && bytes.equals(payload.subarray(-bytes.length))
+  }
+
+  /** Repeats one request until the thread has answered it. */
+  async natively(request = (): Promise<unknown> => this.ask({ command: 3 })): Promise<void> {
+    expect(this.#engine.dataPath).toEqual({ kind: 'native' })
+    for (const before = this.#engine.nativeRequests; this.#engine.nativeRequests === before;)
+      await request()
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    this.client.stream.destroy()
+    await this.attachment[Symbol.asyncDispose]()
+  }
+}
