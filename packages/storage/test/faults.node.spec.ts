@@ -1,0 +1,40 @@
+/** The short form of `npm run storage-faults`. */
+import { text } from 'node:stream/consumers'
+import { describe, expect, onTestFinished, test } from 'vitest'
+import { type RigInit, startRig, whyNoRig, WORKLOADS } from './faults/container.ts'
+import { kill } from './faults/tools.ts'
+
+async function tried(init: Partial<RigInit>): Promise<string> {
+  const rig = startRig({ faults: [], workloads: WORKLOADS, cutsMax: 0, dataPath: 'auto', ...init })
+  onTestFinished(() => kill(rig))
+  return await text(rig.stdout)
+}
+
+const why = whyNoRig()
+
+describe.skipIf(why !== undefined)(
+  `real faults${why ? ` (${why})` : ''}`,
+  { timeout: 400_000 },
+  () => {
+    test('fio, ext4 and SQLite lose nothing', async () => {
+      const faults = [
+        'copy-mute',
+        'all-full',
+        'owner-flipped',
+        'copies-rebooted-unflushed',
+        'resync-all-rebooted',
+      ]
+      const lines = await tried({ faults, cutsMax: 2 })
+      expect(lines.match(/^ok /gm), lines).toHaveLength(faults.length + WORKLOADS.length)
+    })
+
+    test('nor on the path in TypeScript', async () => {
+      expect(await tried({ faults: ['all-rebooted'], dataPath: 'typescript' })).toMatch(/^ok /)
+    })
+
+    test('a copy that ignores flushes is found out', async () => {
+      const lines = await tried({ workloads: ['fio'], cutsMax: 1_000, ignoresFlush: true })
+      expect(lines).toMatch(/^FAILED power-cuts[^]*(?:bad pattern|verify failed)/m)
+    })
+  },
+)

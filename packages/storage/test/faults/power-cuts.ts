@@ -1,0 +1,145 @@
+/**
+ * QEMU's `blklogwrites` logs each write and flush below the file system of the only copy. The disk
+ * is then made again as it was at each flush, and must hold what the users had been told by then.
+ */
+import assert from 'node:assert/strict'
+import { spawn } from 'node:child_process'
+import {
+  closeSync,
+  openSync,
+  readFileSync,
+  readSync,
+  statSync,
+  writeFileSync,
+  writeSync,
+} from 'node:fs'
+import { join } from 'node:path'
+import { createSeededRandom } from '@mycelium/simulator'
+import type { Machine } from './machine.ts'
+import type { Rig } from './rig.ts'
+import { kill, ROOT, run, until, withMounted } from './tools.ts'
+import type { Durable } from './users.ts'
+
+/**
+ * The log is that of Linux's dm-log-writes: a sector with the count of entries at the last flush,
+ * then for each entry a sector with its place, length and flags, and its data.
+ */
+const SECTOR_BYTES = 4096
+const COUNT_AT = 16
+const FLUSH = 1
+
+const LOG = join(ROOT, 'log')
+const REPLAYED = join(ROOT, 'replayed')
+const LOGGED = join(ROOT, 'logged')
+
+interface Sector {
+  readonly offset: number
+  readonly bytes: Uint8Array
+}
+
+/** The writes between two flushes, and the count of entries with the second. */
+interface Batch {
+  readonly sectors: readonly Sector[]
+  readonly entries: number
+}
+
+interface Told extends Durable {
+  readonly entries: number
+}
+
+/** Yields after each cut that was borne. */
+export async function* tryPowerCuts(rig: Rig, cutsMax: number): AsyncGenerator<void> {
+  const machine = rig.machines[2]
+  const told = await record(rig, machine)
+  const batches = [...batchesIn(readFileSync(LOG))]
+  const cuts = batches.flatMap(({ entries }, at) => {
+    const durable = told.findLast((one) => one.entries <= entries)
+    if (durable === undefined) return []
+    // A disk may also have written any of what came after the flush.
+    const random = createSeededRandom(at)
+    const some = batches[at + 1]?.sectors.filter(() => random.bytes(1)[0]! < 128) ?? []
+    return (some.length > 0 ? [[], some] : [[]]).map((unflushed) => ({ at, durable, unflushed }))
+  })
+  const stride = Math.ceil(cuts.length / cutsMax)
+  const chosen = cuts.filter((_, index) => index % stride === Math.floor(stride / 2))
+  assert(chosen.length > 0, 'the log has no flush')
+  await machine.start()
+  for (const [at, { sectors }] of batches.entries()) {
+    apply(REPLAYED, sectors)
+    for (const { durable, unflushed } of chosen.filter((cut) => cut.at === at)) {
+      await copy(REPLAYED, machine.disk)
+      apply(machine.disk, unflushed)
+      await machine.mount()
+      await rig.verify(machine, durable)
+      await machine.unmount()
+      yield
+    }
+  }
+  await machine.format()
+  await machine.mount()
+}
+
+/** The copy is filled from another: what it got that way must be durable too. */
+async function record(rig: Rig, machine: Machine): Promise<Told[]> {
+  await machine.kill()
+  await machine.unmount()
+  await copy(machine.disk, REPLAYED)
+  for (const file of [LOG, LOGGED]) writeFileSync(file, '')
+  const files = `file.driver=file,file.filename=${machine.disk},log.driver=file,log.filename=${LOG}`
+  const qemu = spawn(
+    'qemu-storage-daemon',
+    [
+      `--blockdev=driver=blklogwrites,node-name=disk,log-sector-size=${SECTOR_BYTES},${files}`,
+      `--export=type=fuse,id=disk,node-name=disk,mountpoint=${LOGGED},writable=on`,
+    ],
+    { stdio: 'inherit' },
+  )
+  await until(() => statSync(LOGGED).size > 0)
+  await machine.start({ prefix: withMounted(LOGGED, machine.copies) })
+  await rig.create([rig.machines[0]])
+  await rig.attach(machine)
+  await rig.startUsers()
+  await rig.users.progress()
+  await machine.order('moveTo', [machine.name])
+  const told: Told[] = []
+  rig.users.onDurable = () => told.push({ ...rig.users.durable, entries: flushedEntries() })
+  rig.users.onDurable()
+  await rig.warmUp()
+  await rig.users.progress()
+  await rig.users.crash()
+  await machine.order('detach')
+  await machine.kill()
+  await kill(qemu, 'SIGTERM')
+  return told
+}
+
+function flushedEntries(): number {
+  const [file, count] = [openSync(LOG, 'r'), Buffer.alloc(8)]
+  readSync(file, count, { position: COUNT_AT })
+  closeSync(file)
+  return Number(count.readBigUInt64LE())
+}
+
+function* batchesIn(log: Buffer): Generator<Batch> {
+  const numberAt = (at: number): number => Number(log.readBigUInt64LE(at))
+  const sectors: Sector[] = []
+  for (let entries = 1, at = SECTOR_BYTES; entries <= numberAt(COUNT_AT); entries++) {
+    const [first, count, flags] = [numberAt(at), numberAt(at + 8), numberAt(at + 16)]
+    assert(flags <= FLUSH, `entry ${entries} is neither write nor flush`)
+    at += SECTOR_BYTES
+    for (let sector = first; sector < first + count; sector++, at += SECTOR_BYTES) {
+      sectors.push({ offset: sector * SECTOR_BYTES, bytes: log.subarray(at, at + SECTOR_BYTES) })
+    }
+    if (flags === FLUSH) yield { sectors: sectors.splice(0), entries }
+  }
+}
+
+function apply(disk: string, sectors: readonly Sector[]): void {
+  const file = openSync(disk, 'r+')
+  for (const { offset, bytes } of sectors) writeSync(file, bytes, 0, bytes.length, offset)
+  closeSync(file)
+}
+
+/** Into a new file: a loop device that lingers must not be taken for its own. */
+const copy = (from: string, to: string): Promise<void> =>
+  run(['cp', '--remove-destination', from, to])

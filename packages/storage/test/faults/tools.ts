@@ -1,0 +1,63 @@
+/** Programs of the system, as the rig runs them. */
+import { type ChildProcess, execFile } from 'node:child_process'
+import { once } from 'node:events'
+import { setTimeout } from 'node:timers/promises'
+import { promisify } from 'node:util'
+
+/** A file system in memory is mounted here, for the rig alone: nothing is left to remove. */
+export const ROOT = '/dev/shm'
+export const NODE: readonly string[] = [process.execPath, '--conditions=@mycelium/source']
+
+/** Rejects with all that it has said. */
+export async function run(
+  [program = '', ...args]: readonly string[],
+  signal?: AbortSignal,
+): Promise<void> {
+  const running = promisify(execFile)(program, args, { cwd: ROOT })
+  const end = (): void => void running.child.kill('SIGKILL')
+  signal?.addEventListener('abort', end)
+  try {
+    await running
+  } catch (cause) {
+    const { code, stdout, stderr } = cause as Record<string, string>
+    throw new Error(`${program} ended with ${code}: ${stderr}${stdout}`.slice(0, 2_000), { cause })
+  } finally {
+    signal?.removeEventListener('abort', end)
+  }
+}
+
+export async function kill(
+  child: ChildProcess | undefined,
+  signal: NodeJS.Signals = 'SIGKILL',
+): Promise<void> {
+  if (child?.kill(signal)) await once(child, 'exit')
+}
+
+/** For what has no event. The rig bounds each trial as a whole. */
+export async function until(isSo: () => boolean | Promise<boolean>): Promise<void> {
+  while (!(await isSo())) await setTimeout(5)
+}
+
+export async function makeExt4(file: string, sizeBytes: number): Promise<void> {
+  const options = 'nodiscard,lazy_itable_init=0,lazy_journal_init=1'
+  await run([
+    'mkfs.ext4',
+    '-qF',
+    '-b4096',
+    '-N2048',
+    '-m0',
+    '-E',
+    options,
+    file,
+    `${sizeBytes / 1024}k`,
+  ])
+}
+
+/**
+ * What runs a command with a file of FUSE mounted, in a mount namespace of its own. Were the server
+ * of that file the last process in the namespace, its end would wait for itself, beyond any signal.
+ */
+export function withMounted(file: string, folder: string): string[] {
+  const script = 'mount -t ext4 -o loop "$1" "$2" && chmod 700 "$2" && shift 2 && exec "$@"'
+  return ['unshare', '--mount', '--propagation', 'slave', 'sh', '-c', script, 'sh', file, folder]
+}
