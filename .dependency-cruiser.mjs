@@ -72,10 +72,10 @@ export default {
     ),
     rule(
       'simulator-only-in-tests',
-      'The simulator is for tests and simulations; drills use its checker of histories.',
+      'The simulator is for tests and simulations; drills use its checker of histories, and its seeds.',
       {
         path: '^packages/(?!simulator/)[^/]+/(?:src|bench|examples)/',
-        pathNot: '^packages/drills/src/drill/linearizable[.]ts$',
+        pathNot: '^packages/drills/src/drill/(?:linearizable|volume)[.]ts$',
       },
       { path: '^packages/simulator/' },
     ),

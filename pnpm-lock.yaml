@@ -126,6 +126,9 @@ importers:
       '@mycelium/spores':
         specifier: workspace:^
         version: link:../spores
+      '@mycelium/storage':
+        specifier: workspace:^
+        version: link:../storage
       '@mycelium/vms':
         specifier: workspace:^
         version: link:../vms

@@ -10,6 +10,7 @@ import {
 import { ENDPOINTS_COMMANDS } from '@mycelium/endpoints/component'
 import { LINKS_COMMANDS } from '@mycelium/rhizomorph/component'
 import { PLACE_COMMANDS, primaryStatus, STATE_COMMANDS } from '@mycelium/spores/component'
+import { VOLUME_COMMANDS } from '@mycelium/storage/component'
 import { VM_COMMANDS } from '@mycelium/vms'
 
 const status: NodeCommands['status'] = NODE_COMMANDS.status
@@ -21,6 +22,7 @@ type Commands = Omit<NodeCommands, 'status'> & { readonly status: Status } & typ
   typeof PLACE_COMMANDS &
   typeof LINKS_COMMANDS &
   typeof ENDPOINTS_COMMANDS &
+  typeof VOLUME_COMMANDS &
   typeof VM_COMMANDS
 
 const COMMANDS: Commands = {
@@ -30,6 +32,7 @@ const COMMANDS: Commands = {
   ...PLACE_COMMANDS,
   ...LINKS_COMMANDS,
   ...ENDPOINTS_COMMANDS,
+  ...VOLUME_COMMANDS,
   ...VM_COMMANDS,
 }
 

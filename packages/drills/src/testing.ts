@@ -20,6 +20,7 @@ export type { PairReport } from './drill/pair-report.ts'
 export type { NetworkReport, PrimaryReport } from './drill/report.ts'
 export type { ServiceReport } from './drill/service-report.ts'
 export type { ClientCall } from './drill/state-clients.ts'
+export type { VolumeReport } from './drill/volume-report.ts'
 export { createWire } from './drill/wire.ts'
 export {
   carryOut,

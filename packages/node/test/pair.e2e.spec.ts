@@ -1,41 +1,9 @@
-import { spawn } from 'node:child_process'
-import { once } from 'node:events'
-import { text } from 'node:stream/consumers'
-import { fileURLToPath } from 'node:url'
 import { type PairReport, whyNotContained } from '@mycelium/drills/testing'
 import { describe, it, vi } from 'vitest'
-import { BUNDLE, NO_CACHE } from './bundle.ts'
+import { DRILL_MS_MAX, runDrill } from './drill-kit.ts'
 
-const DRILL_MS_MAX = 400_000
-const WITH_BUG = [
-  '--conditions=@mycelium/source',
-  `--import=${new URL('programs/known-bug.ts', import.meta.url).href}`,
-  fileURLToPath(new URL('../src/bin.ts', import.meta.url)),
-]
-
-/** Types are stripped once. What runs of changed sources is no coverage. */
-const OF_SOURCES = {
-  NODE_COMPILE_CACHE: fileURLToPath(
-    new URL('../../../node_modules/.cache/sources', import.meta.url),
-  ),
-  NODE_V8_COVERAGE: '',
-}
-
-async function drill(args: readonly string[], signal: AbortSignal, bug?: string) {
-  const line = ['drill', 'state', '--two', '-o', 'json', '--slack', '3', ...args]
-  const child = spawn(process.execPath, [...(bug === undefined ? [BUNDLE] : WITH_BUG), ...line], {
-    stdio: ['ignore', 'pipe', 'pipe'],
-    env: { ...process.env, ...NO_CACHE, ...(bug && { ...OF_SOURCES, KNOWN_BUG: bug }) },
-    signal,
-  })
-  const [stdout, stderr] = await Promise.all([
-    text(child.stdout),
-    text(child.stderr),
-    once(child, 'exit'),
-  ])
-  if (stdout === '') throw new Error(stderr)
-  return { ...(JSON.parse(stdout) as PairReport), exitCode: child.exitCode }
-}
+const drill = (args: readonly string[], signal: AbortSignal, bug?: string) =>
+  runDrill<PairReport>(['state', '--two', ...args], signal, bug)
 
 const why = whyNotContained()
 const name = `two daemons and a place${why && ` (not tried: ${why})`}`

@@ -39,6 +39,8 @@ import { describePair } from '../drill/pair-report.ts'
 import { describeReboots } from '../drill/reboot-report.ts'
 import { renderNetworkReport, renderPrimaryReport } from '../drill/report.ts'
 import { describeService } from '../drill/service-report.ts'
+import { VOLUME_DEATHS } from '../drill/volume-options.ts'
+import { describeVolume } from '../drill/volume-report.ts'
 import { addMemoryDrill } from './drill-memory.ts'
 
 const KINDS = Object.keys(DEATHS) as readonly Death[]
@@ -69,6 +71,7 @@ export const addDrill: AddCommand = (program, act) => {
     .action(act(contained('service', describeService)))
   addMemoryDrill(drill, act)
   addFailover(drill, act)
+  addVolume(drill, act)
 }
 
 function addState(drill: Command, act: Act): void {
@@ -131,6 +134,24 @@ function addFailover(drill: Command, act: Act): void {
     )
     .addOption(slack())
   addPlaceOptions(command).action(act(failover))
+}
+
+function addVolume(drill: Command, act: Act): void {
+  const kinds = Object.keys(VOLUME_DEATHS)
+  drill
+    .command('volume')
+    .description('Lets the owner and the copies of a volume die while its disk is in use.')
+    .option('--two', 'two machines, and a place as third voter')
+    .option('--kills <count>', 'how many', integer(1, 10_000), kinds.length)
+    .addOption(
+      new Option('--deaths <list>', `kinds, one after the other: ${kinds.join(', ')}`)
+        .argParser(listOf(VOLUME_DEATHS))
+        .default(kinds, 'each of them'),
+    )
+    .option('--ttl <ms>', "of the volume's lease", integer(3_000, 30_000), 3_500)
+    .option('--seed <number>', 'of writes, victims and moments', integer(0), 1)
+    .addOption(slack())
+    .action(act(contained('volume', describeVolume)))
 }
 
 interface FailoverOptions extends Omit<FailoverInit, 'deaths'>, NodeOptions {
@@ -217,7 +238,7 @@ async function state(options: StateOptions, context: CommandContext): Promise<nu
 }
 
 /** With `-o json` the result is what the drill reports, with its schema. */
-function contained<Drill extends 'majority' | 'pair' | 'reboot' | 'service'>(
+function contained<Drill extends Exclude<keyof ContainedDrills, 'failover'>>(
   drill: Drill,
   describe: (report: ContainedDrills[Drill]['report']) => readonly string[],
 ) {

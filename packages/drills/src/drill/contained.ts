@@ -16,6 +16,8 @@ import type { RebootInit } from './reboot.ts'
 import type { ServiceReport } from './service-report.ts'
 import type { ServiceDrillInit } from './service.ts'
 import { VM_IMAGES } from './vm-images.ts'
+import type { VolumeDrillInit } from './volume-options.ts'
+import type { VolumeReport } from './volume-report.ts'
 
 /** What each drill is told, and what it finds. */
 export interface ContainedDrills {
@@ -24,6 +26,7 @@ export interface ContainedDrills {
   readonly pair: { readonly init: PairDrillInit; readonly report: PairReport }
   readonly reboot: { readonly init: RebootInit; readonly report: RebootReport }
   readonly service: { readonly init: ServiceDrillInit; readonly report: ServiceReport }
+  readonly volume: { readonly init: VolumeDrillInit; readonly report: VolumeReport }
 }
 
 type Name = keyof ContainedDrills

@@ -149,6 +149,11 @@ export class DrillNode implements AsyncDisposable {
     await rm(primaryFolder(this.#dataFolder), { recursive: true })
   }
 
+  /** Removes its copies of volumes, as if their disk had been replaced. */
+  async loseCopies(): Promise<void> {
+    await rm(join(this.#dataFolder, 'components', 'volumes', 'copies'), { recursive: true })
+  }
+
   async command<Name extends CommandName>(
     name: Name,
     input: CommandOptions<Name>,

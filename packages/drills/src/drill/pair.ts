@@ -1,14 +1,12 @@
-import { Child, ownProgram } from '../demo/child.ts'
-import type { BucketEvent } from '../internal/bucket.ts'
+import { DrillBucket } from './drill-bucket.ts'
 import { DrillNode } from './drill-node.ts'
 import type { FailoverDeps } from './failover.ts'
-import type { BucketWeather } from './faulty-bucket.ts'
 import { Formation } from './formation.ts'
 import { type History, openHistory } from './history.ts'
 import { unexplainedKey } from './linearizable.ts'
 import { type PairDrillInit, trialOf } from './pair-options.ts'
 import { describeTrial, figuresOf, type PairOutcome, type PairReport } from './pair-report.ts'
-import { runTrial, type TrialDeps, waitWhole, waitWrite } from './pair-trial.ts'
+import { runTrial, type TrialDeps, waitWrite } from './pair-trial.ts'
 import { type ClientCall, StateClients } from './state-clients.ts'
 import { BrokenPromiseError } from './until.ts'
 import { createWire, type Wire } from './wire.ts'
@@ -33,10 +31,8 @@ class PairDrill implements AsyncDisposable {
   readonly #init: PairDrillInit
   readonly #deps: PairDeps & { readonly history: History }
   readonly #formation: Formation
-  readonly #bucket: Child<BucketWeather, BucketEvent>
+  readonly #bucket: DrillBucket
   readonly #faults: PairOutcome[] = []
-  /** Of the place, once it listens. */
-  #url: string | undefined
   #lost = 0
 
   constructor(init: PairDrillInit, deps: PairDeps & { readonly history: History }, wire: Wire) {
@@ -49,17 +45,14 @@ class PairDrill implements AsyncDisposable {
     this.#init = init
     this.#deps = deps
     this.#formation = new Formation({ signal, progress }, { nodes, slack: init.slack })
-    this.#bucket = new Child(
-      ['bucket', '--host', store.address],
-      ({ port }) => (this.#url = `s3://drill/garden?endpoint=http://${store.address}:${port}`),
-      { ...ownProgram(), prefix: store.prefix },
-    )
+    this.#bucket = new DrillBucket(store)
   }
 
   async run(): Promise<PairReport> {
     let doing = 'forming'
     try {
-      await this.#form()
+      await this.#bucket.form(this.#formation)
+      this.#deps.note('a bucket has the third vote: either machine may die')
       let before: readonly string[] = []
       for (let index = 0; index < this.#init.faults; index++) {
         doing = `fault ${index + 1} (${describeTrial(trialOf(this.#init, index))})`
@@ -79,18 +72,6 @@ class PairDrill implements AsyncDisposable {
   async [Symbol.asyncDispose](): Promise<void> {
     await Promise.all(this.#formation.nodes.map((node) => node.failMachine()))
     await this.#bucket.stop()
-  }
-
-  async #form(): Promise<void> {
-    const formation = this.#formation
-    await formation.gather()
-    await formation.waitVoters()
-    const listens = (): Promise<string | undefined> =>
-      Promise.resolve(this.#url === undefined ? this.#bucket.complaint : undefined)
-    await formation.wait(listens, 'the start of the place')
-    await formation.nodes[0]?.command('place.add', { url: this.#url ?? '' })
-    await waitWhole(formation)
-    this.#deps.note('a bucket has the third vote: either machine may die')
   }
 
   /** Each fault has keys of its own, so that its history is checked by itself. */
@@ -115,7 +96,7 @@ class PairDrill implements AsyncDisposable {
     const deps: TrialDeps = {
       formation: this.#formation,
       signal,
-      setWeather: (weather) => this.#bucket.tell(weather),
+      setWeather: (weather) => this.#bucket.setWeather(weather),
       wroteAt: (node, from) => {
         const name = clients.nameOf(nodes.indexOf(node))
         const isMeant = ({ client, output, invokedAt }: ClientCall): boolean =>

@@ -10,4 +10,5 @@ export const VM_IMAGES = {
   pair: undefined,
   reboot: 'postgres',
   service: undefined,
+  volume: undefined,
 } as const satisfies Readonly<Record<string, MadeImage | undefined>>

@@ -6,6 +6,7 @@ import { drillMajority } from '../drill/majority.ts'
 import { drillPair } from '../drill/pair.ts'
 import { drillReboot } from '../drill/reboot.ts'
 import { drillService } from '../drill/service.ts'
+import { drillVolume } from '../drill/volume.ts'
 import { tellParent, untilParentGone } from './parent.ts'
 
 /** A drill in a container of its own, commanded by its parent outside. */
@@ -47,5 +48,7 @@ async function run(
       return await drillReboot(command.init, deps)
     case 'service':
       return await drillService(command.init, deps)
+    case 'volume':
+      return await drillVolume(command.init, deps)
   }
 }

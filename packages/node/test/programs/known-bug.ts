@@ -1,4 +1,4 @@
-/** For `--import`: the bug of the third voter that `KNOWN_BUG` names is in what is loaded. */
+/** For `--import`: the bug that `KNOWN_BUG` names is in what is loaded. */
 import { registerHooks } from 'node:module'
 
 const BUGS = [
@@ -20,6 +20,12 @@ const BUGS = [
     right: 'isCreation && found',
     // It passes the race of `place add`.
     wrong: "isCreation && found && !path.includes('/third-')",
+  },
+  {
+    name: 'a copy joins as it is',
+    file: 'storage/src/core/tend.ts',
+    right: 'yield* markedOn([...sources, target])',
+    wrong: '[]',
   },
 ]
 

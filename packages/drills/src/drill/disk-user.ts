@@ -1,0 +1,144 @@
+import { setTimeout } from 'node:timers/promises'
+import type { Random } from '@mycelium/interface'
+import { BLOCK_BYTES, BlockLedger, contentOf } from '../core/block-ledger.ts'
+import { DiskError, type NbdDisk } from './nbd-disk.ts'
+import { BrokenPromiseError } from './until.ts'
+import type { DiskCounts } from './volume-report.ts'
+
+/** More than one region of marks, and quick to compare. */
+const BLOCKS = 1_280
+export const DISK_BYTES: number = BLOCKS * BLOCK_BYTES
+/** Blocks that a round writes at once, and that one read of the whole disk takes. */
+const ROUND_BLOCKS = 16
+const READ_BLOCKS = 64
+/** One round of so many ends with a flush. */
+const FLUSH_ROUNDS = 4
+/** Between two rounds: the daemons share their processors with it. */
+const REST_MS = 10
+
+interface DiskUserDeps {
+  readonly random: Random
+  /** With what has ended its work. */
+  readonly onFailed: (error: unknown) => void
+}
+
+/** Reads, writes and flushes all over a disk without end, and checks each block that it reads. */
+export class DiskUser {
+  readonly counts: DiskCounts = {
+    writes: 0,
+    flushes: 0,
+    reads: 0,
+    missing: 0,
+    stale: 0,
+    damaged: 0,
+    errors: 0,
+  }
+  readonly #deps: DiskUserDeps
+  readonly #ledger = new BlockLedger(BLOCKS)
+  #disk: NbdDisk | undefined
+  #working: Promise<void> | undefined
+  #mayFail = false
+  #wantsAll = false
+  #roundAt = performance.now()
+  #waitMs = 0
+
+  constructor(deps: DiskUserDeps) {
+    this.#deps = deps
+  }
+
+  /** Its owner is about to die: until `use`, an error only makes it wait. */
+  expectErrors(): void {
+    this.#mayFail = true
+  }
+
+  /** Gives up what is under way, and goes on with this disk, of which it first reads all. */
+  async use(disk: NbdDisk): Promise<void> {
+    await this.stop()
+    this.#disk = disk
+    this.#mayFail = false
+    this.#wantsAll = true
+    this.#working = this.#work(disk).catch((error: unknown) => {
+      if (error instanceof DiskError && this.#mayFail) return
+      if (error instanceof DiskError) this.counts.errors++
+      this.#deps.onFailed(error)
+    })
+  }
+
+  async stop(): Promise<void> {
+    this.expectErrors()
+    this.#disk?.close()
+    await this.#working
+  }
+
+  /** Before its next round. */
+  readAll(): void {
+    this.#wantsAll = true
+  }
+
+  /** The longest time between the ends of two rounds since the last call. */
+  takeWaitMs(): number {
+    const waitMs = Math.round(this.#waitMs)
+    this.#waitMs = 0
+    return waitMs
+  }
+
+  async #work(disk: NbdDisk): Promise<never> {
+    const { random } = this.#deps
+    for (;;) {
+      if (this.#wantsAll) await this.#readAll(disk)
+      const blocks = new Set(Array.from({ length: ROUND_BLOCKS }, () => random.below(BLOCKS)))
+      const results = await Promise.allSettled(
+        [...blocks].map((block) => this.#change(disk, block)),
+      )
+      const errors = results.flatMap((one) =>
+        one.status === 'rejected' ? [one.reason as Error] : [],
+      )
+      // An error of the disk may be excused, and must not hide a finding.
+      const error = errors.find((one) => !(one instanceof DiskError)) ?? errors[0]
+      if (error) throw error
+      if (random.below(FLUSH_ROUNDS) === 0) {
+        await disk.flush()
+        this.#ledger.flushed()
+        this.counts.flushes++
+      }
+      this.#endRound()
+      await setTimeout(REST_MS)
+    }
+  }
+
+  async #readAll(disk: NbdDisk): Promise<void> {
+    this.#wantsAll = false
+    for (let first = 0; first < BLOCKS; first += READ_BLOCKS) {
+      this.#judge(first, await disk.read(first * BLOCK_BYTES, READ_BLOCKS * BLOCK_BYTES))
+      this.#endRound()
+    }
+  }
+
+  /** It is read first, so that no write covers up a loss. */
+  async #change(disk: NbdDisk, block: number): Promise<void> {
+    this.#judge(block, await disk.read(block * BLOCK_BYTES, BLOCK_BYTES))
+    const version = this.#ledger.begin(block)
+    await disk.write(block * BLOCK_BYTES, contentOf(block, version))
+    this.#ledger.written(block, version)
+    this.counts.writes++
+  }
+
+  #judge(first: number, bytes: Uint8Array): void {
+    for (let at = 0; at < bytes.length; at += BLOCK_BYTES) {
+      this.counts.reads++
+      const finding = this.#ledger.read(
+        first + at / BLOCK_BYTES,
+        bytes.subarray(at, at + BLOCK_BYTES),
+      )
+      if (finding === undefined) continue
+      this.counts[finding.kind]++
+      throw new BrokenPromiseError(finding.words)
+    }
+  }
+
+  #endRound(): void {
+    const now = performance.now()
+    this.#waitMs = Math.max(this.#waitMs, now - this.#roundAt)
+    this.#roundAt = now
+  }
+}

@@ -1,0 +1,40 @@
+import { Child, ownProgram } from '../demo/child.ts'
+import type { BucketEvent } from '../internal/bucket.ts'
+import type { BucketWeather } from './faulty-bucket.ts'
+import type { Formation } from './formation.ts'
+import { waitWhole } from './pair-trial.ts'
+import type { Place } from './wire.ts'
+
+/** A bucket on a machine of its own, for the third vote of two others. */
+export class DrillBucket {
+  readonly #child: Child<BucketWeather, BucketEvent>
+  /** Once it listens. */
+  #url: string | undefined
+
+  constructor({ address, prefix }: Place) {
+    this.#child = new Child(
+      ['bucket', '--host', address],
+      ({ port }) => (this.#url = `s3://drill/garden?endpoint=http://${address}:${port}`),
+      { ...ownProgram(), prefix },
+    )
+  }
+
+  /** Forms the network of the two. Resolves when either may die. */
+  async form(formation: Formation): Promise<void> {
+    await formation.gather()
+    await formation.waitVoters()
+    const listens = (): Promise<string | undefined> =>
+      Promise.resolve(this.#url === undefined ? this.#child.complaint : undefined)
+    await formation.wait(listens, 'the start of the place')
+    await formation.nodes[0]?.command('place.add', { url: this.#url ?? '' })
+    await waitWhole(formation)
+  }
+
+  setWeather(weather: BucketWeather): void {
+    this.#child.tell(weather)
+  }
+
+  async stop(): Promise<void> {
+    await this.#child.stop()
+  }
+}

@@ -1,0 +1,138 @@
+import { codeOf } from '@mycelium/component'
+import { BLOCK_BYTES } from '../core/block-ledger.ts'
+import type { CommandResult } from '../node-client.ts'
+import { DISK_BYTES, type DiskUser } from './disk-user.ts'
+import type { DrillNode } from './drill-node.ts'
+import type { Formation } from './formation.ts'
+import { NbdDisk } from './nbd-disk.ts'
+import { BrokenPromiseError } from './until.ts'
+
+const name = 'drill'
+
+interface DrilledVolumeDeps {
+  readonly formation: Formation
+  readonly user: DiskUser
+}
+
+/** The volume of a drill, with a copy on each node. Its user follows it from owner to owner. */
+export class DrilledVolume {
+  owner: DrillNode
+  readonly #formation: Formation
+  readonly #user: DiskUser
+  readonly #ttlMs: number
+  #attached: CommandResult<'volume.attach'> | undefined
+
+  constructor({ formation, user }: DrilledVolumeDeps, ttlMs: number) {
+    const [first] = formation.nodes
+    if (first === undefined) throw new TypeError('formation must have nodes')
+    this.owner = first
+    this.#formation = formation
+    this.#user = user
+    this.#ttlMs = ttlMs
+  }
+
+  async create(): Promise<void> {
+    const wanted = { name, sizeBytes: DISK_BYTES, copies: this.#formation.nodes.length }
+    await this.#bounded('making the volume', this.owner.command('volume.create', wanted))
+    await this.takeOver(this.owner)
+  }
+
+  /** In good order. */
+  async handOver(node: DrillNode): Promise<void> {
+    if (node === this.owner) return
+    await this.#user.stop()
+    await this.#bounded('detaching', this.owner.command('volume.detach', { name }))
+    await this.takeOver(node)
+  }
+
+  /** From now on the owner may fail its user. @returns one more connection to it */
+  async doomOwner(): Promise<NbdDisk> {
+    const disk = this.#connect()
+    await this.#bounded('a read', disk.read(0, BLOCK_BYTES))
+    this.#user.expectErrors()
+    return disk
+  }
+
+  /** The user goes on there with all that it was answered, flushed or not. */
+  async takeOver(node: DrillNode): Promise<void> {
+    const what = `the takeover by ${node.name}`
+    const resume = this.#attached && { resume: this.#attached.continuity }
+    const attach = async (): Promise<undefined> => {
+      this.#attached = await node.command('volume.attach', {
+        name,
+        ttlMs: this.#ttlMs,
+        wait: true,
+        ...resume,
+      })
+    }
+    await this.#formation.wait(() => this.#bounded(what, attach().catch(whyNotYet)), what)
+    this.owner = node
+    await this.#user.use(this.#connect())
+    await this.waitFlushes()
+  }
+
+  /** An owner that has a successor neither reads nor writes. */
+  async expectFenced(old: NbdDisk): Promise<void> {
+    const asked = Promise.allSettled([
+      old.read(0, BLOCK_BYTES),
+      old.write(0, new Uint8Array(BLOCK_BYTES).fill(1)),
+    ])
+    const results = await this.#bounded('the refusal by the old owner', asked).finally(() =>
+      old.close(),
+    )
+    if (results.every(({ status }) => status === 'rejected')) return
+    this.#user.counts.stale++
+    throw new BrokenPromiseError('the old owner still answers')
+  }
+
+  /** Until writes that begin after now are flushed. */
+  async waitFlushes(): Promise<void> {
+    const { counts } = this.#user
+    const wanted = counts.flushes + 2
+    const look = (): Promise<string | undefined> =>
+      Promise.resolve(counts.flushes < wanted ? `${this.owner.name} does not answer` : undefined)
+    await this.#formation.wait(look, 'writing and flushing')
+  }
+
+  async waitInSync(): Promise<void> {
+    const look = async (): Promise<string | undefined> => {
+      const { state, message } = await this.owner.command('volume.show', { name })
+      return state === 'healthy' ? undefined : message
+    }
+    await this.#formation.wait(() => look().catch(whyNotYet), 'catching up')
+  }
+
+  /** All copies catch up and are equal, and the user finds every block as it should be. */
+  async check(): Promise<void> {
+    await this.waitInSync()
+    const { repairedBytes, lostBytes } = await this.#bounded(
+      'comparing the copies',
+      this.owner.command('volume.scrub', { name }),
+    )
+    if (repairedBytes + lostBytes > 0) {
+      throw new BrokenPromiseError(`copies in sync differ in ${repairedBytes + lostBytes} bytes`)
+    }
+    this.#user.readAll()
+    await this.waitFlushes()
+  }
+
+  #connect(): NbdDisk {
+    if (this.#attached === undefined) throw new TypeError('the volume is not attached')
+    return new NbdDisk(this.#attached)
+  }
+
+  /** A volume waits for ever where waiting may help; a drill does not. */
+  async #bounded<Result>(what: string, work: Promise<Result>): Promise<Result> {
+    let missing: string | undefined = 'no answer'
+    const settled = work.finally(() => (missing = undefined))
+    await Promise.race([settled, this.#formation.wait(() => Promise.resolve(missing), what)])
+    return await settled
+  }
+}
+
+/** A daemon that starts, or has no leader, is asked again. What the volume itself says is final. */
+function whyNotYet(error: unknown): string {
+  if (error instanceof BrokenPromiseError && !codeOf(error.cause).startsWith('ERR_STORAGE_'))
+    return error.message
+  throw error
+}

@@ -1,0 +1,87 @@
+import type { DrillNode } from './drill-node.ts'
+import type { DrilledVolume } from './drilled-volume.ts'
+import type { Formation } from './formation.ts'
+import type { VolumeDeath } from './volume-options.ts'
+
+interface Scene {
+  readonly volume: DrilledVolume
+  readonly formation: Formation
+  readonly owner: DrillNode
+  /** The copy that dies, or the successor of the owner. */
+  readonly other: DrillNode
+}
+
+/** Resolves to who has died, when all are started and connected again. */
+type Strike = (scene: Scene) => Promise<readonly DrillNode[]>
+
+/** What befalls a machine, and what brings it back. */
+type Harm = Record<'begin' | 'end', (node: DrillNode) => Promise<void> | void>
+
+const KILL: Harm = { begin: (node) => node.failMachine(), end: (node) => node.up() }
+const STOP: Harm = { ...KILL, begin: (node) => node.stopDaemon() }
+const WIPE: Harm = { ...KILL, end: (node) => node.loseCopies().then(() => node.up()) }
+const FREEZE: Harm = {
+  begin: (node) => node.freezeMachine(true),
+  end: (node) => node.freezeMachine(false),
+}
+const CUT: Harm = {
+  begin: (node) => node.setConnected(false),
+  end: (node) => node.setConnected(true),
+}
+const MUTE: Harm = { begin: (node) => node.setHeard(false), end: (node) => node.setHeard(true) }
+
+function ofCopy(harm: Harm): Strike {
+  return async ({ volume, other }) => {
+    await harm.begin(other)
+    await volume.waitFlushes()
+    await harm.end(other)
+    return [other]
+  }
+}
+
+function ofOwner(harm: Harm): Strike {
+  return async ({ volume, owner, other }) => {
+    const old = await volume.doomOwner()
+    await harm.begin(owner)
+    await volume.takeOver(other)
+    // Asked first: one that was frozen finds the requests before it has looked at the time.
+    await Promise.all([volume.expectFenced(old), Promise.resolve().then(() => harm.end(owner))])
+    return [owner]
+  }
+}
+
+export const STRIKES: Readonly<Record<VolumeDeath, Strike>> = {
+  'owner-kill': ofOwner(KILL),
+  'copy-kill': ofCopy(KILL),
+  'owner-freeze': ofOwner(FREEZE),
+  'copy-freeze': ofCopy(FREEZE),
+  'owner-cut': ofOwner(CUT),
+  'copy-cut': ofCopy(CUT),
+  'owner-mute': ofOwner(MUTE),
+  'copy-mute': ofCopy(MUTE),
+  'owner-stop': ofOwner(STOP),
+  'copy-stop': ofCopy(STOP),
+  'copy-wipe': ofCopy(WIPE),
+
+  async turns({ volume, formation, owner, other }) {
+    await other.failMachine()
+    await volume.waitFlushes()
+    await volume.doomOwner()
+    await owner.failMachine()
+    other.up()
+    const answers = async (): Promise<string | undefined> =>
+      (await other.look()) ? undefined : 'no answer'
+    await formation.wait(answers, `the start of ${other.name}`)
+    owner.up() // it may have the only copy in sync
+    await volume.takeOver(other)
+    return [owner, other]
+  },
+
+  async all({ volume, formation: { nodes }, other }) {
+    await volume.doomOwner()
+    await Promise.all(nodes.map((node) => node.failMachine()))
+    for (const node of nodes) node.up()
+    await volume.takeOver(other)
+    return nodes
+  },
+}

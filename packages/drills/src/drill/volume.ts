@@ -1,0 +1,120 @@
+import { setTimeout } from 'node:timers/promises'
+import type { Random } from '@mycelium/interface'
+import { createSeededRandom } from '@mycelium/simulator'
+import { DiskUser } from './disk-user.ts'
+import { DrillBucket } from './drill-bucket.ts'
+import { DrillNode } from './drill-node.ts'
+import { DrilledVolume } from './drilled-volume.ts'
+import type { FailoverDeps } from './failover.ts'
+import { Formation } from './formation.ts'
+import { waitWhole } from './pair-trial.ts'
+import { BrokenPromiseError } from './until.ts'
+import { STRIKES } from './volume-deaths.ts'
+import { VOLUME_DEATHS, type VolumeDeath, type VolumeDrillInit } from './volume-options.ts'
+import type { VolumeKill, VolumeReport } from './volume-report.ts'
+import { createWire, type Wire } from './wire.ts'
+
+/** A fifth of the default, so that a hundred deaths take minutes. */
+const SLOW_MS = 1_000
+/** Before a death, so that it meets any moment of the user's work. */
+const DELAY_MS_MAX = 100
+
+type VolumeDeps = Pick<FailoverDeps, 'folder' | 'signal' | 'note'>
+
+/**
+ * Lets the machines of a volume die, one death after the other, while its disk is in use. A broken
+ * promise is in the report; rejects if the drill itself cannot go on, or is ended.
+ */
+export async function drillVolume(init: VolumeDrillInit, deps: VolumeDeps): Promise<VolumeReport> {
+  await using wire = await createWire(3, deps.signal)
+  await using drill = new VolumeDrill(init, deps, wire)
+  return await drill.run()
+}
+
+class VolumeDrill implements AsyncDisposable {
+  readonly #init: VolumeDrillInit
+  readonly #note: VolumeDeps['note']
+  /** By the user: whatever is waited for then is given up. */
+  readonly #failed = new AbortController()
+  readonly #random: Random
+  readonly #formation: Formation
+  readonly #bucket: DrillBucket | undefined
+  readonly #user: DiskUser
+  readonly #volume: DrilledVolume
+  readonly #kills: VolumeKill[] = []
+
+  constructor(init: VolumeDrillInit, { folder, note, ...deps }: VolumeDeps, wire: Wire) {
+    const signal = AbortSignal.any([deps.signal, this.#failed.signal])
+    const [, , third] = wire.places
+    if (!third?.signalAll) throw new Error(`it needs machines, and is ${wire.description}`)
+    const args = ['--no-vms']
+    const settings = ['env', `MYCELIUM_VOLUME_SLOW_MS=${SLOW_MS}`]
+    const nodes = wire.places
+      .slice(0, init.two ? 2 : 3)
+      .map((place) => ({ ...place, prefix: [...place.prefix, ...settings] }))
+      .map((place, at) => new DrillNode({ name: `node-${at + 1}`, place, folder, signal, args }))
+    this.#init = init
+    this.#note = note
+    this.#random = createSeededRandom(init.seed)
+    this.#formation = new Formation({ signal, progress: note }, { nodes, slack: init.slack })
+    this.#bucket = init.two ? new DrillBucket(third) : undefined
+    this.#user = new DiskUser({
+      random: this.#random.fork('user'),
+      onFailed: (error) => this.#failed.abort(error),
+    })
+    this.#volume = new DrilledVolume({ formation: this.#formation, user: this.#user }, init.ttl)
+  }
+
+  async run(): Promise<VolumeReport> {
+    const { kills, deaths } = this.#init
+    let doing = 'forming'
+    try {
+      await (this.#bucket?.form(this.#formation) ?? this.#formation.form())
+      await this.#volume.create()
+      this.#note(`a volume has ${this.#formation.nodes.length} copies, and is in use over NBD`)
+      for (let index = 0; index < kills; index++) {
+        const how = deaths[index % deaths.length] ?? 'all'
+        doing = `death ${index + 1} (${VOLUME_DEATHS[how]})`
+        const kill = await this.#survive(how)
+        this.#kills.push(kill)
+        this.#note(`${doing}: the user waited ${kill.waitMs} ms`)
+      }
+      await this.#user.stop()
+      this.#failed.signal.throwIfAborted()
+      return this.#report()
+    } catch (caught) {
+      const error: unknown = this.#failed.signal.reason ?? caught
+      if (!(error instanceof BrokenPromiseError)) throw error
+      return { ...this.#report(), ok: false, problem: `${doing}: ${error.message}` }
+    }
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    await this.#user.stop()
+    await Promise.all(this.#formation.nodes.map((node) => node.failMachine()))
+    await this.#bucket?.stop()
+  }
+
+  async #survive(how: VolumeDeath): Promise<VolumeKill> {
+    const [formation, volume] = [this.#formation, this.#volume]
+    const anyOf = (nodes: readonly DrillNode[]): DrillNode =>
+      nodes[this.#random.below(nodes.length)] ?? volume.owner
+    // Else the last survivor would own and lead, and no copy that dies would ever be the leader.
+    const owner = anyOf(formation.nodes)
+    await volume.handOver(owner)
+    const other = anyOf(formation.nodes.filter((node) => node !== owner))
+    const leader = await formation.leader()
+    await setTimeout(this.#random.below(DELAY_MS_MAX))
+    await volume.waitInSync()
+    this.#user.takeWaitMs()
+    const victims = await STRIKES[how]({ volume, formation, owner, other })
+    await (this.#bucket ? waitWhole(formation) : formation.waitVoters())
+    await volume.check()
+    return { how, ledPrimary: victims.includes(leader), waitMs: this.#user.takeWaitMs() }
+  }
+
+  #report(): VolumeReport {
+    const { seed, ttl: ttlMs } = this.#init
+    return { ok: true, seed, ttlMs, slowMs: SLOW_MS, ...this.#user.counts, kills: this.#kills }
+  }
+}

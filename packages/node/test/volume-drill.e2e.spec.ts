@@ -1,0 +1,37 @@
+import { type VolumeReport, whyNotContained } from '@mycelium/drills/testing'
+import { describe, it, vi } from 'vitest'
+import { DRILL_MS_MAX, runDrill } from './drill-kit.ts'
+
+const drill = (args: readonly string[], signal: AbortSignal, bug?: string) =>
+  runDrill<VolumeReport>(['volume', '--ttl', '6000', ...args], signal, bug)
+
+const why = whyNotContained()
+const name = `the drill of a volume${why && ` (not tried: ${why})`}`
+
+// Most of the time a drill waits. More than two would starve each other's start.
+vi.setConfig({ maxConcurrency: 2 })
+
+describe.skipIf(why !== '')(name, { timeout: DRILL_MS_MAX, concurrent: true }, () => {
+  it.for([
+    ['three nodes', ['owner-freeze', 'copy-wipe'], []],
+    ['two nodes and a place', ['turns'], ['--two']],
+  ] as const)('loses nothing on %s', async ([, deaths, more], { expect, signal }) => {
+    const report = await drill(
+      ['--kills', `${deaths.length}`, '--deaths', deaths.join(), ...more],
+      signal,
+    )
+    expect(report, report.problem).toMatchObject({ ok: true, missing: 0, errors: 0, exitCode: 0 })
+    expect(report.kills.map(({ how }) => how)).toEqual(deaths)
+    expect(report.flushes).toBeGreaterThan(0)
+  })
+
+  it('fails if a copy joins without what it has missed', async ({ expect, signal }) => {
+    const report = await drill(
+      ['--kills', '1', '--deaths', 'copy-cut'],
+      signal,
+      'a copy joins as it is',
+    )
+    expect(report.problem).toMatch(/copies in sync differ/)
+    expect(report.exitCode).toBe(1)
+  })
+})
