@@ -72,6 +72,9 @@ importers:
         specifier: workspace:^
         version: link:../interface
     devDependencies:
+      '@mycelium/component':
+        specifier: workspace:^
+        version: link:../component
       '@mycelium/fabric':
         specifier: workspace:^
         version: link:../fabric
@@ -81,6 +84,9 @@ importers:
       fast-check:
         specifier: 4.10.2
         version: 4.10.2
+      zod:
+        specifier: 4.6.7
+        version: 4.6.7
 
   packages/disk:
     dependencies:
@@ -396,6 +402,9 @@ importers:
       '@mycelium/component':
         specifier: workspace:^
         version: link:../component
+      '@mycelium/consensus':
+        specifier: workspace:^
+        version: link:../consensus
       '@mycelium/disk':
         specifier: workspace:^
         version: link:../disk

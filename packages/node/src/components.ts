@@ -1,4 +1,5 @@
 import type { Component } from '@mycelium/component'
+import { consensusComponent } from '@mycelium/consensus/component'
 import { drillsComponent } from '@mycelium/drills'
 import { endpointsComponent } from '@mycelium/endpoints/component'
 import { linksComponent } from '@mycelium/rhizomorph/component'
@@ -11,6 +12,7 @@ import { vmComponents } from '@mycelium/vms'
 export const COMPONENTS: readonly Component[] = [
   stateComponent,
   placesComponent,
+  consensusComponent,
   linksComponent,
   endpointsComponent,
   tasksComponent,

@@ -45,7 +45,7 @@ const DECLARATION = z.strictObject({
       }),
     )
     .optional(),
-} satisfies Record<keyof Component, z.ZodType>)
+} satisfies Record<Exclude<keyof Component, 'isJudge'>, z.ZodType>)
 
 /**
  * Imports what a module exports as `component`. It runs with all rights of this process.

@@ -1,0 +1,199 @@
+/** What the commands do, and print. */
+import { type ClientInit, EXIT_NOT_READY, EXIT_OK, nodeId, UsageError } from '@mycelium/component'
+import {
+  type CommandContext,
+  type NodeOptions,
+  pathsOf,
+  readBounded,
+  renderTable,
+  writeNewFile,
+} from '@mycelium/component/cli'
+import { carryOut, type CommandInput, type CommandResult, type ProposalStatus } from './commands.ts'
+import { ROTATED, shortOf } from './terms.ts'
+
+type Action<Options = object> = (
+  options: NodeOptions & Options,
+  context: CommandContext,
+  command: { readonly args: readonly string[]; name(): string },
+) => Promise<number>
+
+const initOf = (options: NodeOptions, { signal }: CommandContext): ClientInit => ({
+  paths: pathsOf(options),
+  signal,
+})
+const dateOf = (unixMs: number): string => `${new Date(unixMs).toISOString().slice(0, 16)}Z`
+
+function nodeIn(text = ''): string {
+  if (nodeId.safeParse(text).success) return text
+  throw new UsageError(`'${text}' is no node id: mycelium nodes lists those of the members`)
+}
+
+export const propose: Action<{ readonly light?: true }> = async (options, context, command) => {
+  const change = changeIn(command.name(), command.args, !options.light)
+  const result = await carryOut('decisions.propose', { change }, initOf(options, context))
+  context.result('mycelium.proposal/1', result, () => linesOf(result, context))
+  return EXIT_OK
+}
+
+function changeIn(
+  type: string,
+  [first = '', value = '']: readonly string[],
+  isFull: boolean,
+): CommandInput<'decisions.propose'>['change'] {
+  if (type === 'policy') return { type, name: first, value }
+  if (type === 'admit') return { type, node: nodeIn(first), isFull }
+  if (type === 'exclude' || type === 'pardon') return { type, node: nodeIn(first) }
+  const what = ROTATED.find((one) => one === first)
+  if (what) return { type: 'rotate', what }
+  throw new UsageError(`the key is ${ROTATED.join(' or ')}, not '${first}'`)
+}
+
+export const vote: Action = async (options, context, command) => {
+  const name = command.name() === 'approve' ? 'decisions.approve' : 'decisions.reject'
+  const result = await carryOut(name, { id: command.args[0] ?? '' }, initOf(options, context))
+  context.result('mycelium.proposal/1', result, () => linesOf(result, context))
+  return EXIT_OK
+}
+
+function linesOf(
+  { proposal, status }: CommandResult<'decisions.propose'>,
+  context: CommandContext,
+): readonly string[] {
+  const { id, what, state, approvedBy = [] } = proposal
+  const next =
+    approvedBy.length < status.quorum
+      ? `on other full nodes: mycelium approve ${shortOf(id)}`
+      : context.typed('it has enough approvals; see when it is decided: mycelium decisions')
+  return [
+    `${what}: ${stateOf(proposal, status.quorum)}`,
+    status.message,
+    ...(state === 'pending' ? [next] : []),
+  ]
+}
+
+function stateOf(proposal: ProposalStatus, quorum: number): string {
+  const { state, approvedBy = [], rejectedBy = [] } = proposal
+  if (state === 'decided') return state
+  if (state === 'rejected') return `rejected by ${rejectedBy.length}`
+  const against = rejectedBy.length > 0 ? `, ${rejectedBy.length} against` : ''
+  return `${approvedBy.length} of ${quorum} approvals${against}`
+}
+
+export const listDecisions: Action<{ readonly last: number }> = async (options, context) => {
+  const result = await carryOut('decisions.list', { last: options.last }, initOf(options, context))
+  const { status, message, policies, proposals } = result
+  const rows = proposals.map((one) => [
+    shortOf(one.id),
+    dateOf(one.at),
+    one.by,
+    stateOf(one, status?.quorum ?? 0),
+    one.objection ? `${one.what} (cannot be approved: ${one.objection})` : one.what,
+  ])
+  const next = status?.waiting
+    ? 'answer: mycelium approve ID, or mycelium reject ID'
+    : 'change something: mycelium propose --help'
+  context.result('mycelium.decisions/1', result, () => [
+    ...(status ? [`log      ${status.log}`] : []),
+    `decides  ${message}`,
+    ...Object.entries(policies).map(([name, value]) => `policy   ${name} ${value}`),
+    ...(rows.length > 0 ? ['', ...renderTable(['ID', 'WHEN', 'BY', 'STATE', 'WHAT'], rows)] : []),
+    '',
+    context.typed(next),
+  ])
+  return EXIT_OK
+}
+
+export const refound: Action<{ readonly without?: string[]; readonly yes?: true }> = async (
+  options,
+  context,
+) => {
+  const without = (options.without ?? []).flatMap((list) => list.split(',')).map(nodeIn)
+  if (!options.yes) {
+    throw new UsageError(
+      'if the missing nodes are only cut off, there will be two logs that decide differently. ' +
+        'If they are lost for good, add --yes',
+    )
+  }
+  const result = await carryOut('decisions.refound', { without }, initOf(options, context))
+  const { status, founders } = result
+  context.result('mycelium.decisions.refound/1', result, () =>
+    status
+      ? [`the new log ${status.log} goes on from the last state`, status.message]
+      : ['this node agrees. Within the hour, run the same command on the others of:', ...founders],
+  )
+  return status ? EXIT_OK : EXIT_NOT_READY
+}
+
+export const showTrust: Action = async (options, context, { args }) => {
+  const result = await carryOut('trust.show', { node: nodeIn(args[0]) }, initOf(options, context))
+  const rows = result.events.map(({ at, height, points, cause, certificate }) => [
+    dateOf(at),
+    String(height),
+    cause,
+    String(points),
+    certificate ? `${shortOf(certificate.id)}, signed by ${certificate.signers.length}` : '',
+  ])
+  const head = ['WHEN', 'HEIGHT', 'CAUSE', 'TRUST', 'CERTIFICATE']
+  context.result('mycelium.trust/1', result, () => [
+    context.typed(`${result.node}: ${result.message}`),
+    ...(rows.length > 0
+      ? ['', ...renderTable(head, rows), '', '-o json has the certificates']
+      : []),
+  ])
+  return EXIT_OK
+}
+
+export const listEvidence: Action = async (options, context) => {
+  const result = await carryOut('evidence.list', {}, initOf(options, context))
+  const rows = result.evidence.map(({ id, height, type, against }) => [
+    shortOf(id),
+    String(height),
+    type,
+    against.join(', '),
+  ])
+  context.result('mycelium.evidence.list/1', result, () =>
+    rows.length === 0
+      ? ['there is no evidence against any node']
+      : [
+          ...renderTable(['ID', 'HEIGHT', 'TYPE', 'AGAINST'], rows),
+          '',
+          context.typed('show it to others: mycelium evidence export ID FILE'),
+          context.typed('throw a node out: mycelium propose exclude NODE'),
+        ],
+  )
+  return EXIT_OK
+}
+
+export const exportEvidence: Action = async (options, context, { args: [id = '', file = '-'] }) => {
+  const { log, text } = await carryOut('evidence.export', { id }, initOf(options, context))
+  const schema = 'mycelium.evidence.export/1'
+  if (file === '-') {
+    context.result(schema, { log, text }, () => text.split('\n'))
+    return EXIT_OK
+  }
+  await writeNewFile(file, () => Promise.resolve(Buffer.from(`${text}\n`)))
+  context.result(schema, { log, file }, () => [
+    `the evidence is in ${file}, which holds no secret`,
+    `on any machine: mycelium evidence check FILE --log ${log}`,
+  ])
+  return EXIT_OK
+}
+
+export const checkEvidence: Action<{ readonly log?: string }> = async (
+  options,
+  context,
+  command,
+) => {
+  const { EVIDENCE_FILE_BYTES_MAX: bytesMax, checkEvidenceFile } =
+    await import('./evidence-file.ts')
+  const bytes = await readBounded({ file: command.args[0] ?? '', what: 'evidence', bytesMax })
+  const verdict = checkEvidenceFile(bytes, options.log)
+  const caution = 'anybody can found a log: compare this id with that of mycelium decisions there'
+  context.result('mycelium.evidence.check/1', verdict, () => [
+    ...verdict.against.map((node) => `proven   ${node} ${verdict.what}`),
+    `network  ${verdict.network}`,
+    `log      ${verdict.log}`,
+    ...(options.log === undefined ? [`         ${caution}`] : []),
+  ])
+  return EXIT_OK
+}

@@ -1,0 +1,163 @@
+import {
+  type Client,
+  clientOf,
+  type CommandSpecs,
+  type InputOf,
+  nodeId,
+  nothing,
+  type ResultOf,
+} from '@mycelium/component'
+import * as z from 'zod'
+import { ROTATED } from './terms.ts'
+
+/** A log may have to be founded first. */
+const FOUNDING_SILENCE_MS = 120_000
+
+const byId = z.lazy(() =>
+  z.object({ id: z.string().regex(/^[0-9a-f]{4,64}$/i, 'must be 4 to 64 hexadecimal digits') }),
+)
+
+export const logStatus = z.lazy(() =>
+  z.object({
+    log: z.string(),
+    height: z.int(),
+    members: z.array(nodeId),
+    /** Members that are connected and can vote. */
+    reached: z.int(),
+    quorum: z.int(),
+    /** 0: it bears crashes only. */
+    liarsMax: z.int(),
+    /** Proposals to which this member has said nothing. */
+    waiting: z.int(),
+    message: z.string(),
+  }),
+)
+
+const proposal = z.lazy(() =>
+  z.object({
+    id: z.string(),
+    what: z.string(),
+    by: nodeId,
+    state: z.enum(['pending', 'rejected', 'decided']),
+    /** Milliseconds since 1970: of its decision, or else of its proposal. */
+    at: z.int(),
+    height: z.int().optional(),
+    /** Until it is decided: by connected members. */
+    approvedBy: z.array(nodeId).optional(),
+    rejectedBy: z.array(nodeId).optional(),
+    /** Why this node does not sign it. */
+    objection: z.string().optional(),
+  }),
+)
+
+const VOTING = {
+  authority: 'admin',
+  where: 'daemon',
+  isAudited: true,
+  silenceMs: FOUNDING_SILENCE_MS,
+  output: z.lazy(() => z.object({ proposal, status: logStatus })),
+} as const
+const READING = { authority: 'read', where: 'daemon' } as const
+
+/** What a node can be asked about decisions, trust and evidence. */
+export const CONSENSUS_COMMANDS = {
+  'decisions.propose': {
+    summary: 'Puts a change to the full nodes, with the approval of this one.',
+    ...VOTING,
+    input: z.lazy(() =>
+      z.object({
+        change: z.discriminatedUnion('type', [
+          z.object({
+            type: z.literal('policy'),
+            name: z.string().max(64),
+            value: z.string().max(64),
+          }),
+          z.object({ type: z.literal('admit'), node: nodeId, isFull: z.boolean().default(true) }),
+          z.object({ type: z.literal('exclude'), node: nodeId }),
+          z.object({ type: z.literal('pardon'), node: nodeId }),
+          z.object({ type: z.literal('rotate'), what: z.enum(ROTATED) }),
+        ]),
+      }),
+    ),
+  },
+  'decisions.approve': {
+    summary: 'Says yes to a proposal, for this node.',
+    ...VOTING,
+    input: byId,
+  },
+  'decisions.reject': { summary: 'Says no to a proposal, for this node.', ...VOTING, input: byId },
+  'decisions.list': {
+    summary: 'Lists the policies in force, open proposals and the newest decisions.',
+    ...READING,
+    input: z.lazy(() => z.object({ last: z.int().min(1).max(1_000).default(20) })),
+    output: z.lazy(() =>
+      z.object({
+        /** Absent: the network has no log yet. */
+        status: logStatus.optional(),
+        message: z.string(),
+        policies: z.record(z.string(), z.string()),
+        proposals: z.array(proposal),
+      }),
+    ),
+  },
+  'decisions.refound': {
+    summary: 'Agrees to a new log on the last state, where a quorum is lost for good.',
+    ...VOTING,
+    input: z.lazy(() => z.object({ without: z.array(nodeId).max(1_024).default([]) })),
+    /** `status`: of the new log; absent: more of `founders` have to agree. */
+    output: z.lazy(() => z.object({ founders: z.array(nodeId), status: logStatus.optional() })),
+  },
+  'trust.show': {
+    summary: 'Explains the trust in a node: every change, with its certificate.',
+    ...READING,
+    silenceMs: FOUNDING_SILENCE_MS,
+    input: z.lazy(() => z.object({ node: nodeId })),
+    output: z.lazy(() =>
+      z.object({
+        node: nodeId,
+        points: z.int().optional(),
+        rank: z.enum(['trusted', 'unproven', 'barred']),
+        message: z.string(),
+        events: z.array(
+          z.object({
+            height: z.int(),
+            at: z.int(),
+            cause: z.string(),
+            /** After it. */
+            points: z.int(),
+            /** Absent where time alone was the cause. `bytes`: base64. */
+            certificate: z
+              .object({ id: z.string(), signers: z.array(nodeId), bytes: z.string() })
+              .optional(),
+          }),
+        ),
+      }),
+    ),
+  },
+  'evidence.list': {
+    summary: 'Lists the evidence against nodes that the log holds.',
+    ...READING,
+    input: nothing,
+    output: z.lazy(() =>
+      z.object({
+        evidence: z.array(
+          z.object({ id: z.string(), height: z.int(), type: z.string(), against: z.array(nodeId) }),
+        ),
+      }),
+    ),
+  },
+  'evidence.export': {
+    summary: 'Gives a piece of evidence as a text that anybody can check.',
+    ...READING,
+    input: byId,
+    output: z.lazy(() => z.object({ log: z.string(), text: z.string() })),
+  },
+} as const satisfies CommandSpecs
+
+export type Commands = typeof CONSENSUS_COMMANDS
+export type CommandInput<Name extends keyof Commands> = InputOf<Commands[Name]>
+export type CommandResult<Name extends keyof Commands> = ResultOf<Commands[Name]>
+export type LogStatus = z.output<typeof logStatus>
+export type ProposalStatus = z.output<typeof proposal>
+
+export const carryOut: Client<Commands> = clientOf(CONSENSUS_COMMANDS)

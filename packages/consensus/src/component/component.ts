@@ -1,0 +1,54 @@
+import { existsSync } from 'node:fs'
+import { join } from 'node:path'
+import { codeOf, type Component, defineComponent, EXIT_CONFLICT } from '@mycelium/component'
+import * as z from 'zod'
+import { addConsensus } from './cli.ts'
+import { CONSENSUS_COMMANDS, logStatus, type LogStatus } from './commands.ts'
+import { metricsOf } from './metrics.ts'
+import { RULES, SERVICE } from './terms.ts'
+
+/** What the full nodes decide together, and the trust that follows from it, in a node. */
+export const consensusComponent: Component = defineComponent({
+  name: 'consensus',
+  isJudge: true,
+  records: `services/${SERVICE}/`,
+  isWantedAtStart: (_, { dataFolder }) => existsSync(join(dataFolder, 'components/consensus')),
+  settings: {
+    shape: {
+      /** Proposals that this node approves without a person. */
+      autoApprove: z
+        .array(z.enum(RULES, `must be of ${RULES.join(', ')}`), 'must be a list of texts')
+        .default(['exclude-proven']),
+    },
+  },
+  commands: CONSENSUS_COMMANDS,
+  cli: addConsensus,
+  idleMetrics: metricsOf(undefined, 0),
+  status: {
+    fields: { decisions: logStatus.optional() },
+    lines: ({ decisions }: { readonly decisions: LogStatus }) => [['decides', decisions.message]],
+  },
+  words: {
+    exitCodes: { ERR_IDENTITY_UNDECIDED: EXIT_CONFLICT },
+    remedyOf: (error) => {
+      if (codeOf(error) === 'ERR_IDENTITY_UNDECIDED') return 'see mycelium propose --help'
+      if (!('reason' in error) || error.reason !== 'distrusted') return undefined
+      return (
+        'mycelium identity show tells its id; on a full node mycelium propose admit ID; ' +
+        'when that is decided, join again'
+      )
+    },
+    sentences: {
+      'vote folder put aside': ({ folder }) =>
+        `${folder} was restored, moved or damaged: this node votes again when it has a new vote key`,
+      proposed: ({ id, by, what }) => `${by} proposes: ${what} (${id})`,
+      barred: ({ node }) => `${node} gets no more work: see mycelium trust ${node}`,
+      decided: ({ what }) => `decided: ${what}`,
+    },
+  },
+  load: async () => (await import('./consensus-part.ts')).createConsensusPart,
+  loadOffline: async () => {
+    const { openMinutes } = await import('./minutes.ts')
+    return { open: async (context) => void (await openMinutes(context)) }
+  },
+})

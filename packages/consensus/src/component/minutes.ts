@@ -1,0 +1,61 @@
+/** How far a node has followed the log. Kept beside it, so that it holds before the log is open. */
+import { join } from 'node:path'
+import type { OfflineContext } from '@mycelium/component'
+import type { NodeId, UnixMs } from '@mycelium/interface'
+import { HASH, type Hash, integer, list, NODE, oneOf, struct, text } from '../wire.ts'
+import { homeOf, readKept, writeKept } from './files.ts'
+import { RESOLVED, type Resolved } from './resolved.ts'
+
+/** Decisions that `mycelium decisions` can show. */
+export const DECIDED_MAX = 1_000
+
+export interface Decided {
+  readonly id: Hash
+  readonly what: string
+  readonly by: NodeId
+  readonly height: number
+  readonly at: UnixMs
+}
+
+export interface Minutes {
+  readonly log: Hash
+  readonly height: number
+  readonly resolved: Resolved
+  /**
+   * A mandate has named this node. Those from before its admission do not bind it: they would shut
+   * out the members from which it reads the log.
+   */
+  readonly isBound: boolean
+  readonly decided: readonly Decided[]
+}
+
+const MINUTES = struct<Minutes>({
+  log: HASH,
+  height: integer(),
+  resolved: RESOLVED,
+  isBound: oneOf(true, false),
+  decided: list(
+    struct<Decided>({ id: HASH, what: text(256), by: NODE, height: integer(), at: integer() }),
+    DECIDED_MAX,
+  ),
+})
+
+const pathOf = (context: OfflineContext): string => join(homeOf(context), 'minutes')
+
+/** Reads them, and has the node obey. */
+export async function openMinutes(context: OfflineContext): Promise<Minutes | undefined> {
+  const minutes = await readKept(pathOf(context), MINUTES)
+  if (minutes?.isBound) await context.membership.mandated.obey(minutes.resolved.mandate)
+  return minutes
+}
+
+/** Writes them, and has the node obey. */
+export async function keepMinutes(context: OfflineContext, next: Minutes): Promise<Minutes> {
+  const { membership } = context
+  const { mandate } = next.resolved
+  const isBound = next.isBound || (mandate?.members.includes(membership.node) ?? false)
+  const minutes = { ...next, isBound }
+  await writeKept(pathOf(context), MINUTES, minutes)
+  if (isBound && mandate !== membership.state?.mandate) await membership.mandated.obey(mandate)
+  return minutes
+}

@@ -1,0 +1,89 @@
+/** What a full node puts to the members. */
+import type { Mandate } from '@mycelium/identity'
+import type { NodeId, UnixMs } from '@mycelium/interface'
+import { DAY_MS } from '../constants.ts'
+import type { Change } from '../core/entry.ts'
+import { kind, signed, type Signed, unlessRefused } from '../core/signed.ts'
+import { bytes, decode, encode, HASH, type Hash, integer, list, NODE } from '../wire.ts'
+import { oneOf, optional, struct, text, union } from '../wire.ts'
+import { MEMBERSHIP, ROTATED, type Rotated } from './terms.ts'
+
+export const PROPOSAL_MS = 7 * DAY_MS
+/** It has to fit into an entry. */
+export const PROPOSAL_BYTES_MAX = 60_000
+/** Open ones of one proposer. */
+export const PROPOSALS_MAX = 256
+/** Members of a mandate, and its permits: it has to fit into the genesis of a new log. */
+export const MANDATE_ITEMS_MAX = 4_096
+
+export type Motion =
+  | { readonly type: 'policy'; readonly name: string; readonly value: string }
+  /** With the members and keys as they are; without: back to one signature. */
+  | { readonly type: 'membership'; readonly mandate: Mandate | undefined }
+  | { readonly type: 'admit'; readonly node: NodeId; readonly isFull: boolean }
+  /** Its facts up to `lastNumber` go on counting. */
+  | { readonly type: 'exclude'; readonly node: NodeId; readonly lastNumber: number }
+  /** `next`: the public network key, or the hash of the isolation key. */
+  | { readonly type: 'rotate'; readonly what: Rotated; readonly next: Uint8Array }
+  | { readonly type: 'pardon'; readonly node: NodeId }
+
+export type Proposal = Signed<{
+  readonly log: Hash
+  readonly nonce: Uint8Array
+  readonly expiresAt: UnixMs
+  readonly motion: Motion
+}>
+
+export const MANDATE = struct<Mandate>({
+  members: list(NODE, MANDATE_ITEMS_MAX),
+  permits: list(text(160), MANDATE_ITEMS_MAX),
+})
+
+export const PROPOSAL_BODY = kind(
+  'motion',
+  struct<Proposal['body']>({
+    log: HASH,
+    nonce: bytes(16),
+    expiresAt: integer(),
+    motion: union<Motion>({
+      policy: { name: text(64), value: text(64) },
+      membership: { mandate: optional(MANDATE) },
+      admit: { node: NODE, isFull: oneOf(true, false) },
+      exclude: { node: NODE, lastNumber: integer() },
+      rotate: { what: oneOf(...ROTATED), next: bytes(32) },
+      pardon: { node: NODE },
+    }),
+  }),
+)
+
+/** Its hash is the id of a proposal. */
+export const PROPOSAL = kind('signed-motion', signed(PROPOSAL_BODY))
+
+/** One for all: each is judged by what those before it have left. */
+const KEY = 'network/proposal'
+
+export const changeOf = (proposal: Proposal): Change => ({
+  key: KEY,
+  data: encode(PROPOSAL, proposal),
+})
+
+export const proposalIn = ({ key, data }: Change): Proposal | undefined =>
+  key === KEY ? unlessRefused(() => decode(PROPOSAL, data, PROPOSAL_BYTES_MAX)) : undefined
+
+/** As it is typed after `mycelium propose`. */
+export function wordsOf(motion: Motion): string {
+  switch (motion.type) {
+    case 'policy':
+      // A liar has chosen them, and a terminal shows them.
+      return `policy ${motion.name} ${motion.value}`.replace(/[^ -~]/g, '?')
+    case 'membership':
+      return `policy ${MEMBERSHIP} ${motion.mandate ? 'quorum' : 'authority'}`
+    case 'admit':
+      return `admit ${motion.node}${motion.isFull ? '' : ' --light'}`
+    case 'rotate':
+      return `rotate ${motion.what}`
+    case 'exclude':
+    case 'pardon':
+      return `${motion.type} ${motion.node}`
+  }
+}

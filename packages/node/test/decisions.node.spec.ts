@@ -1,0 +1,141 @@
+/** One network through its life: each test goes on from the one before. */
+import { cpSync, existsSync, globSync, renameSync, rmSync } from 'node:fs'
+import { afterAll, beforeAll, expect, it } from 'vitest'
+import type { Daemon } from '../src/daemon.ts'
+import { eventually, Garden } from './decisions-kit.ts'
+
+let garden: Garden
+const daemons = new Map<string, Daemon>()
+
+async function start(name: string): Promise<void> {
+  // Each start has another port.
+  const peers = [...daemons.values()].flatMap(({ status: { listening, node } }) =>
+    listening.map((address) => `${address.split('/p2p/')[0]}/p2p/${node}`),
+  )
+  daemons.set(name, await garden.start(name, { peers, mdns: false }))
+}
+
+async function stop(name: string): Promise<void> {
+  await daemons.get(name)?.[Symbol.asyncDispose]()
+  daemons.delete(name)
+}
+
+async function refuses(name: string, line: string, why: string): Promise<void> {
+  const { exitCode, stderr } = await garden.try(name, line)
+  expect(stderr).toContain(why)
+  expect(exitCode).not.toBe(0)
+}
+
+const voters = (name: string, count: number): Promise<void> =>
+  eventually(async () => expect((await garden.decisions(name)).status?.reached).toBe(count))
+
+beforeAll(async () => {
+  garden = new Garden()
+  await garden.enter('a')
+  await start('a')
+  await garden.enter('b', 'a')
+  await start('b')
+  await garden.meet(['a', 'b'])
+})
+
+afterAll(() => garden[Symbol.asyncDispose]())
+
+it('founds nothing for questions and mistakes', async () => {
+  expect(await garden.do('a', 'decisions')).toContain('bears crashes only')
+  expect(await garden.do('a', 'evidence')).toContain('no evidence')
+  expect(await garden.do('a', `trust ${garden.ids['b']}`)).toContain('trusted as all are')
+  await refuses('a', 'propose policy colour green', 'there are membership, tasks.liars')
+  await refuses('a', 'propose policy tasks.liars 16', 'from 0 to 15')
+  await refuses('a', 'propose policy membership quorum', 'it takes 4 full nodes, not 2')
+  await refuses('a', `propose admit ${garden.ids['b']}`, 'a token is enough')
+  await refuses('b', 'propose rotate network-key', 'the node that ran init')
+  await refuses('a', 'trust nobody', 'is no node id')
+  expect(existsSync(garden.path('a/components/consensus'))).toBe(false)
+})
+
+it('founds one log for two proposals at once, which outlive a restart of all', async () => {
+  const [first, second] = await Promise.all([
+    garden.propose('a', 'policy volumes.copies 2'),
+    garden.propose('b', 'policy tasks.liars 1'),
+  ])
+  for (const name of 'ab') await stop(name)
+  for (const name of 'ab') await start(name)
+  await garden.shows('ab', 'decisions', '1 proposal to answer')
+  await garden.do('b', `approve ${first.slice(0, 6)}`)
+  expect(await garden.do('a', `reject ${second}`)).toContain('rejected by 1')
+  await garden.shows('ab', 'decisions', /policy +tasks.liars 0\npolicy +volumes.copies 2/)
+  await refuses('a', `reject ${first}`, 'is decided already')
+  await garden.meet(['a', 'b'])
+  await refuses('b', 'volume create thin --size 16M --copies 1', 'volumes.copies')
+  expect(await garden.do('b', 'audit show')).toContain('proposal:decided')
+})
+
+it('admits with one of two dead, and seats the new full nodes', async () => {
+  await stop('b')
+  for (const name of 'cd') await garden.enter(name, 'a')
+  for (const name of 'bcd') await start(name)
+  await garden.shows('abcd', 'decisions', /3 of 4 full nodes must agree; bears 1 liar[^]*copies 2/)
+  await garden.shows('a', `trust ${garden.ids['d']}`, /became a member +10 /)
+})
+
+it('gives a new vote key for a folder that is restored, and for one that is lost', async () => {
+  const [restored = '', lost = ''] = ['c', 'd'].flatMap((name) =>
+    globSync(garden.path(`${name}/components/consensus/*/votes-1`)),
+  )
+  await stop('c')
+  cpSync(restored, garden.path('copy'), { recursive: true })
+  rmSync(restored, { recursive: true })
+  renameSync(garden.path('copy'), restored)
+  await start('c')
+  expect(await garden.do('c', 'audit show')).toContain('vote-key:dropped')
+  await voters('c', 4)
+  await stop('d')
+  rmSync(lost, { recursive: true })
+  await start('d')
+  await voters('d', 4)
+})
+
+it('takes no single signature once membership is by quorum', async () => {
+  await garden.meet(['a', 'b', 'c', 'd'])
+  await garden.propose('abc', 'policy membership quorum')
+  await garden.shows('abcd', 'decisions', 'policy   membership quorum')
+  await refuses('a', `revoke ${garden.ids['d']}`, 'mycelium propose')
+  await refuses('a', 'identity rotate --what network-key', 'by a decision')
+  await stop('d')
+  await refuses('d', 'identity rotate --what isolation-key', 'by a decision')
+  await start('d')
+  await expect(garden.enter('e', 'a', 'rhizomorph')).rejects.toThrow('propose admit')
+})
+
+it('admits, rotates and excludes by decisions, which a light node follows', async () => {
+  await garden.propose('abc', `admit ${garden.ids['e']} --light`)
+  await garden.shows('abcd', 'decisions', /decided +admit/)
+  await garden.do('e', `join --token-file ${garden.path('e.token')}`)
+  await start('e')
+  await garden.shows('e', 'decisions', /this node follows[^]*policy   membership quorum/)
+  await refuses('e', 'propose rotate isolation-key', 'only full nodes')
+  await garden.propose('abc', 'rotate network-key')
+  await garden.propose('bcd', 'rotate isolation-key')
+  await garden.shows('de', 'identity show -o json', '"keyRotations":1')
+  await garden.shows('ae', 'audit show', 'fact:isolation-rotated')
+  await garden.propose('cda', `exclude ${garden.ids['e']}`)
+  await garden.shows('b', 'audit show', 'fact:node-revoked')
+  await garden.meet(['a', 'b', 'c', 'd'])
+  await stop('e')
+})
+
+it('goes on in a new log when the quorum is lost and those who are left agree', async () => {
+  await refuses('a', 'decisions refound --yes', 'has its quorum')
+  const before = await garden.decisions('a')
+  for (const name of 'cd') await stop(name)
+  await garden.shows('ab', 'decisions', 'only 2 can vote now')
+  const line = `decisions refound --without ${garden.ids['c']} ${garden.ids['d']}`
+  await refuses('a', line, 'add --yes')
+  expect((await garden.try('a', `${line} --yes`)).stdout).toContain('run the same command')
+  expect((await garden.decisions('a')).status?.log).toBe(before.status?.log)
+  expect(await garden.do('b', `${line} --yes`)).toContain('2 of 2 full nodes')
+  await garden.shows('ab', 'decisions', /policy +membership authority[^]*policy +volumes.copies 2/)
+  await garden.propose('ab', 'policy volumes.copies 1')
+  await start('c')
+  await garden.shows('abc', 'decisions', /2 of 3 full nodes[^]*policy   volumes.copies 1/)
+})
