@@ -1,6 +1,7 @@
 // The addon `tap`. The contract is packages/gateway/src/addon.ts.
 #include <napi.h>
 
+#include <algorithm>
 #include <memory>
 #include <mutex>
 #include <string>
@@ -9,6 +10,7 @@
 #include <vector>
 
 #include "ram/js_error.h"
+#include "tap/card.h"
 #include "tap/tap.h"
 
 namespace mycelium {
@@ -18,25 +20,26 @@ namespace {
 // drops what does not fit: the network slows down instead of memory filling up.
 constexpr size_t kWaitingMax = 16;
 
-// A TAP with the thread that reads it. Everything but the thread's loop happens on the thread of
-// JavaScript.
-class OpenTap {
+// A Tap or a Card with the thread that reads it. Everything but the thread's loop happens on the
+// thread of JavaScript.
+template <typename Device>
+class OpenDevice {
  public:
-  OpenTap(Napi::Env env, const TapInit& init, const Napi::Function& deliver)
-      : tap_(std::make_unique<Tap>(init)),
+  OpenDevice(Napi::Env env, const auto& init, const Napi::Function& deliver)
+      : device_(std::make_unique<Device>(init)),
         deliver_(Napi::ThreadSafeFunction::New(env, deliver, "tap", kWaitingMax, 1)),
         thread_([this] { Read(); }) {}
-  ~OpenTap() { Close(); }
+  ~OpenDevice() { Close(); }
 
   // None once it is closed.
-  Tap* tap() { return tap_.get(); }
+  Device* device() { return device_.get(); }
 
   void Close() {
-    if (tap_ == nullptr) return;
-    tap_->Stop();
+    if (device_ == nullptr) return;
+    device_->Stop();
     deliver_.Abort();  // wakes the thread if it waits for JavaScript
     thread_.join();
-    tap_.reset();
+    device_.reset();
   }
 
  private:
@@ -44,7 +47,7 @@ class OpenTap {
     try {
       while (true) {
         auto batch = std::make_unique<std::vector<uint8_t>>();
-        if (!tap_->Receive(batch.get())) return;
+        if (!device_->Receive(batch.get())) return;
         const auto give = [](Napi::Env env, Napi::Function deliver, std::vector<uint8_t>* frames) {
           const std::unique_ptr<std::vector<uint8_t>> owned(frames);
           deliver.Call({Napi::Buffer<uint8_t>::Copy(env, owned->data(), owned->size())});
@@ -65,7 +68,7 @@ class OpenTap {
     }
   }
 
-  std::unique_ptr<Tap> tap_;
+  std::unique_ptr<Device> device_;
   Napi::ThreadSafeFunction deliver_;
   std::thread thread_;
 };
@@ -88,48 +91,70 @@ std::string ReadString(const Napi::Object& init, const char* name) {
   return value.As<Napi::String>().Utf8Value();
 }
 
-Napi::Value Send(const Napi::CallbackInfo& info, OpenTap* open) {
+Napi::Value Send(const Napi::CallbackInfo& info, auto* open) {
   const Napi::Env env = info.Env();
   if (!info[0].IsTypedArray() ||
       info[0].As<Napi::TypedArray>().TypedArrayType() != napi_uint8_array) {
     throw Napi::TypeError::New(env, "frames must be a Uint8Array");
   }
   const auto frames = info[0].As<Napi::Uint8Array>();
-  if (open->tap() == nullptr) return Napi::Number::New(env, 0);
+  if (open->device() == nullptr) return Napi::Number::New(env, 0);
   return OrThrowJs(env, [&] {
-    const size_t taken = open->tap()->Send({frames.Data(), frames.ByteLength()});
+    const size_t taken = open->device()->Send({frames.Data(), frames.ByteLength()});
     return Napi::Number::New(env, static_cast<double>(taken));
   });
 }
 
-// openTap({ name, mtu, address, prefixLength }, deliver)
-Napi::Value Open(const Napi::CallbackInfo& info) {
+Napi::Object ReadInit(const Napi::CallbackInfo& info) {
+  if (!info[0].IsObject()) throw Napi::TypeError::New(info.Env(), "init must be an object");
+  if (!info[1].IsFunction()) throw Napi::TypeError::New(info.Env(), "deliver must be a function");
+  return info[0].As<Napi::Object>();
+}
+
+template <typename Device>
+Napi::Value Open(const Napi::CallbackInfo& info, const auto& parameters) {
   Napi::Env env = info.Env();
-  if (!info[0].IsObject()) throw Napi::TypeError::New(env, "init must be an object");
-  if (!info[1].IsFunction()) throw Napi::TypeError::New(env, "deliver must be a function");
-  const auto init = info[0].As<Napi::Object>();
+  const auto open = OrThrowJs(env, [&] {
+    return std::make_shared<OpenDevice<Device>>(env, parameters, info[1].As<Napi::Function>());
+  });
+  // When the environment ends without `close`, the thread must not outlive it.
+  env.AddCleanupHook([open] { open->Close(); });
+  Napi::Object face = Napi::Object::New(env);
+  face.Set("name", Napi::String::New(env, open->device()->name()));
+  face.Set("send", Napi::Function::New(env, [open](const Napi::CallbackInfo& call) {
+             return Send(call, open.get());
+           }));
+  face.Set("close", Napi::Function::New(env, [open](const Napi::CallbackInfo&) { open->Close(); }));
+  return face;
+}
+
+// openTap({ name, mtu, address, prefixLength }, deliver)
+Napi::Value OpenTap(const Napi::CallbackInfo& info) {
+  const auto init = ReadInit(info);
   const TapInit parameters{
       .name = ReadString(init, "name"),
       .mtu = ReadInteger(init, "mtu", 68, 9000),
       .address = ReadString(init, "address"),
       .prefix_length = ReadInteger(init, "prefixLength", 0, 32),
   };
-  const auto open = OrThrowJs(env, [&] {
-    return std::make_shared<OpenTap>(env, parameters, info[1].As<Napi::Function>());
-  });
-  // When the environment ends without `close`, the thread must not outlive it.
-  env.AddCleanupHook([open] { open->Close(); });
-  Napi::Object tap = Napi::Object::New(env);
-  tap.Set("name", Napi::String::New(env, open->tap()->name()));
-  tap.Set("send", Napi::Function::New(env, [open](const Napi::CallbackInfo& call) {
-            return Send(call, open.get());
-          }));
-  tap.Set("close", Napi::Function::New(env, [open](const Napi::CallbackInfo&) { open->Close(); }));
-  return tap;
+  return Open<Tap>(info, parameters);
+}
+
+// openCard({ name, mac }, deliver)
+Napi::Value OpenCard(const Napi::CallbackInfo& info) {
+  const auto init = ReadInit(info);
+  CardInit parameters{.name = ReadString(init, "name"), .mac = {}};
+  const Napi::Value mac = init.Get("mac");
+  if (!mac.IsTypedArray() || mac.As<Napi::TypedArray>().ByteLength() != parameters.mac.size()) {
+    throw Napi::TypeError::New(info.Env(), "mac must be 6 bytes");
+  }
+  std::copy_n(mac.As<Napi::Uint8Array>().Data(), parameters.mac.size(), parameters.mac.begin());
+  return Open<Card>(info, parameters);
 }
 
 Napi::Object Init(Napi::Env env, Napi::Object exports) {
-  exports.Set("openTap", Napi::Function::New<Open>(env, "openTap"));
+  exports.Set("openTap", Napi::Function::New<OpenTap>(env, "openTap"));
+  exports.Set("openCard", Napi::Function::New<OpenCard>(env, "openCard"));
   return exports;
 }
 

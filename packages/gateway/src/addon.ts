@@ -13,6 +13,14 @@ export interface TapAddon {
     init: NativeTapInit,
     deliver: (frames: Uint8Array | undefined, error?: Error) => void,
   ): NativeTap
+  /**
+   * Puts a second card on the cable of the interface `name`. As `openTap`, but each frame that is
+   * delivered begins with a `virtio_net_hdr`, and `send` takes one frame without its length.
+   */
+  openCard(
+    init: { readonly name: string; readonly mac: Uint8Array },
+    deliver: (frames: Uint8Array | undefined, error?: Error) => void,
+  ): NativeTap
 }
 
 export interface NativeTapInit {

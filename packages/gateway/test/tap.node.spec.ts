@@ -98,6 +98,14 @@ describe.skipIf(why !== '')(`a TAP interface${why}`, () => {
   })
 })
 
+describe.skipIf(why !== '')(`a door${why}`, () => {
+  it('leads from a free address to published ports, as long as its lease lasts', ({ skip }) => {
+    skip(run('ip', '-V').status !== 0, 'needs ip(8)')
+    const ran = runProgram('door')
+    expect(ran.status, ran.stdout + ran.stderr).toBe(0)
+  })
+})
+
 it('is refused to who may not have one, with what to do', ({ skip }) => {
   skip(process.getuid?.() !== 0, 'only root can become somebody else')
   const ran = run('setpriv', '--reuid=65534', '--clear-groups', ...NODE, failing('openTap()'))

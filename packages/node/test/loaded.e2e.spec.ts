@@ -18,6 +18,7 @@ const NEVER = [
   /\/images\/src\/(guest|import|store)\//,
   /\/ram\/src\/core\//,
   /\/vms\/src\/(running|host\/)/,
+  /\/house\/(?!cli|commands|component)[\w-]+\.ts/,
 ]
 const NOT_IN_A_COMMAND = [
   /^NativeModule (tls|crypto|zlib)$/,

@@ -7,6 +7,7 @@ import { IMAGE_COMMANDS, VM_COMMANDS } from './commands.ts'
 import { VMS_PREFIX } from './constants.ts'
 import { vmMetrics } from './core/vm-figures.ts'
 import { hasTraces } from './folders.ts'
+import { house } from './house/component.ts'
 import { VMS_SETTINGS } from './settings.ts'
 import { VMS_WORDS } from './words.ts'
 
@@ -52,4 +53,4 @@ const vms = defineComponent({
 })
 
 /** Virtual machines of the network, in a node. They need `links`, `state` and `volumes` first. */
-export const vmComponents: readonly Component[] = [leases, hosting, images, vms]
+export const vmComponents: readonly Component[] = [leases, hosting, images, vms, house]

@@ -46,6 +46,7 @@ export function createVms(
       'vm.failover': handler(vmFailover),
       'vm.delete': handler(vmDelete),
     },
+    provides: { vms },
     isBusy: () => vms.hasWork || vms.gateway !== undefined,
     offers: () => (vms.gateway ? [vms.gateway.offer] : []),
     metrics: () => vmMetrics(vms.hostStates),

@@ -2,6 +2,7 @@ import { networkInterfaces } from 'node:os'
 import { ConflictError, type KnownOffer, NotReadyError, type Offer } from '@mycelium/component'
 import {
   createGateway,
+  type DoorSegment,
   type Gateway,
   type GatewayVmStats,
   hasPasst,
@@ -13,12 +14,15 @@ import {
   type StandInSegment,
   TapError,
   VMS_MAX,
+  withDoors,
   withNames,
   withStandIn,
 } from '@mycelium/gateway'
 import type { BulkChannelProvider, Clock, Logger, NodeId } from '@mycelium/interface'
 import { knowsNewVms, READS_DEFINITIONS } from './abilities.ts'
 import type { CommandResult } from './commands.ts'
+import { passtPorts } from './core/house/passt-ports.ts'
+import type { Port } from './core/house/ports.ts'
 import {
   formatIpv4,
   formatIpv4Interface,
@@ -147,6 +151,11 @@ export class ServiceGateway implements AsyncDisposable {
   readonly #passt: PasstSegment | undefined
   /** For the registry. */
   readonly offer: Offer
+  /** Its own among the VMs, as `10.77.0.1/24`. */
+  readonly address: string
+  /** The ways from the house to its VMs. */
+  readonly doors: DoorSegment
+  #wantedPorts: ReadonlyMap<string, readonly number[]> = new Map()
   #served: ReadonlySet<string> = new Set()
   #gatewaysOf: ReadonlyMap<string, readonly NodeId[]> = new Map()
   #reached: ReadonlySet<NodeId> = new Set()
@@ -178,7 +187,9 @@ export class ServiceGateway implements AsyncDisposable {
       const both = [this.#gatewaysOf.get(from) ?? [], this.#gatewaysOf.get(to) ?? []] as const
       return carriesBetween(this.#self, both, this.#reached)
     }
-    this.#gateway = createGateway({ ...deps, segment, carries }, { vms: [] })
+    this.address = address
+    this.doors = withDoors(segment, deps)
+    this.#gateway = createGateway({ ...deps, segment: this.doors, carries }, { vms: [] })
   }
 
   async start(): Promise<void> {
@@ -209,12 +220,39 @@ export class ServiceGateway implements AsyncDisposable {
     this.#served = new Set(vms.map(({ vm }) => vm))
     this.#beRouter(new Set(served.flatMap(({ network }) => network?.router ?? [])), offers, isNew)
     this.#passt?.setGuests(
-      served.flatMap(({ network, ports }) => {
+      served.flatMap(({ name, network, ports: made }) => {
         if (network === undefined) return []
         const { mac, address } = network
+        const ports = passtPorts(made, this.#wantedPorts.get(name))
         return [{ mac, address: hostOf(address), reachedAt: loopbackOf(address), ports }]
       }),
     )
+  }
+
+  serves(vm: string): boolean {
+    return this.#served.has(vm)
+  }
+
+  /** TCP ports of guests, by VM, that this machine is to reach even by passt. */
+  wantPorts(ports: ReadonlyMap<string, readonly number[]>): void {
+    this.#wantedPorts = ports
+  }
+
+  /** Where this machine reaches a port of a guest; nothing: passt does not lead there. */
+  targetsOf({
+    name,
+    network,
+    ports,
+  }: VmDefinition): (port: Port) => { host: string; port: number } | undefined {
+    const address = network?.address ?? ''
+    if (this.#passt === undefined) return ({ guest }) => ({ host: hostOf(address), port: guest })
+    const led = new Map(
+      passtPorts(ports, this.#wantedPorts.get(name)).map(({ guest, own }) => [guest, own]),
+    )
+    return ({ protocol, guest }) => {
+      const port = protocol === 'tcp' ? led.get(guest) : undefined
+      return port === undefined ? undefined : { host: loopbackOf(address), port }
+    }
   }
 
   /** A guest sends what is for the world to the address of one gateway, which may be gone. */

@@ -54,22 +54,34 @@ export function arpFrame(
   return Uint8Array.from([0, 0, 0, frame.length, ...frame])
 }
 
-/** Who asks for which address; nothing: the frame is no such question. */
-export function askedInArp(
-  frame: Uint8Array,
-): { readonly by: Station; readonly address: string } | undefined {
-  const at = (index: number): number => frame[index] ?? 0
-  const isArp = at(TYPE_AT) === ARP >> 8 && at(TYPE_AT + 1) === (ARP & 0xff)
-  const isQuestion = at(OPERATION_AT) === 0 && at(OPERATION_AT + 1) === 1
-  if (!isArp || !isQuestion || isGroup(frame.subarray(SENDER_AT))) return undefined
+function formatMac(mac: Uint8Array): string {
+  return Array.from(mac, (byte) => byte.toString(16).padStart(2, '0')).join(':')
+}
+
+export interface Arp {
+  readonly isQuestion: boolean
+  readonly by: Station
+  /** That is asked for, or is answered. */
+  readonly address: string
+}
+
+/** Nothing: the frame is no ARP of one card. */
+export function readArp(frame: Uint8Array): Arp | undefined {
+  const isArp = frame[TYPE_AT] === ARP >> 8 && frame[TYPE_AT + 1] === (ARP & 0xff)
+  const isWhole = frame.length >= TARGET_ADDRESS_AT + 4
+  if (!isArp || !isWhole || isGroup(frame.subarray(SENDER_AT))) return undefined
   const ipv4 = (start: number): string => frame.subarray(start, start + 4).join('.')
-  const mac = Array.from(frame.subarray(SENDER_AT, SENDER_AT + 6), (byte) =>
-    byte.toString(16).padStart(2, '0'),
-  ).join(':')
-  const address = ipv4(TARGET_ADDRESS_AT)
-  return address.split('.').length === 4
-    ? { by: { mac, address: ipv4(SENDER_AT + 6) }, address }
-    : undefined
+  return {
+    isQuestion: frame[OPERATION_AT] === 0 && frame[OPERATION_AT + 1] === 1,
+    by: { mac: formatMac(frame.subarray(SENDER_AT, SENDER_AT + 6)), address: ipv4(SENDER_AT + 6) },
+    address: ipv4(TARGET_ADDRESS_AT),
+  }
+}
+
+/** Who asks for which address; nothing: the frame is no such question. */
+export function askedInArp(frame: Uint8Array): Omit<Arp, 'isQuestion'> | undefined {
+  const arp = readArp(frame)
+  return arp?.isQuestion === true ? { by: arp.by, address: arp.address } : undefined
 }
 
 /** To whom a packet goes; nothing: the frame holds none of IPv4. */

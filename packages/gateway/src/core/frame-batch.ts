@@ -89,6 +89,22 @@ export function selectFrames(
   return { bytes: join(runs), count }
 }
 
+/** The frames in whole `bytes`, without a copy. */
+export function* framesIn(bytes: Uint8Array): Generator<Uint8Array> {
+  for (let at = 0; at < bytes.length;) {
+    const start = at + LENGTH_BYTES
+    at = start + lengthAt(bytes, at)
+    yield bytes.subarray(start, at)
+  }
+}
+
+/** Each behind its length, which is less than 64 KiB. */
+export function batchOf(frames: readonly Uint8Array[]): Uint8Array {
+  return join(
+    frames.flatMap((frame) => [Uint8Array.of(0, 0, frame.length >> 8, frame.length), frame]),
+  )
+}
+
 function join(runs: readonly Uint8Array[]): Uint8Array {
   const [first, ...others] = runs
   if (first !== undefined && others.length === 0) return first

@@ -1,4 +1,5 @@
 /** UDP over IPv4 in Ethernet frames (RFC 768, RFC 791). */
+import { checksumOf } from './packet.ts'
 
 /** One end of a datagram: bytes as they stand in frames. */
 export interface Endpoint {
@@ -69,18 +70,10 @@ export function datagramFrame({ from, to, payload }: Datagram): Uint8Array {
   view.setUint8(IP_AT + 9, UDP)
   frame.set(from.address, IP_AT + 12)
   frame.set(to.address, IP_AT + 16)
-  view.setUint16(IP_AT + 10, checksum(view))
+  view.setUint16(IP_AT + 10, checksumOf(frame.subarray(IP_AT, UDP_AT)))
   view.setUint16(UDP_AT, from.port)
   view.setUint16(UDP_AT + 2, to.port)
   view.setUint16(UDP_AT + 4, UDP_BYTES + payload.length)
   frame.set(payload, PAYLOAD_AT)
   return bytes
-}
-
-/** Of the IPv4 head, whose own field is 0 (RFC 1071). */
-function checksum(view: DataView): number {
-  let sum = 0
-  for (let at = 0; at < IP_BYTES; at += 2) sum += view.getUint16(IP_AT + at)
-  while (sum > 0xffff) sum = (sum & 0xffff) + (sum >>> 16)
-  return ~sum & 0xffff
 }

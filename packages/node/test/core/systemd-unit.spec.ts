@@ -49,6 +49,10 @@ describe('unit of systemd', () => {
     expect(own).not.toMatch(/^(State|Runtime)Directory=/m)
   })
 
+  it('leaves the packet sockets that addresses of the house need', () => {
+    expect(unit).not.toMatch(/RestrictAddressFamilies|CAP_NET_|CapabilityBoundingSet=[^~]/)
+  })
+
   it('leaves a dollar alone where systemd knows no variables', () => {
     expect(renderUnit({ ...init, dataFolder: '/srv/$1' })).toContain('ReadWritePaths="/srv/$1"\n')
   })

@@ -1,5 +1,5 @@
 /** Networks for VMs that collide with nothing which a machine reaches already. Pure. */
-import { type Ipv4Interface, isOverlapping, parseIpv4 } from './ipv4.ts'
+import { formatIpv4, type Ipv4Interface, isOverlapping, parseIpv4 } from './ipv4.ts'
 
 /** Of each range. */
 const NETWORKS = 50
@@ -39,6 +39,13 @@ export function routesIn(text: string): readonly Ipv4Interface[] {
       const bits = addressOf(mask).toString(2)
       return [{ host: addressOf(destination), prefixLength: bits.replaceAll('0', '').length }]
     })
+}
+
+/** The default router on an interface, in the same file. */
+export function routerIn(text: string, name: string): string | undefined {
+  const rows = text.split('\n').map((line) => line.split(/\s+/))
+  const [, , router = ''] = rows.find((row) => row[0] === name && row[7] === '00000000') ?? []
+  return addressOf(router) === 0 ? undefined : formatIpv4(addressOf(router))
 }
 
 /** The kernel prints the four bytes as one number of the machine, here the last byte first. */

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import { freeNetworks, routesIn } from '../../src/core/free-networks.ts'
+import { freeNetworks, routerIn, routesIn } from '../../src/core/free-networks.ts'
 import { formatIpv4Interface, parseIpv4Interface } from '../../src/core/ipv4.ts'
 
 const networks = (...texts: string[]) => texts.map((text) => parseIpv4Interface(text)!)
@@ -34,4 +34,13 @@ eth0\t00000000\t010200C0\t0003\t0\t0\t0\t00000000\t0\t0\t0
 eth0\t000200C0\t00000000\t0001\t0\t0\t0\t00FFFFFF\t0\t0\t0
 `
   expect(routesIn(table).map(formatIpv4Interface)).toEqual(['0.0.0.0/0', '192.0.2.0/24'])
+})
+
+it('finds the default router of an interface', () => {
+  const rows = [
+    'eth0 0001A8C0 00000000 1 0 0 0 00FFFFFF',
+    'eth0 00000000 0101A8C0 3 0 0 0 00000000',
+  ]
+  expect(routerIn(rows.join('\n'), 'eth0')).toBe('192.168.1.1')
+  expect(routerIn(rows.join('\n'), 'eth1')).toBeUndefined()
 })

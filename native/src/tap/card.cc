@@ -1,0 +1,164 @@
+#include "tap/card.h"
+
+#include <arpa/inet.h>
+#include <linux/filter.h>
+#include <net/ethernet.h>
+#include <net/if.h>
+#include <net/if_arp.h>
+#include <netpacket/packet.h>
+#include <poll.h>
+#include <sys/eventfd.h>
+#include <sys/ioctl.h>
+#include <sys/socket.h>
+#include <sys/uio.h>
+
+#include <algorithm>
+#include <cerrno>
+#include <cstring>
+
+#include "core/failure.h"
+
+namespace mycelium {
+namespace {
+
+// Of a virtio_net_hdr.
+constexpr size_t kOffloadBytes = 10;
+constexpr uint32_t kFrameBytesMax = ETH_HLEN + 65535;
+// A batch is handed over once it is so long.
+constexpr size_t kBatchBytes = 64 * 1024;
+// 30 ms of a gigabit.
+constexpr int kQueueBytes = 4 * 1024 * 1024;
+// Where a frame has its parts.
+constexpr uint32_t kTypeAt = 12;
+constexpr size_t kArpSenderAt = 28;
+constexpr size_t kIpTargetAt = 30;
+
+template <typename Value>
+void Set(int socket, int level, int option, const Value& value) {
+  if (setsockopt(socket, level, option, &value, sizeof value) != 0) ThrowErrno("setsockopt");
+}
+
+// The machine's own traffic stays in the kernel, and so does that of other VLANs.
+void Filter(int socket, const Mac& mac) {
+  const auto pair = [&mac](size_t at) { return static_cast<uint32_t>(mac[at] << 8 | mac[at + 1]); };
+  const auto extra = [](int what) { return static_cast<uint32_t>(SKF_AD_OFF + what); };
+  sock_filter code[] = {
+      BPF_STMT(BPF_LD | BPF_W | BPF_ABS, extra(SKF_AD_VLAN_TAG_PRESENT)),
+      BPF_JUMP(BPF_JMP | BPF_JEQ | BPF_K, 0, 0, 7),
+      BPF_STMT(BPF_LD | BPF_H | BPF_ABS, kTypeAt),
+      BPF_JUMP(BPF_JMP | BPF_JEQ | BPF_K, ETH_P_ARP, 4, 0),
+      BPF_STMT(BPF_LD | BPF_W | BPF_ABS, 0),
+      BPF_JUMP(BPF_JMP | BPF_JEQ | BPF_K, pair(0) << 16 | pair(2), 0, 3),
+      BPF_STMT(BPF_LD | BPF_H | BPF_ABS, 4),
+      BPF_JUMP(BPF_JMP | BPF_JEQ | BPF_K, pair(4), 0, 1),
+      BPF_STMT(BPF_RET | BPF_K, kFrameBytesMax),
+      BPF_STMT(BPF_RET | BPF_K, 0),
+  };
+  Set(socket, SOL_SOCKET, SO_ATTACH_FILTER, sock_fprog{.len = std::size(code), .filter = code});
+}
+
+int OpenRaw(int family, int protocol) {
+  const int opened = socket(family, SOCK_RAW | SOCK_NONBLOCK | SOCK_CLOEXEC, protocol);
+  if (opened < 0) ThrowErrno("socket");
+  return opened;
+}
+
+sockaddr AddressAt(const uint8_t* at) {
+  sockaddr_in address{};
+  address.sin_family = AF_INET;
+  std::memcpy(&address.sin_addr, at, sizeof address.sin_addr);
+  sockaddr any{};
+  std::memcpy(&any, &address, sizeof address);
+  return any;
+}
+
+}  // namespace
+
+Card::Card(const CardInit& init)
+    : cable_(OpenRaw(AF_PACKET, 0)),  // receives nothing until it is bound
+      machine_(OpenRaw(AF_INET, IPPROTO_RAW)),
+      stop_(eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK)),
+      name_(init.name),
+      received_(kOffloadBytes + kFrameBytesMax) {
+  if (!stop_.valid()) ThrowErrno("eventfd");
+  const int index = static_cast<int>(if_nametoindex(name_.c_str()));
+  if (index == 0) ThrowErrno("if_nametoindex", name_);
+  ifreq request{};
+  name_.copy(request.ifr_name, IFNAMSIZ - 1);
+  if (ioctl(cable_.get(), SIOCGIFHWADDR, &request) != 0) ThrowErrno("SIOCGIFHWADDR", name_);
+  if (request.ifr_hwaddr.sa_family != ARPHRD_ETHER) {
+    errno = ENOTSUP;
+    ThrowErrno("SIOCGIFHWADDR", name_);
+  }
+  std::memcpy(machine_mac_.data(), request.ifr_hwaddr.sa_data, ETH_ALEN);
+
+  Filter(cable_.get(), init.mac);
+  Set(cable_.get(), SOL_PACKET, PACKET_VNET_HDR, 1);
+  for (const int queue : {SO_RCVBUFFORCE, SO_SNDBUFFORCE}) {
+    // Refused in a user namespace, where the default must do.
+    setsockopt(cable_.get(), SOL_SOCKET, queue, &kQueueBytes, sizeof kQueueBytes);
+  }
+  packet_mreq member{};
+  member.mr_ifindex = index;
+  member.mr_type = PACKET_MR_UNICAST;
+  member.mr_alen = ETH_ALEN;
+  std::ranges::copy(init.mac, member.mr_address);
+  Set(cable_.get(), SOL_PACKET, PACKET_ADD_MEMBERSHIP, member);
+  sockaddr_ll link{};
+  link.sll_family = AF_PACKET;
+  link.sll_protocol = htons(ETH_P_ALL);  // no other sees what this machine sends
+  link.sll_ifindex = index;
+  // SAFETY: bind(2) takes the address of any family so.
+  if (bind(cable_.get(), reinterpret_cast<sockaddr*>(&link), sizeof link) != 0) ThrowErrno("bind");
+}
+
+size_t Card::Send(std::span<const uint8_t> frame) {
+  if (frame.size() < kIpTargetAt + sizeof(in_addr)) return 0;
+  if (std::ranges::equal(frame.first(ETH_ALEN), machine_mac_)) return SendToMachine(frame);
+  uint8_t finished[kOffloadBytes] = {};
+  // SAFETY: writev(2) only reads.
+  const iovec parts[] = {{finished, sizeof finished},
+                         {const_cast<uint8_t*>(frame.data()), frame.size()}};
+  return writev(cable_.get(), parts, 2) > 0;
+}
+
+// No switch sends a frame back to where it came from. So packets go by the loopback interface, and
+// an answer of ARP goes into the cache, where it ages as any other.
+bool Card::SendToMachine(std::span<const uint8_t> frame) {
+  if ((frame[kTypeAt] << 8 | frame[kTypeAt + 1]) == ETH_P_ARP) {
+    arpreq entry{};
+    entry.arp_pa = AddressAt(&frame[kArpSenderAt]);
+    entry.arp_ha.sa_family = ARPHRD_ETHER;
+    std::memcpy(entry.arp_ha.sa_data, &frame[ETH_ALEN], ETH_ALEN);
+    entry.arp_flags = ATF_COM;
+    name_.copy(entry.arp_dev, sizeof entry.arp_dev - 1);
+    return ioctl(machine_.get(), SIOCSARP, &entry) == 0;
+  }
+  const sockaddr to = AddressAt(&frame[kIpTargetAt]);
+  const auto packet = frame.subspan(ETH_HLEN);
+  return sendto(machine_.get(), packet.data(), packet.size(), 0, &to, sizeof to) > 0;
+}
+
+bool Card::Receive(std::vector<uint8_t>* batch) {
+  batch->clear();
+  while (batch->empty()) {
+    pollfd ready[2] = {{.fd = stop_.get(), .events = POLLIN, .revents = 0},
+                       {.fd = cable_.get(), .events = POLLIN, .revents = 0}};
+    if (poll(ready, 2, -1) < 0 && errno != EINTR) ThrowErrno("poll");
+    if (ready[0].revents != 0) return false;
+    while (batch->size() < kBatchBytes) {
+      const ssize_t length = recv(cable_.get(), received_.data(), received_.size(), 0);
+      // EINVAL: a frame was dropped whose offload the header has no word for.
+      if (length < 0 && errno != EAGAIN && errno != EINVAL) ThrowErrno("recv", name_);
+      if (length <= 0) break;
+      for (const int shift : {24, 16, 8, 0})
+        batch->push_back(static_cast<uint8_t>(length >> shift));
+      batch->insert(batch->end(), received_.begin(), received_.begin() + length);
+    }
+  }
+  return true;
+}
+
+void Card::Stop() { eventfd_write(stop_.get(), 1); }
+
+}  // namespace mycelium

@@ -1,0 +1,76 @@
+/** What an address says and hears beside TCP and UDP (RFC 792). */
+import {
+  checksumOf,
+  type End,
+  ICMP,
+  IP_AT,
+  IP_BYTES_MIN,
+  type Packet,
+  seal,
+  viewOf,
+} from './packet.ts'
+
+const ECHO_REPLY = 0
+const UNREACHABLE = 3
+const NO_SUCH_PORT = 3
+const ECHO = 8
+const HEAD_BYTES = 8
+/** Of the body of the packet that an error is about. */
+const QUOTED_BYTES = 8
+const HOPS = 64
+
+/** To a packet for no guest: an echo, or that nobody has this port. Without MAC addresses. */
+export function answerTo({
+  frame,
+  protocol,
+  part,
+  from,
+  to,
+  bodyAt,
+}: Packet): Uint8Array | undefined {
+  if (part !== 'whole' || (protocol === ICMP && frame[bodyAt] !== ECHO)) return undefined
+  const [head, rest] =
+    protocol === ICMP
+      ? [[ECHO_REPLY], frame.subarray(bodyAt + 1)]
+      : [
+          [UNREACHABLE, NO_SUCH_PORT, 0, 0, 0, 0, 0, 0],
+          frame.subarray(IP_AT, bodyAt + QUOTED_BYTES),
+        ]
+  const at = IP_AT + IP_BYTES_MIN
+  const answer = new Uint8Array(at + head.length + rest.length)
+  answer.set([0x08, 0, 0x45], IP_AT - 2)
+  answer.set([HOPS, ICMP], IP_AT + 8)
+  viewOf(answer).setUint32(IP_AT + 12, to.address)
+  viewOf(answer).setUint32(IP_AT + 16, from.address)
+  answer.set(head, at)
+  answer.set(rest, at + head.length)
+  return seal(answer)
+}
+
+/** Whose packet did not arrive, if this says so: by that a guest learns how long one may be. */
+export function undelivered({
+  frame,
+  part,
+  bodyAt,
+}: Packet): Pick<Packet, 'protocol' | 'from'> | undefined {
+  const at = bodyAt + HEAD_BYTES
+  const isWhole = part === 'whole' && frame.length >= at + IP_BYTES_MIN + QUOTED_BYTES
+  if (!isWhole || frame[bodyAt] !== UNREACHABLE || frame[at] !== 0x45) return undefined
+  if (checksumOf(frame.subarray(bodyAt)) !== 0) return undefined
+  const view = viewOf(frame)
+  const from = { address: view.getUint32(at + 12), port: view.getUint16(at + IP_BYTES_MIN) }
+  return { protocol: view.getUint8(at + 9), from }
+}
+
+/** A copy of what {@link undelivered} has read, for who really sent the packet (RFC 5508, 4.2). */
+export function undeliveredFor(packet: Packet, { address, port }: End): Uint8Array {
+  const frame = new Uint8Array(packet.frame)
+  const view = viewOf(frame)
+  const at = packet.bodyAt + HEAD_BYTES
+  view.setUint32(IP_AT + 16, address)
+  view.setUint32(at + 12, address)
+  view.setUint16(at + IP_BYTES_MIN, port)
+  view.setUint16(at + 10, 0)
+  view.setUint16(at + 10, checksumOf(frame.subarray(at, at + IP_BYTES_MIN)))
+  return seal(frame)
+}

@@ -1,0 +1,67 @@
+/** To which card of the house a packet goes. */
+import type { MonotonicMs } from '@mycelium/interface'
+import { arpFrame, parseMac, type Station } from './ethernet.ts'
+import { LENGTH_BYTES } from './frame-batch.ts'
+import { addressOf, formatAddress, networkOf } from './packet.ts'
+import { Recent } from './recent.ts'
+
+const CARDS_KEPT = 4_096
+/** Frames that wait for an answer of ARP: the oldest is dropped. */
+const WAITING_MAX = 64
+/** RFC 1122, 2.3.2.1. */
+const ASK_AGAIN_MS = 1_000
+
+/** This machine's place in the house. */
+export interface HouseLink {
+  /** Of its interface. */
+  readonly name: string
+  readonly mac: string
+  /** Its own there, as `192.168.1.20/24`. */
+  readonly address: string
+  /** The way to other networks. */
+  readonly router?: string | undefined
+}
+
+/** Its methods return the frames to send. */
+export class Neighbours {
+  readonly #self: Station
+  readonly #mac: Uint8Array
+  readonly #isNear: (address: number) => boolean
+  readonly #router: number | undefined
+  readonly #cards = new Recent<number, Uint8Array>(CARDS_KEPT)
+  readonly #askedAt = new Recent<number, MonotonicMs>(CARDS_KEPT)
+  #waiting: { readonly hop: number; readonly frame: Uint8Array; readonly at: MonotonicMs }[] = []
+
+  constructor(self: Station, link: HouseLink) {
+    this.#self = self
+    this.#mac = parseMac(self.mac)
+    this.#isNear = networkOf(link.address)
+    this.#router = link.router === undefined ? undefined : addressOf(link.router)
+    // This machine does not hear what is asked on its own cable.
+    this.#cards.set(addressOf(link.address), parseMac(link.mac))
+  }
+
+  /** Something of `address` came from this card. */
+  learn(address: number, mac: Uint8Array, now: MonotonicMs): readonly Uint8Array[] {
+    this.#cards.set(address, new Uint8Array(mac))
+    const fresh = this.#waiting.filter(({ at }) => now - at < ASK_AGAIN_MS)
+    this.#waiting = fresh.filter(({ hop }) => hop !== address)
+    return fresh.flatMap(({ hop, frame }) => (hop === address ? this.send(hop, frame, now) : []))
+  }
+
+  /** @param frame - gets its MAC addresses */
+  send(to: number, frame: Uint8Array, now: MonotonicMs): readonly Uint8Array[] {
+    const hop = this.#isNear(to) || this.#cards.get(to) ? to : this.#router
+    if (hop === undefined) return []
+    const mac = this.#cards.get(hop)
+    if (mac) {
+      frame.set(mac)
+      frame.set(this.#mac, mac.length)
+      return [frame]
+    }
+    if (this.#waiting.push({ hop, frame, at: now }) > WAITING_MAX) this.#waiting.shift()
+    if (now - (this.#askedAt.get(hop) ?? -Infinity) < ASK_AGAIN_MS) return []
+    this.#askedAt.set(hop, now)
+    return [arpFrame('request', this.#self, { address: formatAddress(hop) }).subarray(LENGTH_BYTES)]
+  }
+}

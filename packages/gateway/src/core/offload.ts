@@ -1,0 +1,45 @@
+/** What a kernel leaves to its cards, done here: guests take only finished frames. */
+import { IP_AT, type Packet, readPacket, seal, TCP, TCP_FLAGS_AT, viewOf } from './packet.ts'
+
+/** A `virtio_net_hdr` (virtio 1.2, 5.1.6), little-endian as the machines that this runs on. */
+const HEAD_BYTES = 10
+const NEEDS_CHECKSUM = 1
+const SEGMENT_BYTES_AT = 4
+const UDP_HEAD_BYTES = 8
+/** Flags of TCP that only the last segment has (FIN, PSH), and only the first (CWR). */
+const OF_LAST = 0x09
+const OF_FIRST = 0x80
+
+/** @param received - a frame behind its `virtio_net_hdr`; it may be changed */
+export function finishedFrames(received: Uint8Array): readonly Uint8Array[] {
+  if (received.length < HEAD_BYTES) return []
+  const head = viewOf(received)
+  const frame = received.subarray(HEAD_BYTES)
+  const segmentBytes = head.getUint16(SEGMENT_BYTES_AT, true)
+  if (segmentBytes === 0 && (head.getUint8(0) & NEEDS_CHECKSUM) === 0) return [frame]
+  const packet = readPacket(frame)
+  if (packet?.part !== 'whole') return []
+  return segmentBytes === 0 ? [seal(packet.frame)] : segmentsOf(packet, segmentBytes)
+}
+
+function segmentsOf({ frame, protocol, bodyAt, id }: Packet, bytes: number): Uint8Array[] {
+  const headBytes =
+    protocol === TCP ? 4 * Math.max(5, (frame[bodyAt + 12] ?? 0) >> 4) : UDP_HEAD_BYTES
+  const dataAt = bodyAt + headBytes
+  const segments: Uint8Array[] = []
+  for (let at = dataAt; at < frame.length; at += bytes) {
+    const data = frame.subarray(at, at + bytes)
+    const segment = new Uint8Array(dataAt + data.length)
+    segment.set(frame.subarray(0, dataAt))
+    segment.set(data, dataAt)
+    const view = viewOf(segment)
+    view.setUint16(IP_AT + 4, id + segments.length)
+    if (protocol === TCP) {
+      const without = (at > dataAt ? OF_FIRST : 0) | (at + bytes < frame.length ? OF_LAST : 0)
+      view.setUint32(bodyAt + 4, view.getUint32(bodyAt + 4) + at - dataAt)
+      view.setUint8(bodyAt + TCP_FLAGS_AT, view.getUint8(bodyAt + TCP_FLAGS_AT) & ~without)
+    }
+    segments.push(seal(segment))
+  }
+  return segments
+}

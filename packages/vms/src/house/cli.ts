@@ -1,0 +1,98 @@
+import { clientOf, EXIT_OK, type OptionsOf, type ResultOf } from '@mycelium/component'
+import {
+  type AddCommand,
+  addDefaultCommand,
+  addNodeOptions,
+  type NodeOptions,
+  pathsOf,
+} from '@mycelium/component/cli'
+import type { Command } from 'commander'
+import { HOUSE_COMMANDS, type Published } from './commands.ts'
+
+type Commands = typeof HOUSE_COMMANDS
+
+interface Options extends NodeOptions {
+  readonly publish?: string[]
+  readonly shared?: boolean
+}
+
+const SET_ASIDE = 'No addresses are set aside. Name some that your router gives to nobody:'
+const FIRST_STEP = [SET_ASIDE, '  mycelium house range 192.168.1.240-249']
+const PUBLISH = 'Give a VM one of them: mycelium house publish VM -p 80:80'
+
+/** Adds `mycelium house`. */
+export const addHouse: AddCommand = (program, act) => {
+  const house = program.command('house').description('How the local network reaches VMs.')
+  const add = <Name extends keyof Commands>(
+    name: Name,
+    command: Command,
+    inputOf: (argument: string, options: Options) => OptionsOf<Commands[Name]>,
+    lines: (result: ResultOf<Commands[Name]>) => readonly string[],
+  ): void => {
+    addNodeOptions(command.description(HOUSE_COMMANDS[name].summary)).action(
+      act(async (options: Options, context) => {
+        const input = inputOf(command.args[0] ?? '', options)
+        const init = { paths: pathsOf(options), signal: context.signal }
+        const result = await clientOf(HOUSE_COMMANDS)(name, input, init)
+        context.result(`mycelium.${name}/1`, result, () =>
+          lines(result).map((line) => context.typed(line)),
+        )
+        return EXIT_OK
+      }),
+    )
+  }
+  add(
+    'house.list',
+    addDefaultCommand(house, 'list'),
+    () => ({}),
+    ({ range, vms }) => [
+      ...(range === undefined ? FIRST_STEP : [`${range} is set aside for VMs.`]),
+      ...(range !== undefined && vms.length === 0 ? [PUBLISH] : vms.flatMap(linesOf)),
+    ],
+  )
+  add(
+    'house.range',
+    house.command('range').argument('<addresses>', 'as 192.168.1.240-249, or none'),
+    (range) => ({ range }),
+    rangeLines,
+  )
+  const publish = house
+    .command('publish')
+    .argument('<vm>', 'its name')
+    .requiredOption(
+      '-p, --publish <ports>',
+      'as in Docker, and as often: 80, 8080:80, 53:53/udp, 127.0.0.1:5432:5432',
+      (text: string, before: string[] = []) => [...before, text],
+    )
+    .option('--shared', 'on the one address that VMs share, not on one of its own')
+  add(
+    'house.publish',
+    publish,
+    (vm, { publish: ports = [], shared: isShared }) => ({ vm, ports, isShared }),
+    linesOf,
+  )
+  add(
+    'house.unpublish',
+    house.command('unpublish').argument('<vm>', 'its name'),
+    (vm) => ({ vm }),
+    ({ vm }) => [`${vm} has no published ports any more.`],
+  )
+}
+
+function rangeLines({ range, isHere }: ResultOf<Commands['house.range']>): readonly string[] {
+  if (range === undefined) return ['No addresses are set aside any more.']
+  const warning = isHere
+    ? []
+    : ['This machine is in no network that has them all. A gateway must be.']
+  return [`${range} is set aside for VMs.`, ...warning, PUBLISH]
+}
+
+function linesOf({ vm, ports, holder, standbys, notes, urls }: Published): readonly string[] {
+  const others = standbys.length === 1 ? 'another gateway' : `${standbys.length} other gateways`
+  const heirs = standbys.length === 0 ? 'no other gateway' : others
+  const held = holder === undefined ? [] : [`through ${holder}; ${heirs} can take over`]
+  return [
+    `${vm} publishes ${ports.join(', ')}`,
+    ...[...held, ...notes, ...urls].map((line) => `  ${line}`),
+  ]
+}

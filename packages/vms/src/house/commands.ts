@@ -1,0 +1,70 @@
+import { type CommandSpecs, nodeId, nothing } from '@mycelium/component'
+import * as z from 'zod'
+import { vmName } from '../commands.ts'
+
+/** Of the one record in the shared state. */
+export const HOUSE_KEY = 'placement/house/plan'
+/** Times that `-p` may be given. */
+export const PORT_ROWS_MAX = 64
+
+const published = z.lazy(() =>
+  z.object({
+    vm: z.string(),
+    /** Where the house reaches it now. */
+    address: z.string().optional(),
+    /** That mDNS answers. */
+    names: z.array(z.string()),
+    ports: z.array(z.string()),
+    /** That work now. */
+    urls: z.array(z.string()),
+    holder: nodeId.optional(),
+    /** Gateways that can take over from the holder. */
+    standbys: z.array(nodeId),
+    /** What does not work, or works otherwise, for people. */
+    notes: z.array(z.string()),
+  }),
+)
+
+export type Published = z.output<typeof published>
+
+/** What a node can be asked about the way from the house to VMs. */
+export const HOUSE_COMMANDS = {
+  'house.list': {
+    summary: 'Lists where the local network reaches VMs.',
+    authority: 'read',
+    where: 'daemon',
+    input: nothing,
+    output: z.lazy(() => z.object({ range: z.string().optional(), vms: z.array(published) })),
+  },
+  'house.range': {
+    summary: 'Sets addresses of the local network aside for VMs.',
+    authority: 'admin',
+    where: 'daemon',
+    isAudited: true,
+    input: z.lazy(() => z.object({ range: z.string().max(64) })),
+    output: z.lazy(() => z.object({ range: z.string().optional(), isHere: z.boolean() })),
+  },
+  'house.publish': {
+    summary: 'Opens these ports of a VM to the local network, and no others.',
+    authority: 'admin',
+    where: 'daemon',
+    isAudited: true,
+    silenceMs: 120_000,
+    input: z.lazy(() =>
+      z.object({
+        vm: vmName,
+        ports: z.array(z.string().max(64)).min(1).max(PORT_ROWS_MAX),
+        isShared: z.boolean().default(false),
+      }),
+    ),
+    output: published,
+  },
+  'house.unpublish': {
+    summary: 'Closes the published ports of a VM, and gives its address back.',
+    authority: 'admin',
+    where: 'daemon',
+    isAudited: true,
+    input: z.lazy(() => z.object({ vm: vmName })),
+    output: z.lazy(() => z.object({ vm: z.string() })),
+  },
+} as const satisfies CommandSpecs

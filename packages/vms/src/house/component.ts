@@ -1,0 +1,20 @@
+import { type Component, defineComponent } from '@mycelium/component'
+import { addHouse } from './cli.ts'
+import { HOUSE_COMMANDS, HOUSE_KEY } from './commands.ts'
+
+/** Addresses and names by which the local network reaches VMs. */
+export const house: Component = defineComponent({
+  name: 'house',
+  needs: ['state', 'vms'],
+  records: HOUSE_KEY,
+  commands: HOUSE_COMMANDS,
+  cli: addHouse,
+  words: {
+    sentences: {
+      'address is held here': ({ address }) =>
+        `the house reaches VMs at ${address} through this machine`,
+      'address is taken': ({ address, by }) => `${address} leads to no VM: ${by} has it`,
+    },
+  },
+  load: async () => (await import('./running.ts')).createHouse,
+})

@@ -1,0 +1,185 @@
+import type { NodeContext, Offer } from '@mycelium/component'
+import { type HouseLink, type PublishedPort, whyNoDoor } from '@mycelium/gateway'
+import type { MonotonicMs } from '@mycelium/interface'
+import type { PrimaryState } from '@mycelium/spores/component'
+import { VM_TTL_MS } from '../commands.ts'
+import { namesOf } from '../core/house/mdns.ts'
+import type { AddressRange, Publication } from '../core/house/plan.ts'
+import { eachPort, isLocal } from '../core/house/ports.ts'
+import { hostOf, type VmDefinition } from '../definition.ts'
+import type { ServiceGateway } from '../service-gateway.ts'
+import { pause } from '../standing-channels.ts'
+import type { VmsPart } from '../vms-part.ts'
+import { type Duty, Holding, type HoldingInit, LOOK_MS } from './holding.ts'
+import { linksTo } from './link.ts'
+import { gatewaysWith, offerOf } from './records.ts'
+import { type Relay, Relays } from './relays.ts'
+import type { DatedPlan } from './stored-plan.ts'
+
+/** A gateway that has only ports leaves those that have more so long to say it. */
+const DEFER_MS = 3_000
+
+export interface HouseDeps extends NodeContext, PrimaryState {
+  readonly vms: VmsPart
+}
+
+interface Served extends Publication {
+  readonly definition: VmDefinition
+}
+
+/** The best of some links, and why it takes no address. */
+interface Tried {
+  readonly key: string
+  readonly at: MonotonicMs
+  readonly link?: HouseLink
+  readonly why?: string | undefined
+}
+
+export function namesIn({ membership }: HouseDeps, vm: string): readonly [string, string] {
+  return namesOf(vm, membership.status().network?.name ?? '')
+}
+
+/** What a gateway does for the house: it follows the plan, the VMs and its own interfaces. */
+export class Entrance implements AsyncDisposable {
+  readonly #deps: HouseDeps
+  readonly #gateway: ServiceGateway
+  readonly #local: Relays
+  /** By their init. */
+  readonly #holdings = new Map<string, Holding>()
+  readonly #stopped = new AbortController()
+  readonly #running: Promise<void>
+  #published = ''
+  #tried: Tried | undefined
+  wanted: DatedPlan | undefined
+  /** Of the plan that is in effect here. */
+  planAt = 0
+  offers: readonly Offer[] = []
+
+  constructor(deps: HouseDeps, gateway: ServiceGateway) {
+    this.#deps = deps
+    this.#gateway = gateway
+    this.#local = new Relays(deps.clock)
+    this.#running = this.#run()
+  }
+
+  /** Of ports on this machine's loopback, by VM. */
+  get problems(): ReadonlyMap<string, string> {
+    return this.#local.problems
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    this.#stopped.abort(new Error('the node stops'))
+    await this.#running
+    this.#local[Symbol.dispose]()
+    await this.#hold([])
+  }
+
+  async #run(): Promise<void> {
+    const { clock, logger } = this.#deps
+    const { signal } = this.#stopped
+    while (!signal.aborted) {
+      try {
+        if (this.wanted) await this.#look(this.wanted)
+      } catch (error) {
+        logger.log('debug', 'what is published is not followed', { error: String(error) })
+      }
+      await pause(clock, LOOK_MS, signal)
+    }
+  }
+
+  async #look({ plan: { range, publications }, at }: DatedPlan): Promise<void> {
+    const { definitions } = this.#deps.vms
+    const all = publications.flatMap((one): Served[] => {
+      const definition = definitions.get(one.vm)
+      return definition?.id === one.id ? [{ ...one, definition }] : []
+    })
+    this.#publish(all, at)
+    const here = all.filter(({ vm }) => this.#gateway.serves(vm))
+    await this.#local.set(here.flatMap((one) => this.#relaysOf(one)))
+    this.offers = []
+    await this.#hold(range ? this.#duties(range, all, at) : [])
+    this.planAt = at
+  }
+
+  #publish(all: readonly Served[], at: number): void {
+    const key = [at, ...all.map(({ id }) => id)].join()
+    if (key === this.#published) return
+    this.#gateway.doors.publish(all.flatMap(publishedPortsOf))
+    const tcpOf = ({ ports }: Served): number[] =>
+      eachPort(ports).flatMap(({ protocol, guest }) => (protocol === 'tcp' ? [guest] : []))
+    this.#gateway.wantPorts(new Map(all.map((one) => [one.vm, tcpOf(one)])))
+    this.#published = key
+  }
+
+  /** Those on the loopback; or with the address of this machine, those for the house. */
+  #relaysOf({ vm, ports, definition }: Served, machine?: string): readonly Relay[] {
+    const meant = eachPort(ports.filter((one) => isLocal(one) === (machine === undefined)))
+    const targetOf = this.#gateway.targetsOf(definition)
+    return meant.map((port) => {
+      const { protocol, own, address = machine ?? '' } = port
+      return { vm, protocol, address, own, to: targetOf(port) }
+    })
+  }
+
+  /** The addresses that this gateway stands for. It also finds what it offers. */
+  #duties(
+    range: AddressRange,
+    all: readonly Served[],
+    planAt: number,
+  ): (readonly [HoldingInit, Duty])[] {
+    const { clock, directory } = this.#deps
+    const links = linksTo(range).filter(({ address }) => address !== this.#gateway.address)
+    const { link, why: whyPorts, at } = this.#try(links)
+    const ability = whyPorts === undefined ? 'address' : 'ports'
+    this.offers = [offerOf(range, link ? ability : 'none')]
+    if (!link || (whyPorts && clock.now() < at + DEFER_MS)) return []
+    const better = whyPorts ? gatewaysWith(directory, range, 'address') : []
+    return [...Map.groupBy(all, ({ address }) => address)].flatMap(([address, vms]) => {
+      // One that is being added to a VM's gateways does not let go of those that share with it.
+      if (address === undefined || !vms.some(({ vm }) => this.#gateway.serves(vm))) return []
+      if (vms.some(({ definition }) => better.some((node) => definition.gateways.includes(node))))
+        return []
+      const isOwn = links.some((one) => hostOf(one.address) === address)
+      const names = new Map(vms.map(({ vm }) => [vm, namesIn(this.#deps, vm)]))
+      const relays = whyPorts ? vms.flatMap((one) => this.#relaysOf(one, hostOf(link.address))) : []
+      return [
+        [
+          { address, link, whyPorts, isOwn },
+          { planAt, names, relays },
+        ] as const,
+      ]
+    })
+  }
+
+  /** A machine may be in the house by cable and by Wi-Fi. */
+  #try(links: readonly HouseLink[]): Tried {
+    const key = JSON.stringify(links)
+    if (this.#tried?.key === key) return this.#tried
+    const all = links.map((link) => ({ link, why: whyNoDoor(link) }))
+    const best = all.find(({ why }) => why === undefined) ?? all[0]
+    this.#tried = { key, at: this.#deps.clock.now(), ...best }
+    return this.#tried
+  }
+
+  async #hold(duties: readonly (readonly [HoldingInit, Duty])[]): Promise<void> {
+    const wanted = new Map(duties.map((one) => [JSON.stringify(one[0]), one]))
+    const gone = [...this.#holdings].filter(([key]) => !wanted.has(key))
+    for (const [key] of gone) this.#holdings.delete(key)
+    await Promise.all(gone.map(([, holding]) => holding.stop()))
+    const ttlMs = (): number => Math.max(VM_TTL_MS, this.#deps.vms.pair?.leaseTtlMs ?? 0)
+    for (const [key, [init, duty]] of wanted) {
+      const holding =
+        this.#holdings.get(key) ??
+        new Holding({ ...this.#deps, doors: this.#gateway.doors, ttlMs }, init, duty)
+      holding.duty = duty
+      this.#holdings.set(key, holding)
+    }
+  }
+}
+
+function publishedPortsOf({ address, ports, definition: { network } }: Served): PublishedPort[] {
+  if (address === undefined || network === undefined) return []
+  return eachPort(ports.filter((one) => !isLocal(one))).map(({ protocol, own, guest }) => {
+    return { protocol, address, port: own, guest: { ...network, port: guest } }
+  })
+}
