@@ -2,55 +2,22 @@ import { execFileSync } from 'node:child_process'
 import { expect, it } from 'vitest'
 import { MODULE_BYTES_MAX } from '../../src/constants.ts'
 import { makeDeterministic } from '../../src/core/deterministic.ts'
+import {
+  DIGEST,
+  digestOfAll,
+  engine,
+  exportsOf,
+  INSTRUCTIONS,
+  moduleOf,
+  resultOf,
+} from '../kit/arithmetic.ts'
 import * as wasm from '../kit/wasm.ts'
 
 const { i32Const, localGet, section, task, u32 } = wasm
-const { WebAssembly: engine } = globalThis as unknown as {
-  WebAssembly: {
-    validate(bytes: Uint8Array): boolean
-    Module: new (bytes: Uint8Array) => object
-    Instance: new (module: object) => {
-      exports: { memory: { buffer: ArrayBuffer }; run(): bigint }
-    }
-  }
-}
-const exportsOf = (bytes: Uint8Array) => new engine.Instance(new engine.Module(bytes)).exports
-
-/** Loads and stores of f32, f64 and v128. */
-const TYPES = [
-  { load: [0x2a], store: [0x38] },
-  { load: [0x2b], store: [0x39] },
-  { load: [0xfd, 0], store: [0xfd, 11] },
-]
-
-/** Stores what the instruction makes of the bytes at 0; the engine says which types fit. */
-function moduleOf(instruction: readonly number[]): Uint8Array | undefined {
-  const all = TYPES.flatMap(({ load }) => {
-    const operand = [...i32Const(0), ...load, 0, 0]
-    return [operand, [...operand, ...operand]].flatMap((operands) =>
-      TYPES.map(({ store }) => [...i32Const(16), ...operands, ...instruction, ...store, 0, 0]),
-    )
-  })
-  const modules = all.map((run) => task({ run: [...run, ...wasm.i64Const(0)] }))
-  return modules.find((bytes) => engine.validate(bytes))
-}
-
-function resultOf(module: Uint8Array, operand: string): string {
-  const exports = exportsOf(module)
-  const memory = Buffer.from(exports.memory.buffer).fill(operand, 0, 16, 'hex')
-  exports.run()
-  return memory.toString('hex', 16, 32)
-}
 
 it('each of the 48 instructions that make a NaN makes the same one, and numbers stay', () => {
-  const from = (first: number, last: number): number[] =>
-    Array.from({ length: last - first + 1 }, (_, index) => first + index)
-  const instructions = [
-    ...from(0x45, 0xc4).map((opcode) => [opcode]),
-    ...from(0x5e, 0xff).map((opcode) => [0xfd, ...u32(opcode)]),
-  ]
   let changed = 0
-  for (const instruction of instructions) {
+  for (const instruction of INSTRUCTIONS) {
     const module = moduleOf(instruction)
     if (module === undefined) continue
     const rewritten = makeDeterministic(module)
@@ -64,6 +31,10 @@ it('each of the 48 instructions that make a NaN makes the same one, and numbers 
     expect(resultOf(rewritten, '1234f5ff'), instruction.join()).toMatch(nans)
   }
   expect(changed).toBe(48)
+})
+
+it('all arithmetic gives the bytes that it gives on arm64', () => {
+  expect(digestOfAll(makeDeterministic)).toBe(DIGEST)
 })
 
 it('changes only the lanes that are a NaN, also where an opcode is written at length', () => {
