@@ -1,6 +1,16 @@
 /** Every decoder of the package, with what a real group has said and written as its samples. */
 import assert from 'node:assert/strict'
 import { createCrypto } from '@mycelium/identity'
+import { BEGINNING, CHARTER, PLEDGE } from '../../src/component/charter.ts'
+import { ITEM } from '../../src/component/docket.ts'
+import { ASKED, CARD } from '../../src/component/lobby.ts'
+import { MINUTES } from '../../src/component/minutes.ts'
+import {
+  PROPOSAL,
+  PROPOSAL_BODY,
+  type Motion,
+  type Proposal,
+} from '../../src/component/proposal.ts'
 import { ENTRY_BYTES_MAX } from '../../src/constants.ts'
 import { SEAL_ENTRY } from '../../src/core/finality.ts'
 import { SNAPSHOT } from '../../src/core/ledger.ts'
@@ -45,11 +55,11 @@ function decoder<Value>(
   }
 }
 
-const ofCodec = <Value>(codec: Codec<Value>, value: Value): Decoder =>
+const ofCodec = <Value>(codec: Codec<Value>, ...values: NoInfer<Value>[]): Decoder =>
   decoder(
     (bytes) => decode(codec, bytes, ENTRY_BYTES_MAX),
     (one) => encode(codec, one),
-    [value],
+    values,
   )
 
 /** The last of each type. */
@@ -114,6 +124,40 @@ function evidenceOf(group: Group, certificate: api.ResultCertificate): api.Evide
   ]
 }
 
+/** What nodes say and keep beside the log. */
+function ofComponent(group: Group): Record<string, Decoder> {
+  const author = group.machines[0] ?? assert.fail()
+  const [{ node }, { genesis }, { log }] = [author, group, group.at(0).status]
+  const mandate = { members: [node], permits: ['permit'] }
+  const propose = (motion: Motion): Proposal =>
+    sign(author, PROPOSAL_BODY, { log, nonce: new Uint8Array(16), expiresAt: 1, motion })
+  const proposal = propose({ type: 'pardon', node })
+  const resolved = { policies: [['name', 'value']], mandate, duties: [proposal] } as const
+  const decided = [{ id: log, what: 'pardon', by: node, height: 1, at: 1 }]
+  return {
+    'a proposal': ofCodec(
+      PROPOSAL,
+      propose({ type: 'policy', name: 'name', value: 'value' }),
+      propose({ type: 'membership', mandate }),
+      propose({ type: 'admit', node, isFull: true }),
+      propose({ type: 'exclude', node, lastNumber: 1 }),
+      propose({ type: 'rotate', what: 'network-key', next: new Uint8Array(32) }),
+    ),
+    'a question': ofCodec(
+      ASKED,
+      { type: 'card' },
+      { type: 'proposal', id: log },
+      { type: 'seat', generation: 1 },
+      { type: 'pledge', genesis },
+    ),
+    'a card': ofCodec(CARD, { log, seat: api.createSeat(author), approved: [log], rejected: [] }),
+    'a charter': ofCodec(CHARTER, { genesis, pledges: [sign(author, PLEDGE, log)] }),
+    'a beginning': ofCodec(BEGINNING, { generation: 1, resolved }),
+    'an open proposal': ofCodec(ITEM, { proposal, isApproved: true }),
+    minutes: ofCodec(MINUTES, { log, height: 1, resolved, isBound: true, decided }),
+  }
+}
+
 export async function gatherDecoders(): Promise<Readonly<Record<string, Decoder>>> {
   const group = await new Group(4).start()
   const heard: Uint8Array[] = []
@@ -169,6 +213,7 @@ export async function gatherDecoders(): Promise<Readonly<Record<string, Decoder>
       [pardon, { ...pardon, type: 'remove' }, { type: 'seat', seat }],
     ),
     'the entry of a seal': ofCodec(SEAL_ENTRY, certificate),
+    ...ofComponent(group),
     'a snapshot': ofCodec(SNAPSHOT, decode(SNAPSHOT, snapshot, Infinity)),
   }
 }

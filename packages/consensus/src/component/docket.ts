@@ -12,7 +12,7 @@ export interface Item {
   readonly isApproved: boolean | undefined
 }
 
-const ITEM = struct<Item>({ proposal: PROPOSAL, isApproved: optional(oneOf(true, false)) })
+export const ITEM = struct<Item>({ proposal: PROPOSAL, isApproved: optional(oneOf(true, false)) })
 
 /** The proposals that are not decided, and what this node says to them: a file for each. */
 export class Docket {

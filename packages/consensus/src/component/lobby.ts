@@ -24,7 +24,7 @@ export interface Card {
 }
 
 const IDS = list(HASH, MEMBERS_MAX * PROPOSALS_MAX)
-const CARD = struct<Card>({
+export const CARD = struct<Card>({
   log: optional(HASH),
   seat: optional(SEAT),
   approved: IDS,
@@ -38,7 +38,7 @@ export type Question =
   | { readonly type: 'pledge'; readonly genesis: LogGenesis }
 
 type Asked = Question | { readonly type: 'card' }
-const ASKED = union<Asked>({
+export const ASKED = union<Asked>({
   card: {},
   charter: {},
   proposal: { id: HASH },

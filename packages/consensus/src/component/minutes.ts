@@ -29,7 +29,7 @@ export interface Minutes {
   readonly decided: readonly Decided[]
 }
 
-const MINUTES = struct<Minutes>({
+export const MINUTES = struct<Minutes>({
   log: HASH,
   height: integer(),
   resolved: RESOLVED,
