@@ -72,6 +72,9 @@ importers:
         specifier: workspace:^
         version: link:../interface
     devDependencies:
+      '@libp2p/crypto':
+        specifier: 5.1.23
+        version: 5.1.23
       '@mycelium/component':
         specifier: workspace:^
         version: link:../component

@@ -7,6 +7,7 @@ import { checkRange } from './check-range.ts'
 import type * as Api from './consensus-types.ts'
 import {
   CONSENSUS_MESSAGE_BYTES,
+  HOUR_MS,
   KEY_CHARS_MAX,
   PROPOSAL_MS_DEFAULT,
   PROPOSAL_MS_MAX,
@@ -238,10 +239,8 @@ export class Member extends TypedTarget<Api.ConsensusEvents> implements Api.Cons
 
   #entryOf({ key, data }: Change, options: Api.DecideOptions): ChangeEntry {
     const time = this.#time
-    this.#lastExpiry = Math.min(
-      Math.max(this.#lastExpiry + 1, time + PROPOSAL_MS_DEFAULT),
-      time + PROPOSAL_MS_MAX,
-    )
+    const aheadMs = this.#lastExpiry + 1 - (time + PROPOSAL_MS_DEFAULT)
+    this.#lastExpiry = time + PROPOSAL_MS_DEFAULT + (Math.max(aheadMs, 0) % HOUR_MS)
     const { expiresAt = this.#lastExpiry } = options
     const after = Number(options.after ?? this.status.height)
     if (typeof key !== 'string' || !(data instanceof Uint8Array)) {

@@ -9,6 +9,10 @@ import { MalformedError } from './errors.ts'
 /** SHA-256 in lower-case hexadecimal; 32 bytes on the wire. */
 export type Hash = string
 
+/** Bounds the memory of what is decoded. Nothing long is denser than empty changes: 7 in 74 bytes. */
+const ITEM_BYTES = 10
+const ITEMS_FREE = 1_024
+
 export interface Codec<Value> {
   write(value: Value): CborValue
   /** @throws {MalformedError} */
@@ -23,7 +27,10 @@ export function encode<Value>(codec: Codec<Value>, value: Value): Uint8Array {
 export function decode<Value>(codec: Codec<Value>, input: Uint8Array, bytesMax: number): Value {
   let cbor: CborValue
   try {
-    cbor = decodeCanonical(input, { bytesMax })
+    cbor = decodeCanonical(input, {
+      bytesMax,
+      itemsMax: Math.ceil(bytesMax / ITEM_BYTES) + ITEMS_FREE,
+    })
   } catch (cause) {
     throw new MalformedError((cause as Error).message, { cause })
   }

@@ -60,6 +60,8 @@ function checkEncodable(value: CborValue | undefined, depth: number): void {
 export interface DecodeLimits {
   /** Longer input is refused before it is read. */
   readonly bytesMax: number
+  /** Values of any kind. One of a single byte can take 200 in memory. @default no bound */
+  readonly itemsMax?: number
 }
 
 /**
@@ -67,7 +69,10 @@ export interface DecodeLimits {
  *
  * @throws {DocumentError} `ERR_IDENTITY_DOCUMENT`: anything but the one encoding of a value
  */
-export function decodeCanonical(input: Uint8Array, { bytesMax }: DecodeLimits): CborValue {
+export function decodeCanonical(
+  input: Uint8Array,
+  { bytesMax, itemsMax = Infinity }: DecodeLimits,
+): CborValue {
   if (input.byteLength > bytesMax) {
     throw new DocumentError(`${input.byteLength} bytes, ${bytesMax} are allowed`)
   }
@@ -75,7 +80,7 @@ export function decodeCanonical(input: Uint8Array, { bytesMax }: DecodeLimits): 
   let value: CborValue
   let again: Uint8Array
   try {
-    const tokenizer = new BoundedTokenizer(bytes)
+    const tokenizer = new BoundedTokenizer(bytes, itemsMax)
     value = decode(bytes, { ...STRICT, tokenizer }) as CborValue
     again = encodeCanonical(value)
   } catch (cause) {
@@ -89,7 +94,9 @@ export function decodeCanonical(input: Uint8Array, { bytesMax }: DecodeLimits): 
 
 /** A view that is no `Buffer`, whose `slice` would give views where others give copies. */
 const plain = (bytes: Uint8Array): Uint8Array =>
-  new Uint8Array(bytes.buffer, bytes.byteOffset, bytes.byteLength)
+  bytes.constructor === Uint8Array
+    ? bytes
+    : new Uint8Array(bytes.buffer, bytes.byteOffset, bytes.byteLength)
 
 const STRICT = {
   strict: true,
@@ -105,12 +112,15 @@ const STRICT = {
 class BoundedTokenizer extends Tokenizer {
   /** Items that each open array or map still lacks, outermost first. */
   readonly #lacking: number[] = []
+  #itemsLeft: number
 
-  constructor(bytes: Uint8Array) {
+  constructor(bytes: Uint8Array, itemsMax: number) {
     super(bytes, STRICT)
+    this.#itemsLeft = itemsMax
   }
 
   override next(): Token {
+    if (this.#itemsLeft-- === 0) throw new DocumentError('CBOR with too many items')
     const token = super.next()
     const { type } = token
     if (Type.equals(type, Type.float) || Type.equals(type, Type.tag)) {

@@ -1,6 +1,6 @@
-/** A change of a file in `src/core/results/`, and the property that the simulation finds broken. */
-type Mistake = Readonly<Record<'name' | 'file' | 'right' | 'wrong' | 'foundAs', string>>
+import type { Mistake } from '../mistake.ts'
 
+/** Their files are in `src/core/results/`. */
 export const MISTAKES: readonly Mistake[] = [
   {
     name: 'reveal before the seal',

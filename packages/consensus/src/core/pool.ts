@@ -74,6 +74,7 @@ export class Pool {
   receiveOffer(from: NodeId, { entries, approvals }: Offer): void {
     const approvalsOf = this.#approvals.index(approvals)
     const latest = this.#time + PROPOSAL_MS_MAX + CLOCK_TOLERANCE_MS
+    const { size } = this.waiting
     for (const entry of entries) {
       const item = this.itemOf(leafOf(this.#context.crypto, entry))
       if (item === undefined) continue
@@ -81,13 +82,15 @@ export class Pool {
       if (known !== undefined && this.#ready.has(known)) continue
       const given = approvalsOf(item.id)
       const isRequest = entry.type === 'change' && given.length < this.#ledger.quorum
-      if (isRequest && (entry.proposer !== from || entry.expiresAt > latest)) continue
+      if (isRequest && entry.proposer !== from) continue
       const waiting = known ?? this.#admit(item, this.#accountsOf(from, item))
       if (typeof waiting === 'string') continue
       for (const approval of given) this.#approve(waiting, approval)
+      if (isRequest && known === undefined && entry.expiresAt > latest) waiting.opinion = 'reject'
       if (isRequest) this.#toAnswer.add(waiting)
       this.#ask(waiting)
     }
+    if (this.waiting.size === size) return
     for (const [member, opinions] of this.#approvals.early) {
       this.#approvals.early.set(
         member,

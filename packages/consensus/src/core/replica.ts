@@ -112,6 +112,8 @@ export class Replica {
           this.round.receiveDecision(quorum, block)
           if (!this.#conclude()) return
           this.#catchUp.helped(from)
+          // It says again that it is ahead, should a slow answer have made this node give up.
+          this.#toTell.add(from)
         }
         return
       case 'offer':

@@ -43,6 +43,8 @@ export class Round {
   #proposed: Propose | undefined
   /** The value whose block was asked for since the last timer. */
   #wanted: Hash | undefined
+  /** Who was given a block since then: a short question must not buy long answers without end. */
+  readonly #given = new Set<NodeId>()
 
   constructor(context: Context, ledger: Ledger, pool: Pool) {
     const { crypto, self, voteSigner } = context
@@ -95,7 +97,9 @@ export class Round {
       }
       case 'want': {
         const block = this.#batches.get(message.value)
-        return block && send(this.#context, [from], { type: 'block', height: this.height, block })
+        if (block === undefined || this.#given.has(from)) return
+        this.#given.add(from)
+        return send(this.#context, [from], { type: 'block', height: this.height, block })
       }
       case 'block':
         return this.#takeBlock(message.block, this.#wanted)
@@ -154,6 +158,7 @@ export class Round {
   #timeOut(): void {
     this.deadline = undefined
     this.#wanted = undefined
+    this.#given.clear()
     this.#pool.forward()
     if (this.#has('finalize') && this.view < VIEWS_MAX) return this.#enter(this.view + 1)
     this.repeat(this.#others)

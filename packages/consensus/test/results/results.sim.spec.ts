@@ -26,10 +26,11 @@ it(
 )
 
 it('each mistake that is put back is found', { timeout }, async () => {
-  const program = join(import.meta.dirname, '../../sim/results/put-back.ts')
+  const program = join(import.meta.dirname, '../../sim/put-back.ts')
   const { stdout } = await promisify(execFile)(process.execPath, [
     '--conditions=@mycelium/source',
     program,
+    'results',
   ])
   expect(stdout.trim().split('\n')).toEqual(
     MISTAKES.map(({ name, foundAs }): unknown => expect.stringContaining(`${name}: ${foundAs}`)),

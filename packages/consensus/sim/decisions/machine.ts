@@ -1,0 +1,176 @@
+/** An honest node: the whole member, over a simulated network, clock and disk. */
+import type { Signer } from '@mycelium/identity'
+import type { MessageTransport, NodeId } from '@mycelium/interface'
+import type { Host, SimulatedProcess } from '@mycelium/simulator'
+import { Member } from '../../src/consensus.ts'
+import type { ConsensusDeps } from '../../src/consensus-types.ts'
+import { CONSENSUS_MESSAGE_BYTES } from '../../src/constants.ts'
+import { proveEvidence } from '../../src/core/evidence.ts'
+import type { LogGenesis } from '../../src/core/lineage.ts'
+import type { Author } from '../../src/core/signed.ts'
+import { MemoryVotes } from '../memory-votes.ts'
+import { compute, crypto } from '../results/record.ts'
+import { FORBIDDEN, type Oracle } from './oracle.ts'
+
+export const VIEW_MS = 400
+
+export interface Keys extends Author {
+  readonly voteSigner: Signer
+}
+
+export interface Site {
+  readonly oracle: Oracle
+  readonly genesis: LogGenesis
+  readonly nodes: readonly NodeId[]
+  /** Before the network has it. */
+  overhear(from: NodeId, message: Uint8Array): void
+  /** Before and after each write: a moment to crash. */
+  atWrite(machine: Machine): void
+}
+
+export class Machine {
+  readonly keys: Keys
+  readonly process: SimulatedProcess
+  votes: MemoryVotes
+  /** None while it is down or starts. */
+  member: Member | undefined
+  /** Of this life. */
+  openCalls: Set<unknown> = new Set()
+  readonly #site: Site
+  #listeners: (readonly [string, (event: never) => void])[] = []
+  #seenHeight = 0
+
+  constructor(site: Site, keys: Keys) {
+    this.#site = site
+    this.keys = keys
+    this.votes = new MemoryVotes(keys.voteSigner)
+    this.process = site.oracle.world.start(keys.node, (host) => {
+      host.clock.schedule(0, () => this.#boot(host))
+      return (from, message) => this.tell('message', { from, message })
+    })
+  }
+
+  /** As its transport. */
+  tell(type: string, detail: object): void {
+    for (const [of, listener] of this.#listeners) if (of === type) listener({ detail } as never)
+  }
+
+  crash(downMs: number): void {
+    if (!this.process.isRunning) return
+    this.process.crash()
+    this.member = undefined
+    this.openCalls = new Set()
+    this.#listeners = []
+    const { clock } = this.#site.oracle.world
+    clock.schedule(clock.now() + downMs, () => this.process.restart())
+  }
+
+  loseFolder(voteSigner: Signer): void {
+    this.crash(1)
+    this.votes = new MemoryVotes(voteSigner)
+    this.#seenHeight = 0
+  }
+
+  /** It must settle, and fail only as the contract says. */
+  call(work: (member: Member) => Promise<unknown>): void {
+    const { member, openCalls } = this
+    const { oracle } = this.#site
+    if (member === undefined) return
+    const call = work(member)
+      .catch(({ code, message }: Error & { code?: string }) => {
+        oracle.demand(
+          /SUPERSEDED|REJECTED|EXPIRED|NO_RESULT/.test(code ?? ''),
+          `a call: ${message}`,
+        )
+        oracle.world.coverage.hit(`call: ${code}`)
+      })
+      .finally(() => openCalls.delete(call))
+    openCalls.add(call)
+  }
+
+  describe(): string {
+    const { role, height, view, members } = this.member?.status ?? {}
+    const pending = this.member
+      ?.pending()
+      .map((it) => `${it.key} +${it.approvedBy.length} -${it.rejectedBy.length}`)
+    return `${role} of ${members?.length} at ${height}/${view}: ${pending?.join()}`
+  }
+
+  #boot(host: Host): void {
+    const { oracle, genesis } = this.#site
+    const { clock, random } = host
+    const { votes } = this
+    const wait = (msMax: number): Promise<void> =>
+      new Promise((resolve) => clock.schedule(clock.now() + random.below(msMax), resolve))
+    votes.beforeWrite = () => {
+      this.#site.atWrite(this)
+      return this.process.isRunning ? wait(8) : new Promise(() => {})
+    }
+    votes.afterWrite = () => {
+      this.#showDecisions()
+      this.#site.atWrite(this)
+      return this.process.isRunning ? undefined : new Promise(() => {})
+    }
+    const deps: ConsensusDeps = {
+      clock,
+      random,
+      votes,
+      signer: this.keys.signer,
+      transport: this.#transport(host),
+      compute: async ({ input }) => compute(input),
+      approve: async ({ key }) => {
+        if (key === 'slow') await wait(5 * VIEW_MS)
+        return key !== FORBIDDEN
+      },
+    }
+    const defer = (callback: () => void): void => void clock.schedule(0, callback)
+    const member = new Member(
+      deps,
+      { genesis, viewMs: VIEW_MS },
+      { crypto, defer, snapshotHeights: 3 },
+    )
+    member.addEventListener('error', ({ detail }) =>
+      oracle.demand(
+        oracle.isOverrun && detail.name === 'DivergedError',
+        `S5: stopped, ${detail.stack}`,
+      ),
+    )
+    member.addEventListener('evidence', ({ detail }) => {
+      const culprits = proveEvidence(crypto, detail, oracle.ledger.roster)
+      oracle.demand(
+        culprits.every((node) => oracle.liars.includes(node)),
+        'S5: accused',
+      )
+      oracle.world.coverage.hit(`evidence: ${detail.type}`)
+    })
+    member.start().then(
+      () => (this.member = member),
+      (error: Error) => oracle.demand(false, `no start: ${error.stack}`),
+    )
+  }
+
+  #showDecisions(): void {
+    for (const records of this.votes.heights.slice(this.#seenHeight + 1)) {
+      if (this.#site.oracle.seeRecords(records)) this.#seenHeight++
+    }
+  }
+
+  #transport(host: Host): MessageTransport {
+    const self = this.keys.node
+    let last: unknown
+    return {
+      self,
+      messageBytesMax: CONSENSUS_MESSAGE_BYTES,
+      peers: () => this.#site.nodes.filter((node) => node !== self),
+      addEventListener: (type, listener) => void this.#listeners.push([type, listener]),
+      send: (to, message) => {
+        if (message !== last) this.#site.overhear(self, message as Uint8Array)
+        last = message
+        if (!this.#site.oracle.liars.includes(to)) host.send(to, message as Uint8Array)
+        return true
+      },
+      request: () => Promise.reject(new Error('a member only sends')),
+      handle: () => () => {},
+    }
+  }
+}

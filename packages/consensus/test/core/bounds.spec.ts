@@ -1,0 +1,414 @@
+/** Each bound at it and one past it, on the cores, with the cheap signatures of the simulation. */
+import { describe, expect, test } from 'vitest'
+import { authorOf, crypto } from '../../sim/results/record.ts'
+import * as limits from '../../src/constants.ts'
+import { batchOf, leafOf, type Batch, type Quorum } from '../../src/core/batch.ts'
+import { VOTE, type Header, type Vote } from '../../src/core/certificate.ts'
+import type { Item } from '../../src/core/claim.ts'
+import type { Effect } from '../../src/core/effects.ts'
+import type { ChangeEntry, Entry } from '../../src/core/entry.ts'
+import { Ledger } from '../../src/core/ledger.ts'
+import {
+  encodeMemberChange,
+  liarsMaxOf,
+  quorumOf,
+  seatsAfter,
+  type Seat,
+} from '../../src/core/members.ts'
+import {
+  APPROVAL,
+  decodeMessage,
+  encodeMessage,
+  type Approval,
+  type Message,
+  type Propose,
+} from '../../src/core/messages.ts'
+import { Replica } from '../../src/core/replica.ts'
+import type { Spec } from '../../src/core/results/documents.ts'
+import { Parcel } from '../../src/core/room.ts'
+import { viewLengthMs } from '../../src/core/round.ts'
+import { SealBook } from '../../src/core/seal-book.ts'
+import { sign } from '../../src/core/signed.ts'
+import { createSeat, DivergedError, foundLog, MalformedError } from '../../src/index.ts'
+
+const times = <Value>(length: number, make: (at: number) => Value): Value[] =>
+  Array.from({ length }, (_, at) => make(at))
+const AUTHORS = times(32, authorOf).sort((one, other) => (one.node < other.node ? -1 : 1))
+const seatOf = (at: number): Seat => createSeat({ ...AUTHORS[at]!, votes: AUTHORS[at]! })
+const NOW = 1_700_000_000_000
+
+function entryOf(key: string | number, more: Partial<ChangeEntry> = {}): ChangeEntry {
+  const proposer = AUTHORS[1]!.node
+  return {
+    type: 'change',
+    key: `${key}`,
+    data: new Uint8Array(),
+    after: 0,
+    proposer,
+    expiresAt: NOW,
+    ...more,
+  }
+}
+
+function sized(key: number, sizeBytes: number): ChangeEntry {
+  const headBytes = leafOf(crypto, entryOf(key, { data: new Uint8Array(999) })).sizeBytes - 999
+  return entryOf(key, { data: new Uint8Array(sizeBytes - headBytes) })
+}
+
+/** Member 0, and what the others can say to it. */
+class Bench {
+  readonly ledger: Ledger
+  readonly replica: Replica
+  readonly now = { monotonicMs: 0, unixMs: NOW }
+
+  constructor(count = 4) {
+    const self = AUTHORS[0]!
+    const founders = times(count, seatOf)
+    this.ledger = new Ledger(crypto, {
+      name: '',
+      foundedAt: NOW,
+      founders,
+      previous: undefined,
+      data: new Uint8Array(),
+    })
+    this.replica = new Replica(
+      { crypto, self, voteSigner: self.signer, viewMs: 1_000 },
+      this.ledger,
+    )
+    for (const peer of this.ledger.members.slice(1))
+      this.replica.step({ type: 'up', peer }, this.now)
+  }
+
+  hear(from: number, sent: Message): Effect[] {
+    const message = decodeMessage(encodeMessage(sent))
+    this.replica.step({ type: 'message', from: AUTHORS[from]!.node, message }, this.now)
+    return this.replica.endTurn(this.now)
+  }
+
+  /** @returns how many more wait */
+  offer(from: number, entries: readonly Entry[], approvals: readonly Approval[] = []): number {
+    const { size } = this.replica.pool.waiting
+    this.hear(from, { type: 'offer', log: this.ledger.roster.log, height: 1, entries, approvals })
+    return this.replica.pool.waiting.size - size
+  }
+
+  quorum(kind: Vote['kind'], view: number, value?: string): Quorum {
+    const vote = { log: this.ledger.roster.log, height: 1, view, kind, value }
+    const bytes = VOTE.bytesOf(vote)
+    return {
+      vote,
+      signatures: times(this.ledger.quorum, (at) => [at + 1, AUTHORS[at + 1]!.signer.sign(bytes)]),
+    }
+  }
+
+  approvals(entries: readonly Entry[]): Approval[] {
+    return times(Math.ceil(entries.length / 128), (turn) => {
+      const ids = entries
+        .slice(128 * turn, 128 * (turn + 1))
+        .map((entry) => leafOf(crypto, entry).id)
+      return times(this.ledger.quorum, (at) =>
+        sign(AUTHORS[at + 1]!, APPROVAL, { log: this.ledger.roster.log, ids }),
+      )
+    }).flat()
+  }
+
+  batch(entries: readonly Entry[], header: Partial<Header> = {}): Batch {
+    return batchOf(
+      crypto,
+      { ...this.ledger.nextHeader(NOW), ...header },
+      entries.map((entry) => leafOf(crypto, entry)),
+    )
+  }
+
+  proposal(block: Batch, view = 1): Propose {
+    const { vote } = this.quorum('notarize', view, block.value)
+    const { signature } = sign(AUTHORS[(1 + view) % this.ledger.seats.length]!, VOTE, vote)
+    const proof = times(view - 1, (at) => this.quorum('nullify', at + 1))
+    return {
+      type: 'propose',
+      vote,
+      signature,
+      proof,
+      block,
+      approvals: this.approvals(block.entries),
+    }
+  }
+
+  apply(entries: readonly Entry[]): void {
+    const batch = this.batch(entries)
+    this.ledger.apply(
+      { batch, votes: [] },
+      batch.leaves.map((leaf) => this.ledger.prove(leaf)),
+    )
+  }
+
+  item(entry: Entry): Item {
+    return this.ledger.prove(leafOf(crypto, entry))
+  }
+}
+
+const sentIn = (effects: readonly Effect[]): Message[] =>
+  effects.flatMap((it) => (it.type === 'send' ? it.message : []))
+const votesIn = (effects: readonly Effect[]): string[] =>
+  sentIn(effects).flatMap((it) => (it.type === 'vote' ? it.vote.kind : []))
+
+function notarizes(entries: readonly Entry[], header: Partial<Header> = {}, view = 1): boolean {
+  const bench = new Bench()
+  return votesIn(bench.hear(1 + view, bench.proposal(bench.batch(entries, header), view))).includes(
+    'notarize',
+  )
+}
+
+describe('members', () => {
+  test('two quorums share an honest member, and the honest are a quorum', () => {
+    for (let count = 1; count <= 31; count++) {
+      expect(2 * quorumOf(count) - count).toBeGreaterThan(liarsMaxOf(count))
+      expect(count - liarsMaxOf(count)).toBeGreaterThanOrEqual(quorumOf(count))
+    }
+  })
+
+  test('31, with 1 MiB from the founders', () => {
+    const found = (count: number, bytes: number): unknown =>
+      foundLog({
+        name: '',
+        founders: times(count, (at) => AUTHORS[at]!.node),
+        data: new Uint8Array(bytes),
+      })
+    found(31, 2 ** 20)
+    for (const count of [0, 32]) expect(() => found(count, 0)).toThrow(RangeError)
+    expect(() => found(1, 2 ** 20 + 1)).toThrow(RangeError)
+    const seats = seatsAfter(crypto, times(30, seatOf), { type: 'seat', seat: seatOf(30) })
+    expect(seatsAfter(crypto, seats, { type: 'seat', seat: seatOf(0) })).toHaveLength(31)
+    expect(() => seatsAfter(crypto, seats, { type: 'seat', seat: seatOf(31) })).toThrow(
+      /at most 31/,
+    )
+    const seat = { ...seatOf(0), body: seatOf(1).body }
+    expect(() => seatsAfter(crypto, seats, { type: 'seat', seat })).toThrow(/not signed/)
+  })
+
+  test('4,096 changes, and 1,024 points of trust', () => {
+    const bench = new Bench()
+    const { node } = AUTHORS[0]!
+    const pardon = (after: number): void =>
+      bench.apply([entryOf('', { ...encodeMemberChange({ type: 'pardon', node }), after })])
+    const oldest = times(4_096, (after) => {
+      pardon(after)
+      return bench.ledger.trust.pointsOf(node)[0]?.height
+    })
+    expect(oldest.slice(1_022, 1_024)).toEqual([0, 1])
+    expect(() => pardon(4_096)).toThrow(/new log/)
+  })
+})
+
+describe('a proposal', () => {
+  test('1,024 entries', () => {
+    expect(notarizes(times(1_024, entryOf))).toBe(true)
+    expect(() => notarizes(times(1_025, entryOf))).toThrow(MalformedError)
+  })
+
+  test.each([0, 1])('entry, batch and time %i past their bounds', (past) => {
+    const halves = (count: number): Entry[] =>
+      times(count, (at) => sized(at, 32_768 + (at === 0 ? past : 0)))
+    expect([
+      notarizes([sized(0, 65_536 + past)]),
+      notarizes(halves(32)),
+      notarizes(halves(16), {}, 2),
+      notarizes([], { time: NOW + 600_000 + past }),
+      notarizes([], { time: NOW - 600_000 - past }),
+      notarizes([entryOf(0, { expiresAt: NOW - past })]),
+      notarizes([entryOf(0, { after: past })]),
+    ]).toEqual(times(7, () => past === 0))
+  })
+
+  test('one entry for a key, and no time that stands still without need', () => {
+    expect(notarizes([entryOf(0), sized(0, 999)])).toBe(false)
+    expect(notarizes([], { time: 0 })).toBe(false)
+  })
+
+  test('700 views of 31 members fit into a message, and the last waits for its leader', () => {
+    const bench = new Bench(31)
+    const proposal = bench.proposal(bench.batch([]), 700)
+    const { length } = encodeMessage(proposal)
+    expect(length).toBeLessThan(2 ** 20)
+    expect(length + limits.BATCH_BYTES_MAX + limits.APPROVALS_BYTES_MAX).toBeLessThan(
+      limits.CONSENSUS_MESSAGE_BYTES,
+    )
+    expect(votesIn(bench.hear(701 % 31, proposal))).toEqual(['notarize'])
+    expect(bench.replica.nextDeadline()).toBe(30_000)
+    bench.now.monotonicMs = 30_000
+    expect(votesIn(bench.replica.endTurn(bench.now))).toEqual(['notarize'])
+    const proof = [...proposal.proof, bench.quorum('nullify', 700)]
+    expect(() => bench.hear(1, { type: 'enter', height: 1, proof })).toThrow(MalformedError)
+    expect([1, 115, 116, 117].map((view) => viewLengthMs(1_000, view))).toEqual([
+      1_250, 29_750, 30_000, 30_000,
+    ])
+  })
+
+  test('another state is ignored from a leader, and fatal from a quorum', () => {
+    const header = { state: 'ab'.repeat(32) }
+    expect(notarizes([], header)).toBe(false)
+    const bench = new Bench()
+    const batch = bench.batch([], header)
+    const proof = [bench.quorum('notarize', 1, batch.value)]
+    expect(() => bench.hear(3, { ...bench.proposal(batch, 2), proof })).toThrow(DivergedError)
+  })
+})
+
+describe('one liar', () => {
+  test('is remembered with the vote of this view and its newest, and starts no timer', () => {
+    const bench = new Bench()
+    for (const view of [1, 2, 4, 3]) {
+      const { vote, signatures } = bench.quorum('nullify', view)
+      bench.hear(1, { type: 'vote', vote, signature: signatures[0]![1] })
+    }
+    expect([1, 2, 3, 4].map((view) => bench.replica.round.tally.votesIn(view).length)).toEqual([
+      1, 0, 0, 1,
+    ])
+    expect(bench.replica.nextDeadline()).toBe(Infinity)
+  })
+
+  test('fills its own room, and takes no place of another in a batch', () => {
+    const bench = new Bench()
+    const [flood, own] = [times(1_024, entryOf), [entryOf('own', { proposer: AUTHORS[2]!.node })]]
+    expect(bench.offer(1, flood, bench.approvals(flood))).toBe(1_024)
+    expect(bench.offer(1, [entryOf('more'), ...own])).toBe(0)
+    expect(bench.offer(2, own, bench.approvals(own))).toBe(1)
+    const { items } = bench.replica.pool.select(NOW, limits.BATCH_BYTES_MAX)
+    expect([items.length, items[1]?.entry]).toEqual([1_024, own[0]])
+  })
+
+  test.each([0, 1])('has 4 MiB, and offers %i byte more', (past) => {
+    const bench = new Bench()
+    const taken = times(128, (at) => bench.offer(1, [sized(at, 32_768 + (at === 0 ? past : 0))]))
+    expect(taken.filter(Boolean)).toHaveLength(128 - past)
+  })
+
+  test('with many names of followers takes no room of members', () => {
+    const bench = new Bench()
+    const flood = (from: number): number =>
+      bench.offer(
+        from,
+        times(1_024, (at) => entryOf(at, { proposer: AUTHORS[from]!.node })),
+      )
+    expect([...times(9, (at) => flood(4 + at)).slice(7), flood(1)]).toEqual([1_024, 0, 1_024])
+  })
+
+  test.each([
+    [16, 1],
+    [17, 0],
+  ])('sends %i opinions early: of the first %i counts', (count, kept) => {
+    const bench = new Bench()
+    times(count, (at) =>
+      bench.hear(1, { type: 'approve', approval: bench.approvals([entryOf(at)])[0]! }),
+    )
+    bench.offer(1, [entryOf(0)])
+    expect([...bench.replica.pool.waiting.values()][0]?.approvals.size).toBe(kept)
+  })
+
+  test('gets a block once, and is asked three times for heights that it does not have', () => {
+    const bench = new Bench()
+    const batch = bench.batch([])
+    bench.hear(2, bench.proposal(batch))
+    const effects = times(2, () => bench.hear(1, { type: 'want', height: 1, value: batch.value }))
+    effects.push(bench.hear(1, { type: 'at', height: 9 }))
+    effects.push(
+      ...times(5, (at) => bench.replica.endTurn({ monotonicMs: 1_000 * at, unixMs: NOW })),
+    )
+    const types = sentIn(effects.flat()).map(({ type }) => type)
+    expect(types.filter((type) => type !== 'vote')).toEqual(['block', 'ask', 'ask', 'ask'])
+  })
+
+  test('cannot make a message a hundred times as large in memory', () => {
+    const listOf = (count: number): Buffer => {
+      const bytes = Buffer.alloc(5 + count, 0x9a).fill(0, 5)
+      bytes.writeUInt32BE(count, 1)
+      return bytes
+    }
+    expect(() => decodeMessage(listOf(263_167))).toThrow(/expected propose/)
+    expect(() => decodeMessage(listOf(263_168))).toThrow(/too many items/)
+  })
+
+  test('approves 128 changes at once, and a batch carries 256 KiB of that', () => {
+    const bench = new Bench()
+    const approval = bench.approvals(times(128, entryOf))[0]!
+    const { ids } = approval.body
+    bench.hear(1, { type: 'reject', ids })
+    expect(() => bench.hear(1, { type: 'reject', ids: [...ids, ids[0]!] })).toThrow(MalformedError)
+    const parcel = new Parcel(limits.BATCH_BYTES_MAX)
+    expect(
+      times(59, (at) => parcel.add(bench.item(entryOf(at)), [{ ...approval }])).indexOf(false),
+    ).toBe(58)
+    const { approvals } = parcel
+    expect(encodeMessage({ ...bench.proposal(bench.batch([])), approvals }).length).toBeLessThan(
+      2 ** 18,
+    )
+  })
+})
+
+describe('the state', () => {
+  test('knows 65,536 keys; what is older than a forgotten one is superseded', () => {
+    const bench = new Bench()
+    const item = bench.item(entryOf(''))
+    const items = times(65_536, (at) => ({ ...item, claim: entryOf(at) }))
+    const verdicts = (): string[] =>
+      [entryOf(0), entryOf('new'), entryOf('new', { after: 1 })].map((it) =>
+        bench.ledger.judge(bench.item(it), NOW),
+      )
+    bench.ledger.apply({ batch: bench.batch([]), votes: [] }, items)
+    expect(verdicts()).toEqual(['superseded', 'now', 'now'])
+    bench.apply([entryOf('one more')])
+    expect(verdicts()).toEqual(['superseded', 'superseded', 'now'])
+  })
+
+  test('has 4,096 seals of an asker, each once, of members that bear f liars', () => {
+    const { members } = new Bench().ledger
+    const book = new SealBook([])
+    const claimOf = (at: number, more: Partial<Spec> = {}): Parameters<SealBook['add']>[0] => {
+      const spec = {
+        asker: members[0],
+        workers: members.slice(1),
+        liarsMax: 1,
+        expiresAt: NOW + at,
+      }
+      return { type: 'seal', id: `${at}`, spec: { ...spec, ...more } as Spec }
+    }
+    const judge = (at: number, more?: Partial<Spec>, time = NOW): string =>
+      book.judge(claimOf(at, more), members, time)
+    expect([judge(-1), judge(7_200_000), judge(7_200_001)]).toEqual(['expired', 'now', 'later'])
+    expect([judge(0, { liarsMax: 0 }), judge(0, { workers: [AUTHORS[9]!.node] })]).toEqual([
+      'superseded',
+      'superseded',
+    ])
+    times(4_095, (at) => book.add(claimOf(at), members))
+    expect([judge(0), judge(4_095)]).toEqual(['superseded', 'now'])
+    book.add(claimOf(4_095), members)
+    expect([judge(4_096), judge(4_096, { asker: members[1]! }), judge(4_096, {}, NOW + 1)]).toEqual(
+      ['busy', 'now', 'now'],
+    )
+    book.forget(NOW + 1)
+    expect(book.count).toBe(4_095)
+  })
+
+  test('takes a result for 30 days, and once; trust ends at 1,000', () => {
+    const { trust, members } = new Bench().ledger
+    const node = members[0]!
+    const claimOf = (time: number): Parameters<typeof trust.judge>[0] => ({
+      type: 'conduct',
+      time,
+      findings: [{ node, cause: 'agreed', occasion: `${time}` }],
+    })
+    const judge = (agoMs: number): string =>
+      trust.judge(claimOf(NOW), members, { height: 1, time: NOW + agoMs })
+    const monthMs = 30 * limits.DAY_MS
+    expect([monthMs, monthMs + 1].map(judge)).toEqual(['now', 'expired'])
+    const earned = times(901, (day) => {
+      const time = NOW + day * limits.DAY_MS
+      trust.beginHeight(members, { height: day + 1, time })
+      trust.apply(claimOf(time), members, { height: day + 1, time })
+      if (day === 29) expect(judge(monthMs)).toBe('superseded')
+      return trust.standingOf(node)?.trust
+    })
+    expect(earned.slice(-3)).toEqual([999, 1_000, 1_000])
+    expect(trust.snapshot().marks).toHaveLength(31)
+  })
+})

@@ -1,0 +1,35 @@
+import { execFile } from 'node:child_process'
+import { join } from 'node:path'
+import { promisify } from 'node:util'
+import { runSeeds } from '@mycelium/simulator'
+import { expect, test } from 'vitest'
+import * as decisions from '../sim/decisions.sim.ts'
+import { MISTAKES } from '../sim/decisions/mistakes.ts'
+import { VOTING_TRICKS } from '../sim/decisions/voting-liars.ts'
+import { WORKING_TRICKS } from '../sim/decisions/working-liars.ts'
+
+const timeout = 300_000
+
+test('200 seeds: one decision a height, nobody honest convicted', { timeout }, async () => {
+  const { coverage } = await runSeeds(decisions, { packageName: 'consensus', seeds: 200 })
+  const rare = [
+    ...[...VOTING_TRICKS, ...WORKING_TRICKS, 'two seals', 'leads with 2'].map(
+      (it) => `liar: ${it}`,
+    ),
+    ...['votes', 'commitments', 'seals', 'opening'].map((it) => `evidence: ${it}`),
+    ...['admitted', 'agreed', 'contradicted', 'lied', 'idle', 'pardoned'].map(
+      (it) => `trust: ${it}`,
+    ),
+    ...['all crashed', 'folder lost', 'want', 'ask', 'height of several views', 'a fork convicts'],
+  ]
+  expect(rare.filter((event) => !(event in coverage))).toEqual([])
+})
+
+test('each mistake that is put back is found', { timeout }, async ({ signal }) => {
+  const program = join(import.meta.dirname, '../sim/put-back.ts')
+  const args = ['--conditions=@mycelium/source', program, 'decisions']
+  const { stdout } = await promisify(execFile)(process.execPath, args, { signal })
+  expect(stdout.trim().split('\n')).toEqual(
+    MISTAKES.map(({ name, foundAs }): unknown => expect.stringContaining(`${name}: ${foundAs}`)),
+  )
+})

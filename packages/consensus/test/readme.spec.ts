@@ -1,0 +1,33 @@
+import { readFileSync } from 'node:fs'
+import { expect, test } from 'vitest'
+import * as limits from '../src/constants.ts'
+import * as errors from '../src/errors.ts'
+import * as api from '../src/index.ts'
+
+const readme = readFileSync(new URL('../README.md', import.meta.url), 'utf8')
+
+test('every error is exported and has its row, and every export is named', () => {
+  const rows = Object.values(errors).map(({ kind }) => `| \`${kind.code}\` | \`${kind.name}\``)
+  expect(readme.match(/^\| `ERR_\w+` \| `\w+`/gm)?.sort()).toEqual(rows.sort())
+  expect(api).toMatchObject({ ...errors })
+  const names = Object.keys(api).filter((name) => !/^(?:en|de)code/.test(name))
+  expect(names.filter((name) => !readme.includes(name))).toEqual([])
+})
+
+test('the limits of a log are the real ones', () => {
+  const table = readme.slice(readme.indexOf('## Limits of a log'))
+  expect(table.match(/(?<=\| )[\d,]+(?= \|)/g)).toEqual(
+    [
+      limits.MEMBERS_MAX,
+      limits.MEMBER_CHANGES_MAX,
+      limits.ENTRY_BYTES_MAX,
+      limits.BATCH_ENTRIES_MAX,
+      limits.PENDING_MAX,
+      limits.SEALS_MAX,
+      limits.KEYS_MAX,
+      limits.EVIDENCE_DAYS,
+      limits.VIEWS_MAX,
+      limits.CONSENSUS_MESSAGE_BYTES,
+    ].map((limit) => limit.toLocaleString('en')),
+  )
+})
