@@ -36,8 +36,11 @@ export class Machine {
   }
 
   async join(member: Machine, ...options: string[]): Promise<void> {
-    const token = await must('token', 'create', ...options, ...member.at)
-    await must('join', '--token-file', this.#place.put('token', token), ...this.at)
+    // On a very busy machine a handshake can take longer than it may.
+    await vi.waitFor(async () => {
+      const token = await must('token', 'create', ...options, ...member.at)
+      await must('join', '--token-file', this.#place.put('token', token), ...this.at)
+    }, PATIENCE)
     await this.start()
   }
 
@@ -67,7 +70,7 @@ export class Machine {
 
   /** Attaches it for commands of `qemu-io`. */
   async use(name: string, ...commands: string[]): Promise<void> {
-    const { uri } = await this.ask('volume.attach', { name })
+    const { uri } = await this.ask('volume.attach', { name, ttlMs: 60_000 })
     await qemuIo(uri, ...commands).finally(() => this.ask('volume.detach', { name }))
   }
 
