@@ -28,6 +28,14 @@ export async function buildNativeTests(build: NativeBuild): Promise<string> {
   return await buildNative(build, 'test/*.cc', 'core_test')
 }
 
+/** The same with the data path of storage, over the OpenSSL and zlib of this machine. */
+export async function buildAllNativeTests(build: NativeBuild): Promise<string> {
+  const flags = [...build.flags, '-isystem', openSsl]
+  const libraries = ['-l:libssl.so.3', '-l:libcrypto.so.3', '-l:libz.so.1']
+  const more = '{test/**/*,src/storage/!(addon)}.cc'
+  return await buildNative({ ...build, flags, libraries }, more, 'core_test')
+}
+
 /**
  * Compiles the core with the benchmark `native/bench/<program>.cc`, runs it, and reads the JSON
  * object that it prints.

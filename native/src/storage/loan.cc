@@ -1,29 +1,18 @@
 #include "storage/loan.h"
 
-#include <fcntl.h>
-#include <zlib.h>
-
 #include <stdexcept>
+
+#include "storage/block_sum.h"
 
 namespace mycelium::storage {
 
 namespace {
 
-constexpr uint32_t kHole = 0;
-constexpr uint32_t kZero = 1;
 constexpr uint64_t kPageBytes = kPageBlocks * kBlockBytes;
 // Each newcomer is compared with all of them.
 constexpr size_t kRunningMax = 64;
 
 }  // namespace
-
-uint32_t SumOf(const uint8_t* block) {
-  // With this call the zlib of Node finds out which instructions the processor has.
-  static const uLong start = crc32(0, nullptr, 0);
-  if (IsZeroBlock(block)) return kZero;
-  const auto sum = static_cast<uint32_t>(crc32(start, block, kBlockBytes));
-  return sum > kZero ? sum : sum + 2;
-}
 
 Loan::Loan(Loop& loop, UniqueFd image, uint64_t size_bytes, std::string copy)
     : Actor(loop), image_(std::move(image)), size_bytes_(size_bytes), copy_(std::move(copy)) {}
@@ -122,7 +111,7 @@ bool Loan::Settle(const Job& job, int result) {
     uint32_t& sum = pages_.at(static_cast<uint32_t>(block / kPageBlocks))[block % kPageBlocks];
     const uint32_t found = SumOf(job.bytes.data() + at);
     if (job.kind == Order::kWrite) sum = found;
-    if (found != (sum == kHole ? kZero : sum)) return false;
+    if (found != (sum == kHoleSum ? kZeroSum : sum)) return false;
   }
   return count == job.length;
 }

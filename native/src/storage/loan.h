@@ -16,9 +16,6 @@ namespace mycelium::storage {
 // REGION_BLOCKS of packages/volume: the sums in a page.
 inline constexpr size_t kPageBlocks = 1023;
 
-// As packages/volume/src/block-sums.ts has it.
-uint32_t SumOf(const uint8_t* block);
-
 class Loan : public Actor, public Keeper {
  public:
   // What it waits for is told as the number of a page or mark, times `kWants`, plus one of these.

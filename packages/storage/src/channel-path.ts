@@ -40,7 +40,7 @@ export class ChannelPath implements DataPath {
     this.#deps = deps
     this.#self = init.self
     this.#copies = new KeptCopies(deps, init)
-    this.#door = deps.thread && init.lanes && new LaneDoor(deps.thread, init.lanes)
+    this.#door = deps.thread && init.lanes && new LaneDoor(deps.thread, init.lanes, deps.logger)
     const incoming = deps.channels.accept(PURPOSE, { signal: this.#stop.signal })
     this.#accepting = this.#accept(incoming).catch((error: unknown) => {
       if (!this.#stop.signal.aborted)
@@ -116,7 +116,7 @@ export class ChannelPath implements DataPath {
     if (!isCopyName(name)) return channel.abort(new StorageFormatError('the name of a copy'))
     if (isLane) {
       if (this.#door) return await this.#door.serve(channel, name)
-      return channel.abort(new Error('its data path is TypeScript, or it has no `lanes`'))
+      return channel.abort(new StorageClosedError())
     }
     const abort = (error: unknown): void => channel.abort(error as Error)
     let unanswered = 0

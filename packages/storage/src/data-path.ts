@@ -1,5 +1,5 @@
 /**
- * The core of an owner reaches copies through {@link DataPath}, and knows no channel, frame or file.
+ * An owner reaches copies through {@link DataPath}, and knows no channel, frame or file.
  * What passes it by under a mandate lies in `native/`.
  */
 import type { NodeId } from '@mycelium/interface'

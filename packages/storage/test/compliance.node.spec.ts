@@ -1,3 +1,4 @@
+import type { NodeId } from '@mycelium/interface'
 import {
   blockVolumeCases,
   type BlockVolumeSetup,
@@ -7,8 +8,10 @@ import { describe, test } from 'vitest'
 import { volumeEngineCases, type VolumeEngineSetup } from '../src/testing.ts'
 import { A, B, C, ID, Network } from './storage-kit.ts'
 
-async function engines(): Promise<VolumeEngineSetup> {
-  const network = await Network.of([A, B, C])
+async function engines(inTypeScript: readonly NodeId[]): Promise<VolumeEngineSetup> {
+  const network = await Network.of([])
+  for (const node of [A, B, C])
+    await network.start(node, { dataPath: inTypeScript.includes(node) ? 'typescript' : 'auto' })
   return {
     engines: [network.engine(A), network.engine(B)],
     nodes: [B, C],
@@ -38,9 +41,12 @@ async function volume(): Promise<BlockVolumeSetup> {
   }
 }
 
-describe('VolumeEngine', () => {
-  for (const one of volumeEngineCases) test(one.name, () => one.run(engines))
-})
+describe.for([{ nodes: [] }, { nodes: [B] }, { nodes: [A, B, C] }])(
+  'VolumeEngine, in TypeScript on $nodes',
+  ({ nodes }) => {
+    for (const one of volumeEngineCases) test(one.name, () => one.run(() => engines(nodes)))
+  },
+)
 
 describe('BlockVolume, but that a write waits for room', () => {
   for (const one of blockVolumeCases) {

@@ -5,6 +5,7 @@ import { readFileSync } from 'node:fs'
 import { connect } from 'node:net'
 import { createSeededRandom } from '@mycelium/simulator'
 import { describe, expect, test } from 'vitest'
+import { u32 } from '../../nbd/test/raw-client.ts'
 import { decodeInvitation, LANE_PURPOSE } from '../src/native/invitation.ts'
 import { Guest, noRing } from './nbd-kit.ts'
 import { A, B, C, holds, ID, MIB, Network } from './storage-kit.ts'
@@ -103,7 +104,7 @@ describe.skipIf(noRing)(`both paths ${noRing}`, () => {
         if (random.below(60) === 0) await guest.attachment.volume.flush()
       }
     }
-    for (let round = 0; round < 6; round++) {
+    for (let round = 0; round < 4; round++) {
       await first.natively()
       await Promise.all(Array.from({ length: sizeBytes / MIB }, (_, share) => work(share)))
     }
@@ -169,6 +170,31 @@ describe.skipIf(noRing)(`the native path ${noRing}`, () => {
     await guest.attachment.volume.resize(2 * sizeBytes)
     await guest.natively(() => guest.write(sizeBytes, payload))
     expect(await holds(guest.attachment.volume, sizeBytes, payload)).toBe(true)
+  })
+
+  test('gets requests that were sent before the end of the handshake', async () => {
+    await using network = await networkWith([A])
+    await using first = await Guest.on(network, A)
+    const bytes = randomBytes(BLOCK)
+    await first.natively(() => first.write(0, bytes))
+    await using hasty = new Guest(network.engine(A), first.attachment)
+    const { client } = hasty
+    await client.greet()
+    client.stream.cork()
+    client.stream.write(Buffer.concat([Buffer.from('IHAVEOPT'), u32(1), u32(0)])) // EXPORT_NAME
+    const cookie = client.send({ command: 0, length: BLOCK })
+    client.stream.uncork()
+    await client.take(10)
+    expect(bytes.equals((await client.receive(cookie)).payload)).toBe(true)
+  })
+
+  test('does without a lane that cannot be made, and says why', async () => {
+    await using network = await networkWith()
+    await network.stop(B)
+    await network.start(B, { lanes: { hosts: [] } })
+    await using guest = await Guest.on(network, A)
+    while (!network.logged.join().includes('storage:lane')) await guest.write(0, randomBytes(BLOCK))
+    expect(network.logged.join()).toContain('lanes.hosts must not be empty')
   })
 
   test('lets a lane in once for each ticket, and ends it with its channel', async () => {

@@ -1,6 +1,6 @@
+import assert from 'node:assert/strict'
 import { connect } from 'node:net'
 import type { NodeId } from '@mycelium/interface'
-import { expect } from 'vitest'
 import { type Command, RawClient, type Reply } from '../../nbd/test/raw-client.ts'
 import { choosePath } from '../src/choose-path.ts'
 import type { EmbeddedEngine, ReplicatedVolume, VolumeAttachment } from '../src/index.ts'
@@ -38,7 +38,7 @@ export class Guest implements AsyncDisposable {
   }
 
   async write(offset: number, payload: Uint8Array, flags = 0): Promise<void> {
-    expect((await this.ask({ command: 1, offset, payload, flags })).error).toBe(0)
+    assert.equal((await this.ask({ command: 1, offset, payload, flags })).error, 0)
   }
 
   async holds(offset: number, bytes: Buffer): Promise<boolean> {
@@ -48,7 +48,7 @@ export class Guest implements AsyncDisposable {
 
   /** Repeats one request until the thread has answered it. */
   async natively(request = (): Promise<unknown> => this.ask({ command: 3 })): Promise<void> {
-    expect(this.#engine.dataPath).toEqual({ kind: 'native' })
+    assert.deepEqual(this.#engine.dataPath, { kind: 'native' })
     for (const before = this.#engine.nativeRequests; this.#engine.nativeRequests === before;)
       await request()
   }

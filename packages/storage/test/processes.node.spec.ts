@@ -22,9 +22,9 @@ let network: Network
 const nodes = new Map<NodeId, ChildProcess>()
 const tools: ChildProcess[] = []
 
-async function start(node: NodeId): Promise<void> {
+async function start(node: NodeId, dataPath = 'auto'): Promise<void> {
   const program = new URL('programs/storage-node.ts', import.meta.url)
-  const child = fork(program, [network.root, network.socketPath, node, ID], {
+  const child = fork(program, [network.root, network.socketPath, node, ID, dataPath], {
     execArgv: ['--conditions=@mycelium/source'],
   })
   nodes.set(node, child)
@@ -73,7 +73,7 @@ async function expectEqualCopies(): Promise<void> {
 describe.skipIf(missing !== undefined)(`three processes${missing ? ` (${missing})` : ''}`, () => {
   beforeEach(async () => {
     network = await Network.of([D])
-    await Promise.all([A, B, C].map(start))
+    await Promise.all([A, B, C].map((node) => start(node)))
     await network.engine(D).create(ID, { sizeBytes: 16 * MIB }, [A, B, C])
   })
   afterEach(async () => {
@@ -81,31 +81,38 @@ describe.skipIf(missing !== undefined)(`three processes${missing ? ` (${missing}
     await network[Symbol.asyncDispose]()
   })
 
-  test('fio sees no error while copies are killed and frozen, one and all', async () => {
-    await start('e' as NodeId)
-    const { uri } = await attach('e' as NodeId)
-    let isOver = false
-    const faults = async (): Promise<void> => {
-      await written(A)
-      await kill(nodes.get(A))
-      await network.until(/^stale/)
-      await start(A)
-      await written(A) // it is catching up, from B
-      nodes.get(B)!.kill('SIGSTOP')
-      await network.until(/^\S+ stale/)
-      nodes.get(B)!.kill('SIGCONT')
-      await network.until(ALL)
-      await written(C)
-      await Promise.all([A, B, C].map((node) => kill(nodes.get(node))))
-      await Promise.all([A, B, C].map(start))
-      isOver = true
-    }
-    const work = async (): Promise<void> => {
-      for (let round = 0; !isOver; round++) expect(await fio(uri, round)).toBe('ok')
-    }
-    await Promise.all([faults(), work()])
-    await expectEqualCopies()
-  })
+  test.for([
+    ['auto', 'auto'],
+    ['auto', 'typescript'],
+    ['typescript', 'auto'],
+  ])(
+    'fio sees no error while copies are killed and frozen: owner %s, one back as %s',
+    async ([owner, returning]) => {
+      await start('e' as NodeId, owner)
+      const { uri } = await attach('e' as NodeId)
+      let isOver = false
+      const faults = async (): Promise<void> => {
+        await written(A)
+        await kill(nodes.get(A))
+        await network.until(/^stale/)
+        await start(A, returning)
+        await written(A) // it is catching up, from B
+        nodes.get(B)!.kill('SIGSTOP')
+        await network.until(/^\S+ stale/)
+        nodes.get(B)!.kill('SIGCONT')
+        await network.until(ALL)
+        await written(C)
+        await Promise.all([A, B, C].map((node) => kill(nodes.get(node))))
+        await Promise.all([A, B, C].map((node) => start(node, node === A ? returning : 'auto')))
+        isOver = true
+      }
+      const work = async (): Promise<void> => {
+        for (let round = 0; !isOver; round++) expect(await fio(uri, round)).toBe('ok')
+      }
+      await Promise.all([faults(), work()])
+      await expectEqualCopies()
+    },
+  )
 
   test('an owner that was frozen beyond its lease spoils nothing', async () => {
     const old = await attach(A, SHORT_TTL_MS)

@@ -28,7 +28,7 @@ interface NativeDeputyInit {
 const LOOK_MS = 100
 /** Of `slowMs`. Requests wait no longer for a mandate, or on a lane: channels have other ways. */
 const PATIENCE = 1 / 4
-/** From one try to the next, in times that it took: where mandates keep ending, they cost little. */
+/** From one try to the next, in times that it took: mandates that keep ending cost little. */
 const SPACING = 10
 
 /** The thread before the NBD server of one attachment. It asks for a mandate when it is busy. */

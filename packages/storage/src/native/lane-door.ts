@@ -1,7 +1,7 @@
 import { randomBytes } from 'node:crypto'
 import { once } from 'node:events'
 import { type AddressInfo, createServer, type Server, type Socket } from 'node:net'
-import type { BulkChannel } from '@mycelium/interface'
+import type { BulkChannel, Logger } from '@mycelium/interface'
 import type { LanesInit } from '../data-path.ts'
 import { StorageClosedError } from '../errors.ts'
 import { encodeInvitation, LANE_KEY_BYTES, LANE_OPEN_MS, TICKET_BYTES } from './invitation.ts'
@@ -15,17 +15,19 @@ const LOOPBACK = /^(?:127\..*|::1|localhost)$/
 export class LaneDoor {
   readonly #thread: NativeThread
   readonly #init: LanesInit
+  readonly #logger: Logger | undefined
   readonly #servers: Server[] = []
   readonly #strangers = new Set<Socket>()
   readonly #expected = new Map<string, (socket: Socket) => void>()
   #port: Promise<number> | undefined
 
-  constructor(thread: NativeThread, init: LanesInit) {
+  constructor(thread: NativeThread, init: LanesInit, logger: Logger | undefined) {
+    this.#logger = logger
     this.#thread = thread
     this.#init = init
   }
 
-  /** One lane, for as long as the channel lasts. Never rejects: the owner is told why. */
+  /** One lane, for as long as the channel lasts. Never rejects. */
   async serve(channel: BulkChannel, copy: string): Promise<void> {
     const thread = this.#thread
     const [ticket, key] = [randomBytes(TICKET_BYTES), randomBytes(LANE_KEY_BYTES)]
@@ -47,6 +49,7 @@ export class LaneDoor {
     })
     try {
       const port = await (this.#port ??= this.#listen().catch((error: unknown) => {
+        this.#logger?.log('warn', 'storage:lane', { node: channel.local, error: String(error) })
         this.#port = undefined
         throw error
       }))

@@ -70,7 +70,12 @@ export class OwnerLane {
     const channel = await channels.open(this.#node, LANE_PURPOSE + this.#copy, { signal })
     atEnd(() => channel.abort(new StorageClosedError()))
     const messages = channel.receive()
-    const invitation = decodeInvitation((await messages.next()).value?.bytes ?? new Uint8Array())
+    const first = await messages.next().catch((cause: unknown) => {
+      throw new Error('it offers no lane: its data path is TypeScript, or does not listen', {
+        cause,
+      })
+    })
+    const invitation = decodeInvitation(first.value?.bytes ?? new Uint8Array())
     messages.next().then(() => lose('its channel has ended'), lose)
     const { hosts, port, key } = invitation
     const sockets = hosts.map((host) => connect({ host, port, noDelay: true }))

@@ -2,9 +2,13 @@
 import type { NodeId } from '@mycelium/interface'
 import { startNode } from '../start-node.ts'
 
-const [root = '', socketPath = '', self, id = ''] = process.argv.slice(2)
+const [root = '', socketPath = '', self, id = '', path] = process.argv.slice(2)
 process.on('disconnect', () => process.exit())
-const { engine } = await startNode({ root, socketPath }, { self: self as NodeId, slowMs: 1_000 })
+const dataPath = path === 'typescript' ? path : 'auto'
+const { engine } = await startNode(
+  { root, socketPath },
+  { self: self as NodeId, slowMs: 1_000, dataPath },
+)
 
 async function attach(ttlMs: number): Promise<void> {
   const writer = await engine.acquire(id, { ttlMs })

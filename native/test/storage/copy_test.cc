@@ -1,0 +1,131 @@
+// Loans, and the lanes to them.
+#include <fcntl.h>
+
+#include <random>
+
+#include "rig.h"
+
+namespace mycelium::storage {
+namespace {
+
+const Data kKey(Tls::kKeyBytes, 7);
+
+// Has the key, says what it likes, and reads whatever comes.
+class Babbler : public Tls {
+ public:
+  using Tls::Tls;
+  using Tls::Write;
+
+ private:
+  void Proceed() override {
+    uint8_t bytes[kBlockBytes];
+    for (size_t filled = 0; Read(bytes, sizeof bytes, filled);) filled = 0;
+  }
+};
+
+TEST("loan: nothing is written before both marks, and a flush waits for it") {
+  for (const uint32_t first : {Loan::kToWrite, Loan::kMark}) {
+    Rig rig;
+    const auto loan = rig.Add<Loan>(NewImage(), kSizeBytes, "copy");
+    const auto write = Ask(*loan, Order::kWrite, 0, rig.Filled(kBlockBytes, 1));
+    const auto flush = Ask(*loan, Order::kFlush);
+    CHECK_EQ(loan->TakeWants(), (std::vector<uint32_t>{Loan::kToWrite, Loan::kMark}));
+    for (const uint32_t want : {uint32_t{Loan::kToRead}, first}) loan->Grant(want, Loan::Page{});
+    rig.Settle();
+    loan->Close();
+    CHECK(loan->is_over() && !IsDone(rig, write) && !IsDone(rig, flush));
+  }
+}
+
+TEST("loan: orders that overlap take effect in turn, and a flush comes after them") {
+  Rig rig;
+  const auto loan = rig.Add<Loan>(NewImage(), kSizeBytes, "copy");
+  GrantAll(*loan);
+  std::vector<std::shared_ptr<Outcome>> reads;
+  for (uint8_t value = 0; value < 200; value++) {
+    Ask(*loan, Order::kWrite, 0, rig.Filled((2 + value % 50) * kBlockBytes, value));
+    reads.push_back(Ask(*loan, Order::kRead, kBlockBytes));
+  }
+  const auto last = Ask(*loan, Order::kWrite, 0, rig.Filled(kRequestBytesMax, 1));
+  CHECK(IsDone(rig, Ask(*loan, Order::kFlush)) && last->is_done == true);
+  for (uint8_t value = 0; value < 200; value++)
+    CHECK(reads[value]->bytes == Data(kBlockBytes, value));
+}
+
+TEST("loan: a write that fails keeps the old sums, and nothing follows it") {
+  Rig rig;
+  UniqueFd image = NewImage();
+  CHECK(fcntl(image.get(), F_ADD_SEALS, F_SEAL_WRITE) == 0);
+  const auto loan = rig.Add<Loan>(std::move(image), kSizeBytes, "copy");
+  GrantAll(*loan);
+  const auto write = Ask(*loan, Order::kWrite, 0, rig.Filled(kBlockBytes, 1));
+  CHECK(!IsDone(rig, Ask(*loan, Order::kFlush)) && !IsDone(rig, write));
+  CHECK(loan->pages().at(0) == Loan::Page{} && !loan->has_flush_failed());
+}
+
+TEST("loan: a flush that fails is remembered") {
+  Rig rig;
+  const auto loan = rig.Add<Loan>(SocketPair().first, kSizeBytes, "copy");
+  CHECK(!IsDone(rig, Ask(*loan, Order::kFlush)) && loan->has_flush_failed() && loan->is_over());
+}
+
+TEST("lane: reaches a loan only with the key, and only that of its copy") {
+  for (const auto& [key, copy] :
+       {std::pair{kKey, "copy"}, {Data(32, 8), "copy"}, {kKey, "other"}}) {
+    Rig rig;
+    GrantAll(*rig.Add<Loan>(NewImage(), kSizeBytes, "copy"));
+    auto [near, far] = SocketPair();
+    const auto lane = rig.Add<OwnerLane>(std::move(near), key);
+    rig.Add<CopyLane>(std::move(far), kKey, copy);
+    rig.Until([&] { return lane->is_open() || lane->is_closed(); });
+    // More than a copy takes at once.
+    for (uint8_t value : {1, 2, 3})
+      Ask(*lane, Order::kWrite, 0, rig.Filled(kRequestBytesMax, value));
+    const auto read = Ask(*lane, Order::kRead, kRequestBytesMax - kBlockBytes);
+    const bool is_right = key == kKey && copy == std::string("copy");
+    CHECK_EQ(IsDone(rig, read), is_right);
+    CHECK(read->bytes == Data(is_right ? kBlockBytes : 0, 3));
+  }
+}
+
+TEST("lane: fuzzed frames end it, answer each order, and never reach beyond the image") {
+  std::mt19937_64 random(1);
+  const auto pick = [&](std::initializer_list<uint64_t> values) {
+    return random() % 16 == 0 ? random() : values.begin()[random() % values.size()];
+  };
+  for (int round = 0; round < 200; round++) {
+    Rig rig;
+    const UniqueFd image = NewImage();
+    const auto loan = rig.Add<Loan>(UniqueFd(dup(image.get())), kSizeBytes, "copy");
+    GrantAll(*loan);
+    auto [near, far] = SocketPair();
+    const int fd = near.get();
+    const bool to_owner = round % 2 == 0;
+    const auto babbler = rig.Add<Babbler>(std::move(near), kKey, to_owner);
+    const auto owner = to_owner ? rig.Add<OwnerLane>(std::move(far), kKey) : nullptr;
+    std::shared_ptr<Lane> lane = owner;
+    if (!to_owner) lane = rig.Add<CopyLane>(std::move(far), kKey, "copy");
+    rig.Until([&] { return lane->is_open() && babbler->is_open(); });
+    const auto read = to_owner ? Ask(*owner, Order::kRead) : nullptr;
+    for (int count = 0; count < 8; count++) {
+      const Frame frame{static_cast<uint32_t>(to_owner ? pick({128, 129}) : pick({0, 0, 1, 1, 2})),
+                        static_cast<uint32_t>(pick({0, 4096, 4096, 4096, 8192})), pick({1, 1, 2}),
+                        pick({kLoan, kLoan, kLoan + 1}),
+                        pick({0, 0, kSizeBytes - 4096, kSizeBytes, -4096UL})};
+      const Data bytes(frame.kind == Order::kRead ? 0 : frame.length % 10'000, 1);
+      babbler->Write(&frame, sizeof frame);
+      babbler->Write(bytes.data(), bytes.size());
+    }
+    rig.Settle();
+    rig.Until([&] { return babbler->unsent_bytes() == 0 || babbler->is_closed(); });
+    shutdown(fd, SHUT_WR);
+    rig.Until([&] { return lane->is_closed(); });
+    if (read != nullptr) CHECK_EQ(read->bytes.size(), read->is_done.value() ? kBlockBytes : 0);
+    loan->Close();
+    rig.Until([&] { return loan->is_over(); });
+    CHECK(lseek(image.get(), 0, SEEK_END) == kSizeBytes);
+  }
+}
+
+}  // namespace
+}  // namespace mycelium::storage

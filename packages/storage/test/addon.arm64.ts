@@ -1,0 +1,9 @@
+/** Under user-mode emulation, which has no io_uring. With node:test: vitest does not run there. */
+import assert from 'node:assert/strict'
+import { test } from 'node:test'
+import { choosePath } from '../src/choose-path.ts'
+
+test('the addon of storage loads, and has a ring or says why not', () => {
+  const chosen = choosePath('auto', false)
+  if (typeof chosen === 'string') assert.match(chosen, /^this system gives no io_uring/)
+})

@@ -1,0 +1,42 @@
+import { mkdtempSync, rmSync, writeSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import type { BlockVolume } from '@mycelium/interface'
+import { expect, onTestFinished, test } from 'vitest'
+import { sumOf } from '../src/block-sums.ts'
+import { BLOCK_BYTES, REGION_BYTES, REGIONS_MAX } from '../src/constants.ts'
+import { lendImage, openFileVolume } from '../src/index.ts'
+
+function newVolume(): Promise<BlockVolume> {
+  const folder = mkdtempSync(join(tmpdir(), 'loan-'))
+  onTestFinished(() => rmSync(folder, { recursive: true }))
+  const sizeBytes = (REGIONS_MAX + 1) * REGION_BYTES
+  return openFileVolume(folder, { sizeBytes, writer: { epoch: 1n } })
+}
+
+test('a volume reads what was written under a loan', async () => {
+  await using volume = await newVolume()
+  const [block, found] = [Buffer.alloc(BLOCK_BYTES, 7), Buffer.alloc(BLOCK_BYTES)]
+  const loan = await lendImage(volume)
+  const sums = await loan.pin(1, 'write')
+  writeSync(loan.fd, block, { position: REGION_BYTES })
+  sums[0] = sumOf(block)
+  await loan.end({ hasFlushFailed: false })
+  await volume.read(REGION_BYTES, found)
+  expect(found.equals(block)).toBe(true)
+})
+
+test('after a failed flush of a loan, no flush succeeds and nothing is lent', async () => {
+  await using volume = await newVolume()
+  await (await lendImage(volume)).end({ hasFlushFailed: true })
+  await expect(volume.flush()).rejects.toMatchObject({ code: 'ERR_VOLUME_IO' })
+  await expect(lendImage(volume)).rejects.toMatchObject({ code: 'ERR_VOLUME_IO' })
+})
+
+test('a loan holds no more sums than a volume does', async () => {
+  await using volume = await newVolume()
+  const loan = await lendImage(volume)
+  await Promise.all(Array.from({ length: REGIONS_MAX }, (_, region) => loan.pin(region, 'read')))
+  await expect(loan.pin(REGIONS_MAX, 'read')).rejects.toThrow(RangeError)
+  await loan.end({ hasFlushFailed: false })
+})
