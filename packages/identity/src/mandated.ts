@@ -13,7 +13,7 @@ export interface Mandated {
    * stored: give it again before the node listens. Resolves when the facts that it frees are.
    */
   obey(mandate: Mandate | undefined): Promise<void>
-  /** States what is missing of an exclusion. Facts of the node up to `lastNumber` go on counting. */
+  /** States what is missing of an exclusion. Its facts up to `lastNumber` go on counting. */
   exclude(node: NodeId, lastNumber: number): Promise<void>
   /** @param secret - 32 bytes: the next isolation key, or the seed of the next network key */
   rotate(what: 'isolation-key' | 'network-key', secret: Uint8Array): Promise<void>

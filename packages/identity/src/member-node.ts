@@ -8,7 +8,6 @@ import { gatherSignatures } from './co-signing.ts'
 import { createConnectionEncrypter } from './connection-encrypter.ts'
 import type { EncrypterComponents } from './connection-encrypter.ts'
 import { COMPATIBILITY_VERSION, KEY_BYTES, RENEWAL_RETRY_MS } from './constants.ts'
-import { validityOf } from './core/certificate.ts'
 import { signedBytes } from './core/envelope.ts'
 import { nodeIdOf, publicKeyOf } from './core/ids.ts'
 import type {
@@ -53,6 +52,7 @@ import type {
   TokenInfo,
 } from './membership-types.ts'
 import type { MemberRecords, NetworkRecords } from './network-records.ts'
+import { networkStatusOf } from './network-status.ts'
 import { Sessions } from './sessions.ts'
 import { areEqual } from './wire.ts'
 
@@ -182,25 +182,9 @@ export class MemberNode extends TypedTarget<MembershipEvents> implements Members
     const { member } = this.#records
     const members = (this.#service?.connected() ?? []).map(describeSession)
     if (member === undefined) return { node: this.node, members }
-    const { state, own } = member
     const now = unixSecondsOf(this.#deps.clock)
-    return {
-      node: this.node,
-      network: {
-        id: state.network,
-        name: state.genesis.name,
-        certificate: own,
-        isDegraded: validityOf(own, now) === 'expired',
-        isAuthority: this.#authority.isAuthority,
-        lacksIsolationKey: member.isolationKeys(now).length < state.isolationHashes(now).length,
-        authorities: state.authorities.map(nodeIdOf),
-        authorityThreshold: state.genesis.quorum.authorityThreshold,
-        rotations: state.rotations.length,
-        facts: state.factCount,
-        factsHeld: state.heldCount,
-      },
-      members,
-    }
+    const network = networkStatusOf(member, this.#authority.isAuthority, now)
+    return { node: this.node, network, members }
   }
 
   peers(): readonly PeerAddresses[] {

@@ -1,5 +1,5 @@
 /** One network through its life: each test goes on from the one before. */
-import { cpSync, existsSync, globSync, renameSync, rmSync } from 'node:fs'
+import { cpSync, existsSync, globSync, renameSync, rmSync, writeFileSync } from 'node:fs'
 import { afterAll, beforeAll, expect, it } from 'vitest'
 import type { Daemon } from '../src/daemon.ts'
 import { eventually, Garden } from './decisions-kit.ts'
@@ -78,8 +78,8 @@ it('admits with one of two dead, and seats the new full nodes', async () => {
   await garden.shows('a', `trust ${garden.ids['d']}`, /became a member +10 /)
 })
 
-it('gives a new vote key for a folder that is restored, and for one that is lost', async () => {
-  const [restored = '', lost = ''] = ['c', 'd'].flatMap((name) =>
+it('gives a new vote key for a folder that is restored, and for one that is damaged', async () => {
+  const [restored = '', damaged = ''] = ['c', 'd'].flatMap((name) =>
     globSync(garden.path(`${name}/components/consensus/*/votes-1`)),
   )
   await stop('c')
@@ -90,7 +90,7 @@ it('gives a new vote key for a folder that is restored, and for one that is lost
   expect(await garden.do('c', 'audit show')).toContain('vote-key:dropped')
   await voters('c', 4)
   await stop('d')
-  rmSync(lost, { recursive: true })
+  writeFileSync(`${damaged}/journal`, 'rubbish'.repeat(1_000))
   await start('d')
   await voters('d', 4)
 })

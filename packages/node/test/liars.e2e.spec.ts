@@ -43,11 +43,13 @@ it('seven daemons decide while two lie, and a stranger checks the evidence', asy
   const ends = new AsyncDisposableStack()
   onTestFinished(() => ends.disposeAsync())
   const garden = ends.use(new Garden())
-  for (const name of [...HONEST, ...LIARS]) {
-    await garden.enter(name, name === 'a' ? undefined : 'a')
-    ends.use(up(garden, name))
-    if (name === 'a') await garden.meet(['a'])
-  }
+  await garden.enter('a')
+  ends.use(up(garden, 'a'))
+  await garden.meet(['a'])
+  const others = [...HONEST.slice(1), ...LIARS]
+  // A handshake has a deadline, which a busy machine may miss.
+  for (const name of others) await eventually(() => garden.enter(name, 'a'))
+  for (const name of others) ends.use(up(garden, name))
   await garden.meet([...HONEST, ...LIARS])
   const liars = LIARS.map((name) => garden.ids[name]!).sort()
 
@@ -66,20 +68,17 @@ it('seven daemons decide while two lie, and a stranger checks the evidence', asy
 
   const { log } = (await garden.decisions('e')).status!
   const { network } = await garden.ask<{ network: string }>('e', 'identity show')
-  for (const { id, against } of evidence) {
-    await garden.propose('a', `exclude ${against[0]}`)
-    await garden.do('e', `evidence export ${id.slice(0, 16)} ${garden.path(id)}`)
-  }
-  await garden.shows(HONEST, 'decisions', '4 of 5 full nodes must agree')
-  await garden.meet(HONEST)
-  await eventually(async () =>
-    expect(await garden.ask('a', 'evidence list')).toMatchObject({ evidence }),
-  )
+  await garden.propose('a', `exclude ${garden.ids['x']}`)
+  await garden.shows(HONEST, 'decisions', '4 of 6 full nodes must agree')
+  await garden.meet([...HONEST, 'y'])
+  await garden.propose('abcd', `pardon ${garden.ids['y']}`)
+  await garden.shows('e', `trust ${garden.ids['y']}`, /was pardoned +10 /)
 
   const home = garden.path('outside')
   mkdirSync(home)
   const env = { HOME: home, MYCELIUM_DATA_DIR: `${home}/data`, MYCELIUM_CONFIG_DIR: `${home}/etc` }
   for (const { id, against } of evidence) {
+    await garden.do('e', `evidence export ${id.slice(0, 16)} ${garden.path(id)}`)
     const args = [BUNDLE, 'evidence', 'check', garden.path(id), '--log', log]
     const { stdout } = await promisify(execFile)(process.execPath, args, { env })
     expect(stdout.split('\n')).toEqual([

@@ -217,7 +217,8 @@ it('the pages have every key of the configuration, with its default', () => {
 })
 
 /** Of these all need a daemon but the one that needs none. */
-const GROUPS = /^(bench|endpoint|house|links|log|kv|members|place|vm|volume|image|lease)\..*/
+const GROUPS =
+  /^(bench|decisions|endpoint|house|links|log|kv|members|place|vm|volume|image|lease)\..*/
 
 it('the pages say which commands need a daemon, and which need that none runs', () => {
   const wanting = (where: 'daemon' | 'offline'): string[] => {

@@ -30,7 +30,7 @@ function nodeIn(text = ''): string {
 
 export const propose: Action<{ readonly light?: true }> = async (options, context, command) => {
   const change = changeIn(command.name(), command.args, !options.light)
-  const result = await carryOut('decisions.propose', { change }, initOf(options, context))
+  const result = await carryOut('propose', { change }, initOf(options, context))
   context.result('mycelium.proposal/1', result, () => linesOf(result, context))
   return EXIT_OK
 }
@@ -39,7 +39,7 @@ function changeIn(
   type: string,
   [first = '', value = '']: readonly string[],
   isFull: boolean,
-): CommandInput<'decisions.propose'>['change'] {
+): CommandInput<'propose'>['change'] {
   if (type === 'policy') return { type, name: first, value }
   if (type === 'admit') return { type, node: nodeIn(first), isFull }
   if (type === 'exclude' || type === 'pardon') return { type, node: nodeIn(first) }
@@ -49,14 +49,14 @@ function changeIn(
 }
 
 export const vote: Action = async (options, context, command) => {
-  const name = command.name() === 'approve' ? 'decisions.approve' : 'decisions.reject'
+  const name = command.name() === 'approve' ? 'approve' : 'reject'
   const result = await carryOut(name, { id: command.args[0] ?? '' }, initOf(options, context))
   context.result('mycelium.proposal/1', result, () => linesOf(result, context))
   return EXIT_OK
 }
 
 function linesOf(
-  { proposal, status }: CommandResult<'decisions.propose'>,
+  { proposal, status }: CommandResult<'propose'>,
   context: CommandContext,
 ): readonly string[] {
   const { id, what, state, approvedBy = [] } = proposal
@@ -76,7 +76,7 @@ function stateOf(proposal: ProposalStatus, quorum: number): string {
   if (state === 'decided') return state
   if (state === 'rejected') return `rejected by ${rejectedBy.length}`
   const against = rejectedBy.length > 0 ? `, ${rejectedBy.length} against` : ''
-  return `${approvedBy.length} of ${quorum} approvals${against}`
+  return `${Math.min(approvedBy.length, quorum)} of ${quorum} approvals${against}`
 }
 
 export const listDecisions: Action<{ readonly last: number }> = async (options, context) => {
@@ -125,7 +125,7 @@ export const refound: Action<{ readonly without?: string[]; readonly yes?: true 
 }
 
 export const showTrust: Action = async (options, context, { args }) => {
-  const result = await carryOut('trust.show', { node: nodeIn(args[0]) }, initOf(options, context))
+  const result = await carryOut('trust', { node: nodeIn(args[0]) }, initOf(options, context))
   const rows = result.events.map(({ at, height, points, cause, certificate }) => [
     dateOf(at),
     String(height),

@@ -18,10 +18,11 @@ import { NOTHING_RESOLVED, type Resolved } from './resolved.ts'
 import type { Rule } from './terms.ts'
 import { VoteKeys } from './vote-keys.ts'
 
-/** The other nodes start their component first. For half of it, all that are connected are awaited. */
+/** The others start their component first. For half of it, all connected ones are awaited. */
 const FOUNDING_MS = 20_000
+/** For the other members to open a log that this node has just opened. */
 const SEATING_MS = 5_000
-/** After a failure, as of a full disk. */
+/** After each failure but the first, as of a full disk. */
 const REOPEN_MS = 10_000
 
 export class Chamber implements CouncilDeps, AsyncDisposable {
@@ -179,7 +180,7 @@ export class Chamber implements CouncilDeps, AsyncDisposable {
       this.#openedAt = context.clock.now()
       this.lobby.doubt()
     } catch (error) {
-      this.#reopenAt = context.clock.now() + REOPEN_MS
+      this.#reopenAt = context.clock.now() + (this.#reopenAt === -Infinity ? 0 : REOPEN_MS)
       await council?.[Symbol.asyncDispose]()
       await this.#keys.close(generation)
       if (codeOf(error) === 'ERR_CONSENSUS_FOLDER') await this.#keys.disown(generation)

@@ -61,7 +61,7 @@ const READING = { authority: 'read', where: 'daemon' } as const
 
 /** What a node can be asked about decisions, trust and evidence. */
 export const CONSENSUS_COMMANDS = {
-  'decisions.propose': {
+  propose: {
     summary: 'Puts a change to the full nodes, with the approval of this one.',
     ...VOTING,
     input: z.lazy(() =>
@@ -80,12 +80,12 @@ export const CONSENSUS_COMMANDS = {
       }),
     ),
   },
-  'decisions.approve': {
+  approve: {
     summary: 'Says yes to a proposal, for this node.',
     ...VOTING,
     input: byId,
   },
-  'decisions.reject': { summary: 'Says no to a proposal, for this node.', ...VOTING, input: byId },
+  reject: { summary: 'Says no to a proposal, for this node.', ...VOTING, input: byId },
   'decisions.list': {
     summary: 'Lists the policies in force, open proposals and the newest decisions.',
     ...READING,
@@ -107,7 +107,7 @@ export const CONSENSUS_COMMANDS = {
     /** `status`: of the new log; absent: more of `founders` have to agree. */
     output: z.lazy(() => z.object({ founders: z.array(nodeId), status: logStatus.optional() })),
   },
-  'trust.show': {
+  trust: {
     summary: 'Explains the trust in a node: every change, with its certificate.',
     ...READING,
     silenceMs: FOUNDING_SILENCE_MS,

@@ -40,7 +40,7 @@ export const consensusComponent: Component = defineComponent({
     },
     sentences: {
       'vote folder put aside': ({ folder }) =>
-        `${folder} was restored, moved or damaged: this node votes again when it has a new vote key`,
+        `${folder} was restored, moved or damaged: this node gets a new vote key`,
       proposed: ({ id, by, what }) => `${by} proposes: ${what} (${id})`,
       barred: ({ node }) => `${node} gets no more work: see mycelium trust ${node}`,
       decided: ({ what }) => `decided: ${what}`,

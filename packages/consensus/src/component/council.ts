@@ -337,6 +337,7 @@ export class Council implements AsyncDisposable {
       } else if (motion.type === 'rotate' && isOwn) {
         const permits = permitsOf(duty)
         if (state.acts.some(({ permit }) => permits.includes(permit))) continue
+        if (motion.what === 'network-key' && !(await membership.mandated.hasNetworkKey())) continue
         await membership.mandated.rotate(motion.what, secretOf(seed, nonce))
       }
     }

@@ -15,7 +15,10 @@ const HASH_BYTES = 32
 const hashOf = (bytes: Uint8Array): Buffer => createHash('sha256').update(bytes).digest()
 
 /** By network: a node may leave one and join another. */
-export const homeOf = ({ folder, membership }: OfflineContext): string =>
+export const homeOf = ({
+  folder,
+  membership,
+}: Pick<OfflineContext, 'folder' | 'membership'>): string =>
   join(folder, membership.state?.network ?? 'none')
 
 export async function writeKept<Value>(

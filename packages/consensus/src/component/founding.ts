@@ -41,10 +41,10 @@ export interface Followed {
 }
 
 export interface FoundingDeps {
-  readonly context: NodeContext
+  readonly context: Pick<NodeContext, 'clock' | 'signer' | 'membership' | 'audit' | 'folder'>
   readonly state: NetworkState
-  readonly lobby: Lobby
-  readonly keys: VoteKeys
+  readonly lobby: Pick<Lobby, 'ask' | 'cards' | 'doubt'>
+  readonly keys: Pick<VoteKeys, 'open'>
   readonly followed: () => Followed | undefined
 }
 
@@ -108,7 +108,8 @@ export class Founding {
     const silent = founders.filter((node) => !there.includes(node))
     if (there.length < quorum || silent.some((node) => awaited.includes(node))) {
       return new NotReadyError(
-        `decisions take ${quorum} of the ${founders.length} full nodes, and there is no answer from ${silent.join(', ')}`,
+        `decisions take ${quorum} of the ${founders.length} full nodes, ` +
+          `and there is no answer from ${silent.join(', ')}`,
         { fix: 'start or update them; mycelium revoke NODE for one that is gone for good' },
       )
     }
@@ -166,7 +167,8 @@ export class Founding {
     const heard = new Map([...lobby.cards].map(([node, card]) => [node, card.log]))
     if (this.adopted === undefined) return isOfNetwork(charter, state, heard)
     const holders = [...heard.keys()].filter((node) => heard.get(node) === log)
-    return hasHonest(holders, followed()?.deciders ?? [])
+    // Both: a node that is catching up knows the few members of long ago.
+    return hasHonest(holders, followed()?.deciders ?? []) && hasHonest(holders, fullNodesIn(state))
   }
 
   /** One after the other: of two that found at once, the later takes over what the first began. */

@@ -32,16 +32,16 @@ const NEWS_MS = 2_000
 /** A command waits so long for the decision of what has its approvals. */
 const DECISION_MS = 15_000
 
-type Outcome = CommandResult<'decisions.propose'>
+type Outcome = CommandResult<'propose'>
 
 export function handlersOf(chamber: Chamber): Handlers<Commands> {
   return {
-    'decisions.propose': (input, options) => propose(chamber, input, options),
-    'decisions.approve': ({ id }, options) => answer(chamber, id, true, options),
-    'decisions.reject': ({ id }, options) => answer(chamber, id, false, options),
+    propose: (input, options) => propose(chamber, input, options),
+    approve: ({ id }, options) => answer(chamber, id, true, options),
+    reject: ({ id }, options) => answer(chamber, id, false, options),
     'decisions.list': ({ last }) => list(chamber, last),
     'decisions.refound': ({ without }, options) => refound(chamber, without as NodeId[], options),
-    'trust.show': async ({ node }) => {
+    trust: async ({ node }) => {
       const trust = await trustOf(councilOf(chamber), node as NodeId)
       if (trust.events.length > 0 || outlookIn(chamber).known.includes(node as NodeId)) return trust
       throw new UsageError(`${node} is no member: see mycelium nodes`)
@@ -101,7 +101,7 @@ function checkFull({ state, context }: Chamber): void {
 
 async function propose(
   chamber: Chamber,
-  { change }: CommandInput<'decisions.propose'>,
+  { change }: CommandInput<'propose'>,
   options: AbortOptions,
 ): Promise<Outcome> {
   const { membership, signer, clock, random, audit } = chamber.context
@@ -137,7 +137,7 @@ async function propose(
 
 async function motionOf(
   chamber: Chamber,
-  change: CommandInput<'decisions.propose'>['change'],
+  change: CommandInput<'propose'>['change'],
   nonce: Uint8Array,
 ): Promise<Motion> {
   const { membership, seed } = chamber.context

@@ -92,7 +92,7 @@ export class Lobby {
     signal.addEventListener('abort', end)
   }
 
-  /** Tells all if the card of this node has changed, and reads the cards of `nodes` that are due. */
+  /** Tells all if the card of this node has changed, and reads those of `nodes` that are due. */
   look(nodes: readonly NodeId[]): void {
     const { transport, card } = this.#deps
     const own = encode(CARD, card())
@@ -118,6 +118,11 @@ export class Lobby {
       logger.log('debug', 'no answer about decisions', { node, error, isLate: timeout.aborted })
       return undefined
     }
+  }
+
+  /** All cards are read again at the next look. */
+  doubt(): void {
+    this.#dueAt.clear()
   }
 
   /** After its signal has aborted. */
@@ -150,10 +155,5 @@ export class Lobby {
         if (!this.#dueAt.has(node) && this.#deps.transport.peers().includes(node)) this.#read(node)
       })
     this.#reading.set(node, reading)
-  }
-
-  /** All cards are read again at the next look. */
-  doubt(): void {
-    this.#dueAt.clear()
   }
 }

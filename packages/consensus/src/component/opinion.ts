@@ -10,7 +10,7 @@ import {
 import type { NodeId } from '@mycelium/interface'
 import { fullNodesIn } from './charter.ts'
 import { MANDATE_ITEMS_MAX, type Motion } from './proposal.ts'
-import type { Resolved } from './resolved.ts'
+import { permitsOf, type Resolved } from './resolved.ts'
 import { MEMBERS_FOR_A_LIAR, MEMBERSHIP, POLICIES, type Rule } from './terms.ts'
 
 /** The network as one node sees it. */
@@ -40,19 +40,24 @@ export function outlookOf(
   return { ...log, state, known, certain: among(members.filter((one) => one.state !== 'away')) }
 }
 
-/** Members and keys as they are. */
-export function mandateOf({ state, known }: Outlook): Mandate {
-  return { members: known, permits: [...new Set(state.acts.map(({ permit }) => permit))] }
+/** Members and keys as they are, and as is decided. */
+export function mandateOf({ state, known, resolved }: Outlook): Mandate {
+  const permits = [...state.acts.map(({ permit }) => permit), ...resolved.duties.flatMap(permitsOf)]
+  return { members: known, permits: [...new Set(permits)] }
 }
 
-/** Up to which the facts of a node must go on counting: others stand on them. */
-function lastActOf({ state }: Outlook, node: NodeId): number {
-  const own = state.acts.filter(({ fact }) => nodeIdOf(fact.issuer) === node)
-  // To say the same again must not put its exclusion off.
-  const firsts = new Map<string, number>()
-  for (const { permit, fact } of own)
-    firsts.set(permit, Math.min(firsts.get(permit) ?? Infinity, fact.number))
-  return firsts.values().reduce((last, number) => Math.max(last, number), 0)
+/** Whether all that counts now goes on counting without the facts of a node above a number. */
+function mayCut({ state, resolved }: Outlook, node: NodeId, lastNumber: number): boolean {
+  const kept = state.acts.filter(
+    ({ fact }) => fact.number <= lastNumber || nodeIdOf(fact.issuer) !== node,
+  )
+  // Any full node states these again.
+  const exclusions = resolved.duties.filter(({ body }) => body.motion.type === 'exclude')
+  const safe = new Set([...kept.map(({ permit }) => permit), ...exclusions.flatMap(permitsOf)])
+  return (
+    lastNumber <= state.lastNumberOf(publicKeyOf(node)) &&
+    state.acts.every(({ permit }) => safe.has(permit))
+  )
 }
 
 /** Why this node does not sign it, whoever says yes. */
@@ -77,8 +82,7 @@ export function objectionTo(motion: Motion, outlook: Outlook): string | undefine
       if (outlook.deciders.includes(node) && outlook.deciders.length <= 2) {
         return 'fewer than two would be left to decide: use mycelium revoke'
       }
-      return motion.lastNumber >= lastActOf(outlook, node) &&
-        motion.lastNumber <= outlook.state.lastNumberOf(publicKeyOf(node))
+      return mayCut(outlook, node, motion.lastNumber)
         ? undefined
         : `${node} has changed members or keys since: propose it again`
   }

@@ -50,7 +50,8 @@ export function statusOf(deps: CouncilDeps, council: Council): LogStatus {
     role === 'follower' && 'this node follows',
     role === 'unseated' && 'this node waits for its new vote key to be decided',
     reached < quorum &&
-      `only ${reached} can vote now (if that is for good: mycelium decisions refound)`,
+      `${reached === 0 ? 'none' : `only ${reached}`} can vote now ` +
+        `(if that is for good: mycelium decisions refound)`,
     apart > 0 && `another log is followed by ${counted(apart, 'node')}`,
     waiting > 0 && `${counted(waiting, 'proposal')} to answer`,
   ]
@@ -105,7 +106,7 @@ export function standingOf(council: Council | undefined, node: NodeId): Standing
 export async function trustOf(
   council: Council | undefined,
   node: NodeId,
-): Promise<CommandResult<'trust.show'>> {
+): Promise<CommandResult<'trust'>> {
   const standing = { node, ...standingOf(council, node) }
   if (council === undefined) {
     return { ...standing, message: 'trusted as all are: nothing has been decided yet', events: [] }
@@ -130,7 +131,7 @@ function standingInWords({ points, rank }: Standing, barredUntil: number | undef
   return rank === 'trusted' ? trust : `${trust}; those with ${TRUST_PREFERRED} are asked first`
 }
 
-type TrustEvent = CommandResult<'trust.show'>['events'][number]
+type TrustEvent = CommandResult<'trust'>['events'][number]
 
 function eventOf({ charter, minutes }: Council, point: TrustPoint): TrustEvent {
   const { cause, trust: points, height, at, certificate } = point

@@ -1,4 +1,4 @@
-/** Makes a daemon of a test lie: beside each vote it signs one for another value, and sends both. */
+/** Makes a daemon lie: beside each vote it signs one for another value, and sends both. */
 import { cpSync, mkdirSync } from 'node:fs'
 import { join } from 'node:path'
 import type { Component, NodeContext } from '@mycelium/component'

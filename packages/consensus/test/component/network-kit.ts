@@ -1,0 +1,52 @@
+/** A network of full nodes on paper: real keys and facts, no daemon. */
+import { randomBytes } from 'node:crypto'
+import {
+  createMembership,
+  createSigner,
+  encodeEnvelope,
+  encodeFact,
+  type Membership,
+  type NetworkState,
+  nodeIdOf,
+  signEnvelope,
+  type Statement,
+} from '@mycelium/identity'
+import { createMemoryStore } from '@mycelium/identity/testing'
+import type { Seat } from '../../src/core/members.ts'
+import type { Author } from '../../src/core/signed.ts'
+import { createSeat } from '../../src/documents.ts'
+
+/** When all but the first were admitted, in seconds. */
+export const ADMITTED_AT = 1_700_000_000
+
+export function authorOf(seed: Uint8Array = randomBytes(32)): Author {
+  const signer = createSigner(seed)
+  return { node: nodeIdOf(signer.publicKey), signer }
+}
+
+export const seatOf = ({ signer }: Author): Seat => createSeat({ signer, votes: { signer } })
+
+export function stateBy(state: NetworkState, { signer }: Author, statement: Statement): void {
+  const issuer = signer.publicKey
+  const number = state.lastNumberOf(issuer) + 1
+  const body = encodeFact({ network: state.network, issuer, number, at: ADMITTED_AT, statement })
+  state.add(encodeEnvelope(signEnvelope({ kind: 'fact', body, signers: [signer] })), ADMITTED_AT)
+}
+
+export interface PaperNetwork {
+  /** Of the first. */
+  readonly membership: Membership
+  readonly state: NetworkState
+  readonly all: readonly [Author, Author, Author, Author]
+}
+
+export async function networkOfFour(): Promise<PaperNetwork> {
+  const membership = await createMembership({ store: createMemoryStore() })
+  await membership.createNetwork({ name: 'garden' })
+  const state = membership.state!
+  const first = authorOf(membership.nodePrivateKey().subarray(0, 32))
+  const others = [authorOf(), authorOf(), authorOf()] as const
+  for (const { signer } of others)
+    stateBy(state, first, { kind: 'authority-added', node: signer.publicKey })
+  return { membership, state, all: [first, ...others] }
+}

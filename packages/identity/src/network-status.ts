@@ -1,0 +1,27 @@
+import { validityOf } from './core/certificate.ts'
+import { nodeIdOf } from './core/ids.ts'
+import type { UnixSeconds } from './core/model.ts'
+import type { MembershipStatus } from './membership-types.ts'
+import type { MemberRecords } from './network-records.ts'
+
+/** What a member says of its network, and of its place in it. */
+export function networkStatusOf(
+  member: MemberRecords,
+  isAuthority: boolean,
+  now: UnixSeconds,
+): NonNullable<MembershipStatus['network']> {
+  const { state, own } = member
+  return {
+    id: state.network,
+    name: state.genesis.name,
+    certificate: own,
+    isDegraded: validityOf(own, now) === 'expired',
+    isAuthority,
+    lacksIsolationKey: member.isolationKeys(now).length < state.isolationHashes(now).length,
+    authorities: state.authorities.map(nodeIdOf),
+    authorityThreshold: state.genesis.quorum.authorityThreshold,
+    rotations: state.rotations.length,
+    facts: state.factCount,
+    factsHeld: state.heldCount,
+  }
+}
