@@ -1,5 +1,5 @@
 /**
- * Whole members of a log, 2 to 7 of which f lie, with loss, cuts, crashes between any two writes and
+ * Whole members, 2 to 7 of which f lie, with loss, cuts, crashes between any two writes and
  * clocks that jump. After the calm: three more heights, every call settled, one state everywhere.
  * In every tenth seed too many lie: a fork must then convict f+1 of them.
  */

@@ -22,7 +22,7 @@ export const VIEW_MS_DEFAULT = 1_000
 export const VIEW_MS_MAX = 30_000
 /** How far the time of a proposal may be from the clock of who votes for it. */
 export const CLOCK_TOLERANCE_MS = 600_000
-/** Changes that a member approves with one signature. Every entry carries a quorum of such lists. */
+/** Changes that a member approves with one signature. An entry needs a quorum of such lists. */
 export const TURN_CHANGES_MAX = 128
 /** Approvals of one batch. One entry needs 90 KiB at worst. */
 export const APPROVALS_BYTES_MAX = 262_144

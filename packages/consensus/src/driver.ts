@@ -122,7 +122,8 @@ export class Driver {
     if (owner === undefined) await votes.append([{ height: 0, data }])
     else if (!areEqual(owner, data)) {
       throw new VoteFolderError(
-        `the votes are those of ${new TextDecoder().decode(owner)}: give each node and log a folder of its own`,
+        `the votes are those of ${new TextDecoder().decode(owner)}: ` +
+          'give each node and log a folder of its own',
       )
     }
     const snapshot = await votes.readSnapshot()

@@ -1,8 +1,8 @@
 /**
  * A {@link VoteStore} in three files. `journal` has the vote key and all records, so that the key
  * never outlives a vote. The others only save time, and are made anew from it: `index` has the
- * offset of the first frame of each height (u48), `snapshot` a CRC-32, the vote key, how far journal
- * and index went (u48 each), and the state.
+ * offset of the first frame of each height (u48), `snapshot` a CRC-32, the vote key, how far
+ * journal and index went (u48 each), and the state.
  */
 import type { FileHandle } from 'node:fs/promises'
 import { join } from 'node:path'

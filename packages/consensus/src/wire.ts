@@ -9,7 +9,7 @@ import { MalformedError } from './errors.ts'
 /** SHA-256 in lower-case hexadecimal; 32 bytes on the wire. */
 export type Hash = string
 
-/** Bounds the memory of what is decoded. Nothing long is denser than empty changes: 7 in 74 bytes. */
+/** Bounds a decoder's memory. Nothing long is denser than empty changes: 7 in 74 bytes. */
 const ITEM_BYTES = 10
 const ITEMS_FREE = 1_024
 

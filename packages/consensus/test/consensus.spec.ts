@@ -81,7 +81,7 @@ describe('decisions', () => {
     expect(group.clock.pendingCount).toBe(0)
   })
 
-  test('an abort takes nothing back, and a proposal that is taken up again is decided once', async () => {
+  test('an abort takes nothing back, and to propose again decides once', async () => {
     const group = await new Group(2).start()
     const options = { after: 0n, expiresAt: group.clock.unixMs() + DAY_MS }
     const aborting = new AbortController()
@@ -95,7 +95,7 @@ describe('decisions', () => {
     )
   })
 
-  test('a leader that is gone costs no time; who comes back catches up, 64 heights at a time', async () => {
+  test('a leader that is gone costs no time; it catches up by 64 heights', async () => {
     const group = await new Group(3).start()
     for (const at of [0, 1]) group.links.disconnect(group.node(at), group.node(2))
     for (let at = 0; at < 65; at++) await group.run(group.at(0).decide(change(`${at}`)))

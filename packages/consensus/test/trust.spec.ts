@@ -12,7 +12,7 @@ const trustIn = (group: Group): unknown[] =>
 const pardon = (group: Group, at: number): Promise<unknown> =>
   group.run(group.at(0).decide(api.encodeMemberChange({ type: 'pardon', node: group.node(at) })))
 
-test('final results bring a point a day, each with its certificate, and idleness costs', async () => {
+test('final results bring a point a day, with its certificate; idleness costs', async () => {
   const group = await new Group(4, 1).start()
   const peers = [0, 1, 2].map((at) => group.node(at))
   const { certificate } = await group.run(group.at(4).verifyFinally(task(1), { peers }))

@@ -1,151 +1,18 @@
 /** Each bound at it and one past it, on the cores, with the cheap signatures of the simulation. */
 import { describe, expect, test } from 'vitest'
-import { authorOf, crypto } from '../../sim/results/record.ts'
+import { crypto } from '../../sim/results/record.ts'
 import * as limits from '../../src/constants.ts'
-import { batchOf, leafOf, type Batch, type Quorum } from '../../src/core/batch.ts'
-import { VOTE, type Header, type Vote } from '../../src/core/certificate.ts'
-import type { Item } from '../../src/core/claim.ts'
+import type { Header } from '../../src/core/certificate.ts'
 import type { Effect } from '../../src/core/effects.ts'
-import type { ChangeEntry, Entry } from '../../src/core/entry.ts'
-import { Ledger } from '../../src/core/ledger.ts'
-import {
-  encodeMemberChange,
-  liarsMaxOf,
-  quorumOf,
-  seatsAfter,
-  type Seat,
-} from '../../src/core/members.ts'
-import {
-  APPROVAL,
-  decodeMessage,
-  encodeMessage,
-  type Approval,
-  type Message,
-  type Propose,
-} from '../../src/core/messages.ts'
-import { Replica } from '../../src/core/replica.ts'
+import type { Entry } from '../../src/core/entry.ts'
+import { encodeMemberChange, liarsMaxOf, quorumOf, seatsAfter } from '../../src/core/members.ts'
+import { decodeMessage, encodeMessage, type Message } from '../../src/core/messages.ts'
 import type { Spec } from '../../src/core/results/documents.ts'
 import { Parcel } from '../../src/core/room.ts'
 import { viewLengthMs } from '../../src/core/round.ts'
 import { SealBook } from '../../src/core/seal-book.ts'
-import { sign } from '../../src/core/signed.ts'
-import { createSeat, DivergedError, foundLog, MalformedError } from '../../src/index.ts'
-
-const times = <Value>(length: number, make: (at: number) => Value): Value[] =>
-  Array.from({ length }, (_, at) => make(at))
-const AUTHORS = times(32, authorOf).sort((one, other) => (one.node < other.node ? -1 : 1))
-const seatOf = (at: number): Seat => createSeat({ ...AUTHORS[at]!, votes: AUTHORS[at]! })
-const NOW = 1_700_000_000_000
-
-function entryOf(key: string | number, more: Partial<ChangeEntry> = {}): ChangeEntry {
-  const proposer = AUTHORS[1]!.node
-  return {
-    type: 'change',
-    key: `${key}`,
-    data: new Uint8Array(),
-    after: 0,
-    proposer,
-    expiresAt: NOW,
-    ...more,
-  }
-}
-
-function sized(key: number, sizeBytes: number): ChangeEntry {
-  const headBytes = leafOf(crypto, entryOf(key, { data: new Uint8Array(999) })).sizeBytes - 999
-  return entryOf(key, { data: new Uint8Array(sizeBytes - headBytes) })
-}
-
-/** Member 0, and what the others can say to it. */
-class Bench {
-  readonly ledger: Ledger
-  readonly replica: Replica
-  readonly now = { monotonicMs: 0, unixMs: NOW }
-
-  constructor(count = 4) {
-    const self = AUTHORS[0]!
-    const founders = times(count, seatOf)
-    this.ledger = new Ledger(crypto, {
-      name: '',
-      foundedAt: NOW,
-      founders,
-      previous: undefined,
-      data: new Uint8Array(),
-    })
-    this.replica = new Replica(
-      { crypto, self, voteSigner: self.signer, viewMs: 1_000 },
-      this.ledger,
-    )
-    for (const peer of this.ledger.members.slice(1))
-      this.replica.step({ type: 'up', peer }, this.now)
-  }
-
-  hear(from: number, sent: Message): Effect[] {
-    const message = decodeMessage(encodeMessage(sent))
-    this.replica.step({ type: 'message', from: AUTHORS[from]!.node, message }, this.now)
-    return this.replica.endTurn(this.now)
-  }
-
-  /** @returns how many more wait */
-  offer(from: number, entries: readonly Entry[], approvals: readonly Approval[] = []): number {
-    const { size } = this.replica.pool.waiting
-    this.hear(from, { type: 'offer', log: this.ledger.roster.log, height: 1, entries, approvals })
-    return this.replica.pool.waiting.size - size
-  }
-
-  quorum(kind: Vote['kind'], view: number, value?: string): Quorum {
-    const vote = { log: this.ledger.roster.log, height: 1, view, kind, value }
-    const bytes = VOTE.bytesOf(vote)
-    return {
-      vote,
-      signatures: times(this.ledger.quorum, (at) => [at + 1, AUTHORS[at + 1]!.signer.sign(bytes)]),
-    }
-  }
-
-  approvals(entries: readonly Entry[]): Approval[] {
-    return times(Math.ceil(entries.length / 128), (turn) => {
-      const ids = entries
-        .slice(128 * turn, 128 * (turn + 1))
-        .map((entry) => leafOf(crypto, entry).id)
-      return times(this.ledger.quorum, (at) =>
-        sign(AUTHORS[at + 1]!, APPROVAL, { log: this.ledger.roster.log, ids }),
-      )
-    }).flat()
-  }
-
-  batch(entries: readonly Entry[], header: Partial<Header> = {}): Batch {
-    return batchOf(
-      crypto,
-      { ...this.ledger.nextHeader(NOW), ...header },
-      entries.map((entry) => leafOf(crypto, entry)),
-    )
-  }
-
-  proposal(block: Batch, view = 1): Propose {
-    const { vote } = this.quorum('notarize', view, block.value)
-    const { signature } = sign(AUTHORS[(1 + view) % this.ledger.seats.length]!, VOTE, vote)
-    const proof = times(view - 1, (at) => this.quorum('nullify', at + 1))
-    return {
-      type: 'propose',
-      vote,
-      signature,
-      proof,
-      block,
-      approvals: this.approvals(block.entries),
-    }
-  }
-
-  apply(entries: readonly Entry[]): void {
-    const batch = this.batch(entries)
-    this.ledger.apply(
-      { batch, votes: [] },
-      batch.leaves.map((leaf) => this.ledger.prove(leaf)),
-    )
-  }
-
-  item(entry: Entry): Item {
-    return this.ledger.prove(leafOf(crypto, entry))
-  }
-}
+import { DivergedError, foundLog, MalformedError } from '../../src/index.ts'
+import { AUTHORS, Bench, entryOf, NOW, seatOf, sized, times } from './replica-kit.ts'
 
 const sentIn = (effects: readonly Effect[]): Message[] =>
   effects.flatMap((it) => (it.type === 'send' ? it.message : []))
