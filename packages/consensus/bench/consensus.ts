@@ -62,6 +62,27 @@ async function figureOf(
   }
 }
 
+/** Three workers, beside one that is asked and believed. */
+async function resultFiguresOf(asker: Remote): Promise<object[]> {
+  const figures: object[] = []
+  await asker.order('compute', 'verified', 100, CALLERS, SAMPLE_MS)
+  for (const [level, bytes] of [
+    ['verified', 100],
+    ['verified', 16_384],
+    ['final', 100],
+  ] as const) {
+    const name = `${level} results, ${bytes} bytes of input, ${CALLERS} callers`
+    const names = { name, unit: 'results/s', peerName: 'the same task unverified' }
+    figures.push(
+      await figureOf(names, {
+        ours: () => asker.order('compute', level, bytes, CALLERS, SAMPLE_MS),
+        peer: () => asker.order('compute', 'unverified', bytes, CALLERS, SAMPLE_MS / 3),
+      }),
+    )
+  }
+  return figures
+}
+
 async function figuresOf(members: readonly Remote[]): Promise<object[]> {
   const first = members[0]!
   const n = `n = ${members.length}`
@@ -92,6 +113,7 @@ async function figuresOf(members: readonly Remote[]): Promise<object[]> {
       { ours: atAll, peer },
     ),
   ]
+  if (members.length === 4) figures.push(...(await resultFiguresOf(first)))
   await all((member) => member.order('delay', DELAY_MS))
   const name = `${n}, one decision, ${DELAY_MS} ms each way`
   const delayed = await figureOf(

@@ -1,4 +1,5 @@
 /** One member of the benchmark, as a process: TLS, a vote folder, and orders from its parent. */
+import { hash } from 'node:crypto'
 import { join } from 'node:path'
 import { generateKeyPair } from '@libp2p/crypto/keys'
 import { createWholeFile, writeAll } from '@mycelium/disk'
@@ -11,12 +12,14 @@ import {
   createSeat,
   openVoteFolder,
 } from '../../src/index.ts'
-import type { Consensus, LogGenesis, Seat } from '../../src/index.ts'
+import type { Consensus, LogGenesis, Seat, Task } from '../../src/index.ts'
 
 export interface Card {
   readonly seat: Seat
   readonly addresses: readonly string[]
 }
+
+export type Level = 'unverified' | 'verified' | 'final'
 
 /** Those that measure give how often it was done in a second. */
 export interface Orders {
@@ -27,6 +30,8 @@ export interface Orders {
   /** Only the signatures and writes of a height with so many changes. */
   floor(changes: number, ms: number): Promise<number>
   roundTrip(ms: number): Promise<number>
+  /** A task of so many bytes, by the other members. */
+  compute(level: Level, bytes: number, callers: number, ms: number): Promise<number>
 }
 
 const CHANGE = new Uint8Array(100)
@@ -54,6 +59,12 @@ echo.addEventListener('message', ({ detail: { from, message } }) => {
   if (message[0] === 0) echo.send(from, Uint8Array.of(1))
 })
 
+/** Next to no work, so that the figures are those of the protocol. */
+const compute = async ({ input }: Pick<Task, 'input'>): Promise<Uint8Array> =>
+  hash('sha256', input, 'buffer')
+const plain = fabric.transport('plain', { handlersMax: 64 })
+plain.handle((_, input) => compute({ input }))
+
 async function rateOf(ms: number, work: () => Promise<unknown>): Promise<number> {
   const startMs = performance.now()
   let count = 0
@@ -64,7 +75,7 @@ async function rateOf(ms: number, work: () => Promise<unknown>): Promise<number>
 const orders: Orders = {
   async join(genesis, cards) {
     consensus = createConsensus(
-      { signer, transport, votes, approve: async () => true },
+      { signer, transport, votes, compute, approve: async () => true },
       { genesis },
     )
     await consensus.start()
@@ -79,6 +90,17 @@ const orders: Orders = {
       const key = `${process.pid}/${caller}`
       return rateOf(ms, () => consensus.decide({ key, data: CHANGE }))
     })
+    return (await Promise.all(rates)).reduce((sum, rate) => sum + rate, 0)
+  },
+  async compute(level, bytes, callers, ms) {
+    const task = { program: 'sha256', input: new Uint8Array(bytes) }
+    const peers = transport.peers()
+    const rates = Array.from({ length: callers }, (_, caller) =>
+      rateOf(ms, () => {
+        if (level === 'unverified') return plain.request(peers[caller % peers.length]!, task.input)
+        return consensus[level === 'final' ? 'verifyFinally' : 'verify'](task, { peers })
+      }),
+    )
     return (await Promise.all(rates)).reduce((sum, rate) => sum + rate, 0)
   },
   async floor(changes, ms) {
@@ -103,7 +125,7 @@ const orders: Orders = {
     }),
 }
 
-process.on('message', ([name, ...args]: [keyof Orders, never, never]) => {
+process.on('message', ([name, ...args]: [keyof Orders, never, never, never, never]) => {
   void orders[name](...args).then((answer) => process.send?.({ answer }))
 })
 const card: Card = { seat: createSeat({ signer, votes }), addresses: fabric.addresses }
