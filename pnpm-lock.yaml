@@ -84,9 +84,6 @@ importers:
       '@mycelium/simulator':
         specifier: workspace:^
         version: link:../simulator
-      fast-check:
-        specifier: 4.10.2
-        version: 4.10.2
       zod:
         specifier: 4.6.7
         version: 4.6.7

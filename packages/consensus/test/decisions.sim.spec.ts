@@ -26,7 +26,7 @@ test('200 seeds: one decision a height, nobody honest convicted', { timeout }, a
 })
 
 test('each mistake that is put back is found', { timeout }, async ({ signal }) => {
-  const program = join(import.meta.dirname, '../sim/put-back.ts')
+  const program = join(import.meta.dirname, 'programs/put-back.ts')
   const args = ['--conditions=@mycelium/source', program, 'decisions']
   const { stdout } = await promisify(execFile)(process.execPath, args, { signal })
   expect(stdout.trim().split('\n')).toEqual(

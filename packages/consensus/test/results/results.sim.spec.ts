@@ -26,7 +26,7 @@ it(
 )
 
 it('each mistake that is put back is found', { timeout }, async () => {
-  const program = join(import.meta.dirname, '../../sim/put-back.ts')
+  const program = join(import.meta.dirname, '../programs/put-back.ts')
   const { stdout } = await promisify(execFile)(process.execPath, [
     '--conditions=@mycelium/source',
     program,

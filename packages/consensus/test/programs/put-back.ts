@@ -3,8 +3,8 @@ import assert from 'node:assert/strict'
 import { readFileSync } from 'node:fs'
 import { registerHooks, stripTypeScriptTypes } from 'node:module'
 import type { Simulation } from '@mycelium/simulator'
-import { MISTAKES as DECISIONS } from './decisions/mistakes.ts'
-import { MISTAKES as RESULTS } from './results/mistakes.ts'
+import { MISTAKES as DECISIONS } from '../../sim/decisions/mistakes.ts'
+import { MISTAKES as RESULTS } from '../../sim/results/mistakes.ts'
 
 const SEEDS_MAX = 400
 const simulation = process.argv[2]
@@ -32,7 +32,7 @@ registerHooks({
 })
 
 for (const [index, { name, firstSeed = 1 }] of mistakes.entries()) {
-  const { simulate } = (await import(`./${simulation}.sim.ts?${index}`)) as Simulation
+  const { simulate } = (await import(`../../sim/${simulation}.sim.ts?${index}`)) as Simulation
   let found = 'not found'
   let seed = firstSeed
   try {
