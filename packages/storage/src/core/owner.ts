@@ -322,7 +322,7 @@ export class Owner {
 
   *#query(query: Query): Procedure<Reply> {
     const state = this.#state
-    for (let mended: readonly Session[] = []; ;) {
+    for (let mended: readonly Session[] = [], hasWaited = false; ;) {
       const sources = yield* state.sources()
       const source = sources.find(({ isFull }) => !isFull) ?? sources[0]
       const reply = yield* source.ask(query)
@@ -332,6 +332,13 @@ export class Owner {
         // A disk may spoil again what was mended.
         const replies = yield* askAll(sources, query)
         if (!anyEnded(sources)) return replies.find(({ type }) => type === 'data') ?? reply
+      }
+      // Reads that meet the same damage share a repair. Once: endless repairs must not starve one.
+      const repairs = hasWaited ? [] : [...state.held].filter((range) => overlaps(range, query))
+      if (repairs.length > 0) {
+        hasWaited = true
+        yield () => !repairs.some((range) => state.held.has(range))
+        continue
       }
       mended = yield* state.sources()
       const regions = regionsOf(query, state.config.regionBytes)
