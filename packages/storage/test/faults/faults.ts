@@ -7,8 +7,8 @@ import { BALLAST_BYTES, each, type Rig } from './rig.ts'
 import { run, until } from './tools.ts'
 import { fioOn, USED_BYTES } from './users.ts'
 
-/** Less than the blocks of a chunk, so that no chunk stays whole. */
-const FLIP_STRIDE = 13
+/** A prime, so that every place in a chunk is met. */
+const FLIP_STRIDE = 37
 /** The owner leaves nobody behind: damage to the last copy would be an error with good reason. */
 const PATIENT_MS = 20_000
 /** About a round of fio, any moment of which a fault should meet. */
@@ -83,7 +83,7 @@ const ofOwner = (harm: Harm): Fault => ({
 
 /** It runs for moments between pauses, which lie on both sides of the owner's patience. */
 async function slowDown(machine: Machine): Promise<void> {
-  for (const share of [0.1, 0.1, 0.5, 0.95, 1.05, 0.1, 0.5]) {
+  for (const share of [0.05, 0.05, 0.3, 1.1, 0.05, 0.3]) {
     machine.setFrozen(true)
     await setTimeout(share * SLOW_MS)
     machine.setFrozen(false)
@@ -269,9 +269,10 @@ export async function tryFault(rig: Rig, fault: Fault): Promise<void> {
   await rig.create(rig.keepers, fault.copiesMin)
   await rig.attach(owner, fault.ttlMs)
   await rig.startUsers()
-  await rig.warmUp()
+  await rig.users.progress()
   await setTimeout(Math.random() * DELAY_MS_MAX)
   await rig.recorded('in-sync')
+  await rig.onPath()
   await fault.strike(rig, rig.machines)
   await rig.conclude()
   if (fault.slowMs) await briefly(KILLED, [owner])

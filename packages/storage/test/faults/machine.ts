@@ -11,7 +11,8 @@ import type { EngineSetup, Orders } from './programs/engine.ts'
 import { kill, makeExt4, NODE, ROOT, run, until } from './tools.ts'
 
 const DISK_BYTES = 96 * 2 ** 20
-export const SLOW_MS = 1_000
+/** With less, a busy machine seldom gets onto the native path. */
+export const SLOW_MS = 2_000
 
 /** An engine with a disk and an address of its own. Faults reach it from outside alone. */
 export class Machine {

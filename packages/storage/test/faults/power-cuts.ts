@@ -104,7 +104,8 @@ async function record(rig: Rig, machine: Machine): Promise<Told[]> {
   const told: Told[] = []
   rig.users.onDurable = () => told.push({ ...rig.users.durable, entries: flushedEntries() })
   rig.users.onDurable()
-  await rig.warmUp()
+  await rig.onPath()
+  await rig.users.progress()
   await rig.users.progress()
   await rig.users.crash()
   await machine.order('detach')

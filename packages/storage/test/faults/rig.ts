@@ -102,9 +102,8 @@ export class Rig {
     await this.users.start()
   }
 
-  /** Until the users work, on the data path that is to be tried. */
-  async warmUp(): Promise<void> {
-    await this.users.progress()
+  /** Until the users work on the data path that is to be tried. */
+  async onPath(): Promise<void> {
     const before = await this.owner.order('look')
     if (before.dataPath !== 'native') return
     this.#note('waits for the native path')

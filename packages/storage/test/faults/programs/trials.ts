@@ -7,7 +7,7 @@ import { Rig } from '../rig.ts'
 import { ROOT, run } from '../tools.ts'
 
 /** Of one fault or cut, which takes seconds. */
-const TRIAL_MS_MAX = 120_000
+const TRIAL_MS_MAX = 300_000
 const STORY_LINES_MAX = 60
 
 assert.equal(process.ppid, 1, 'only startRig may start this')
