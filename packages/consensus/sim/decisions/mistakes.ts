@@ -104,7 +104,7 @@ export const MISTAKES: readonly Mistake[] = [
     right: ' && isApproved(item)',
     wrong: '',
     foundAs: 'entries',
-    firstSeed: 11,
+    firstSeed: 56,
   },
   {
     name: 'the leader chooses the time',
