@@ -63,7 +63,7 @@ function linesOf(
   const next =
     approvedBy.length < status.quorum
       ? `on other full nodes: mycelium approve ${shortOf(id)}`
-      : context.typed('it has enough approvals; see when it is decided: mycelium decisions')
+      : context.typed('it has enough approvals; see when it is decided: mycelium decisions list')
   return [
     `${what}: ${stateOf(proposal, status.quorum)}`,
     status.message,

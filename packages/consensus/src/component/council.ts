@@ -21,7 +21,7 @@ import type { Docket } from './docket.ts'
 import type { Card, Lobby } from './lobby.ts'
 import type { Looks } from './looks.ts'
 import { DECIDED_MAX, keepMinutes, type Minutes } from './minutes.ts'
-import { objectionTo, type Outlook, outlookOf, ruleFor } from './opinion.ts'
+import { maySeat, objectionTo, type Outlook, outlookOf, ruleFor } from './opinion.ts'
 import {
   changeOf,
   PROPOSAL,
@@ -289,7 +289,9 @@ export class Council implements AsyncDisposable {
     const { seats } = this.consensus.status
     const present = seats.find(({ signer }) => signer === node)
     const isDue = present ? !this.#holds(present) : seats.length < MEMBERS_MAX
-    return isDue && full.includes(node) && this.#holds(change.seat)
+    if (!isDue || !full.includes(node) || !this.#holds(change.seat)) return false
+    const entries = this.consensus.lineage().changes.map(({ entry }) => entry)
+    return maySeat(node, entries, this.#deps.context.clock.unixMs())
   }
 
   /** Whether its node says that it has this vote key now. */

@@ -172,7 +172,7 @@ async function answer(
   await chamber.looks.until(() => find() !== undefined, { ...options, withinMs: NEWS_MS })
   const [council, found] = [councilOf(chamber), find()]
   if (!council || !found)
-    throw new UsageError(`there is no proposal ${given}: see mycelium decisions`)
+    throw new UsageError(`there is no proposal ${given}: see mycelium decisions list`)
   const { id, what, state, objection } = found
   if (state === 'decided' && !isApproved) {
     throw new ConflictError(`${shortOf(id)} is decided already: only another proposal changes that`)

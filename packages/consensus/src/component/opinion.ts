@@ -7,11 +7,17 @@ import {
   publicKeyIn,
   publicKeyOf,
 } from '@mycelium/identity'
-import type { NodeId } from '@mycelium/interface'
+import type { NodeId, UnixMs } from '@mycelium/interface'
+import { DAY_MS } from '../constants.ts'
+import type { Entry } from '../core/entry.ts'
+import { decodeMemberChange } from '../core/members.ts'
 import { fullNodesIn } from './charter.ts'
 import { MANDATE_ITEMS_MAX, type Motion } from './proposal.ts'
 import { permitsOf, type Resolved } from './resolved.ts'
 import { MEMBERS_FOR_A_LIAR, MEMBERSHIP, POLICIES, type Rule } from './terms.ts'
+
+/** A liar that asked for one after the other would use up the changes of members of a log. */
+export const DAILY_SEATS_MAX = 8
 
 /** The network as one node sees it. */
 export interface Outlook {
@@ -119,4 +125,18 @@ function objectionToMandate(mandate: Mandate | undefined, outlook: Outlook): str
 export function ruleFor(motion: Motion, { liars }: Outlook): Rule | undefined {
   if (motion.type === 'exclude') return liars.includes(motion.node) ? 'exclude-proven' : undefined
   return motion.type === 'membership' || motion.type === 'pardon' ? undefined : motion.type
+}
+
+/** Whether a node may get another vote key, after these changes of members. */
+export function maySeat(
+  node: NodeId,
+  entries: readonly { readonly body: Entry; readonly header: { readonly time: UnixMs } }[],
+  now: UnixMs,
+): boolean {
+  const seats = entries.filter(({ body, header }) => {
+    if (body.type !== 'change' || header.time <= now - DAY_MS) return false
+    const change = decodeMemberChange(body)
+    return change?.type === 'seat' && change.seat.signer === node
+  })
+  return seats.length < DAILY_SEATS_MAX
 }

@@ -1,6 +1,8 @@
 import { expect, it } from 'vitest'
 import {
+  DAILY_SEATS_MAX,
   mandateOf,
+  maySeat,
   objectionTo,
   type Outlook,
   outlookOf,
@@ -8,8 +10,10 @@ import {
 } from '../../src/component/opinion.ts'
 import { type Motion, PROPOSAL_BODY, wordsOf } from '../../src/component/proposal.ts'
 import { NOTHING_RESOLVED, resolvedAfter } from '../../src/component/resolved.ts'
+import { DAY_MS } from '../../src/constants.ts'
+import { encodeMemberChange } from '../../src/core/members.ts'
 import { type Author, sign } from '../../src/core/signed.ts'
-import { authorOf, networkOfFour, type PaperNetwork, stateBy } from './network-kit.ts'
+import { authorOf, networkOfFour, type PaperNetwork, seatOf, stateBy } from './network-kit.ts'
 
 const outlookOn = ({ state, all }: PaperNetwork): Outlook =>
   outlookOf(state, [], {
@@ -77,4 +81,14 @@ it('has no rule for an exclusion without evidence, nor for the end of the quorum
 
 it('shows no control characters of a proposer', () => {
   expect(wordsOf({ type: 'policy', name: '\u001b[2J', value: '1\n' })).toBe('policy ?[2J 1?')
+})
+
+it('bounds the vote keys that one node gets in a day', () => {
+  const author = authorOf()
+  const change = encodeMemberChange({ type: 'seat', seat: seatOf(author) })
+  const body = { type: 'change', ...change, after: 0, proposer: author.node, expiresAt: 0 } as const
+  const entries = Array.from({ length: DAILY_SEATS_MAX }, (_, time) => ({ body, header: { time } }))
+  expect(maySeat(author.node, entries, DAY_MS - 1)).toBe(false)
+  expect(maySeat(author.node, entries, DAY_MS)).toBe(true)
+  expect(maySeat(authorOf().node, entries, DAY_MS - 1)).toBe(true)
 })
