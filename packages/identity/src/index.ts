@@ -26,6 +26,7 @@ export type { Foundation } from './core/foundations.ts'
 export { createNetworkState } from './core/facts-state.ts'
 export type {
   FactVerdict,
+  MandatedState,
   NetworkState,
   NetworkStateDeps,
   NetworkStateInit,
@@ -111,7 +112,7 @@ export type { SecurityMonitor, SecurityMonitorDeps } from './security-monitor.ts
 export type { IdentityStore, RecordName } from './store.ts'
 export { formatAuditHead, parseAuditHead, readAudit, verifyAudit } from './verify-audit.ts'
 export type { AuditVerdict, VerifyAuditInit } from './verify-audit.ts'
-export { createMembership } from './membership.ts'
+export { createMembership, mandatedOf } from './membership.ts'
 export type {
   CreatedToken,
   CreateNetworkInit,

@@ -3,11 +3,13 @@ import type { Serial } from '@mycelium/interface/serial'
 import type { Authority } from './authority.ts'
 import { publicKeyOf } from './core/ids.ts'
 import type { Mandate } from './core/mandate.ts'
+import type { MandatedState } from './core/network-state.ts'
 import { NotMemberError } from './errors.ts'
 import type { NetworkRecords } from './network-records.ts'
 
 /** A member of a network that decides together about members and keys. */
 export interface Mandated {
+  readonly state: MandatedState
   /**
    * Holds from this call on; `undefined`: an authority's signature is enough again. It is not
    * stored: give it again before the node listens. Resolves when the facts that it frees are.
@@ -30,10 +32,12 @@ export interface MandatedDeps {
 }
 
 export function createMandated({ records, authority, serial, kept }: MandatedDeps): Mandated {
+  if (records.member === undefined) throw new NotMemberError()
+  const { state } = records.member
   return {
+    state,
     obey: async (mandate) => {
-      if (records.member === undefined) throw new NotMemberError()
-      const freed = records.member.state.obey(mandate)
+      const freed = state.obey(mandate)
       kept(freed)
       if (freed.length > 0) await records.appendFacts(freed)
     },

@@ -15,7 +15,6 @@ import type {
 import type { NetworkState } from './core/network-state.ts'
 import type { PeerAddresses } from './core/welcome.ts'
 import type { EncrypterComponents } from './connection-encrypter.ts'
-import type { Mandated } from './mandated.ts'
 import type { MembershipComponents, MembershipService } from './membership-service.ts'
 import type { IdentityStore } from './store.ts'
 
@@ -160,8 +159,6 @@ export interface Membership extends TypedEvents<MembershipEvents>, AsyncDisposab
   readonly publicKey: Uint8Array
   /** What all members know; absent: member of no network. */
   readonly state: NetworkState | undefined
-  /** For a network whose members decide together about members and keys. */
-  readonly mandated: Mandated
   /** The encryption and proof of membership of each connection: for `connectionEncrypters`. */
   secure<Components extends EncrypterComponents>(
     encryption: (components: Components) => ConnectionEncrypter,

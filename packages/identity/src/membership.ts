@@ -1,5 +1,6 @@
 import { createSystemClock, createSystemRandom } from '@mycelium/interface/system'
 import { createCrypto } from './crypto.ts'
+import type { Mandated } from './mandated.ts'
 import { MemberNode } from './member-node.ts'
 import type { Membership, MembershipDeps, MembershipInit } from './membership-types.ts'
 import { NetworkRecords } from './network-records.ts'
@@ -14,4 +15,14 @@ export async function createMembership(
   const { passphrase } = init
   const records = await NetworkRecords.open({ store, clock, random, crypto, passphrase })
   return new MemberNode({ ...deps, clock, random, crypto, records }, init)
+}
+
+/**
+ * For a network whose members decide together about members and keys.
+ *
+ * @throws {NotMemberError} `ERR_IDENTITY_NOT_MEMBER`
+ */
+export function mandatedOf(membership: Membership): Mandated {
+  if (membership instanceof MemberNode) return membership.mandated
+  throw new TypeError('membership: must be one that createMembership has made')
 }

@@ -13,14 +13,14 @@ import {
 } from './constants.ts'
 import { decodeCertificate, NODE_TYPES } from './core/certificate.ts'
 import { decodeEnvelope } from './core/envelope.ts'
-import { createNetworkState } from './core/facts-state.ts'
+import { FactNetworkState } from './core/facts-state.ts'
 import { readDocument, readFields } from './core/fields.ts'
 import type { Fields } from './core/fields.ts'
 import { foundationsFor } from './core/foundations.ts'
 import type { KeptToken, OwnMembership } from './core/handshake.ts'
 import { nodeIdOf } from './core/ids.ts'
 import type { Certificate, Crypto, NodeType, Signer, UnixSeconds } from './core/model.ts'
-import type { NetworkState } from './core/network-state.ts'
+import type { MandatedState } from './core/network-state.ts'
 import type { PeerAddresses } from './core/welcome.ts'
 import { createSigner } from './crypto.ts'
 import { IdentityWriteError } from './disk-errors.ts'
@@ -45,6 +45,7 @@ export interface TokenRecord extends KeptToken {
 
 /** A node in its network. */
 export interface MemberRecords extends OwnMembership {
+  readonly state: MandatedState
   readonly genesis: Uint8Array
   readonly own: Certificate
 }
@@ -228,7 +229,7 @@ export class NetworkRecords {
     this.#peers = peers === undefined ? [] : decodePeers(peers)
     if (genesis === undefined || certificate === undefined) return
     const facts = await store.facts()
-    const state = createNetworkState({ crypto }, { genesis, facts, areFactsVerified: true })
+    const state = new FactNetworkState({ crypto }, { genesis, facts, areFactsVerified: true })
     this.#setMember(genesis, certificate, state)
     // Facts expire: a log that is mostly of such is written anew.
     if (facts.length <= state.factCount + STALE_FACTS_MAX) return
@@ -241,7 +242,7 @@ export class NetworkRecords {
   #setMember(
     genesis: Uint8Array | undefined,
     certificate: Uint8Array,
-    state: NetworkState | undefined,
+    state: MandatedState | undefined,
   ): void {
     if (genesis === undefined || state === undefined) throw new Error('a certificate of no network')
     this.#member = {

@@ -1,4 +1,5 @@
 import { expect, onTestFinished, test } from 'vitest'
+import { mandatedOf } from '../src/membership.ts'
 import { dial, isConnected, startNode, type TestNode, until } from './kit/libp2p-node.ts'
 
 async function start(): Promise<TestNode> {
@@ -23,11 +24,11 @@ test('under a mandate an authority that goes its own way changes nothing for oth
   await join(victim, liar)
   await join(honest, liar)
   await dial(victim, honest)
-  const state = honest.membership.state!
+  const { state } = mandatedOf(honest.membership)
   const members = [liar, honest, victim].map(({ membership }) => membership.node)
   const permits = state.acts.map(({ permit }) => permit)
   for (const { membership } of [honest, victim])
-    await membership.mandated.obey({ members, permits })
+    await mandatedOf(membership).obey({ members, permits })
   await expect(honest.membership.rotateNodeKey()).rejects.toThrow('by a decision')
 
   await join(stranger, liar)
@@ -38,6 +39,6 @@ test('under a mandate an authority that goes its own way changes nothing for oth
   expect(state.acts.map(({ permit }) => permit)).toEqual(permits)
   expect(isConnected(honest, victim)).toBe(true)
 
-  await honest.membership.mandated.obey({ members: members.slice(0, 2), permits })
+  await mandatedOf(honest.membership).obey({ members: members.slice(0, 2), permits })
   await until([honest], () => !isConnected(honest, victim))
 })

@@ -1,7 +1,7 @@
 /** The parts of the component, and their life: from no log to one, and from one to the next. */
 import { join } from 'node:path'
 import { codeOf, type NodeContext, NotReadyError, withRemedy } from '@mycelium/component'
-import { type NetworkState, NotMemberError } from '@mycelium/identity'
+import { type MandatedState, NotMemberError, mandatedOf } from '@mycelium/identity'
 import type { AbortOptions, NodeId } from '@mycelium/interface'
 import { SEAT } from '../core/members.ts'
 import { type Codec, encode } from '../wire.ts'
@@ -28,7 +28,7 @@ const REOPEN_MS = 10_000
 export class Chamber implements CouncilDeps, AsyncDisposable {
   readonly context: NodeContext
   readonly rules: readonly Rule[]
-  readonly state: NetworkState
+  readonly state: MandatedState
   readonly docket: Docket
   readonly lobby: Lobby
   readonly looks: Looks
@@ -47,12 +47,8 @@ export class Chamber implements CouncilDeps, AsyncDisposable {
   #looking: Promise<void> | undefined
 
   constructor(context: NodeContext, rules: readonly Rule[]) {
-    const {
-      clock,
-      logger,
-      membership: { state },
-    } = context
-    if (state === undefined) throw new NotMemberError()
+    const { clock, logger, membership } = context
+    const { state } = mandatedOf(membership)
     const { signal } = this.#ended
     this.context = context
     this.rules = rules

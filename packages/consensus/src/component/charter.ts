@@ -2,7 +2,7 @@
  * Which log is that of the network. A quorum of the full nodes signs its genesis, and each signs
  * one: two quorums share an honest node, so there is one log. The shared state has no say.
  */
-import { type Crypto, type NetworkState, nodeIdOf } from '@mycelium/identity'
+import { type Crypto, type MandatedState, nodeIdOf } from '@mycelium/identity'
 import type { NodeId } from '@mycelium/interface'
 import { GENESIS_DATA_BYTES_MAX, MEMBERS_MAX } from '../constants.ts'
 import { GENESIS, type LogGenesis, proveLineage } from '../core/lineage.ts'
@@ -38,7 +38,7 @@ export const CHARTER = struct<Charter>({
 export const foundersOf = ({ founders }: LogGenesis): NodeId[] =>
   founders.map(({ signer }) => signer)
 
-type Facts = Pick<NetworkState, 'authorities' | 'isNodeRevoked' | 'mandate' | 'acts' | 'genesis'>
+type Facts = Pick<MandatedState, 'authorities' | 'isNodeRevoked' | 'mandate' | 'acts' | 'genesis'>
 
 /** In the order of their ids. */
 export function fullNodesIn(state: Facts): NodeId[] {

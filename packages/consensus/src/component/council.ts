@@ -1,7 +1,7 @@
 /** A node in one log: it follows what is decided, and does its part as a member. */
 import { createHmac } from 'node:crypto'
 import { codeOf, type NodeContext, NotReadyError } from '@mycelium/component'
-import { createCrypto, type NetworkState } from '@mycelium/identity'
+import { createCrypto, type MandatedState, mandatedOf } from '@mycelium/identity'
 import type { NodeId } from '@mycelium/interface'
 import type { Consensus, Decision, Proposal as Asked } from '../consensus-types.ts'
 import { createConsensus } from '../consensus.ts'
@@ -44,7 +44,7 @@ const RETRY_MS = 5_000
 
 export interface CouncilDeps {
   readonly context: NodeContext
-  readonly state: NetworkState
+  readonly state: MandatedState
   readonly lobby: Lobby
   readonly docket: Docket
   readonly looks: Looks
@@ -335,12 +335,13 @@ export class Council implements AsyncDisposable {
       const isOwn = duty.signer === this.#self
       if (motion.type === 'exclude' && motion.node !== this.#self) {
         if (!isOwn && clock.now() < this.#appliedAt + DEPUTY_MS) continue
-        await membership.mandated.exclude(motion.node, motion.lastNumber)
+        await mandatedOf(membership).exclude(motion.node, motion.lastNumber)
       } else if (motion.type === 'rotate' && isOwn) {
         const permits = permitsOf(duty)
         if (state.acts.some(({ permit }) => permits.includes(permit))) continue
-        if (motion.what === 'network-key' && !(await membership.mandated.hasNetworkKey())) continue
-        await membership.mandated.rotate(motion.what, secretOf(seed, nonce))
+        if (motion.what === 'network-key' && !(await mandatedOf(membership).hasNetworkKey()))
+          continue
+        await mandatedOf(membership).rotate(motion.what, secretOf(seed, nonce))
       }
     }
   }

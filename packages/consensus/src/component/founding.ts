@@ -1,7 +1,7 @@
 /** How a node comes by the charter of its network: it founds the log, or learns of it. */
 import { join } from 'node:path'
 import { type NodeContext, NotReadyError } from '@mycelium/component'
-import { createCrypto, type NetworkState } from '@mycelium/identity'
+import { createCrypto, type MandatedState } from '@mycelium/identity'
 import type { NodeId } from '@mycelium/interface'
 import { Serial } from '@mycelium/interface/serial'
 import { HOUR_MS, MEMBERS_MAX } from '../constants.ts'
@@ -42,7 +42,7 @@ export interface Followed {
 
 export interface FoundingDeps {
   readonly context: Pick<NodeContext, 'clock' | 'signer' | 'membership' | 'audit' | 'folder'>
-  readonly state: NetworkState
+  readonly state: MandatedState
   readonly lobby: Pick<Lobby, 'ask' | 'cards' | 'doubt'>
   readonly keys: Pick<VoteKeys, 'open'>
   readonly followed: () => Followed | undefined

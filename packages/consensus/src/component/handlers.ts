@@ -1,6 +1,6 @@
 /** The commands, in a daemon. */
 import { ConflictError, type Handlers, NotReadyError, UsageError } from '@mycelium/component'
-import { createCrypto, createSigner, publicKeyOf } from '@mycelium/identity'
+import { createCrypto, createSigner, publicKeyOf, mandatedOf } from '@mycelium/identity'
 import type { AbortOptions, NodeId } from '@mycelium/interface'
 import { MEMBERS_MAX } from '../constants.ts'
 import type { Evidence } from '../core/evidence.ts'
@@ -152,7 +152,7 @@ async function motionOf(
   if (change.type === 'rotate') {
     const secret = secretOf(seed, nonce)
     if (change.what === 'isolation-key') return { ...change, next: createCrypto().sha256(secret) }
-    if (await membership.mandated.hasNetworkKey())
+    if (await mandatedOf(membership).hasNetworkKey())
       return { ...change, next: createSigner(secret).publicKey }
     throw new UsageError('the network key is not here: propose this on the node that ran init')
   }

@@ -1,6 +1,7 @@
 /** How far a node has followed the log. Kept beside it, so that it holds before the log is open. */
 import { join } from 'node:path'
 import type { OfflineContext } from '@mycelium/component'
+import { mandatedOf } from '@mycelium/identity'
 import type { NodeId, UnixMs } from '@mycelium/interface'
 import { HASH, type Hash, integer, list, NODE, oneOf, struct, text } from '../wire.ts'
 import { homeOf, readKept, writeKept } from './files.ts'
@@ -45,7 +46,7 @@ const pathOf = (context: OfflineContext): string => join(homeOf(context), 'minut
 /** Reads them, and has the node obey. */
 export async function openMinutes(context: OfflineContext): Promise<Minutes | undefined> {
   const minutes = await readKept(pathOf(context), MINUTES)
-  if (minutes?.isBound) await context.membership.mandated.obey(minutes.resolved.mandate)
+  if (minutes?.isBound) await mandatedOf(context.membership).obey(minutes.resolved.mandate)
   return minutes
 }
 
@@ -56,6 +57,7 @@ export async function keepMinutes(context: OfflineContext, next: Minutes): Promi
   const isBound = next.isBound || (mandate?.members.includes(membership.node) ?? false)
   const minutes = { ...next, isBound }
   await writeKept(pathOf(context), MINUTES, minutes)
-  if (isBound && mandate !== membership.state?.mandate) await membership.mandated.obey(mandate)
+  if (isBound && mandate !== mandatedOf(membership).state.mandate)
+    await mandatedOf(membership).obey(mandate)
   return minutes
 }

@@ -2,7 +2,7 @@
 import type { MemberStatus } from '@mycelium/component'
 import {
   type Mandate,
-  type NetworkState,
+  type MandatedState,
   nodeIdOf,
   publicKeyIn,
   publicKeyOf,
@@ -21,7 +21,7 @@ export const DAILY_SEATS_MAX = 8
 
 /** The network as one node sees it. */
 export interface Outlook {
-  readonly state: Pick<NetworkState, 'acts' | 'isNodeRevoked' | 'lastNumberOf'>
+  readonly state: Pick<MandatedState, 'acts' | 'isNodeRevoked' | 'lastNumberOf'>
   readonly resolved: Resolved
   /** Members of the network that it has heard of. */
   readonly known: readonly NodeId[]
@@ -34,7 +34,7 @@ export interface Outlook {
 }
 
 export function outlookOf(
-  state: NetworkState,
+  state: MandatedState,
   members: readonly MemberStatus[],
   log: Omit<Outlook, 'state' | 'known' | 'certain'>,
 ): Outlook {

@@ -6,10 +6,11 @@ import {
   encodeEnvelope,
   encodeFact,
   type Membership,
-  type NetworkState,
+  type MandatedState,
   nodeIdOf,
   signEnvelope,
   type Statement,
+  mandatedOf,
 } from '@mycelium/identity'
 import { createMemoryStore } from '@mycelium/identity/testing'
 import type { Seat } from '../../src/core/members.ts'
@@ -26,7 +27,7 @@ export function authorOf(seed: Uint8Array = randomBytes(32)): Author {
 
 export const seatOf = ({ signer }: Author): Seat => createSeat({ signer, votes: { signer } })
 
-export function stateBy(state: NetworkState, { signer }: Author, statement: Statement): void {
+export function stateBy(state: MandatedState, { signer }: Author, statement: Statement): void {
   const issuer = signer.publicKey
   const number = state.lastNumberOf(issuer) + 1
   const body = encodeFact({ network: state.network, issuer, number, at: ADMITTED_AT, statement })
@@ -36,14 +37,14 @@ export function stateBy(state: NetworkState, { signer }: Author, statement: Stat
 export interface PaperNetwork {
   /** Of the first. */
   readonly membership: Membership
-  readonly state: NetworkState
+  readonly state: MandatedState
   readonly all: readonly [Author, Author, Author, Author]
 }
 
 export async function networkOfFour(): Promise<PaperNetwork> {
   const membership = await createMembership({ store: createMemoryStore() })
   await membership.createNetwork({ name: 'garden' })
-  const state = membership.state!
+  const { state } = mandatedOf(membership)
   const first = authorOf(membership.nodePrivateKey().subarray(0, 32))
   const others = [authorOf(), authorOf(), authorOf()] as const
   for (const { signer } of others)

@@ -27,7 +27,7 @@ function lie(context: NodeContext): { handlers: Record<never, never> } {
     const key = voteKeyOf(context)
     const send = transport.send.bind(transport)
     transport.send = (to, bytes) => {
-      const message = unlessRefused(() => decodeMessage(bytes.subarray()))
+      const message = unlessRefused(() => decodeMessage(bytes as Uint8Array))
       if (message?.type !== 'vote' || message.vote.value === undefined) return send(to, bytes)
       void key.then((signer) => {
         const vote = { ...message.vote, value: 'ab'.repeat(32) }

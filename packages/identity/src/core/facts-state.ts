@@ -39,6 +39,7 @@ import type {
 } from './model.ts'
 import type {
   FactVerdict,
+  MandatedState,
   NetworkState,
   NetworkStateDeps,
   NetworkStateInit,
@@ -55,7 +56,7 @@ export function createNetworkState(deps: NetworkStateDeps, init: NetworkStateIni
   return new FactNetworkState(deps, init)
 }
 
-class FactNetworkState implements NetworkState {
+export class FactNetworkState implements MandatedState {
   mandate: Mandate | undefined
   readonly #crypto: Crypto
   readonly #verified: VerifiedGenesis
@@ -141,7 +142,7 @@ class FactNetworkState implements NetworkState {
     return this.#held.size
   }
 
-  get acts(): NetworkState['acts'] {
+  get acts(): MandatedState['acts'] {
     return this.#view.acts.toSorted(
       (one, other) => one.fact.at - other.fact.at || compareTexts(one.permit, other.permit),
     )

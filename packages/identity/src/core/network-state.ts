@@ -59,12 +59,6 @@ export interface NetworkState {
    *   alone, and the oldest are forgotten.
    */
   add(envelope: Uint8Array, now: UnixSeconds): FactVerdict
-  /** Absent: the signatures of authorities are enough. */
-  readonly mandate: Mandate | undefined
-  /** Facts that it does not permit are held. Returns the envelopes of those that it frees. */
-  obey(mandate: Mandate | undefined): readonly Uint8Array[]
-  /** The facts of members and keys that have effect, oldest first, and the permit of each. */
-  readonly acts: readonly { readonly fact: Fact; readonly permit: string }[]
   /** The highest number of this issuer's facts that was ever added; 0: none. */
   lastNumberOf(publicKey: Uint8Array): number
   /** Facts that are kept. */
@@ -77,6 +71,16 @@ export interface NetworkState {
   vector(): ReadonlyMap<string, number>
   /** Envelopes that a member with this vector lacks, at most `bytesMax` in all: see there. */
   missing(vector: ReadonlyMap<string, number>, bytesMax: number): readonly Uint8Array[]
+}
+
+/** A state that a mandate can bind. */
+export interface MandatedState extends NetworkState {
+  /** Absent: the signatures of authorities are enough. */
+  readonly mandate: Mandate | undefined
+  /** Facts that it does not permit are held. Returns the envelopes of those that it frees. */
+  obey(mandate: Mandate | undefined): readonly Uint8Array[]
+  /** The facts of members and keys that have effect, oldest first, and the permit of each. */
+  readonly acts: readonly { readonly fact: Fact; readonly permit: string }[]
 }
 
 export type FactVerdict =

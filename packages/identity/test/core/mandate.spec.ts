@@ -2,10 +2,11 @@ import { createSystemRandom } from '@mycelium/interface/system'
 import { expect, it } from 'vitest'
 import { encodeEnvelope, signEnvelope } from '../../src/core/envelope.ts'
 import { encodeFact } from '../../src/core/facts.ts'
+import { FactNetworkState } from '../../src/core/facts-state.ts'
 import { nodeIdOf } from '../../src/core/ids.ts'
 import { permitOf } from '../../src/core/mandate.ts'
 import type { Statement } from '../../src/core/model.ts'
-import { createTestNetwork, NOW } from '../kit/network.ts'
+import { createTestNetwork, crypto, NOW } from '../kit/network.ts'
 
 const rotationTo = (fill: number): Statement => ({
   kind: 'isolation-rotated',
@@ -20,7 +21,7 @@ function mandated() {
   net.issueFact({ kind: 'authority-added', node: full })
   net.issueFact(rotationTo(1))
   net.issueFact(rotationTo(2))
-  const state = net.newState()
+  const state = new FactNetworkState({ crypto }, net)
   const members = [issuer, full, light].map(nodeIdOf)
   const permits = state.acts.map(({ permit }) => permit)
   state.obey({ members, permits })
