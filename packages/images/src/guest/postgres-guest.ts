@@ -35,7 +35,7 @@ import {
 import { runTool } from './tools.ts'
 
 /** Changes when the content of the disk changes. */
-const FORMAT = 1
+const FORMAT = 2
 /** Debian's and Ubuntu's nobody and nogroup. PostgreSQL does not run as root. */
 const NOBODY = 65_534
 const DATA = 'var/lib/postgresql'
@@ -51,6 +51,8 @@ jit = off
 shared_buffers = 32MB
 min_wal_size = 32MB
 max_wal_size = 64MB
+# After a crash: one flush, instead of one for each of a thousand files.
+recovery_init_sync_method = syncfs
 `
 const ACCESS = 'local all all trust\nhost all all all trust\n'
 
