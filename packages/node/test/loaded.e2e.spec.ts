@@ -68,6 +68,15 @@ it('a command and an idle daemon load only what they use', async () => {
   expect(command.parts.filter(({ hadBytecode }) => !hadBytecode)).toEqual([])
   daemon.child.kill('SIGTERM')
   expectLean(await daemon.loaded(), NEVER, DAEMON_BYTES_MAX)
+
+  // VMs need the component of volumes, and not its engine.
+  const withVms = start('up', '--listen', '/ip4/127.0.0.1/tcp/0')
+  await must('status', '--wait', ...at)
+  await must('vm', 'list', ...at)
+  withVms.child.kill('SIGTERM')
+  const { names } = await withVms.loaded()
+  expect(names).toContainEqual(expect.stringContaining('/vms/src/running'))
+  expect(names).not.toContainEqual(expect.stringMatching(/embedded-engine|\/core\/owner/))
 })
 
 it('the pack names no folder of the machine that built it', () => {

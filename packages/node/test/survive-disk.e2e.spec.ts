@@ -123,6 +123,15 @@ describe.skipIf(why !== '')(`a VM whose disk survives${why}`, { timeout: TEST_MS
     await prints(/boot 4 room [45]\d\d /)
   })
 
+  it('without backups is not moved, and says what would help', async () => {
+    await run('vm protect box --backups 0')
+    const other = await must('init', '--name', 'other', '--data-dir', place.path('b'), '-o', 'json')
+    const { node } = JSON.parse(other) as { readonly node: string }
+    expect((await type(`vm migrate box --to ${node}`)).stderr).toContain(
+      'vm protect box --backups 1',
+    )
+  })
+
   it('is stopped, and deleted with its volume', async () => {
     expect(await run('vm stop box')).toMatch(/^box +stopped /m)
     await run('vm delete box')

@@ -292,8 +292,8 @@ export const VM_COMMANDS = {
     authority: 'admin',
     where: 'daemon',
     isAudited: true,
-    // Packages of the guest may be downloaded first.
-    silenceMs: 600_000,
+    // Packages of the guest may be downloaded first, and gigabytes written to a volume.
+    silenceMs: 3_600_000,
     input: newVm,
     output: z.object({ vm }),
   },
@@ -386,7 +386,7 @@ export const VM_COMMANDS = {
     where: 'daemon',
     isAudited: true,
     // Its image may still have to be written to its volume.
-    silenceMs: 600_000,
+    silenceMs: 3_600_000,
     input: z.object({ name: vmName }),
     output: z.object({ vm }),
   },

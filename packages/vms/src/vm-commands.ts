@@ -110,6 +110,7 @@ export async function vmStart(
     },
     options,
   )
+  await vms.volumes.follow(definition, options)
   return { vm: await describeNow(vms, definition, now) }
 }
 
@@ -120,9 +121,11 @@ export async function vmProtect(
 ): Promise<CommandResult<'vm.protect'>> {
   const before = await definitionOf(vms, name)
   checkHolding(before.unprotected, backups)
+  await vms.volumes.protect({ ...before, backups }, options)
   const hosts = await vms.placement.plan({ ...before, backups })
   const change = (now: VmDefinition): VmDefinition => ({ ...now, backups, hosts: [...hosts] })
   const definition = await vms.definitions.change(name, change, options)
+  await vms.volumes.follow(definition, options)
   return { vm: await describeNow(vms, definition) }
 }
 
@@ -144,13 +147,14 @@ export async function vmMigrate(
   const { view, active } = now
   if (active === undefined) throw new NotReadyError(`${name} does not run`)
   const target = (to as NodeId | undefined) ?? backupsIn(now)[0]
-  if (target === undefined) {
+  if (target === active) throw new ConflictError(`${name} runs there already`)
+  // A host more than it wants would be taken away again before the guest is there.
+  if (target === undefined || backups === 0) {
     const copy = `have a copy kept: mycelium vm protect ${name} --backups 1`
     throw new NotReadyError(`no other node holds ${name} now`, {
-      fix: backups === 0 ? `name one with --to, or ${copy}` : 'name one with --to, or wait',
+      fix: backups === 0 ? copy : 'name one with --to, or wait',
     })
   }
-  if (target === active) throw new ConflictError(`${name} runs there already`)
   if (!hosts.includes(target)) {
     const all = await vms.placement.candidates(before)
     const candidates = all.filter(({ node }) => node === target)
@@ -162,7 +166,7 @@ export async function vmMigrate(
       throw new NotReadyError(describeLack({ ...before, backups: 0, candidates }))
     }
     const change = (now: VmDefinition): VmDefinition => ({ ...now, hosts: [active, target] })
-    await vms.definitions.change(name, change, options)
+    await vms.volumes.follow(await vms.definitions.change(name, change, options), options)
   }
   await vms.leases.until(name, (latest) => backupsIn(latest).includes(target), options)
   const attempt = randomBytes(8).toString('hex')

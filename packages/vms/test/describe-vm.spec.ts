@@ -121,6 +121,8 @@ test.each([
   const copies = [own, { ...own, node: c, state }]
   const disk = { sizeBytes: 2 ** 21, state: 'healthy', message: '', copies } as const
   const now = runs({ state: 'running', inSync })
-  const shown = describeVm({ keeperCount: 3, gateway: undefined }, vm, now, [], disk)
-  expect(shown).toMatchObject({ message, volume: { mebibytes: 2 } })
+  const shown = (usedOn?: NodeId) =>
+    describeVm({ keeperCount: 3, gateway: undefined }, vm, now, [], { ...disk, usedOn })
+  expect(shown(a)).toMatchObject({ message, volume: { mebibytes: 2 } })
+  expect(shown().message).toBe('waits for its daemon to serve its disk')
 })

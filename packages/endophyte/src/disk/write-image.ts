@@ -18,11 +18,18 @@ export async function writeImage(
   const { size } = await image.stat()
   if (size > volume.sizeBytes) throw new DiskError(`${path} has ${size} bytes, more than the disk`)
   const [buffer, zeroes] = [Buffer.alloc(COPY_BYTES), Buffer.alloc(COPY_BYTES)]
+  let done = 0
   for (let offset = 0; offset < size; offset += COPY_BYTES) {
+    options.signal?.throwIfAborted()
     buffer.fill(0)
     await image.read(buffer, 0, COPY_BYTES, offset)
-    const length = Math.min(COPY_BYTES, volume.sizeBytes - offset)
-    if (buffer.equals(zeroes)) await volume.writeZeroes(offset, length, options)
-    else await volume.write(offset, buffer.subarray(0, length), options)
+    const end = Math.min(offset + COPY_BYTES, volume.sizeBytes)
+    const isEmpty = buffer.equals(zeroes)
+    // A run of zeroes is one request.
+    if (isEmpty && end < size) continue
+    const data = isEmpty ? end : offset
+    if (data > done) await volume.writeZeroes(done, data - done, options)
+    if (!isEmpty) await volume.write(offset, buffer.subarray(0, end - offset), options)
+    done = end
   }
 }

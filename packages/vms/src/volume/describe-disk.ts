@@ -4,7 +4,7 @@ import type { VolumeView } from '@mycelium/storage/component'
 import type { VmDefinition } from '../definition.ts'
 import type { VmState } from '../vm-view.ts'
 
-export type DiskView = Pick<VolumeView, 'sizeBytes' | 'state' | 'message' | 'copies'>
+export type DiskView = Pick<VolumeView, 'sizeBytes' | 'state' | 'message' | 'copies' | 'usedOn'>
 
 /** Copies in sync that would outlive the machine which runs it. */
 export function copiesBeside(disk: DiskView | undefined, active: NodeId | undefined): number {
@@ -24,6 +24,9 @@ export function diskMessage(
     return `its disk is not written yet; if that was interrupted: mycelium vm start ${name}`
   }
   if (state === 'stopped') return undefined
-  if (disk?.state === 'waiting' || disk?.state === 'unavailable') return `its disk: ${disk.message}`
+  if (disk && disk.state !== 'healthy' && disk.state !== 'degraded')
+    return `its disk: ${disk.message}`
+  if (state === 'running' && disk?.usedOn === undefined)
+    return 'waits for its daemon to serve its disk'
   return state === 'lost' ? 'nobody runs it: it boots when one of its hosts can' : undefined
 }

@@ -31,7 +31,7 @@ export class VmVolumes {
 
   /** Makes it, and writes the image to it, as far as that is still to do. Then the VM may boot. */
   async prepare(vm: VmDefinition, options: AbortOptions): Promise<void> {
-    const { volumes, definitions, imagePath } = this.#deps
+    const { volumes, imagePath } = this.#deps
     if (vm.volume?.stage !== 'planned') return
     const name = volumeNameOf(vm)
     const path = await imagePath(vm)
@@ -40,24 +40,46 @@ export class VmVolumes {
     if (found?.state === 'incomplete') await volumes.remove(name, options)
     if (found === undefined || found.state === 'incomplete') {
       const belongsTo = `VM ${vm.name}`
-      await volumes.create({ name, sizeBytes, encrypt, belongsTo, ...placesOf(vm) }, options)
+      await volumes.create(
+        { name, sizeBytes, encrypt, belongsTo, copies: vm.hosts.length, ...placesOf(vm) },
+        options,
+      )
     }
-    await using disk = await volumes.attach(name, options)
+    await this.protect(vm, options)
+    if (await this.#write(vm, path, options)) return
+    await volumes.remove(name, options).catch(ifMissing)
+    throw new ConflictError(`${vm.name} was deleted meanwhile`)
+  }
+
+  /** @returns false: there is no such VM any more */
+  async #write(
+    vm: VmDefinition,
+    path: string | undefined,
+    options: AbortOptions,
+  ): Promise<boolean> {
+    const { volumes, definitions } = this.#deps
+    await using disk = await volumes.attach(volumeNameOf(vm), options)
     // Under the lease: another may have finished meanwhile, and the guest have written since.
-    if ((await definitions().find(vm.name, options))?.volume?.stage !== 'planned') return
+    const now = await definitions().find(vm.name, options)
+    const stage = now?.id === vm.id ? now.volume?.stage : 'removed'
+    if (stage !== 'planned') return stage === 'written'
     if (path !== undefined) await writeImage(path, disk.volume, options)
     await disk.volume.flush(options)
     await this.#reach(vm, 'written', options)
+    return true
+  }
+
+  /** It gets a copy more than the VM wants backups, as soon as there are machines for them. */
+  async protect(vm: VmDefinition, options: AbortOptions): Promise<void> {
+    if (vm.volume === undefined) return
+    const copies = vm.backups + 1
+    await this.#deps.volumes.change(volumeNameOf(vm), { copies }, options).catch(ifMissing)
   }
 
   /** Its hosts may open it, and get its new copies. */
   async follow(vm: VmDefinition, options: AbortOptions = {}): Promise<void> {
     if (vm.volume?.stage !== 'written') return
-    await this.#deps.volumes.change(
-      volumeNameOf(vm),
-      { ...placesOf(vm), copies: vm.backups + 1 },
-      options,
-    )
+    await this.#deps.volumes.change(volumeNameOf(vm), placesOf(vm), options)
   }
 
   /** Nothing: there is none. */
@@ -99,7 +121,7 @@ export function checkStopped(
 }
 
 function placesOf({ hosts }: VmDefinition) {
-  return { copies: hosts.length, on: [...hosts], allow: [...hosts] }
+  return { on: [...hosts], allow: [...hosts] }
 }
 
 function ifMissing(error: unknown): undefined {
