@@ -19,7 +19,7 @@ test('a volume reads what was written under a loan', async () => {
   const [block, found] = [Buffer.alloc(BLOCK_BYTES, 7), Buffer.alloc(BLOCK_BYTES)]
   const loan = await lendImage(volume)
   const sums = await loan.pin(1, 'write')
-  writeSync(loan.fd, block, { position: REGION_BYTES })
+  writeSync(loan.fd, block, 0, BLOCK_BYTES, REGION_BYTES)
   sums[0] = sumOf(block)
   await loan.end({ hasFlushFailed: false })
   await volume.read(REGION_BYTES, found)

@@ -1,6 +1,5 @@
 import assert from 'node:assert/strict'
-import { type Duplex, duplexPair } from 'node:stream'
-import type { NbdServer } from '../src/index.ts'
+import type { Duplex } from 'node:stream'
 
 const IHAVEOPT = 'IHAVEOPT'
 
@@ -192,11 +191,4 @@ export class RawClient {
     }
     this.#isReading = false
   }
-}
-
-/** Connects to a server in this process. */
-export function connectRaw(server: NbdServer): RawClient {
-  const [ours, theirs] = duplexPair()
-  server.accept(theirs)
-  return new RawClient(ours)
 }
