@@ -49,6 +49,8 @@ class OwnerLane : public Lane, public Keeper {
 
   void Ask(Order order) override;
   void Close() override;
+  // All orders are answered, those of mandates that have ended too.
+  bool is_idle() const { return asked_.empty(); }
 
  private:
   struct Asked {

@@ -123,8 +123,9 @@ void Loan::Flush() {
   }
   const auto ended = [this, self = shared_from_this(), done = flushes_.front().done](int result) {
     is_flushing_ = false;
-    has_flush_failed_ = result < 0;
-    if (has_flush_failed_) Close();
+    // Cancelled, it has never begun: the kernel could start no worker. The disk is not to blame.
+    has_flush_failed_ = result < 0 && result != -ECANCELED;
+    if (result < 0) Close();
     done(!is_closed_, {});
     Wake();
   };

@@ -128,8 +128,14 @@ void Tls::Write(const void* from, size_t size) {
 }
 
 void Tls::Encrypt(const uint8_t* from, size_t size) {
+  if (size == 0 || !is_open()) return;
+  if (bytes_under_key_ + size > kBytesPerKey) {
+    if (!IsDone(SSL_key_update(ssl_.get(), SSL_KEY_UPDATE_NOT_REQUESTED))) return Close();
+    bytes_under_key_ = 0;
+  }
   size_t count = 0;
-  if (size > 0 && is_open() && !IsDone(SSL_write_ex(ssl_.get(), from, size, &count))) Close();
+  if (!IsDone(SSL_write_ex(ssl_.get(), from, size, &count))) Close();
+  bytes_under_key_ += count;
 }
 
 }  // namespace mycelium::storage

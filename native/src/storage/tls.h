@@ -10,6 +10,9 @@ namespace mycelium::storage {
 class Tls : public Stream {
  public:
   static constexpr size_t kKeyBytes = 32;
+  // Sent under one key. AES-GCM is good for 2^24.5 records (RFC 8446, 5.5), which a lane soon has,
+  // and OpenSSL changes no key by itself.
+  static constexpr size_t kBytesPerKey = 64 << 20;
 
   Tls(Loop& loop, UniqueFd socket, std::span<const uint8_t> key, bool is_server);
   // Tells when it begins to be, and when it is closed.
@@ -34,6 +37,7 @@ class Tls : public Stream {
   std::shared_ptr<SSL> ssl_;
   // Short messages share a record.
   std::vector<uint8_t> gathered_;
+  size_t bytes_under_key_ = 0;
   bool has_shaken_ = false;
 };
 

@@ -1,5 +1,7 @@
 // Loans, and the lanes to them.
 #include <fcntl.h>
+#include <sys/resource.h>
+#include <sys/wait.h>
 
 #include <random>
 
@@ -67,6 +69,42 @@ TEST("loan: a flush that fails is remembered") {
   Rig rig;
   const auto loan = rig.Add<Loan>(SocketPair().first, kSizeBytes, "copy");
   CHECK(!IsDone(rig, Ask(*loan, Order::kFlush)) && loan->has_flush_failed() && loan->is_over());
+}
+
+TEST("loan: a flush for which no thread can be had is no failure of the disk") {
+  Rig();  // skips here, if at all
+  const pid_t child = fork();
+  if (child == 0) {
+    []() noexcept {
+      std::ignore = setuid(65534);  // the limit does not bind root
+      Rig rig;
+      const rlimit none{};
+      CHECK(setrlimit(RLIMIT_NPROC, &none) == 0);
+      const auto loan = rig.Add<Loan>(NewImage(), kSizeBytes, "copy");
+      IsDone(rig, Ask(*loan, Order::kFlush));
+      _exit(loan->has_flush_failed());
+    }();
+  }
+  int status = -1;
+  CHECK(waitpid(child, &status, 0) == child);
+  CHECK_EQ(status, 0);
+}
+
+TEST("lane: changes its key in time, and is still understood") {
+  Rig rig;
+  auto [near, far] = SocketPair();
+  const auto lane = rig.Add<OwnerLane>(std::move(near), kKey);
+  rig.Add<CopyLane>(std::move(far), kKey, "copy");
+  rig.Until([&] { return lane->is_open() && lane->unsent_bytes() == 0; });
+  const Bytes bytes = rig.Filled(kRequestBytesMax - kBlockBytes, 1);
+  std::set<size_t> sizes;
+  for (size_t sent = 0; sent <= Tls::kBytesPerKey; sent += bytes.size) {
+    Ask(*lane, Order::kWrite, 0, bytes);
+    sizes.insert(lane->unsent_bytes());
+    rig.Until([&] { return lane->is_idle() && lane->unsent_bytes() == 0; });
+  }
+  // The notice of it went with one of the writes.
+  CHECK(lane->is_open() && sizes.size() == 2);
 }
 
 TEST("lane: reaches a loan only with the key, and only that of its copy") {
