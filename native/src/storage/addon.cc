@@ -52,6 +52,7 @@ Value TakeTold(Loop& loop, Info info) { return ArrayOf(info.Env(), loop.TakeTold
 uint64_t Answered(Loop& loop, Info) { return loop.answered; }
 void Remove(Loop& loop, Info info) { loop.Remove(WholeOf(info[0])); }
 bool IsClosed(Loop& loop, Info info) { return Named<Stream>(loop, info[0])->is_closed(); }
+bool IsIdle(Loop& loop, Info info) { return Named<OwnerLane>(loop, info[0])->is_idle(); }
 
 void AddCopyLane(Loop& loop, Info info) {
   loop.Add(WholeOf(info[0]),
@@ -198,6 +199,7 @@ class LoopObject : public Napi::ObjectWrap<LoopObject> {
                         Method<Trim>("trim"),
                         Method<Remove>("remove"),
                         Method<IsClosed>("isClosed"),
+                        Method<IsIdle>("isIdle"),
                         Method<AddOwnerLane>("addOwnerLane"),
                         Method<AddCopyLane>("addCopyLane"),
                         Method<AddLoan>("addLoan"),

@@ -45,6 +45,8 @@ export interface NativeLoop {
   /** Each tells when its handshake is over, and when it is closed. */
   addOwnerLane(name: number, fd: number, key: Uint8Array): void
   addCopyLane(name: number, fd: number, key: Uint8Array, copy: string): void
+  /** Whether all that it was ever given is answered. */
+  isIdle(ownerLane: number): boolean
 
   addLoan(name: number, fd: number, sizeBytes: number, copy: string): void
   takeWants(loan: number): number[]

@@ -103,7 +103,7 @@ export class NativeDeputy implements Deputy {
     this.#alarm.set(undefined)
     if (found === undefined) return { changes: [], regions: [], copies: [] }
     for (const [at, node] of nodes.entries()) {
-      if ((found.copies[at]?.waitedMs ?? 0) >= this.#patienceMs) this.#lanes.get(node)?.close()
+      this.#lanes.get(node)?.dropIfStalled(found.copies[at]?.waitedMs ?? 0)
     }
     return { ...found, changes: changesIn(found) }
   }
@@ -131,7 +131,7 @@ export class NativeDeputy implements Deputy {
     }
   }
 
-  /** None unless all lanes are open. */
+  /** None unless all lanes are open and idle. */
   #keepersOf(nodes: readonly NodeId[], loan: number): number[] | undefined {
     for (const [node, lane] of this.#lanes) {
       if (!nodes.includes(node) && this.#lanes.delete(node)) lane.close()
@@ -139,7 +139,11 @@ export class NativeDeputy implements Deputy {
     const copy = copyName(this.#deps.driver.id, this.#deps.driver.record)
     const names = nodes.map((node) => {
       if (node === this.#init.self) return loan
-      if (!this.#lanes.has(node)) this.#lanes.set(node, new OwnerLane(this.#deps, node, copy))
+      if (!this.#lanes.has(node))
+        this.#lanes.set(
+          node,
+          new OwnerLane(this.#deps, { node, copy, patienceMs: this.#patienceMs }),
+        )
       return this.#lanes.get(node)?.want()
     })
     return names.every((name) => name !== undefined) ? names : undefined

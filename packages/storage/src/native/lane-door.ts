@@ -4,7 +4,13 @@ import { type AddressInfo, createServer, type Server, type Socket } from 'node:n
 import type { BulkChannel, Logger } from '@mycelium/interface'
 import type { LanesInit } from '../data-path.ts'
 import { StorageClosedError } from '../errors.ts'
-import { encodeInvitation, LANE_KEY_BYTES, LANE_OPEN_MS, TICKET_BYTES } from './invitation.ts'
+import {
+  encodeInvitation,
+  LANE_KEY_BYTES,
+  LANE_OPEN_MS,
+  TICKET_BYTES,
+  ticketOf,
+} from './invitation.ts'
 import type { NativeThread } from './thread.ts'
 
 /** Connections that have shown no ticket yet: one more pushes the oldest out. */
@@ -30,7 +36,8 @@ export class LaneDoor {
   /** One lane, for as long as the channel lasts. Never rejects. */
   async serve(channel: BulkChannel, copy: string): Promise<void> {
     const thread = this.#thread
-    const [ticket, key] = [randomBytes(TICKET_BYTES), randomBytes(LANE_KEY_BYTES)]
+    const key = randomBytes(LANE_KEY_BYTES)
+    const ticket = ticketOf(key)
     let lane = 0
     const onTold = (): void => {
       if (thread.loop.isClosed(lane)) channel.abort(new StorageClosedError())
@@ -53,7 +60,7 @@ export class LaneDoor {
         this.#port = undefined
         throw error
       }))
-      await channel.send(encodeInvitation({ ticket, key, port, hosts: this.#hosts() }))
+      await channel.send(encodeInvitation({ key, port, hosts: this.#hosts() }))
       await channel.receive().next()
       channel.abort(new StorageClosedError())
     } catch (error) {

@@ -11,32 +11,60 @@ export interface OwnerLaneDeps {
   readonly logger?: Logger
 }
 
-/** After a try in vain; it doubles. */
+interface OwnerLaneInit {
+  readonly node: NodeId
+  readonly copy: string
+  /** For an answer. */
+  readonly patienceMs: number
+}
+
+/** After a try in vain, or a stall; it doubles. */
 const PAUSE_MS = { first: 500, max: 60_000 }
+/** So long after a pause, a stall counts as the first: any disk is slow now and then. */
+const PROBATION_MS = 10_000
 
 /** The lane of one attachment to one node, made again whenever it is wanted and gone. */
 export class OwnerLane {
   readonly #deps: OwnerLaneDeps
-  readonly #node: NodeId
-  readonly #copy: string
+  readonly #init: OwnerLaneInit
   #life: AbortController | undefined
   #name: number | undefined
   #failures = 0
+  #stalls = 0
+  #owingSince: number | undefined
   #notBefore = -Infinity
 
-  constructor(deps: OwnerLaneDeps, node: NodeId, copy: string) {
-    this.#copy = copy
+  constructor(deps: OwnerLaneDeps, init: OwnerLaneInit) {
     this.#deps = deps
-    this.#node = node
+    this.#init = init
   }
 
-  /** @returns its name in the thread if it is open; else it may be later */
+  /** @returns its name in the thread if it is open and idle; else it may be later */
   want(): number | undefined {
-    if (this.#life === undefined && this.#deps.clock.now() >= this.#notBefore) {
+    const { clock, thread } = this.#deps
+    if (this.#life === undefined && clock.now() >= this.#notBefore) {
       const life = (this.#life = new AbortController())
       this.#run(life).catch((error: unknown) => this.#lose(life, error))
     }
-    return this.#name
+    if (this.#name === undefined || thread.loop.isIdle(this.#name)) {
+      this.#owingSince = undefined
+      return this.#name
+    }
+    // It owes answers to a mandate that has ended. Each further one would add its log to them.
+    this.#owingSince ??= clock.now()
+    this.dropIfStalled(clock.now() - this.#owingSince)
+    return undefined
+  }
+
+  /** With a pause: a way that carries handshakes but no blocks would stall every mandate. */
+  dropIfStalled(waitedMs: number): void {
+    const { clock, logger } = this.#deps
+    const { node, patienceMs } = this.#init
+    if (waitedMs < patienceMs) return
+    if (clock.now() - waitedMs >= this.#notBefore + PROBATION_MS) this.#stalls = 0
+    const pauseMs = this.#pause(this.#stalls++)
+    logger?.log('warn', 'storage:lane', { node, error: 'no answer in time', pauseMs })
+    this.close()
   }
 
   close(): void {
@@ -45,13 +73,19 @@ export class OwnerLane {
     life?.abort(new StorageClosedError())
   }
 
+  #pause(doublings: number): number {
+    const pauseMs = Math.min(PAUSE_MS.max, PAUSE_MS.first * 2 ** doublings)
+    this.#notBefore = this.#deps.clock.now() + pauseMs
+    return pauseMs
+  }
+
   #lose(life: AbortController, error: unknown): void {
     if (life !== this.#life) return
-    const { clock, logger } = this.#deps
+    const { logger } = this.#deps
     if (this.#name === undefined) {
       if (this.#failures === 0)
-        logger?.log('warn', 'storage:lane', { node: this.#node, error: String(error) })
-      this.#notBefore = clock.now() + Math.min(PAUSE_MS.max, PAUSE_MS.first * 2 ** this.#failures++)
+        logger?.log('warn', 'storage:lane', { node: this.#init.node, error: String(error) })
+      this.#pause(this.#failures++)
     }
     this.close()
   }
@@ -67,7 +101,7 @@ export class OwnerLane {
     }
     const cancel = clock.schedule(clock.now() + LANE_OPEN_MS, () => lose('no connection in time'))
     atEnd(cancel)
-    const channel = await channels.open(this.#node, LANE_PURPOSE + this.#copy, { signal })
+    const channel = await channels.open(this.#init.node, LANE_PURPOSE + this.#init.copy, { signal })
     atEnd(() => channel.abort(new StorageClosedError()))
     const messages = channel.receive()
     const first = await messages.next().catch((cause: unknown) => {

@@ -1,0 +1,65 @@
+/** Lanes over ways that are bad, and to nodes that are. */
+import { randomBytes } from 'node:crypto'
+import { once } from 'node:events'
+import { connect, createServer } from 'node:net'
+import { pipeline, Transform } from 'node:stream'
+import { describe, expect, onTestFinished, test } from 'vitest'
+import { decodeInvitation, encodeInvitation, LANE_PURPOSE } from '../src/native/invitation.ts'
+import { Guest, noRing } from './nbd-kit.ts'
+import { A, B, ID, MIB, Network } from './storage-kit.ts'
+
+const BLOCK = 4096
+const DETOUR = '127.0.0.77'
+
+/** As where large packets get lost: a lane to B opens, and is stuck from its first write on. */
+async function startBehindNarrowWay(network: Network, onStuck: () => void): Promise<void> {
+  await network.start(B, { lanes: { hosts: ['127.0.0.1'], reachable: () => [DETOUR] } })
+  const { channels } = network.nodes.get(A)!
+  const channel = await channels.open(B, `${LANE_PURPOSE}${ID}.${'0'.repeat(32)}`)
+  const { port } = decodeInvitation((await channel.receive().next()).value!.bytes)
+  const server = createServer((socket) => {
+    const narrows = new Transform({
+      transform: (bytes: Buffer, _, pass) => (bytes.length < BLOCK ? pass(null, bytes) : onStuck()),
+    })
+    pipeline(socket, narrows, connect(port, '127.0.0.1'), socket, () => {})
+    onTestFinished(() => void socket.destroy())
+  })
+  await once(server.listen(port, DETOUR), 'listening')
+  onTestFinished(() => void server.close())
+  await network.engine(A).create(ID, { sizeBytes: MIB }, [B])
+}
+
+test('whoever invites cannot choose what the owner sends to the hosts that it names', () => {
+  const message = encodeInvitation({ key: randomBytes(32), port: 1, hosts: ['a'] })
+  expect(Buffer.from(message).includes(Buffer.from(decodeInvitation(message).ticket))).toBe(false)
+})
+
+describe.skipIf(noRing)(`a lane that is stuck ${noRing}`, () => {
+  test('gets no more writes, although its mandate has ended for another reason', async () => {
+    await using network = await Network.of([])
+    await network.start(A, { slowMs: 600_000 })
+    const stuck = Promise.withResolvers<void>()
+    await startBehindNarrowWay(network, stuck.resolve)
+    await using guest = await Guest.on(network, A)
+    await guest.natively()
+    const writing = guest.write(0, randomBytes(BLOCK))
+    await stuck.promise
+    await Promise.all([writing, guest.attachment.volume.flush()])
+    const before = network.engine(A).nativeRequests
+    for (let count = 0; count < 300; count++) await guest.write(0, randomBytes(BLOCK))
+    expect(network.engine(A).nativeRequests).toBe(before)
+  })
+
+  test('is told of, and done without for longer each time', async () => {
+    await using network = await Network.of([])
+    await network.start(A, { slowMs: 1_000 })
+    let stuck = 0
+    await startBehindNarrowWay(network, () => stuck++)
+    await using guest = await Guest.on(network, A)
+    const pauses = (): string[] => network.logged.join().match(/(?<="pauseMs":)\d+/g) ?? []
+    while (!pauses().includes('1000')) {
+      await guest.write(0, randomBytes(BLOCK))
+      expect(stuck).toBeLessThanOrEqual(pauses().length + 1)
+    }
+  })
+})
