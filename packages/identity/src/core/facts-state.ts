@@ -207,8 +207,9 @@ export class FactNetworkState implements MandatedState {
     const { serial, subject, epoch } = certificate
     if (this.isCertificateRevoked(serial) || this.isNodeRevoked(subject)) return 'revoked'
     if (!allowsMember(this, certificate)) return 'distrusted'
-    // Its signers know of rotations that this member has not heard of.
-    if (epoch > this.rotations.length) return 'stale-key-chain'
+    // Its signers know of rotations that this member has not heard of. Under a mandate it hears of
+    // them by a decision, which only the holders of such certificates can bring.
+    if (epoch > this.rotations.length && !this.mandate) return 'stale-key-chain'
     const isOfOldKey = this.rotations
       .slice(epoch)
       .some(({ cause, overlapUntil }) => cause === 'emergency' && now > overlapUntil)
@@ -261,7 +262,9 @@ export class FactNetworkState implements MandatedState {
   #mayHaveSigned(publicKey: Uint8Array, at: UnixSeconds): boolean {
     const key = hexOf(publicKey)
     const { all, removed } = this.#authorities
-    return all.has(key) && at <= (removed.get(key)?.at ?? Infinity)
+    // No permit covers the date of a removal, and the mandate says which members and keys count.
+    const until = this.mandate ? undefined : removed.get(key)?.at
+    return all.has(key) && at <= (until ?? Infinity)
   }
 
   #obstacleTo(record: FactRecord): string | undefined {

@@ -25,8 +25,8 @@ function mandated() {
   const members = [issuer, full, light].map(nodeIdOf)
   const permits = state.acts.map(({ permit }) => permit)
   state.obey({ members, permits })
-  const stateLater = (number: number, statement: Statement): void => {
-    const body = encodeFact({ network: net.network, issuer, number, at: NOW + 9, statement })
+  const stateLater = (number: number, statement: Statement, at = NOW + 9): void => {
+    const body = encodeFact({ network: net.network, issuer, number, at, statement })
     state.add(encodeEnvelope(signEnvelope({ kind: 'fact', body, signers: [net.authority] })), NOW)
   }
   return { net, state, full, light, members, permits, stateLater }
@@ -59,4 +59,25 @@ it('lets no issuer undo its facts by contradicting them, or by repeating older o
   stateLater(4, rotationTo(1))
   expect(state.authorities).toHaveLength(2)
   expect(state.isolationHashes(NOW)[0]?.[0]).toBe(2)
+})
+
+it('takes the certificates of members after a rotation whose decision it has missed', () => {
+  const { net, state, full } = mandated()
+  const renewed = net.certify(full, { epoch: 1 })
+  expect(state.checkCertificate(renewed, full, NOW)).toHaveProperty('certificate')
+})
+
+it('lets nobody void what an excluded authority has certified by the date of its removal', () => {
+  const { net, state, light, members, permits, stateLater } = mandated()
+  const excluded = net.newSigner()
+  const acts = [
+    { kind: 'authority-added', node: excluded.publicKey },
+    { kind: 'authority-removed', node: excluded.publicKey, lastNumber: 0 },
+  ] as const
+  state.obey({ members, permits: [...permits, ...acts.map(permitOf)] })
+  acts.forEach((act, index) => stateLater(4 + index, act, 0))
+  const check = (key: Uint8Array): object =>
+    state.checkCertificate(net.certify(key, {}, excluded), key, NOW)
+  expect(check(light)).toHaveProperty('certificate')
+  expect(check(excluded.publicKey)).toHaveProperty('refused')
 })
