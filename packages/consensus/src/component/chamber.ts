@@ -62,7 +62,7 @@ export class Chamber implements CouncilDeps, AsyncDisposable {
       signal,
       transport: context.transport('consensus-lobby', { messageBytesMax: LOBBY_MESSAGE_BYTES }),
       card: () => this.#card(),
-      answer: (question) => this.#answer(question),
+      answer: (from, question) => this.#answer(from, question),
       heard: (from, card) => this.#hear(from, card),
     }))
     this.founding = new Founding({ context, state, lobby, keys, followed: () => this.council })
@@ -188,11 +188,17 @@ export class Chamber implements CouncilDeps, AsyncDisposable {
     const items = [...this.docket.items]
     const said = (word: boolean): string[] =>
       items.filter(([, { isApproved }]) => isApproved === word).map(([id]) => id)
-    const seat = this.#isOpen ? this.council?.seat : undefined
-    return { log: this.founding.adopted?.log, seat, approved: said(true), rejected: said(false) }
+    const council = this.#isOpen ? this.council : undefined
+    return {
+      log: this.founding.adopted?.log,
+      height: council?.minutes.height ?? 0,
+      seat: council?.seat,
+      approved: said(true),
+      rejected: said(false),
+    }
   }
 
-  async #answer(question: Question): Promise<Uint8Array | undefined> {
+  async #answer(from: NodeId, question: Question): Promise<Uint8Array | undefined> {
     const as = <Value>(codec: Codec<Value>, value: Value | undefined): Uint8Array | undefined =>
       value === undefined ? undefined : encode(codec, value)
     switch (question.type) {
@@ -203,7 +209,7 @@ export class Chamber implements CouncilDeps, AsyncDisposable {
       case 'seat':
         return as(SEAT, await this.founding.seat(question.generation))
       case 'pledge':
-        return as(CHARTER, await this.founding.pledge(question.genesis))
+        return as(CHARTER, await this.founding.pledge(question.genesis, from))
     }
   }
 

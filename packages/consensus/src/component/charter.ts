@@ -9,6 +9,7 @@ import { GENESIS, type LogGenesis, proveLineage } from '../core/lineage.ts'
 import { liarsMaxOf, quorumOf } from '../core/members.ts'
 import { demand, isSigned, kind, signed, type Signed } from '../core/signed.ts'
 import { decode, HASH, type Hash, integer, list, struct } from '../wire.ts'
+import type { Card } from './lobby.ts'
 import { RESOLVED, type Resolved } from './resolved.ts'
 
 /** The `data` of a genesis. */
@@ -70,6 +71,19 @@ export function hasHonest(nodes: readonly NodeId[], members: readonly NodeId[]):
   return count > Math.max(0, liarsMaxOf(members.length))
 }
 
+type Progress = Pick<Card, 'log' | 'height'>
+
+/** Whether an honest full node knows of a later decision in the same log. */
+export function isBehind(
+  own: Progress,
+  state: Facts,
+  heard: ReadonlyMap<NodeId, Progress>,
+): boolean {
+  const ahead = [...heard].filter(([, { log, height }]) => log === own.log && height > own.height)
+  const nodes = ahead.map(([node]) => node)
+  return hasHonest(nodes, fullNodesIn(state))
+}
+
 /**
  * Whether a node that has no log takes this one, which is proven.
  *
@@ -89,9 +103,10 @@ export function isOfNetwork(
   if (answered.some((node) => (heard.get(node) ?? log) !== log)) return false
   // Most have come since, and are as new as this node: the full nodes of then are the founders.
   const since = new Map(state.genesis.genesisNodes.map((key) => [nodeIdOf(key), -Infinity]))
-  for (const { fact } of state.acts.toReversed()) {
+  for (const { fact } of state.acts) {
     const { statement, at } = fact
-    if (statement.kind === 'authority-added') since.set(nodeIdOf(statement.node), (at + 1) * 1_000)
+    if (statement.kind !== 'authority-added' || since.has(nodeIdOf(statement.node))) continue
+    since.set(nodeIdOf(statement.node), (at + 1) * 1_000)
   }
   const founders = foundersOf(genesis)
   const elders = full.filter((node) => (since.get(node) ?? 0) <= genesis.foundedAt)

@@ -5,7 +5,10 @@ import {
   NotReadyError,
   type RunningComponent,
 } from '@mycelium/component'
+import type { NodeId } from '@mycelium/interface'
+import { MEMBERS_MAX } from '../constants.ts'
 import { decodeEvidence } from '../core/evidence.ts'
+import { quorumOf } from '../core/members.ts'
 import { encodeResultCertificate } from '../documents.ts'
 import { Chamber } from './chamber.ts'
 import { fullNodesIn } from './charter.ts'
@@ -15,6 +18,9 @@ import { metricsOf } from './metrics.ts'
 import { standingOf, statusOf } from './report.ts'
 import { policyIn } from './resolved.ts'
 import { MEMBERS_FOR_A_LIAR, type Rule, SERVICE } from './terms.ts'
+
+/** For members that are connected, and may still be opening the log. */
+const VOTERS_MS = 20_000
 
 export async function createConsensusPart(
   context: NodeContext,
@@ -40,18 +46,32 @@ export async function createConsensusPart(
   }
 }
 
-function judgeOf(chamber: Chamber): Judge {
-  const checkCount = (nodes: readonly unknown[]): void => {
-    if (nodes.length >= MEMBERS_FOR_A_LIAR) return
+/** A task that has its result waits for the final one: it must not wait for a lost quorum. */
+export function checkJudges(members: readonly NodeId[], there: readonly NodeId[]): void {
+  if (members.length < MEMBERS_FOR_A_LIAR) {
     throw new NotReadyError(`a final result takes ${MEMBERS_FOR_A_LIAR} full nodes`)
   }
+  const count = members.filter((node) => there.includes(node)).length
+  const quorum = quorumOf(members.length)
+  if (count < quorum)
+    throw new NotReadyError(`a final result takes ${quorum} votes, and ${count} can vote now`)
+}
+
+function judgeOf(chamber: Chamber): Judge {
   return {
     standingOf: (node) => standingOf(chamber.council, node),
     policy: (name) => policyIn(chamber.resolved, name),
     verifyFinally: async (task, options) => {
-      checkCount(fullNodesIn(chamber.state))
-      const { consensus, deciders } = await chamber.convene(options)
-      checkCount(deciders)
+      const { fabric, membership } = chamber.context
+      const connected = [membership.node, ...fabric.peers.map(({ peer }) => peer)]
+      if (!chamber.founding.adopted)
+        checkJudges(fullNodesIn(chamber.state).slice(0, MEMBERS_MAX), connected)
+      const council = await chamber.convene(options)
+      const { consensus } = council
+      checkJudges(council.deciders, connected)
+      const canVote = (): boolean => council.voters.length >= consensus.status.quorum
+      await chamber.looks.until(canVote, { ...options, withinMs: VOTERS_MS })
+      checkJudges(council.deciders, council.voters)
       const { output, certificate } = await consensus.verifyFinally(task, options)
       return { output, certificate: encodeResultCertificate(certificate) }
     },

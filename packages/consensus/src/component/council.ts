@@ -16,7 +16,7 @@ import {
 } from '../core/members.ts'
 import { hashOf, hashOfBytes, isSigned } from '../core/signed.ts'
 import type { Hash } from '../wire.ts'
-import { type Charter, fullNodesIn } from './charter.ts'
+import { type Charter, fullNodesIn, isBehind } from './charter.ts'
 import type { Docket } from './docket.ts'
 import type { Card, Lobby } from './lobby.ts'
 import type { Looks } from './looks.ts'
@@ -186,8 +186,11 @@ export class Council implements AsyncDisposable {
   }
 
   async #follow(): Promise<void> {
-    const { context } = this.#deps
+    const { context, state, lobby } = this.#deps
     const [after, until] = [this.#appliedHeight, this.consensus.status.height]
+    // A mandate of long ago would undo later members and keys, and cut this node off halfway.
+    const { log, isBound } = this.minutes
+    if (!isBound && isBehind({ log, height: Number(until) }, state, lobby.cards)) return
     let next = this.minutes
     for await (const decision of this.consensus.decisions({ after, until })) {
       next = this.#apply(next, decision)

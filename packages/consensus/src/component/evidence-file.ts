@@ -6,6 +6,7 @@ import type { Evidence } from '../core/evidence.ts'
 import { checkDossier, decodeDossier, type Dossier, encodeDossier } from '../documents.ts'
 import { MalformedError, UnprovenError } from '../errors.ts'
 import type { Hash } from '../wire.ts'
+import { asOneWord } from './terms.ts'
 
 /** The longest dossier, in base64 and UTF-16. */
 export const EVIDENCE_FILE_BYTES_MAX = 2 ** 27
@@ -41,7 +42,7 @@ export function evidenceFileOf(dossier: Dossier): string {
 /**
  * @param expected - the id of a log
  * @throws {UsageError} it is no file of evidence
- * @throws {UnprovenError} it proves nothing, or is of another log
+ * @throws {UnprovenError} it proves nothing, is of another log, or needs `expected`
  */
 export function checkEvidenceFile(file: Uint8Array, expected?: string): Verdict {
   if (expected !== undefined && !/^[0-9a-f]{64}$/i.test(expected)) {
@@ -54,7 +55,13 @@ export function checkEvidenceFile(file: Uint8Array, expected?: string): Verdict 
     if ((expected?.toLowerCase() ?? log) !== log)
       throw new UnprovenError(`it is of another log, ${log}`)
     const { type } = dossier.evidence
-    const network = dossier.lineage.genesis.name.replace(/[^ -~]/g, '?')
+    if (type === 'result' && expected === undefined) {
+      throw new UnprovenError(
+        'it rests on the word of its log, and anybody can found one. ' +
+          'Add --log with the id that mycelium decisions shows on a node that you trust',
+      )
+    }
+    const network = asOneWord(dossier.lineage.genesis.name)
     return { against, type, what: DEEDS[type], network, log }
   } catch (cause) {
     if (!(cause instanceof MalformedError || cause instanceof UnprovenError)) throw cause

@@ -133,10 +133,12 @@ export class Founding {
   }
 
   /** For a founder: the one genesis that this node signs, which is `draft` if that is the first. */
-  pledge(draft: LogGenesis): Promise<Charter | undefined> {
+  pledge(draft: LogGenesis, from: NodeId): Promise<Charter | undefined> {
     return this.#serial.run(async () => {
       const plan = this.#plan
       if (plan === undefined) return undefined
+      // Who has split the signatures of one founding, and is left out, must not split the next.
+      if (plan.generation > 1 && !plan.founders.includes(from)) return undefined
       let genesis = this.#pledged
       // Only an operator takes a pledge back.
       if (genesis === undefined || (plan.generation > 1 && !this.#fits(genesis))) {
@@ -167,8 +169,11 @@ export class Founding {
     const heard = new Map([...lobby.cards].map(([node, card]) => [node, card.log]))
     if (this.adopted === undefined) return isOfNetwork(charter, state, heard)
     const holders = [...heard.keys()].filter((node) => heard.get(node) === log)
+    const full = fullNodesIn(state)
+    const left = followed()?.deciders.filter((node) => full.includes(node))
+    if (left === undefined) return false
     // Both: a node that is catching up knows the few members of long ago.
-    return hasHonest(holders, followed()?.deciders ?? []) && hasHonest(holders, fullNodesIn(state))
+    return (left.length === 0 || hasHonest(holders, left)) && hasHonest(holders, full)
   }
 
   /** One after the other: of two that found at once, the later takes over what the first began. */

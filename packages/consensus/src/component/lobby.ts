@@ -17,6 +17,8 @@ const ANSWER_MS = 5_000
 /** What a node says of itself. */
 export interface Card {
   readonly log: Hash | undefined
+  /** Of its minutes. */
+  readonly height: number
   readonly seat: Seat | undefined
   /** Ids of open proposals. */
   readonly approved: readonly Hash[]
@@ -26,6 +28,7 @@ export interface Card {
 const IDS = list(HASH, MEMBERS_MAX * PROPOSALS_MAX)
 export const CARD = struct<Card>({
   log: optional(HASH),
+  height: integer(),
   seat: optional(SEAT),
   approved: IDS,
   rejected: IDS,
@@ -53,7 +56,7 @@ export interface LobbyDeps {
   readonly signal: AbortSignal
   readonly card: () => Card
   /** `undefined`: no. */
-  readonly answer: (question: Question) => Promise<Uint8Array | undefined>
+  readonly answer: (from: NodeId, question: Question) => Promise<Uint8Array | undefined>
   /** A card has come. The next one of this node waits for it. */
   readonly heard: (from: NodeId, card: Card) => Promise<void>
 }
@@ -76,8 +79,8 @@ export class Lobby {
 
   start(): void {
     const { transport, signal } = this.#deps
-    const end = transport.handle((_, bytes) =>
-      this.#answer(decode(ASKED, bytes, LOBBY_MESSAGE_BYTES)),
+    const end = transport.handle((from, bytes) =>
+      this.#answer(from, decode(ASKED, bytes, LOBBY_MESSAGE_BYTES)),
     )
     const changed = ({ detail: { from } }: { detail: { from: NodeId } }): void => {
       this.#dueAt.delete(from)
@@ -108,7 +111,7 @@ export class Lobby {
   async ask<Answer>(node: NodeId, asked: Asked, codec: Codec<Answer>): Promise<Answer | undefined> {
     const { transport, logger } = this.#deps
     // What fails here, as a full disk, is for the caller to tell.
-    const own = node === transport.self ? await this.#answer(asked) : undefined
+    const own = node === transport.self ? await this.#answer(node, asked) : undefined
     const timeout = AbortSignal.timeout(ANSWER_MS)
     const signal = AbortSignal.any([this.#deps.signal, timeout])
     try {
@@ -130,9 +133,9 @@ export class Lobby {
     await Promise.all(this.#reading.values())
   }
 
-  async #answer(asked: Asked): Promise<Uint8Array> {
+  async #answer(from: NodeId, asked: Asked): Promise<Uint8Array> {
     if (asked.type === 'card') return encode(CARD, this.#deps.card())
-    return (await this.#deps.answer(asked)) ?? new Uint8Array()
+    return (await this.#deps.answer(from, asked)) ?? new Uint8Array()
   }
 
   #read(node: NodeId): void {

@@ -86,7 +86,8 @@ export function objectionTo(motion: Motion, outlook: Outlook): string | undefine
     case 'exclude':
       if (!outlook.known.includes(node)) return `${node} is no member: see mycelium nodes`
       if (outlook.deciders.includes(node) && outlook.deciders.length <= 2) {
-        return 'fewer than two would be left to decide: use mycelium revoke'
+        const first = mandate ? `propose policy ${MEMBERSHIP} authority, then ` : ''
+        return `fewer than two would be left to decide: ${first}use mycelium revoke`
       }
       return mayCut(outlook, node, motion.lastNumber)
         ? undefined

@@ -6,7 +6,7 @@ import type { Change } from '../core/entry.ts'
 import { kind, signed, type Signed, unlessRefused } from '../core/signed.ts'
 import { bytes, decode, encode, HASH, type Hash, integer, list, NODE } from '../wire.ts'
 import { oneOf, optional, struct, text, union } from '../wire.ts'
-import { MEMBERSHIP, ROTATED, type Rotated } from './terms.ts'
+import { asOneWord, MEMBERSHIP, ROTATED, type Rotated } from './terms.ts'
 
 export const PROPOSAL_MS = 7 * DAY_MS
 /** It has to fit into an entry. */
@@ -74,8 +74,7 @@ export const proposalIn = ({ key, data }: Change): Proposal | undefined =>
 export function wordsOf(motion: Motion): string {
   switch (motion.type) {
     case 'policy':
-      // A liar has chosen them, and a terminal shows them.
-      return `policy ${motion.name} ${motion.value}`.replace(/[^ -~]/g, '?')
+      return `policy ${asOneWord(motion.name)} ${asOneWord(motion.value)}`
     case 'membership':
       return `policy ${MEMBERSHIP} ${motion.mandate ? 'quorum' : 'authority'}`
     case 'admit':

@@ -30,3 +30,6 @@ export type Rotated = (typeof ROTATED)[number]
 
 /** Of a hash, for people. */
 export const shortOf = (hash: string): string => hash.slice(0, 16)
+
+/** Of what a liar may have chosen: it can steer neither a terminal nor its reader. */
+export const asOneWord = (text: string): string => text.replace(/[^\w.-]/g, '?')

@@ -5,6 +5,7 @@ import { VOTE } from '../../src/core/certificate.ts'
 import { votesEvidenceOf } from '../../src/core/evidence.ts'
 import { sign } from '../../src/core/signed.ts'
 import { checkLineage, foundLog } from '../../src/documents.ts'
+import { Group } from '../group-kit.ts'
 import { authorOf, seatOf } from './network-kit.ts'
 
 const liar = authorOf()
@@ -49,4 +50,18 @@ it.each([
   ['64 hexadecimal digits', text, ''],
 ])('refuses with "%s"', (why, file, expected) => {
   expect(() => checkEvidenceFile(Buffer.from(file), expected)).toThrow(why)
+})
+
+it('takes the word of a log against a result only if the reader names that log', async () => {
+  const group = await new Group(1, 1).start()
+  const [forger, honest] = [group.at(0), group.node(1)]
+  group.machines[0]!.output = 2
+  const task = { program: 'p', input: Uint8Array.of(1) }
+  const right = await group.run(forger.verify(task, { peers: [honest], liarsMax: 0 }))
+  const final = await group.run(forger.verifyFinally(task))
+  const evidence = { type: 'result', pair: [right.certificate, final.certificate] } as const
+  const file = Buffer.from(evidenceFileOf({ lineage: forger.lineage(), evidence }))
+  expect(checkEvidenceFile(file, forger.status.log).against).toEqual([honest])
+  expect(() => checkEvidenceFile(file)).toThrow('anybody can found')
+  expect(checkEvidenceFile(Buffer.from(text)).against).toEqual([liar.node])
 })

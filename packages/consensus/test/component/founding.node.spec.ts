@@ -7,6 +7,7 @@ import { afterEach, beforeEach, expect, it } from 'vitest'
 import {
   BEGINNING,
   type Charter,
+  isBehind,
   isOfNetwork,
   PLEDGE,
   proveCharter,
@@ -80,10 +81,21 @@ async function started(): Promise<Founding> {
   return founding
 }
 
+async function hear(
+  founding: Founding,
+  { node }: Author,
+  charter: Charter,
+): Promise<string | undefined> {
+  shown = charter
+  cards.set(node, { log: idOf(charter), height: 0, seat: undefined, approved: [], rejected: [] })
+  await founding.learn(node)
+  return founding.adopted?.log
+}
+
 it('signs one genesis, also after a restart', async () => {
   const [one, other] = [charterOf(net.all), charterOf(net.all, { lateMs: 1 })]
   for (const { genesis } of [one, other]) {
-    expect(idOf((await (await started()).pledge(genesis))!)).toBe(idOf(one))
+    expect(idOf((await (await started()).pledge(genesis, net.all[1].node))!)).toBe(idOf(one))
   }
 })
 
@@ -96,7 +108,7 @@ it('signs none with other founders, a policy, a later generation or a time ahead
     charterOf(net.all, { generation: 2 }),
     charterOf(net.all, { lateMs: Date.now() }),
   ]) {
-    expect(await founding.pledge(genesis)).toBeUndefined()
+    expect(await founding.pledge(genesis, net.all[1].node)).toBeUndefined()
   }
 })
 
@@ -106,24 +118,18 @@ it('founds with the first 31 of 32 full nodes', async () => {
     stateBy(net.state, net.all[0], { kind: 'authority-added', node: signer.publicKey })
   const all = [...net.all, ...more].sort((one, other) => (one.node < other.node ? -1 : 1))
   const founding = await started()
-  expect(await founding.pledge(charterOf(all.slice(1)).genesis)).toBeUndefined()
-  expect(await founding.pledge(charterOf(all.slice(0, -1)).genesis)).toBeDefined()
+  expect(await founding.pledge(charterOf(all.slice(1)).genesis, net.all[1].node)).toBeUndefined()
+  expect(await founding.pledge(charterOf(all.slice(0, -1)).genesis, net.all[1].node)).toBeDefined()
 })
 
 it('gives its log up for the word of two of four, and not of one', async () => {
   const founding = await started()
-  const hear = async ({ node }: Author, charter: Charter): Promise<string | undefined> => {
-    shown = charter
-    cards.set(node, { log: idOf(charter), seat: undefined, approved: [], rejected: [] })
-    await founding.learn(node)
-    return founding.adopted?.log
-  }
   const [, b, c] = net.all
   const [first, next] = [charterOf(net.all), charterOf([b], { generation: 2 })]
-  expect(await hear(b, charterOf([b]))).toBeUndefined()
-  expect(await hear(b, first)).toBe(idOf(first))
-  expect(await hear(b, next)).toBe(idOf(first))
-  expect(await hear(c, next)).toBe(idOf(next))
+  expect(await hear(founding, b, charterOf([b]))).toBeUndefined()
+  expect(await hear(founding, b, first)).toBe(idOf(first))
+  expect(await hear(founding, b, next)).toBe(idOf(first))
+  expect(await hear(founding, c, next)).toBe(idOf(next))
 })
 
 it('takes a charter with a quorum of different founders, for this network', () => {
@@ -153,4 +159,47 @@ it('believes a single holder only of a log from before the others came', () => {
   expect(believes(charterOf([a]))).toBe(false)
   expect(believes(charterOf([b], early))).toBe(false)
   expect(believes(charterOf([a, authorOf()], early))).toBe(false)
+})
+
+it('lets no later node pass for the first by admitting that one again', () => {
+  const [a, b] = net.all
+  stateBy(net.state, b, { kind: 'authority-added', node: a.signer.publicKey })
+  const charter = charterOf([b], { lateMs: -9_000 })
+  const heard = new Map(net.all.map((one) => [one.node, one === b ? idOf(charter) : undefined]))
+  expect(isOfNetwork(charter, net.state, heard)).toBe(false)
+})
+
+it('signs no new log for the node without which it is founded', async () => {
+  const [a, b, c, liar] = net.all
+  const founding = await started()
+  founding.consent([liar.node])
+  const { genesis } = charterOf([a, b, c], { generation: 2 })
+  expect(await founding.pledge(genesis, liar.node)).toBeUndefined()
+  expect(await founding.pledge(genesis, b.node)).toBeDefined()
+})
+
+it('follows the last survivor to a new log once the lost members are revoked', async () => {
+  const [a, survivor, c, d] = net.all
+  const founding = await started()
+  await hear(founding, survivor, charterOf(net.all))
+  for (const { signer } of [a, c, d])
+    stateBy(net.state, survivor, {
+      kind: 'node-revoked',
+      node: signer.publicKey,
+      reason: 'removed',
+    })
+  const next = charterOf([survivor], { generation: 2 })
+  expect(await hear(founding, survivor, next)).toBe(idOf(next))
+})
+
+it('is behind by the word of two of four in its own log, and not of one', () => {
+  const behind = (...logs: string[]): boolean => {
+    const ahead = new Map(logs.map((log, at) => [net.all[at]!.node, { log, height: 65 }]))
+    return isBehind({ log: 'own', height: 64 }, net.state, ahead)
+  }
+  expect([behind('own'), behind('own', 'other'), behind('own', 'own')]).toEqual([
+    false,
+    false,
+    true,
+  ])
 })

@@ -1,4 +1,5 @@
 import { expect, it } from 'vitest'
+import { checkJudges } from '../../src/component/consensus-part.ts'
 import {
   DAILY_SEATS_MAX,
   mandateOf,
@@ -79,8 +80,9 @@ it('has no rule for an exclusion without evidence, nor for the end of the quorum
   ).toBeDefined()
 })
 
-it('shows no control characters of a proposer', () => {
-  expect(wordsOf({ type: 'policy', name: '\u001b[2J', value: '1\n' })).toBe('policy ?[2J 1?')
+it('shows neither control characters nor sentences of a proposer', () => {
+  expect(wordsOf({ type: 'policy', name: '\u001b[2J', value: '1\n' })).toBe('policy ??2J 1?')
+  expect(wordsOf({ type: 'policy', name: 'a.b', value: '1: run x' })).toBe('policy a.b 1??run?x')
 })
 
 it('bounds the vote keys that one node gets in a day', () => {
@@ -91,4 +93,10 @@ it('bounds the vote keys that one node gets in a day', () => {
   expect(maySeat(author.node, entries, DAY_MS - 1)).toBe(false)
   expect(maySeat(author.node, entries, DAY_MS)).toBe(true)
   expect(maySeat(authorOf().node, entries, DAY_MS - 1)).toBe(true)
+})
+
+it('asks for no final result while a quorum is away', () => {
+  const members = Array.from({ length: 4 }, () => authorOf().node)
+  expect(() => checkJudges(members, members.slice(1))).not.toThrow()
+  expect(() => checkJudges(members, [...members.slice(2), authorOf().node])).toThrow('2 can vote')
 })
