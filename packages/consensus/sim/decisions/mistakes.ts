@@ -41,7 +41,7 @@ export const MISTAKES: readonly Mistake[] = [
     right: ' || !this.#proves(proof, vote.view)',
     wrong: ' || (vote.view > this.view && !this.#proves(proof, vote.view))',
     foundAs: 'S1',
-    firstSeed: 59,
+    firstSeed: 166,
   },
   {
     name: 'a proposal against its proof',

@@ -93,7 +93,7 @@ export class Round {
       case 'enter': {
         const view = (message.proof.at(-1)?.vote.view ?? 0) + 1
         if (view > this.view && this.#proves(message.proof, view)) this.#enter(view)
-        return
+        return this.#finalizeLate(message.proof)
       }
       case 'want': {
         const block = this.#batches.get(message.value)
@@ -190,6 +190,7 @@ export class Round {
     if (vote.kind !== 'notarize' || index !== this.#leaderOf(vote.view)) return
     if (vote.view < this.view || !this.#proves(proof, vote.view)) return
     if (vote.view > this.view) this.#enter(vote.view)
+    this.#finalizeLate(proof)
     this.tally.add(index, proposal, this.view)
     this.#count(vote)
     if (!this.isSeated || vote.view !== this.view) return
@@ -216,6 +217,17 @@ export class Round {
     this.#learn(quorum)
     if (vote.kind === 'notarize') this.#cast('finalize', vote.value)
     else this.#enter(vote.view + 1)
+  }
+
+  /**
+   * Also a view that is left is finalized. Else a liar who has each notarization first could take
+   * the honest from view to view before they finalize, up to the last.
+   */
+  #finalizeLate([first]: Proof): void {
+    if (first?.vote.kind !== 'notarize' || !this.isSeated) return
+    const { view, value } = first.vote
+    if (view >= this.view || this.#has('nullify', view) || this.#has('finalize', view)) return
+    if (this.#proves([first], view + 1)) this.#cast('finalize', value, view)
   }
 
   #enter(view: number): void {
@@ -310,14 +322,14 @@ export class Round {
     this.#note({ type: 'block', value: batch.value, block: batch })
   }
 
-  #cast(kind: Vote['kind'], value: Hash | undefined): void {
-    const ballot = this.#sign(kind, value)
+  #cast(kind: Vote['kind'], value: Hash | undefined, view = this.view): void {
+    const ballot = this.#sign(kind, value, view)
     send(this.#context, this.#others, { type: 'vote', ...ballot })
     this.#count(ballot.vote)
   }
 
-  #sign(kind: Vote['kind'], value: Hash | undefined): Ballot {
-    const vote = { log: this.#ledger.roster.log, height: this.height, view: this.view, kind, value }
+  #sign(kind: Vote['kind'], value: Hash | undefined, view = this.view): Ballot {
+    const vote = { log: this.#ledger.roster.log, height: this.height, view, kind, value }
     const ballot = { vote, signature: this.#context.voteSigner.sign(VOTE.bytesOf(vote)) }
     this.#note({ type: 'vote', ...ballot })
     this.#remember(ballot)
@@ -335,8 +347,8 @@ export class Round {
     return kinds.flatMap((kind) => this.#own.get(placeOf(kind, this.view)) ?? [])
   }
 
-  #has(kind: Vote['kind']): boolean {
-    return this.#own.has(placeOf(kind, this.view))
+  #has(kind: Vote['kind'], view = this.view): boolean {
+    return this.#own.has(placeOf(kind, view))
   }
 
   #leaderOf(view: number): number {

@@ -30,7 +30,8 @@ export class Tally {
   }
 
   /**
-   * Keeps, for each member and kind, the vote of `view`, the newest above and the newest below.
+   * Keeps, for each member and kind, the vote of `view`, the newest above and the newest below; and
+   * FINALIZE of every view, for that of a slow member may complete any of them.
    *
    * @param isValid - left out only for what the member itself has sent
    */
@@ -46,8 +47,10 @@ export class Tally {
       const first = { body: rival.vote, signer, signature: rival.signature }
       this.found.push(votesEvidenceOf(this.#crypto, first, { body: vote, signer, signature }))
     }
+    const placeOf = (it: Vote): number =>
+      it.kind === 'finalize' ? it.view : Math.sign(it.view - view)
     const sharesPlace = (it: Held): boolean =>
-      it.vote.kind === vote.kind && Math.sign(it.vote.view - view) === Math.sign(vote.view - view)
+      it.vote.kind === vote.kind && placeOf(it.vote) === placeOf(vote)
     if (held.some((it) => sharesPlace(it) && it.vote.view >= vote.view)) return
     member.held = [...held.filter((it) => !sharesPlace(it)), fresh]
   }

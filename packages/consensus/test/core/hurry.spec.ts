@@ -1,0 +1,52 @@
+/** A liar that has a notarization first can show it to take the honest to the next view. */
+import { expect, test } from 'vitest'
+import type { Effect } from '../../src/core/effects.ts'
+import { Bench } from './replica-kit.ts'
+
+const finalizedIn = (effects: readonly Effect[]): number[] =>
+  effects.flatMap((it) => {
+    if (it.type !== 'send' || it.message.type !== 'vote') return []
+    return it.message.vote.kind === 'finalize' ? it.message.vote.view : []
+  })
+
+function hurried() {
+  const bench = new Bench()
+  const batch = bench.batch([])
+  const proofOf = (view: number) => [bench.quorum('notarize', view, batch.value)]
+  const leave = (view: number): number[] =>
+    finalizedIn(bench.hear(1, { type: 'enter', height: 1, proof: proofOf(view) }))
+  bench.hear(2, bench.proposal(batch))
+  return { bench, batch, proofOf, leave }
+}
+
+test('a member finalizes each view that it is taken out of or past, once', () => {
+  const { bench, batch, proofOf, leave } = hurried()
+  const proposal = { ...bench.proposal(batch, 2), proof: proofOf(1) }
+  expect(finalizedIn(bench.hear(3, proposal))).toEqual([1])
+  expect([4, 2, 2, 1].map(leave)).toEqual([[4], [2], [], []])
+})
+
+test('but none that it has nullified, may still nullify, or that is not notarized', () => {
+  const { bench, proofOf, leave } = hurried()
+  bench.now.monotonicMs = bench.replica.nextDeadline()
+  bench.replica.endTurn(bench.now)
+  expect([1, 4].map(leave)).toEqual([[], [4]])
+  const forged = { ...proofOf(4)[0]!, vote: proofOf(2)[0]!.vote }
+  for (const proof of [[forged], [...proofOf(6), bench.quorum('nullify', 9)]]) {
+    expect(finalizedIn(bench.hear(1, { type: 'enter', height: 1, proof }))).toEqual([])
+  }
+})
+
+test('the vote of a slow member decides, however far the others have been taken', () => {
+  const { bench, batch, leave } = hurried()
+  const finalize = (from: number, view: number): void => {
+    const { vote, signatures } = bench.quorum('finalize', view, batch.value)
+    bench.hear(from, { type: 'vote', vote, signature: signatures[from - 1]![1] })
+  }
+  for (const view of [1, 2, 3]) {
+    leave(view)
+    finalize(2, view)
+  }
+  finalize(3, 1)
+  expect(bench.ledger.height).toBe(1)
+})
