@@ -114,16 +114,17 @@ export class Journal {
   }
 
   /**
-   * Cuts off a write that a crash has torn: none of its votes has left. If a whole frame follows,
-   * it was no crash.
+   * Cuts off a write that a crash has torn: none of its votes has left. If another was begun
+   * behind it, it was no crash.
    */
   async cutAt(offset: number): Promise<void> {
     for (let from = offset; from < this.sizeBytes; from += SEARCH_BYTES) {
       const bytes = await readAt(this.#file, from, SEARCH_BYTES + FRAME_HEAD_BYTES)
       for (let at = 0; at < Math.min(SEARCH_BYTES, bytes.length); at++) {
-        if (this.#beginsFrame(bytes, at) && (await this.frameAt(from + at)) !== undefined) {
+        if (!this.#beginsFrame(bytes, at)) continue
+        const end = from + at + FRAME_HEAD_BYTES + bytes.readUInt32LE(at)
+        if (from + at > offset || end < this.sizeBytes)
           throw damaged(this.path, `at byte ${offset}`)
-        }
       }
     }
     await this.#file.truncate(offset)

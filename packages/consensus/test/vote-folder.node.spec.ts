@@ -1,6 +1,7 @@
 import { mkdtemp, readdir, readFile, rm, stat, truncate, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { createSeededRandom } from '@mycelium/simulator'
 import { beforeEach, expect, test } from 'vitest'
 import {
   createConsensus,
@@ -84,6 +85,25 @@ test('damage anywhere else is refused, as are a newer version and a shorter jour
   await expect(content()).rejects.toMatchObject(code('FOLDER'))
   await truncate(path('journal'), 60)
   await expect(content()).rejects.toThrow(/shorter/)
+})
+
+test('damage by chance to any file is refused, or costs at most the last write', async () => {
+  await fill()
+  const random = createSeededRandom(1)
+  const names = ['journal', 'index', 'snapshot']
+  const wholes = await Promise.all(names.map((name) => readFile(path(name))))
+  for (let round = 0; round < 90; round++) {
+    for (const [at, name] of names.entries()) {
+      const bytes = Buffer.from(wholes[at]!)
+      const from = random.below(bytes.length)
+      const length = Math.min(1 + random.below(12), bytes.length - from)
+      const noise = round % 2 === 0 ? random.bytes(length) : new Uint8Array(length)
+      if (at === round % names.length) bytes.set(noise, from)
+      await writeFile(path(name), bytes, { mode: 0o600 })
+    }
+    const outcome = await content().catch((error: { code: string }) => error.code)
+    expect([WHOLE, '0a 1a,1b  ', code('FOLDER').code], `round ${round}`).toContain(outcome)
+  }
 })
 
 test.each([
