@@ -163,18 +163,26 @@ export class WorkerCore {
     this.#load(job, { offset: 0, data: head })
   }
 
-  /** What its asker was told in full gives way: the `close` may be lost. */
+  /**
+   * What its asker was told in full gives way: the `close` may be lost. Then a task of an asker
+   * that has more, so that a few cannot shut out all others.
+   */
   #makeRoom(job: Job, bytes: number): boolean {
     const all = [...this.#open.values()].filter((other) => other !== job)
     const own = all.filter(({ spec }) => spec.signer === job.spec.signer)
     const isWithinOwn = own.length < ASKER_TASKS_MAX && bytesOf(own) + bytes <= ASKER_BYTES_MAX
-    const isWithinAll = all.length < WORKER_TASKS_MAX && bytesOf(all) + bytes <= WORKER_BYTES_MAX
-    if (isWithinOwn && isWithinAll) return true
+    const hasPlace = all.length < WORKER_TASKS_MAX
+    if (isWithinOwn && hasPlace && bytesOf(all) + bytes <= WORKER_BYTES_MAX) return true
     const done = own.find(({ stage }) => {
       return stage.type === 'committed' && stage.opening && this.#isInline(stage.output)
     })
-    if (done === undefined) return false
-    this.#end(done, CLOSED)
+    if (done === undefined) {
+      const crowding = hasPlace
+        ? largestAbove(bytesOf(own) + bytes, all, bytesOf)
+        : largestAbove(own.length + 1, all, ({ length }) => length)
+      if (!isWithinOwn || crowding === undefined) return false
+      this.#decline(crowding, BUSY)
+    } else this.#end(done, CLOSED)
     return this.#makeRoom(job, bytes)
   }
 
@@ -288,6 +296,18 @@ function bytesOf(jobs: readonly Job[]): number {
   return jobs.reduce((sum, { spec, stage }) => {
     return sum + (stage.type === 'committed' ? stage.output.length : spec.body.inputBytes)
   }, 0)
+}
+
+/** Of the asker that has most, if that is above `size`: its largest task, or its newest. */
+function largestAbove(
+  size: number,
+  jobs: readonly Job[],
+  sizeOf: (jobs: readonly Job[]) => number,
+): Job | undefined {
+  const shares = [...Map.groupBy(jobs, ({ spec }) => spec.signer).values()]
+  const [most = []] = shares.sort((one, other) => sizeOf(other) - sizeOf(one))
+  if (sizeOf(most) <= size) return undefined
+  return most.sort((one, other) => sizeOf([one]) - sizeOf([other])).at(-1)
 }
 
 /** The oldest is forgotten. */
