@@ -19,6 +19,11 @@ const MISC_INDEXES_FROM = 8
 
 /** Value types of one byte: i32, i64, f32, f64, v128, funcref, externref. */
 const VALUE_TYPES: ReadonlySet<number> = new Set([0x7f, 0x7e, 0x7d, 0x7c, 0x7b, 0x70, 0x6f])
+/** `ref null` and `ref`: a heap type follows. */
+const REFERENCE_PREFIXES: readonly number[] = [0x63, 0x64]
+/** Between these two, proposals put further prefixes, as `shared` and `exact`. */
+const EMPTY_TYPE = 0x40
+const SHORT_TYPES_MIN = 0x69
 
 /** @throws {MalformedError} another one: of the garbage collection proposal, or none */
 export function readValueType(code: ByteReader): number {
@@ -83,13 +88,16 @@ export function skipInstruction(code: ByteReader): void {
 }
 
 /**
- * None, a value type, or the index of a type. Other types have more bytes, which would be read as
- * instructions here and hide those that follow.
+ * None, a value type, or the index of a type. Each must be read to its end: the rest would pass for
+ * an instruction here, and hide those that follow. A typed reference is harmless in this place, for
+ * no allowed instruction makes an object.
  */
 function skipType(code: ByteReader): void {
+  if (REFERENCE_PREFIXES.includes(code.peek())) code.skip(1)
   const first = code.peek()
-  if (first > 0x40 && first < 0x80) readValueType(code)
-  else code.skipSigned()
+  const isKnown = first <= EMPTY_TYPE || first >= SHORT_TYPES_MIN
+  if (!isKnown) throw new MalformedError(`value type ${hex(first)} is not allowed`)
+  code.skipSigned()
 }
 
 /** Saturating conversions and what concerns many bytes or elements at once. */

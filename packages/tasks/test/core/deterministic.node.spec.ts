@@ -1,11 +1,12 @@
 import { execFileSync } from 'node:child_process'
 import { expect, it } from 'vitest'
 import { MODULE_BYTES_MAX } from '../../src/constants.ts'
+import { ByteReader } from '../../src/core/byte-reader.ts'
 import { makeDeterministic } from '../../src/core/deterministic.ts'
+import { skipInstruction } from '../../src/core/instructions.ts'
 import {
   DIGEST,
   digestOfAll,
-  engine,
   exportsOf,
   INSTRUCTIONS,
   moduleOf,
@@ -72,10 +73,27 @@ it('refuses a module that would read an added local', () => {
   expect(() => makeDeterministic(task({ run }))).toThrow('a local that it does not have')
 })
 
-it('refuses a block type of two bytes, behind which instructions could hide', () => {
-  const module = task({ run: [0x02, 0x63, 0x00, 0x00, 0x0b, 0x1a, ...wasm.i64Const(0)] })
-  expect(engine.validate(module)).toBe(true)
-  expect(() => makeDeterministic(module)).toThrow('value type 0x63 is not allowed')
+it.each([
+  ['a padded index', [0x80, 0x80, 0x80, 0x80, 0x00]],
+  ['the index 64', [0xc0, 0x00]],
+  ['the index 99', [0xe3, 0x00]],
+  ['nullfuncref', [0x73]],
+  ['(ref func)', [0x64, 0x70]],
+  ['(ref null 67)', [0x63, 0xc3, 0x00]],
+])('%s as the type of a block is read to its end, and hides no instruction', (_, type) => {
+  const code = new ByteReader(Uint8Array.of(0x02, ...type, 0x91))
+  skipInstruction(code)
+  expect(code.byte()).toBe(0x91)
+})
+
+it('refuses a type whose length it does not know', () => {
+  const module = task({ run: [0x02, 0x63, 0x65, 0x70, 0x00, 0x0b] })
+  expect(() => makeDeterministic(module)).toThrow('value type 0x65 is not allowed')
+})
+
+it('runs a block that gives a typed null', () => {
+  const module = task({ run: [0x02, 0x63, 0x00, 0xd0, 0x73, 0x0b, 0xd1, 0xad] })
+  expect(exportsOf(makeDeterministic(module)).run()).toBe(1n)
 })
 
 it('a module may grow to the longest, and no byte more', () => {

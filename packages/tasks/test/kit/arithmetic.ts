@@ -12,7 +12,7 @@ interface Engine {
   readonly Instance: new (module: object) => { readonly exports: Exports }
 }
 
-export const engine: Engine = (globalThis as unknown as { WebAssembly: Engine }).WebAssembly
+const engine: Engine = (globalThis as unknown as { WebAssembly: Engine }).WebAssembly
 export const exportsOf = (bytes: Uint8Array): Exports =>
   new engine.Instance(new engine.Module(bytes)).exports
 
