@@ -39,6 +39,7 @@ export class Group {
   /** In the order of their ids; the founders first. */
   readonly machines: readonly Machine[]
   genesis: LogGenesis
+  snapshotHeights = 4
   readonly #random = createSeededRandom(1)
 
   constructor(founders: number, followers = 0) {
@@ -98,7 +99,7 @@ export class Group {
       machine.consensus = new Member(deps, this, {
         crypto: createCrypto(),
         defer,
-        snapshotHeights: 4,
+        snapshotHeights: this.snapshotHeights,
       })
       await machine.consensus.start()
     }
