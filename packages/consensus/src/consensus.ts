@@ -337,6 +337,8 @@ function errorOf({ reason, rejectedBy }: Dropped, key: string): Error {
     case 'expired':
       return new ExpiredError('no decision in time: too few members are there, or have approved')
     case 'busy':
-      return new ConsensusBusyError('too many entries of this node wait: try again later')
+      return new ConsensusBusyError(
+        'too many entries of this node wait, or its final results of a day are used up: try later',
+      )
   }
 }

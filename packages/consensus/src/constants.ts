@@ -35,7 +35,7 @@ export const PENDING_BYTES_MAX = 4_194_304
 export const FOLLOWER_SHARES = 8
 /** Keys whose last height is known. A change that is older than the oldest is superseded. */
 export const KEYS_MAX = 65_536
-/** Seals of one asker in the log whose tasks have not expired. */
+/** Seals of one asker that the log takes within a day. */
 export const SEALS_MAX = 4_096
 /** Evidence and final results are accepted for so long. */
 export const EVIDENCE_DAYS = 30

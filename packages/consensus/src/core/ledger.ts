@@ -175,7 +175,7 @@ export class Ledger {
     items.forEach(({ claim }, index) => {
       if (claim.type === 'conduct')
         return this.trust.apply(claim, this.members, { height, time, index })
-      if (claim.type === 'seal') return this.#seals.add(claim, this.members)
+      if (claim.type === 'seal') return this.#seals.add(claim, this.members, time)
       this.#keys.delete(claim.key)
       this.#keys.set(claim.key, height)
       const change = decodeMemberChange(claim)

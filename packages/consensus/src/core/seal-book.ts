@@ -1,6 +1,9 @@
-/** The seals of a log, each until its task expires, so that no spec is sealed twice. */
+/**
+ * The seals of the last day. No task lives so long, so no spec is sealed twice. Seals need no
+ * approvals: their number a day is what bounds the disk that an asker can take.
+ */
 import type { NodeId, UnixMs } from '@mycelium/interface'
-import { FOLLOWER_SHARES, SEALS_MAX } from '../constants.ts'
+import { DAY_MS, FOLLOWER_SHARES, SEALS_MAX } from '../constants.ts'
 import { HASH, integer, list, struct, text, type Codec, type Hash } from '../wire.ts'
 import { AHEAD_MS_MAX, type SealClaim, type Verdict } from './claim.ts'
 import { isFinalAmong } from './finality.ts'
@@ -8,13 +11,13 @@ import { FOLLOWERS } from './room.ts'
 
 export interface KeptSeal {
   readonly id: Hash
-  readonly expiresAt: UnixMs
+  readonly keptUntil: UnixMs
   readonly accounts: readonly string[]
 }
 
 export const KEPT_SEAL: Codec<KeptSeal> = struct<KeptSeal>({
   id: HASH,
-  expiresAt: integer(),
+  keptUntil: integer(),
   accounts: list(text(64), 2),
 })
 
@@ -23,7 +26,7 @@ const accountsOf = (asker: NodeId, members: readonly NodeId[]): string[] =>
 
 export class SealBook {
   readonly #seals = new Map<Hash, KeptSeal>()
-  /** Of each account; the first to expire first. */
+  /** Of each account; the oldest first. */
   readonly #queues = new Map<string, KeptSeal[]>()
 
   constructor(kept: readonly KeptSeal[]) {
@@ -44,18 +47,18 @@ export class SealBook {
     if (this.#seals.has(id) || !isFinalAmong(members, spec)) return 'superseded'
     for (const account of accountsOf(spec.asker, members)) {
       const max = SEALS_MAX * (account === FOLLOWERS ? FOLLOWER_SHARES : 1)
-      if ((this.#queues.get(account)?.at(-max)?.expiresAt ?? -1) >= time) return 'busy'
+      if ((this.#queues.get(account)?.at(-max)?.keptUntil ?? -1) >= time) return 'busy'
     }
     return spec.expiresAt > time + AHEAD_MS_MAX ? 'later' : 'now'
   }
 
-  add({ id, spec }: SealClaim, members: readonly NodeId[]): void {
-    this.#keep({ id, expiresAt: spec.expiresAt, accounts: accountsOf(spec.asker, members) })
+  add({ id, spec }: SealClaim, members: readonly NodeId[], time: UnixMs): void {
+    this.#keep({ id, keptUntil: time + DAY_MS, accounts: accountsOf(spec.asker, members) })
   }
 
   forget(time: UnixMs): void {
     for (const [account, queue] of this.#queues) {
-      const first = queue.findIndex(({ expiresAt }) => expiresAt >= time)
+      const first = queue.findIndex(({ keptUntil }) => keptUntil >= time)
       for (const { id } of queue.splice(0, first < 0 ? Infinity : first)) this.#seals.delete(id)
       if (first < 0) this.#queues.delete(account)
     }
@@ -65,7 +68,7 @@ export class SealBook {
     this.#seals.set(seal.id, seal)
     for (const account of seal.accounts) {
       const queue = this.#queues.get(account) ?? []
-      queue.splice(queue.findLastIndex((it) => it.expiresAt <= seal.expiresAt) + 1, 0, seal)
+      queue.push(seal)
       this.#queues.set(account, queue)
     }
   }

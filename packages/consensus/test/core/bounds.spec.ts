@@ -1,6 +1,6 @@
 /** Each bound at it and one past it, on the cores, with the cheap signatures of the simulation. */
 import { describe, expect, test } from 'vitest'
-import { crypto } from '../../sim/results/record.ts'
+import { authorOf, crypto } from '../../sim/results/record.ts'
 import * as limits from '../../src/constants.ts'
 import type { Header } from '../../src/core/certificate.ts'
 import type { Effect } from '../../src/core/effects.ts'
@@ -185,6 +185,18 @@ describe('one liar', () => {
     expect(types.filter((type) => type !== 'vote')).toEqual(['block', 'ask', 'ask', 'ask'])
   })
 
+  test('with many names is asked under 31 of them, and keeps no member from being asked', () => {
+    const { replica, ledger, now } = new Bench()
+    const names = [...times(32, (at) => authorOf(100 + at).node), ledger.members[1]!]
+    for (const from of names) {
+      replica.step({ type: 'message', from, message: { type: 'at', height: 9 } }, now)
+    }
+    const asked = times(32, (at) => replica.endTurn({ ...now, monotonicMs: 1_000 * at }))
+      .flat()
+      .flatMap((it) => (it.type === 'send' && it.message.type === 'ask' ? it.to : []))
+    expect(asked).toEqual(names.toSpliced(31, 1))
+  })
+
   test('cannot make a message a hundred times as large in memory', () => {
     const listOf = (count: number): Buffer => {
       const bytes = Buffer.alloc(5 + count, 0x9a).fill(0, 5)
@@ -227,7 +239,7 @@ describe('the state', () => {
     expect(verdicts()).toEqual(['superseded', 'superseded', 'now'])
   })
 
-  test('has 4,096 seals of an asker, each once, of members that bear f liars', () => {
+  test('has 4,096 seals of an asker a day, each once, of members that bear f liars', () => {
     const { members } = new Bench().ledger
     const book = new SealBook([])
     const claimOf = (at: number, more: Partial<Spec> = {}): Parameters<SealBook['add']>[0] => {
@@ -246,14 +258,19 @@ describe('the state', () => {
       'superseded',
       'superseded',
     ])
-    times(4_095, (at) => book.add(claimOf(at), members))
+    times(4_095, (at) => book.add(claimOf(at), members, NOW))
     expect([judge(0), judge(4_095)]).toEqual(['superseded', 'now'])
-    book.add(claimOf(4_095), members)
-    expect([judge(4_096), judge(4_096, { asker: members[1]! }), judge(4_096, {}, NOW + 1)]).toEqual(
-      ['busy', 'now', 'now'],
-    )
-    book.forget(NOW + 1)
-    expect(book.count).toBe(4_095)
+    book.add(claimOf(4_095), members, NOW + 1)
+    expect([judge(4_096), judge(4_096, { asker: members[1]! })]).toEqual(['busy', 'now'])
+    const later = [limits.DAY_MS, limits.DAY_MS + 1].map((ms) => judge(ms, {}, NOW + ms))
+    expect(later).toEqual(['busy', 'now'])
+    book.forget(NOW + limits.DAY_MS + 1)
+    expect(book.count).toBe(1)
+    const ofFollower = (at: number): Partial<Spec> => ({ asker: AUTHORS[4 + (at % 9)]!.node })
+    times(32_767, (at) => book.add(claimOf(5_000 + at, ofFollower(at)), members, NOW))
+    expect(judge(0, ofFollower(0))).toBe('now')
+    book.add(claimOf(0, ofFollower(0)), members, NOW)
+    expect([judge(1, ofFollower(0)), judge(1)]).toEqual(['busy', 'now'])
   })
 
   test('takes a result for 30 days, and once; trust ends at 1,000', () => {
