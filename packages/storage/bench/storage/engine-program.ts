@@ -42,15 +42,15 @@ const peers = nodes
 const listen = { host, port: own.port }
 const channels = createTlsChannels({}, { ...own.credentials, local: self, peers, listen })
 const leases = createLeaseClient({}, { self, socketPath })
-// No copy is left behind for being slow: with fewer, the figures would be too good.
-const init = { self, folder: join(folder, self), dataPath, slowMs: 600_000 } as const
-const engine = createEmbeddedEngine({ channels, leases }, { ...init, lanes: { hosts: [host] } })
+const init = { self, folder: join(folder, self), dataPath, lanes: { hosts: [host] } } as const
+const engine = createEmbeddedEngine({ channels, leases }, init)
 await Promise.all([channels.start(), leases.ready()])
 await engine.start()
 
 async function serve(id: string): Promise<string> {
   const secret = plan.isEncrypted ? { key: randomBytes(64) } : {}
   const on = nodes.map(({ node }) => node)
+  // No copy is left behind for being slow: with fewer, the figures would be too good.
   await engine.create(id, { ...secret, sizeBytes: SIZE_BYTES, copiesMin: on.length }, on)
   return (await engine.attach(id, await engine.acquire(id), secret)).uri
 }
