@@ -8,6 +8,7 @@ import { CONSENSUS_MESSAGE_BYTES } from '../../src/constants.ts'
 import { proveEvidence } from '../../src/core/evidence.ts'
 import type { LogGenesis } from '../../src/core/lineage.ts'
 import type { Author } from '../../src/core/signed.ts'
+import { DivergedError } from '../../src/errors.ts'
 import { MemoryVotes } from '../memory-votes.ts'
 import { compute, crypto } from '../results/record.ts'
 import { FORBIDDEN, type Oracle } from './oracle.ts'
@@ -77,9 +78,9 @@ export class Machine {
     const { oracle } = this.#site
     if (member === undefined) return
     const call = work(member)
-      .catch(({ code, message }: Error & { code?: string }) => {
+      .catch(({ code, message, cause }: Error & { code?: string }) => {
         oracle.demand(
-          /SUPERSEDED|REJECTED|EXPIRED|NO_RESULT/.test(code ?? ''),
+          /SUPERSEDED|REJECTED|EXPIRED|NO_RESULT/.test(code ?? '') || this.#mayStopBy(cause),
           `a call: ${message}`,
         )
         oracle.world.coverage.hit(`call: ${code}`)
@@ -94,6 +95,11 @@ export class Machine {
       ?.pending()
       .map((it) => `${it.key} +${it.approvedBy.length} -${it.rejectedBy.length}`)
     return `${role} of ${members?.length} at ${height}/${view}: ${pending?.join()}`
+  }
+
+  /** Where too many lie, a quorum can have another state. */
+  #mayStopBy(error: unknown): boolean {
+    return this.#site.oracle.isOverrun && error instanceof DivergedError
   }
 
   #boot(host: Host): void {
@@ -130,10 +136,7 @@ export class Machine {
       { crypto, defer, snapshotHeights: 3 },
     )
     member.addEventListener('error', ({ detail }) =>
-      oracle.demand(
-        oracle.isOverrun && detail.name === 'DivergedError',
-        `S5: stopped, ${detail.stack}`,
-      ),
+      oracle.demand(this.#mayStopBy(detail), `S5: stopped, ${detail.stack}`),
     )
     member.addEventListener('evidence', ({ detail }) => {
       const culprits = proveEvidence(crypto, detail, oracle.ledger.roster)
