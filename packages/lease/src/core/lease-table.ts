@@ -126,7 +126,7 @@ export class LeaseTable {
   readonly #names = new Map<RequestKey, string>()
   readonly #epochFloor: FencingEpoch
   #highest = NO_NUMBERS
-  #hasForgotten = false
+  #hasForgotten: boolean
   #effects: LeaseTableEffect[] = []
   /** Names about which this step persists something. */
   readonly #persisted = new Set<string>()
@@ -141,6 +141,7 @@ export class LeaseTable {
     if (epochFloor < 0n) throw new RangeError(`epochFloor must be at least 0, got ${epochFloor}`)
     this.#epochFloor = epochFloor
     for (const entry of entries) this.#restore(entry, now)
+    this.#hasForgotten = this.#leases.size > LEASE_NAMES_MAX // its store may, at any time
   }
 
   /**

@@ -50,3 +50,15 @@ test('no epoch or version comes again, whenever the store forgets or the grantor
     if (turn % 3 === 0) grantor.restart()
   }
 })
+
+test('nor after a failed write about a name that the store forgot, and the table did not', () => {
+  const grantor = crowded(1)
+  const name = 'first'
+  const before = useOnce(grantor, name)
+  useOnce(grantor, 'second')
+  grantor.restart()
+  expect(forgettableNames([...grantor.disk.values()])).toEqual([name])
+  grantor.ask({ op: 'watch', name })
+  grantor.step({ type: 'not-durable', names: [name], durable: [], doubt: false })
+  expect(useOnce(grantor, name).epoch).toBeGreaterThan(before.epoch)
+})
