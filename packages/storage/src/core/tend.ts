@@ -29,7 +29,9 @@ export function* tend(state: OwnerState, peer: Peer): Procedure {
       peer.trouble = fault === 'full' || fault === 'failed' ? fault : 'stale'
     if (session.round > 0) pause = PAUSE_FIRST
     pause = Math.min(pause, state.isRecorded(peer) ? PAUSE_MAX.recorded : PAUSE_MAX.other)
-    yield* state.pause(pause * state.config.slowMs)
+    // A try that reaches nobody holds nothing up, and a node that returns is soon found.
+    const isAway = session.disk === '' && fault === 'broken'
+    yield* state.pause((isAway ? Math.min(pause, PAUSE_MAX.recorded) : pause) * state.config.slowMs)
   }
 }
 
