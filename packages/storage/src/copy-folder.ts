@@ -47,6 +47,7 @@ const VERSION = 1
  * a sum could not tell such damage from a crash in the middle of a change.
  */
 const MARKS_FILES = ['marks', 'marks.2']
+const HEADER_FILE = 'copy.json'
 const HEADER_BYTES_MAX = 1024
 /** Epochs are promised in `copy.json`, for they change while the blocks are open. */
 const writer = { epoch: 1n }
@@ -65,7 +66,7 @@ export class CopyFolder {
   constructor(deps: CopyFolderDeps, folder: string) {
     this.#deps = deps
     this.#folder = folder
-    this.#headerPath = join(folder, 'copy.json')
+    this.#headerPath = join(folder, HEADER_FILE)
     this.#marksPaths = MARKS_FILES.map((name) => join(folder, name))
   }
 
@@ -142,8 +143,7 @@ export class CopyFolder {
 
   async #open(sizeBytes: number): Promise<DiskResult> {
     await openPrivateFolder(this.#folder)
-    const bytes = await readPrivateFile(this.#headerPath, HEADER_BYTES_MAX)
-    const found = bytes && decodeHeader(this.#headerPath, bytes)
+    const found = await readCopyHeader(this.#folder)
     // The header is made last. A file that is missing beside it must not pass for an empty one.
     if (found) await Promise.all(this.#marksPaths.map((path) => access(path)))
     else await this.#close()
@@ -224,6 +224,13 @@ async function hashesOf(volume: BlockVolume, range: Range): Promise<string[]> {
     }
   }
   return hashes
+}
+
+/** None: the folder is nobody's copy. */
+export async function readCopyHeader(folder: string): Promise<CopyHeader | undefined> {
+  const path = join(folder, HEADER_FILE)
+  const bytes = await readPrivateFile(path, HEADER_BYTES_MAX)
+  return bytes && decodeHeader(path, bytes)
 }
 
 function decodeHeader(path: string, bytes: Buffer): CopyHeader {

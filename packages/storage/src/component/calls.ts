@@ -4,6 +4,7 @@ import type { BulkChannel, BulkChannelProvider, NodeId } from '@mycelium/interfa
 import * as z from 'zod'
 import { COPIES_MAX } from '../constants.ts'
 import { encodeJson } from '../core/record.ts'
+import { isCopyName } from '../data-path.ts'
 import { scrubResult, waitReason } from './commands.ts'
 import { within } from './waiting.ts'
 
@@ -21,6 +22,7 @@ const errand = z.discriminatedUnion('type', [
 ])
 const question = z.discriminatedUnion('type', [
   z.object({ type: z.literal('figures') }),
+  z.object({ type: z.literal('copy'), name: z.string().refine(isCopyName) }),
   z.object({ type: z.literal('use'), id: z.string() }),
   z.object({ type: z.literal('give-way'), id: z.string() }),
   z.object({ type: z.literal('errand'), id: z.string(), errand }),
@@ -33,6 +35,7 @@ const ANSWERS = {
     zone: z.string(),
     takesCopies: z.boolean(),
   }),
+  copy: z.object({ disk: z.string().optional(), promised: z.string().regex(/^\d+$/) }),
   use,
   'give-way': use,
   errand: z.object({ scrubbed: scrubResult.optional() }),

@@ -1,18 +1,26 @@
 import { rename, rm } from 'node:fs/promises'
 import { join } from 'node:path'
+import { readCopyHeader } from '../copy-folder.ts'
 import { isLeftBehind } from '../core/plan-volume.ts'
 import { isCopyName } from '../data-path.ts'
+import type { Answer } from './calls.ts'
 import type { DeskDeps } from './desk.ts'
 import { copiesFolderOf, listCopies } from './places.ts'
 
 /** Of a folder that is being erased: half a copy must never pass for one. */
 const ERASED = '.erased'
 
+/** What lies on this node's disk under that name, whatever a record says. */
+export async function describeCopy(folder: string, name: string): Promise<Answer<'copy'>> {
+  const header = await readCopyHeader(join(copiesFolderOf(folder), name))
+  return { disk: header?.disk, promised: String(header?.promised ?? 0n) }
+}
+
 /** Erases the copies of volumes that were deleted or moved while this node was away. */
 export class Sweeper {
   readonly #deps: DeskDeps
   readonly #folder: string
-  /** Of no volume that the shared state knows, as after an older one was restored. */
+  /** The shared state does not account for them, as after an older one was restored. */
   readonly #strays = new Set<string>()
   /** The volume whose copy here nobody may open now. */
   barred: string | undefined
@@ -32,6 +40,7 @@ export class Sweeper {
       const [id = '', uid = ''] = name.split('.')
       if (name.endsWith(ERASED)) await rm(path, { recursive: true, force: true })
       if (!isCopyName(name) || isKept(id) || !(await this.#isOrphan(id, uid, signal))) continue
+      if (!(await this.#isSuperseded(id, name, signal))) continue
       // Asked again behind the bar: an owner that wants a copy here has recorded that before.
       this.barred = id
       try {
@@ -45,8 +54,36 @@ export class Sweeper {
     }
   }
 
+  /**
+   * A record from a backup may name copies that were erased since, or are older than this one. So
+   * each must be there, and have served an owner no earlier than the last one here.
+   */
+  async #isSuperseded(id: string, name: string, signal: AbortSignal): Promise<boolean> {
+    const { calls, definitions, holders, logger } = this.#deps
+    const { record } = await holders.standing(id, signal)
+    if (record === undefined) return await definitions.wasDeleted(id, { signal })
+    try {
+      const own = await describeCopy(this.#folder, name)
+      for (const { node, disk } of record.copies) {
+        const other = await calls.ask(node, { type: 'copy', name }, signal)
+        if (other.disk === disk && BigInt(other.promised) >= BigInt(own.promised)) continue
+        this.#keep(name, 'a copy is kept that may be newer than those of its volume')
+        return false
+      }
+      return true
+    } catch (error) {
+      logger.log('debug', 'a copy is kept for now', { name, error: String(error) })
+      return false
+    }
+  }
+
+  #keep(name: string, why: string): void {
+    this.#strays.add(name)
+    this.#deps.logger.log('warn', why, { path: join(copiesFolderOf(this.#folder), name) })
+  }
+
   async #isOrphan(id: string, uid: string, signal: AbortSignal): Promise<boolean> {
-    const { self, definitions, holders, holdings, logger, members } = this.#deps
+    const { self, definitions, holders, holdings, members } = this.#deps
     const { record } = await holders.standing(id, signal)
     // In this order, a volume that is deleted meanwhile is not taken for a stray.
     const isDefined =
@@ -55,12 +92,7 @@ export class Sweeper {
     // An owner on this node needs no channel, so the bar does not stop it.
     if (record)
       return !holdings.has(id) && isLeftBehind({ node: self, uid }, record, members.isReached)
-    if (isDefined) return false
-    const name = `${id}.${uid}`
-    this.#strays.add(name)
-    logger.log('warn', 'a copy of an unknown volume is kept', {
-      path: join(copiesFolderOf(this.#folder), name),
-    })
+    if (!isDefined) this.#keep(`${id}.${uid}`, 'a copy of an unknown volume is kept')
     return false
   }
 }

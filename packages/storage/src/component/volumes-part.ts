@@ -15,7 +15,7 @@ import { Members } from './members.ts'
 import type { VolumesConfig } from './settings.ts'
 import { Sockets } from './sockets.ts'
 import { Steward } from './steward.ts'
-import { Sweeper } from './sweeper.ts'
+import { describeCopy, Sweeper } from './sweeper.ts'
 import { repeat } from './waiting.ts'
 
 export type VolumesPartDeps = NodeContext & NodeLinks & PrimaryState
@@ -24,7 +24,7 @@ export type VolumesPartDeps = NodeContext & NodeLinks & PrimaryState
 export class VolumesPart implements AsyncDisposable {
   readonly desk: Desk
   readonly sockets: Sockets
-  readonly #deps: DeskDeps & { readonly engine: EmbeddedEngine }
+  readonly #deps: DeskDeps & { readonly engine: EmbeddedEngine; readonly folder: string }
   readonly #sweeper: Sweeper
   readonly #stewards = new Map<string, Steward>()
   readonly #stop = new AbortController()
@@ -140,6 +140,8 @@ export class VolumesPart implements AsyncDisposable {
     switch (question.type) {
       case 'figures':
         return await members.ownFigures()
+      case 'copy':
+        return await describeCopy(this.#deps.folder, question.name)
       case 'use':
         return holdings.useOf(question.id)
       case 'give-way':

@@ -1,0 +1,42 @@
+import { join } from 'node:path'
+import type { NodeId } from '@mycelium/interface'
+import { expect, test } from 'vitest'
+import type { DeskDeps } from '../../src/component/desk.ts'
+import { describeCopy, Sweeper } from '../../src/component/sweeper.ts'
+import type { VolumeRecord } from '../../src/core/record.ts'
+import { A, B, ID, MIB, Network } from '../storage-kit.ts'
+
+/** @returns how many copies the node has after it was told this record */
+async function sweep(network: Network, self: NodeId, record: VolumeRecord): Promise<number> {
+  const deps = {
+    self,
+    logger: { log: () => {} },
+    holders: { standing: async () => ({ record }) },
+    holdings: new Set(),
+    definitions: { wasDeleted: async () => false },
+    members: { isReached: () => true },
+    calls: {
+      ask: (node: NodeId, { name }: { name: string }) =>
+        describeCopy(join(network.root, node), name),
+    },
+  }
+  const sweeper = new Sweeper(deps as unknown as DeskDeps, join(network.root, self))
+  await sweeper.sweep(() => false, new AbortController().signal)
+  return network.copiesOn(self).length
+}
+
+test.for(['erased', 'older'])(
+  'a restored record whose copy is %s erases no other',
+  async (kind) => {
+    await using network = await Network.of([A, B])
+    await network.engine(A).create(ID, { sizeBytes: MIB }, [A])
+    const restored = await network.engine(A).status(ID)
+    await (await network.open(B)).moveTo([A, B])
+    if (kind === 'older') await network.stop(A)
+    await (await network.open(B)).moveTo([B])
+    await network.release()
+    expect(network.copiesOn(A)).toHaveLength(kind === 'older' ? 1 : 0)
+    expect(await sweep(network, B, restored)).toBe(1)
+    expect(await sweep(network, A, await network.engine(B).status(ID))).toBe(0)
+  },
+)
