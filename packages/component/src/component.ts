@@ -82,6 +82,8 @@ export interface OfflinePart<Specs extends CommandSpecs = CommandSpecs> {
   handlers?(context: OfflineContext): Handlers<Specs, 'offline'>
   /** Of the judge, before any command: what the network has decided holds without a daemon too. */
   open?(context: OfflineContext): Promise<void>
+  /** As that of a {@link RunningComponent}, by its files alone. */
+  irreplaceable?(context: OfflineContext): Promise<readonly string[]>
   /** `init` has just made the network, with this node as its first member. */
   found?(context: OfflineContext): Promise<void>
 }

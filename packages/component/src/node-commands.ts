@@ -99,7 +99,7 @@ export const NODE_COMMANDS = {
     isAudited: true,
     // Certificates and goodbyes go from one authority to the next.
     silenceMs: 120_000,
-    input: nothing,
+    input: z.lazy(() => z.object({ force: z.boolean().optional() })),
     output: nothing,
   },
   'identity.show': {
@@ -120,6 +120,7 @@ export const NODE_COMMANDS = {
         what: z
           .enum(['certificate', 'node-key', 'network-key', 'isolation-key'])
           .default('certificate'),
+        force: z.boolean().optional(),
       }),
     ),
     /** `nextNode`: who this node is from its next start on. */

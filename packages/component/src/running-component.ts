@@ -25,6 +25,8 @@ export interface RunningComponent<
   start?(run: { readonly signal: AbortSignal }): Promise<void> | void
   /** It has work that outlasts its commands, and is not ended. */
   isBusy?(): boolean
+  /** What the network may lose if this node leaves or gets another id, as `the key of X`. */
+  irreplaceable?(): Promise<readonly string[]>
   checks?(): readonly Check[]
   metrics?(): readonly Metric[]
   /** What other nodes find in their {@link Directory}. Asked for twice a second. */

@@ -144,6 +144,13 @@ export class ComponentHost implements AsyncDisposable, JudgeSource {
     await Promise.allSettled(on.map(async ({ running }) => await running?.refresh?.()))
   }
 
+  async irreplaceable(): Promise<readonly string[]> {
+    const asked = this.#slots
+      .filter(({ running }) => running?.irreplaceable !== undefined)
+      .map((slot) => this.#use(slot, async (one) => (await one.irreplaceable?.()) ?? []))
+    return (await Promise.all(asked)).flat()
+  }
+
   statuses(): readonly ComponentStatus[] {
     return this.#slots.flatMap(
       (slot) =>

@@ -143,6 +143,7 @@ class RunningNode implements AsyncDisposable, ViewedNode {
       logger: this.#deps.logger,
       status: () => this.view.status(),
       refresh: () => components.refresh(),
+      irreplaceable: () => components.irreplaceable(),
       isRevoked: () => this.isRevoked,
       tokenAddresses: () => fabric.addresses,
       call: async (owner, command, options) => {

@@ -28,6 +28,8 @@ export interface Executor {
   refresh?(): Promise<void>
   /** Carries out a command of a component. */
   call(owner: Component, command: NodeCommand, options: AbortOptions): Promise<unknown>
+  /** What components say that the network may lose with this node. */
+  irreplaceable?(): Promise<readonly string[]>
   /** Becomes a member by a token. Absent: not here, not now. */
   join?(token: string): Promise<void>
   /** Do other members say that this node is a member no more? Absent: nobody was asked. */
@@ -97,8 +99,9 @@ export const NODE_HANDLERS: NodeHandlers = {
     await parts.membership.revoke({ node: node as NodeId }, reason)
     return {}
   },
-  leave: async ({ parts }) => {
-    if (!(await parts.membership.leave())) {
+  leave: async (executor, { force }) => {
+    if (!force) await refuseLoss(executor)
+    if (!(await executor.parts.membership.leave())) {
       throw new NotReadyError(
         'the network was left, but no authority heard of it: there this node counts as away ' +
           'until its certificate runs out',
@@ -107,9 +110,10 @@ export const NODE_HANDLERS: NodeHandlers = {
     return {}
   },
   'identity.show': async (executor) => identityOf(executor),
-  'identity.rotate': async (executor, { what }) => {
+  'identity.rotate': async (executor, { what, force }) => {
     const { membership } = executor.parts
     if (what === 'node-key') {
+      if (!force) await refuseLoss(executor)
       const nextNode = await rotateNodeKey(executor.parts)
       return { ...identityOf(executor), nextNode }
     }
@@ -147,6 +151,23 @@ export const NODE_HANDLERS: NodeHandlers = {
   },
   'log.show': async ({ logger }, { last }) => ({ lines: logger.recent.slice(-last) }),
   'config.show': async ({ parts }) => ({ values: valuesOf(parts.effective) }),
+}
+
+/** Before this node ceases to be who it is. */
+async function refuseLoss(executor: Executor): Promise<void> {
+  if (executor.isRevoked?.() === true) return
+  const [first, ...more] =
+    (await executor.irreplaceable?.().catch((cause: unknown) => {
+      throw new NotReadyError('the network cannot tell now what it would lose with this node', {
+        cause,
+        fix: 'see mycelium status, or risk that with --force',
+      })
+    })) ?? []
+  if (first === undefined) return
+  const what = more.length > 0 ? `${first} and ${more.length} more` : first
+  throw new NotReadyError(`this node may be the only one with ${what}`, {
+    fix: 'run it until another full node has that too, or give that up with --force',
+  })
 }
 
 /** What is on a disk that takes no more can be read; the status tells of the rest. */

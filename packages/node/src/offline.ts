@@ -90,6 +90,13 @@ async function executeOn(
       if (handler === undefined) throw new NotRunningError(init.paths.socket)
       return await handler(input, options)
     },
+    irreplaceable: async () => {
+      const asked = composition.components.map(async (owner) => {
+        const part = await owner.loadOffline?.()
+        return (await part?.irreplaceable?.(offlineContextOf(parts, owner))) ?? []
+      })
+      return (await Promise.all(asked)).flat()
+    },
     join: (token) => joinNetwork(parts, token, signal && { signal }),
     tokenAddresses: () => init.effective.config.announce,
   }

@@ -2,6 +2,8 @@
 import { execFile } from 'node:child_process'
 import { existsSync, readdirSync } from 'node:fs'
 import { promisify } from 'node:util'
+// Unbundled, it would load within the 4 s that the first dial has: too few on a busy machine.
+import '@libp2p/tls'
 import { clientOf, type NodeStatus, type OptionsOf, type ResultOf } from '@mycelium/component'
 import { pathsOf } from '@mycelium/component/cli'
 import { VOLUME_COMMANDS, type VolumeView } from '@mycelium/storage/component'
@@ -36,11 +38,8 @@ export class Machine {
   }
 
   async join(member: Machine, ...options: string[]): Promise<void> {
-    // On a very busy machine a handshake can take longer than it may.
-    await vi.waitFor(async () => {
-      const token = await must('token', 'create', ...options, ...member.at)
-      await must('join', '--token-file', this.#place.put('token', token), ...this.at)
-    }, PATIENCE)
+    const token = await must('token', 'create', ...options, ...member.at)
+    await must('join', '--token-file', this.#place.put('token', token), ...this.at)
     await this.start()
   }
 

@@ -1,12 +1,15 @@
 import { mkdirSync, readdirSync, readFileSync } from 'node:fs'
+import { basename } from 'node:path'
+import { ask, socketIn } from '@mycelium/component'
 import { afterAll, beforeAll, expect, it, vi } from 'vitest'
-import { must, Place } from './commands-kit.ts'
+import { must, mycelium, Place } from './commands-kit.ts'
 import { Machine, PATIENCE, qemuIo, TEST_MS_MAX } from './volumes-kit.ts'
 
 vi.setConfig({ testTimeout: TEST_MS_MAX, hookTimeout: TEST_MS_MAX })
 
 // One network grows from test to test. Ann and Bob are full nodes, and Ann is the one voter.
 const place = new Place()
+place.put('etc/config.yaml', `components: ['${import.meta.dirname}/programs/knock-component.ts']`)
 const ann = new Machine(place, 'ann')
 const bob = new Machine(place, 'bob')
 const rae = new Machine(place, 'rae')
@@ -36,6 +39,25 @@ it.each([
   expect(exitCode).toBeGreaterThan(1)
 })
 
+it('has metrics of it', async () => {
+  await vi.waitFor(async () => {
+    const { text } = await ask(socketIn(place.path('ann')), { method: 'GET', path: '/metrics' })
+    expect(text.match(/(?<=^mycelium_volume_).*"secret".*/gm)).toEqual([
+      'size_bytes{volume="secret"} 8388608',
+      'copies_wanted{volume="secret"} 3',
+      'copies_in_sync{volume="secret"} 1',
+      'waiting{volume="secret"} 0',
+      'lost_bytes{volume="secret"} 0',
+    ])
+  }, PATIENCE)
+})
+
+const ROTATE = ['identity', 'rotate', '--what', 'node-key']
+
+it.for([['leave'], ROTATE])('refuses %s on the node with its only copy and key', async (words) => {
+  expect((await mycelium(...words, ...ann.at)).stderr).toContain('data of volume secret and 1 more')
+})
+
 it('gives copies to machines that join, and the key only to those that may use it', async () => {
   await bob.join(ann)
   await rae.join(ann, '--type', 'rhizomorph')
@@ -47,9 +69,19 @@ it('gives copies to machines that join, and the key only to those that may use i
   const stored = Buffer.concat(files.map((one) => readFileSync(`${one.parentPath}/${one.name}`)))
   expect([stored.length > 2 ** 20, stored.includes('A'.repeat(64))]).toEqual([true, false])
   await expect(rae.use('secret')).rejects.toThrow('may not use')
+  const copy = basename(ann.copiesOf('secret')[0]!)
+  const knocked = await mycelium('knock', 'at', '--node', ann.node, '--copy', copy, ...rae.at)
+  expect(knocked.stderr).toContain(`aborted by ${ann.node}`)
   expect((await rae.type('delete secret')).stderr).toContain('only full nodes')
   await ann.type(`change secret --allow ${rae.node}`)
   await rae.use('secret', 'read -P 65 0 1M')
+})
+
+it('does not lock out the node that uses it', async () => {
+  const name = 'secret'
+  await rae.ask('volume.attach', { name, ttlMs: 60_000 })
+  await expect(ann.ask('volume.change', { name, allow: [] })).rejects.toThrow(`use on ${rae.node}`)
+  await rae.ask('volume.detach', { name })
 })
 
 it('is resized and scrubbed from one node while another uses it, and not taken', async () => {
@@ -75,6 +107,7 @@ it('replaces a node that stays away; back, it catches up and erases what is over
   await ann.type('create gone --size 1M')
   await ann.use('moved', 'write -P 67 0 1M')
   await rae.stop()
+  expect((await mycelium(...ROTATE, ...rae.at)).stderr).toContain('its daemon can tell')
   mkdirSync(`${rae.copiesFolder}/aaa-unknown.${'0'.repeat(32)}`)
   const { uri, continuity } = await ann.ask('volume.attach', { name: 'secret' })
   await qemuIo(uri, 'write -P 68 0 1M')
@@ -103,4 +136,10 @@ it('replaces a node that stays away; back, it catches up and erases what is over
 it('gives up the copy of a node that was removed', async () => {
   await must('revoke', rae.node, ...ann.at)
   await ann.untilHealthyOn('secret', [ann, bob])
+})
+
+it('gives a new key to a node whose volumes others have, and to the last one by force', async () => {
+  await ann.untilHealthyOn('moved', [ann, bob])
+  await must(...ROTATE, ...bob.at)
+  await must(...ROTATE, '--force', ...ann.at)
 })

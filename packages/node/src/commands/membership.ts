@@ -42,7 +42,13 @@ interface BackupOptions extends NodeOptions {
   readonly passphraseFile?: string
 }
 
-interface RotateOptions extends NodeOptions {
+const FORCE = 'even if the only copy or key of a volume is lost by it'
+
+interface ForceOptions extends NodeOptions {
+  readonly force?: boolean
+}
+
+interface RotateOptions extends ForceOptions {
   readonly what: 'certificate' | 'node-key' | 'network-key' | 'isolation-key'
 }
 
@@ -83,9 +89,12 @@ export const addMembership: AddCommand = (program, act) => {
       return await joinNetwork(options, context)
     }),
   )
-  addNodeOptions(program.command('leave').description('Ends the membership of this node.')).action(
-    act(leave),
-  )
+  addNodeOptions(
+    program
+      .command('leave')
+      .description('Ends the membership of this node.')
+      .option('--force', FORCE),
+  ).action(act(leave))
   addRevoke(program, act)
   addIdentity(program, act)
 }
@@ -138,12 +147,13 @@ const addIdentity: AddCommand = (program, act) => {
         new Option('--what <key>', 'which')
           .choices(['certificate', 'node-key', 'network-key', 'isolation-key'])
           .default('certificate'),
-      ),
+      )
+      .option('--force', FORCE),
   ).action(
-    act(async ({ what, ...options }: RotateOptions, context) => {
+    act(async ({ what, force, ...options }: RotateOptions, context) => {
       const { signal } = context
       const paths = pathsOf(options)
-      return show(await carryOut('identity.rotate', { what }, { paths, signal }), context)
+      return show(await carryOut('identity.rotate', { what, force }, { paths, signal }), context)
     }),
   )
   addBackup(identity, act)
@@ -233,9 +243,9 @@ async function joinNetwork(options: JoinOptions, context: CommandContext): Promi
   return show(await carryOut('join', { token: token.reveal() }, { paths, signal }), context)
 }
 
-async function leave(options: NodeOptions, context: CommandContext): Promise<number> {
+async function leave(options: ForceOptions, context: CommandContext): Promise<number> {
   const { signal } = context
-  await carryOut('leave', {}, { paths: pathsOf(options), signal })
+  await carryOut('leave', { force: options.force }, { paths: pathsOf(options), signal })
   context.result('mycelium.leave/1', {}, () => ['this node is a member no more'])
   return EXIT_OK
 }

@@ -49,5 +49,9 @@ export const volumesComponent: Component = defineComponent({
       'state of a volume': ({ volume, state, why }) => `volume ${volume} is ${state}: ${why}`,
     },
   },
+  loadOffline: async () => ({
+    irreplaceable: async ({ folder }) =>
+      (await listCopies(folder)).length > 0 ? ['the data of volumes (its daemon can tell)'] : [],
+  }),
   load: async () => (await import('./running.ts')).createVolumes,
 })

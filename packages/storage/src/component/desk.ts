@@ -5,7 +5,7 @@ import type { AbortOptions, Clock, Logger, NodeId } from '@mycelium/interface'
 import { chooseFit, COPIES_DEFAULT } from '../core/placement.ts'
 import type { KnownNode } from '../core/plan-volume.ts'
 import type { ScrubResult } from '../core/owner-state.ts'
-import type { VolumeRecord } from '../core/record.ts'
+import { isInSync, type VolumeRecord } from '../core/record.ts'
 import { StorageNotFoundError, StoragePlacementError, StorageWritesLostError } from '../errors.ts'
 import type { VolumeEngine } from '../volume-engine.ts'
 import type { Calls } from './calls.ts'
@@ -112,6 +112,7 @@ export class Desk implements Volumes {
     const input = VOLUME_COMMANDS['volume.change'].input.parse({ ...change, name })
     const { volume, record } = await this.#find(name, signal, { needsCopy: false })
     this.#check(input, record.copiesMin)
+    if (input.allow) await this.#refuseLockOut({ ...volume, allow: input.allow }, signal)
     const changed = (now: VolumeDefinition): VolumeDefinition => {
       const { copies = now.copies, on = now.on, allow = now.allow } = input
       const next = { ...now, copies, on, allow }
@@ -171,6 +172,34 @@ export class Desk implements Volumes {
       throw new ConflictError(
         `volume ${name} belongs to ${belongsTo}, and is used and deleted with it`,
       )
+  }
+
+  /** What no other node that is reached has. */
+  async irreplaceable(options: AbortOptions): Promise<string[]> {
+    const { self, definitions, holders, members } = this.#deps
+    const signal = this.#signal(options)
+    const isHeir = (node: NodeId): boolean => node !== self && members.isReached(node)
+    const found: string[] = []
+    for (const { id, name, keys = {} } of await definitions.list({ signal })) {
+      const { record } = await holders.standing(id, signal)
+      const inSync = record?.copies.filter(isInSync).map(({ node }) => node) ?? []
+      if (inSync.includes(self) && !inSync.some(isHeir)) found.push(`the data of volume ${name}`)
+      // Only authorities hand a key on.
+      if (self in keys && !members.authorities.some((node) => isHeir(node) && node in keys))
+        found.push(`the key of volume ${name}`)
+    }
+    return found
+  }
+
+  /** Shut out by all other copies, its user would write on to its own alone, or wait for ever. */
+  async #refuseLockOut(wanted: VolumeDefinition, signal: AbortSignal): Promise<void> {
+    const { name, belongsTo } = wanted
+    if (belongsTo !== undefined) return // that ends its use itself
+    const { usedOn } = await this.#view(wanted, signal)
+    if (usedOn === undefined || this.#deps.members.usersOf(wanted).includes(usedOn)) return
+    throw new ConflictError(
+      `volume ${name} is in use on ${usedOn}. To do: there, mycelium volume unmount ${name}`,
+    )
   }
 
   /** The definition goes last: what is cut short stays in sight, and can be deleted again. */

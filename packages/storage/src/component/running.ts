@@ -35,6 +35,10 @@ class LazyPart implements AsyncDisposable {
     if ((await listCopies(this.#context.folder)).length > 0) this.#wake()
   }
 
+  get isWanted(): boolean {
+    return (this.#loading ?? this.failure) !== undefined
+  }
+
   use<Result>(work: (part: VolumesPart) => Promise<Result>): Promise<Result> {
     return this.#context.askState(async () => await work(await this.#load()))
   }
@@ -108,6 +112,8 @@ export function createVolumes(
         lazy.use(({ sockets }) => sockets.attach(input, options)),
       'volume.detach': ({ name }) => lazy.use(({ sockets }) => sockets.detach(name)),
     },
+    irreplaceable: async () =>
+      lazy.isWanted ? await lazy.use(({ desk }) => desk.irreplaceable({})) : [],
     isBusy: () => lazy.part?.isBusy ?? false,
     offers: () => lazy.part?.offers ?? [],
     metrics: () => volumeMetrics(lazy.part?.views ?? []),
