@@ -97,3 +97,23 @@ export function withClockAndRandom<
   if (timed.random !== undefined) return timed as WithClockAndRandom<Deps>
   return { ...timed, random: createSystemRandom() }
 }
+
+/** Resolves after `ms`, or when `signal` aborts. */
+export async function pause(
+  ms: number,
+  signal: AbortSignal,
+  clock: Clock = createSystemClock(),
+): Promise<void> {
+  if (signal.aborted) return
+  await new Promise<void>((resolve) => {
+    const end = (): void => {
+      cancel()
+      resolve()
+    }
+    const cancel = clock.schedule(clock.now() + ms, () => {
+      signal.removeEventListener('abort', end)
+      resolve()
+    })
+    signal.addEventListener('abort', end, { once: true })
+  })
+}

@@ -138,7 +138,7 @@ it('gives up the copy of a node that was removed', async () => {
   await ann.untilHealthyOn('secret', [ann, bob])
 })
 
-it('gives a new key to a node whose volumes others have, and to the last one by force', async () => {
+it('gives a new key to a node whose volumes others have, and to the last by force', async () => {
   await ann.untilHealthyOn('moved', [ann, bob])
   await must(...ROTATE, ...bob.at)
   await must(...ROTATE, '--force', ...ann.at)

@@ -64,7 +64,13 @@ export { Mirror, type MirrorDeps, type MirrorInit } from './mirror.ts'
 export { createPrimary } from './primary.ts'
 export type { Primary, PrimaryDeps, PrimaryInit } from './primary.ts'
 export type { PrimaryStatus } from './primary-status.ts'
-export { readRecord, type RecordPlace, type SignedRecord, signRecord } from './records.ts'
+export {
+  putRecord,
+  readRecord,
+  type RecordPlace,
+  type SignedRecord,
+  signRecord,
+} from './records.ts'
 export { Registry } from './registry.ts'
 export type {
   KnownNode,

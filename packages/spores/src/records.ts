@@ -15,7 +15,8 @@ import {
   signEnvelope,
   verifyEnvelope,
 } from '@mycelium/identity'
-import type { NodeId, UnixMs } from '@mycelium/interface'
+import type { Clock, Mutation, NodeId, UnixMs } from '@mycelium/interface'
+import { createSystemClock } from '@mycelium/interface/system'
 import { RECORD_BYTES_MAX } from './constants.ts'
 import { SporesRecordError } from './errors.ts'
 
@@ -50,6 +51,22 @@ export function signRecord(
     )
   }
   return bytes
+}
+
+/**
+ * What writes a record of now. Times of one place never go back, whatever its writers' clocks say.
+ *
+ * @param after - the time of the record that it replaces
+ * @throws {RangeError} the content is too long
+ */
+export function putRecord(
+  { clock = createSystemClock(), signer }: { readonly clock?: Clock; readonly signer: Signer },
+  place: RecordPlace,
+  content: Uint8Array,
+  after: UnixMs = 0,
+): Mutation & { readonly type: 'put' } {
+  const at = Math.max(Math.floor(clock.unixMs()), after + 1)
+  return { type: 'put', key: place.key, value: signRecord(signer, place, { at, content }) }
 }
 
 /** @throws {SporesRecordError} `ERR_SPORES_RECORD`: it is none, or of another place */

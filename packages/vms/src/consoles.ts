@@ -1,9 +1,9 @@
 import { NotReadyError } from '@mycelium/component'
 import type { AbortOptions, Clock, MessageTransport, NodeId } from '@mycelium/interface'
+import { pause } from '@mycelium/interface/system'
 import * as z from 'zod'
 import type { ConsolePart } from './core/console-tail.ts'
 import type { LocalHost } from './local-host.ts'
-import { pause } from './standing-channels.ts'
 import type { VmView } from './vm-view.ts'
 
 /** For an answer to come, beside the time that the question may wait for something new. */
@@ -65,7 +65,7 @@ export class Consoles implements Disposable {
       if (asked.waitMs === 0) throw error
     }
     // Somebody takes the guest over, or the daemon there is started anew.
-    await pause(this.#deps.clock, RETRY_MS, signal)
+    await pause(RETRY_MS, signal, this.#deps.clock)
     return { lines: [], next: asked.after ?? '', missed: 0 }
   }
 

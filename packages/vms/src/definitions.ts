@@ -1,7 +1,7 @@
 import { ConflictError, NotReadyError, UsageError } from '@mycelium/component'
 import type { Crypto, NetworkId, Signer } from '@mycelium/identity'
 import type { AbortOptions, Clock, KeyValueState, Logger, Revision } from '@mycelium/interface'
-import { Mirror, readRecord, signRecord } from '@mycelium/spores'
+import { Mirror, putRecord, readRecord } from '@mycelium/spores'
 import { VMS_PREFIX } from './constants.ts'
 import {
   addressKeyOf,
@@ -98,15 +98,11 @@ export class Definitions implements AsyncDisposable {
   async create(definition: VmDefinition, options: AbortOptions = {}): Promise<void> {
     const { name } = definition
     const key = VMS_PREFIX + name
-    const at = Math.floor(this.#deps.clock.unixMs())
-    const places = [{ key, value: this.#sign(key, at, encodeDefinition(definition)) }]
+    const success = [this.#put(key, encodeDefinition(definition))]
     const addressKey = addressKeyOf(definition)
-    if (addressKey !== undefined) {
-      const value = this.#sign(addressKey, at, new TextEncoder().encode(name))
-      places.push({ key: addressKey, value })
-    }
-    const compare = places.map((place) => ({ key: place.key, modRevision: 0n }))
-    const success = places.map((place) => ({ type: 'put', ...place }) as const)
+    if (addressKey !== undefined)
+      success.push(this.#put(addressKey, new TextEncoder().encode(name)))
+    const compare = success.map((put) => ({ key: put.key, modRevision: 0n }))
     const { succeeded } = await this.#deps.state.transact({ compare, success }, options)
     if (succeeded) return
     throw new ConflictError(
@@ -195,11 +191,8 @@ export class Definitions implements AsyncDisposable {
     { revision: modRevision, at: before }: Pick<Known, 'revision' | 'at'>,
     options: AbortOptions,
   ): Promise<boolean> {
-    const { clock, state } = this.#deps
-    // Times of one place never go back, whatever the clocks of its writers say.
-    const at = Math.max(Math.floor(clock.unixMs()), before + 1)
-    const value = this.#sign(key, at, encodeDefinition(definition))
-    const success = [{ type: 'put', key, value }] as const
+    const { state } = this.#deps
+    const success = [this.#put(key, encodeDefinition(definition), before)]
     const { succeeded } = await state.transact(
       { compare: [{ key, modRevision }], success },
       options,
@@ -207,8 +200,8 @@ export class Definitions implements AsyncDisposable {
     return succeeded
   }
 
-  #sign(key: string, at: number, content: Uint8Array): Uint8Array {
-    return signRecord(this.#deps.signer, { network: this.#network, key }, { at, content })
+  #put(key: string, content: Uint8Array, after?: number): ReturnType<typeof putRecord> {
+    return putRecord(this.#deps, { network: this.#network, key }, content, after)
   }
 
   #read(key: string, value: Uint8Array, revision: Revision): Known | undefined {

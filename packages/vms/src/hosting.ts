@@ -1,12 +1,12 @@
 import { stat } from 'node:fs/promises'
 import type { ConfigOf, NodeContext, Offer, RunningComponent } from '@mycelium/component'
+import { pause } from '@mycelium/interface/system'
 import { type HostAbilities, probeAccelerator, probeQemu } from '@mycelium/endophyte'
 import { detailsOf } from './abilities.ts'
 import { VMS_SERVICE } from './constants.ts'
 import { Making } from './images/making.ts'
 import { Refusals } from './refusals.ts'
 import type { VmsShape } from './settings.ts'
-import { pause } from './standing-channels.ts'
 
 /** How late others hear that QEMU was installed, updated or removed. */
 const LOOK_MS = 5_000
@@ -83,7 +83,7 @@ export class Hosting implements AsyncDisposable {
         this.#identity = await identify(program)
         this.isKnown = true
       }
-      await pause(this.#deps.clock, LOOK_MS, signal)
+      await pause(LOOK_MS, signal, this.#deps.clock)
     }
   }
 

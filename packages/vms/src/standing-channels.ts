@@ -1,4 +1,5 @@
 import type { BulkChannel, BulkChannelProvider, Clock, NodeId } from '@mycelium/interface'
+import { pause } from '@mycelium/interface/system'
 
 /** After a channel that ended, or that did not open. */
 const REDIAL_MS = 250
@@ -54,7 +55,7 @@ export class StandingChannels implements AsyncDisposable {
       } catch {
         // Not reachable, or gone: it is asked again, as long as it is wanted.
       }
-      await pause(clock, REDIAL_MS, signal)
+      await pause(REDIAL_MS, signal, clock)
     }
   }
 
@@ -70,20 +71,4 @@ export class StandingChannels implements AsyncDisposable {
       signal.removeEventListener('abort', end)
     }
   }
-}
-
-/** Resolves after `ms`, or when `signal` aborts. */
-export async function pause(clock: Clock, ms: number, signal: AbortSignal): Promise<void> {
-  if (signal.aborted) return
-  await new Promise<void>((resolve) => {
-    const end = (): void => {
-      cancel()
-      resolve()
-    }
-    const cancel = clock.schedule(clock.now() + ms, () => {
-      signal.removeEventListener('abort', end)
-      resolve()
-    })
-    signal.addEventListener('abort', end, { once: true })
-  })
 }

@@ -1,8 +1,8 @@
 import { codeOf, NotReadyError } from '@mycelium/component'
 import { decodeVmRecord, encodeVmRecord } from '@mycelium/endophyte'
 import type { AbortOptions, Clock } from '@mycelium/interface'
+import { pause } from '@mycelium/interface/system'
 import type { PrimaryState } from '@mycelium/spores/component'
-import { pause } from './standing-channels.ts'
 import { type VmView, vmViewOf } from './vm-view.ts'
 
 /** Between two reads of a lease. */
@@ -52,7 +52,7 @@ export class VmLeases {
         // Whoever led the network may have died with the host of the VM.
         if (!signal.aborted && codeOf(error) !== 'ERR_LEASE_UNAVAILABLE') throw error
       }
-      await pause(clock, LOOK_MS, signal)
+      await pause(LOOK_MS, signal, clock)
     }
     if (!late.aborted) throw signal.reason
     throw new NotReadyError(`${name} does not get there`, { fix: `mycelium vm show ${name}` })

@@ -8,6 +8,7 @@ import {
 } from '@mycelium/component'
 import { createCrypto } from '@mycelium/identity'
 import type { AbortOptions, NodeId } from '@mycelium/interface'
+import { pause } from '@mycelium/interface/system'
 import { AsyncDisposableStack } from '@mycelium/interface/disposal'
 import { createUnixChannels, type UnixChannels } from '@mycelium/rhizomorph'
 import type { NodeLinks } from '@mycelium/rhizomorph/component'
@@ -35,7 +36,6 @@ import { MergedChannels } from './merged-channels.ts'
 import { Placement } from './placement.ts'
 import { gatewaysIn, ServiceGateway } from './service-gateway.ts'
 import type { VmsShape } from './settings.ts'
-import { pause } from './standing-channels.ts'
 import { VmLeases } from './vm-leases.ts'
 import { serveDisk } from './volume/serve-disk.ts'
 import { VmVolumes } from './volume/vm-volumes.ts'
@@ -119,7 +119,7 @@ export class VmsPart implements AsyncDisposable {
     if (this.#definitions?.isWhole !== false) return
     const { clock, state } = this.#deps
     await state.range({ prefix: VMS_PREFIX }, { ...options, limit: 1 })
-    await Promise.race([this.#definitions.whole, pause(clock, OFFER_MS_MAX, this.#stopped.signal)])
+    await Promise.race([this.#definitions.whole, pause(OFFER_MS_MAX, this.#stopped.signal, clock)])
   }
 
   /** How many nodes vote on who runs a VM; 0: not known here. */
@@ -223,7 +223,7 @@ export class VmsPart implements AsyncDisposable {
     const end = AbortSignal.any([this.#stopped.signal, ...(signal ? [signal] : [])])
     const until = clock.now() + OFFER_MS_MAX
     while (this.#gateways.length === 0 && clock.now() < until && !end.aborted) {
-      await pause(clock, LOOK_MS, end)
+      await pause(LOOK_MS, end, clock)
     }
     end.throwIfAborted()
     return this.#gateways
@@ -236,14 +236,14 @@ export class VmsPart implements AsyncDisposable {
   ): Promise<readonly KnownHost[]> {
     const { clock, hosting } = this.#deps
     const end = AbortSignal.any([this.#stopped.signal, ...(signal ? [signal] : [])])
-    while (!hosting.isKnown && !end.aborted) await pause(clock, LOOK_MS, end)
+    while (!hosting.isKnown && !end.aborted) await pause(LOOK_MS, end, clock)
     const until = clock.now() + OFFER_MS_MAX
     for (;;) {
       end.throwIfAborted()
       const hosts = await this.placement.hosts(vm)
       const isTold = hosts.some(({ node }) => node === this.#self)
       if (isTold || hosting.abilities === undefined || clock.now() >= until) return hosts
-      await pause(clock, LOOK_MS, end)
+      await pause(LOOK_MS, end, clock)
     }
   }
 

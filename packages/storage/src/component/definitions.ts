@@ -8,7 +8,7 @@ import {
   type Mutation,
   type Revision,
 } from '@mycelium/interface'
-import { Mirror, readRecord, signRecord } from '@mycelium/spores'
+import { Mirror, putRecord, readRecord } from '@mycelium/spores'
 import type { PrimaryState } from '@mycelium/spores/component'
 import { encodeJson } from '../core/record.ts'
 import { StorageExistsError, StorageFormatError, StorageNotFoundError } from '../errors.ts'
@@ -148,15 +148,8 @@ export class Definitions implements AsyncDisposable {
     return this.#decode(current)
   }
 
-  /** Times of one key never go back, whatever the clocks of its writers say. */
-  #put(key: string, content: object, after = 0): Mutation {
-    const { clock, signer, network } = this.#deps
-    const at = Math.max(Math.floor(clock.unixMs()), after + 1)
-    return {
-      type: 'put',
-      key,
-      value: signRecord(signer, { network, key }, { at, content: encodeJson(content) }),
-    }
+  #put(key: string, content: object, after?: number): Mutation {
+    return putRecord(this.#deps, { network: this.#deps.network, key }, encodeJson(content), after)
   }
 
   #decode({ key, value, modRevision }: KeyValue): Known {

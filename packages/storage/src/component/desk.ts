@@ -2,6 +2,7 @@ import { randomBytes } from 'node:crypto'
 import { isDeepStrictEqual } from 'node:util'
 import { ConflictError, NotReadyError, UsageError } from '@mycelium/component'
 import type { AbortOptions, Clock, Logger, NodeId } from '@mycelium/interface'
+import { pause } from '@mycelium/interface/system'
 import { chooseFit, COPIES_DEFAULT } from '../core/placement.ts'
 import type { KnownNode } from '../core/plan-volume.ts'
 import type { ScrubResult } from '../core/owner-state.ts'
@@ -18,7 +19,6 @@ import type { Holdings } from './holdings.ts'
 import type { Members } from './members.ts'
 import { renderSize } from './sizes.ts'
 import type { AttachOptions, NewVolume, UsedVolume, VolumeChange, Volumes } from './volumes.ts'
-import { pause } from './waiting.ts'
 
 /** One node may come to hold all their leases, beside others: a client has 256. */
 const VOLUMES_MAX = 100
@@ -219,7 +219,7 @@ export class Desk implements Volumes {
       members
         .describe(members.all.filter((node) => !heard.some((one) => one.node === node)))
         .filter(({ presence, takesCopies }) => presence === 'reached' && takesCopies)
-    for (const until = clock.now() + WAKE.withinMs; ; await pause(WAKE.askMs, signal)) {
+    for (const until = clock.now() + WAKE.withinMs; ; await pause(WAKE.askMs, signal, clock)) {
       signal.throwIfAborted()
       heard.push(...(await members.measure(unheard(), signal)))
       if (unheard().length === 0 || clock.now() >= until) break

@@ -1,6 +1,6 @@
 import type { FencingLease, Logger } from '@mycelium/interface'
+import { pause } from '@mycelium/interface/system'
 import { giveUp } from '../volume-leases.ts'
-import { pause } from './waiting.ts'
 
 interface HoldInit<Opened> {
   /** For closing in order. Then the lease goes: to the volume that is a crash, which it bears. */

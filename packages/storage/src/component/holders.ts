@@ -1,5 +1,6 @@
 import { codeOf, ConflictError, NotReadyError } from '@mycelium/component'
 import type { Clock, FencingLease, FencingLeases, NodeId } from '@mycelium/interface'
+import { pause } from '@mycelium/interface/system'
 import type { VolumeEngine } from '../volume-engine.ts'
 import { leaseNameOf } from '../volume-leases.ts'
 import type { Answer, Calls, Errand } from './calls.ts'
@@ -7,7 +8,6 @@ import type { VolumeDefinition } from './definition.ts'
 import type { Definitions } from './definitions.ts'
 import { type Standing, standingOf } from './describe-volume.ts'
 import type { AttachOptions } from './volumes.ts'
-import { pause } from './waiting.ts'
 
 const AGAIN_MS = 500
 /** Longer than any lease: a holder that is still there by then lives. */
@@ -44,7 +44,11 @@ export class Holders {
     const signal = AbortSignal.any([given, over.signal])
     const acquiring = this.#deps.engine.acquire(volume.id, { ...options, signal })
     const urge = async (): Promise<void> => {
-      for (const since = this.#deps.clock.now(); !signal.aborted; await pause(AGAIN_MS, signal)) {
+      for (
+        const since = this.#deps.clock.now();
+        !signal.aborted;
+        await pause(AGAIN_MS, signal, this.#deps.clock)
+      ) {
         await this.#urge(volume, since, signal).catch((error: unknown) => wait || over.abort(error))
       }
     }
@@ -54,7 +58,7 @@ export class Holders {
 
   /** Its record, and the copies within reach. */
   async remove(volume: VolumeDefinition, signal: AbortSignal): Promise<void> {
-    for (const since = this.#deps.clock.now(); ; await pause(AGAIN_MS, signal)) {
+    for (const since = this.#deps.clock.now(); ; await pause(AGAIN_MS, signal, this.#deps.clock)) {
       await this.#urge(volume, since, signal)
       try {
         return await this.#deps.engine.remove(volume.id, { signal })
@@ -86,7 +90,7 @@ export class Holders {
     signal: AbortSignal,
   ): Promise<Answer<'errand'>> {
     const { clock } = this.#deps
-    for (let since: number | undefined; ; await pause(AGAIN_MS, signal)) {
+    for (let since: number | undefined; ; await pause(AGAIN_MS, signal, this.#deps.clock)) {
       try {
         return await this.perform(volume, errand, signal)
       } catch (error) {

@@ -71,7 +71,7 @@ export class VolumesPart implements AsyncDisposable {
     )
     const isKept = (id: string): boolean =>
       this.#stewards.get(id)?.view?.copies.some(({ node }) => node === self) ?? false
-    this.#running = repeat({ logger, signal }, [
+    this.#running = repeat({ ...context, signal }, [
       () => calls.serve(signal),
       () => guarded.review(),
       () => this.#follow(config),

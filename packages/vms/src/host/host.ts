@@ -3,6 +3,7 @@ import { withRemedy } from '@mycelium/component'
 import { createVmPort, type GatewaysVmPort } from '@mycelium/gateway'
 import { createSystemRandom, nodeIdOf, publicKeyIn } from '@mycelium/identity'
 import type { BulkChannel, Clock, NodeId, Random } from '@mycelium/interface'
+import { pause } from '@mycelium/interface/system'
 import { AsyncDisposableStack } from '@mycelium/interface/disposal'
 import { createBoottimeClock } from '@mycelium/ram'
 import { createNodeChannels, createUnixChannels, type NodeChannels } from '@mycelium/rhizomorph'
@@ -18,7 +19,6 @@ import {
   type ToHost,
 } from '../host-wire.ts'
 import { controlPurpose, leasesPurpose, willsPurpose } from '../purposes.ts'
-import { pause } from '../standing-channels.ts'
 import { remedyOfVms } from '../words.ts'
 import { DaemonChannels } from './daemon-channels.ts'
 import { hostWithDisk } from './disk-role.ts'
@@ -125,7 +125,7 @@ class HostProcess implements AsyncDisposable {
       }
       this.#control = undefined
       for (const one of Object.values(this.#transports ?? {})) one.daemonLost()
-      await pause(clock, REDIAL_MS, signal)
+      await pause(REDIAL_MS, signal, clock)
     }
     await this.#guest?.host.stop()
     await this.#running
@@ -200,7 +200,7 @@ class HostProcess implements AsyncDisposable {
     // It follows nobody yet. If it waited, the VM might be started again by then, and end with it.
     if (this.#running === undefined) return this.end()
     if (this.#epoch === undefined && this.#setup?.survive === undefined) {
-      await pause(this.#deps.clock, BACKUP_END_MS, this.#ended.signal)
+      await pause(BACKUP_END_MS, this.#ended.signal, this.#deps.clock)
     }
     if (this.#guest === undefined) this.end()
     else await this.#guest.host.shutDown()

@@ -1,6 +1,7 @@
 import type { NodeContext, Offer } from '@mycelium/component'
 import { type HouseLink, type PublishedPort, whyNoDoor } from '@mycelium/gateway'
 import type { MonotonicMs } from '@mycelium/interface'
+import { pause } from '@mycelium/interface/system'
 import type { PrimaryState } from '@mycelium/spores/component'
 import { VM_TTL_MS } from '../commands.ts'
 import { namesOf } from '../core/house/mdns.ts'
@@ -8,7 +9,6 @@ import type { AddressRange, Publication } from '../core/house/plan.ts'
 import { eachPort, isLocal } from '../core/house/ports.ts'
 import { hostOf, type VmDefinition } from '../definition.ts'
 import type { ServiceGateway } from '../service-gateway.ts'
-import { pause } from '../standing-channels.ts'
 import type { VmsPart } from '../vms-part.ts'
 import { type Duty, Holding, type HoldingInit, LOOK_MS } from './holding.ts'
 import { linksTo } from './link.ts'
@@ -83,7 +83,7 @@ export class Entrance implements AsyncDisposable {
       } catch (error) {
         logger.log('debug', 'what is published is not followed', { error: String(error) })
       }
-      await pause(clock, LOOK_MS, signal)
+      await pause(LOOK_MS, signal, clock)
     }
   }
 

@@ -1,8 +1,8 @@
 import { hash } from 'node:crypto'
 import type { Door, DoorSegment, HouseLink } from '@mycelium/gateway'
 import type { Clock, FencingLease, FencingLeases, Logger } from '@mycelium/interface'
+import { pause } from '@mycelium/interface/system'
 import { hostOf } from '../definition.ts'
-import { pause } from '../standing-channels.ts'
 import { NameResponder } from './name-responder.ts'
 import { encodeRecord, leaseNameOf, type Standing } from './records.ts'
 import { type Relay, Relays } from './relays.ts'
@@ -72,7 +72,7 @@ export class Holding {
       } catch (error) {
         logger.log('debug', 'no lease of an address', { address, error: String(error) })
       }
-      await pause(clock, RETRY_MS, signal)
+      await pause(RETRY_MS, signal, clock)
     }
   }
 
@@ -115,7 +115,7 @@ export class Holding {
           { now: { planAt, ...where, whyPorts, problems }, told },
           signal,
         )
-        await pause(clock, LOOK_MS, signal)
+        await pause(LOOK_MS, signal, clock)
       }
     } finally {
       door?.close()

@@ -7,6 +7,7 @@ import {
   UsageError,
 } from '@mycelium/component'
 import type { AbortOptions } from '@mycelium/interface'
+import { pause } from '@mycelium/interface/system'
 import { AsyncDisposableStack } from '@mycelium/interface/disposal'
 import { VMS_PREFIX } from '../constants.ts'
 import {
@@ -24,7 +25,6 @@ import {
 import { parsePorts } from '../core/house/ports.ts'
 import { isSameNetwork, parseIpv4Interface } from '../core/ipv4.ts'
 import type { VmDefinition } from '../definition.ts'
-import { pause } from '../standing-channels.ts'
 import type { HOUSE_COMMANDS, Published } from './commands.ts'
 import { describePublication, type Found } from './describe.ts'
 import { Entrance, type HouseDeps, namesIn } from './entrance.ts'
@@ -179,7 +179,7 @@ class House implements AsyncDisposable {
   ): Promise<Found> {
     const { clock, directory, vms } = this.#deps
     const { vm, address } = publication
-    for (; clock.now() < until; await pause(clock, LOOK_MS, signal)) {
+    for (; clock.now() < until; await pause(LOOK_MS, signal, clock)) {
       signal.throwIfAborted()
       if (this.entrance && this.entrance.planAt < at) continue
       const found = await this.#find(plan, publication, { signal }).catch((error: unknown) => {

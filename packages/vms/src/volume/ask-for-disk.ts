@@ -1,8 +1,8 @@
 import { type AttachedDisk, DiskError, type DiskRequest } from '@mycelium/endophyte'
 import type { BulkChannelProvider, Clock } from '@mycelium/interface'
+import { pause } from '@mycelium/interface/system'
 import { DAEMON } from '../host-wire.ts'
 import { diskPurpose } from '../purposes.ts'
-import { pause } from '../standing-channels.ts'
 import {
   type DiskAnswer,
   diskAnswer,
@@ -43,7 +43,7 @@ export async function askForDisk(
     if (!('why' in answer)) return answer
     const isLate = clock.now() >= until && (!isRunning || isSurvived())
     if (answer.isFinal || isLate) throw new DiskError(answer.why)
-    await pause(clock, RETRY_MS, signal)
+    await pause(RETRY_MS, signal, clock)
   }
 }
 

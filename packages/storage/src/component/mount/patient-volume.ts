@@ -1,8 +1,8 @@
 import { codeOf } from '@mycelium/component'
 import { type BlockVolume, type Bytes, type FencingEpoch, VolumeIoError } from '@mycelium/interface'
+import { pause } from '@mycelium/interface/system'
 import { BLOCK_BYTES, RETRY_MS, ZEROES_BYTES } from '../../constants.ts'
 import { partsOf } from '../../core/messages.ts'
-import { pause } from '../waiting.ts'
 import { FLAGS, NbdLine, type NbdRequest } from './nbd-line.ts'
 
 /** Half of what a server takes. */

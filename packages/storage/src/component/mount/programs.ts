@@ -6,7 +6,7 @@ import { open, readFile } from 'node:fs/promises'
 import { basename, isAbsolute, join } from 'node:path'
 import { text } from 'node:stream/consumers'
 import { NotReadyError } from '@mycelium/component'
-import { pause } from '../waiting.ts'
+import { pause } from '@mycelium/interface/system'
 
 /** Of Debian and Ubuntu. */
 const PACKAGES = {
