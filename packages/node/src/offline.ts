@@ -33,6 +33,11 @@ import {
 } from './node-parts.ts'
 import { configOf } from './read-config.ts'
 
+/**
+ * Both sides load TLS within their first dial, which a busy machine may not end in time. So the
+ * first dial of a join that fails after so long is made once more.
+ */
+const SLOW_DIAL_MS = 3_000
 const SILENT: Logger = { log: () => {} }
 
 /** Carries out one command without a daemon, in this process. */
@@ -133,10 +138,18 @@ async function joinNetwork(
     listen: [],
   })
   await fabric.start(options)
+  let mayRedial = true
   const joined = membership.join(token, {
     ...options,
     dial: async (address, { signal }) => {
-      await fabric.libp2p.dial(multiaddr(address), signal && { signal })
+      const dial = (): Promise<unknown> =>
+        fabric.libp2p.dial(multiaddr(address), signal && { signal })
+      const since = deps.clock.now()
+      await dial().catch((error: unknown) => {
+        if (!mayRedial || deps.clock.now() - since < SLOW_DIAL_MS) throw error
+        mayRedial = false
+        return dial()
+      })
     },
   })
   await joined.catch(async (error: unknown) => {
