@@ -11,7 +11,7 @@ import { unableOf } from './describe-vm.ts'
 import { planPlatform, type PlatformPlan } from './fit-hosts.ts'
 import type { FoundImage } from './images/images-part.ts'
 import { portsOf } from './images/made-images.ts'
-import { checkHolding, definitionOf, describeNow, vmDelete, vmStart } from './vm-commands.ts'
+import { checkHolding, definitionOf, describeNow, vmStart } from './vm-commands.ts'
 import type { VmsPart } from './vms-part.ts'
 import { checkSurvival, planSurvival } from './volume/plan-survival.ts'
 
@@ -68,23 +68,9 @@ export async function vmCreate(
     bootEpoch: String(view.epoch),
   }
   await definitions.create(definition, options)
-  if (definition.volume) return await startOnVolume(vms, definition, options)
-  return { vm: await describeNow(vms, definition, { view }) }
-}
-
-async function startOnVolume(
-  vms: VmsPart,
-  vm: VmDefinition,
-  options: AbortOptions,
-): Promise<CommandResult<'vm.create'>> {
-  try {
-    await vms.volumes.prepare(vm, options)
-  } catch (error) {
-    // If this fails too, the VM stays in the list, and says what to do.
-    await vmDelete(vms, vm, {}).catch(() => {})
-    throw error
-  }
-  return await vmStart(vms, vm, options)
+  if (!definition.volume) return { vm: await describeNow(vms, definition, { view }) }
+  await vms.volumes.prepareNew(definition, options)
+  return await vmStart(vms, definition, options)
 }
 
 /** What `vm.create` would refuse, all of it, without making anything. */

@@ -13,7 +13,7 @@ type Stage = NonNullable<VmDefinition['volume']>['stage']
 
 export interface VmVolumesDeps {
   readonly volumes: Volumes
-  readonly definitions: () => Pick<Definitions, 'find' | 'change'>
+  readonly definitions: () => Pick<Definitions, 'find' | 'change' | 'delete'>
   /** Of the disk of its image, on this machine. */
   readonly imagePath: (vm: VmDefinition) => Promise<string | undefined>
 }
@@ -27,6 +27,30 @@ export class VmVolumes {
 
   constructor(deps: VmVolumesDeps) {
     this.#deps = deps
+  }
+
+  /** As {@link prepare}; if that fails, the VM is deleted, unless its guest may have run. */
+  async prepareNew(vm: VmDefinition, options: AbortOptions): Promise<void> {
+    try {
+      await this.prepare(vm, options)
+    } catch (error) {
+      // If this fails too, the VM stays in the list, and says what to do.
+      await this.#discard(vm).catch(() => {})
+      throw error
+    }
+  }
+
+  /** Making it takes long: by now another may have finished it, or given its name to a new VM. */
+  async #discard(vm: VmDefinition): Promise<void> {
+    const definitions = this.#deps.definitions()
+    const { id, volume } = await definitions.change(vm.name, (now) =>
+      now.id === vm.id && now.volume?.stage === 'planned'
+        ? { ...now, volume: { ...now.volume, stage: 'removed' } }
+        : undefined,
+    )
+    if (id !== vm.id || volume?.stage !== 'removed') return
+    await this.#erase(vm, {})
+    await definitions.delete(vm.name, (now) => checkStopped(now, vm))
   }
 
   /** Makes it, and writes the image to it, as far as that is still to do. Then the VM may boot. */
@@ -45,28 +69,30 @@ export class VmVolumes {
         options,
       )
     }
-    await this.protect(vm, options)
-    if (await this.#write(vm, path, options)) return
-    await volumes.remove(name, options).catch(ifMissing)
-    throw new ConflictError(`${vm.name} was deleted meanwhile`)
+    try {
+      await this.protect(vm, options)
+      await this.#write(vm, path, options)
+    } catch (error) {
+      // Who deleted the VM before its volume was made has found none, and nobody else may erase it.
+      if ((await this.#stageOf(vm, {})) === 'removed') await this.#erase(vm, {})
+      throw error
+    }
   }
 
-  /** @returns false: there is no such VM any more */
-  async #write(
-    vm: VmDefinition,
-    path: string | undefined,
-    options: AbortOptions,
-  ): Promise<boolean> {
-    const { volumes, definitions } = this.#deps
-    await using disk = await volumes.attach(volumeNameOf(vm), options)
+  async #stageOf({ name, id }: VmDefinition, options: AbortOptions): Promise<Stage | undefined> {
+    const now = await this.#deps.definitions().find(name, options)
+    return now?.id === id ? now.volume?.stage : 'removed'
+  }
+
+  async #write(vm: VmDefinition, path: string | undefined, options: AbortOptions): Promise<void> {
+    await using disk = await this.#deps.volumes.attach(volumeNameOf(vm), options)
     // Under the lease: another may have finished meanwhile, and the guest have written since.
-    const now = await definitions().find(vm.name, options)
-    const stage = now?.id === vm.id ? now.volume?.stage : 'removed'
-    if (stage !== 'planned') return stage === 'written'
+    const stage = await this.#stageOf(vm, options)
+    if (stage === 'removed') throw new ConflictError(`${vm.name} was deleted meanwhile`)
+    if (stage !== 'planned') return
     if (path !== undefined) await writeImage(path, disk.volume, options)
     await disk.volume.flush(options)
     await this.#reach(vm, 'written', options)
-    return true
   }
 
   /** It gets a copy more than the VM wants backups, as soon as there are machines for them. */
@@ -91,6 +117,10 @@ export class VmVolumes {
   async remove(vm: VmDefinition, options: AbortOptions): Promise<void> {
     if (vm.volume === undefined) return
     await this.#reach(vm, 'removed', options)
+    await this.#erase(vm, options)
+  }
+
+  async #erase(vm: VmDefinition, options: AbortOptions): Promise<void> {
     for (let tries = 1; ; tries++) {
       try {
         return await this.#deps.volumes.remove(volumeNameOf(vm), options).catch(ifMissing)
