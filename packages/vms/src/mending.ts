@@ -126,8 +126,8 @@ export class Mending implements AsyncDisposable {
     const mayStay = (node: NodeId): boolean => !lost.has(node) && !unfit.has(node)
     if (hosts.length === backups + 1 && hosts.every(mayStay)) return
     const { active, record } = await view(name)
-    // Somebody who is still to be known is taking over.
-    if (active === undefined && record?.state === 'running') return
+    // Somebody who is still to be known is taking over its memory. From a volume anybody can boot.
+    if (!definition.survive && active === undefined && record?.state === 'running') return
     const planned = await plan(definition, lost)
     if (planned.join() === hosts.join()) return
     await change(name, (now) =>

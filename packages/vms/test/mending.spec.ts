@@ -83,6 +83,16 @@ describe('a host of a VM that is away', () => {
     expect(definition.hosts).toEqual([SELF, THIRD])
   })
 
+  it('is replaced while nobody runs the VM only if a new host could boot it', async () => {
+    holder = undefined
+    reached = [THIRD]
+    await pass(17)
+    expect(definition.hosts).toEqual([SELF, OTHER])
+    definition = { ...definition, survive: 'disk' }
+    await pass(1)
+    expect(definition.hosts).toEqual([SELF, THIRD])
+  })
+
   it('is left to others where they come first', async () => {
     definition = { ...definition, hosts: [OTHER, SELF, THIRD], backups: 2 }
     reached = [OTHER]

@@ -1,7 +1,7 @@
-import type { NodeId } from '@mycelium/interface'
 import type { VmDefinition } from '../definition.ts'
 import { planPlatform, sharedPlatform } from '../fit-hosts.ts'
 import type { VmsPart } from '../vms-part.ts'
+import { isUsable } from '../volume/describe-disk.ts'
 
 /** Who hosts a VM that boots anew, and what it finds: its machines may be others by now. */
 export async function planBoot(vms: VmsPart, vm: VmDefinition): Promise<Partial<VmDefinition>> {
@@ -16,10 +16,11 @@ export async function planBoot(vms: VmsPart, vm: VmDefinition): Promise<Partial<
     cpus,
     before: { accelerator, hardware },
   }
-  const plan = planPlatform(await vms.placement.hosts(vm), wishes, {
-    ...vm,
-    lost: new Set<NodeId>(),
-  })
+  const known = await vms.placement.hosts(vm)
+  // Hosts replace each other. Where none is left, others can boot it if they reach its volume.
+  const hasHost = known.some(({ node }) => vm.hosts.includes(node))
+  const isMoved = !hasHost && isUsable(await vms.volumes.show(vm))
+  const plan = planPlatform(known, wishes, { ...vm, lost: new Set(isMoved ? vm.hosts : []) })
   return { ...plan?.platform, hosts: [...(plan ?? vm).hosts] }
 }
 

@@ -12,6 +12,10 @@ export function copiesBeside(disk: DiskView | undefined, active: NodeId | undefi
   return inSync?.filter(({ node }) => node !== active).length ?? 0
 }
 
+export function isUsable(disk: DiskView | undefined): boolean {
+  return disk?.state === 'healthy' || disk?.state === 'degraded'
+}
+
 /** Nothing: the words for any VM fit. */
 export function diskMessage(
   { name, volume }: Pick<VmDefinition, 'name' | 'volume'>,
@@ -24,8 +28,7 @@ export function diskMessage(
     return `its disk is not written yet; if that was interrupted: mycelium vm start ${name}`
   }
   if (state === 'stopped') return undefined
-  if (disk && disk.state !== 'healthy' && disk.state !== 'degraded')
-    return `its disk: ${disk.message}`
+  if (disk && !isUsable(disk)) return `its disk: ${disk.message}`
   if (state === 'running' && disk?.usedOn === undefined)
     return 'waits for its daemon to serve its disk'
   return state === 'lost' ? 'nobody runs it: it boots when one of its hosts can' : undefined
