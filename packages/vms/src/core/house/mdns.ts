@@ -12,6 +12,8 @@ const AUTHORITATIVE_ANSWER = 0x8400
 const NOT_A_QUESTION = 0xf80f
 const POINTER = 0xc0
 const LABEL_BYTES_MAX = 63
+/** Appendix C. Pointers let each question of a message repeat the longest name. */
+const NAME_BYTES_MAX = 255
 /** Labels and pointers of one name, and questions of one message, that are read. */
 const STEPS_MAX = 128
 /** A name that is gone is not taken back, it runs out. */
@@ -61,6 +63,7 @@ function readName(
 ): { readonly name: string; readonly end: number } | undefined {
   const labels: string[] = []
   let end: number | undefined
+  let bytes = 0
   for (let step = 0; step < STEPS_MAX && at < message.length; step++) {
     const length = message[at] ?? 0
     if (length === 0) return { name: labels.join('.'), end: end ?? at + 1 }
@@ -68,6 +71,8 @@ function readName(
       end ??= at + 2
       at = ((length - POINTER) << 8) | (message[at + 1] ?? 0)
     } else {
+      bytes += 1 + length
+      if (length > LABEL_BYTES_MAX || bytes > NAME_BYTES_MAX) return undefined
       labels.push(String.fromCharCode(...message.subarray(at + 1, at + 1 + length)))
       at += 1 + length
     }

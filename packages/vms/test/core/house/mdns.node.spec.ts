@@ -22,6 +22,16 @@ it('reads compressed names, and nothing that is cut off or goes in a circle', ()
   expect(readQuery(Uint8Array.of(...HEAD, 0xc0, 12, 0, 1, 0, 1))).toBeUndefined()
 })
 
+it('reads no name that is longer than DNS allows', () => {
+  const queryOf = (...lengths: number[]): Uint8Array => {
+    const name = lengths.flatMap((length) => [length, ...new Uint8Array(length).fill(97)])
+    return Uint8Array.of(...HEAD, ...name, 0, 0, 1, 0, 1, 0xc0, 12, 0, 1, 0, 1)
+  }
+  expect(readQuery(queryOf(63, 63, 63, 62))?.questions).toHaveLength(2)
+  expect(readQuery(queryOf(63, 63, 63, 63))).toBeUndefined()
+  expect(readQuery(queryOf(64))).toBeUndefined()
+})
+
 it("Node's resolver understands its answers", async () => {
   await using server = createSocket('udp4', (message, { port, address }) => {
     const { id = 0, questions = [] } = readQuery(message) ?? {}
