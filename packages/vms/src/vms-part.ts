@@ -29,6 +29,7 @@ import { acceptHosts } from './host-channels.ts'
 import { listenForReleases } from './host-folder.ts'
 import { DAEMON, type Surroundings } from './host-wire.ts'
 import type { HostingOfNode } from './hosting.ts'
+import { FirstPlan } from './house/first-plan.ts'
 import type { ImagesPart } from './images/images-part.ts'
 import { LocalHosts } from './local-hosts.ts'
 import { Mending } from './mending.ts'
@@ -63,6 +64,8 @@ export class VmsPart implements AsyncDisposable {
   readonly placement: Placement
   readonly leases: VmLeases
   readonly volumes: VmVolumes
+  /** On a gateway. */
+  firstPlan: FirstPlan | undefined
   readonly #deps: VmsPartDeps
   readonly #init: VmsPartInit
   readonly #self: NodeId
@@ -278,6 +281,7 @@ export class VmsPart implements AsyncDisposable {
   async #openGateway(address: string): Promise<void> {
     if (address === '') return
     const { clock, logger } = this.#deps
+    this.firstPlan = this.#ends.use(new FirstPlan(this.#deps))
     const channels = new MergedChannels([this.#near, this.#deps.channels])
     const gateway = new ServiceGateway({ clock, logger, channels }, { self: this.#self, address })
     this.#ends.use(gateway)
@@ -315,7 +319,7 @@ export class VmsPart implements AsyncDisposable {
     for (const vm of hosts.vms) if (definitions.get(vm) === undefined) hosts.unwant(vm, 'guest')
     const reached = new Set([this.#self, ...this.#peers])
     const gateways = this.#gateways.filter(({ node }) => reached.has(node))
-    this.#gateway?.serve(all, gateways)
+    if (this.firstPlan?.isAwaited() === false) this.#gateway?.serve(all, gateways)
     this.#mending?.look(all)
   }
 

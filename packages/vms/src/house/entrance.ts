@@ -109,6 +109,7 @@ export class Entrance implements AsyncDisposable {
       eachPort(ports).flatMap(({ protocol, guest }) => (protocol === 'tcp' ? [guest] : []))
     this.#gateway.wantPorts(new Map(all.map((one) => [one.vm, tcpOf(one)])))
     this.#published = key
+    this.#deps.vms.firstPlan?.followed()
   }
 
   /** Those on the loopback; or with the address of this machine, those for the house. */
