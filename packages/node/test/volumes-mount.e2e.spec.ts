@@ -47,6 +47,15 @@ it('a mount outlives its daemon: writes wait for the next one', async () => {
   await ann.use('raw', 'read -P 7 15M 512')
 })
 
+it('what root has mounted is not said to be unmounted by another user', async ({ skip }) => {
+  skip(process.geteuid?.() !== 0, 'needs root')
+  await mount('raw', '--socket')
+  const asUser = ['--map-user=1000', process.execPath, BUNDLE]
+  const env = { ...process.env, XDG_RUNTIME_DIR: place.path('run') }
+  const unmounting = run('unshare', [...asUser, 'volume', 'unmount', 'raw', ...ann.at], { env })
+  await expect(unmounting).rejects.toThrow('unmount it with sudo')
+})
+
 it.skipIf(!mayMount)(`no file system is made over data, wherever it lies${why}`, async () => {
   await expect(mount('raw', folder)).rejects.toThrow('has data, but no file system')
   await qemuIo((await mount('raw', '--device')).at, 'read -P 0 0 15M', 'read -P 7 15M 512')

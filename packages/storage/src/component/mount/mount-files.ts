@@ -1,19 +1,28 @@
 import { hash } from 'node:crypto'
 import { realpath } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
-import { join } from 'node:path'
+import { basename, join } from 'node:path'
 import type { Paths } from '@mycelium/component'
 import { openPrivateFolder } from '@mycelium/disk'
 
 export const isRoot = (): boolean => process.geteuid?.() === 0
 
+const ROOT_FOLDER = '/run/mycelium-mounts-0'
+
 /** Outside the daemon's folders: root must not act on what another user can change. */
 export async function mountFolderOf({ dataFolder }: Paths, name: string): Promise<string> {
-  const base = isRoot() ? '/run' : (process.env['XDG_RUNTIME_DIR'] ?? tmpdir())
-  const all = await openPrivateFolder(join(base, `mycelium-mounts-${process.geteuid?.()}`))
+  const base = process.env['XDG_RUNTIME_DIR'] ?? tmpdir()
+  const own = isRoot() ? ROOT_FOLDER : join(base, `mycelium-mounts-${process.geteuid?.()}`)
   const node = await realpath(dataFolder).catch(() => dataFolder)
-  return join(await realpath(all), hash('sha256', `${node} ${name}`).slice(0, 16))
+  return join(
+    await realpath(await openPrivateFolder(own)),
+    hash('sha256', `${node} ${name}`).slice(0, 16),
+  )
 }
+
+/** Those that the same mount has if root made it. */
+export const filesOfRoot = ({ folder }: MountFiles): MountFiles =>
+  filesIn(join(ROOT_FOLDER, basename(folder)))
 
 export const filesIn = (folder: string) => ({
   folder,

@@ -17,7 +17,7 @@ import { carryOut, type VOLUME_COMMANDS } from '../commands.ts'
 import { renderSize } from '../sizes.ts'
 import { FILE_SYSTEM_BYTES_MIN, type Preparation, prepareFileSystem } from './file-system.ts'
 import { connectionOf, freeNbdDevice, mounts, relaysOf, relayWords } from './kernel.ts'
-import { filesIn, isRoot, type MountFiles, mountFolderOf } from './mount-files.ts'
+import { filesIn, filesOfRoot, isRoot, type MountFiles, mountFolderOf } from './mount-files.ts'
 import { findProgram, leaveRunning, requireProgram, run } from './programs.ts'
 import { endRelay, takeDown } from './take-down.ts'
 
@@ -75,6 +75,8 @@ export async function unmount(
   init: Named & { readonly force: boolean },
 ): Promise<{ wasMounted: boolean; isWhole: boolean }> {
   await using files = await lockFiles(init)
+  if (!isRoot() && relaysOf(filesOfRoot(files)).length > 0)
+    throw new ConflictError(`root has mounted volume ${init.name}. To do: unmount it with sudo`)
   if (init.force) endRelay(files)
   const isWorking = (): boolean => !init.force && !existsSync(files.failed)
   const hadRelay = relaysOf(files).length > 0
