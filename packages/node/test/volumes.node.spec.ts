@@ -1,7 +1,7 @@
 import { mkdirSync, readdirSync, readFileSync } from 'node:fs'
 import { basename } from 'node:path'
 import { ask, socketIn } from '@mycelium/component'
-import { afterAll, beforeAll, expect, it, vi } from 'vitest'
+import { afterAll, beforeAll, expect, it, onTestFinished, vi } from 'vitest'
 import { must, mycelium, Place } from './commands-kit.ts'
 import { Machine, PATIENCE, qemuIo, TEST_MS_MAX } from './volumes-kit.ts'
 
@@ -75,6 +75,19 @@ it('gives copies to machines that join, and the key only to those that may use i
   expect((await rae.type('delete secret')).stderr).toContain('only full nodes')
   await ann.type(`change secret --allow ${rae.node}`)
   await rae.use('secret', 'read -P 65 0 1M')
+})
+
+it('takes the native data path between daemons', async ({ skip }) => {
+  const name = 'secret'
+  const { uri } = await bob.ask('volume.attach', { name, ttlMs: 60_000 })
+  onTestFinished(async () => void (await bob.ask('volume.detach', { name })))
+  const { dataPath } = await bob.ask('volume.show', { name })
+  skip(dataPath.includes('io_uring'), dataPath)
+  await vi.waitFor(async () => {
+    await qemuIo(uri, ...Array.from({ length: 64 }, () => 'write -P 65 0 4k'))
+    const { text } = await ask(socketIn(place.path('bob')), { method: 'GET', path: '/metrics' })
+    expect(text).toMatch(/^mycelium_volume_native_requests_total [1-9]/m)
+  }, PATIENCE)
 })
 
 it('does not lock out the node that uses it', async () => {

@@ -4,7 +4,7 @@ import type { VolumeView } from './commands.ts'
 export const countInSync = ({ copies }: Pick<VolumeView, 'copies'>): number =>
   copies.filter(({ state, isReached }) => state === 'in-sync' && isReached).length
 
-export function volumeMetrics(views: readonly VolumeView[]): Metric[] {
+export function volumeMetrics(views: readonly VolumeView[], nativeRequests = 0): Metric[] {
   const gauge = (name: string, help: string, of: (view: VolumeView) => number): Metric => ({
     name: `mycelium_volume_${name}`,
     type: 'gauge',
@@ -21,5 +21,11 @@ export function volumeMetrics(views: readonly VolumeView[]): Metric[] {
       'What its last scrub could not mend.',
       (view) => view.scrub?.lostBytes ?? 0,
     ),
+    {
+      name: 'mycelium_volume_native_requests',
+      type: 'counter',
+      help: 'Requests of users on this node that the native data path has answered.',
+      values: [{ value: nativeRequests }],
+    },
   ]
 }

@@ -116,7 +116,7 @@ export function createVolumes(
       lazy.isWanted ? await lazy.use(({ desk }) => desk.irreplaceable({})) : [],
     isBusy: () => lazy.part?.isBusy ?? false,
     offers: () => lazy.part?.offers ?? [],
-    metrics: () => volumeMetrics(lazy.part?.views ?? []),
+    metrics: () => volumeMetrics(lazy.part?.views ?? [], lazy.part?.nativeRequests),
     status: () => ({ fields: lazy.part?.statusFields ?? {} }),
     checks: () => {
       const message = lazy.part ? lazy.part.trouble : lazy.failure

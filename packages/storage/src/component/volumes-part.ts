@@ -87,6 +87,10 @@ export class VolumesPart implements AsyncDisposable {
     return [this.#deps.members.offer]
   }
 
+  get nativeRequests(): number {
+    return this.#deps.engine.nativeRequests
+  }
+
   get views(): readonly VolumeView[] {
     return [...this.#stewards.values()].flatMap(({ view }) => view ?? [])
   }
