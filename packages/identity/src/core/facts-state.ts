@@ -7,8 +7,8 @@ import {
   FACTS_PER_ISSUER_MAX,
   OVERRULED_FACTS_MAX,
 } from '../constants.ts'
-import { DocumentError, SignatureError } from '../errors.ts'
-import { areEqual, bytesOfText } from '../wire.ts'
+import { SignatureError } from '../errors.ts'
+import { bytesOfText } from '../wire.ts'
 import {
   compareTexts,
   conflictsOf,
@@ -18,8 +18,7 @@ import {
   slotOf,
   type Authorities,
 } from './authority-rules.ts'
-import { decodeCertificate, validityOf } from './certificate.ts'
-import { decodeEnvelope, verifyEnvelope } from './envelope.ts'
+import { judgeCertificate } from './certificate-check.ts'
 import { readFact, readRotation, type FactContext, type FactRecord } from './fact-record.ts'
 import { missingFrom, vectorOf } from './fact-vector.ts'
 import { FactView } from './fact-view.ts'
@@ -27,16 +26,8 @@ import { isCoSigned } from './facts.ts'
 import type { Foundation } from './foundations.ts'
 import { verifyGenesis, type VerifiedGenesis } from './genesis.ts'
 import { chainOf, type SignedRotation } from './key-chain.ts'
-import { allowsFact, allowsMember, type Mandate } from './mandate.ts'
-import type {
-  Certificate,
-  Crypto,
-  Genesis,
-  KeyRotation,
-  NetworkId,
-  RefusalReason,
-  UnixSeconds,
-} from './model.ts'
+import { allowsFact, type Mandate } from './mandate.ts'
+import type { Crypto, Genesis, KeyRotation, NetworkId, UnixSeconds } from './model.ts'
 import type {
   FactVerdict,
   MandatedState,
@@ -179,43 +170,11 @@ export class FactNetworkState implements MandatedState {
     envelope: Uint8Array,
     subject: Uint8Array,
     now: UnixSeconds,
-  ): { readonly certificate: Certificate } | { readonly refused: RefusalReason } {
-    try {
-      const opened = decodeEnvelope(envelope)
-      const certificate = decodeCertificate(opened.body)
-      // What costs nothing first; nothing of it counts before the signatures are checked.
-      if (certificate.network !== this.network) return { refused: 'wrong-network' }
-      if (!areEqual(certificate.subject, subject)) return { refused: 'certificate-of-another' }
-      const signers = verifyEnvelope(this.#crypto, 'certificate', opened) ?? []
-      const counted = signers.filter(
-        (key) =>
-          this.#mayHaveSigned(key, certificate.notBefore) &&
-          !this.#view.compromisedNodes.has(hexOf(key)),
-      )
-      if (counted.length < this.genesis.quorum.authorityThreshold) {
-        return { refused: 'certificate-invalid' }
-      }
-      const refused = this.#timesOf(certificate, now)
-      return refused === undefined ? { certificate } : { refused }
-    } catch (error) {
-      if (error instanceof DocumentError) return { refused: 'certificate-invalid' }
-      throw error
-    }
-  }
-
-  #timesOf(certificate: Certificate, now: UnixSeconds): RefusalReason | undefined {
-    const { serial, subject, epoch } = certificate
-    if (this.isCertificateRevoked(serial) || this.isNodeRevoked(subject)) return 'revoked'
-    if (!allowsMember(this, certificate)) return 'distrusted'
-    // Its signers know of rotations that this member has not heard of. Under a mandate it hears of
-    // them by a decision, which only the holders of such certificates can bring.
-    if (epoch > this.rotations.length && !this.mandate) return 'stale-key-chain'
-    const isOfOldKey = this.rotations
-      .slice(epoch)
-      .some(({ cause, overlapUntil }) => cause === 'emergency' && now > overlapUntil)
-    if (isOfOldKey) return 'stale-key-chain'
-    const validity = validityOf(certificate, now)
-    return validity === 'valid' ? undefined : `certificate-${validity}`
+  ): ReturnType<NetworkState['checkCertificate']> {
+    const mayCertify = (key: Uint8Array, at: UnixSeconds): boolean =>
+      this.#mayHaveSigned(key, at) && !this.#view.compromisedNodes.has(hexOf(key))
+    const context = { crypto: this.#crypto, state: this, mayCertify }
+    return judgeCertificate(context, envelope, subject, now)
   }
 
   add(envelope: Uint8Array, now: UnixSeconds): FactVerdict {
