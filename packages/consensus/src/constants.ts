@@ -37,6 +37,8 @@ export const FOLLOWER_SHARES = 8
 export const KEYS_MAX = 65_536
 /** Seals of one asker that the log takes within a day. */
 export const SEALS_MAX = 4_096
+/** A seal or evidence begins a height only if the log takes it for so much longer. */
+export const GRACE_MS = 600_000
 /** Evidence and final results are accepted for so long. */
 export const EVIDENCE_DAYS = 30
 /** Enough to explain the way from 10 to 1,000. */

@@ -7,6 +7,7 @@ import {
   BATCH_BYTES_MAX,
   CLOCK_TOLERANCE_MS,
   ENTRY_BYTES_MAX,
+  GRACE_MS,
   PROPOSAL_MS_MAX,
   TURN_CHANGES_MAX,
 } from '../constants.ts'
@@ -122,9 +123,12 @@ export class Pool {
       approvalsOf(id).length >= quorum
   }
 
+  /** What needs no approvals must outlast the height: an empty one counts for nobody's quota. */
   hasWork(): boolean {
     for (const { item } of this.#ready) {
-      if (this.#ledger.judge(item, this.#time) === 'now') return true
+      if (this.#ledger.judge(item, this.#time) !== 'now') continue
+      if (item.entry.type === 'change') return true
+      if (this.#ledger.judge(item, this.#time + GRACE_MS) !== 'expired') return true
     }
     return false
   }

@@ -3,7 +3,7 @@
  * approvals: their number a day is what bounds the disk that an asker can take.
  */
 import type { NodeId, UnixMs } from '@mycelium/interface'
-import { DAY_MS, FOLLOWER_SHARES, SEALS_MAX } from '../constants.ts'
+import { DAY_MS, FOLLOWER_SHARES, GRACE_MS, SEALS_MAX } from '../constants.ts'
 import { HASH, integer, list, struct, text, type Codec, type Hash } from '../wire.ts'
 import { AHEAD_MS_MAX, type SealClaim, type Verdict } from './claim.ts'
 import { isFinalAmong } from './finality.ts'
@@ -43,7 +43,7 @@ export class SealBook {
 
   /** Seals of one height do not see each other: an account may overrun by a batch. */
   judge({ id, spec }: SealClaim, members: readonly NodeId[], time: UnixMs): Verdict {
-    if (spec.expiresAt < time) return 'expired'
+    if (spec.expiresAt + GRACE_MS < time) return 'expired'
     if (this.#seals.has(id) || !isFinalAmong(members, spec)) return 'superseded'
     for (const account of accountsOf(spec.asker, members)) {
       const max = SEALS_MAX * (account === FOLLOWERS ? FOLLOWER_SHARES : 1)

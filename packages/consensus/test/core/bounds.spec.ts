@@ -253,7 +253,8 @@ describe('the state', () => {
     }
     const judge = (at: number, more?: Partial<Spec>, time = NOW): string =>
       book.judge(claimOf(at, more), members, time)
-    expect([judge(-1), judge(7_200_000), judge(7_200_001)]).toEqual(['expired', 'now', 'later'])
+    expect([judge(-600_001), judge(-600_000)]).toEqual(['expired', 'now'])
+    expect([judge(7_200_000), judge(7_200_001)]).toEqual(['now', 'later'])
     expect([judge(0, { liarsMax: 0 }), judge(0, { workers: [AUTHORS[9]!.node] })]).toEqual([
       'superseded',
       'superseded',

@@ -50,3 +50,13 @@ test('the vote of a slow member decides, however far the others have been taken'
   finalize(3, 1)
   expect(bench.ledger.height).toBe(1)
 })
+
+test('after a restart it knows which earlier views it has nullified or finalized', () => {
+  const { bench, proofOf } = hurried()
+  const enter = (view: number) => ({ type: 'enter', height: 1, proof: proofOf(view) }) as const
+  bench.now.monotonicMs = bench.replica.nextDeadline()
+  const effects = [...bench.replica.endTurn(bench.now), ...bench.hear(1, enter(4))]
+  const again = new Bench()
+  again.replica.restore(effects.flatMap((it) => (it.type === 'note' ? it.note : [])))
+  expect([1, 4, 2].map((view) => finalizedIn(again.hear(1, enter(view))))).toEqual([[], [], [2]])
+})
