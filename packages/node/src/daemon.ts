@@ -355,10 +355,11 @@ class RunningNode implements AsyncDisposable, ViewedNode {
     membership.addEventListener('member:proven', ({ detail: { node, nodeType, roles } }) => {
       this.seen.set(node, { nodeType, roles })
     })
-    membership.addEventListener('member:revoked', ({ detail: { node } }) => {
+    membership.addEventListener('member:revoked', ({ detail: { node, reason } }) => {
       if (node === undefined) return
       exchange.forget(node)
-      if (node !== membership.node) fabric.drop(node, 'revoked')
+      // One that leaves waits for the answer; the membership cuts it off after that.
+      if (node !== membership.node && reason !== 'left') fabric.drop(node, 'revoked')
     })
     membership.addEventListener('member:refused', ({ detail: { reason, isByPeer } }) => {
       if (isByPeer && reason === 'revoked') this.isRevoked = true
