@@ -97,6 +97,7 @@ export default defineConfig({
     ],
     coverage: {
       include: ['packages/*/src/**/*.ts'],
+      reportOnFailure: true,
       reporter: ['text-summary', 'json'],
     },
   },

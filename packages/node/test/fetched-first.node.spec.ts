@@ -20,6 +20,7 @@ const COMMANDS: Readonly<Record<string, boolean>> = {
   'drill service': false,
   'drill memory': true,
   'drill failover': true,
+  'drill volume': false,
 }
 
 let folder: string

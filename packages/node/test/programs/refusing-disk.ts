@@ -5,7 +5,8 @@
  * code and words of each.
  */
 import { execFileSync } from 'node:child_process'
-import { mkdirSync, rmSync, statfsSync, writeFileSync } from 'node:fs'
+import { appendFileSync, mkdirSync, rmSync, statfsSync, writeFileSync } from 'node:fs'
+import { codeOf } from '@mycelium/component'
 import { must, mycelium, Place } from '../commands-kit.ts'
 
 const place = new Place()
@@ -22,6 +23,15 @@ function leaveFree(bytes: number): void {
   rmSync(`${disk}/filler`, { force: true })
   const { bavail, bsize } = statfsSync(disk)
   writeFileSync(`${disk}/filler`, Buffer.alloc(Math.max(0, bavail * bsize - bytes)))
+}
+
+function takeAllRoom(): void {
+  const { bavail, bsize } = statfsSync(disk)
+  try {
+    appendFileSync(`${disk}/filler`, Buffer.alloc(bavail * bsize))
+  } catch (error) {
+    if (codeOf(error) !== 'ENOSPC') throw error
+  }
 }
 
 async function runWithoutDaemon(when: string): Promise<void> {
@@ -55,9 +65,11 @@ try {
   const daemon = await place.start('disk', { vms: false })
   await must('status', '--wait', ...at)
   await must('audit', 'verify', ...at)
-  leaveFree(0)
-  // Until the audit log needs another page.
-  for (let count = 0; count < 40; count++) await run('running', 'token create')
+  // Until the audit log needs another page. A daemon that has just started may give room back.
+  for (let count = 0; count < 80; count++) {
+    takeAllRoom()
+    await run('running', 'token create')
+  }
   await run('running', 'audit show')
   await run('running', 'status')
   leaveFree(Infinity)
