@@ -14,7 +14,8 @@ import type { Card, Orders } from './consensus/member.ts'
 const CALLERS = 64
 const SAMPLES = 5
 const SAMPLE_MS = 1_500
-const WARM_UP_MS = 5_000
+/** The rate climbs for so long where members share few processors with their compilers. */
+const WARM_UP_MS = 15_000
 const DELAY_MS = 20
 
 class Remote {
