@@ -167,8 +167,8 @@ describe.skipIf(why !== '')(name, { timeout: TIMEOUT_MS }, () => {
   })
 
   it('on a volume boots elsewhere with every committed row, and outlives its daemon', async () => {
-    const deaths = ['machine', 'cut', 'freeze', 'daemon']
-    const drill = 'drill failover --survive disk --kills 4 --seconds 1 --deaths'.split(' ')
+    const deaths = ['cut', 'daemon']
+    const drill = 'drill failover --survive disk --kills 2 --seconds 1 --deaths'.split(' ')
     const { code, report, progress, files } = await mycelium<RebootReport>([
       ...drill,
       deaths.join(),

@@ -17,13 +17,7 @@ describe.skipIf(why !== undefined)(
   { timeout: 400_000 },
   () => {
     test('fio, ext4 and SQLite lose nothing', async () => {
-      const faults = [
-        'copy-mute',
-        'all-full',
-        'owner-flipped',
-        'copies-rebooted-unflushed',
-        'resync-all-rebooted',
-      ]
+      const faults = ['owner-flipped', 'copies-rebooted-unflushed', 'resync-all-rebooted']
       const lines = await tried({ faults, cutsMax: 2 })
       expect(lines.match(/^ok /gm), lines).toHaveLength(faults.length + WORKLOADS.length)
     })

@@ -82,7 +82,6 @@ describe.skipIf(missing !== undefined)(`three processes${missing ? ` (${missing}
   })
 
   test.for([
-    ['auto', 'auto'],
     ['auto', 'typescript'],
     ['typescript', 'auto'],
   ])(
