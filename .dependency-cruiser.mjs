@@ -10,6 +10,7 @@ const layers = [
   ['storage'],
   ['endophyte'],
   ['vms'],
+  ['compose'],
   ['drills'],
   ['node'],
 ]

@@ -60,6 +60,31 @@ importers:
         specifier: ^4.6.7
         version: 4.6.7
 
+  packages/compose:
+    dependencies:
+      '@mycelium/images':
+        specifier: workspace:^
+        version: link:../images
+      '@mycelium/interface':
+        specifier: workspace:^
+        version: link:../interface
+      yaml:
+        specifier: ^2.9.1
+        version: 2.9.1
+    devDependencies:
+      '@mycelium/component':
+        specifier: workspace:^
+        version: link:../component
+      '@mycelium/spores':
+        specifier: workspace:^
+        version: link:../spores
+      '@mycelium/vms':
+        specifier: workspace:^
+        version: link:../vms
+      zod:
+        specifier: 4.6.7
+        version: 4.6.7
+
   packages/consensus:
     dependencies:
       '@mycelium/disk':
@@ -402,6 +427,9 @@ importers:
       '@mycelium/component':
         specifier: workspace:^
         version: link:../component
+      '@mycelium/compose':
+        specifier: workspace:^
+        version: link:../compose
       '@mycelium/consensus':
         specifier: workspace:^
         version: link:../consensus

@@ -25,6 +25,7 @@ const libraries = [
   'storage',
   'endophyte',
   'vms',
+  'compose',
   'drills',
 ].filter((name) => existsSync(`packages/${name}/src/index.ts`))
 
