@@ -4,6 +4,11 @@
  * @packageDocumentation
  */
 export { hostArchitecture } from './architecture.ts'
+export { type ComposeGuest, prepareComposeGuest } from './compose/compose-guest.ts'
+export { prepareComposeProgram } from './compose/compose-program.ts'
+export { type ComposeGuestInit, prepareComposeTree } from './compose/compose-tree.ts'
+export { type ContainerArchiveInit, prepareContainerArchive } from './compose/sample-archives.ts'
+export { ENGINE_PORT, engineFingerprint } from './core/compose-guest.ts'
 export type { GuestArchitecture } from './core/architecture.ts'
 export {
   type GuestNetwork,

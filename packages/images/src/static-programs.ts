@@ -1,14 +1,15 @@
 import { createHash } from 'node:crypto'
-import { access, readFile } from 'node:fs/promises'
+import { readFile } from 'node:fs/promises'
 import { basename, join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { GuestImageError, NoCompilerError } from './errors.ts'
+import { exists } from './guest/cache.ts'
 import type { GuestMaking } from './guest/making.ts'
 import { runTool } from './guest/tools.ts'
 
 /** The same steps up are right from src/, from dist/, and from a bundle's dist/ when the bundling
  * package ships the folders too. */
-const SOURCES_FOLDER = fileURLToPath(new URL('../guest', import.meta.url))
+export const SOURCES_FOLDER: string = fileURLToPath(new URL('../guest', import.meta.url))
 const PREBUILDS_FOLDER = fileURLToPath(new URL('../prebuilds', import.meta.url))
 
 /** What each program is made from, in guest/. */
@@ -56,11 +57,4 @@ async function compile(
       fix: `sudo apt-get install ${compilerPackage}`,
     })
   }
-}
-
-async function exists(path: string): Promise<boolean> {
-  return await access(path).then(
-    () => true,
-    () => false,
-  )
 }

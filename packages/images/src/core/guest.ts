@@ -96,6 +96,13 @@ export interface GuestSettings {
   readonly restart?: GuestRestart
   /** Its root file system is grown to the size of its device. @default false */
   readonly growsDisk?: boolean
+  /**
+   * Texts by their names, for the Compose guest. No secrets: they stand in the kernel's command
+   * line, which has room for about 1,000 bytes of them.
+   *
+   * @default none
+   */
+  readonly files?: Readonly<Record<string, string>>
 }
 
 /**
@@ -116,7 +123,18 @@ export function guestSettingArguments(settings: GuestSettings): string {
     ...(nameServer === undefined ? [] : [`guest.dns=${nameServer}`]),
     ...(restart === undefined || restart === 'no' ? [] : [`guest.restart=${restart}`]),
     ...(growsDisk ? ['guest.grow=1'] : []),
+    ...Object.entries(settings.files ?? {}).map(fileArgument),
   ].join(' ')
+}
+
+function fileArgument([name, text]: readonly [string, string]): string {
+  if (!/^\w[\w.-]*$/.test(name)) throw new TypeError(`files must have plain names, got ${name}`)
+  // As `printf %b` reads it.
+  const escaped = Array.from(new TextEncoder().encode(text), (byte) => {
+    const letter = String.fromCharCode(byte)
+    return /[\w+/=.-]/.test(letter) ? letter : `\\0${byte.toString(8).padStart(3, '0')}`
+  })
+  return `guest.file=${name}:${escaped.join('')}`
 }
 
 /** The network card of a guest, eth0. */

@@ -1,4 +1,4 @@
-import { mkdir, readdir, rm } from 'node:fs/promises'
+import { mkdir, readdir, rm, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import type { AbortOptions } from '@mycelium/interface'
 import { downloadBytes } from '../core/debian.ts'
@@ -9,6 +9,8 @@ import { runTool, type ToolOptions, type ToolResult } from './tools.ts'
 export interface AptInit extends AbortOptions {
   readonly searchPath?: string
   readonly onProgress?: (line: string) => void
+  /** Gives a sources.list(5) in place of the system's; `folder` is for files that it names. */
+  readonly sources?: (folder: string) => Promise<string>
 }
 
 /** What apt knows of a package; empty if it does not know it. */
@@ -16,7 +18,7 @@ export interface AptKnowledge {
   /** What `apt-cache show NAME` prints. */
   show(name: string): Promise<string>
   /** What `apt-cache depends --recurse NAME` prints, without what is only recommended. */
-  depends(name: string): Promise<string>
+  depends(...names: readonly string[]): Promise<string>
 }
 
 /** Sets of packages, the best first; of a set, all are needed. */
@@ -48,6 +50,21 @@ const DEPENDS = [
   ...['depends', '--recurse', '--no-recommends', '--no-suggests', '--no-enhances'],
   ...['--no-conflicts', '--no-breaks', '--no-replaces'],
 ]
+
+/** What the system says of its own sources does not hold for others; its proxies do. */
+const OTHER_SOURCES = `#clear APT::Update;
+#clear APT::Default-Release;
+APT::Update::Error-Mode "any";
+APT::Get::AllowUnauthenticated "false";
+Acquire::AllowInsecureRepositories "false";
+Acquire::GzipIndexes "false";
+Dir::Cache::pkgcache "pkgcache.bin";
+Dir::Cache::srcpkgcache "";
+Dir::Etc::sourceparts "/dev/null";
+Dir::Etc::preferences "/dev/null";
+Dir::Etc::preferencesparts "/dev/null";
+Dir::State::status "/dev/null";
+`
 
 /**
  * Packages of this machine's distribution, downloaded and never installed. The system's lists of
@@ -92,7 +109,7 @@ class Apt implements AptDownloads {
     for (let attempt = 0; attempt < 2; attempt++) {
       const choice = await choose({
         show: async (name) => (await this.#run('apt-cache', ['show', name])).output,
-        depends: async (name) => (await this.#run('apt-cache', [...DEPENDS, name])).output,
+        depends: async (...names) => (await this.#run('apt-cache', [...DEPENDS, ...names])).output,
       })
       for (const names of choice) {
         if (this.#init.onProgress) {
@@ -127,7 +144,8 @@ class Apt implements AptDownloads {
       if (exitCode !== undefined) continue
       throw new GuestImageError({ reason, fix: 'use Debian 12, Ubuntu 24.04 or newer' })
     }
-    if (own.output.trim() !== this.#architecture) {
+    if (this.#init.sources) await this.#makePrivate('cannot get the lists of packages')
+    else if (own.output.trim() !== this.#architecture) {
       await this.#makePrivate(`the guest has another architecture, ${this.#architecture}`)
     }
     this.#isChecked = true
@@ -167,6 +185,7 @@ class Apt implements AptDownloads {
       ...['-o', 'Acquire::Languages=none'],
       ...['-o', `APT::Architecture=${this.#architecture}`],
       ...['-o', `APT::Architectures=${this.#architecture}`],
+      ...(await this.#sourceOptions(this.#private)),
     ]
     const updated = await this.#run('apt-get', ['update'])
     if (updated.exitCode === 0) return
@@ -174,6 +193,14 @@ class Apt implements AptDownloads {
       reason: `${reason}; apt-get update: ${updated.complaint}`,
       fix: 'check that apt reaches its server: sudo apt-get update',
     })
+  }
+
+  async #sourceOptions(folder: string): Promise<string[]> {
+    if (!this.#init.sources) return []
+    const [list, settings] = [join(folder, 'sources.list'), join(folder, 'apt.conf')]
+    await writeFile(list, await this.#init.sources(folder))
+    await writeFile(settings, OTHER_SOURCES)
+    return ['-c', settings, '-o', `Dir::Etc::sourcelist=${list}`]
   }
 
   async #run(

@@ -21,6 +21,8 @@ export interface GuestCache {
    * @returns the absolute path of the folder
    */
   madeOnce(name: string, make: (folder: string) => Promise<void>): Promise<string>
+  /** The absolute path of the folder that was made last of those whose names begin so. */
+  newest(prefix: string): Promise<string | undefined>
   /** Makes an empty folder that the caller removes; if it is killed, a later one does. */
   makeTemporary(): Promise<string>
 }
@@ -32,6 +34,7 @@ export async function openGuestCache(folder: string = defaultFolder()): Promise<
   return {
     folder,
     madeOnce: (name, make) => madeOnce(folder, name, make),
+    newest: async (prefix) => (await newestFirst(folder, prefix))[0],
     makeTemporary: () => makeTemporary(folder),
   }
 }
@@ -78,17 +81,21 @@ async function sweep(cache: string): Promise<void> {
 }
 
 async function keepNewest(cache: string, prefix: string): Promise<void> {
+  for (const path of (await newestFirst(cache, prefix)).slice(FOLDERS_MAX)) {
+    await rm(path, { recursive: true, force: true })
+  }
+}
+
+async function newestFirst(cache: string, prefix: string): Promise<string[]> {
   const names = (await readdir(cache)).filter((name) => name.startsWith(prefix))
   const ages = await Promise.all(
     names.map(async (name) => ({ name, mtimeMs: (await stat(join(cache, name))).mtimeMs })),
   )
   ages.sort((left, right) => right.mtimeMs - left.mtimeMs)
-  for (const { name } of ages.slice(FOLDERS_MAX)) {
-    await rm(join(cache, name), { recursive: true, force: true })
-  }
+  return ages.map(({ name }) => join(cache, name))
 }
 
-async function exists(path: string): Promise<boolean> {
+export async function exists(path: string): Promise<boolean> {
   return await access(path).then(
     () => true,
     () => false,

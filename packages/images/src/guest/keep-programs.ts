@@ -60,3 +60,14 @@ async function firstInside(tree: string, paths: readonly string[]): Promise<stri
   }
   return undefined
 }
+
+/** The command that runs a kept program with the libraries beside it, not those of this machine. */
+export async function keptCommand(
+  { kept, path }: { readonly kept: string; readonly path: string },
+  { names }: GuestMaking,
+): Promise<[string, ...string[]]> {
+  const libraries = join(kept, 'lib', names.libraryFolder)
+  // The C library names its loader too, and is read sooner than a large program.
+  const { interpreter = '' } = readElfNeeds(await readFile(join(libraries, 'libc.so.6'))) ?? {}
+  return [join(kept, interpreter), '--library-path', libraries, join(kept, path)]
+}

@@ -17,7 +17,11 @@ const FORMAT = 1
 /** The distribution's kernel for VMs, from the cache or downloaded. */
 export async function prepareKernel(making: GuestMaking): Promise<Kernel> {
   const name = `guest-kernel-${FORMAT}-${making.architecture}`
-  const folder = await making.cache.madeOnce(name, (empty) => fetchKernel(empty, making))
+  return await readKernel(await making.cache.madeOnce(name, (empty) => fetchKernel(empty, making)))
+}
+
+/** @param folder - filled by {@link keepKernel} */
+export async function readKernel(folder: string): Promise<Kernel> {
   const modulesFolder = join(folder, 'modules')
   return {
     kernelPath: join(folder, 'vmlinuz'),
@@ -44,17 +48,25 @@ async function fetchKernel(folder: string, making: GuestMaking): Promise<void> {
   )
   const tree = join(download, 'tree')
   await unpackPackages(files, tree, making)
+  await keepKernel({ tree, folder, kernelPackage: names.join() }, making)
+  await rm(download, { recursive: true })
+}
+
+/** Copies what a guest boots from out of the `tree` in which the package is unpacked. */
+export async function keepKernel(
+  { tree, folder, kernelPackage }: Readonly<Record<'tree' | 'folder' | 'kernelPackage', string>>,
+  making: GuestMaking,
+): Promise<void> {
   const boot = join(tree, 'boot')
   const image = (await readdir(boot)).find((name) => name.startsWith('vmlinuz-'))
-  if (image === undefined) throw brokenPackage(making, `${names.join()} holds no kernel`)
+  if (image === undefined) throw brokenPackage(making, `${kernelPackage} holds no kernel`)
   await copyReadable(join(boot, image), join(folder, 'vmlinuz'))
   await mkdir(join(folder, 'modules'))
   for (const path of await readdir(tree, { recursive: true })) {
     if (!/\.ko(\.\w+)?$/.test(path) || !KERNEL_MODULES.includes(moduleName(path))) continue
     await copyReadable(join(tree, path), join(folder, 'modules', basename(path)))
   }
-  await writeFile(join(folder, 'kernel-package'), `${names.join()}\n`)
-  await rm(download, { recursive: true })
+  await writeFile(join(folder, 'kernel-package'), `${kernelPackage}\n`)
 }
 
 /** Distributions pack them or not: `virtio.ko`, `virtio.ko.xz`. */

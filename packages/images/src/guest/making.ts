@@ -1,6 +1,6 @@
 import { createHash } from 'node:crypto'
 import { readFile, writeFile } from 'node:fs/promises'
-import { join } from 'node:path'
+import { basename, join } from 'node:path'
 import { promisify } from 'node:util'
 import { constants, gzip } from 'node:zlib'
 import type { AbortOptions } from '@mycelium/interface'
@@ -74,7 +74,7 @@ export async function packInitramfs(
 ): Promise<string> {
   const content = writeCpio(entries)
   // What it holds names it: a changed part means another folder.
-  const name = createHash('sha256').update(content).digest('hex').slice(0, 16)
+  const name = nameOfContent(content)
   const folder = await cache.madeOnce(`${kind}-image-${architecture}-${name}`, async (making) => {
     // A guest reads it once: better packed in a third of the time than smaller by a tenth.
     const packed = await promisify(gzip)(content, { level: constants.Z_BEST_SPEED })
@@ -90,11 +90,24 @@ export async function unpackPackages(
   making: GuestMaking,
 ): Promise<void> {
   for (const file of files) {
-    const result = await runTool('dpkg-deb', ['-x', file, folder], making.init)
-    if (result.exitCode !== 0) throw brokenPackage(making, `dpkg-deb: ${result.complaint}`)
+    await runOrFail(['dpkg-deb', '-x', file, folder], making)
   }
 }
 
 export function brokenPackage({ cache }: GuestMaking, reason: string): GuestImageError {
   return new GuestImageError({ reason, fix: `remove ${cache.folder}` })
+}
+
+/** Runs a tool that has no reason to fail. */
+export async function runOrFail(
+  [command = '', ...args]: readonly string[],
+  making: GuestMaking,
+): Promise<void> {
+  const { exitCode, complaint } = await runTool(command, args, making.init)
+  if (exitCode !== 0) throw brokenPackage(making, `${basename(command)}: ${complaint}`)
+}
+
+/** What tells a folder of the cache from others of its kind. */
+export function nameOfContent(content: string | Uint8Array): string {
+  return createHash('sha256').update(content).digest('hex').slice(0, 16)
 }

@@ -64,7 +64,7 @@ async function fetchProgram(
 }
 
 /** The files of a folder as entries of an archive, below `prefix`. */
-async function readTree(folder: string, prefix: string): Promise<CpioEntry[]> {
+export async function readTree(folder: string, prefix: string): Promise<CpioEntry[]> {
   const found = await readdir(folder, { recursive: true, withFileTypes: true })
   const paths = found.map((entry) => ({ entry, path: join(entry.parentPath, entry.name) }))
   // Parents first, and the same order everywhere.

@@ -1,0 +1,48 @@
+# The disks that the guest writes to: vda for data, and vdc, if it is there, for volumes.
+
+# superblock DEVICE OFFSET BYTES: a field of ext4's superblock, in hexadecimal digits
+superblock() { xxd -p -s $((1024 + $2)) -l "$3" "$1"; }
+
+# Makes a file system where there is none, and else mends it. e2fsck ends below 4 if it is sound.
+check_disk() {
+  magic=$(superblock "$1" 56 2)
+  if [ "$magic" = 53ef ]; then
+    e2fsck -p "$1"
+    [ $? -lt 4 ] && return
+    e2fsck -y "$1"
+  elif [ "$(xxd -p -s $((32768 * 4096 + 56)) -l 2 "$1")" = 53ef ]; then
+    # Not blank: the superblock has a copy.
+    e2fsck -y -B 4096 -b 32768 "$1"
+  else
+    # Prezeroed: else the kernel writes zeroes for minutes, all of which go to the backups.
+    [ "$magic" = 0000 ] &&
+      /usr/sbin/mke2fs -q -F -t ext4 -T default -m 0 -E nodiscard,assume_storage_prezeroed=1 "$1"
+    return
+  fi
+  [ $? -lt 4 ]
+}
+
+# mount_disk DEVICE FOLDER
+mount_disk() {
+  check_disk "$1" > /run/check 2>&1 || fail "cannot use the disk for $2: $(tail -n 3 /run/check)"
+  mkdir "$2"
+  mount -t ext4 -o noatime,discard,noinit_itable,errors=panic "$1" "$2" || fail "cannot mount $2"
+  resize2fs "$1" > /run/check 2>&1 || say "cannot grow $2: $(tail -n 1 /run/check)"
+}
+
+bind() {
+  mkdir -p "$1" "$2" && mount --bind "$1" "$2" || fail "cannot mount $2"
+}
+
+mount_disks() {
+  ln -s /proc/mounts /etc/mtab
+  mount_disk /dev/vda /data
+  superblock /dev/vda 104 16 > /etc/machine-id
+  bind /data/docker /var/lib/docker
+  bind /data/srv /srv
+  mkdir -p /srv/project
+  mkdir -p -m 700 /srv/mycelium /data/guest
+  [ -b /dev/vdc ] || return 0
+  mount_disk /dev/vdc /scratch
+  bind /scratch/volumes /var/lib/docker/volumes
+}

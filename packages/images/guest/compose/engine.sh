@@ -1,0 +1,98 @@
+# The engine from its start to its end. The other end is ../../src/core/compose-guest.ts.
+
+# Key and certificate in one file, which is whole or not there. The key never leaves the guest.
+identity=/data/guest/engine.pem
+
+make_identity() {
+  [ -s $identity ] && return
+  openssl req -config /dev/null -x509 -newkey ed25519 -noenc -subj /CN=engine -days 36500 \
+    -keyout $identity.new -out $identity.new 2> /run/check &&
+    sync && mv $identity.new $identity && sync ||
+    fail "cannot make the engine's key: $(tail -n 1 /run/check)"
+}
+
+# ask METHOD PATH [FILE]: prints the engine's answer, and fails unless that is a success
+ask() {
+  body=${3-/dev/null}
+  {
+    printf '%s %s HTTP/1.0\r\nContent-Length: %s\r\n\r\n' "$1" "$2" "$(stat -c %s "$body")"
+    cat "$body"
+  } | nc.openbsd -U /run/docker.sock 2> /dev/null |
+    awk 'NR == 1 { status = $2 } { print } END { exit status !~ /^2/ }'
+}
+
+# keep_running PROGRAM ARGUMENT...: with pauses that grow to 32 s while it ends within a minute
+keep_running() {
+  pause=1
+  until [ -e /run/stopping ]; do
+    began=$(date +%s)
+    rm -f "/run/$1.pid"
+    "$@" > /run/log 2>&1
+    code=$?
+    [ -e /run/stopping ] && return
+    [ $(($(date +%s) - began)) -lt 60 ] || pause=1
+    say "$1 ended with exit code $code, and starts again in $pause s"
+    sleep $pause
+    pause=$((pause < 32 ? pause * 2 : 32))
+  done
+}
+
+# keep_containers true|false: whether they run on when the engine ends
+keep_containers() {
+  sed "s/^{/{\"live-restore\":$1,/" /etc/docker/daemon.json > /run/daemon.json
+}
+
+start_engine() {
+  mkfifo /run/log
+  logger -t engine <> /run/log &
+  keep_containers true
+  keep_running containerd --config /etc/guest/containerd.toml &
+  keep_running dockerd --config-file /run/daemon.json --pidfile /run/dockerd.pid --log-level warn \
+    --containerd /run/containerd/containerd.sock --storage-driver overlay2 \
+    --host unix:///run/docker.sock --host tcp://0.0.0.0:2376 \
+    --tlsverify --tlscacert /run/boot/ca.pem --tlscert $identity --tlskey $identity &
+  engine=$!
+}
+
+# The engine ends the containers, each with its own signal and patience. Stopped one by one, they
+# would count as stopped by their owner.
+stop_engine() {
+  touch /run/stopping
+  keep_containers false
+  while ask GET /info | grep -q '"LiveRestoreEnabled":true'; do
+    kill -HUP "$(cat /run/dockerd.pid)"
+    sleep 0.2
+  done
+  [ -s /run/dockerd.pid ] && kill "$(cat /run/dockerd.pid)" && wait $engine
+}
+
+# On another scratch disk than the last, containers lack their volumes: Compose makes both anew.
+forget_containers_of_other_disk() {
+  [ -b /dev/vdc ] || return 0
+  uuid=$(superblock /dev/vdc 104 16)
+  [ "$uuid" = "$(cat /data/guest/scratch 2> /dev/null)" ] && return
+  for id in $(ls /var/lib/docker/containers); do
+    ask DELETE "/containers/$id?force=1" > /dev/null
+  done
+  echo "$uuid" > /data/guest/scratch
+}
+
+start_project() {
+  until [ -S /run/docker.sock ] && ask GET /_ping > /dev/null; do sleep 0.5; done
+  ask GET /images/mycelium-tools/json > /dev/null ||
+    ask POST /images/load /usr/share/mycelium/tools.tar > /run/log
+  forget_containers_of_other_disk
+  sum=$(sed '1,/BEGIN CERT/d; /END CERT/,$d' $identity | base64 -d | sha256sum)
+  say "engine certificate sha256 ${sum%% *}"
+  say 'engine is ready'
+  for pause in 2 10 30 60 300 0; do
+    [ -e /srv/mycelium/boot ] || break
+    sh /srv/mycelium/boot > /run/log 2>&1 && say 'project is up' && return
+    say 'project did not come up'
+    sleep $pause
+  done
+  # A host that takes the guest over has not seen what it printed before.
+  while sleep 5 && [ -z "$(ls -A /srv/project)" ]; do
+    say "engine certificate sha256 ${sum%% *}"
+  done
+}

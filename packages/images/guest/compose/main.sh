@@ -1,0 +1,81 @@
+# The one program of the Compose guest, for BusyBox's shell. ../init.c has set up network, name
+# server and clock, and powers off when this ends. The root is in memory; /usr is the system disk.
+# The shell prefers BusyBox's own commands: where Debian's is meant, its path is given.
+set -u
+. /etc/guest/disks.sh
+. /etc/guest/engine.sh
+
+# The console is public, and trusted: nothing that the project says gets there.
+say() { echo "guest: $*"; }
+
+fail() {
+  say "$*"
+  power_off
+}
+
+# Not by ending: init may have been told to start this again.
+power_off() {
+  kill -KILL -1
+  sync
+  # Frozen, a file system is clean, whoever still has it mounted.
+  for folder in /scratch /data; do fsfreeze --freeze $folder 2> /dev/null; done
+  poweroff -f
+}
+
+write_boot_files() {
+  mkdir /run/boot
+  for word in $(cat /proc/cmdline); do
+    case $word in guest.file=*)
+      word=${word#*=}
+      printf %b "${word#*:}" > "/run/boot/${word%%:*}"
+    esac
+  done
+}
+
+prepare_system() {
+  mount -t ext4 -o ro /dev/vdb /usr || fail 'cannot mount the system disk'
+  mount -t tmpfs -o mode=755 tmpfs /run
+  mount -t cgroup2 cgroup2 /sys/fs/cgroup
+  mount --make-rshared /
+  # What Redis and Elasticsearch ask of their host, which nobody can log in to here.
+  echo 1 > /proc/sys/vm/overcommit_memory
+  echo 1048576 > /proc/sys/vm/max_map_count
+  # When memory runs out, containers go first.
+  echo -500 > /proc/self/oom_score_adj
+  ulimit -n 524288
+  # What Compose files bind from their host. Opening a device loads its module.
+  mkdir -p /dev/net
+  [ -c /dev/net/tun ] || mknod -m 666 /dev/net/tun c 10 200
+  [ -c /dev/fuse ] || mknod -m 666 /dev/fuse c 10 229
+  mkdir -p /var/log
+  syslogd -O /var/log/messages -s 256 -b 1
+}
+
+wait_for_power_button() {
+  if [ -d /sys/firmware/acpi ]; then
+    /usr/sbin/modprobe -a button evdev
+    button=$(grep -l 'Power Button' /sys/class/input/event*/device/name | cut -d / -f 5 | tail -n 1)
+    dd if="/dev/input/$button" of=/dev/null bs=24 count=1 status=none
+  else
+    # QEMU's ARM machine has it on this line, for which Debian's kernel for VMs has no driver.
+    gpiomon --quiet --num-events 1 --edges rising --chip 0 3
+  fi
+}
+
+prepare_system
+# A press during the start is heeded when the disks are mounted.
+(wait_for_power_button || { say 'has no power button' && sleep 3650d; }) &
+button=$!
+write_boot_files
+[ -s /run/boot/ca.pem ] || fail 'needs the boot file ca.pem'
+mount_disks
+make_identity
+start_engine
+start_project &
+project=$!
+wait $button
+say 'shuts down'
+kill $project 2> /dev/null
+stop_engine
+say 'has shut down'
+power_off

@@ -1,0 +1,74 @@
+import { chmod, readFile, writeFile } from 'node:fs/promises'
+import { join } from 'node:path'
+import { guestEntries, programKernelArguments } from '../core/guest.ts'
+import { treeOfFolder } from '../guest/folder-tree.ts'
+import { readKernel } from '../guest/kernel.ts'
+import { beginMaking, type GuestImage, type GuestMaking, packInitramfs } from '../guest/making.ts'
+import { readTree } from '../guest/packaged-guest.ts'
+import { packDisk } from '../import/pack.ts'
+import { SOURCES_FOLDER, staticProgram } from '../static-programs.ts'
+import { type ComposeGuestInit, prepareSystem, rootEntries } from './compose-tree.ts'
+import { folderEntry } from './root-folder.ts'
+
+export interface ComposeGuest extends GuestImage {
+  /** The first disk, for data: blank. The guest takes it at whatever size it has, from 256 MiB. */
+  readonly diskPath: string
+  /** The second disk, only read: the engine, and the modules of this very kernel. */
+  readonly systemDiskPath: string
+}
+
+const BLANK_BYTES = 1_048_576
+
+const KERNEL_SETTINGS = [
+  // Memory that is used and freed between two checkpoints is as it was, and is not sent.
+  'init_on_free=1',
+  // One byte written would take 2 MiB, on the backups too.
+  'transparent_hugepage=madvise',
+  // Seconds of each boot under emulation.
+  'cryptomgr.notests',
+]
+
+/**
+ * A guest that runs Debian 13's Docker engine and Compose, for one project. It needs the file
+ * `ca.pem` among its settings, and is ready when it prints `guest: engine is ready`. A third disk,
+ * if it has one, takes the containers' volumes.
+ *
+ * Rejects with `ERR_IMAGES_GUEST` or `ERR_IMAGES_NO_COMPILER`, each with what to do.
+ */
+export async function prepareComposeGuest(init: ComposeGuestInit = {}): Promise<ComposeGuest> {
+  await using making = await beginMaking(init)
+  const system = await prepareSystem(making, init)
+  const { kernelPath, kernelPackage, modules } = await readKernel(system)
+  const disks = await prepareDisks(system, making)
+  const program = {
+    arguments: ['/usr/bin/busybox', 'sh', '/etc/guest/main.sh'],
+    environment: ['PATH=/usr/sbin:/usr/bin', 'HOME=/root'],
+  }
+  const parts = { init: await staticProgram('init', making), program, modules: await modules() }
+  const busybox = await readFile(join(system, 'tree/usr/bin/busybox'))
+  const initrdPath = await packInitramfs(making, 'compose', [
+    ...guestEntries(parts),
+    ...rootEntries().map((entry) => ({ ...entry, path: `root/${entry.path}` })),
+    { type: 'file', path: 'root/usr/bin/busybox', mode: 0o755, content: busybox },
+    folderEntry('root/etc/guest'),
+    ...(await readTree(join(SOURCES_FOLDER, 'compose'), 'root/etc/guest')),
+  ])
+  return {
+    kernelPath,
+    kernelPackage,
+    initrdPath,
+    kernelArguments: programKernelArguments(making.architecture, KERNEL_SETTINGS),
+    diskPath: join(disks, 'blank'),
+    systemDiskPath: join(disks, 'disk'),
+  }
+}
+
+async function prepareDisks(system: string, making: GuestMaking): Promise<string> {
+  const name = `compose-disks-${making.architecture}-${system.split('-').at(-1)}`
+  return await making.cache.madeOnce(name, async (folder) => {
+    const files = await treeOfFolder(join(system, 'tree/usr'), () => ({ uid: 0, gid: 0 }))
+    await packDisk({ folder, freeBytes: Number.MAX_SAFE_INTEGER, making }, files, BLANK_BYTES)
+    await writeFile(join(folder, 'blank'), new Uint8Array(BLANK_BYTES))
+    for (const file of ['disk', 'blank']) await chmod(join(folder, file), 0o644)
+  })
+}

@@ -1,0 +1,172 @@
+/** The system of the Compose guest: Debian's packages, and what installing them would have done. */
+import { copyFile, mkdir, readdir, readFile, rm } from 'node:fs/promises'
+import { basename, join } from 'node:path'
+import { hostArchitecture } from '../architecture.ts'
+import { debianNames, kernelPackages, withLibraries } from '../core/debian.ts'
+import type { AptDownload } from '../guest/apt.ts'
+import { keptCommand } from '../guest/keep-programs.ts'
+import { keepKernel } from '../guest/kernel.ts'
+import {
+  beginMaking,
+  type GuestImageInit,
+  type GuestMaking,
+  nameOfContent,
+  runOrFail,
+  unpackPackages,
+} from '../guest/making.ts'
+import { createDebianDownloads } from './debian-downloads.ts'
+import {
+  archiveRoot,
+  baseEntries,
+  busyboxEntries,
+  folderEntry,
+  linkEntry,
+  type RootEntry,
+  textEntry,
+  writeEntries,
+} from './root-folder.ts'
+
+export interface ComposeGuestInit extends GuestImageInit {
+  /** Downloads the packages again, and makes it anew if one of them is newer. @default false */
+  readonly renew?: boolean
+}
+
+/** Changes when the content of the folder changes. */
+const FORMAT = 1
+
+/** Each with its libraries. */
+const PACKAGES = [
+  ...['docker.io', 'docker-compose', 'containerd', 'crun', 'runc', 'tini', 'iptables', 'netbase'],
+  ...['busybox-static', 'e2fsprogs', 'kmod', 'liblzma5', 'netcat-openbsd', 'gpiod'],
+  ...['openssl', 'ca-certificates', 'tzdata'],
+]
+
+/** Below /usr. */
+const UNUSED = [
+  ...['bin/ctr', 'bin/containerd-shim', 'bin/containerd-shim-runc-v1', 'share', 'lib/systemd'],
+]
+/** Modules of other drivers are for hardware that the guest has not. */
+const DRIVERS = new Set(['acpi', 'block', 'char', 'input', 'net', 'virtio'])
+const OWN = 'usr/lib/mycelium'
+
+const ENGINE_SETTINGS = {
+  // Each health check starts the runtime: docs/adr/0038-compose-guest.md. Builds need runc.
+  'default-runtime': 'crun',
+  runtimes: { crun: { path: '/usr/bin/crun' } },
+  'exec-opts': ['native.cgroupdriver=cgroupfs'],
+  'log-driver': 'local',
+  'log-opts': { 'max-size': '10m', 'max-file': '3' },
+  'userland-proxy': false,
+}
+
+/** The guest's root but for what is in /usr. */
+export function rootEntries(): RootEntry[] {
+  return [
+    ...baseEntries(),
+    ...['ssl', 'docker', 'protocols', 'mke2fs.conf', 'localtime'].map((name) =>
+      linkEntry(`etc/${name}`, `../${OWN}/${name}`),
+    ),
+    textEntry('etc/timezone', 'Etc/UTC\n'),
+  ]
+}
+
+/**
+ * The root file system of the Compose guest as a folder, only to be read: to run the same engine
+ * without a guest.
+ *
+ * Rejects with `ERR_IMAGES_GUEST`, with what to do.
+ */
+export async function prepareComposeTree(
+  init: ComposeGuestInit = {},
+): Promise<{ readonly treePath: string }> {
+  await using making = await beginMaking(init)
+  return { treePath: join(await prepareSystem(making, init), 'tree') }
+}
+
+/** @returns a folder with a kernel and `tree`, whose name ends with what stands for the versions */
+export async function prepareSystem(
+  making: GuestMaking,
+  { renew = false }: ComposeGuestInit,
+): Promise<string> {
+  const made = await newestSystem(making)
+  if (made !== undefined && !renew) return made
+  const temporary = await making.cache.makeTemporary()
+  try {
+    const { names, files } = await download(temporary, making)
+    const versions = nameOfContent([FORMAT, ...files.map((one) => basename(one)).sort()].join())
+    return await making.cache.madeOnce(`${prefixOf(making)}${versions}`, async (folder) => {
+      making.init.onProgress?.('unpacking the container engine')
+      const tree = join(folder, 'tree')
+      await unpackPackages(files, tree, making)
+      await keepKernel({ tree, folder, kernelPackage: names[0] ?? '' }, making)
+      await install(tree, making)
+      await indexModules(tree, making)
+      const root = join(temporary, 'tools')
+      await writeEntries(root, rootEntries())
+      const archivePath = join(tree, 'usr/share/mycelium/tools.tar')
+      await archiveRoot({ root, archivePath, tag: 'mycelium-tools:latest', config: {} }, making)
+    })
+  } finally {
+    await rm(temporary, { recursive: true, force: true })
+  }
+}
+
+export async function newestSystem(making: GuestMaking): Promise<string | undefined> {
+  return await making.cache.newest(prefixOf(making))
+}
+
+function prefixOf({ architecture }: GuestMaking): string {
+  return `compose-system-${architecture}-${FORMAT}.`
+}
+
+/** The first is the kernel. */
+async function download(folder: string, making: GuestMaking): Promise<AptDownload> {
+  await using apt = createDebianDownloads(making)
+  const { kernelMetaPackage } = debianNames(making.architecture, 'debian', false)
+  return await apt.download('the container engine and its kernel', folder, async (known) => {
+    const others = withLibraries(PACKAGES, await known.depends(...PACKAGES))
+    const kernels = kernelPackages(await known.show(kernelMetaPackage))
+    return kernels.slice(0, 1).map((kernel) => [kernel, ...others])
+  })
+}
+
+/** All that the guest needs moves into /usr. */
+async function install(tree: string, { names }: GuestMaking): Promise<void> {
+  await mkdir(join(tree, OWN))
+  for (const name of ['protocols', 'mke2fs.conf']) {
+    await copyFile(join(tree, 'etc', name), join(tree, OWN, name))
+  }
+  await copyFile(join(tree, 'usr/share/zoneinfo/Etc/UTC'), join(tree, OWN, 'localtime'))
+  const authorities = join(tree, 'usr/share/ca-certificates/mozilla')
+  const certificates = await Promise.all(
+    (await readdir(authorities)).sort().map((name) => readFile(join(authorities, name), 'utf8')),
+  )
+  const unused = [
+    ...(await readdir(tree)).filter((name) => name !== 'usr'),
+    ...[...UNUSED, `lib/${names.libraryFolder}/gconv`].map((path) => join('usr', path)),
+  ]
+  for (const path of unused) await rm(join(tree, path), { recursive: true, force: true })
+  await writeEntries(tree, [
+    textEntry(`${OWN}/ssl/certs/ca-certificates.crt`, certificates.join('\n')),
+    textEntry(`${OWN}/docker/daemon.json`, JSON.stringify(ENGINE_SETTINGS)),
+    ...['iptables', 'ip6tables'].map((name) => linkEntry(`usr/sbin/${name}`, 'xtables-nft-multi')),
+    ...['dev', 'proc', 'sys'].map((name) => folderEntry(name)),
+    ...rootEntries(),
+    ...busyboxEntries(),
+  ])
+}
+
+async function indexModules(tree: string, making: GuestMaking): Promise<void> {
+  const [version = ''] = await readdir(join(tree, 'usr/lib/modules'))
+  const drivers = join(tree, 'usr/lib/modules', version, 'kernel/drivers')
+  for (const name of await readdir(drivers)) {
+    if (!DRIVERS.has(name)) await rm(join(drivers, name), { recursive: true })
+  }
+  await rm(join(drivers, 'net/ethernet'), { recursive: true, force: true })
+  // The guest's own, where it runs here: this machine need not have one.
+  const depmod =
+    making.architecture === hostArchitecture()
+      ? await keptCommand({ kept: tree, path: 'usr/sbin/depmod' }, making)
+      : ['/sbin/depmod']
+  await runOrFail([...depmod, '-b', tree, version], making)
+}

@@ -1,0 +1,59 @@
+import { mkdtemp, readFile } from 'node:fs/promises'
+import { join } from 'node:path'
+import {
+  type DebianServers,
+  debianSources,
+  serversOfMirror,
+  serversOfTargets,
+  serversOfTemplate,
+} from '../core/debian-sources.ts'
+import { GuestImageError } from '../errors.ts'
+import { type AptDownloads, createAptDownloads } from '../guest/apt.ts'
+import { exists } from '../guest/cache.ts'
+import { type GuestMaking, unpackPackages } from '../guest/making.ts'
+import { runTool } from '../guest/tools.ts'
+
+/** Files by the packages that hold them, in Debian and in Ubuntu. */
+const FILES = {
+  'debian-archive-keyring': '/usr/share/keyrings/debian-archive-keyring.gpg',
+  'python-apt-common': '/usr/share/python-apt/templates/Debian.info',
+} as const
+
+/** Packages of Debian 13 with its security updates. Nothing is fetched before the first. */
+export function createDebianDownloads(making: GuestMaking): AptDownloads {
+  return createAptDownloads(making.cache, making.names.architecture, {
+    ...making.init,
+    sources: async (folder) => {
+      const servers = await findServers(folder, making)
+      return debianSources(servers, await fileOf('debian-archive-keyring', folder, making))
+    },
+  })
+}
+
+async function findServers(folder: string, making: GuestMaking): Promise<DebianServers> {
+  const mirror = process.env['DEBIAN_MIRROR'] ?? ''
+  if (mirror !== '') return serversOfMirror(mirror)
+  const format = ['--no-release-info', '--format', '$(RELEASE) $(COMPONENT) $(REPO_URI)']
+  const { output } = await runTool('apt-get', ['indextargets', ...format], making.init)
+  const servers =
+    serversOfTargets(output) ??
+    serversOfTemplate(await readFile(await fileOf('python-apt-common', folder, making), 'utf8'))
+  if (servers) return servers
+  throw new GuestImageError({
+    reason: 'apt knows no server of Debian',
+    fix: 'set DEBIAN_MIRROR to the address of one',
+  })
+}
+
+/** Installed, or else downloaded from this machine's distribution, which so vouches for it. */
+async function fileOf(
+  name: keyof typeof FILES,
+  folder: string,
+  making: GuestMaking,
+): Promise<string> {
+  if (await exists(FILES[name])) return FILES[name]
+  const own = await mkdtemp(join(folder, name))
+  const { files } = await making.apt.download(name, own, () => [[name]])
+  await unpackPackages(files, own, making)
+  return join(own, FILES[name])
+}

@@ -1,0 +1,74 @@
+import { mkdir, rename, rm } from 'node:fs/promises'
+import { join } from 'node:path'
+import { withLibraries } from '../core/debian.ts'
+import { exists } from '../guest/cache.ts'
+import { keepPrograms } from '../guest/keep-programs.ts'
+import {
+  beginMaking,
+  type GuestImageInit,
+  type GuestMaking,
+  nameOfContent,
+  unpackPackages,
+} from '../guest/making.ts'
+import { archiveRoot, baseEntries, busyboxEntries, writeEntries } from './root-folder.ts'
+
+export interface ContainerArchiveInit extends GuestImageInit {
+  /** @default `mycelium-busybox:1` or `mycelium-redis:1` */
+  readonly tag?: string
+}
+
+/** Changes when the content of the images changes. */
+const FORMAT = 1
+
+const SAMPLES = {
+  busybox: { packages: [], programs: [], config: { Cmd: ['sh'] } },
+  redis: {
+    packages: ['redis-server', 'redis-tools'],
+    programs: ['usr/bin/redis-server', 'usr/bin/redis-cli'],
+    config: { Cmd: ['redis-server', '--protected-mode', 'no'], WorkingDir: '/data' },
+  },
+} as const
+
+/**
+ * A container image as `docker save` writes it, made of this distribution's packages: for drills
+ * and tests, which ask no registry. Both kinds have BusyBox, with `sh`, `httpd`, `nc` and `wget`.
+ *
+ * Rejects with `ERR_IMAGES_GUEST`, with what to do.
+ */
+export async function prepareContainerArchive(
+  kind: 'busybox' | 'redis',
+  { tag = `mycelium-${kind}:1`, ...init }: ContainerArchiveInit = {},
+): Promise<{ readonly archivePath: string; readonly tag: string }> {
+  await using making = await beginMaking(init)
+  const { cache, architecture } = making
+  const name = `${kind}-archive-${architecture}-${nameOfContent(tag)}-${FORMAT}`
+  const folder = await cache.madeOnce(name, async (empty) => {
+    const root = await cache.madeOnce(`${kind}-root-${architecture}-${FORMAT}`, (kept) =>
+      fetchRoot(kind, kept, making),
+    )
+    const { config } = SAMPLES[kind]
+    await archiveRoot({ root, archivePath: join(empty, `${kind}.tar`), tag, config }, making)
+  })
+  return { archivePath: join(folder, `${kind}.tar`), tag }
+}
+
+async function fetchRoot(
+  kind: keyof typeof SAMPLES,
+  kept: string,
+  making: GuestMaking,
+): Promise<void> {
+  const { packages, programs } = SAMPLES[kind]
+  const tree = join(kept, 'download')
+  await mkdir(tree)
+  const { files } = await making.apt.download(kind, tree, async ({ depends }) => {
+    const graph = packages.length === 0 ? '' : await depends(...packages)
+    return [withLibraries(['busybox-static', ...packages], graph)]
+  })
+  await unpackPackages(files, tree, making)
+  await keepPrograms({ tree, paths: programs, kept }, making)
+  await writeEntries(kept, [...baseEntries(), ...busyboxEntries()])
+  // Debian 13 and Ubuntu 24.04 have moved /bin into /usr.
+  const from = (await exists(join(tree, 'bin/busybox'))) ? 'bin' : 'usr/bin'
+  await rename(join(tree, from, 'busybox'), join(kept, 'usr/bin/busybox'))
+  await rm(tree, { recursive: true })
+}
