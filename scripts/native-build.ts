@@ -3,16 +3,14 @@ import { execFile, execFileSync, spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { globSync, mkdirSync, statSync } from 'node:fs'
 import { availableParallelism } from 'node:os'
-import { join, relative } from 'node:path'
+import { dirname, join, relative } from 'node:path'
 import { promisify } from 'node:util'
+import { asOneUnit, CORE_HEADERS, LZ4_SOURCE, OPENSSL_HEADERS } from './native-sources.ts'
 import { root } from './system.ts'
 
 const native = join(root, 'native')
-/** C sources of others that the core is compiled with, from the registry's packages. */
-const lz4 = join(native, 'node_modules/lz4/deps/lz4/lib')
-const xxHash = join(native, 'node_modules/xxhash-addon/xxHash')
-/** Headers of the OpenSSL in Node; the machine's own has the same names. */
-const openSsl = join(root, `node_modules/node-linux-${process.arch}/include/node`)
+/** Each file there is a program; all other folders are compiled as one unit each. */
+const BENCH = join(native, 'bench')
 
 export interface NativeBuild {
   /** Names the folder of the objects. */
@@ -30,7 +28,7 @@ export async function buildNativeTests(build: NativeBuild): Promise<string> {
 
 /** The same with the data path of storage, over the OpenSSL and zlib of this machine. */
 export async function buildAllNativeTests(build: NativeBuild): Promise<string> {
-  const flags = [...build.flags, '-isystem', openSsl]
+  const flags = [...build.flags, ...OPENSSL_HEADERS]
   const libraries = ['-l:libssl.so.3', '-l:libcrypto.so.3', '-l:libz.so.1']
   const more = '{test/**/*,src/storage/!(addon)}.cc'
   return await buildNative({ ...build, flags, libraries }, more, 'core_test')
@@ -44,7 +42,7 @@ export async function runNativeBenchmark<Report>(
   program: string,
   ...args: readonly (string | number)[]
 ): Promise<Report> {
-  const flags = ['-O2', '-isystem', openSsl]
+  const flags = ['-O2', ...OPENSSL_HEADERS]
   const build = { name: 'native-bench', prefix: '', flags, libraries: ['-l:libcrypto.so.3'] }
   const file = await buildNative(build, `bench/${program}.cc`, program)
   const { stdout } = await promisify(execFile)(file, args.map(String))
@@ -59,20 +57,16 @@ async function buildNative(
   const folder = join(root, 'node_modules/.cache', name)
   mkdirSync(folder, { recursive: true })
   const sources = globSync(['src/core/*.cc', mains], { cwd: native })
-    .sort()
-    .map((file) => join(native, file))
+  const files = [...sources.sort().map((file) => join(native, file)), LZ4_SOURCE]
   const headersMs = modifiedMs([import.meta.filename, ...headers()])
-  const jobs = [...sources, join(lz4, 'lz4.c')].map((source) => {
-    const object = join(folder, `${relative(native, source).replaceAll('/', '-')}.o`)
-    const isFresh = modifiedMs([object]) > Math.max(headersMs, modifiedMs([source]))
+  const units = Map.groupBy(files, (file) => (file.startsWith(BENCH) ? file : dirname(file)))
+  const jobs = [...units].map(([unit, parts]) => {
+    const object = join(folder, `${relative(native, unit).replaceAll('/', '-')}.o`)
+    // A folder is changed when a file leaves it.
+    const isFresh = modifiedMs([object]) > Math.max(headersMs, modifiedMs([unit, ...parts]))
     // Tests are not optimized, only what they test: that compiles in half the time.
-    const isTest = source.startsWith(join(native, 'test/'))
-    const level = isTest ? ['-O0'] : []
-    return {
-      object,
-      isFresh,
-      command: compileCommand(source, object, prefix, [...flags, ...level]),
-    }
+    const level = unit.startsWith(join(native, 'test')) ? ['-O0'] : []
+    return { object, isFresh, command: compileCommand(parts, object, prefix, [...flags, ...level]) }
   })
   await inParallel(jobs.filter(({ isFresh }) => !isFresh).map(({ command }) => command))
   const program = join(folder, programName)
@@ -95,17 +89,16 @@ function modifiedMs(files: readonly string[]): number {
 type CompilerCommand = readonly [compiler: string, args: readonly string[]]
 
 function compileCommand(
-  source: string,
+  sources: readonly string[],
   object: string,
   prefix: string,
   flags: readonly string[],
 ): CompilerCommand {
   // Lines are all that a sanitizer's report needs; variables too take much longer to compile.
-  const common = [...flags, '-g1', '-c', source, '-o', object]
-  if (source.endsWith('.c')) return [`${prefix}gcc`, common]
+  const common = [...flags, '-g1', '-c', ...asOneUnit(sources), '-o', object]
+  if (sources.includes(LZ4_SOURCE)) return [`${prefix}gcc`, common]
   const strict = ['-std=c++20', '-Wall', '-Wextra', '-Werror']
-  // In this order: lz4 has an older xxhash.h beside its own header.
-  const folders = ['-I', join(native, 'src'), '-isystem', xxHash, '-isystem', lz4]
+  const folders = ['-I', join(native, 'src'), ...CORE_HEADERS]
   return [`${prefix}g++`, [...strict, ...folders, ...common]]
 }
 

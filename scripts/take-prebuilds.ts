@@ -11,10 +11,10 @@ import { fileURLToPath } from 'node:url'
 import { root } from './system.ts'
 
 const SOURCES = [
-  'native/{binding.gyp,package.json}',
+  'native/package.json',
   'native/src/**/*.{c,cc,h}',
   'packages/images/guest/*.c',
-  'scripts/prebuild.ts',
+  'scripts/{prebuild,native-sources}.ts',
 ]
 
 interface Sources {

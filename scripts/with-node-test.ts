@@ -41,7 +41,7 @@ const SYSTEM = [
   'sh',
   'sleep',
 ]
-const TOOLCHAIN = ['g++', 'make', 'python3']
+const TOOLCHAIN = ['g++']
 /** Bound on waiting for a process to be there or gone. */
 const EVENT_TIMEOUT_MS = 15_000
 
@@ -205,10 +205,7 @@ describe('what this machine lacks', () => {
     withApt(machine, true)
     const { status, stdout, stderr } = withNode(machine, '--needs', 'qemu', 'program.js')
     assert.deepEqual({ status, stdout }, { status: 3, stdout: '' })
-    assert.match(
-      stderr,
-      /^missing: g\+\+ make python3 qemu-system-x86\ntry: sudo apt-get install [^\n]+\n$/,
-    )
+    assert.match(stderr, /^missing: g\+\+ qemu-system-x86\ntry: sudo apt-get install [^\n]+\n$/)
     assert.equal(existsSync(join(machine.bin, 'calls')), false)
   })
 

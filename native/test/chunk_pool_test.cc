@@ -10,7 +10,7 @@
 
 using namespace mycelium;
 
-namespace {
+namespace chunk_pool_test {
 
 constexpr size_t kMiB = size_t{1} << 20;
 
@@ -94,4 +94,4 @@ TEST("chunk pool: serves several threads") {
   CHECK_EQ(pool->idle_bytes(), 0U);
 }
 
-}  // namespace
+}  // namespace chunk_pool_test

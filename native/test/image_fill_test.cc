@@ -20,7 +20,7 @@ using harness::Generator;
 using harness::HashesOf;
 using harness::RootOf;
 
-namespace {
+namespace image_fill_test {
 
 // More than are written with one system call.
 constexpr size_t kPages = 2100;
@@ -209,4 +209,4 @@ TEST("fill: a file system without room says so, and the hashes are those of what
   harness::RunInSmallTmpfs(FillWithoutRoom);
 }
 
-}  // namespace
+}  // namespace image_fill_test

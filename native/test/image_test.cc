@@ -22,7 +22,7 @@ using harness::Generator;
 using harness::HashesOf;
 using harness::RootOf;
 
-namespace {
+namespace image_test {
 
 constexpr size_t kPages = 16 * 4;
 using Bytes = std::vector<uint8_t>;
@@ -404,4 +404,4 @@ TEST("image: a file system without room says so before anything is applied") {
   harness::RunInSmallTmpfs(ApplyWithoutRoom);
 }
 
-}  // namespace
+}  // namespace image_test

@@ -23,7 +23,7 @@
 #include "remote_writer.h"
 
 namespace mycelium::test {
-namespace {
+namespace inject_test {
 
 constexpr int kRounds = 50;
 
@@ -313,5 +313,5 @@ TEST("inject: stops of the process are not seen by waits of this one") {
   CHECK_EQ(seen.load(), 0);
 }
 
-}  // namespace
+}  // namespace inject_test
 }  // namespace mycelium::test

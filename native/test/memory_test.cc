@@ -14,7 +14,7 @@
 #include "harness.h"
 
 namespace mycelium::test {
-namespace {
+namespace memory_test {
 
 size_t HostPageBytes() { return static_cast<size_t>(sysconf(_SC_PAGESIZE)); }
 
@@ -98,5 +98,5 @@ TEST("memory: populated pages of the first part of a longer file") {
   CHECK_EQ(populated.Count(), part->pages());
 }
 
-}  // namespace
+}  // namespace memory_test
 }  // namespace mycelium::test

@@ -14,7 +14,7 @@
 using namespace mycelium;
 using harness::Generator;
 
-namespace {
+namespace page_codec_test {
 
 using Page = std::vector<uint8_t>;
 
@@ -305,4 +305,4 @@ TEST("chunk writer: refuses bounds out of range") {
                ChunkWriter({false, kChunkBytesMax + 1}, std::make_shared<ChunkPool>()));
 }
 
-}  // namespace
+}  // namespace page_codec_test

@@ -8,7 +8,7 @@
 
 using namespace mycelium;
 
-namespace {
+namespace page_hash_test {
 
 // XXH3-64 of nothing, from the specification of xxHash.
 constexpr uint64_t kHashOfNothing = 0x2d06800538d394c2;
@@ -57,4 +57,4 @@ TEST("page hash: values that must never change") {
   CHECK_EQ(HashBytes({page.data(), 4095}), 0x3979e5849b774c20U);
 }
 
-}  // namespace
+}  // namespace page_hash_test

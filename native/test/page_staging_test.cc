@@ -9,7 +9,7 @@
 
 using namespace mycelium;
 
-namespace {
+namespace page_staging_test {
 
 void Put(PageStaging& staging, size_t page, uint8_t value) {
   const PageStaging::Slot slot = staging.Take();
@@ -79,4 +79,4 @@ TEST("page staging: refuses more pages than numbers have bits for") {
   CHECK_THROWS(std::out_of_range, PageStaging(kPagesMax + 1));
 }
 
-}  // namespace
+}  // namespace page_staging_test

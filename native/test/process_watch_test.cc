@@ -12,7 +12,7 @@
 #include "remote_writer.h"
 
 namespace mycelium::test {
-namespace {
+namespace process_watch_test {
 
 TEST("process: understands the lines of maps") {
   const auto shared = ParseMapping(
@@ -97,5 +97,5 @@ TEST("process: notices the end, and a number that nobody has") {
   CHECK_THROWS(std::invalid_argument, ProcessWatch(-5));
 }
 
-}  // namespace
+}  // namespace process_watch_test
 }  // namespace mycelium::test

@@ -13,7 +13,7 @@
 #include "harness.h"
 
 namespace mycelium::test {
-namespace {
+namespace self_test_test {
 
 size_t HostPageBytes() { return static_cast<size_t>(sysconf(_SC_PAGESIZE)); }
 
@@ -151,5 +151,5 @@ TEST("make tracker: goes on to the next tier with the reason, and says so if non
              "no tracker serves: self-test of tier 'shadow': misses a write"));
 }
 
-}  // namespace
+}  // namespace self_test_test
 }  // namespace mycelium::test

@@ -21,7 +21,7 @@
 #include "shim/uffd_shim.c"
 
 namespace mycelium::test {
-namespace {
+namespace shim_test {
 
 struct Listener {
   Listener() {
@@ -176,5 +176,5 @@ TEST("shim: silence ends in a time limit") {
   CHECK_EQ(ErrorAfter([](int) { pause(); }), ETIMEDOUT);
 }
 
-}  // namespace
+}  // namespace shim_test
 }  // namespace mycelium::test

@@ -20,7 +20,7 @@ using harness::HashesOf;
 using harness::RootOf;
 using harness::ToldTracker;
 
-namespace {
+namespace source_test {
 
 // A multiple of every machine's page size (64 KiB at most), with a partial word of bitmap.
 constexpr size_t kPages = 16 * 13;
@@ -380,4 +380,4 @@ TEST("source: a word that is written and written back around a copy, seen by com
   CheckWordThatToggles(TrackerTier::kShadow, true);
 }
 
-}  // namespace
+}  // namespace source_test

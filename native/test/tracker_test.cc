@@ -19,7 +19,7 @@
 #include "remote_writer.h"
 
 namespace mycelium::test {
-namespace {
+namespace tracker_test {
 
 constexpr size_t kPages = 1024;
 
@@ -372,5 +372,5 @@ TEST("make tracker: a second watch of the same mapping says so") {
   CHECK_EQ(report.rejected.size(), size_t{2});
 }
 
-}  // namespace
+}  // namespace tracker_test
 }  // namespace mycelium::test

@@ -11,6 +11,7 @@
 namespace mycelium {
 
 inline constexpr size_t kPageBytes = 4096;
+alignas(64) inline constexpr uint8_t kZeroPage[kPageBytes] = {};
 
 class PageBitmap {
  public:

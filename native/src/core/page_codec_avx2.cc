@@ -14,7 +14,7 @@ namespace mycelium {
 namespace {
 
 constexpr size_t kVectorBytes = 32;
-constexpr size_t kBlockBytes = 64;
+constexpr size_t kAvx2BlockBytes = 64;
 
 TARGET_AVX2 inline __m256i Load(const uint8_t* at) {
   // SAFETY: the unaligned load takes any address.
@@ -80,9 +80,9 @@ TARGET_AVX2 inline uint8_t* StoreWords(__m256i words, unsigned mask, uint8_t* ou
 TARGET_AVX2 size_t DifferenceAvx2(const uint8_t* page, const uint8_t* base, uint8_t* out) {
   uint64_t block_mask = 0;
   uint8_t* at = out + sizeof block_mask;
-  for (size_t block = 0; block < kPageBytes / kBlockBytes; ++block) {
-    const uint8_t* ours = page + block * kBlockBytes;
-    const uint8_t* theirs = base + block * kBlockBytes;
+  for (size_t block = 0; block < kPageBytes / kAvx2BlockBytes; ++block) {
+    const uint8_t* ours = page + block * kAvx2BlockBytes;
+    const uint8_t* theirs = base + block * kAvx2BlockBytes;
     const __m256i low = Load(ours);
     const __m256i high = Load(ours + kVectorBytes);
     const unsigned equal =

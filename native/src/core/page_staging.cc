@@ -17,8 +17,6 @@ constexpr size_t kSegmentPagesMax = 1024;
 // What a peak needed is kept for about so many rounds.
 constexpr size_t kPeakDecay = 8;
 
-alignas(64) constexpr uint8_t kZeroPage[kPageBytes] = {};
-
 }  // namespace
 
 PageStaging::PageStaging(size_t pages)

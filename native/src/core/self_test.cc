@@ -21,7 +21,7 @@ constexpr std::array<size_t, 3> kByUser = {0, 5, kHostPages - 1};
 constexpr size_t kByKernel = 17;
 
 // Pages nobody wrote may be reported (the kernel is free to move pages about), but not always.
-constexpr int kAttemptsMax = 3;
+constexpr int kSelfTestsMax = 3;
 
 [[noreturn]] void Refuse(TrackerTier tier, const std::string& what) {
   throw SystemFailure(ENOTSUP, "self-test",
@@ -53,7 +53,7 @@ class Trial {
 
   void Run() {
     Scan();  // what stood there before
-    for (int attempt = 1; attempt <= kAttemptsMax; ++attempt) {
+    for (int attempt = 1; attempt <= kSelfTestsMax; ++attempt) {
       if (Round(static_cast<uint8_t>(1 + attempt))) return;
     }
     Refuse(tier_, "reports pages that nobody wrote");

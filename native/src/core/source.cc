@@ -16,8 +16,6 @@ namespace mycelium {
 
 namespace {
 
-alignas(64) constexpr uint8_t kZeroPage[kPageBytes] = {};
-
 // Buffers for chunks that so many epochs had no use for are given back.
 constexpr size_t kEncodingsPerTrim = 16;
 

@@ -17,8 +17,9 @@
 namespace mycelium {
 namespace {
 
-constexpr uint64_t kFeatures = kernel::kFeaturePagefaultFlagWp | kernel::kFeatureWpHugetlbfsShmem |
-                               kernel::kFeatureWpUnpopulated | kernel::kFeatureWpAsync;
+constexpr uint64_t kAsyncFeatures = kernel::kFeaturePagefaultFlagWp |
+                                    kernel::kFeatureWpHugetlbfsShmem |
+                                    kernel::kFeatureWpUnpopulated | kernel::kFeatureWpAsync;
 
 // Regions per call of the kernel. 4,096 of them take 96 KiB and more would save nothing: the
 // kernel itself works on 512 at a time.
@@ -110,7 +111,7 @@ std::unique_ptr<DirtyTracker> MakeAsyncTracker(const TrackerTarget& target) {
   UniqueFd uffd = process == nullptr
                       ? OpenUserfaultfd(FaultScope::kUserMode)
                       : DescriptorOf(*process, target.options, FaultScope::kUserMode);
-  EnableFeatures(uffd.get(), kFeatures);
+  EnableFeatures(uffd.get(), kAsyncFeatures);
   RegisterForWriteProtection(uffd.get(), start, target.memory->bytes());
   auto tracker = std::make_unique<AsyncTracker>(target, start, std::move(pagemap), std::move(uffd));
   // Nothing is protected yet, so nothing is lost: the first scan of the caller reports whatever

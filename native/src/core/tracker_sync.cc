@@ -21,7 +21,8 @@
 namespace mycelium {
 namespace {
 
-constexpr uint64_t kFeatures = kernel::kFeaturePagefaultFlagWp | kernel::kFeatureWpHugetlbfsShmem;
+constexpr uint64_t kSyncFeatures =
+    kernel::kFeaturePagefaultFlagWp | kernel::kFeatureWpHugetlbfsShmem;
 
 // Faults taken per read of the descriptor.
 constexpr size_t kMessagesPerRead = 64;
@@ -168,7 +169,7 @@ std::unique_ptr<DirtyTracker> MakeSyncTracker(const TrackerTarget& target) {
   UniqueFd uffd = process == nullptr
                       ? OpenUserfaultfd(FaultScope::kKernelToo)
                       : DescriptorOf(*process, target.options, FaultScope::kKernelToo);
-  EnableFeatures(uffd.get(), kFeatures);
+  EnableFeatures(uffd.get(), kSyncFeatures);
   RegisterForWriteProtection(uffd.get(), start, target.memory->bytes());
   return std::make_unique<SyncTracker>(target, start, std::move(uffd));
 }

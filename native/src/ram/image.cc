@@ -26,10 +26,6 @@ struct Outcome {
   uint64_t root;
 };
 
-Napi::Value CountToJs(Napi::Env env, size_t count) {
-  return Napi::Number::New(env, static_cast<double>(count));
-}
-
 Napi::Uint8Array ReadPayload(const Napi::Value& value) {
   const Napi::Uint8Array bytes = ReadBytes(value, "payload");
   if (bytes.ByteLength() > kChunkBytesMax) {

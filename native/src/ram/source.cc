@@ -14,10 +14,6 @@ namespace {
 
 Napi::Value RootToJs(Napi::Env env, uint64_t root) { return Napi::BigInt::New(env, root); }
 
-Napi::Value CountToJs(Napi::Env env, size_t count) {
-  return Napi::Number::New(env, static_cast<double>(count));
-}
-
 }  // namespace
 
 SourceObject::SourceObject(const Napi::CallbackInfo& info) : Napi::ObjectWrap<SourceObject>(info) {

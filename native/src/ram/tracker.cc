@@ -19,7 +19,7 @@ namespace mycelium {
 
 namespace {
 
-constexpr napi_type_tag kTag = {0x6d7963656c69756d, 0x72616d2e74726b31};
+constexpr napi_type_tag kTrackerTag = {0x6d7963656c69756d, 0x72616d2e74726b31};
 
 constexpr std::array kTiers = {TrackerTier::kAsync, TrackerTier::kSync, TrackerTier::kHash,
                                TrackerTier::kShadow};
@@ -100,11 +100,11 @@ TrackerObject::TrackerObject(const Napi::CallbackInfo& info)
   if (made == nullptr) throw Napi::TypeError::New(info.Env(), "openTracker makes trackers");
   made_ = std::move(*made);
   tier_ = made_.report.tracker->tier();
-  info.This().As<Napi::Object>().TypeTag(&kTag);
+  info.This().As<Napi::Object>().TypeTag(&kTrackerTag);
 }
 
 const TrackerObject& TrackerObject::Require(const Napi::Value& value, const char* name) {
-  if (!value.IsObject() || !value.As<Napi::Object>().CheckTypeTag(&kTag)) {
+  if (!value.IsObject() || !value.As<Napi::Object>().CheckTypeTag(&kTrackerTag)) {
     throw Napi::TypeError::New(value.Env(), std::string(name) + " must be a NativeTracker");
   }
   return *Unwrap(value.As<Napi::Object>());

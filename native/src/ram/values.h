@@ -30,4 +30,8 @@ Napi::Value CountsToJs(Napi::Env env, const EncodingCounts& counts);
 Napi::Value ChunkToJs(Napi::Env env, Chunk chunk);
 Napi::Value ChunksToJs(Napi::Env env, std::vector<Chunk> chunks);
 
+inline Napi::Value CountToJs(Napi::Env env, size_t count) {
+  return Napi::Number::New(env, static_cast<double>(count));
+}
+
 }  // namespace mycelium

@@ -8,7 +8,7 @@
 #include "rig.h"
 
 namespace mycelium::storage {
-namespace {
+namespace copy_test {
 
 const Data kKey(Tls::kKeyBytes, 7);
 
@@ -165,5 +165,5 @@ TEST("lane: fuzzed frames end it, answer each order, and never reach beyond the 
   }
 }
 
-}  // namespace
+}  // namespace copy_test
 }  // namespace mycelium::storage

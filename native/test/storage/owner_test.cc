@@ -4,7 +4,7 @@
 #include "rig.h"
 
 namespace mycelium::storage {
-namespace {
+namespace owner_test {
 
 // Answers when the test says so.
 struct SlowCopy : Keeper {
@@ -159,5 +159,5 @@ TEST("client: of fuzzed requests in any pieces, copies get sound ones, and none 
   }
 }
 
-}  // namespace
+}  // namespace owner_test
 }  // namespace mycelium::storage
