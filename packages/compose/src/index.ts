@@ -4,3 +4,21 @@
  * @packageDocumentation
  */
 export type { ServiceStatus } from './core/service-status.ts'
+export type { OutputPiece } from './core/engine-output.ts'
+export type { ProjectChanges } from './engine/apply.ts'
+export type { ConnectEngine } from './engine/engine-api.ts'
+export type { ExecRequest, Execution, TerminalSize } from './engine/exec.ts'
+export type { LogLine, LogsRequest } from './engine/logs.ts'
+export {
+  createProjectEngine,
+  type EngineOptions,
+  type ProgressOptions,
+  type ProjectEngine,
+  type ProjectEngineDeps,
+} from './engine/project-engine.ts'
+export {
+  ComposeFailedError,
+  EngineRefusedError,
+  EngineUnreachableError,
+  NoServiceError,
+} from './errors.ts'

@@ -1,3 +1,5 @@
+import { NoServiceError } from '../errors.ts'
+
 /** One container of a service, as the engine knows it. */
 export interface ServiceStatus {
   readonly name: string
@@ -8,6 +10,43 @@ export interface ServiceStatus {
   readonly health?: 'starting' | 'healthy' | 'unhealthy'
   /** Only when it has ended. */
   readonly exitCode?: number
+  /** By `stop`, so that a boot leaves it alone. */
+  readonly isStopped: boolean
   /** By the guest's clock, as in RFC 3339. Another value means that it was started again. */
   readonly startedAt: string
+}
+
+/** @throws {NoServiceError} one of `names` is not among the `known` */
+export function checkServices(
+  names: readonly string[],
+  { known }: { known: readonly string[] },
+): void {
+  const unknown = names.find((name) => !known.includes(name))
+  if (unknown === undefined) return
+  const remedy =
+    known.length === 0 ? 'deploy it first' : `name one of ${[...new Set(known)].join(', ')}`
+  throw new NoServiceError(`the project has no service ${unknown}: ${remedy}`)
+}
+
+/** What has happened between two looks, a line for each service. */
+export function serviceChanges(
+  looks: Record<'before' | 'after', readonly ServiceStatus[]>,
+): string[] {
+  const names = new Set([...looks.after, ...looks.before].map(({ name }) => name))
+  return [...names].flatMap((name) => {
+    const before = looks.before.filter((one) => one.name === name)
+    const after = looks.after.filter((one) => one.name === name)
+    const isNew = (key: keyof ServiceStatus) => (one: ServiceStatus) =>
+      before.every((old) => old[key] !== one[key])
+    if (before.length === 0) return `service ${name}: added`
+    if (after.length === 0) return `service ${name}: removed, its volumes stay`
+    if (after.length !== before.length) return `service ${name}: scaled to ${after.length}`
+    if (after.some(isNew('containerId'))) return `service ${name}: replaced`
+    return after.some(isNew('startedAt')) ? `service ${name}: started` : []
+  })
+}
+
+/** Whether it runs, or has done its work. */
+export function isUp({ state, exitCode, isStopped }: ServiceStatus): boolean {
+  return state === 'running' || (exitCode === 0 && !isStopped)
 }

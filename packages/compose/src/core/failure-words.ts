@@ -1,0 +1,84 @@
+/** Turns what Compose and the engine say into a cause and a remedy. */
+
+const REMEDIES: readonly (readonly [RegExp, string])[] = [
+  [/no space left on device/i, "The guest's disk is full: remove data, or give it a larger one"],
+  [
+    /cannot allocate memory|out of memory|exit(?:ed| code:)? \(?137/i,
+    'It was killed, as when memory runs out: give it more',
+  ],
+  [/range of CPUs is from/i, 'Lower its limit of cpus, or give the project more processors'],
+  [/toomanyrequests/i, 'The registry limits pulls: log in to it with docker login, or wait'],
+  [
+    /no matching manifest|exec format error/i,
+    "Choose an image that is made for the hosts' processor",
+  ],
+  [
+    /unauthorized|no basic auth|access denied|denied: /i,
+    "Check the image's name; if it is private, log in with docker login and deploy again",
+  ],
+  [
+    /manifest unknown|manifest for .* not found|invalid reference/i,
+    "Check the image's name and tag",
+  ],
+  [
+    /x509:|HTTP response to HTTPS/,
+    'The registry has no certificate that the guest trusts: bring the image as an archive',
+  ],
+  [
+    /dial (?:tcp|udp)|Client\.Timeout|handshake timeout/,
+    'The guest does not reach the registry: check its way out, or bring the image as an archive',
+  ],
+  [/port is already allocated|address already in use/i, 'Give each service a port of its own'],
+  [
+    /executable file .*not found|exec: .*(?:no such file|permission denied)|open executable/i,
+    'Check its command and entrypoint: the image must have that program',
+  ],
+  [/unable to find (?:user|group)/i, 'Give user as a number, or as a name that the image knows'],
+  [
+    /bind source path does not exist|not a directory/i,
+    'Put the file or folder that it mounts beside the Compose file',
+  ],
+  [/is unhealthy|no healthcheck configured/, 'Read its logs, and check its healthcheck'],
+  [/exited \(\d+\)|didn't complete successfully/, 'Its logs say why'],
+  [/failed to solve/, 'Mend the Dockerfile, and deploy again'],
+]
+const NOISE =
+  /Error response from daemon: |failed to create (?:task for container|shim task): |OCI runtime \w+ failed: |: unknown$/g
+const CAUSE_CHARACTERS_MAX = 1000
+/** Shorter values are words like `true`, without which no message could be read. */
+const SECRET_CHARACTERS_MIN = 6
+
+export function failureWords(
+  what: string,
+  { said, remedy }: { said: string; remedy?: string },
+): string {
+  const cause = said
+    .trim()
+    .replace(NOISE, '')
+    .replace(/\s+/g, ' ')
+    .replace(/\.$/, '')
+    .slice(-CAUSE_CHARACTERS_MAX)
+  const advice = REMEDIES.find(([pattern]) => pattern.test(said))?.[1] ?? remedy
+  return `${what}: ${cause}${advice === undefined ? '' : `. ${advice}`}`
+}
+
+const STEP = /^\s*(?:Container|Network|Volume) \S+\s+\w+\s*$|^#\d+ |^time="/
+
+/** Compose says why it failed after the last of its steps. */
+export function causeIn(lines: readonly string[]): string {
+  const rest = lines.slice(lines.findLastIndex((line) => STEP.test(line)) + 1)
+  return rest.filter((line) => !/^-*$/.test(line)).join(' ') || 'Compose ended without a word'
+}
+
+/** Whether the engine was still at work for a Compose that has been killed. */
+export function isPassing(said: string): boolean {
+  return /already in progress|marked for removal|is already in use by container|No such container|network with name \S+ already exists/.test(
+    said,
+  )
+}
+
+export function withoutSecrets(text: string, secrets: readonly string[]): string {
+  return secrets
+    .filter(({ length }) => length >= SECRET_CHARACTERS_MIN)
+    .reduce((rest, secret) => rest.replaceAll(secret, '***'), text)
+}

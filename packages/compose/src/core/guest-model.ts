@@ -1,0 +1,154 @@
+/** The model as the guest runs it, and digests that tell what of it has changed. */
+import { isWithin, type TakenFile } from './file-merge.ts'
+import {
+  type ComposeModel,
+  type ComposeService,
+  PROJECT_FOLDER,
+  type ProjectSource,
+} from './project-source.ts'
+
+/** On every container of the project: a digest of what it is given and Compose does not compare. */
+export const GIVEN_LABEL = 'mycelium.given'
+
+export type Digest = (value: unknown) => string
+
+export interface WantedImage {
+  readonly name: string
+  readonly platform: string
+  /** Compose's `pull_policy`. */
+  readonly policy: string
+}
+
+export interface GuestModel {
+  readonly model: ComposeModel
+  /** By service: of its definition. */
+  readonly definitions: Readonly<Record<string, string>>
+  /** By service that is built: of what from. */
+  readonly builds: Readonly<Record<string, string>>
+}
+
+/** A path of the guest as one of the project, if it is one. */
+function inProject(path: unknown): string[] {
+  if (typeof path !== 'string' || !isWithin(path, PROJECT_FOLDER)) return []
+  return [
+    path
+      .slice(PROJECT_FOLDER.length + 1)
+      .replace(/\/$/, '')
+      .replaceAll('$$', '$') || '.',
+  ]
+}
+
+export function writablePaths({ services, volumes = {} }: ComposeModel): string[] {
+  const mounts = Object.values(services).flatMap((service) => service.volumes ?? [])
+  return [
+    ...mounts.filter((mount) => !mount.read_only).map(({ source }) => source),
+    ...Object.values(volumes).map((volume) => volume.driver_opts?.['device']),
+  ].flatMap(inProject)
+}
+
+/** The image of each service; Compose names those that it builds. */
+export function imageNames({ name, model }: ProjectSource): Record<string, string> {
+  return Object.fromEntries(
+    Object.entries(model.services).map(([service, { image }]) => [
+      service,
+      image ?? `${name}-${service}`,
+    ]),
+  )
+}
+
+/** Those that no service builds. */
+export function wantedImages(source: ProjectSource): WantedImage[] {
+  const services = Object.entries(source.model.services)
+  const names = imageNames(source)
+  const built = services.filter(([, { build }]) => build).map(([name]) => withTag(names[name]!))
+  const wanted = new Map<string, WantedImage>()
+  for (const [, { image: name, platform = '', pull_policy: policy = 'missing' }] of services) {
+    if (
+      name === undefined ||
+      built.includes(withTag(name)) ||
+      wanted.get(name)?.policy === 'always'
+    )
+      continue
+    wanted.set(name, { name, platform: platform as string, policy: policy as string })
+  }
+  return [...wanted.values()]
+}
+
+/** Without a tag the engine would pull all that there are. */
+export const withTag = (image: string): string =>
+  /:[^/]+$/.test(image) ? image : `${image}:latest`
+
+export function guestModel(
+  source: ProjectSource,
+  taken: readonly TakenFile[],
+  digest: Digest,
+): GuestModel {
+  const services: Record<string, ComposeService> = {}
+  const definitions: Record<string, string> = {}
+  const builds: Record<string, string> = {}
+  const files = taken.toSorted((a, b) => (a.path < b.path ? -1 : 1))
+  for (const [name, service] of Object.entries(source.model.services)) {
+    services[name] = {
+      ...service,
+      // They differ only in that the engine, at a boot, starts what was stopped.
+      ...(service['restart'] === 'always' && { restart: 'unless-stopped' }),
+      labels: { ...service.labels, [GIVEN_LABEL]: digest(givenTo(service, source, files)) },
+    }
+    const text = JSON.stringify(services[name])
+    const variables = Object.entries(source.environment).filter(([key]) =>
+      text.includes(`\${${key}}`),
+    )
+    definitions[name] = digest([text, variables])
+    if (!service.build) continue
+    const inputs = buildInputs(service.build)
+    const read = files.filter(({ path }) => inputs.some((input) => isWithin(path, input)))
+    builds[name] = digest([service.build, service.image, service['platform'], variables, read])
+  }
+  return { model: { ...source.model, services }, definitions, builds }
+}
+
+/** A container holds on to a single file that is bound into it; into a folder it sees. */
+function givenTo(
+  service: ComposeService,
+  { model, environment }: ProjectSource,
+  files: readonly TakenFile[],
+): unknown {
+  const resources = (['secrets', 'configs'] as const).flatMap((kind) =>
+    (service[kind] ?? []).map(({ source }) => model[kind]?.[source] ?? {}),
+  )
+  const paths = [
+    ...(service.volumes ?? []).map(({ source }) => source),
+    ...resources.map(({ file }) => file),
+  ].flatMap(inProject)
+  const marks = new Map(files.map(({ path, marks }) => [path, marks[0]]))
+  const behind = (path: string, linksLeft: number): string[] => {
+    const mark = marks.get(path) ?? 'folder'
+    if (!mark.startsWith('link ') || linksLeft === 0) return mark === 'folder' ? [] : [mark]
+    return [mark, ...behind(normal(`${path}/../${mark.slice('link '.length)}`), linksLeft - 1)]
+  }
+  return [
+    resources.map((resource) => [resource, environment[resource.environment ?? '']]),
+    paths.flatMap((path) => behind(path, LINKS_MAX)),
+  ]
+}
+
+/** In a row, as Linux follows them. */
+const LINKS_MAX = 40
+
+function buildInputs({
+  context,
+  dockerfile = '.',
+  additional_contexts: more,
+}: NonNullable<ComposeService['build']>): string[] {
+  const recipe = dockerfile.startsWith('/') ? dockerfile : normal(`${context}/${dockerfile}`)
+  return [context, recipe, ...Object.values<unknown>({ ...(more as object) })].flatMap(inProject)
+}
+
+function normal(path: string): string {
+  const parts: string[] = []
+  for (const part of path.split('/')) {
+    if (part === '..') parts.pop()
+    else if (part !== '.') parts.push(part)
+  }
+  return parts.join('/')
+}

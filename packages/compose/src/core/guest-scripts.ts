@@ -1,0 +1,114 @@
+/** What the guest's shell is given. Every value enters it through {@link quoted}. */
+import { type ComposeModel, PROJECT_FOLDER } from './project-source.ts'
+
+/** For root alone: notes, log-ins, and the two scripts. */
+export const OWN_FOLDER = '/srv/mycelium'
+/** Empty at each boot: here the boot and an apply tell each other that they run Compose. */
+export const TURN_FOLDER = '/run/mycelium-turn'
+
+/** What a boot has to know. */
+export interface Roster {
+  /** Each with those that it depends on. */
+  readonly services: Readonly<Record<string, readonly string[]>>
+  readonly stopped: readonly string[]
+}
+
+/** Words that the shell takes literally. */
+export function quoted(...words: readonly string[]): string {
+  return words.map((word) => `'${word.replaceAll("'", `'\\''`)}'`).join(' ')
+}
+
+/**
+ * Runs Compose with its arguments. Model and secrets lie in this one file, so that they change
+ * together, and in no process's arguments.
+ */
+export function composeScript(
+  name: string,
+  model: ComposeModel,
+  environment: Readonly<Record<string, string>>,
+): string {
+  const variables = Object.entries({
+    ...environment,
+    DOCKER_CONFIG: OWN_FOLDER,
+    DOCKER_HOST: 'unix:///run/docker.sock',
+  })
+  // Compose reads JSON as YAML, which forbids these characters or takes them for ends of lines.
+  const text = JSON.stringify(model).replace(
+    /[\x7f-\x9f\u2028\u2029\ufeff\ufffe\uffff]/g,
+    (one) => `\\u${one.charCodeAt(0).toString(16).padStart(4, '0')}`,
+  )
+  return `export ${quoted(...variables.map((pair) => pair.join('=')))}
+exec /usr/bin/docker-compose --ansi never --progress plain --env-file /dev/null \\
+  --project-directory ${PROJECT_FOLDER} -p ${quoted(name)} -f - "$@" <<'MODEL'
+${text}
+MODEL`
+}
+
+/** Compose's words for starting what is there. */
+export const UP: readonly string[] = ['up', '--detach', '--no-build', '--pull=never']
+
+/** What the guest runs after each boot. Its first line is the roster. */
+export function bootScript(roster: Roster): string {
+  const { services, stopped } = roster
+  const compose = (...words: string[]): string => quoted('sh', `${OWN_FOLDER}/compose`, ...words)
+  const wanted = Object.keys(services).filter((name) => !stopped.includes(name))
+  const only = stopped.length === 0 ? [] : ['--no-deps', '--', ...wanted]
+  return `#${JSON.stringify(roster)}
+set -e
+mkdir -p ${TURN_FOLDER}
+trap 'rm -f ${TURN_FOLDER}/boot' EXIT
+: > ${TURN_FOLDER}/boot
+[ -e ${OWN_FOLDER}/compose ] && [ ! -e ${TURN_FOLDER}/applied ] || exit 0
+${stopped.length === 0 ? '' : compose('stop', '--', ...stopped)}
+${wanted.length === 0 ? '' : compose(...UP, '--no-recreate', ...only)}`
+}
+
+/** The roster in a boot script, as JSON. */
+export const rosterTextOf = (script: string): string => script.slice(1, script.indexOf('\n'))
+
+export function rosterOf({ services }: ComposeModel): Roster {
+  const pairs = Object.entries(services).map(
+    ([name, { depends_on = {} }]) => [name, Object.keys(depends_on)] as const,
+  )
+  return { services: Object.fromEntries(pairs), stopped: [] }
+}
+
+/** These services, and all that they depend on. */
+export function withDependencies({ services }: Roster, names: readonly string[]): string[] {
+  const all = new Set(names)
+  for (const name of all) for (const other of services[name] ?? []) all.add(other)
+  return [...all]
+}
+
+/** So long a boot may wait for a service's health before an apply goes ahead beside it. */
+const BOOT_WAIT_SECONDS_MAX = 120
+
+/** Commands that a job's shell knows beside the programs. Most start no process. */
+export const JOB_FUNCTIONS: string = `umask 077
+mkdir -p ${OWN_FOLDER} && chmod 700 ${OWN_FOLDER} && mkdir -p -m 755 ${PROJECT_FOLDER}
+cd ${PROJECT_FOLDER} || exit
+kinds() {
+  for path; do
+    if [ -L "$path" ]; then echo link
+    elif [ -d "$path" ]; then echo folder
+    elif [ -f "$path" ]; then echo file
+    elif [ -e "$path" ]; then echo other
+    else echo none; fi
+  done
+}
+hash_one() { sha256sum < "$1"; }
+count_files() { find "$1" ! -type d | wc -l; }
+remove_empty() { find "$1" -depth -type d -exec rmdir {} +; }
+change_mode() { [ "$(stat -c %a "$1")" != "$2" ] || chmod "$3" "$1"; }
+commit() {
+  sync
+  for name; do mv -f "${OWN_FOLDER}/$name.next" "${OWN_FOLDER}/$name" || return; done
+  sync
+}
+await_boot() {
+  waited=0
+  while [ -e ${TURN_FOLDER}/boot ] && [ $((waited += 1)) -le ${BOOT_WAIT_SECONDS_MAX} ]; do
+    sleep 1
+  done
+}
+`

@@ -1,0 +1,231 @@
+/** Makes the guest as a source says. Each step can be repeated, and notes its intent first. */
+import { createHash } from 'node:crypto'
+import {
+  editedFiles,
+  type FileMerge,
+  type FileSides,
+  mergeFiles,
+  mergeLines,
+  vanishedFiles,
+} from '../core/file-merge.ts'
+import {
+  type Digest,
+  guestModel,
+  imageNames,
+  wantedImages,
+  writablePaths,
+} from '../core/guest-model.ts'
+import { bootScript, composeScript, rosterOf, TURN_FOLDER, UP } from '../core/guest-scripts.ts'
+import { HOST_VARIABLE, type OpenContent, type ProjectSource } from '../core/project-source.ts'
+import { isUp, serviceChanges } from '../core/service-status.ts'
+import { listContainers, listServices, serviceOf } from './containers.ts'
+import { type EngineApi, unless } from './engine-api.ts'
+import { adoptFolder, placeFiles, stageFiles, surveyFiles } from './guest-files.ts'
+import { dockerConfig, failing, findImage, isLoaded, loadArchive, pull } from './images.ts'
+import { type Job, withJob } from './job.ts'
+import { type Notes, readNotes } from './notes.ts'
+import { makePassword } from './passwords.ts'
+import { runCompose } from './run-compose.ts'
+
+/** Lines for people. */
+export interface ProjectChanges {
+  readonly changes: string[]
+  /** Of files that stay as the guest has them. */
+  readonly conflicts: string[]
+}
+
+interface Applying {
+  readonly source: ProjectSource
+  readonly open: OpenContent
+  readonly onProgress: (line: string) => void
+}
+
+const digest: Digest = (value) => createHash('sha256').update(JSON.stringify(value)).digest('hex')
+
+/** Files are compared one by one, and archives by their images. */
+const digestOf = ({ name, model, environment, logins }: ProjectSource): string =>
+  digest([name, model, environment, logins])
+
+function sidesOf(source: ProjectSource, notes: Notes): FileSides {
+  const writable = [...new Set([...notes.writable, ...writablePaths(source.model)])]
+  return { here: source.files, taken: notes.files, writable }
+}
+
+const isEdited = (sides: FileSides): boolean =>
+  editedFiles(sides).length + vanishedFiles(sides).length > 0
+
+/** A deploy from a machine without a log-in leaves the guest its own. */
+const loginsOf = (source: ProjectSource, notes: Notes): Notes['logins'] => [
+  ...new Map([...notes.logins, ...source.logins].map((one) => [one.registry, one])).values(),
+]
+
+const passwordLines = ({ passwords }: ProjectSource, notes: Notes): string[] =>
+  passwords
+    .filter(({ name }) => !Object.hasOwn(notes.passwords, name))
+    .map(({ name }) => `password ${name}: made, and kept in the guest`)
+
+/** Services whose image's name has come to mean another image. */
+export async function outdatedServices(api: EngineApi): Promise<string[]> {
+  const names: string[] = []
+  for (const container of await listContainers(api)) {
+    if ((await findImage(api, container.Config.Image))?.Id !== container.Image)
+      names.push(serviceOf(container))
+  }
+  return names
+}
+
+/** Removes the images that have lost their names and their containers. */
+export async function pruneImages(api: EngineApi): Promise<void> {
+  await api.call('POST /images/prune').catch(unless(409))
+}
+
+/** What Compose would do to the services. */
+async function serviceLines(
+  api: EngineApi,
+  source: ProjectSource,
+  notes: Notes,
+): Promise<string[]> {
+  const { definitions, builds } = guestModel(source, notes.files, digest)
+  const before = await listServices(api)
+  const outdated = await outdatedServices(api)
+  const names = new Set([...Object.keys(definitions), ...before.map(({ name }) => name)])
+  return [...names].flatMap((name) => {
+    const own = before.filter((one) => one.name === name)
+    if (!Object.hasOwn(definitions, name)) return `service ${name}: removed, its volumes stay`
+    if (own.length === 0) return `service ${name}: added`
+    if (definitions[name] !== notes.definitions[name] || outdated.includes(name))
+      return `service ${name}: replaced`
+    if (builds[name] !== notes.builds[name])
+      return `service ${name}: built, and replaced if its image changes`
+    return own.every(isUp) ? [] : `service ${name}: started`
+  })
+}
+
+export async function preview(api: EngineApi, source: ProjectSource): Promise<ProjectChanges> {
+  const notes = await readNotes(api)
+  const sides = sidesOf(source, notes)
+  const guest = isEdited(sides)
+    ? await withJob(api, 'reads', (job) => surveyFiles(job, sides))
+    : { marks: new Map(), counts: new Map() }
+  const merge = mergeFiles(sides, guest)
+  const { changes, conflicts } = mergeLines(merge)
+  for (const archive of source.archives) {
+    if (await isLoaded(api, archive, notes)) continue
+    changes.push(`archive ${archive.name}: loaded, and services replaced whose image changes`)
+  }
+  changes.push(
+    ...passwordLines(source, notes),
+    ...(await serviceLines(api, source, { ...notes, files: merge.after })),
+  )
+  return { changes, conflicts }
+}
+
+export async function apply(api: EngineApi, applying: Applying): Promise<ProjectChanges> {
+  const { source } = applying
+  const seen = await readNotes(api)
+  const archives = await bringImages(api, applying, seen)
+  const isKnown = Object.keys(archives).every((hash) => hash in seen.archives)
+  if (isKnown && !isEdited(sidesOf(source, seen)) && (await isApplied(api, source, seen))) {
+    return { changes: [], conflicts: [] }
+  }
+  return await withJob(api, 'writes', async (job) => {
+    const old = await readNotes(api) // only now nobody else writes them
+    const before = await listServices(api)
+    const made = source.passwords.map((wanted) => [wanted.name, makePassword(wanted)] as const)
+    const passwords = { ...Object.fromEntries(made), ...old.passwords }
+    const { writable } = sidesOf(source, old)
+    const begun = {
+      ...old,
+      archives,
+      passwords,
+      writable,
+      logins: loginsOf(source, old),
+      applied: '',
+    }
+    const merge = await bringFiles(job, applying, begun)
+    let notes: Notes = { ...begun, files: merge.after }
+    if (!(await isApplied(api, source, { ...notes, applied: old.applied }))) {
+      notes = await bringUp(job, applying, notes)
+    }
+    await job.save({ notes: JSON.stringify({ ...notes, applied: digestOf(source) }) })
+    const { changes, conflicts } = mergeLines(merge)
+    changes.push(
+      ...passwordLines(source, old),
+      ...serviceChanges({ before, after: await listServices(api) }),
+    )
+    return { changes, conflicts }
+  }).catch(failing('the project cannot be applied'))
+}
+
+/** Then Compose is left out, which would run again what has done its work. */
+async function isApplied(api: EngineApi, source: ProjectSource, notes: Notes): Promise<boolean> {
+  return notes.applied === digestOf(source) && (await serviceLines(api, source, notes)).length === 0
+}
+
+async function bringImages(
+  api: EngineApi,
+  { source, open, onProgress }: Applying,
+  notes: Notes,
+): Promise<Notes['archives']> {
+  const archives: Record<string, Readonly<Record<string, string>>> = {}
+  for (const archive of source.archives) {
+    const isThere = await isLoaded(api, archive, notes)
+    if (!isThere) onProgress(`loading ${archive.name}`)
+    archives[archive.sha256] = isThere
+      ? notes.archives[archive.sha256]!
+      : await loadArchive(api, archive, open)
+  }
+  for (const image of wantedImages(source)) {
+    if (image.policy !== 'always' && (await findImage(api, image.name))) continue
+    await pull(api, image, { logins: loginsOf(source, notes), onProgress })
+  }
+  return archives
+}
+
+/** Also makes `notes` durable. */
+async function bringFiles(
+  job: Job,
+  { source, open, onProgress }: Applying,
+  notes: Notes,
+): Promise<FileMerge> {
+  const sides = sidesOf(source, notes)
+  if (isEdited(sides)) onProgress('taking files along')
+  // The slow part first: services go on writing, and the survey must be fresh when it is acted on.
+  const stage = await stageFiles(job, editedFiles(sides), open)
+  await job.run('sync')
+  const guest = await surveyFiles(job, sides)
+  const merge = mergeFiles(sides, guest)
+  await job.save({
+    notes: JSON.stringify({ ...notes, files: merge.during }),
+    'config.json': dockerConfig(notes.logins),
+  })
+  await adoptFolder(job, sides)
+  await placeFiles(job, merge, { stage, guest })
+  return merge
+}
+
+async function bringUp(job: Job, { source, onProgress }: Applying, notes: Notes): Promise<Notes> {
+  const { model, definitions, builds } = guestModel(source, notes.files, digest)
+  const environment = { ...notes.passwords, ...source.environment }
+  const reporting = { onProgress, secrets: Object.values({ ...environment, [HOST_VARIABLE]: '' }) }
+  const stale: string[] = []
+  for (const [name, inputs] of Object.entries(builds)) {
+    if (inputs !== notes.builds[name] || !(await findImage(job.api, imageNames(source)[name]!)))
+      stale.push(name)
+  }
+  await job.draft('compose', composeScript(source.name, model, environment))
+  if (stale.length > 0) {
+    const unknown = Object.fromEntries(stale.map((name) => [name, '']))
+    await job.save({ notes: JSON.stringify({ ...notes, builds: { ...notes.builds, ...unknown } }) })
+    // From the draft: should it fail, a boot still finds a project that it can start.
+    await runCompose(job, ['build', '--', ...stale], { ...reporting, script: 'compose.next' })
+  }
+  const built = { ...notes, builds, images: wantedImages(source) }
+  await job.draft('notes', JSON.stringify(built))
+  await job.draft('boot', bootScript(rosterOf(model)))
+  await job.run('commit', 'notes', 'boot', 'compose')
+  await job.run('touch', `${TURN_FOLDER}/applied`)
+  await runCompose(job, [...UP, '--remove-orphans'], reporting)
+  await pruneImages(job.api)
+  return { ...built, definitions }
+}

@@ -1,0 +1,109 @@
+/** The containers of the project, and how they are. */
+import { GIVEN_LABEL } from '../core/guest-model.ts'
+import type { ServiceStatus } from '../core/service-status.ts'
+import { EngineUnreachableError } from '../errors.ts'
+import { type EngineApi, unless } from './engine-api.ts'
+import { readRoster } from './notes.ts'
+
+export interface Container {
+  readonly Id: string
+  readonly Name: string
+  /** Its id. */
+  readonly Image: string
+  readonly Config: {
+    readonly Image: string
+    readonly Tty: boolean
+    readonly Labels: Readonly<Record<string, string>>
+  }
+  readonly State: {
+    readonly Status: ServiceStatus['state']
+    readonly ExitCode: number
+    readonly Error: string
+    readonly StartedAt: string
+    readonly Health?: { readonly Status: NonNullable<ServiceStatus['health']> }
+  }
+}
+
+/** Not those of `exec`, of which every health check makes three. */
+const CHANGES = ['create', 'start', 'die', 'stop', 'pause', 'unpause', 'destroy', 'health_status']
+
+export const serviceOf = ({ Config }: Container): string =>
+  Config.Labels['com.docker.compose.service'] ?? ''
+
+/** Sorted by service. */
+export async function listContainers(api: EngineApi): Promise<Container[]> {
+  const query = { all: '1', filters: JSON.stringify({ label: [GIVEN_LABEL] }) }
+  const containers: Container[] = []
+  for (const { Id } of await api.json<{ Id: string }[]>('GET /containers/json', { query })) {
+    const container = await api.json<Container>(`GET /containers/${Id}/json`).catch(unless(404))
+    if (container) containers.push(container)
+  }
+  const key = (container: Container): string => `${serviceOf(container)} ${container.Name}`
+  return containers.sort((a, b) => (key(a) < key(b) ? -1 : 1))
+}
+
+export async function listServices(api: EngineApi): Promise<ServiceStatus[]> {
+  const containers = await listContainers(api)
+  const isAllRunning = containers.every(({ State }) => State.Status === 'running')
+  const stopped = isAllRunning ? [] : (await readRoster(api)).stopped
+  return containers.map((container) => {
+    const { Status: state, Health, ExitCode, StartedAt } = container.State
+    const name = serviceOf(container)
+    return {
+      name,
+      containerId: container.Id,
+      image: container.Config.Image,
+      state,
+      ...(state === 'running' && Health && { health: Health.Status }),
+      ...(state === 'exited' && { exitCode: ExitCode }),
+      isStopped: state !== 'running' && stopped.includes(name),
+      startedAt: StartedAt,
+    }
+  })
+}
+
+/** Yields at once, and whenever containers have changed since. Between events nothing is sent. */
+export async function* containerChanges(api: EngineApi): AsyncGenerator<void, never> {
+  const ended = new AbortController()
+  try {
+    const filters = JSON.stringify({ type: ['container'], label: [GIVEN_LABEL], event: CHANGES })
+    // The engine answers before it subscribes: its recent events close that gap.
+    const events = await api
+      .until(ended.signal)
+      .stream('GET /events', { query: { filters, since: '1' } })
+    const chunks = events[Symbol.asyncIterator]()
+    do yield
+    while (!(await chunks.next()).done)
+    throw new EngineUnreachableError('it has ended')
+  } finally {
+    ended.abort()
+  }
+}
+
+export async function* watchServices(api: EngineApi): AsyncGenerator<ServiceStatus[]> {
+  let last = ''
+  for await (const _ of containerChanges(api)) {
+    const services = await listServices(api)
+    const text = JSON.stringify(services)
+    if (text !== last) yield services
+    last = text
+  }
+}
+
+/**
+ * Compose makes a successor under a passing name, removes the old container, and renames the new.
+ * This takes back or finishes what a killed Compose left of that. Both have the same volumes.
+ */
+export async function settleReplacements(api: EngineApi): Promise<void> {
+  const containers = await listContainers(api)
+  for (const { Id, Name, Config } of containers) {
+    const old = Config.Labels['com.docker.compose.replace']
+    const prefix = `/${old?.slice(0, 12) ?? ''}_`
+    if (!Name.startsWith(prefix)) continue
+    const isOldThere = containers.some((one) => one.Id === old && one.State.Status !== 'removing')
+    const settled = isOldThere
+      ? api.call(`DELETE /containers/${Id}`, { query: { force: '1' } })
+      : api.call(`POST /containers/${Id}/rename`, { query: { name: Name.slice(prefix.length) } })
+    await settled.catch(unless(400, 404, 409))
+  }
+}

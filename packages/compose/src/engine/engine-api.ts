@@ -1,0 +1,214 @@
+/** The Docker engine's HTTP API, over any stream. */
+import { setMaxListeners } from 'node:events'
+import { Agent, type ClientRequest, type IncomingMessage, request } from 'node:http'
+import { addAbortSignal, type Duplex, Readable } from 'node:stream'
+import { LineReader } from '../core/engine-output.ts'
+import { EngineRefusedError, EngineUnreachableError } from '../errors.ts'
+
+/** Opens a connection to the engine. Its sending half must be able to end alone. */
+export type ConnectEngine = (options: { readonly signal: AbortSignal }) => Promise<Duplex>
+
+type Route = `${'GET' | 'POST' | 'PUT' | 'DELETE'} /${string}`
+
+interface Ask {
+  readonly query?: Readonly<Record<string, string>>
+  readonly headers?: Readonly<Record<string, string>>
+  readonly json?: object
+  readonly tar?: AsyncIterable<Uint8Array>
+}
+
+/** Of Docker 25, and the oldest that Docker 29 speaks. */
+const VERSION = 'v1.44'
+/** Of an answer that is read whole. The largest are the notes, with some 200 bytes a file. */
+const ANSWER_BYTES_MAX = 128 * 2 ** 20
+/** A handshake costs an emulated guest more than a request does; an idle connection wakes it. */
+const IDLE_MS = 5000
+
+/** Connections, which are used again for a while. */
+export class EngineConnections extends Agent {
+  readonly #connect: ConnectEngine
+  readonly #timers = new WeakMap<Duplex, NodeJS.Timeout>()
+
+  constructor(connect: ConnectEngine) {
+    super({ keepAlive: true, maxFreeSockets: 4 })
+    this.#connect = connect
+  }
+
+  override createConnection(
+    options: object,
+    done: (error: Error | null, stream: Duplex) => void,
+  ): undefined {
+    const { wanted } = options as { wanted: AbortSignal }
+    // The connection outlives the request for which it is made.
+    const connecting = new AbortController()
+    const abort = (): void => {
+      connecting.abort(wanted.reason)
+    }
+    wanted.addEventListener('abort', abort)
+    this.#connect({ signal: connecting.signal })
+      .finally(() => {
+        wanted.removeEventListener('abort', abort)
+      })
+      .then(
+        (stream) => {
+          done(null, stream.resume())
+        },
+        done as (error: unknown) => void,
+      )
+  }
+
+  override keepSocketAlive(stream: Duplex): boolean {
+    this.#timers.set(stream, setTimeout(() => stream.destroy(), IDLE_MS).unref())
+    return true
+  }
+
+  override reuseSocket(stream: Duplex, asking: ClientRequest): void {
+    clearTimeout(this.#timers.get(stream))
+    super.reuseSocket(Object.assign(stream, { ref: () => stream }), asking)
+  }
+}
+
+/** The requests of one operation, which `signal` ends. */
+export class EngineApi {
+  readonly signal: AbortSignal
+  readonly #agent: EngineConnections
+
+  constructor(agent: EngineConnections, signal: AbortSignal) {
+    this.#agent = agent
+    this.signal = signal
+    setMaxListeners(0, signal) // one for each open request, as the log of each service
+  }
+
+  /** For requests that `signal` ends too. */
+  until(signal: AbortSignal): EngineApi {
+    return new EngineApi(this.#agent, AbortSignal.any([this.signal, signal]))
+  }
+
+  async call(route: Route, ask: Ask = {}): Promise<Buffer> {
+    return await this.#whole((await this.#send(route, ask)).answer)
+  }
+
+  async json<T>(route: Route, ask: Ask = {}): Promise<T> {
+    return parseAnswer((await this.call(route, ask)).toString()) as T
+  }
+
+  /** Resolves when the answer has begun. */
+  async stream(route: Route, ask: Ask): Promise<AsyncIterable<Uint8Array>> {
+    return this.read((await this.#send(route, ask)).answer)
+  }
+
+  /** An answer of one JSON value a line, any of which may be an error. */
+  async *messages<T>(route: Route, ask: Ask): AsyncGenerator<T> {
+    const lines = new LineReader()
+    for await (const chunk of await this.stream(route, ask)) {
+      for (const line of lines.push(chunk)) {
+        const message = parseAnswer(line) as T & { error?: string }
+        if (message.error !== undefined) throw new EngineRefusedError(message.error)
+        yield message as T
+      }
+    }
+  }
+
+  /** Takes the connection over, for the input and output of a process. */
+  async attach(route: Route, ask: Ask): Promise<Duplex> {
+    const { answer, taken } = await this.#send(route, {
+      ...ask,
+      headers: { connection: 'Upgrade', upgrade: 'tcp' },
+    })
+    if (taken) return addAbortSignal(this.signal, taken)
+    answer.destroy()
+    throw new EngineRefusedError('the engine does not hand its connection over')
+  }
+
+  async *read(stream: Readable): AsyncGenerator<Uint8Array> {
+    try {
+      yield* stream
+    } catch (error) {
+      this.signal.throwIfAborted()
+      throw new EngineUnreachableError(error)
+    }
+  }
+
+  async #whole(answer: Readable): Promise<Buffer> {
+    const chunks: Uint8Array[] = []
+    let bytes = 0
+    for await (const chunk of this.read(answer)) {
+      bytes += chunk.length
+      if (bytes > ANSWER_BYTES_MAX) throw new EngineRefusedError("the engine's answer is too long")
+      chunks.push(chunk)
+    }
+    return Buffer.concat(chunks)
+  }
+
+  async #send(route: Route, ask: Ask): Promise<{ answer: IncomingMessage; taken?: Duplex }> {
+    const { signal } = this
+    signal.throwIfAborted()
+    const [method, path] = route.split(' ')
+    const asking = request({
+      ...{ method, agent: this.#agent, wanted: signal },
+      path: `/${VERSION}${path}?${new URLSearchParams(ask.query).toString()}`,
+      headers: {
+        'content-type': ask.tar ? 'application/x-tar' : 'application/json',
+        ...ask.headers,
+      },
+    })
+    const { promise, resolve, reject } = Promise.withResolvers<{
+      answer: IncomingMessage
+      taken?: Duplex
+    }>()
+    const fail = (error: unknown): void => {
+      reject(error)
+      asking.destroy()
+    }
+    const abort = (): void => {
+      fail(signal.reason)
+    }
+    signal.addEventListener('abort', abort)
+    const body = ask.tar && Readable.from(ask.tar, { objectMode: false }).on('error', fail)
+    asking
+      .on('close', () => {
+        signal.removeEventListener('abort', abort)
+        body?.destroy()
+      })
+      .on('error', (error) => {
+        // An idle connection may have died unseen. Each such try uses one up.
+        if (asking.reusedSocket && method === 'GET' && !isAnswered && !signal.aborted)
+          resolve(this.#send(route, ask))
+        else reject(new EngineUnreachableError(error))
+      })
+      .on('response', (answer) => {
+        isAnswered = true
+        resolve({ answer })
+      })
+      .on('upgrade', (answer, taken, head) => {
+        taken.on('error', () => {}).unshift(head) // its reader is told
+        resolve({ answer, taken })
+      })
+    let isAnswered = false
+    if (body) body.pipe(asking)
+    else asking.end(JSON.stringify(ask.json))
+    const sent = await promise
+    const { statusCode = 0 } = sent.answer
+    if (statusCode < 400) return sent
+    const text = (await this.#whole(sent.answer)).toString()
+    if (body) asking.destroy()
+    const said = text.startsWith('{') ? (parseAnswer(text) as { message: string }).message : text
+    throw new EngineRefusedError(said, statusCode)
+  }
+}
+
+/** Unlike `JSON.parse`, it never quotes the text, which may hold secrets. */
+export function parseAnswer(text: string): unknown {
+  try {
+    return JSON.parse(text)
+  } catch {
+    throw new EngineRefusedError("the engine's answer is no JSON")
+  }
+}
+
+/** For `catch`: these answers mean that there is nothing, or nothing to do. */
+export function unless(...statuses: readonly number[]): (error: unknown) => undefined {
+  return (error) => {
+    if (!(error instanceof EngineRefusedError && statuses.includes(error.status ?? 0))) throw error
+  }
+}

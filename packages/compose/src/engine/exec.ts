@@ -1,0 +1,93 @@
+/** A command in the container of a service. */
+import { Readable } from 'node:stream'
+import { setTimeout } from 'node:timers/promises'
+import { FrameReader, type OutputPiece } from '../core/engine-output.ts'
+import { checkServices } from '../core/service-status.ts'
+import { EngineUnreachableError, NoServiceError } from '../errors.ts'
+import { listContainers, serviceOf } from './containers.ts'
+import { type EngineApi, unless } from './engine-api.ts'
+
+export interface TerminalSize {
+  readonly rows: number
+  readonly columns: number
+}
+
+export interface ExecRequest {
+  readonly service: string
+  readonly command: readonly string[]
+  readonly user?: string | undefined
+  readonly workdir?: string | undefined
+  /** With a terminal all output is `stdout`. */
+  readonly terminal?: TerminalSize | undefined
+  readonly stdin?: AsyncIterable<Uint8Array> | undefined
+}
+
+export interface Execution {
+  /** The command waits while this is not read. */
+  readonly output: AsyncIterable<OutputPiece>
+  resize(size: TerminalSize): Promise<void>
+  /** To be asked when `output` has ended. */
+  exitCode(): Promise<number>
+}
+
+/** The engine may note the exit a moment after the output has ended. */
+const EXIT_LOOKS_MAX = 100
+const EXIT_LOOK_MS = 100
+
+export async function exec(api: EngineApi, request: ExecRequest): Promise<Execution> {
+  const { service, terminal, stdin } = request
+  const containers = await listContainers(api)
+  checkServices([service], { known: containers.map(serviceOf) })
+  const container = containers.find(
+    (one) => serviceOf(one) === service && one.State.Status === 'running',
+  )
+  if (!container)
+    throw new NoServiceError(`service ${service} does not run: read its logs, or start it`)
+  const screen = terminal ? { Tty: true, ConsoleSize: [terminal.rows, terminal.columns] } : {}
+  const { Id } = await api.json<{ Id: string }>(`POST /containers/${container.Id}/exec`, {
+    json: {
+      ...{ Cmd: request.command, User: request.user, WorkingDir: request.workdir, ...screen },
+      ...{ AttachStdin: stdin !== undefined, AttachStdout: true, AttachStderr: true },
+    },
+  })
+  const stream = await api.attach(`POST /exec/${Id}/start`, { json: screen })
+  if (stdin) {
+    const input = Readable.from(stdin, { objectMode: false }).on('error', (error) =>
+      stream.destroy(error),
+    )
+    // At the end of a terminal's input the engine would cut the output off.
+    input.pipe(stream, { end: !terminal }).on('close', () => input.destroy())
+  }
+  async function* output(): AsyncGenerator<OutputPiece> {
+    const frames = new FrameReader()
+    try {
+      for await (const bytes of api.read(stream))
+        yield* terminal ? [{ stream: 'stdout', bytes } as const] : frames.push(bytes)
+    } catch (error) {
+      // A command that ends before it has read all its input breaks the connection.
+      if (!stdin || !(error instanceof EngineUnreachableError) || (await codeOf(api, Id)) === null)
+        throw error
+    }
+  }
+  return {
+    output: output(),
+    async resize({ rows, columns }) {
+      // The command may just have ended.
+      await api
+        .call(`POST /exec/${Id}/resize`, { query: { h: `${rows}`, w: `${columns}` } })
+        .catch(unless(400, 404, 409, 500))
+    },
+    async exitCode() {
+      for (let look = 0; look < EXIT_LOOKS_MAX; look++) {
+        const code = await codeOf(api, Id)
+        if (code !== null) return code
+        await setTimeout(EXIT_LOOK_MS)
+      }
+      throw new EngineUnreachableError('the connection ended while the command ran')
+    },
+  }
+}
+
+async function codeOf(api: EngineApi, id: string): Promise<number | null> {
+  return (await api.json<{ ExitCode: number | null }>(`GET /exec/${id}/json`)).ExitCode
+}

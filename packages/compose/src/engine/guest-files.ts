@@ -1,0 +1,131 @@
+/** Looks at the project's files in the guest, and carries a merge out. */
+import { randomUUID } from 'node:crypto'
+import { dirname } from 'node:path/posix'
+import {
+  editedFiles,
+  type FileMerge,
+  type FileSides,
+  foldersAbove,
+  type GuestFiles,
+  type Mark,
+  vanishedFiles,
+} from '../core/file-merge.ts'
+import { OWN_FOLDER } from '../core/guest-scripts.ts'
+import { PAX_END_BYTES, paxHeader, paxPadding } from '../core/pax.ts'
+import type { OpenContent, ProjectFile } from '../core/project-source.ts'
+import { ComposeFailedError } from '../errors.ts'
+import { type Job, JOB_LINES_MAX } from './job.ts'
+
+const STAGES = `${OWN_FOLDER}/stages`
+
+/** No program takes this for an option. */
+const word = (path: string): string => `./${path}`
+
+function* batches(paths: readonly string[]): Generator<string[]> {
+  for (let at = 0; at < paths.length; at += JOB_LINES_MAX) yield paths.slice(at, at + JOB_LINES_MAX)
+}
+
+export async function surveyFiles(job: Job, sides: FileSides): Promise<GuestFiles> {
+  const edited = editedFiles(sides)
+  const paths = new Set(
+    [...edited, ...vanishedFiles(sides)].flatMap(({ path }) => [path, ...foldersAbove(path)]),
+  )
+  const marks = new Map<string, Mark>()
+  for (const batch of batches([...paths])) {
+    const kinds = await job.run('kinds', ...batch.map(word))
+    const hashes = await hashFiles(
+      job,
+      batch.filter((_, index) => kinds[index] === 'file'),
+    )
+    for (const [index, path] of batch.entries()) {
+      const kind = kinds[index]
+      if (kind === 'file') marks.set(path, `file ${hashes.get(word(path)) ?? 'unread'}`)
+      else if (kind === 'link')
+        marks.set(path, `link ${(await job.run('readlink', word(path))).join('\n')}`)
+      else if (kind !== 'none') marks.set(path, kind === 'folder' ? kind : 'other')
+    }
+  }
+  const counts = new Map<string, number>()
+  for (const { path, kind } of edited) {
+    if (kind === 'folder' || marks.get(path) !== 'folder') continue
+    counts.set(path, Number((await job.run('count_files', word(path)))[0]))
+  }
+  return { marks, counts }
+}
+
+async function hashFiles(job: Job, paths: readonly string[]): Promise<Map<string, string>> {
+  const { plain, odd = [] } = Object.groupBy(paths.map(word), (path) =>
+    /[\\\n\r]/.test(path) ? 'odd' : 'plain',
+  )
+  const lines = plain ? (await job.attempt(['sha256sum', ...plain])).lines : []
+  const hashes = new Map(lines.map((line) => [line.slice(66), line.slice(0, 64)]))
+  for (const path of odd) hashes.set(path, (await job.run('hash_one', path)).join().slice(0, 64))
+  return hashes
+}
+
+/** Brings files to where no service sees them half written. @returns that folder */
+export async function stageFiles(
+  job: Job,
+  files: readonly ProjectFile[],
+  open: OpenContent,
+): Promise<string> {
+  const stage = `${STAGES}/${randomUUID()}`
+  if (files.length === 0) return stage
+  await job.run('rm', '-rf', STAGES)
+  await job.run('mkdir', '-p', stage)
+  await job.unpack(stage, pack(files, open))
+  return stage
+}
+
+async function* pack(files: readonly ProjectFile[], open: OpenContent): AsyncGenerator<Uint8Array> {
+  const mtime = Date.now() / 1000
+  for (const file of files) {
+    yield Buffer.concat(paxHeader(file, mtime))
+    if (file.kind !== 'file' || file.size === 0) continue
+    let size = 0
+    for await (const chunk of open(file)) {
+      size += chunk.length
+      if (size > file.size) break
+      yield chunk
+    }
+    if (size !== file.size)
+      throw new ComposeFailedError(`${file.path} has changed while it was read: deploy again`)
+    yield paxPadding(size)
+  }
+  yield new Uint8Array(PAX_END_BYTES)
+}
+
+export async function placeFiles(
+  job: Job,
+  merge: FileMerge,
+  { stage, guest }: { stage: string; guest: GuestFiles },
+): Promise<void> {
+  for (const batch of batches(merge.remove)) await job.run('rm', '-f', ...batch.map(word))
+  for (const batch of batches(merge.removeFolders)) await job.attempt(['rmdir', ...batch.map(word)])
+  // A new folder is moved with all that is in it.
+  const paths = new Set(merge.put.map(({ path }) => path))
+  const outermost = merge.put.filter(({ path }) => !paths.has(dirname(path)))
+  for (const { path, kind } of outermost) {
+    const there = guest.marks.get(path)
+    if (there === 'folder') await job.run('remove_empty', word(path))
+    else if (there && (kind === 'folder' || there.startsWith('link')))
+      await job.run('rm', '-f', word(path))
+  }
+  for (const [folder, files] of Map.groupBy(outermost, ({ path }) => dirname(path))) {
+    for (const batch of batches(files.map(({ path }) => `${stage}/${path}`))) {
+      await job.run('mv', '-f', ...batch, `${word(folder)}/`)
+    }
+  }
+  for (const { path, from, to } of merge.modes) {
+    await job.run('change_mode', word(path), from.toString(8), to.toString(8))
+  }
+  await job.run('rm', '-rf', STAGES)
+}
+
+/** The project's folder is always there: when it is first taken, it gets its owner and mode. */
+export async function adoptFolder(job: Job, { here, taken }: FileSides): Promise<void> {
+  const folder = here.find(({ path }) => path === '.')
+  if (!folder || taken.some(({ path }) => path === '.')) return
+  await job.run('chown', `${folder.uid}:${folder.gid}`, '.')
+  await job.run('chmod', folder.mode.toString(8), '.')
+}

@@ -1,0 +1,115 @@
+/** Brings images into the engine, before anything that runs is touched. */
+import { parseImageReference } from '@mycelium/images'
+import { failureWords } from '../core/failure-words.ts'
+import { type WantedImage, withTag } from '../core/guest-model.ts'
+import type { ImageArchive, OpenContent, ProjectLogin } from '../core/project-source.ts'
+import { ComposeFailedError, EngineRefusedError } from '../errors.ts'
+import { type EngineApi, unless } from './engine-api.ts'
+import type { Notes } from './notes.ts'
+
+interface Image {
+  readonly Id: string
+  /** Empty unless it came from a registry. */
+  readonly RepoDigests: readonly string[]
+}
+
+export async function findImage(api: EngineApi, name: string): Promise<Image | undefined> {
+  return await api
+    .json<Image>(`GET /images/${encodeURIComponent(name)}/json`)
+    .catch(unless(400, 404))
+}
+
+/** For `catch`: puts a refusal of the engine into words. */
+export function failing(what: string, advice: { remedy?: string } = {}): (error: unknown) => never {
+  return (cause) => {
+    if (!(cause instanceof EngineRefusedError)) throw cause
+    throw new ComposeFailedError(failureWords(what, { said: cause.message, ...advice }), { cause })
+  }
+}
+
+/** Whether all its names still mean its images. */
+export async function isLoaded(
+  api: EngineApi,
+  archive: ImageArchive,
+  notes: Notes,
+): Promise<boolean> {
+  const ids = Object.entries(notes.archives[archive.sha256] ?? {})
+  for (const [name, id] of ids) if ((await findImage(api, name))?.Id !== id) return false
+  return ids.length > 0
+}
+
+/** @returns the ids of its images, by their names */
+export async function loadArchive(
+  api: EngineApi,
+  archive: ImageArchive,
+  open: OpenContent,
+): Promise<Record<string, string>> {
+  const ids: Record<string, string> = {}
+  try {
+    for await (const { stream = '' } of api.messages<{ stream?: string }>('POST /images/load', {
+      tar: open(archive),
+    })) {
+      const name = /^Loaded image(?: ID)?: (\S+)/.exec(stream)?.[1]
+      if (name !== undefined) ids[name] = (await findImage(api, name))?.Id ?? ''
+    }
+    if (Object.keys(ids).length === 0) throw new EngineRefusedError('it holds no image')
+  } catch (error) {
+    failing(`archive ${archive.name} cannot be loaded`, { remedy: 'Make it with docker save' })(
+      error,
+    )
+  }
+  return ids
+}
+
+export async function pull(
+  api: EngineApi,
+  { name, platform, policy }: WantedImage,
+  { logins, onProgress }: { logins: readonly ProjectLogin[]; onProgress: (line: string) => void },
+): Promise<void> {
+  if (policy === 'never') {
+    throw new ComposeFailedError(
+      `image ${name} is missing, and never pulled: bring it as an archive`,
+    )
+  }
+  onProgress(`pulling ${name}`)
+  const login = logins.find(({ registry }) => registry === parseImageReference(name).registry)
+  // The alphabet of URLs, but with padding.
+  const auth = base64(JSON.stringify(login ? credentialsOf(login) : {}))
+    .replaceAll('+', '-')
+    .replaceAll('/', '_')
+  const ask = {
+    query: { fromImage: withTag(name), platform },
+    headers: { 'x-registry-auth': auth },
+  }
+  let [layers, done] = [0, 0]
+  try {
+    for await (const { status } of api.messages<{ status?: string }>('POST /images/create', ask)) {
+      if (status === 'Pulling fs layer') layers++
+      if (status === 'Pull complete') onProgress(`pulling ${name}: layer ${++done} of ${layers}`)
+    }
+  } catch (error) {
+    failing(`image ${name} cannot be pulled`)(error)
+  }
+}
+
+/** Docker's `config.json`, by which builds pull what they begin from. */
+export function dockerConfig(logins: readonly ProjectLogin[]): string {
+  const auths = logins.map(
+    (login) =>
+      [
+        login.registry === 'docker.io' ? 'https://index.docker.io/v1/' : login.registry,
+        'user' in login
+          ? { auth: base64(`${login.user}:${login.password}`) }
+          : credentialsOf(login),
+      ] as const,
+  )
+  return JSON.stringify({ auths: Object.fromEntries(auths) })
+}
+
+const base64 = (text: string): string => Buffer.from(text).toString('base64')
+
+function credentialsOf(login: ProjectLogin): object {
+  return 'user' in login
+    ? { username: login.user, password: login.password }
+    : { identitytoken: login.identityToken }
+}

@@ -1,0 +1,141 @@
+/** A shell in the guest. One container serves all steps of an operation, for each start is costly. */
+import { randomUUID } from 'node:crypto'
+import type { Duplex } from 'node:stream'
+import { FrameReader, LineReader } from '../core/engine-output.ts'
+import { causeIn, failureWords } from '../core/failure-words.ts'
+import { JOB_FUNCTIONS, OWN_FOLDER, quoted, TURN_FOLDER } from '../core/guest-scripts.ts'
+import { ComposeFailedError, EngineUnreachableError } from '../errors.ts'
+import { type EngineApi, unless } from './engine-api.ts'
+
+/** An empty image that the guest has. */
+export const TOOLS_IMAGE = 'mycelium-tools'
+const WRITER = 'mycelium-job'
+/** Of one command's output, the last. */
+export const JOB_LINES_MAX = 256
+
+interface Outcome {
+  readonly isDone: boolean
+  readonly lines: readonly string[]
+}
+
+/**
+ * A job that `writes` kills the one before it, whose caller has died or given up: so there is one
+ * writer, and no lock to go stale. A job that is left alone ends after its current command.
+ */
+export async function withJob<T>(
+  api: EngineApi,
+  kind: 'reads' | 'writes',
+  work: (job: Job) => Promise<T>,
+): Promise<T> {
+  if (kind === 'writes') await remove(api, WRITER)
+  const { Id } = await api.json<{ Id: string }>('POST /containers/create', {
+    query: kind === 'writes' ? { name: WRITER } : {},
+    json: {
+      ...{ Image: TOOLS_IMAGE, Cmd: ['/usr/bin/sh'], StopSignal: 'SIGKILL' },
+      ...{ OpenStdin: true, StdinOnce: true, AttachStdin: true },
+      Env: ['PATH=/usr/sbin:/usr/bin', 'HOME=/root'],
+      HostConfig: {
+        Binds: [
+          '/usr:/usr:ro',
+          ...['/srv', '/run/docker.sock', TURN_FOLDER].map((path) => `${path}:${path}`),
+        ],
+        NetworkMode: 'host',
+        // It holds the engine's socket anyway, and compiling the filter is much of a start.
+        SecurityOpt: ['seccomp=unconfined'],
+        LogConfig: { Type: 'none' },
+        AutoRemove: true,
+      },
+    },
+  })
+  const stream = await api.attach(`POST /containers/${Id}/attach`, {
+    query: { stream: '1', stdin: '1', stdout: '1', stderr: '1' },
+  })
+  try {
+    await api.call(`POST /containers/${Id}/start`)
+    stream.write(JOB_FUNCTIONS)
+    return await work(new Job(api, Id, stream))
+  } finally {
+    stream.destroy()
+  }
+}
+
+async function remove(api: EngineApi, name: string): Promise<void> {
+  const old = await api.json<{ Id: string }>(`GET /containers/${name}/json`).catch(unless(404))
+  if (!old) return
+  // It may be removing itself.
+  await api.call(`DELETE /containers/${old.Id}`, { query: { force: '1' } }).catch(unless(404, 409))
+  await api
+    .call(`POST /containers/${old.Id}/wait`, { query: { condition: 'removed' } })
+    .catch(unless(404))
+}
+
+/** Runs one command at a time, in the project's folder. */
+export class Job {
+  readonly api: EngineApi
+  readonly #id: string
+  readonly #stream: Duplex
+  readonly #lines: AsyncGenerator<string, never>
+  readonly #mark = randomUUID()
+
+  constructor(api: EngineApi, id: string, stream: Duplex) {
+    this.api = api
+    this.#id = id
+    this.#stream = stream
+    this.#lines = this.#read()
+  }
+
+  async attempt(words: readonly string[], onLine?: (line: string) => void): Promise<Outcome> {
+    return await this.#send(quoted(...words), onLine)
+  }
+
+  /** @throws {ComposeFailedError} */
+  async run(...words: readonly string[]): Promise<readonly string[]> {
+    return linesOf(await this.attempt(words))
+  }
+
+  /** Writes `NAME.next` in our own folder, which `commit NAME` puts in its place. */
+  async draft(name: string, text: string): Promise<void> {
+    const path = quoted(`${OWN_FOLDER}/${name}.next`)
+    linesOf(await this.#send(`cat > ${path} <<'${this.#mark}'\n${text}\n${this.#mark}`))
+  }
+
+  /** Replaces files of our own folder in their order, each whole, after all else is durable. */
+  async save(texts: Readonly<Record<string, string>>): Promise<void> {
+    for (const [name, text] of Object.entries(texts)) await this.draft(name, text)
+    await this.run('commit', ...Object.keys(texts))
+  }
+
+  async unpack(path: string, tar: AsyncIterable<Uint8Array>): Promise<void> {
+    await this.api.call(`PUT /containers/${this.#id}/archive`, { query: { path }, tar })
+  }
+
+  async #send(script: string, onLine?: (line: string) => void): Promise<Outcome> {
+    // In braces: the shell runs nothing of a command that a broken connection has cut short.
+    this.#stream.write(`{ { ${script}\n} < /dev/null 2>&1; echo "${this.#mark}$?"; }\n`)
+    const lines: string[] = []
+    for (;;) {
+      const [line = '', code] = (await this.#lines.next()).value.split(this.#mark)
+      if (line !== '') {
+        onLine?.(line)
+        if (lines.push(line) > JOB_LINES_MAX) lines.shift()
+      }
+      if (code !== undefined) return { isDone: code === '0', lines }
+    }
+  }
+
+  async *#read(): AsyncGenerator<string, never> {
+    const frames = new FrameReader()
+    const lines = new LineReader()
+    for await (const chunk of this.api.read(this.#stream)) {
+      for (const { bytes } of frames.push(chunk)) yield* lines.push(bytes)
+    }
+    throw new EngineUnreachableError('the connection ended, or a newer command took over')
+  }
+}
+
+function linesOf({ isDone, lines }: Outcome): readonly string[] {
+  if (isDone) return lines
+  throw new ComposeFailedError(
+    failureWords("the guest cannot keep the project's files", { said: causeIn(lines) }),
+  )
+}

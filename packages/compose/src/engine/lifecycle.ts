@@ -1,0 +1,74 @@
+/** Stops, starts and updates what has been applied. */
+import { bootScript, type Roster, UP, withDependencies } from '../core/guest-scripts.ts'
+import { checkServices, serviceChanges } from '../core/service-status.ts'
+import { NoServiceError } from '../errors.ts'
+import { outdatedServices, pruneImages } from './apply.ts'
+import { listServices } from './containers.ts'
+import type { EngineApi } from './engine-api.ts'
+import { findImage, pull } from './images.ts'
+import { withJob } from './job.ts'
+import { readNotes, readRoster } from './notes.ts'
+import { runCompose } from './run-compose.ts'
+
+const WORDS = { stop: ['stop'], restart: ['restart'], start: [...UP, '--no-recreate'] }
+
+async function deployedRoster(api: EngineApi): Promise<Roster> {
+  const roster = await readRoster(api)
+  if (Object.keys(roster.services).length > 0) return roster
+  throw new NoServiceError('the project has no services yet: deploy it first')
+}
+
+/** @param names - none for all */
+export async function switchServices(
+  api: EngineApi,
+  verb: 'stop' | 'restart' | 'start',
+  names: readonly string[],
+): Promise<void> {
+  checkServices(names, { known: Object.keys((await deployedRoster(api)).services) })
+  await withJob(api, 'writes', async (job) => {
+    const roster = await readRoster(api)
+    const named = names.length > 0 ? names : Object.keys(roster.services)
+    const touched = verb === 'start' ? withDependencies(roster, named) : named
+    const others = roster.stopped.filter((name) => !touched.includes(name))
+    await job.save({
+      boot: bootScript({ ...roster, stopped: verb === 'stop' ? [...others, ...touched] : others }),
+    })
+    const secrets = Object.values((await readNotes(api)).passwords)
+    await runCompose(job, [...WORDS[verb], '--', ...names], { secrets, onProgress: () => {} })
+    await job.run('sync')
+  })
+}
+
+export async function update(
+  api: EngineApi,
+  onProgress: (line: string) => void,
+): Promise<{ changes: string[] }> {
+  const { stopped, services } = await deployedRoster(api)
+  const { images, logins, passwords } = await readNotes(api)
+  for (const image of images) {
+    const isLocal = (await findImage(api, image.name))?.RepoDigests.length === 0
+    if (isLocal || image.policy === 'never')
+      onProgress(`${image.name} is from no registry, and stays`)
+    else await pull(api, image, { logins, onProgress })
+  }
+  const before = await listServices(api)
+  // An update that was killed leaves containers that have never run.
+  const unstarted = before
+    .filter(({ state, isStopped }) => state === 'created' && !isStopped)
+    .map(({ name }) => name)
+  const due = [...(await outdatedServices(api)), ...unstarted].filter((name) => name in services)
+  if (due.length === 0) return { changes: [] }
+  await withJob(api, 'writes', async (job) => {
+    const reporting = { onProgress, secrets: Object.values(passwords) }
+    for (const [isStopped, names] of Map.groupBy(due, (name) => stopped.includes(name))) {
+      await runCompose(
+        job,
+        [...UP, `--no-start=${isStopped}`, '--no-deps', '--', ...names],
+        reporting,
+      )
+    }
+    await pruneImages(api)
+    await job.run('sync')
+  })
+  return { changes: serviceChanges({ before, after: await listServices(api) }) }
+}

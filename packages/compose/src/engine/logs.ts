@@ -1,0 +1,131 @@
+/** What the services have printed. */
+import { PassThrough } from 'node:stream'
+import { Serial } from '@mycelium/interface/serial'
+import { FrameReader, LineReader } from '../core/engine-output.ts'
+import { checkServices } from '../core/service-status.ts'
+import { type Container, containerChanges, listContainers, serviceOf } from './containers.ts'
+import { type EngineApi, unless } from './engine-api.ts'
+
+export interface LogsRequest {
+  /** None for all. */
+  readonly services?: readonly string[] | undefined
+  /** Goes on, also through restarts and replacements. */
+  readonly follow?: boolean | undefined
+  /** Only so many of the lines that each container has printed so far. */
+  readonly tail?: number | undefined
+}
+
+export interface LogLine {
+  readonly service: string
+  readonly stream: 'stdout' | 'stderr'
+  readonly line: string
+}
+
+/** How far the log of a container has been read. */
+interface Cursor {
+  /** What to ask for next. */
+  query: Readonly<Record<string, string>>
+  /** The last run whose reading has been begun or queued. */
+  startedAt?: string
+  isQueued?: boolean
+  readonly reads: Serial
+}
+
+/** Before each message. Long lines are several messages, with the same time. */
+const TIME = /^(\d{4}-\d\d-\d\dT[\d:]{8})\.(\d{9})Z /
+
+export async function* logs(
+  api: EngineApi,
+  { services = [], follow, tail }: LogsRequest,
+): AsyncGenerator<LogLine> {
+  const containers = await listContainers(api)
+  checkServices(services, { known: containers.map(serviceOf) })
+  const isWanted = (one: Container): boolean =>
+    services.length === 0 || services.includes(serviceOf(one))
+  const cursors = new Map<string, Cursor>()
+  for (const container of containers.filter(isWanted)) {
+    const cursor = { query: { tail: `${tail ?? 'all'}` }, reads: new Serial() }
+    if (!follow) yield* linesOf(api, container, cursor, false)
+    cursors.set(container.Id, cursor)
+  }
+  if (!follow) return
+  const ended = new AbortController()
+  const lines = new PassThrough({ objectMode: true }).on('error', () => {}) // its reader is told
+  followAll(api.until(ended.signal), { isWanted, cursors, lines }).catch((error: unknown) =>
+    lines.destroy(error as Error),
+  )
+  try {
+    yield* lines
+  } finally {
+    ended.abort()
+  }
+}
+
+/** The engine ends a log with the container's run: each new run is asked for from there on. */
+async function followAll(
+  api: EngineApi,
+  {
+    isWanted,
+    cursors,
+    lines,
+  }: { isWanted: (one: Container) => boolean; cursors: Map<string, Cursor>; lines: PassThrough },
+): Promise<void> {
+  for await (const _ of containerChanges(api)) {
+    const containers = (await listContainers(api)).filter(isWanted)
+    for (const id of cursors.keys()) if (!containers.some(({ Id }) => Id === id)) cursors.delete(id)
+    for (const container of containers) {
+      const cursor = cursors.get(container.Id) ?? { query: {}, reads: new Serial() }
+      cursors.set(container.Id, cursor)
+      if (cursor.isQueued || cursor.startedAt === container.State.StartedAt) continue
+      cursor.startedAt = container.State.StartedAt
+      cursor.isQueued = true
+      cursor.reads
+        .run(async () => {
+          cursor.isQueued = false
+          for await (const line of linesOf(api, container, cursor, true)) {
+            await new Promise((written) => lines.write(line, written))
+          }
+        })
+        .catch((error: unknown) => lines.destroy(error as Error))
+    }
+  }
+}
+
+async function* linesOf(
+  api: EngineApi,
+  container: Container,
+  cursor: Cursor,
+  follow: boolean,
+): AsyncGenerator<LogLine> {
+  const query = { ...cursor.query, stdout: '1', stderr: '1', timestamps: '1', follow: `${follow}` }
+  // It is being removed, or keeps no log.
+  const chunks = await api
+    .stream(`GET /containers/${container.Id}/logs`, { query })
+    .catch(unless(404, 409, 501))
+  const frames = new FrameReader()
+  const readers = { stdout: new LineReader(), stderr: new LineReader() }
+  let newest = 0n
+  const lineOf = (stream: LogLine['stream'], text: string): LogLine => {
+    const [stamp = '', seconds, nanoseconds = ''] = TIME.exec(text) ?? []
+    const next =
+      stamp === '' ? 0n : BigInt(`${Date.parse(`${seconds}Z`) / 1000}${nanoseconds}`) + 1n
+    if (next > newest) {
+      newest = next
+      cursor.query = { since: `${next}`.replace(/\d{9}$/, '.$&') }
+    }
+    return {
+      service: serviceOf(container),
+      stream,
+      line: text.replaceAll(stamp, '').replace(/\r$/, ''),
+    }
+  }
+  for await (const chunk of chunks ?? []) {
+    const pieces = container.Config.Tty
+      ? [{ stream: 'stdout', bytes: chunk } as const]
+      : frames.push(chunk)
+    for (const { stream, bytes } of pieces)
+      for (const text of readers[stream].push(bytes)) yield lineOf(stream, text)
+  }
+  for (const stream of ['stdout', 'stderr'] as const)
+    for (const text of readers[stream].end()) yield lineOf(stream, text)
+}

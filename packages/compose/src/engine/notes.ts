@@ -1,0 +1,77 @@
+/** What the guest remembers of earlier applies. Reading it starts no program. */
+import type { TakenFile } from '../core/file-merge.ts'
+import type { WantedImage } from '../core/guest-model.ts'
+import { OWN_FOLDER, type Roster, rosterTextOf } from '../core/guest-scripts.ts'
+import { onlyTextOf } from '../core/pax.ts'
+import type { ProjectLogin } from '../core/project-source.ts'
+import { type EngineApi, parseAnswer } from './engine-api.ts'
+import { TOOLS_IMAGE } from './job.ts'
+
+type Texts = Readonly<Record<string, string>>
+
+export interface Notes {
+  readonly files: readonly TakenFile[]
+  readonly writable: readonly string[]
+  /** Also those that are not wanted any more: a volume may still be locked with one. */
+  readonly passwords: Texts
+  readonly logins: readonly ProjectLogin[]
+  readonly images: readonly WantedImage[]
+  /** By an archive's hash: the ids of its images, by their names. */
+  readonly archives: Readonly<Record<string, Texts>>
+  /** Both as in `GuestModel`. */
+  readonly definitions: Texts
+  readonly builds: Texts
+  /** Digest of the source, once all of it is applied. */
+  readonly applied: string
+}
+
+const NO_NOTES: Notes = {
+  files: [],
+  writable: [],
+  passwords: {},
+  logins: [],
+  images: [],
+  archives: {},
+  definitions: {},
+  builds: {},
+  applied: '',
+}
+
+/** A container that never runs: the engine reads files through it. */
+const READER = 'mycelium-notes'
+
+export async function readNotes(api: EngineApi): Promise<Notes> {
+  return { ...NO_NOTES, ...(parseAnswer((await readOwn(api, 'notes')) ?? '{}') as object) }
+}
+
+export async function readRoster(api: EngineApi): Promise<Roster> {
+  const script = await readOwn(api, 'boot')
+  return script === undefined
+    ? { services: {}, stopped: [] }
+    : (parseAnswer(rosterTextOf(script)) as Roster)
+}
+
+async function readOwn(api: EngineApi, name: string): Promise<string | undefined> {
+  const archive = await api
+    .call(`GET /containers/${await readerOf(api)}/archive`, {
+      query: { path: `${OWN_FOLDER}/${name}` },
+    })
+    .catch((error: unknown) => {
+      // A missing container has the same status, and must not pass for a guest without passwords.
+      if (!String(error).includes('Could not find the file')) throw error
+    })
+  return archive ? onlyTextOf(archive) : undefined
+}
+
+/** Found by a label: a name would be taken some time before its container can be used. */
+async function readerOf(api: EngineApi): Promise<string> {
+  const query = { all: '1', filters: JSON.stringify({ label: [READER] }) }
+  const [found] = await api.json<{ Id: string }[]>('GET /containers/json', { query })
+  const json = {
+    Image: TOOLS_IMAGE,
+    Cmd: ['none'],
+    Labels: { [READER]: '' },
+    HostConfig: { Binds: ['/srv:/srv'], NetworkMode: 'none' },
+  }
+  return (found ?? (await api.json<{ Id: string }>('POST /containers/create', { json }))).Id
+}

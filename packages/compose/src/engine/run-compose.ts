@@ -1,0 +1,48 @@
+/** Runs Compose in the guest. */
+import { setTimeout } from 'node:timers/promises'
+import { causeIn, failureWords, isPassing, withoutSecrets } from '../core/failure-words.ts'
+import { OWN_FOLDER } from '../core/guest-scripts.ts'
+import { ComposeFailedError } from '../errors.ts'
+import { listContainers, serviceOf, settleReplacements } from './containers.ts'
+import type { Job } from './job.ts'
+
+/** The engine finishes a removal or a creation within seconds, also under emulation. */
+const ATTEMPTS_MAX = 4
+const RETRY_MS = 1000
+
+export interface Reporting {
+  readonly onProgress: (line: string) => void
+  /** Left out of progress and errors. */
+  readonly secrets: readonly string[]
+}
+
+/** @throws {ComposeFailedError} */
+export async function runCompose(
+  job: Job,
+  words: readonly string[],
+  { onProgress, secrets, script = 'compose' }: Reporting & { readonly script?: string },
+): Promise<void> {
+  await job.run('await_boot')
+  for (let attempt = 1; ; attempt++) {
+    await settleReplacements(job.api)
+    const { isDone, lines } = await job.attempt(
+      ['sh', `${OWN_FOLDER}/${script}`, ...words],
+      (line) => {
+        onProgress(withoutSecrets(line, secrets).trim().replace(/\s+/g, ' '))
+      },
+    )
+    if (isDone) return
+    const said = causeIn(lines)
+    if (!isPassing(said) || attempt === ATTEMPTS_MAX) {
+      // The engine's error does not say of which container it speaks.
+      const failed = (await listContainers(job.api)).find(
+        ({ State }) => State.Error !== '' && said.includes(State.Error),
+      )
+      const what = failed
+        ? `service ${serviceOf(failed)} cannot start`
+        : `compose ${words[0]} failed`
+      throw new ComposeFailedError(failureWords(what, { said: withoutSecrets(said, secrets) }))
+    }
+    await setTimeout(attempt * RETRY_MS)
+  }
+}

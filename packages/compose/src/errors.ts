@@ -1,0 +1,36 @@
+import { KnownError } from '@mycelium/interface/errors'
+
+/** No connection to the engine, or it broke. All but `exec` can be repeated. */
+export class EngineUnreachableError extends KnownError<typeof EngineUnreachableError> {
+  static readonly kind = {
+    name: 'EngineUnreachableError',
+    code: 'ERR_COMPOSE_ENGINE_UNREACHABLE',
+  } as const
+
+  constructor(cause: unknown) {
+    const why = cause instanceof Error ? cause.message : String(cause)
+    super(`the project's engine does not answer (${why}): try again`, { cause })
+  }
+}
+
+/** The engine answered a request with an error, or with what no engine says. */
+export class EngineRefusedError extends KnownError<typeof EngineRefusedError> {
+  static readonly kind = { name: 'EngineRefusedError', code: 'ERR_COMPOSE_ENGINE_REFUSED' } as const
+  /** Of HTTP, if the error came as one. */
+  readonly status: number | undefined
+
+  constructor(message: string, status?: number) {
+    super(message)
+    this.status = status
+  }
+}
+
+/** An image, a build or a service failed. The message says which, why, and what to do. */
+export class ComposeFailedError extends KnownError<typeof ComposeFailedError> {
+  static readonly kind = { name: 'ComposeFailedError', code: 'ERR_COMPOSE_FAILED' } as const
+}
+
+/** The project has no such service, or it does not run where it has to. */
+export class NoServiceError extends KnownError<typeof NoServiceError> {
+  static readonly kind = { name: 'NoServiceError', code: 'ERR_COMPOSE_NO_SERVICE' } as const
+}
