@@ -14,6 +14,13 @@ export interface CommandSpec {
   readonly where: Where
   /** The audit log has each call, without its input. @default false */
   readonly isAudited?: boolean
+  /**
+   * Fields of its input that the audit log has too. All else may be secret, so of a failure the log
+   * has only the code.
+   */
+  readonly auditedFields?: readonly string[]
+  /** Its handler gets a {@link Conversation}; callers use `converse`. @default false */
+  readonly isStreamed?: boolean
   /** How long the daemon may take for its answer. @default 15_000 */
   readonly silenceMs?: number
   /** Every command line imports both: inside `z.lazy` a schema costs nothing until it is used. */
@@ -30,10 +37,22 @@ export type InputOf<Spec extends CommandSpec> = z.output<Spec['input']>
 export type OptionsOf<Spec extends CommandSpec> = z.input<Spec['input']>
 export type ResultOf<Spec extends CommandSpec> = z.output<Spec['output']>
 
+/** Messages while a command runs: each a `Uint8Array`, or what JSON holds. */
+export interface Conversation {
+  /** Resolves when there is room for the next. */
+  send(message: object): Promise<void>
+  /** One call at a time. Rejects when the other side has gone. */
+  receive(): Promise<unknown>
+}
+
 /** `signal` aborts when whoever asked has gone. */
+export interface HandlerOptions extends AbortOptions {
+  readonly conversation?: Conversation
+}
+
 export type Handler<Spec extends CommandSpec = CommandSpec> = (
   input: InputOf<Spec>,
-  options: AbortOptions,
+  options: Spec extends { readonly isStreamed: true } ? Required<HandlerOptions> : AbortOptions,
 ) => Promise<ResultOf<Spec>> | ResultOf<Spec>
 
 /** One for each command that may be carried out `Here`. */

@@ -1,6 +1,7 @@
 import type { Fabric } from '@mycelium/fabric'
 import type { AuditSink, Membership, Signer } from '@mycelium/identity'
 import type {
+  AbortOptions,
   BulkChannelProvider,
   Clock,
   FencingLeases,
@@ -37,6 +38,8 @@ export interface NodeContext extends OfflineContext {
   readonly transport: Fabric['transport']
   /** As `mycelium nodes` lists them. */
   readonly members: () => readonly MemberStatus[]
+  /** Carries out a command of this node as if it came over the socket: checked, and audited. */
+  readonly call: (name: string, input: object, options: AbortOptions) => Promise<unknown>
   /** Whom to give work and data, and what the network has decided. */
   readonly trust: Trust
   /** Multiaddrs on which the node is to listen. */

@@ -4,6 +4,7 @@ import { privateKeyFromRaw } from '@libp2p/crypto/keys'
 import {
   AlreadyRunningError,
   type Component,
+  type HandlerOptions,
   type NodeContext,
   type NodeStatus,
   type NodeTypeName,
@@ -20,10 +21,11 @@ import {
   lazyTls,
   measureCapabilities,
 } from '@mycelium/fabric'
-import type { AbortOptions, Clock, NodeId } from '@mycelium/interface'
+import type { Clock, NodeId } from '@mycelium/interface'
 import { AsyncDisposableStack } from '@mycelium/interface/disposal'
 import { type AdminServer, startAdminServer } from './admin/server.ts'
 import { BootstrapRunner } from './bootstrap-runner.ts'
+import { checkedCommand } from './checked-command.ts'
 import { ComponentHost } from './component-host.ts'
 import type { NodeCommand } from './composition.ts'
 import type { EffectiveConfig } from './config.ts'
@@ -74,7 +76,7 @@ export async function startDaemon(deps: DaemonDeps, init: DaemonInit): Promise<D
   const { socket } = init.paths
   const admin = {
     composition: init.effective.composition,
-    execute: (command: NodeCommand, options: AbortOptions) =>
+    execute: (command: NodeCommand, options: HandlerOptions) =>
       execute(node.executor, command, options),
     checks: () => node.view.checks(),
     metrics: () => node.view.metrics(),
@@ -228,6 +230,8 @@ class RunningNode implements AsyncDisposable, ViewedNode {
         return transport
       },
       members: () => this.view.members(),
+      call: async (name, input, options) =>
+        await execute(this.executor, checkedCommand(composition, name, input), options),
       trust: host.trust,
       listen: config.listen,
       isRelay: config.relay,

@@ -1,5 +1,4 @@
-import type { NodeCommands } from '@mycelium/component'
-import type { AbortOptions } from '@mycelium/interface'
+import { codeOf, type HandlerOptions, type NodeCommands, UsageError } from '@mycelium/component'
 import { NODE, type NodeCommand } from './composition.ts'
 import { type Executor, NODE_HANDLERS } from './handlers.ts'
 
@@ -10,22 +9,33 @@ import { type Executor, NODE_HANDLERS } from './handlers.ts'
 export async function execute(
   executor: Executor,
   command: NodeCommand,
-  options: AbortOptions = {},
+  options: HandlerOptions = {},
 ): Promise<unknown> {
   const { name, input } = command
   const { audit, effective } = executor.parts
   const { spec, owner } = effective.composition.command(name)
   const event = `command:${name.replaceAll('.', '-')}`
+  if (spec.isStreamed && options.conversation === undefined) {
+    throw new UsageError(`${name} is streamed: it takes CONNECT, not POST`)
+  }
+  const fields = Object.entries(input as object).filter(([key]) =>
+    spec.auditedFields?.includes(key),
+  )
+  const detail = Object.fromEntries(fields.map(([key, value]) => [key, String(value)]))
+  const entry = { event, ...(fields.length > 0 && { detail }) }
+  // It may last longer than the daemon.
+  if (spec.isAudited && spec.isStreamed) audit.append({ ...entry, reason: 'begun' })
   try {
     // SAFETY: the handler and the input are of one name.
     const result = await (owner === NODE
       ? NODE_HANDLERS[name as keyof NodeCommands](executor, input as never)
       : executor.call(owner, command, options))
-    if (spec.isAudited) audit.append({ event })
+    if (spec.isAudited) audit.append(entry)
     return result
   } catch (error) {
-    const reason = error instanceof Error ? error.message : String(error)
-    if (spec.isAudited) audit.append({ event, reason: `failed: ${reason}` })
+    const message = error instanceof Error ? error.message : String(error)
+    const reason = spec.auditedFields ? codeOf(error) : message
+    if (spec.isAudited) audit.append({ ...entry, reason: `failed: ${reason}` })
     throw error
   }
 }

@@ -11,10 +11,12 @@ interface Operation {
 it('has one operation for each command, with the shapes of what goes in and comes out', () => {
   const document = openApiDocument('1.2.3', BUILT_IN) as {
     readonly openapi: string
-    readonly paths: Readonly<Record<string, { readonly post?: Operation }>>
+    readonly paths: Readonly<Record<string, Partial<Record<'post' | 'x-connect', Operation>>>>
   }
   expect(document.openapi).toBe('3.1.0')
-  const operations = Object.values(document.paths).flatMap(({ post }) => (post ? [post] : []))
+  const operations = Object.values(document.paths).flatMap(
+    (one) => one.post ?? one['x-connect'] ?? [],
+  )
   expect(operations.map(({ operationId }) => operationId)).toEqual([...BUILT_IN.commands.keys()])
   for (const { requestBody, responses } of operations) {
     expect(requestBody.content['application/json']?.schema).toMatchObject({ type: 'object' })

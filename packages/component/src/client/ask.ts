@@ -9,7 +9,7 @@ import { type Failure, RemoteError } from './remote-error.ts'
 const ANSWER_BYTES_MAX = 256 * 1_048_576
 
 /** Longer than the 10 s that the state takes for a request, so that its own words come first. */
-const SILENCE_MS_MAX = 15_000
+export const SILENCE_MS_MAX = 15_000
 
 /** Of the system, when nobody listens on a socket. */
 const NOBODY_CODES: readonly string[] = ['ENOENT', 'ENOTDIR', 'ECONNREFUSED']
@@ -78,7 +78,7 @@ export async function ask(
   }
 }
 
-function unansweredBy(socket: string, cause: NodeJS.ErrnoException): Error {
+export function unansweredBy(socket: string, cause: NodeJS.ErrnoException): Error {
   const { code = '', message } = cause
   if (NOBODY_CODES.includes(code)) return new NotRunningError(socket, { cause })
   if (code === 'EACCES') {

@@ -1,21 +1,24 @@
 import { chmod, chown, unlink } from 'node:fs/promises'
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http'
+import type { Socket } from 'node:net'
 import { dirname } from 'node:path'
 import {
   AlreadyRunningError,
   type Check,
   codeOf,
-  examine,
   EXIT_CODE_STATUSES,
   type Failure,
   firstOf,
+  type HandlerOptions,
   isAnswering,
+  NotReadyError,
   PortError,
   UsageError,
 } from '@mycelium/component'
 import type { Metric } from '@mycelium/component/core'
 import { makeFolders } from '@mycelium/disk'
 import type { AbortOptions } from '@mycelium/interface'
+import { checkedCommand } from '../checked-command.ts'
 import type { NodeCommand } from '../composition.ts'
 import { METRICS_TYPE, renderMetrics } from '../core/metrics.ts'
 import { exitCodeOf, messageOf } from '../failures.ts'
@@ -25,6 +28,8 @@ import type { Composition } from '../composition.ts'
 export const BODY_BYTES_MAX = 1_048_576
 /** At once; above, the system lets others wait. */
 const CONNECTIONS_MAX = 64
+/** Half of them: streams must not lock other commands out. */
+export const CONVERSATIONS_MAX = 32
 /** Until a request has come in whole. */
 const REQUEST_MS_MAX = 10_000
 /** Errors that are told of one failure: a chain of causes may be a ring. */
@@ -35,7 +40,7 @@ const SOCKET_MODE = 0o660
 export interface AdminDeps {
   readonly composition: Composition
   /** `signal` aborts when whoever asked has gone. */
-  execute(command: NodeCommand, options: AbortOptions): Promise<unknown>
+  execute(command: NodeCommand, options: HandlerOptions): Promise<unknown>
   checks(): readonly Check[]
   metrics(): readonly Metric[]
 }
@@ -73,6 +78,7 @@ export async function startAdminServer(deps: AdminDeps, init: AdminInit): Promis
   const server = listener((request, response) =>
     serve(request, response, { ...deps, version, isLocal: true }),
   )
+  const conversations = takeConversations(server, deps)
   const mask = process.umask(0o177) // nobody else gets in before the mode is set
   try {
     await listening(server, { path: socket })
@@ -99,9 +105,34 @@ export async function startAdminServer(deps: AdminDeps, init: AdminInit): Promis
   return {
     metricsPort: typeof address === 'object' ? address?.port : undefined,
     [Symbol.asyncDispose]: async () => {
+      for (const one of conversations) one.destroy()
       await Promise.all([closed(server), metrics && closed(metrics)])
     },
   }
+}
+
+/** @returns those that are open, which the server does not close */
+function takeConversations(server: Server, deps: AdminDeps): ReadonlySet<Socket> {
+  const open = new Set<Socket>()
+  server.on('connect', ({ url = '' }: IncomingMessage, socket: Socket, head: Buffer) => {
+    const hasRoom = open.add(socket).size <= CONVERSATIONS_MAX
+    socket.on('close', () => open.delete(socket)).on('error', () => {})
+    const carryOut = async (input: unknown, options: HandlerOptions): Promise<unknown> => {
+      if (!hasRoom) {
+        throw new NotReadyError(`${CONVERSATIONS_MAX} streams are open here`, { fix: 'end one' })
+      }
+      const name = url.replace(COMMAND_PATH, '')
+      return await deps.execute(checkedCommand(deps.composition, name, input), options)
+    }
+    const failureOf = (error: unknown): object => failure(error, deps)
+    const init = { head, carryOut, failureOf }
+    import('./conversation.ts')
+      .then(({ serveConversation }) =>
+        socket.destroyed ? undefined : serveConversation(socket, init),
+      )
+      .catch(() => socket.destroy()) // whoever asked has gone
+  })
+  return open
 }
 
 /** A service user cannot give the socket to a group that it is not in: then only it has access. */
@@ -170,22 +201,23 @@ async function serve(
   let answer: Answer
   try {
     answer = await answerTo(request, serving, { signal: gone.signal })
-  } catch (error) {
-    answer = failure(error, serving)
+  } catch (thrown) {
+    const { status, error } = failure(thrown, serving)
+    answer = json(status, { error })
   }
   const { status, type, text } = answer
   response.writeHead(status, { 'content-type': type, 'content-length': Buffer.byteLength(text) })
   response.end(text)
 }
 
-function failure(thrown: unknown, { composition }: Serving): Answer {
+function failure(thrown: unknown, { composition }: AdminDeps): { status: number; error: Failure } {
   const error = firstOf(thrown)
   const message = messageOf(error, composition)
   const causes = messagesOf(error).slice(1)
   const exitCode = exitCodeOf(error, composition)
   const [, status = 500] = EXIT_CODE_STATUSES.find(([known]) => known === exitCode) ?? []
   const said: Failure = { code: codeOf(error), message, ...(causes.length > 0 && { causes }) }
-  return json(status, { error: said })
+  return { status, error: said }
 }
 
 /** Of an error and what led to it. */
@@ -243,8 +275,7 @@ async function carryOut(
   { execute, composition }: Serving,
   options: AbortOptions,
 ): Promise<Answer> {
-  const { spec } = composition.commands.get(name) ?? {}
-  if (spec === undefined) return json(404, notFound('there is no such command'))
+  if (!composition.commands.has(name)) return json(404, notFound('there is no such command'))
   const body = await readBody(request)
   let given: unknown
   try {
@@ -252,9 +283,7 @@ async function carryOut(
   } catch (cause) {
     throw new UsageError('the body must be JSON', { cause })
   }
-  const { data, complaint } = examine(spec.input, given)
-  if (complaint !== undefined) throw new UsageError(`${name}: ${complaint}`)
-  return json(200, (await execute({ name, input: data }, options)) ?? {})
+  return json(200, (await execute(checkedCommand(composition, name, given), options)) ?? {})
 }
 
 async function readBody(request: IncomingMessage): Promise<string> {

@@ -1,0 +1,156 @@
+/**
+ * Commands that send and receive while they run. The request is a `CONNECT`; then both
+ * sides send frames: a byte for the kind, four for the length (big-endian), the content.
+ */
+import { once } from 'node:events'
+import { request } from 'node:http'
+import { connect, type Socket } from 'node:net'
+import { type AskOptions, SILENCE_MS_MAX, unansweredBy } from './client/ask.ts'
+import { type Failure, RemoteError } from './client/remote-error.ts'
+import type { Conversation } from './command-spec.ts'
+import { SilentError, UsageError } from './errors.ts'
+
+/** An input may list 100,000 files. */
+export const FRAME_BYTES_MAX: number = 32 * 1_048_576
+const HEAD_BYTES = 5
+/** By their number. All but `bytes` hold JSON. A `pulse` shows that the daemon lives. */
+const KINDS = ['message', 'bytes', 'pulse', 'result', 'failure'] as const
+type Kind = (typeof KINDS)[number]
+
+/** One end of such a connection. */
+export class FramedSocket implements Conversation {
+  readonly #socket: Socket
+  readonly #closed = new AbortController()
+  readonly closed: AbortSignal = this.#closed.signal
+  #wake = (): void => {}
+
+  /** @param head - what came behind the headers */
+  constructor(socket: Socket, head: Uint8Array) {
+    this.#socket = socket
+    socket.unshift(head)
+    socket.on('error', () => {}) // it closes
+    socket.on('end', () => socket.destroy())
+    socket.on('close', () => {
+      this.#closed.abort(new Error('the connection has ended'))
+      this.#wake()
+    })
+    socket.on('readable', () => {
+      if (socket.readableLength === 0) socket.read() // shows an end for which nobody waits
+      this.#wake()
+    })
+  }
+
+  async send(message: object): Promise<void> {
+    await this.write(message instanceof Uint8Array ? 'bytes' : 'message', message)
+  }
+
+  async receive(): Promise<unknown> {
+    return (await this.read()).content
+  }
+
+  async write(kind: Kind, content: unknown): Promise<void> {
+    const bytes = content instanceof Uint8Array ? content : Buffer.from(JSON.stringify(content))
+    checkLength(bytes.byteLength)
+    const head = Buffer.alloc(HEAD_BYTES, KINDS.indexOf(kind))
+    head.writeUInt32BE(bytes.byteLength, 1)
+    await new Promise<void>((resolve, reject) => {
+      this.#socket.write(Buffer.concat([head, bytes]), (error) =>
+        error ? reject(error) : resolve(),
+      )
+    })
+  }
+
+  async read(): Promise<{ readonly kind: Kind; readonly content: unknown }> {
+    const head = await this.#take(HEAD_BYTES)
+    const kind = KINDS[head.readUInt8(0)]
+    if (kind === undefined) throw new UsageError('a frame is of no known kind')
+    const bytes = await this.#take(checkLength(head.readUInt32BE(1)))
+    try {
+      return { kind, content: kind === 'bytes' ? bytes : JSON.parse(bytes.toString()) }
+    } catch {
+      // The parser's own words quote the text, which may be secret.
+      throw new UsageError('a message must be JSON')
+    }
+  }
+
+  async #take(count: number): Promise<Buffer> {
+    const parts: Buffer[] = []
+    for (let lacking = count; lacking > 0;) {
+      this.closed.throwIfAborted()
+      const part = this.#socket.read(
+        Math.min(lacking, this.#socket.readableLength || 1),
+      ) as Buffer | null
+      if (part === null) await new Promise<void>((resolve) => (this.#wake = resolve))
+      else parts.push(part)
+      lacking -= part?.byteLength ?? 0
+    }
+    return Buffer.concat(parts)
+  }
+}
+
+function checkLength(bytes: number): number {
+  if (bytes <= FRAME_BYTES_MAX) return bytes
+  throw new UsageError(`a message must have at most ${FRAME_BYTES_MAX} bytes, got ${bytes}`)
+}
+
+export interface ConverseOptions extends AskOptions {
+  /** The next waits for it. What it throws ends the command. */
+  readonly onMessage: (message: unknown, caller: Caller) => Promise<void> | void
+}
+
+/** The side of whoever asked. */
+export interface Caller extends Pick<Conversation, 'send'> {
+  /** Lets work go on while further messages come. Its failure ends the command. */
+  beside(work: Promise<void>): void
+}
+
+/** Has the daemon carry out a command that `isStreamed`. Rejects as `askCommand`. */
+export async function converse(
+  path: string,
+  command: { readonly name: string; readonly input: object },
+  { signal, onMessage, silenceMs = SILENCE_MS_MAX }: ConverseOptions,
+): Promise<unknown> {
+  const failed = new AbortController()
+  const ended = AbortSignal.any([failed.signal, ...(signal ? [signal] : [])])
+  ended.throwIfAborted()
+  const socket = connect({ path, signal: ended })
+  const heard = async <Answer>(answer: Promise<Answer>): Promise<Answer> => {
+    const silent = (): void => failed.abort(new SilentError(path, Math.ceil(silenceMs / 1_000)))
+    const timer = setTimeout(silent, silenceMs)
+    try {
+      return await answer
+    } catch (error) {
+      ended.throwIfAborted()
+      throw unansweredBy(path, error as Error)
+    } finally {
+      clearTimeout(timer)
+    }
+  }
+  try {
+    const frames = await heard(open(socket, command.name))
+    const caller: Caller = {
+      send: (message) => frames.send(message),
+      beside: (work) =>
+        void work.catch((error: unknown) => socket.destroyed || failed.abort(error)),
+    }
+    caller.beside(frames.send(command.input))
+    for (;;) {
+      const { kind, content } = await heard(frames.read())
+      if (kind === 'result') return content
+      if (kind === 'failure') {
+        const { error, status } = content as { error: Failure; status: number }
+        throw new RemoteError(error, status)
+      }
+      if (kind !== 'pulse') await onMessage(content, caller)
+    }
+  } finally {
+    socket.destroy()
+  }
+}
+
+async function open(socket: Socket, name: string): Promise<FramedSocket> {
+  const path = `/v1/commands/${name}`
+  const asked = request({ createConnection: () => socket, method: 'CONNECT', path })
+  const [, , head] = (await once(asked.end(), 'connect')) as [unknown, Socket, Buffer]
+  return new FramedSocket(socket, head)
+}

@@ -1,0 +1,15 @@
+import { examine, UsageError } from '@mycelium/component'
+import type { Composition, NodeCommand } from './composition.ts'
+
+/** With the defaults of its input. @throws {UsageError} there is none such, or it takes another */
+export function checkedCommand(
+  { commands }: Composition,
+  name: string,
+  given: unknown,
+): NodeCommand {
+  const { spec } = commands.get(name) ?? {}
+  if (spec === undefined) throw new UsageError('there is no such command')
+  const { data, complaint } = examine(spec.input, given)
+  if (complaint !== undefined) throw new UsageError(`${name}: ${complaint}`)
+  return { name, input: data }
+}
