@@ -117,3 +117,14 @@ export async function pause(
     signal.addEventListener('abort', end, { once: true })
   })
 }
+
+/** The signal of `work` aborts with the given one, or after `ms`. */
+export async function within<Result>(
+  ms: number,
+  signal: AbortSignal,
+  work: (signal: AbortSignal) => Promise<Result>,
+): Promise<Result> {
+  const late = new AbortController()
+  const timer = setTimeout(() => late.abort(new Error(`no answer in ${ms} ms`)), ms)
+  return await work(AbortSignal.any([signal, late.signal])).finally(() => clearTimeout(timer))
+}

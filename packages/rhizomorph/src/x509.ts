@@ -9,6 +9,8 @@ const UTC_TIME = 0x17
 const GENERALIZED_TIME = 0x18
 /** `[0]` around the version. */
 const CONTEXT_0 = 0xa0
+/** `[3]` around the extensions. */
+const CONTEXT_3 = 0xa3
 const SERIAL_BYTES = 16
 const COMMON_NAME_BYTES_MAX = 64
 /** RFC 5280, section 4.1.2.5: earlier years have two digits. */
@@ -18,6 +20,8 @@ const GENERALIZED_FROM_YEAR = 2050
 const ED25519 = Buffer.from('300506032b6570', 'hex')
 /** OID 2.5.4.3, commonName. */
 const COMMON_NAME = Buffer.from('0603550403', 'hex')
+/** The extension basicConstraints (RFC 5280, section 4.2.1.9): critical, cA, no CA below it. */
+const IS_AUTHORITY = Buffer.from('30120603551d130101ff040830060101ff020100', 'hex')
 
 export interface CertificateInit {
   readonly subject: string
@@ -28,10 +32,12 @@ export interface CertificateInit {
   readonly issuerKey: KeyObject
   /** Milliseconds since 1970. Absent: without end. */
   readonly validity?: { readonly from: number; readonly until: number }
+  /** It may sign others, for those who verify chains. @default false */
+  readonly isAuthority?: boolean
 }
 
 /**
- * A certificate without extensions (RFC 5280), as PEM.
+ * A certificate (RFC 5280), as PEM.
  *
  * @throws {RangeError} a name has not 1 to 64 bytes
  */
@@ -50,6 +56,7 @@ export function buildCertificate(init: CertificateInit): string {
       : der(SEQUENCE, timeOf(validity.from), timeOf(validity.until)),
     distinguishedName(subject),
     publicKey.export({ type: 'spki', format: 'der' }),
+    ...(init.isAuthority ? [der(CONTEXT_3, der(SEQUENCE, IS_AUTHORITY))] : []),
   )
   const signature = der(BIT_STRING, Buffer.of(0), sign(null, body, issuerKey))
   return pem('CERTIFICATE', der(SEQUENCE, body, ED25519, signature))

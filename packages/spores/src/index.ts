@@ -61,6 +61,7 @@ export { foundGroup, type FoundInit, readOwnState, restoreGroup } from './foundi
 export { type GroupName, newGeneration } from './group.ts'
 export { LeaseLoop } from './lease-loop.ts'
 export { Mirror, type MirrorDeps, type MirrorInit } from './mirror.ts'
+export { readPrefix } from './read-prefix.ts'
 export { createPrimary } from './primary.ts'
 export type { Primary, PrimaryDeps, PrimaryInit } from './primary.ts'
 export type { PrimaryStatus } from './primary-status.ts'

@@ -1,12 +1,12 @@
 /** What nodes ask each other about volumes: one question and its answer on a channel, in JSON. */
 import { nodeId } from '@mycelium/component'
 import type { BulkChannel, BulkChannelProvider, NodeId } from '@mycelium/interface'
+import { within } from '@mycelium/interface/system'
 import * as z from 'zod'
 import { COPIES_MAX } from '../constants.ts'
 import { encodeJson } from '../core/record.ts'
 import { isCopyName } from '../data-path.ts'
 import { scrubResult, waitReason } from './commands.ts'
-import { within } from './waiting.ts'
 
 const PURPOSE = 'volumes/1'
 const MESSAGE_BYTES_MAX = 4_096

@@ -1,14 +1,7 @@
 import { type NodeContext, NotReadyError } from '@mycelium/component'
 import { createCrypto } from '@mycelium/identity'
-import {
-  type AbortOptions,
-  type KeyRange,
-  keyRangeAfter,
-  type KeyValue,
-  type Mutation,
-  type Revision,
-} from '@mycelium/interface'
-import { Mirror, putRecord, readRecord } from '@mycelium/spores'
+import type { AbortOptions, KeyValue, Mutation, Revision } from '@mycelium/interface'
+import { Mirror, putRecord, readPrefix, readRecord } from '@mycelium/spores'
 import type { PrimaryState } from '@mycelium/spores/component'
 import { encodeJson } from '../core/record.ts'
 import { StorageExistsError, StorageFormatError, StorageNotFoundError } from '../errors.ts'
@@ -58,7 +51,7 @@ export class Definitions implements AsyncDisposable {
 
   /** As they are now, but for those that this version cannot read. */
   async list(options: AbortOptions): Promise<VolumeDefinition[]> {
-    return (await this.#range(VOLUMES_PREFIX, options)).flatMap((item) => {
+    return (await readPrefix(this.#deps.state, VOLUMES_PREFIX, options)).flatMap((item) => {
       try {
         return [this.#decode(item).definition]
       } catch {
@@ -97,7 +90,7 @@ export class Definitions implements AsyncDisposable {
   }
 
   async delete(volume: VolumeDefinition, options: AbortOptions): Promise<void> {
-    const forgotten = (await this.#range(DELETED_PREFIX, options))
+    const forgotten = (await readPrefix(this.#deps.state, DELETED_PREFIX, options))
       .sort((one, other) => Number(other.modRevision - one.modRevision))
       .slice(DELETED_MAX - 1)
     await this.#replace(volume, options, (own) => [
@@ -129,17 +122,6 @@ export class Definitions implements AsyncDisposable {
       if ((await this.#deps.state.transact(transaction, options)).succeeded) return
     }
     throw new NotReadyError(`others change volume ${name} all the time`, { fix: 'try again' })
-  }
-
-  async #range(prefix: string, options: AbortOptions): Promise<KeyValue[]> {
-    const all: KeyValue[] = []
-    for (let range: KeyRange = { prefix }; ;) {
-      const { items, more } = await this.#deps.state.range(range, options)
-      all.push(...items)
-      const last = items.at(-1)
-      if (!more || last === undefined) return all
-      range = keyRangeAfter(range, last.key)
-    }
   }
 
   async #read(name: string, options: AbortOptions): Promise<Known> {

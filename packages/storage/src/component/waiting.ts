@@ -4,17 +4,6 @@ import { pause } from '@mycelium/interface/system'
 /** How late a node acts on what it has heard. */
 const LOOK_MS = 1_000
 
-/** The signal of `work` aborts with the given one, or after `ms`. */
-export async function within<Result>(
-  ms: number,
-  signal: AbortSignal,
-  work: (signal: AbortSignal) => Promise<Result>,
-): Promise<Result> {
-  const late = new AbortController()
-  const timer = setTimeout(() => late.abort(new Error(`no answer in ${ms} ms`)), ms)
-  return await work(AbortSignal.any([signal, late.signal])).finally(() => clearTimeout(timer))
-}
-
 /** Does each work again a moment after it has ended or failed, until `signal` aborts. */
 export async function repeat(
   {
