@@ -69,12 +69,21 @@ importers:
       '@mycelium/component':
         specifier: workspace:^
         version: link:../component
+      '@mycelium/identity':
+        specifier: workspace:^
+        version: link:../identity
+      '@mycelium/rhizomorph':
+        specifier: workspace:^
+        version: link:../rhizomorph
       '@mycelium/spores':
         specifier: workspace:^
         version: link:../spores
       '@mycelium/vms':
         specifier: workspace:^
         version: link:../vms
+      commander:
+        specifier: 15.1.0
+        version: 15.1.0
       zod:
         specifier: 4.6.7
         version: 4.6.7
