@@ -27,6 +27,7 @@ mount_disk() {
   check_disk "$1" > /run/check 2>&1 || fail "cannot use the disk for $2: $(tail -n 3 /run/check)"
   mkdir "$2"
   mount -t ext4 -o noatime,discard,noinit_itable,errors=panic "$1" "$2" || fail "cannot mount $2"
+  mount --make-private "$2"
   resize2fs "$1" > /run/check 2>&1 || say "cannot grow $2: $(tail -n 1 /run/check)"
 }
 

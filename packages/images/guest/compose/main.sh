@@ -47,13 +47,26 @@ prepare_system() {
   mkdir -p /dev/net
   [ -c /dev/net/tun ] || mknod -m 666 /dev/net/tun c 10 200
   [ -c /dev/fuse ] || mknod -m 666 /dev/fuse c 10 229
+  echo 'PRETTY_NAME="Debian 13 in Mycelium"' > /etc/os-release
   mkdir -p /var/log
   syslogd -O /var/log/messages -s 256 -b 1
 }
 
+# An emulator translates a program anew for each address at which it is loaded, and the engine
+# starts these two some 80 times. They read nothing from outside, so they do without random ones.
+fix_addresses() {
+  mkdir /run/bin
+  for name in iptables modprobe; do
+    printf '#!/bin/sh\nexec linux64 -R /usr/sbin/%s "$@"\n' $name > /run/bin/$name
+    chmod +x /run/bin/$name
+  done
+  echo /run/bin/modprobe > /proc/sys/kernel/modprobe
+  PATH=/run/bin:$PATH
+}
+
 wait_for_power_button() {
   if [ -d /sys/firmware/acpi ]; then
-    /usr/sbin/modprobe -a button evdev
+    /run/bin/modprobe -a button evdev
     button=$(grep -l 'Power Button' /sys/class/input/event*/device/name | cut -d / -f 5 | tail -n 1)
     dd if="/dev/input/$button" of=/dev/null bs=24 count=1 status=none
   else
@@ -63,6 +76,7 @@ wait_for_power_button() {
 }
 
 prepare_system
+fix_addresses
 # A press during the start is heeded when the disks are mounted.
 (wait_for_power_button || { say 'has no power button' && sleep 3650d; }) &
 button=$!

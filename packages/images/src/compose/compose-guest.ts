@@ -20,8 +20,6 @@ export interface ComposeGuest extends GuestImage {
 const BLANK_BYTES = 1_048_576
 
 const KERNEL_SETTINGS = [
-  // Memory that is used and freed between two checkpoints is as it was, and is not sent.
-  'init_on_free=1',
   // One byte written would take 2 MiB, on the backups too.
   'transparent_hugepage=madvise',
   // Seconds of each boot under emulation.

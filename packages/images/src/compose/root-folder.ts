@@ -23,7 +23,9 @@ export function linkEntry(path: string, target: string): RootEntry {
 /** What every root has whose programs lie in /usr. */
 export function baseEntries(): RootEntry[] {
   return [
-    ...['usr', 'usr/bin', 'etc', 'root', 'run', 'srv', 'var'].map((path) => folderEntry(path)),
+    ...['usr', 'usr/bin', 'usr/sbin', 'etc', 'root', 'run', 'srv', 'var'].map((path) =>
+      folderEntry(path),
+    ),
     folderEntry('tmp', 0o1777),
     ...['bin', 'sbin', 'lib', 'lib64'].map((name) => linkEntry(name, `usr/${name}`)),
     linkEntry('var/run', '../run'),

@@ -18,7 +18,7 @@ export interface ContainerArchiveInit extends GuestImageInit {
 }
 
 /** Changes when the content of the images changes. */
-const FORMAT = 1
+const FORMAT = 2
 
 const SAMPLES = {
   busybox: { packages: [], programs: [], config: { Cmd: ['sh'] } },
