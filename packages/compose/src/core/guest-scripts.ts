@@ -100,10 +100,11 @@ hash_one() { sha256sum < "$1"; }
 count_files() { find "$1" ! -type d | wc -l; }
 remove_empty() { find "$1" -depth -type d -exec rmdir {} +; }
 change_mode() { [ "$(stat -c %a "$1")" != "$2" ] || chmod "$3" "$1"; }
+flush() { sync -f .; }
 commit() {
-  sync
+  flush
   for name; do mv -f "${OWN_FOLDER}/$name.next" "${OWN_FOLDER}/$name" || return; done
-  sync
+  flush
 }
 await_boot() {
   waited=0

@@ -192,7 +192,7 @@ async function bringFiles(
   if (isEdited(sides)) onProgress('taking files along')
   // The slow part first: services go on writing, and the survey must be fresh when it is acted on.
   const stage = await stageFiles(job, editedFiles(sides), open)
-  await job.run('sync')
+  await job.run('flush')
   const guest = await surveyFiles(job, sides)
   const merge = mergeFiles(sides, guest)
   await job.save({

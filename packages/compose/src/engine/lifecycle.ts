@@ -35,7 +35,7 @@ export async function switchServices(
     })
     const secrets = Object.values((await readNotes(api)).passwords)
     await runCompose(job, [...WORDS[verb], '--', ...names], { secrets, onProgress: () => {} })
-    await job.run('sync')
+    await job.run('flush')
   })
 }
 
@@ -68,7 +68,7 @@ export async function update(
       )
     }
     await pruneImages(api)
-    await job.run('sync')
+    await job.run('flush')
   })
   return { changes: serviceChanges({ before, after: await listServices(api) }) }
 }
