@@ -1,4 +1,26 @@
 import { KnownError } from '@mycelium/interface/errors'
+import { type Finding, findingLine, inReadingOrder } from './core/read/outline.ts'
+
+/** Something in a project's files cannot work. The message has a line for each such thing. */
+export class ProjectRefusedError extends KnownError<typeof ProjectRefusedError> {
+  static readonly kind = {
+    name: 'ProjectRefusedError',
+    code: 'ERR_COMPOSE_PROJECT_REFUSED',
+  } as const
+  /** With the warnings, which often tell the cause. */
+  readonly findings: readonly Finding[]
+
+  constructor(findings: readonly Finding[]) {
+    const ordered = inReadingOrder(findings)
+    super(
+      ordered
+        .filter(({ severity }) => severity === 'refusal')
+        .map(findingLine)
+        .join(';\n'),
+    )
+    this.findings = ordered
+  }
+}
 
 /** No connection to the engine, or it broke. All but `exec` can be repeated. */
 export class EngineUnreachableError extends KnownError<typeof EngineUnreachableError> {

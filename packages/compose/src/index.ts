@@ -21,4 +21,8 @@ export {
   EngineRefusedError,
   EngineUnreachableError,
   NoServiceError,
+  ProjectRefusedError,
 } from './errors.ts'
+export type { Finding } from './core/read/outline.ts'
+export type { ReadProjectInit } from './read/read-init.ts'
+export { type ReadProject, readProject } from './read/read-project.ts'

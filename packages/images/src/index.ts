@@ -44,6 +44,7 @@ export type { GuestImage, GuestImageInit } from './guest/making.ts'
 export { preparePostgresGuest } from './guest/postgres-guest.ts'
 export { prepareRedisGuest } from './guest/redis-guest.ts'
 export { listImageFolder } from './import/archive.ts'
+export { listArchivedImages } from './import/archived-names.ts'
 export type { DiskFormat } from './import/disk.ts'
 export type {
   ContainerSource,

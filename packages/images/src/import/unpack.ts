@@ -19,6 +19,8 @@ const COMPLAINT_LENGTH_MAX = 1_024
 /** Of what comes out at once, and so of the holes that zeros leave in a file. */
 const PIECE_BYTES = 65_536
 
+type Unpacking = Partial<Pick<Workplace, 'making' | 'signal'>>
+
 /** What a decoder says of its input. */
 class PackingRefusal extends Refusal {}
 
@@ -58,7 +60,7 @@ export async function unpackFile(
 export async function* unpacked(
   chunks: Chunks,
   { packing, what }: { readonly packing: Packing | undefined; readonly what: string },
-  place: Workplace,
+  place: Unpacking,
 ): Chunks {
   try {
     for await (const chunk of decode(chunks, packing, place)) {
@@ -75,7 +77,7 @@ export async function* unpacked(
   }
 }
 
-function decode(chunks: Chunks, packing: Packing | undefined, place: Workplace): Chunks {
+function decode(chunks: Chunks, packing: Packing | undefined, place: Unpacking): Chunks {
   switch (packing) {
     case undefined:
       return chunks
@@ -92,7 +94,7 @@ function decode(chunks: Chunks, packing: Packing | undefined, place: Workplace):
   }
 }
 
-async function* frameByFrame(chunks: Chunks, { signal }: Workplace): Chunks {
+async function* frameByFrame(chunks: Chunks, { signal }: Unpacking): Chunks {
   const frames = new ZstdFrames()
   for await (const chunk of chunks) {
     signal?.throwIfAborted()
@@ -112,9 +114,9 @@ async function* byLibrary(chunks: Chunks, decoder: Transform): Chunks {
   if (failure instanceof Refusal) throw failure
 }
 
-async function* byProgram(chunks: Chunks, name: keyof typeof PACKAGES, place: Workplace): Chunks {
+async function* byProgram(chunks: Chunks, name: keyof typeof PACKAGES, place: Unpacking): Chunks {
   const [command = '', ...args] = [...confined(0), name, '--decompress', '--stdout']
-  const env = { PATH: place.making.init.searchPath ?? process.env['PATH'], LC_ALL: 'C' }
+  const env = { PATH: place.making?.init.searchPath ?? process.env['PATH'], LC_ALL: 'C' }
   const child = spawn(command, args, { cwd: '/', env, signal: place.signal })
   let complaint = ''
   const note = (text: unknown): void => {

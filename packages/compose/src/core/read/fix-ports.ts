@@ -1,0 +1,103 @@
+/** Gives each published port one number, which the house can lead to. */
+import type { ComposeModel, ComposePort, ProjectPort } from '../project-source.ts'
+import { replicasOf } from './judge-model.ts'
+import type { RemarksAt } from './outline.ts'
+
+/** Where Docker looks for a free one. */
+const ANY_PORT = [32_768, 60_999] as const
+/** Of one VM in the house. */
+const PORTS_MAX = 1_024
+
+interface Wish extends ComposePort {
+  readonly service: string
+}
+
+type Fixed = ProjectPort & { readonly target: number }
+
+/** @param enginePort - is taken in the guest */
+export function fixPorts(
+  model: ComposeModel,
+  enginePort: number,
+  at: RemarksAt,
+): { readonly model: ComposeModel; readonly ports: readonly ProjectPort[] } {
+  const fixed = new Map<string, Fixed>()
+  for (const wish of wishesOf(model, at)) {
+    const { service, target, published } = wish
+    const remarks = at(['services', service, 'ports'], isExact(wish) ? published : `${target}`)
+    const protocol = wish.protocol?.toLowerCase() ?? 'tcp'
+    const address = wish.host_ip?.replace(/^(?:0\.0\.0\.0|::)$/, '').replace(/^::1$/, '127.0.0.1')
+    const port = choose(wish, (one) => one !== enginePort && !fixed.has(`${one}/${protocol}`))
+    const key = `${port}/${protocol}`
+    const other = fixed.get(key)
+    if ((protocol !== 'tcp' && protocol !== 'udp') || address?.includes(':')) {
+      remarks.refuse('only TCP and UDP over IPv4 are published. To do: remove this port')
+    } else if (!(port >= 1 && port <= 65_535)) {
+      remarks.refuse('a port is a number from 1 to 65535')
+    } else if (
+      key === `${enginePort}/tcp` ||
+      (other && (other.service !== service || other.target !== target))
+    ) {
+      remarks.refuse(
+        `port ${key} is taken by ${other?.service ?? "the guest's engine"}. To do: choose another`,
+      )
+    } else if (fixed.size === PORTS_MAX) {
+      remarks.refuse(
+        `a project publishes at most ${PORTS_MAX} ports. To do: make its ranges smaller`,
+      )
+      break
+    } else if (other) {
+      if (other.address !== (address || undefined))
+        remarks.warn(`port ${key} is published on its first address alone`)
+    } else {
+      if (!isExact(wish))
+        remarks.warn(`port ${target} is published as ${port}, where Docker chooses any`)
+      if (address && !address.startsWith('127.')) {
+        remarks.warn(`${address} must be in the house's range, and no machine's own address`)
+      }
+      fixed.set(key, { service, port, protocol, target, ...(address && { address }) })
+    }
+  }
+  const services = Object.entries(model.services).map(([name, { ports: wished, ...service }]) => {
+    const ports = [...fixed.values()]
+      .filter((one) => one.service === name)
+      .map(({ port, target, protocol }) => ({ target, published: `${port}`, protocol }))
+    return [
+      name,
+      wished && service['network_mode'] !== 'host' ? { ...service, ports } : service,
+    ] as const
+  })
+  return {
+    model: { ...model, services: Object.fromEntries(services) },
+    ports: [...fixed.values()].map(({ target: _, ...port }) => port),
+  }
+}
+
+const isExact = ({ published = '0' }: Wish): boolean => !/^0?$|-/.test(published)
+
+/** Those that have no choice first. */
+function wishesOf({ services }: ComposeModel, at: RemarksAt): Wish[] {
+  const wishes = Object.entries(services).flatMap(([name, service]) => {
+    const { ports = [] } = service
+    if (ports.length > 0 && replicasOf(service) > 1) {
+      at(['services', name, 'ports']).refuse(
+        'replicas cannot share a port. To do: keep one, or publish a proxy before them',
+      )
+    }
+    const isBare = service['network_mode'] === 'host'
+    return ports.map((port) => ({
+      ...port,
+      service: name,
+      ...(isBare && { published: `${port.target}` }),
+    }))
+  })
+  return [...wishes.filter(isExact), ...wishes.filter((wish) => !isExact(wish))]
+}
+
+function choose({ target, published = '' }: Wish, isFree: (port: number) => boolean): number {
+  const isAny = Number(published) === 0
+  if (isAny && isFree(target)) return target
+  const [first = 0, last = first] = isAny ? ANY_PORT : published.split('-').map(Number)
+  let port = first
+  while (port < last && !isFree(port)) port++
+  return port
+}

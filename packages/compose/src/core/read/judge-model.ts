@@ -1,0 +1,136 @@
+/** What of a project cannot work in one guest that moves between machines, or works otherwise. */
+import type { ComposeModel, ComposeService } from '../project-source.ts'
+import { type RemarksAt, valueAt } from './outline.ts'
+
+const DEVICE = 'a device of one machine cannot move to another. To do: remove it'
+const SPREAD = 'all containers of a project run together on one machine. To do: remove it'
+const FOREIGN = 'belongs to another project, and each project has an engine of its own'
+const TOO_NEW = "the guest's Compose would not run it. To do: move it into the entrypoint"
+const SWARM = 'only Swarm heeds it'
+
+/** By key of a service. */
+const REFUSED: Readonly<Record<string, string>> = {
+  gpus: DEVICE,
+  device_cgroup_rules: DEVICE,
+  'deploy.resources.reservations.devices': DEVICE,
+  'deploy.resources.reservations.generic_resources': DEVICE,
+  'blkio_config.weight_device': DEVICE,
+  'blkio_config.device_read_bps': DEVICE,
+  'blkio_config.device_read_iops': DEVICE,
+  'blkio_config.device_write_bps': DEVICE,
+  'blkio_config.device_write_iops': DEVICE,
+  'deploy.placement': SPREAD,
+  external_links: `it ${FOREIGN}. To do: move it into this file`,
+  post_start: TOO_NEW,
+  pre_stop: TOO_NEW,
+  credential_spec: 'it is for Windows. To do: remove it',
+  storage_opt: "the guest's disk has no quotas. To do: remove it",
+  'build.ssh': 'your SSH keys stay here. To do: build it here, and give --archive',
+}
+const WARNED: Readonly<Record<string, string>> = {
+  privileged: "it has all rights in the project's guest, and no device of the machine",
+  develop: 'files are not watched: deploy again after an edit',
+  'deploy.update_config': SWARM,
+  'deploy.rollback_config': SWARM,
+  'deploy.endpoint_mode': SWARM,
+  'deploy.labels': SWARM,
+}
+/** No hardware is behind these. */
+const VIRTUAL_DEVICE = /^\/dev\/(?:net\/tun|fuse|null|zero|u?random)$/
+const LOG_DRIVERS = ['json-file', 'local', 'none', 'syslog', 'gelf', 'fluentd', 'splunk', 'awslogs']
+const PLATFORMS = { x86_64: /amd64|x86.64|386/, aarch64: /arm|aarch64/ }
+
+export function judgeModel(
+  model: ComposeModel,
+  architecture: 'x86_64' | 'aarch64',
+  at: RemarksAt,
+): void {
+  const containers = Object.values(model.services).map((service) => service['container_name'])
+  for (const [name, service] of Object.entries(model.services)) {
+    const within: RemarksAt = (path, hint) => at(['services', name, ...path], hint)
+    judgeKeys(service, within)
+    judgeSharing(service, containers, within)
+    const [platform] = textsAt(service, 'platform')
+    if (platform?.includes('/') && !PLATFORMS[architecture].test(platform)) {
+      within(['platform']).refuse(`${platform} does not run on ${architecture}. To do: remove it`)
+    }
+  }
+  for (const kind of ['volume', 'network', 'secret', 'config'] as const) {
+    for (const [name, { external, driver }] of Object.entries(model[`${kind}s`] ?? {})) {
+      if (external) {
+        const remedy = kind === 'volume' || kind === 'network' ? 'remove external' : 'give a file'
+        at([`${kind}s`, name, 'external']).refuse(
+          `the ${kind} ${name} ${FOREIGN}. To do: ${remedy}`,
+        )
+      } else if (driver !== undefined && !['local', 'bridge', 'default'].includes(driver)) {
+        at([`${kind}s`, name, 'driver']).refuse(
+          `the ${kind} ${name} cannot have the driver ${driver} in a guest. To do: remove it`,
+        )
+      }
+    }
+  }
+}
+
+export function replicasOf(service: ComposeService): number {
+  return Number(service['scale'] ?? valueAt(service, 'deploy.replicas') ?? 1)
+}
+
+function judgeKeys(service: ComposeService, at: RemarksAt): void {
+  const has = ([key]: readonly [string, string]): boolean => {
+    const value = valueAt(service, key) ?? false
+    return value === true || Object.keys(value).length > 0
+  }
+  const refuse = (key: string, why: string): void => at(key.split('.')).refuse(`${key}: ${why}`)
+  for (const [key, why] of Object.entries(REFUSED).filter(has)) refuse(key, why)
+  for (const [key, why] of Object.entries(WARNED).filter(has))
+    at(key.split('.')).warn(`${key}: ${why}`)
+  for (const device of [service['devices'] ?? []].flat()) {
+    const [source = ''] = String(valueAt(device, 'source') ?? device).split(':')
+    if (!VIRTUAL_DEVICE.test(source)) at(['devices'], source).refuse(`${source}: ${DEVICE}`)
+  }
+  if (valueAt(service, 'deploy.mode') === 'global') refuse('deploy.mode', SPREAD)
+  for (const [key, known] of Object.entries({
+    runtime: ['crun', 'runc'],
+    'logging.driver': LOG_DRIVERS,
+  })) {
+    const [value] = textsAt(service, key)
+    if (value && !known.includes(value)) refuse(key, `the guest has no ${value}. To do: remove it`)
+  }
+  if (replicasOf(service) > 1) {
+    at('scale' in service ? ['scale'] : ['deploy', 'replicas']).warn(
+      `all ${replicasOf(service)} replicas run on one machine, and move together`,
+    )
+  }
+}
+
+function judgeSharing(
+  service: ComposeService,
+  containers: readonly unknown[],
+  at: RemarksAt,
+): void {
+  for (const key of ['network_mode', 'pid', 'ipc', 'volumes_from']) {
+    for (const value of textsAt(service, key)) {
+      const [kind = '', name = kind] = value.split(':')
+      const isNetwork =
+        key === 'network_mode' && !/^(?:host|none|bridge|default|service|container)$/.test(kind)
+      if (isNetwork || (kind === 'container' && !containers.includes(name))) {
+        at([key], name).refuse(`${key}: ${name} ${FOREIGN}. To do: put both into one Compose file`)
+      }
+    }
+  }
+  if (service['pid'] === 'host')
+    at(['pid']).warn("pid: it sees the guest's processes, not the machine's")
+  if (service['network_mode'] === 'host') {
+    at(['network_mode']).warn(
+      "network_mode: the host is the project's guest. The house reaches only what ports names, " +
+        'and no broadcast passes',
+    )
+  }
+  if (textsAt(service, 'extra_hosts').some((host) => host.endsWith('host-gateway'))) {
+    at(['extra_hosts'], 'host-gateway').warn("host-gateway is the project's guest, not the machine")
+  }
+}
+
+function textsAt(service: ComposeService, key: string): string[] {
+  return [valueAt(service, key)].flat().filter((value) => typeof value === 'string')
+}

@@ -1,0 +1,149 @@
+/** Turns the paths of this machine into the guest's, and tells which files have to go along. */
+import {
+  type ComposeModel,
+  type ComposeMount,
+  type ComposeResource,
+  type ComposeService,
+  PROJECT_FOLDER,
+} from '../project-source.ts'
+import type { Remarks, RemarksAt } from './outline.ts'
+import { literal, unescaped } from './variables.ts'
+
+/** A file or folder that the project names. */
+export interface NamedPath {
+  /** Below the project's folder, without links. */
+  readonly path: string
+  /** The engine makes it, if it is not here. */
+  readonly isOptional?: boolean
+  /** It is the context of a build. */
+  readonly isContext?: boolean
+  /** Of that build, below the project's folder. */
+  readonly dockerfile?: string | undefined
+  readonly remarks: Remarks
+}
+
+/** Where a path leads, relative to the project's folder; nothing: out of it. */
+export type Inside = (path: string) => string | undefined
+
+type Take = (path: string, how: Omit<NamedPath, 'path'>, remedy?: string) => string
+type Build = NonNullable<ComposeService['build']>
+
+/** Bound out of habit: the guest has its own. With what differs then. */
+const GUESTS_OWN: readonly (readonly [RegExp, string])[] = [
+  [/^\/etc\/(?:localtime|timezone)$/, ', which says UTC: set TZ for another zone'],
+  [/^(?:\/var)?\/run\/docker\.sock$/, ": it shows this project's containers alone"],
+  [/^\/(?:proc|sys|sys\/fs\/cgroup|tmp|(?:usr\/)?lib\/modules)$/, ''],
+  [/^\/etc\/(?:machine-id|ssl\/certs(?:\/ca-certificates\.crt)?)$/, ''],
+  [/^\/var\/lib\/docker(?:\/volumes|\/containers)?$/, ''],
+  [/^\/dev\/(?:net\/tun|fuse|null|zero|shm|u?random)$/, ''],
+]
+
+export function outsideMessage(path: string, remedy = 'copy it there'): string {
+  return `${path} leads out of the project's folder, which alone goes along. To do: ${remedy}`
+}
+
+export function movePaths(
+  model: ComposeModel,
+  inside: Inside,
+  at: RemarksAt,
+): { readonly model: ComposeModel; readonly named: readonly NamedPath[] } {
+  const named: NamedPath[] = []
+  const take: Take = (given, how, remedy) => {
+    const path = inside(unescaped(given))
+    if (path === undefined) how.remarks.refuse(outsideMessage(given, remedy))
+    else named.push({ path, ...how })
+    return path === '.' ? PROJECT_FOLDER : `${PROJECT_FOLDER}/${literal(path ?? '')}`
+  }
+  const services = mapValues(model.services, (service, name) => {
+    const within: RemarksAt = (path, hint) => at(['services', name, ...path], hint)
+    const { volumes, build } = service
+    const options = (service['security_opt'] as readonly string[] | undefined)?.map((option) =>
+      option.replace(/(?<=^seccomp[:=])(?!unconfined$|builtin$).+/, (path) =>
+        take(path, { remarks: within(['security_opt'], path) }),
+      ),
+    )
+    return {
+      ...service,
+      ...(volumes && {
+        volumes: volumes.map((one) => moveMount(one, take, within(['volumes'], one.target))),
+      }),
+      ...(build && { build: moveBuild(build, take, inside, within) }),
+      ...(options && { security_opt: options }),
+    }
+  })
+  const resources = (['volumes', 'secrets', 'configs'] as const)
+    .filter((kind) => model[kind])
+    .map((kind) => {
+      const move = (one: ComposeResource, name: string): ComposeResource =>
+        moveResource(one, take, (path) => at([kind, name, ...path]))
+      return [kind, mapValues(model[kind] ?? {}, move)] as const
+    })
+  return { model: { ...model, services, ...Object.fromEntries(resources) }, named }
+}
+
+export function mapValues<From, To>(
+  record: Readonly<Record<string, From>>,
+  map: (value: From, key: string) => To,
+): Record<string, To> {
+  return Object.fromEntries(Object.entries(record).map(([key, value]) => [key, map(value, key)]))
+}
+
+function moveMount(mount: ComposeMount, take: Take, remarks: Remarks): ComposeMount {
+  const { type, source = '', target, bind } = mount
+  if ([source, target].some((path) => /^[a-z]:[/\\]|\\/i.test(path)) || type === 'npipe') {
+    remarks.refuse(
+      'this is read as a path of Windows. To do: write ./FOLDER, or a name of two letters or more',
+    )
+    return mount
+  }
+  if (type !== 'bind') return mount
+  const own = GUESTS_OWN.find(([pattern]) => pattern.test(source.replace(/\/$/, '')))
+  if (own) {
+    remarks.warn(`${source} is the guest's own${own[1]}`)
+    return mount
+  }
+  const remedy = /^\/(?:dev|run|var\/run|sys|proc|$)(?:\/|$)/.test(source)
+    ? 'remove it'
+    : 'copy it there, or use a named volume'
+  return {
+    ...mount,
+    source: take(source, { isOptional: bind?.create_host_path === true, remarks }, remedy),
+  }
+}
+
+function moveBuild(build: Build, take: Take, inside: Inside, at: RemarksAt): Build {
+  const remarks = at(['build', 'context'])
+  if (!build.context.startsWith('/')) {
+    remarks.refuse("the guest fetches no sources. To do: clone them into the project's folder")
+    return build
+  }
+  const file = build.dockerfile?.replace(/^(?!\/)/, () => `${build.context}/`)
+  const dockerfile = file && inside(unescaped(file))
+  const context = take(build.context, { isContext: true, dockerfile, remarks })
+  if (inside(unescaped(build.context)) === undefined) return build
+  const moved = file && take(file, { remarks: at(['build', 'dockerfile']) })
+  const more = build['additional_contexts'] as Readonly<Record<string, string>> | undefined
+  const moveMore = (path: string): string =>
+    path.startsWith('/')
+      ? take(path, { isContext: true, remarks: at(['build', 'additional_contexts']) })
+      : path
+  return {
+    ...build,
+    context,
+    ...(moved && { dockerfile: moved.replace(`${context}/`, '') }),
+    ...(more && { additional_contexts: mapValues(more, moveMore) }),
+  }
+}
+
+function moveResource(resource: ComposeResource, take: Take, at: RemarksAt): ComposeResource {
+  const { file, driver_opts: options = {} } = resource
+  if (file !== undefined) return { ...resource, file: take(file, { remarks: at(['file']) }) }
+  const { device, type, o: flags = '' } = options
+  if (device === undefined || type === 'tmpfs') return resource
+  const remarks = at(['driver_opts', 'device'])
+  if (/(?:^|,)r?bind(?:,|$)/.test(flags)) {
+    return { ...resource, driver_opts: { ...options, device: take(device, { remarks }) } }
+  }
+  remarks.refuse('the guest mounts no disk or share from outside. To do: remove driver_opts')
+  return resource
+}

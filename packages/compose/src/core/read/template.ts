@@ -1,0 +1,150 @@
+/**
+ * What templates leave to whoever installs them: passwords and addresses. `SERVICE_*` are the
+ * names of Coolify's collection, `APP_*` and `DEVICE_*` those of Umbrel's and Runtipi's.
+ */
+import { HOST_VARIABLE, type WantedPassword } from '../project-source.ts'
+import { entriesAt, type Finding, type Outline, remarksOn } from './outline.ts'
+import { assignmentsIn, type Setting, settingsIn, usesIn } from './variables.ts'
+
+export interface FilledTemplate {
+  /** For Compose. What only the guest will know is a mark: see {@link withVariables}. */
+  readonly values: Readonly<Record<string, string>>
+  readonly passwords: readonly WantedPassword[]
+  /** One more Compose file. */
+  readonly additions: object
+}
+
+const GENERATED =
+  /^SERVICE_(PASSWORD(?:WITHSYMBOLS)?|(?:REAL)?BASE64|HEX|(?:LOWERCASE)?USER)_(?:(32|64|128)_)?./
+const PASSWORD =
+  /(?:PASSW(?:OR)?D|_PASS|_PWD?|SECRET(?:_KEY|_KEY_BASE)?|SALT|(?:ENCRYPTION|MASTER)_KEY|APP_SEED)$/i
+/** Somebody else has issued these, so one by chance is of no use. */
+const ISSUED =
+  /SMTP|IMAP|MAIL|CLIENT|OAUTH|OIDC|LDAP|VPN|PROXY|AWS|S3_|STRIPE|GITHUB|GOOGLE|CAPTCHA|API_/i
+const SWITCH = /(?:^|_)(?:ALLOW|ENABLE|DISABLE|USE|REQUIRE|RANDOM|HASHED)_/i
+const ADDRESS = /^SERVICE_(URL|FQDN)_(\w+?)(?:_(\d{2,5}))?$/
+const HOST_NAMES = [HOST_VARIABLE, 'APP_DOMAIN', 'DEVICE_DOMAIN_NAME', 'DEVICE_HOSTNAME']
+const HTTP_PORT = 80
+/** For the second service that wants a port. */
+const SPARE_PORT_FIRST = 8_080
+
+const markOf = (name: string): string => `mycelium-made-${name}-end`
+
+/** Turns the marks in what Compose printed into variables again. */
+export function withVariables(text: string): string {
+  return text.replaceAll(/mycelium-made-(\w+)-end/g, (_, name: string) => `\${${name}}`)
+}
+
+/**
+ * Gives values only to variables that nobody has set.
+ *
+ * @param text - of the first file, whose comment `# port: 3000` names the port of its address
+ */
+export function fillTemplate(
+  { outline, text }: { readonly outline: Outline; readonly text: string },
+  environment: Readonly<Record<string, string>>,
+  findings: Finding[],
+): FilledTemplate {
+  const given = new Map([...assignmentsIn(outline, '.env'), ...Object.entries(environment)])
+  const declared = settingsIn(outline).filter(({ value }) => !value || value.startsWith('/'))
+  const uses = [
+    ...usesIn(outline).filter(({ isAccident }) => !isAccident),
+    ...declared.filter(({ name }) => isCoolifys(name)).map((one) => ({ ...one, form: 'plain' })),
+  ]
+  const port = Number(/^# port: *(\d{1,5})\b/m.exec(text)?.[1] ?? HTTP_PORT)
+  const entrances = entrancesOf(declared, port, findings)
+  const values = new Map<string, string>()
+  const passwords: WantedPassword[] = []
+  for (const use of uses) {
+    const { name, form } = use
+    const isOpen = !given.has(name) || (given.get(name) === '' && form === 'needed')
+    if (!isOpen || values.has(name) || (form === 'default' && name !== HOST_VARIABLE)) continue
+    const place = placeFor(name, entrances)
+    const password = passwordFor(name)
+    if (place !== undefined) {
+      values.set(name, place)
+      const shown = place.replace(markOf(HOST_VARIABLE), "<the project's address>")
+      if (name !== HOST_VARIABLE)
+        remarksOn(use, findings).warn(`${name} is not set, and becomes ${shown}`)
+    } else if (password) {
+      values.set(name, markOf(name))
+      passwords.push(password)
+    }
+  }
+  const services: Record<string, { ports: string[] }> = {}
+  for (const { service, published, target } of entrances) {
+    services[service] = {
+      ports: [...new Set(services[service]?.ports).add(`${published}:${target}`)],
+    }
+  }
+  const volumes = uses.some(({ name }) => isCoolifys(name)) ? volumesNamedIn(outline) : {}
+  return { values: Object.fromEntries(values), passwords, additions: { services, volumes } }
+}
+
+const isCoolifys = (name: string): boolean => GENERATED.test(name) || ADDRESS.test(name)
+
+function passwordFor(name: string): WantedPassword | undefined {
+  const [, kind, digits = '32'] = GENERATED.exec(name) ?? []
+  const length = Number(digits)
+  if (kind === 'REALBASE64') return { name, form: 'base64', length }
+  // The number counts bytes there.
+  if (kind === 'HEX') return { name, form: 'hex', length: 2 * length }
+  if (kind?.endsWith('USER')) return { name, form: 'letters', length: 16 }
+  if (kind) return { name, form: 'alphanumeric', length }
+  if (!PASSWORD.test(name) || ISSUED.test(name) || SWITCH.test(name)) return undefined
+  // Frameworks refuse a key for sessions with fewer than 50 or 64 characters.
+  return /SECRET|SEED/i.test(name)
+    ? { name, form: 'hex', length: 64 }
+    : { name, form: 'alphanumeric', length }
+}
+
+/** A port that a collection's proxy would lead to. */
+interface Entrance {
+  readonly id: string
+  readonly service: string
+  readonly target: number
+  readonly published: number
+  readonly path: string
+}
+
+function entrancesOf(declared: readonly Setting[], port: number, findings: Finding[]): Entrance[] {
+  const entrances: Entrance[] = []
+  const wishes = declared.flatMap((setting) => {
+    const [, , id, digits] = ADDRESS.exec(setting.name) ?? []
+    return id === undefined ? [] : { ...setting, id, digits }
+  })
+  for (const wish of wishes) {
+    const { id, digits, service, name, value: path = '' } = wish
+    if (!digits && wishes.some((one) => one.id === id && one.digits)) continue
+    const target = Number(digits ?? port)
+    const same = entrances.find((one) => one.service === service && one.target === target)
+    let published = same?.published ?? target
+    while (!same && entrances.some((one) => one.published === published)) {
+      published = Math.max(published + 1, SPARE_PORT_FIRST)
+    }
+    entrances.push({ id, service, target, published, path })
+    if (!same)
+      remarksOn(wish, findings).warn(`${name} publishes ${published}:${target}, without HTTPS`)
+  }
+  return entrances
+}
+
+function placeFor(name: string, entrances: readonly Entrance[]): string | undefined {
+  const host = markOf(HOST_VARIABLE)
+  if (HOST_NAMES.includes(name)) return host
+  if (name === 'APP_DATA_DIR') return './'
+  const [, kind, id, digits] = ADDRESS.exec(name) ?? []
+  if (kind === undefined) return undefined
+  const { published = HTTP_PORT, path = '' } =
+    entrances.find((one) => one.id === id && (!digits || one.target === Number(digits))) ?? {}
+  const authority = published === HTTP_PORT ? host : `${host}:${published}`
+  return kind === 'URL' ? `http://${authority}${path}` : authority
+}
+
+/** That collection declares none. */
+function volumesNamedIn(outline: Outline): object {
+  const names = entriesAt(outline, 'services.*.volumes.*', 'services.*.volumes.*.source').flatMap(
+    ({ value = '' }) => /^(\w[\w.-]*)(?::|$)/.exec(value)?.[1] ?? [],
+  )
+  return Object.fromEntries(names.map((name) => [name, {}]))
+}

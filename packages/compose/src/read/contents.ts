@@ -1,0 +1,56 @@
+import { createHash } from 'node:crypto'
+import { constants, open, readlink } from 'node:fs/promises'
+import type { OpenContent, ProjectContent } from '../core/project-source.ts'
+import { ProjectRefusedError } from '../errors.ts'
+
+/** The files of this machine that a source names by their hashes. No other can be asked for. */
+export interface Contents {
+  /** @param path - absolute, without links */
+  readonly add: (path: string) => Promise<ProjectContent>
+  readonly open: OpenContent
+}
+
+export function createContents(signal: AbortSignal | undefined): Contents {
+  const paths = new Map<string, string>()
+  return {
+    async add(path) {
+      const hash = createHash('sha256')
+      let size = 0
+      for await (const chunk of chunksOf(path)) {
+        signal?.throwIfAborted()
+        hash.update(chunk)
+        size += chunk.length
+      }
+      const sha256 = hash.digest('hex')
+      paths.set(sha256, path)
+      return { sha256, size }
+    },
+    async *open({ sha256 }) {
+      const path = paths.get(sha256)
+      if (path === undefined) throw new RangeError(`content must be of the project, got ${sha256}`)
+      const hash = createHash('sha256')
+      // The last is held back, so that whoever counts bytes never has a whole file that is wrong.
+      let last: Uint8Array | undefined
+      for await (const chunk of chunksOf(path)) {
+        if (last) yield last
+        hash.update(chunk)
+        last = chunk
+      }
+      if (hash.digest('hex') !== sha256) throw changed(path)
+      if (last) yield last
+    },
+  }
+}
+
+async function* chunksOf(path: string): AsyncGenerator<Uint8Array> {
+  // Since it was looked at, it may have become a pipe, or a folder above it a link.
+  await using file = await open(path, constants.O_RDONLY | constants.O_NONBLOCK)
+  const found = await file.stat()
+  if (!found.isFile() || (await readlink(`/proc/self/fd/${file.fd}`)) !== path) throw changed(path)
+  if (found.size > 0) yield* file.createReadStream({ autoClose: false, end: found.size - 1 })
+}
+
+function changed(file: string): ProjectRefusedError {
+  const message = 'has changed meanwhile. To do: stop what writes to it, and deploy again'
+  return new ProjectRefusedError([{ file, severity: 'refusal', message }])
+}

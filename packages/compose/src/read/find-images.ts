@@ -1,0 +1,88 @@
+/** Where a project's images come from: archives, or registries with their log-ins. */
+import { realpath } from 'node:fs/promises'
+import { basename, join } from 'node:path'
+import { type ImageReference, listArchivedImages, parseImageReference } from '@mycelium/images'
+import type {
+  ComposeModel,
+  ImageArchive,
+  ProjectLogin,
+  ProjectSource,
+} from '../core/project-source.ts'
+import { mapValues, type NamedPath } from '../core/read/move-paths.ts'
+import { type RemarksAt, remarksOn } from '../core/read/outline.ts'
+import type { Contents } from './contents.ts'
+import type { ReadProjectInit } from './read-init.ts'
+import type { Stage } from './stage.ts'
+
+interface ImageSearch {
+  readonly stage: Stage
+  readonly model: ComposeModel
+  readonly named: readonly NamedPath[]
+  readonly contents: Contents
+  readonly at: RemarksAt
+}
+
+const BASE_IMAGE = /^[ \t]*FROM\s+(?:--\S+\s+)*(\S+)/gim
+
+export async function findImages(
+  { stage, model, named, contents, at }: ImageSearch,
+  init: ReadProjectInit,
+): Promise<Pick<ProjectSource, 'model' | 'archives' | 'logins'>> {
+  const archives: ImageArchive[] = []
+  const archived = new Set<string>()
+  for (const path of init.archives ?? []) {
+    try {
+      for (const name of await listArchivedImages(path, init)) archived.add(keyOf(name))
+      archives.push({ name: basename(path), ...(await contents.add(await realpath(path))) })
+    } catch (error) {
+      remarksOn({ file: '' }, stage.findings).refuse((error as Error).message)
+    }
+  }
+  const pulled: string[] = []
+  const recipes: string[] = []
+  const services = mapValues(model.services, (service, name) => {
+    const { image = '', build } = service
+    if (build) recipes.push(String(build['dockerfile_inline'] ?? ''))
+    else if (archived.has(keyOf(image))) return { ...service, pull_policy: 'never' }
+    else if (referenceOf(image)) pulled.push(image)
+    else
+      at(['services', name, 'image']).refuse(
+        'an image is named [HOST/]PATH[:TAG], the path in lower case',
+      )
+    return service
+  })
+  init.signal?.throwIfAborted()
+  // Before anybody is asked to unlock a key ring.
+  stage.check()
+  for (const { dockerfile } of named)
+    if (dockerfile) recipes.push(await stage.read(join(stage.folder, dockerfile)))
+  const bases = [...recipes.join('\n').matchAll(BASE_IMAGE)].map(([, image = '']) => image)
+  const logins = new Map<string, ProjectLogin>()
+  for (const image of new Set([...pulled, ...bases])) {
+    const reference = referenceOf(image)
+    if (
+      !reference ||
+      image === 'scratch' ||
+      archived.has(keyOf(image)) ||
+      logins.has(reference.registry)
+    )
+      continue
+    const login = await init.findLogin?.(reference)
+    if (login) logins.set(reference.registry, { registry: reference.registry, ...login })
+  }
+  return { model: { ...model, services }, archives, logins: [...logins.values()] }
+}
+
+/** Nothing: this is no name of an image. */
+export function referenceOf(image: string): ImageReference | undefined {
+  try {
+    return image.includes('://') ? undefined : parseImageReference(image)
+  } catch {
+    return undefined
+  }
+}
+
+/** One for all ways to write it. */
+function keyOf(image: string): string {
+  return JSON.stringify(referenceOf(image) ?? image)
+}

@@ -1,0 +1,84 @@
+import {
+  type Document,
+  isAlias,
+  isMap,
+  isNode,
+  isScalar,
+  isSeq,
+  LineCounter,
+  type Pair,
+  parseAllDocuments,
+} from 'yaml'
+import type { KeyPath, OutlineEntry, TextRange } from '../core/read/outline.ts'
+import { ProjectRefusedError } from '../errors.ts'
+
+/** A few bytes of aliases can stand for gigabytes. A file of 70 services has some 5,000. */
+const STEPS_MAX = 100_000
+const DEPTH_MAX = 64
+
+/** @throws {ProjectRefusedError} it is no YAML, or has no end */
+export function outlineYaml(text: string, file: string): OutlineEntry[] {
+  const lineCounter = new LineCounter()
+  const entries: OutlineEntry[] = []
+  const refuse = (offset: number, message: string): never => {
+    const { line } = lineCounter.linePos(offset)
+    throw new ProjectRefusedError([{ file, line, severity: 'refusal', message }])
+  }
+  const targets = new Map<unknown, unknown>()
+  let steps = 0
+  const resolve = (node: unknown, document: Document, depth: number): unknown => {
+    const [start] = rangeOf(node)
+    if (++steps > STEPS_MAX || depth > DEPTH_MAX) refuse(start, 'with its aliases it is too large')
+    if (!isAlias(node)) return node
+    if (!targets.has(node)) targets.set(node, node.resolve(document))
+    return targets.get(node) ?? refuse(start, 'this * names no anchor. To do: put a text in quotes')
+  }
+  /** Own keys win over merged ones, and earlier merges over later ones. */
+  const pairsOf = (given: unknown, document: Document, depth: number): [string, Pair][] => {
+    const node = resolve(given, document, depth)
+    if (isSeq(node))
+      return node.items.toReversed().flatMap((one) => pairsOf(one, document, depth + 1))
+    const pairs = (isMap(node) ? node.items : []).map((pair): [string, Pair] => [
+      textOf(resolve(pair.key, document, depth)) ?? '',
+      pair,
+    ])
+    const merged = pairs.flatMap(([key, { value }]) =>
+      key === '<<' ? pairsOf(value, document, depth + 1) : [],
+    )
+    return [...new Map([...merged, ...pairs.filter(([key]) => key !== '<<')])]
+  }
+  const visit = (given: unknown, document: Document, path: KeyPath, key?: unknown): void => {
+    const node = resolve(given, document, path.length)
+    const value = textOf(node)
+    entries.push({
+      file,
+      line: lineCounter.linePos(rangeOf(key ?? given)[0]).line,
+      path,
+      ...(key !== undefined && { keyRange: rangeOf(key) }),
+      ...(value !== undefined && { value, valueRange: rangeOf(given) }),
+    })
+    if (isSeq(node)) node.items.forEach((item, at) => visit(item, document, [...path, `${at}`]))
+    if (!isMap(node)) return
+    for (const [name, pair] of pairsOf(node, document, path.length)) {
+      visit(pair.value, document, [...path, name], pair.key)
+    }
+  }
+  for (const document of parseAllDocuments(text, { lineCounter, prettyErrors: false })) {
+    // Compose takes a comment right behind a quote.
+    const error = document.errors.find(({ message }) => !message.startsWith('Comments must'))
+    // What follows a colon is quoted from the file.
+    if (error) refuse(error.pos[0], `this is no YAML: ${error.message.replace(/\b: .*/s, '')}`)
+    visit(document.contents, document, [])
+  }
+  return entries
+}
+
+function textOf(node: unknown): string | undefined {
+  if (!isScalar(node) || node.value === null) return undefined
+  return node.value instanceof Uint8Array ? new TextDecoder().decode(node.value) : node.source
+}
+
+function rangeOf(node: unknown): TextRange {
+  const [start = 0, end = 0] = (isNode(node) && node.range) || []
+  return [start, end]
+}

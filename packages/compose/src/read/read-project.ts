@@ -1,0 +1,129 @@
+import { realpath, stat } from 'node:fs/promises'
+import { dirname } from 'node:path'
+import { ENGINE_PORT, hostArchitecture } from '@mycelium/images'
+import type { ComposeModel, OpenContent, ProjectSource } from '../core/project-source.ts'
+import { fixPorts } from '../core/read/fix-ports.ts'
+import { judgeModel } from '../core/read/judge-model.ts'
+import { movePaths } from '../core/read/move-paths.ts'
+import {
+  entriesAt,
+  type Finding,
+  inReadingOrder,
+  locate,
+  type Remarks,
+  type RemarksAt,
+  remarksOn,
+} from '../core/read/outline.ts'
+import { type FilledTemplate, fillTemplate, withVariables } from '../core/read/template.ts'
+import { projectNameOf, tidyModel } from '../core/read/tidy-model.ts'
+import { settingsIn, usesIn } from '../core/read/variables.ts'
+import { ProjectRefusedError } from '../errors.ts'
+import { collectFiles } from './collect-files.ts'
+import { createContents } from './contents.ts'
+import { findImages } from './find-images.ts'
+import { pathInside, reasonOf } from './project-folder.ts'
+import type { ReadProjectInit } from './read-init.ts'
+import { Stage } from './stage.ts'
+import { stageProject } from './stage-files.ts'
+
+export interface ReadProject {
+  readonly source: ProjectSource
+  /** Warnings, by file and line. */
+  readonly findings: readonly Finding[]
+  readonly open: OpenContent
+}
+
+/**
+ * Reads a project as Compose understands it, with the rights of this process. Of the files that
+ * the project names, none outside its folder is read.
+ *
+ * Rejects with `ERR_COMPOSE_PROJECT_REFUSED` if something in it cannot work.
+ */
+export async function readProject(init: ReadProjectInit): Promise<ReadProject> {
+  const found = await stat(init.path).catch((error: unknown) => {
+    throw new ProjectRefusedError([
+      { file: init.path, severity: 'refusal', message: reasonOf(error) },
+    ])
+  })
+  const folder = await realpath(found.isDirectory() ? init.path : dirname(init.path))
+  await using stage = await Stage.open(folder, init)
+  const { files: merged, text } = await stageProject(stage, init, found.isDirectory())
+  const { outline, findings } = stage
+  const at: RemarksAt = (path, hint) => {
+    // Most places are never remarked on, and so never looked for.
+    const remarks = (): Remarks =>
+      remarksOn(locate(outline, path, hint) ?? { file: stage.firstFile }, findings)
+    return {
+      refuse: (message) => remarks().refuse(message),
+      warn: (message) => remarks().warn(message),
+    }
+  }
+  const template = fillTemplate({ outline, text }, stage.environment, findings)
+  const configure = async (name: string | undefined): Promise<ComposeModel> =>
+    tidyModel(
+      JSON.parse(
+        withVariables(await stage.config({ ...template, files: merged, name })),
+      ) as ComposeModel,
+    )
+  const first = await configure(init.name)
+  const name = projectNameOf(String(first['name']))
+  // Volumes and networks are named after it.
+  const model = name === first['name'] ? first : await configure(name)
+  remarkOnChoices(stage, model, at)
+  judgeModel(model, hostArchitecture(), at)
+  const { model: published, ports } = fixPorts(model, ENGINE_PORT, at)
+  const { model: moved, named } = movePaths(published, (path) => pathInside(folder, path), at)
+  const environment = await secretValuesOf(stage, model, template, at)
+  const contents = createContents(init.signal)
+  const files = await collectFiles(stage, named, contents)
+  const images = await findImages({ stage, model: moved, named, contents, at }, init)
+  const json = JSON.stringify(model)
+  const passwords = template.passwords.filter((one) =>
+    [`\${${one.name}}`, `"environment":"${one.name}"`].some((use) => json.includes(use)),
+  )
+  const source = { name, environment, passwords, ports, files, ...images }
+  return { source, findings: inReadingOrder(findings), open: contents.open }
+}
+
+/** What the same files would give otherwise in another shell, or with other options. */
+function remarkOnChoices(
+  { outline, environment, findings }: Stage,
+  { services }: ComposeModel,
+  at: RemarksAt,
+): void {
+  for (const { path, value } of entriesAt(outline, 'services.*.profiles.0')) {
+    const [, name = ''] = path
+    if (!(name in services)) at(path).warn(`${name} does not run without --profile ${value}`)
+  }
+  if (Object.keys(services).length === 0) at(['services']).refuse('there is no service to run')
+  const uses = [
+    ...usesIn(outline),
+    ...settingsIn(outline).filter(({ value }) => value === undefined),
+  ]
+  for (const name of Object.keys(environment).filter((one) => one !== 'PWD')) {
+    const use = uses.find((one) => one.name === name)
+    if (use) remarksOn(use, findings).warn(`${name} is taken from your shell`)
+  }
+}
+
+async function secretValuesOf(
+  stage: Stage,
+  model: ComposeModel,
+  { passwords, values }: FilledTemplate,
+  at: RemarksAt,
+): Promise<Record<string, string>> {
+  const found: Record<string, string> = {}
+  for (const kind of ['secrets', 'configs'] as const) {
+    for (const [key, { environment: name }] of Object.entries(model[kind] ?? {})) {
+      if (name === undefined || passwords.some((one) => one.name === name)) continue
+      const value = await stage.evaluate(`\${${name}-}`, values)
+      if (value === '' || value !== withVariables(value)) {
+        at([kind, key, 'environment']).refuse(
+          `${name} has no value of its own. To do: set it in .env`,
+        )
+      }
+      found[name] = value
+    }
+  }
+  return found
+}

@@ -1,0 +1,191 @@
+/** Finds what Compose will read, by `include`, `extends` and `env_file` too, and stages it. */
+import { basename, dirname, join, relative, resolve } from 'node:path'
+import { outsideMessage } from '../core/read/move-paths.ts'
+import {
+  entriesAt,
+  type Outline,
+  type OutlineEntry,
+  remarksOn,
+  type Spot,
+  type TextRange,
+} from '../core/read/outline.ts'
+import { assignmentsIn, literal } from '../core/read/variables.ts'
+import { outlineYaml } from './outline-yaml.ts'
+import { isThere, overrideFilesIn, pathInside, usualFilesIn } from './project-folder.ts'
+import type { ReadProjectInit } from './read-init.ts'
+import type { Stage } from './stage.ts'
+
+const ENV_FILES = ['env_file', 'env_file.*', 'env_file.*.path', 'label_file', 'label_file.*']
+/** Of Coolify's templates. Compose refuses them, and nothing is lost without them. */
+const FOREIGN_KEYS = ['exclude_from_hc', 'volumes.*.is_directory', 'volumes.*.isDirectory']
+
+const ofServices = (keys: readonly string[]): string[] => keys.map((key) => `services.*.${key}`)
+
+/** @returns the files to merge, and the text of the first */
+export async function stageProject(
+  stage: Stage,
+  init: ReadProjectInit,
+  isFolder: boolean,
+): Promise<{ readonly files: readonly string[]; readonly text: string }> {
+  const { folder } = stage
+  const { inline, overrides = [], envFiles, path } = init
+  stage.envFiles =
+    envFiles?.map((one) => resolve(one)) ?? dotEnvOf(stage, folder, 'give it by --env-file')
+  for (const one of stage.envFiles) await stage.addEnvFile(one, '.env')
+  const own =
+    isFolder && !inline
+      ? await findFiles(stage, init)
+      : [join(folder, inline ? '.mycelium-inline.yaml' : basename(path))]
+  const files = [...own, ...overrides.map((one) => resolve(one))]
+  const [first = '', ...others] = files
+  stage.firstFile = inline?.file ?? relative(folder, first)
+  if (!isFolder && usualFilesIn(folder).includes(first)) {
+    for (const left of overrideFilesIn(folder).filter((one) => !files.includes(one))) {
+      remarksOn({ file: basename(left) }, stage.findings).warn(
+        'is not read, since a file is named. To do: name the folder',
+      )
+    }
+  }
+  const text = inline?.text ?? (await stage.read(first))
+  const walk = { stage, seen: new Set([first]), base: folder }
+  await stageText(walk, { path: first, file: stage.firstFile, text })
+  for (const other of others) await stageFile(walk, other)
+  return { files, text }
+}
+
+async function findFiles(stage: Stage, { environment = {} }: ReadProjectInit): Promise<string[]> {
+  const { folder, outline, findings } = stage
+  const isListed =
+    environment['COMPOSE_FILE'] || new Map(assignmentsIn(outline, '.env')).get('COMPOSE_FILE')
+  const firstOf = ([first, ...others]: readonly string[]): string[] => {
+    if (first === undefined) return []
+    for (const other of others)
+      remarksOn({ file: basename(other) }, findings).warn(
+        `is not read: ${basename(first)} comes first`,
+      )
+    return [first]
+  }
+  if (!isListed && usualFilesIn(folder).length === 0) {
+    stage.refuse(
+      { file: '' },
+      `${folder} has no compose.yaml or docker-compose.yml. To do: name a file or another folder`,
+    )
+  }
+  const files = isListed
+    ? (await stage.evaluate('${COMPOSE_FILE}')).split(':').map((one) => resolve(folder, one))
+    : [...firstOf(usualFilesIn(folder)), ...firstOf(overrideFilesIn(folder))]
+  const outside = files.find((one) => pathInside(folder, one) === undefined)
+  if (outside) stage.refuse({ file: '' }, outsideMessage(outside, 'name it by -f'))
+  if (dirname(files[0] ?? '') !== folder) {
+    stage.refuse({ file: '' }, 'COMPOSE_FILE begins in another folder. To do: name its files by -f')
+  }
+  return files
+}
+
+function dotEnvOf(stage: Stage, folder: string, remedy?: string): string[] {
+  const path = join(folder, '.env')
+  // A folder of this name is Python's.
+  if (!isThere(path) || isThere(`${path}/.`)) return []
+  if (pathInside(stage.folder, path) === undefined)
+    stage.refuse({ file: '' }, outsideMessage(path, remedy))
+  return [path]
+}
+
+interface Walk {
+  readonly stage: Stage
+  readonly seen: Set<string>
+  /** Relative paths begin here. */
+  readonly base: string
+}
+
+/** The path that an entry names, to whose copy it is made to lead. Nothing: it is refused. */
+type Follow = (entry: OutlineEntry) => Promise<string | undefined>
+
+async function stageFile(walk: Walk, path: string, spot?: Spot): Promise<void> {
+  const { stage, seen } = walk
+  if (seen.has(path)) return
+  seen.add(path)
+  await stageText(walk, {
+    path,
+    file: relative(stage.folder, path),
+    text: await stage.read(path, spot),
+  })
+}
+
+async function stageText(
+  walk: Walk,
+  { path, file, text }: { readonly path: string; readonly file: string; readonly text: string },
+): Promise<void> {
+  const { stage, base } = walk
+  const outline = outlineYaml(text, file)
+  stage.addOutline(outline)
+  const edits = new Map<number, readonly [end: number, text: string]>()
+  const replace = ([start, end]: TextRange, value: string): void => {
+    edits.set(start, [start + text.slice(start, end).trimEnd().length, JSON.stringify(value)])
+  }
+  const follow: Follow = async (entry) => {
+    if (entry.value === undefined || !entry.valueRange) return undefined
+    const given = await stage.evaluate(entry.value)
+    const named = resolve(
+      base,
+      given.replace(/^~(?=\/)/, () => stage.environment['HOME'] ?? ''),
+    )
+    const isRemote = /^(?:\w+:\/\/|git@)/.test(given)
+    const isInside = !isRemote && pathInside(stage.folder, named) !== undefined
+    if (!isInside)
+      remarksOn(entry, stage.findings).refuse(outsideMessage(isRemote ? 'this URL' : entry.value))
+    replace(entry.valueRange, isInside ? literal(stage.copyOf(named)) : '/dev/null')
+    return isInside ? named : undefined
+  }
+  const followOrEnd: Follow = async (entry) => {
+    const named = await follow(entry)
+    if (named === undefined && entry.value !== undefined) stage.check()
+    return named
+  }
+  for (const entry of entriesAt(outline, ...ofServices(ENV_FILES))) {
+    const named = await follow(entry)
+    // Compose knows whether it may be missing.
+    if (named && isThere(named)) await stage.addEnvFile(named, 'env_file', entry)
+  }
+  for (const entry of entriesAt(outline, 'services.*.extends.file')) {
+    const named = await followOrEnd(entry)
+    if (named) await stageFile({ ...walk, base: dirname(named) }, named, entry)
+  }
+  await stageIncludes(walk, outline, followOrEnd)
+  for (const entry of entriesAt(outline, ...ofServices(FOREIGN_KEYS))) {
+    if (entry.keyRange) replace(entry.keyRange, `x-${entry.path.at(-1)}`)
+    remarksOn(entry, stage.findings).warn(
+      `${entry.path.at(-1)} is no key of Compose, and is left out`,
+    )
+  }
+  const edited = [...edits]
+    .sort(([one], [other]) => other - one)
+    .reduce((rest, [start, [end, value]]) => rest.slice(0, start) + value + rest.slice(end), text)
+  // Compose refuses the empty document that this begins.
+  await stage.write(path, edited.replace(/\n---\s*$/, '\n'))
+}
+
+async function stageIncludes(walk: Walk, outline: Outline, follow: Follow): Promise<void> {
+  const { stage } = walk
+  for (const item of entriesAt(outline, 'include.*')) {
+    const rest = outline.slice(outline.indexOf(item))
+    const end = rest.findIndex((entry) => entry !== item && entry.path.length <= 2)
+    const followAll = async (...keys: readonly string[]): Promise<string[]> => {
+      const entries = entriesAt(
+        end < 0 ? rest : rest.slice(0, end),
+        ...keys.map((key) => `include.*${key}`),
+      )
+      const paths = []
+      for (const entry of entries) paths.push(await follow(entry))
+      return paths.filter((path) => path !== undefined)
+    }
+    const files = await followAll('', '.path', '.path.*')
+    const [base = dirname(files[0] ?? join(walk.base, '-'))] = await followAll('.project_directory')
+    const envFiles = await followAll('.env_file', '.env_file.*')
+    for (const path of envFiles.length > 0 ? envFiles : dotEnvOf(stage, base))
+      await stage.addEnvFile(path, '.env', item)
+    // Compose tells a folder from a file by looking at it.
+    await stage.write(join(base, '.mycelium-folder'), '')
+    for (const path of files) await stageFile({ ...walk, base }, path, item)
+  }
+}
