@@ -13,7 +13,7 @@ import { createSystemRandom } from '@mycelium/identity'
 import { createUnixChannels } from '@mycelium/rhizomorph'
 import { median, quantile, spread } from '../../../scripts/statistics.ts'
 import { encodeDeviceState, encodeStateDifference } from '../src/core/state-difference.ts'
-import type { Qemu } from '../src/qemu/qemu.ts'
+import type { Qemu } from '../src/qemu/qemu-types.ts'
 import { startBackup } from './kit/backup.ts'
 import { boot, prepareGuestHost, startGuest } from './kit/guest.ts'
 

@@ -24,7 +24,7 @@ import { createSystemRandom } from '@mycelium/identity'
 import { createUnixChannels } from '@mycelium/rhizomorph'
 import { median, spread } from '../../../scripts/statistics.ts'
 import { migrationEnd } from '../src/qemu/migration.ts'
-import type { Qemu } from '../src/qemu/qemu.ts'
+import type { Qemu } from '../src/qemu/qemu-types.ts'
 import { hashOf, startBackup } from './kit/backup.ts'
 import { cpuSecondsOf, ownCpuSeconds } from '../../../scripts/processor-time.ts'
 import {

@@ -7,6 +7,7 @@ import { joinStream } from './core/migration-stream.ts'
 import type {
   DiskInit,
   GuestHardware,
+  LocalDisk,
   NetworkCardInit,
   QemuAccelerator,
   QemuRole,
@@ -22,7 +23,8 @@ import { KeptFile } from './kept-file.ts'
 import type { Heirs, LoneMachine, Machine, MachineEvents, StoppedState } from './machine.ts'
 import { Preload } from './preload.ts'
 import type { QemuProbe } from './qemu/probe.ts'
-import { createQemu, type Qemu } from './qemu/qemu.ts'
+import { createQemu } from './qemu/qemu.ts'
+import type { Qemu } from './qemu/qemu-types.ts'
 import type { QemuExit, QemuProcess, QemuSpawner, QemuUser } from './qemu/spawner.ts'
 import { sweepVcpuQuotas, VcpuQuota } from './vcpu-quota.ts'
 
@@ -51,6 +53,8 @@ export interface GuardedMachineInit {
   readonly networkCard?: NetworkCardInit
   /** @default none */
   readonly disk?: DiskInit
+  /** Behind `disk`, in order. @default [] */
+  readonly localDisks?: readonly LocalDisk[]
   /** Further arguments of QEMU, in order. @default [] */
   readonly deviceArguments?: readonly string[]
 }
@@ -79,12 +83,12 @@ export function createGuardedMachine(
 }
 
 /**
- * Makes the machines of one VM on this host, one after the other. The guest's kernel and first file
- * system stay what they were for the first of them, until this is disposed.
+ * Makes the machines of one VM on this host, one after the other. The guest's files
+ * stay what they were for the first of them, until this is disposed.
  */
 export class GuardedMachines implements Disposable {
   readonly #init: GuardedMachineInit
-  #files: { readonly kernel: KeptFile; readonly initrd: KeptFile } | undefined
+  readonly #files = new Map<string, KeptFile>()
 
   constructor(init: GuardedMachineInit) {
     this.#init = init
@@ -92,25 +96,32 @@ export class GuardedMachines implements Disposable {
 
   /** As {@link createGuardedMachine}. @throws the system's error: a file cannot be read */
   create(role: QemuRole, region?: Region): Machine {
-    return createGuardedMachine({ ...this.#init, guest: this.keepFiles() }, role, region)
+    return createGuardedMachine(this.keepFiles(), role, region)
   }
 
   /** One that boots from `disk`. @throws as `create` */
   createLone(disk: ExportedDisk): LoneMachine {
-    return new GuardedMachine({ ...this.#init, guest: this.keepFiles(), exported: disk }, 'run')
+    return new GuardedMachine({ ...this.keepFiles(), exported: disk }, 'run')
   }
 
   /** From now on. @throws as `create` */
-  keepFiles(): GuestFiles {
-    const { kernelPath, initrdPath } = this.#init.guest
-    this.#files ??= { kernel: new KeptFile(kernelPath), initrd: new KeptFile(initrdPath) }
-    return { kernelPath: this.#files.kernel.path, initrdPath: this.#files.initrd.path }
+  keepFiles(): GuardedMachineInit {
+    const { guest, localDisks = [] } = this.#init
+    const keep = (path: string): string => {
+      const file = this.#files.get(path) ?? new KeptFile(path)
+      this.#files.set(path, file)
+      return file.path
+    }
+    return {
+      ...this.#init,
+      guest: { kernelPath: keep(guest.kernelPath), initrdPath: keep(guest.initrdPath) },
+      localDisks: localDisks.map((disk) => ({ ...disk, path: keep(disk.path) })),
+    }
   }
 
   [Symbol.dispose](): void {
-    this.#files?.kernel[Symbol.dispose]()
-    this.#files?.initrd[Symbol.dispose]()
-    this.#files = undefined
+    for (const file of this.#files.values()) file[Symbol.dispose]()
+    this.#files.clear()
   }
 }
 
@@ -167,6 +178,7 @@ class GuardedMachine extends TypedTarget<MachineEvents> implements LoneMachine {
           ...(init.networkCard && { networkCard: init.networkCard }),
           hasDisk: init.disk !== undefined,
           ...(exported && { diskExport: exported.exportName }),
+          localDisks: init.localDisks ?? [],
           deviceArguments: init.deviceArguments ?? [],
         },
       },
@@ -249,6 +261,10 @@ class GuardedMachine extends TypedTarget<MachineEvents> implements LoneMachine {
   async cont(): Promise<void> {
     await this.#qemu.cont()
     this.#quota?.restore()
+  }
+
+  async pressPowerButton(): Promise<void> {
+    await this.#qemu.qmp.execute('system_powerdown')
   }
 
   async retryDisk(): Promise<void> {

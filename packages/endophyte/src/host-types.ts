@@ -210,6 +210,8 @@ export interface EndophyteHost extends AsyncDisposable, TypedEvents<EndophyteEve
    * is known to all. Elsewhere than on the active it does what `stop` does.
    */
   shutDown(): Promise<void>
+  /** Asks the guest to shut down, if it runs here. One that still boots may miss that. */
+  pressPowerButton(): void
   /**
    * Moves the running guest to a backup that is in sync. Settles when it runs there, and this host
    * has ended. Whatever goes wrong until then, the guest goes on, here or with another that holds

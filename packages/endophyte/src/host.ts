@@ -177,6 +177,10 @@ export class VmHost extends TypedTarget<EndophyteEvents> implements EndophyteHos
     this.#active?.setHashing(isOn)
   }
 
+  pressPowerButton(): void {
+    if (this.#active) this.#machine?.pressPowerButton().catch(() => {}) // it has ended
+  }
+
   async shutDown(): Promise<void> {
     if (this.#active === undefined) return await this.stop()
     await this.#active.shutDown()

@@ -23,11 +23,13 @@ export type {
   DiskRequest,
 } from './booting/types.ts'
 export type { BootOrder } from './core/boot-turn.ts'
+export { KERNEL_ARGUMENTS_BYTES_MAX } from './core/qemu-command.ts'
 export { writeImage } from './disk/write-image.ts'
 export type { SocketPlace } from './guard.ts'
 export type {
   DiskInit,
   GuestHardware,
+  LocalDisk,
   NetworkCardInit,
   QemuAccelerator,
   QemuArchitecture,

@@ -132,6 +132,8 @@ export class MemoryMachine extends TypedTarget<MachineEvents> implements Machine
     return this.canThrottle
   }
 
+  async pressPowerButton(): Promise<void> {}
+
   deliver(frames: Uint8Array): void {
     this.delivered.push(...numbersIn(frames))
   }

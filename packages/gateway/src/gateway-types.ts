@@ -1,4 +1,5 @@
 import type { BulkChannelProvider, Clock, Logger, Startable } from '@mycelium/interface'
+import type { Firewall } from './core/firewall.ts'
 import type { GatewayPortStats } from './core/gateway-port.ts'
 import type { RateLimit } from './core/token-bucket.ts'
 import type { Segment } from './tap.ts'
@@ -27,6 +28,8 @@ export interface GatewayDeps {
    * must be chosen. @default they do
    */
   readonly carries?: (from: string, to: string) => boolean
+  /** Judges all that comes for a VM, also from other VMs. @default none has one */
+  readonly firewallOf?: (vm: string) => Firewall | undefined
 }
 
 export interface GatewayInit {

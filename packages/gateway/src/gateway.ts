@@ -91,7 +91,8 @@ export class SegmentGateway implements Gateway {
 
   #make(init: GatewayVm): Plugged {
     const pass = (frames: FrameBatch): void => this.#fromGuest(init.vm, frames)
-    const served = new ServedVm({ clock: this.#deps.clock, pass }, init)
+    const firewall = () => this.#deps.firewallOf?.(init.vm)
+    const served = new ServedVm({ clock: this.#deps.clock, pass, firewall }, init)
     return { init, served, unplugged: new AbortController(), serving: Promise.resolve() }
   }
 

@@ -16,7 +16,16 @@ export { openTap, type Segment, type Tap, type TapInit } from './tap.ts'
 export type { GatewayPortStats } from './core/gateway-port.ts'
 export type { RateLimit } from './core/token-bucket.ts'
 export { hasPasst, openPasst } from './passt.ts'
-export type { LeadPort, PasstDeps, PasstGuest, PasstInit, PasstSegment } from './passt-types.ts'
+export { Firewall, type FirewallInit, type OpenPort } from './core/firewall.ts'
+export { type WayOutInit, withWayOut } from './way-out.ts'
+export type {
+  LeadPort,
+  PasstLine,
+  PasstDeps,
+  PasstGuest,
+  PasstInit,
+  PasstSegment,
+} from './passt-types.ts'
 export type { ClaimState } from './core/address-claim.ts'
 export type { HouseLink } from './core/neighbours.ts'
 export type { PublishedPort } from './core/translator.ts'

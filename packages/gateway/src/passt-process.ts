@@ -1,10 +1,11 @@
 import { type ChildProcess, spawn } from 'node:child_process'
 import { once } from 'node:events'
-import { createServer, type Socket } from 'node:net'
+import { type AddressInfo, createServer, type Socket } from 'node:net'
 import type { Clock, Logger } from '@mycelium/interface'
-import { LENGTH_BYTES, wholeFrames } from './core/frame-batch.ts'
+import { batchOf, framesIn, LENGTH_BYTES, wholeFrames } from './core/frame-batch.ts'
 import { arpFrame } from './core/ethernet.ts'
-import type { PasstGuest, PasstInit } from './passt-types.ts'
+import { Switchboard, SWITCHED_PORT } from './core/switchboard.ts'
+import type { LeadPort, PasstGuest, PasstInit, PasstLine } from './passt-types.ts'
 
 export const PASST = 'passt'
 /** After its end, or while one of its ports is taken: so soon it is tried again. */
@@ -29,6 +30,8 @@ export class PasstProcess {
   readonly #args: readonly string[]
   /** It sends to everybody until it has seen a frame of the guest, which takes no TCP so. */
   readonly #introduction: Uint8Array
+  readonly #switchboard: Switchboard
+  #linePort: number | undefined
   #isEnded = false
   #child: ChildProcess | undefined
   #cancelRetry: (() => void) | undefined
@@ -42,7 +45,7 @@ export class PasstProcess {
     this.#guest = guest
     const [router = '', prefixLength = ''] = gateway.address.split('/')
     this.#introduction = arpFrame('request', guest, { address: router })
-    const ports = guest.ports.map(({ own, guest: port }) => `${own}:${port}`).join(',')
+    this.#switchboard = new Switchboard(router)
     this.#args = [
       ...['--foreground', '--fd', '3', '--ipv4-only', '--no-dhcp'],
       // Not what listens on this machine's loopback: that is for nobody else.
@@ -51,7 +54,6 @@ export class PasstProcess {
       ...['--interface', 'lo'],
       ...['--address', guest.address, '--netmask', prefixLength],
       ...['--gateway', router, '--mac-addr', gateway.mac, '--mtu', '1500'],
-      ...['--tcp-ports', ports === '' ? 'none' : `${guest.reachedAt}/${ports}`],
       ...['--udp-ports', 'none'],
     ]
     void this.#start()
@@ -62,10 +64,19 @@ export class PasstProcess {
     return this.#problem
   }
 
+  get line(): PasstLine | undefined {
+    if (this.#child === undefined || this.#linePort === undefined) return undefined
+    const announce = (ports: LeadPort) => this.#switchboard.connect(ports)
+    return { host: this.#guest.reachedAt, port: this.#linePort, announce }
+  }
+
   send(frames: Uint8Array): void {
     const socket = this.#child?.stdio[3] as Socket | undefined
     if (socket?.writable !== true || socket.writableLength > UNSENT_BYTES_MAX) return
-    socket.write(frames)
+    const board = this.#switchboard
+    socket.write(
+      board.isUsed ? batchOf([...framesIn(frames)].map((one) => board.fromGuest(one))) : frames,
+    )
   }
 
   /** Its connections end. */
@@ -77,12 +88,17 @@ export class PasstProcess {
 
   async #start(): Promise<void> {
     // It goes on without the ports that are taken, and says nothing.
-    const taken = await whyTaken(this.#guest)
+    const { reachedAt, ports: named, hasLine } = this.#guest
+    const line = hasLine ? [{ own: 0, guest: SWITCHED_PORT }] : []
+    const ports = await tryPorts(reachedAt, [...named, ...line])
     if (this.#isEnded) return
-    if (taken !== undefined) return this.#failed(taken)
+    if (typeof ports === 'string') return this.#failed(ports)
+    this.#linePort = ports[named.length]?.own
+    const list = ports.map(({ own, guest }) => `${own}:${guest}`).join(',')
+    const args = [...this.#args, '--tcp-ports', list === '' ? 'none' : `${reachedAt}/${list}`]
     let child: ChildProcess
     try {
-      child = spawn(PASST, this.#args, { stdio: ['ignore', 'ignore', 'pipe', 'pipe'] })
+      child = spawn(PASST, args, { stdio: ['ignore', 'ignore', 'pipe', 'pipe'] })
     } catch (error) {
       return this.#failed((error as Error).message)
     }
@@ -109,6 +125,7 @@ export class PasstProcess {
       const bytes = rest.length === 0 ? chunk : Buffer.concat([rest, chunk])
       const end = wholeFrames(bytes)
       rest = bytes.subarray(end)
+      for (const frame of framesIn(bytes.subarray(0, end))) this.#switchboard.toGuest(frame)
       if (end > 0) this.#deps.deliver(bytes.subarray(0, end))
       // What it says is no frames any more.
       if (rest.length > LENGTH_BYTES + PASST_FRAME_BYTES_MAX) socket.destroy()
@@ -127,13 +144,18 @@ export class PasstProcess {
   }
 }
 
-/** The first port that cannot be opened, and why. */
-async function whyTaken({ reachedAt, ports }: PasstGuest): Promise<string | undefined> {
-  for (const { own } of ports) {
+/** The ports, with a free one for 0; or the first that cannot be opened, and why. */
+async function tryPorts(
+  reachedAt: string,
+  ports: readonly LeadPort[],
+): Promise<readonly LeadPort[] | string> {
+  const found: LeadPort[] = []
+  for (const { own, guest } of ports) {
     const server = createServer()
     try {
       server.listen(own, reachedAt)
       await once(server, 'listening')
+      found.push({ own: (server.address() as AddressInfo).port, guest })
     } catch (error) {
       const { code = 'it cannot be opened' } = error as NodeJS.ErrnoException
       return `${reachedAt}:${own}: ${REASONS[code] ?? code}`
@@ -141,7 +163,7 @@ async function whyTaken({ reachedAt, ports }: PasstGuest): Promise<string | unde
       server.close()
     }
   }
-  return undefined
+  return found
 }
 
 const REASONS: Readonly<Record<string, string>> = {

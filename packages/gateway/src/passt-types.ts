@@ -16,6 +16,20 @@ export interface PasstGuest {
   /** IPv4 address of this machine on which the ports are open. */
   readonly reachedAt: string
   readonly ports: readonly LeadPort[]
+  /** It gets a {@link PasstLine} too. @default false */
+  readonly hasLine?: boolean
+}
+
+/** A port of this machine that leads to whichever TCP port of a guest a client has announced. */
+export interface PasstLine {
+  readonly host: string
+  readonly port: number
+  /**
+   * To be called in the turn in which the client connects from its port `own`.
+   *
+   * @returns to be called when its socket is closed
+   */
+  announce(ports: LeadPort): () => void
 }
 
 export interface PasstDeps {
@@ -41,4 +55,8 @@ export interface PasstSegment extends Segment {
   setGuests(guests: readonly PasstGuest[]): void
   /** Why a guest cannot be reached now, for people; nothing: it can, or is not led to. */
   problemOf(mac: string): string | undefined
+  /** Nothing: the guest has none, or not yet. */
+  lineTo(mac: string): PasstLine | undefined
+  /** Whether `send` would give this frame to a passt that works. */
+  carries(frame: Uint8Array): boolean
 }

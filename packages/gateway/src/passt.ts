@@ -6,7 +6,7 @@ import { askedInArp, ipv4Target, isTo, parseIpv4, parseMac } from './core/ethern
 import { passingFrames, selectFrames } from './core/frame-batch.ts'
 import { PasstMissingError } from './errors.ts'
 import { PASST, PasstProcess } from './passt-process.ts'
-import type { PasstDeps, PasstGuest, PasstInit, PasstSegment } from './passt-types.ts'
+import type { PasstDeps, PasstGuest, PasstInit, PasstLine, PasstSegment } from './passt-types.ts'
 
 /** Where a frame has its sender. */
 const SOURCE_AT = 6
@@ -84,6 +84,15 @@ class PasstGateway implements PasstSegment {
 
   problemOf(mac: string): string | undefined {
     return this.#guests.get(mac)?.process.problem
+  }
+
+  lineTo(mac: string): PasstLine | undefined {
+    return this.#guests.get(mac)?.process.line
+  }
+
+  carries(frame: Uint8Array): boolean {
+    const led = [...this.#guests.values()].find(({ mac }) => isTo(frame.subarray(SOURCE_AT), mac))
+    return led !== undefined && led.process.problem === undefined && this.#isForUs(frame)
   }
 
   /** Each guest has a program of its own, which would answer for all others too. */

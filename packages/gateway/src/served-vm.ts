@@ -1,6 +1,7 @@
 import type { BulkChannel, Clock, MonotonicMs } from '@mycelium/interface'
 import { isGroup, isTo, parseIpv4, parseMac } from './core/ethernet.ts'
-import { type FrameBatch, selectFrames } from './core/frame-batch.ts'
+import type { Firewall } from './core/firewall.ts'
+import { batchOf, type FrameBatch, selectFrames } from './core/frame-batch.ts'
 import {
   GatewayPort,
   type GatewayPortInput,
@@ -17,6 +18,7 @@ export interface ServedVmDeps {
   readonly clock: Clock
   /** What may be seen outside. */
   pass(frames: FrameBatch): void
+  firewall(): Firewall | undefined
 }
 
 /** One VM of a gateway: its hosts, addresses and share. The I/O shell of {@link GatewayPort}. */
@@ -72,7 +74,14 @@ export class ServedVm {
   /** Frames from outside, or from another VM; takes those that are for this one. */
   arrive(frames: FrameBatch): void {
     const { mac } = this.#guest
-    const own = selectFrames(frames, (frame) => isTo(frame, mac) || isGroup(frame))
+    const firewall = this.#deps.firewall()
+    const refuse = (answer: Uint8Array): void => {
+      if (isFromGuest(answer, this.#guest)) this.#deps.pass({ bytes: batchOf([answer]), count: 1 })
+    }
+    const own = selectFrames(
+      frames,
+      (frame) => (isTo(frame, mac) || isGroup(frame)) && (firewall?.passes(frame, refuse) ?? true),
+    )
     if (own) this.#step({ type: 'arrived', frames: own })
   }
 
@@ -100,6 +109,7 @@ export class ServedVm {
       this.#limited++
       return false
     }
+    this.#deps.firewall()?.sent(frame)
     return true
   }
 

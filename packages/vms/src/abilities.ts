@@ -5,7 +5,7 @@ import * as z from 'zod'
 import { hardwareName, machineArchitecture } from './hardware.ts'
 
 /** Versions of definitions that this one reads. Released nodes that say nothing read the first. */
-const DEFINITIONS = ['1', '2', '3']
+const DEFINITIONS = ['1', '2', '3', '4']
 
 export const READS_DEFINITIONS: ServiceDetails = { definitions: DEFINITIONS }
 

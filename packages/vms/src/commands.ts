@@ -8,18 +8,16 @@ import {
   nothing,
   type OptionsOf,
   type ResultOf,
-  unixSeconds,
 } from '@mycelium/component'
 import * as z from 'zod'
+import { vmHost, vmTakeover, vmTraffic } from './host-figures.ts'
+import { IMAGE_COMMANDS } from './images/commands.ts'
+import { applianceFields, port } from './appliance.ts'
 
 /** A file name, a host name, and with its node short enough for the holder of a lease. */
 export const vmName = z
   .string()
   .regex(/^[a-z][a-z0-9-]{0,31}$/, 'must be 1 to 32 of a-z, 0-9 and -, the first a letter')
-
-export const imageName = z
-  .string()
-  .regex(/^[a-z][a-z0-9-]{0,63}$/, 'must be 1 to 64 of a-z, 0-9 and -, the first a letter')
 
 /**
  * Of a VM's lease. Longer than the nodes take to agree on another leader, 1 to 2 s, in which nobody
@@ -33,6 +31,8 @@ export const unprotectedPolicy = z.enum(UNPROTECTED_POLICIES).default('continue'
 
 /** What is left of a VM when its host dies: all, or what it has flushed, from which it boots. */
 export const SURVIVALS = ['memory', 'disk'] as const
+/** `restart`: as `disk`, with a scratch disk beside it, of which each host has its own. */
+const survival = z.enum([...SURVIVALS, 'restart'])
 /** 4 TiB, as volumes have at most. */
 export const DISK_MEBIBYTES_MAX = 4_194_304
 
@@ -71,8 +71,6 @@ export const vmPacing = z.lazy(() =>
 /** What a VM may send, in Mbit/s; its gateways drop the rest. Absent: as much as it can. */
 export const sendMbitMax = z.int().min(1).max(100_000).exactOptional()
 
-const port = z.int().min(1, 'ports are from 1 to 65535').max(65_535, 'ports are from 1 to 65535')
-
 /** Ports of a VM, and those of a gateway's machine that lead to them where it has no interface. */
 export const vmPorts = z.lazy(() =>
   z
@@ -95,6 +93,10 @@ const vm = z.lazy(() =>
   z.object({
     name: z.string(),
     image: z.string(),
+    imageDigest: z.string().optional(),
+    belongsTo: z.string().optional(),
+    /** Why it may not reach the world, and what to do. */
+    noWayOut: z.string().optional(),
     /** `lost`: nobody runs it, though somebody should. */
     state: z.enum(['starting', 'running', 'stopped', 'lost']),
     /** Where it runs. */
@@ -117,7 +119,7 @@ const vm = z.lazy(() =>
     unable: unable.optional(),
     pacing: vmPacing.exactOptional(),
     /** Absent: `memory`. */
-    survive: z.enum(SURVIVALS).optional(),
+    survive: survival.optional(),
     /** Its disk, where that is what survives. */
     volume: z.object({ name: z.string(), mebibytes: z.int(), isEncrypted: z.boolean() }).optional(),
     accelerator: z.enum(['kvm', 'tcg']),
@@ -156,134 +158,15 @@ const newVm = z.lazy(() =>
     apartFrom,
     restart: restartPolicy.default('no'),
     /** Absent: `memory`. */
-    survive: z.enum(SURVIVALS).optional(),
-    /** Of its volume, with `survive: 'disk'` as the next. Absent: as the disk of its image. */
+    survive: survival.optional(),
+    /** Of its volume, or of the blank disk beside a system disk. Absent: as its image, or 16 GiB. */
     diskMebibytes: z.int().min(1).max(DISK_MEBIBYTES_MAX).optional(),
     encrypt: z.boolean().optional(),
+    /** The disk of its image is read-only, and its second. `compose` is made here then. */
+    systemDisk: z.boolean().optional(),
+    ...applianceFields(),
   }),
 )
-
-/** How a VM is slowed down at the moment, as `@mycelium/ram` says it. */
-export const vmPace = z.lazy(() =>
-  z.object({
-    state: z.enum(['normal', 'paused', 'degraded', 'best-effort']),
-    /** What its backups lack, as a part of the buffer. */
-    level: z.number(),
-    /** Part of the time in which it shall not run, 0 to 1. */
-    intensity: z.number(),
-    /** By the round trip to its backups. */
-    profile: z.enum(['low', 'medium', 'high']),
-  }),
-)
-
-/** Of a guest on a volume: its lease came, and QEMU ran, in ms of this machine's uptime. */
-export const vmBoot = z.lazy(() => z.object({ grantedAt: z.number(), runningAt: z.number() }))
-
-/** The host process of a VM on this node. Times in milliseconds, of the last checkpoint. */
-const vmHost = z.lazy(() =>
-  z.object({
-    role: z.enum(['starting', 'backup', 'active', 'ended']),
-    text: z.string(),
-    pid: z.int().optional(),
-    qemuPid: z.int().optional(),
-    /** Of QEMU: whether the guest runs can be seen from outside. */
-    vcpuThreads: z.array(z.int()).optional(),
-    epochMs: z.number().optional(),
-    pauseMs: z.number().optional(),
-    lagMs: z.number().optional(),
-    backlogPages: z.number().optional(),
-    pace: vmPace.optional(),
-    boot: vmBoot.optional(),
-  }),
-)
-
-/** Times in milliseconds since this machine was started. */
-const vmTakeover = z.lazy(() =>
-  z.object({
-    epoch: z.string(),
-    missedAt: z.number(),
-    grantedAt: z.number(),
-    loadedAt: z.number(),
-    /** How long a VM ran nowhere that was moved here; where its hosts have one clock. */
-    blackoutMs: z.number().optional(),
-  }),
-)
-
-/** What one gateway did with what a VM sent. */
-const vmTraffic = z.object({
-  packetsReleased: z.int(),
-  /** Never seen outside: their checkpoint died with its host. */
-  packetsDropped: z.int(),
-})
-
-const image = z.lazy(() =>
-  z.object({
-    name: z.string(),
-    /** SHA-256 in hexadecimal: the same on all nodes. */
-    digest: z.string(),
-    bytes: z.number(),
-    /** VMs from it keep what they write. */
-    hasDisk: z.boolean(),
-    importedAt: unixSeconds,
-  }),
-)
-
-const incomingFile = z.string().regex(/^[\w-]{1,64}$/)
-
-/** What a node can be asked about what VMs boot from. */
-export const IMAGE_COMMANDS = {
-  'image.import': {
-    summary: 'Makes an image for VMs of what docker save wrote, or of a disk.',
-    authority: 'admin',
-    where: 'daemon',
-    isAudited: true,
-    // Unpacks and compresses gigabytes.
-    silenceMs: 1_800_000,
-    input: z.lazy(() =>
-      z.object({
-        name: imageName,
-        /** In the folder of the node for what comes in; it is removed. */
-        file: incomingFile,
-        /** What messages call that file: the one that a user gave. */
-        origin: z.string().max(4_096).optional(),
-        format: z.enum(['container', 'raw', 'qcow2', 'kernel']).default('container'),
-        /** Beside a kernel, in the same folder: its first file system. */
-        initrdFile: incomingFile.optional(),
-        /** Of a kernel. Absent: a console, and what a guest needs that goes on elsewhere. */
-        kernelArguments: z.string().max(2_048).optional(),
-        /** Of a disk: where its root file system is, as ext4. */
-        rootDevice: z
-          .string()
-          .regex(/^\/dev\/vda\d{0,2}$/, 'must be like /dev/vda1')
-          .optional(),
-        /** Free on a disk for the files of a container. Absent: they lie in the VM's memory. */
-        spareMebibytes: z.int().min(16).max(1_048_576).optional(),
-      }),
-    ),
-    output: z.object({ image }),
-  },
-  'image.list': {
-    summary: 'Lists the images of this node.',
-    authority: 'read',
-    where: 'daemon',
-    input: nothing,
-    output: z.lazy(() =>
-      z.object({
-        images: z.array(image),
-        /** Those that are made here now, because a VM needs them, and what is done for it. */
-        making: z.array(z.object({ name: z.string(), step: z.string() })).optional(),
-      }),
-    ),
-  },
-  'image.remove': {
-    summary: 'Removes an image from this node; VMs that have it go on.',
-    authority: 'admin',
-    where: 'daemon',
-    isAudited: true,
-    input: z.object({ name: imageName }),
-    output: nothing,
-  },
-} as const satisfies CommandSpecs
 
 /** What a node can be asked to do about VMs. */
 export const VM_COMMANDS = {
@@ -310,7 +193,7 @@ export const VM_COMMANDS = {
         /** Nodes that host VMs, and cannot have this one. Absent as in `vm.list`. */
         unable: unable.optional(),
         /** As it was asked for. A node of the first release ignores that, and leaves this out. */
-        survive: z.enum(SURVIVALS).optional(),
+        survive: survival.optional(),
       }),
     ),
   },
@@ -399,6 +282,25 @@ export const VM_COMMANDS = {
     silenceMs: 90_000,
     input: z.object({ name: vmName }),
     output: z.object({ vm }),
+  },
+  'vm.change': {
+    summary: 'Changes a VM of a component. For all but ports it shuts down and boots again.',
+    authority: 'admin',
+    where: 'daemon',
+    isAudited: true,
+    // Packages of its system may be downloaded first.
+    silenceMs: 3_600_000,
+    input: z.lazy(() =>
+      z.object({
+        name: vmName,
+        ports: vmPorts.optional(),
+        memoryMebibytes: z.int().min(64).max(1_048_576).optional(),
+        cpus: z.int().min(1).max(255).optional(),
+        /** It gets the newest image of the name that its system disk has. */
+        renewSystem: z.boolean().optional(),
+      }),
+    ),
+    output: z.lazy(() => z.object({ vm, isRestarted: z.boolean() })),
   },
   'vm.protect': {
     summary: 'Changes how many other nodes hold a copy of a VM.',

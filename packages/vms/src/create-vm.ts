@@ -6,9 +6,10 @@ import type { AbortOptions, NodeId } from '@mycelium/interface'
 import type { CommandInput, CommandResult } from './commands.ts'
 import { describeLack } from './core/plan-vm-hosts.ts'
 import { planVmNetwork, type VmNetworkPlan } from './core/plan-vm-network.ts'
-import { hostOf, macOf, type VmDefinition } from './definition.ts'
+import { checkPrivate, hostOf, macOf, type VmDefinition } from './definition.ts'
 import { unableOf } from './describe-vm.ts'
 import { planPlatform, type PlatformPlan } from './fit-hosts.ts'
+import { checkKernelArguments } from './host-setup.ts'
 import type { FoundImage } from './images/images-part.ts'
 import { portsOf } from './images/made-images.ts'
 import { checkHolding, definitionOf, describeNow, vmStart } from './vm-commands.ts'
@@ -21,29 +22,24 @@ export async function vmCreate(
   options: AbortOptions,
 ): Promise<CommandResult<'vm.create'>> {
   const { definitions } = vms
-  const {
-    name,
-    image: imageName,
-    memoryMebibytes,
-    cpus,
-    backups,
-    unprotected,
-    ttlMs,
-    pacing,
-    sendMbitMax,
-    apartFrom,
-  } = input
+  const { name, image: imageName, memoryMebibytes, cpus, backups, unprotected } = input
+  const { ttlMs, pacing, sendMbitMax, apartFrom } = input
   checkSurvival(input)
+  checkPrivate(input, input.ports ?? [])
   checkHolding(unprotected, backups)
   if (await definitions.find(name)) throw new ConflictError(`there is a VM ${name} already`)
-  const way = input.network ? await networkFor(vms, input.address, options) : undefined
-  const found = await vms.images.find(imageName, options)
+  if (input.network) await networkFor(vms, input, options)
+  const found = await vms.images[input.systemDisk ? 'findSystem' : 'find'](imageName, options)
   checkMemory(input, found)
   const { ref: image, diskBytes } = found
   const { platform, hosts } = await platformFor(vms, input, options)
+  // Only now: while an image is made, another VM may take an address.
+  const way = input.network ? await networkFor(vms, input, { ...options, opens: true }) : undefined
   const { view } = await vms.leases.view(name)
   const definition: VmDefinition = {
     ...planSurvival(input, diskBytes),
+    ...applianceOf(input),
+    ...(way?.opensGateways && { opensGateways: true }),
     name,
     id: randomBytes(8).toString('hex'),
     image,
@@ -59,7 +55,9 @@ export async function vmCreate(
     ...(way && {
       network: { mac: macOf(hostOf(way.address)), address: way.address, router: way.router },
     }),
-    ports: input.ports ?? portsOf(imageName).map((port) => ({ own: port, guest: port })),
+    ports:
+      input.ports ??
+      (input.privatePorts ? [] : portsOf(imageName)).map((port) => ({ own: port, guest: port })),
     ttlMs,
     apartFrom,
     ...(pacing && { pacing }),
@@ -67,10 +65,23 @@ export async function vmCreate(
     isNew: true,
     bootEpoch: String(view.epoch),
   }
+  checkKernelArguments(definition, found)
   await definitions.create(definition, options)
   if (!definition.volume) return { vm: await describeNow(vms, definition, { view }) }
   await vms.volumes.prepareNew(definition, options)
   return await vmStart(vms, definition, options)
+}
+
+function applianceOf(input: CommandInput<'vm.create'>): Partial<VmDefinition> {
+  const { systemDisk, belongsTo, bootFiles, privatePorts, shutdownSeconds } = input
+  const fields = {
+    ...(systemDisk && { hasSystemDisk: true }),
+    ...(belongsTo && { belongsTo }),
+    ...(bootFiles && { bootFiles }),
+    ...(privatePorts && { privatePorts }),
+    ...(shutdownSeconds && { shutdownSeconds }),
+  }
+  return Object.keys(fields).length > 0 ? { ...fields, version: 4 } : {}
 }
 
 /** What `vm.create` would refuse, all of it, without making anything. */
@@ -86,9 +97,10 @@ export async function vmPlan(
     lacks.push((error as Error).message)
   }
   await vms.images
-    .findMade(input.image)
+    .findMade(input.image, input)
     .then((found) => {
       checkSurvival(input)
+      checkPrivate(input, input.ports ?? [])
       if (found === undefined) return
       checkMemory(input, found)
       planSurvival(input, found.diskBytes)
@@ -96,7 +108,7 @@ export async function vmPlan(
     .catch(note)
   const plan = await platformFor(vms, input, options).catch(note)
   const hosts = [...(plan?.hosts ?? [])]
-  if (input.network) await networkFor(vms, input.address, options).catch(note)
+  if (input.network) await networkFor(vms, input, options).catch(note)
   const unable = unableOf({ ...input, hosts }, plan?.candidates ?? [])
   return { hosts, lacks, unable, ...(input.survive && { survive: input.survive }) }
 }
@@ -147,13 +159,18 @@ async function platformFor(
   })
 }
 
+/** For a VM that daemons must reach this node becomes a gateway, if `opens` and none is there. */
 async function networkFor(
   vms: VmsPart,
-  wanted: string | undefined,
-  options: AbortOptions,
-): Promise<VmNetworkPlan> {
-  const leading = await vms.findGateways(options)
+  { address: wanted, privatePorts }: CommandInput<'vm.create'>,
+  { opens = false, ...options }: AbortOptions & { readonly opens?: boolean },
+): Promise<VmNetworkPlan & { readonly opensGateways: boolean }> {
+  const leading = privatePorts && !opens ? vms.gateways : await vms.findGateways(options)
   const gateways = leading.filter(({ isOld }) => !isOld)
+  if (gateways.length === 0 && privatePorts) {
+    const { own, definitions } = vms
+    gateways.push(opens ? await own.volunteer(definitions.all) : own.plan(definitions.all))
+  }
   if (gateways.length === 0 && leading.length > 0) {
     const nodes = leading.map(({ node }) => node).join(', ')
     throw new NotReadyError(`no node leads to new VMs: ${nodes} must be updated`)
@@ -167,6 +184,11 @@ async function networkFor(
     network ? hostOf(network.address) : [],
   )
   const plan = planVmNetwork({ gateways, taken, ...(wanted !== undefined && { wanted }) })
-  if (!('problem' in plan)) return plan
+  if (!('problem' in plan)) {
+    const opensGateways = gateways.some(
+      ({ node, isAutomatic }) => isAutomatic && plan.gateways.includes(node),
+    )
+    return { ...plan, opensGateways }
+  }
   throw plan.isTaken ? new ConflictError(plan.problem) : new UsageError(plan.problem)
 }

@@ -1,5 +1,7 @@
 import * as z from 'zod'
+import { UsageError } from '@mycelium/component'
 import type { NodeId } from '@mycelium/interface'
+import { applianceFields } from './appliance.ts'
 import { GATEWAYS_MAX } from './core/plan-vm-network.ts'
 import type { UsedByVms } from './core/vm-gateways.ts'
 import { guestCpus, guestHardware } from './hardware.ts'
@@ -28,9 +30,10 @@ const node = z
 const definition = z.object({
   /**
    * 1: its guest finds whatever is the newest that its host has, and one processor. 3: it has
-   * `survive`. Daemons leave those alone whose version they do not know.
+   * `survive`. 4: it has a system disk, or what `appliance.ts` names.
+   * Daemons leave those alone whose version they do not know.
    */
-  version: z.literal([1, 2, 3]),
+  version: z.literal([1, 2, 3, 4]),
   name: vmName,
   /** Another VM that has this name one day has another. */
   id: z.string().regex(/^[0-9a-f]{16}$/),
@@ -51,7 +54,7 @@ const definition = z.object({
   hosts: z.array(node).min(1).max(16),
   gateways: z.array(node).max(GATEWAYS_MAX),
   /** What is left of it when its host dies. Absent: its memory. */
-  survive: z.enum(['disk']).exactOptional(),
+  survive: z.enum(['disk', 'restart']).exactOptional(),
   /** Its disk, where that is what survives. */
   volume: z
     .object({
@@ -64,6 +67,15 @@ const definition = z.object({
     .exactOptional(),
   /** Copied with its memory. With neither it forgets everything when it is stopped. */
   disk: z.object({ bytes: z.int().min(4_096) }).optional(),
+  /** The disk of its image is read-only; `disk` or `volume` begins blank. */
+  hasSystemDisk: z.boolean().exactOptional(),
+  ...applianceFields(),
+  /** Its hosts and `gateways` become gateways of its network, unless they are of another. */
+  opensGateways: z.boolean().exactOptional(),
+  /** Counts changes of what its guest finds. */
+  shape: z.int().exactOptional(),
+  /** It is stopped for such a change alone. */
+  startsAgain: z.boolean().optional(),
   /** It has never run. */
   isNew: z.boolean(),
   /** Absent: it has no network. */
@@ -104,8 +116,8 @@ export type VmDefinition = z.output<typeof definition>
 const checked = definition.refine(
   ({ version, hardware, survive, volume }) =>
     (version === 1) === (hardware === undefined) &&
-    (version === 3) === (survive !== undefined) &&
-    (survive === 'disk') === (volume !== undefined),
+    (version === 4 || (version === 3) === (survive !== undefined)) &&
+    (survive !== undefined) === (volume !== undefined),
 )
 
 export function encodeDefinition(value: VmDefinition): Uint8Array {
@@ -131,6 +143,17 @@ export function decodeDefinition(bytes: Uint8Array): VmDefinition | undefined {
 export function afterEnd(vm: VmDefinition, epoch: bigint): VmDefinition {
   if (vm.restart !== 'always') return { ...vm, isStopped: true }
   return { ...vm, isNew: false, bootEpoch: String(epoch) }
+}
+
+/** @throws {UsageError} one of these TCP ports, or rows of them, must not be opened */
+export function checkPrivate(
+  { name, privatePorts }: Pick<VmDefinition, 'name' | 'privatePorts'>,
+  ports: readonly { readonly guest: number; readonly count?: number }[],
+): void {
+  const found = privatePorts?.find((port) =>
+    ports.some(({ guest, count = 1 }) => port >= guest && port < guest + count),
+  )
+  if (found !== undefined) throw new UsageError(`port ${found} of ${name} is private: take another`)
 }
 
 /** Another VM of the same name has another. */

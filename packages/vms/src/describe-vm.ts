@@ -11,6 +11,11 @@ import { copiesBeside, diskMessage, type DiskView } from './volume/describe-disk
 
 /** Of fewer that vote on leases one death may leave no majority, and nobody may take over. */
 const KEEPERS_MIN = 3
+const SAFE = {
+  memory: 'protected',
+  disk: 'its disk is protected',
+  restart: 'boots elsewhere after a death, without its scratch disk',
+} as const
 
 /**
  * @param now - what its lease tells
@@ -22,7 +27,8 @@ export function describeVm(
     keeperCount,
     gateway,
     pair,
-  }: Pick<VmsPart, 'keeperCount' | 'gateway'> & Partial<Pick<VmsPart, 'pair'>>,
+    gateways = [],
+  }: Pick<VmsPart, 'keeperCount' | 'gateway'> & Partial<Pick<VmsPart, 'pair' | 'gateways'>>,
   definition: VmDefinition,
   now: VmView,
   candidates: readonly HostCandidate[],
@@ -43,6 +49,7 @@ export function describeVm(
   return {
     name,
     image: image.name,
+    ...describeAppliance(definition, gateways),
     state,
     // Until its lease is given back somebody still has one that is stopped.
     ...(active !== undefined && state !== 'stopped' && { node: active }),
@@ -78,6 +85,20 @@ export function describeVm(
         wanted: wantedBy(definition),
       })
     ).concat(...failures),
+  }
+}
+
+function describeAppliance(
+  { version, image, belongsTo, privatePorts, gateways }: VmDefinition,
+  offers: VmsPart['gateways'],
+): Partial<CommandResult<'vm.create'>['vm']> {
+  const lacking = offers.find(({ node, lacksPasst }) => lacksPasst && gateways.includes(node))
+  const fix = 'sudo apt-get install passt there, and start its daemon again'
+  return {
+    ...(version === 4 && { imageDigest: image.digest }),
+    ...(belongsTo && { belongsTo }),
+    ...(privatePorts &&
+      lacking && { noWayOut: `its gateway ${lacking.node} has no way out for it. To do: ${fix}` }),
   }
 }
 
@@ -147,7 +168,7 @@ function messageOf(vm: {
     case 'running': {
       if (vm.backups === 0) return 'runs, not protected'
       if (vm.protectedBy >= vm.backups) {
-        const safe = vm.survive === 'disk' ? 'its disk is protected' : 'protected'
+        const safe = SAFE[vm.survive ?? 'memory']
         if (vm.pair?.mayDie.length === 2) return safe
         if (vm.pair) return 'held twice, but not every death is borne now: status says why'
         return vm.keeperCount === 0 || vm.keeperCount >= KEEPERS_MIN

@@ -4,7 +4,7 @@ import { createServer } from 'node:net'
 import { networkInterfaces } from 'node:os'
 import { NotReadyError } from '@mycelium/component'
 import { freeNetworks, routesIn } from './core/free-networks.ts'
-import { formatIpv4Interface, parseIpv4 } from './core/ipv4.ts'
+import { formatIpv4Interface, type Ipv4Interface, parseIpv4 } from './core/ipv4.ts'
 
 export interface DevGateway extends AsyncDisposable {
   /** Of this machine among the VMs, as `10.78.0.1/24`. */
@@ -20,15 +20,7 @@ export interface DevGateway extends AsyncDisposable {
  * @param before - what the same dev network had when it ran last: its VMs are there
  */
 export async function takeDevGateway(before?: string): Promise<DevGateway> {
-  const own = Object.values(networkInterfaces()).flatMap((addresses = []) => {
-    return addresses.flatMap(({ cidr }) => {
-      const [address = '', prefixLength = ''] = (cidr ?? '').split('/')
-      const host = parseIpv4(address)
-      return host === undefined ? [] : [{ host, prefixLength: Number(prefixLength) }]
-    })
-  })
-  const routes = routesIn(readFileSync('/proc/net/route', 'latin1'))
-  const free = freeNetworks([...own, ...routes]).map(formatIpv4Interface)
+  const free = freeNetworksHere().map(formatIpv4Interface)
   const isAgain = (address: string): boolean => address === before
   for (const address of free.toSorted((a, b) => Number(isAgain(b)) - Number(isAgain(a)))) {
     const claim = await claimOf(address)
@@ -39,6 +31,19 @@ export async function takeDevGateway(before?: string): Promise<DevGateway> {
   })
 }
 
+/** Those that this machine does not reach yet, the best first. */
+export function freeNetworksHere(length?: number): readonly Ipv4Interface[] {
+  const own = Object.values(networkInterfaces()).flatMap((addresses = []) => {
+    return addresses.flatMap(({ cidr }) => {
+      const [address = '', prefixLength = ''] = (cidr ?? '').split('/')
+      const host = parseIpv4(address)
+      return host === undefined ? [] : [{ host, prefixLength: Number(prefixLength) }]
+    })
+  })
+  const routes = routesIn(readFileSync('/proc/net/route', 'latin1'))
+  return freeNetworks([...own, ...routes], length)
+}
+
 /**
  * An interface shows that a network is taken, but only soon, and there is none without root. So
  * this is a socket in the abstract namespace (unix(7)): one for all users and as far as interfaces
@@ -46,7 +51,7 @@ export async function takeDevGateway(before?: string): Promise<DevGateway> {
  *
  * @returns gives it back; nothing: somebody has it
  */
-async function claimOf(address: string): Promise<(() => Promise<void>) | undefined> {
+export async function claimOf(address: string): Promise<(() => Promise<void>) | undefined> {
   const server = createServer((socket) => socket.destroy())
   const { promise: listens, resolve, reject } = Promise.withResolvers<boolean>()
   server.once('error', (error: NodeJS.ErrnoException) => {

@@ -9,7 +9,7 @@ import {
 import { probeQemu } from '@mycelium/endophyte'
 import { AsyncDisposableStack } from '@mycelium/interface/disposal'
 import { takeDevGateway } from './dev-gateway.ts'
-import { checkApart, checkWay } from './service-gateway.ts'
+import { checkApart, checkWay } from './gateway/way.ts'
 import type { VmsShape } from './settings.ts'
 
 /** In the data folder. */

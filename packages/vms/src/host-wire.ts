@@ -6,7 +6,8 @@
 import * as z from 'zod'
 import type { NodeId } from '@mycelium/interface'
 import { guestCpus, guestHardware } from './hardware.ts'
-import { unprotectedPolicy, vmBoot, vmPace, vmPacing } from './commands.ts'
+import { unprotectedPolicy, vmPacing } from './commands.ts'
+import { vmBoot, vmPace } from './host-figures.ts'
 
 const node = z.string().transform((id) => id as NodeId)
 const base64 = z
@@ -89,6 +90,10 @@ const setup = z.object({
   disk: z
     .object({ folder: z.string(), sizeBytes: z.int(), imagePath: z.string().exactOptional() })
     .optional(),
+  systemDiskPath: z.string().exactOptional(),
+  scratch: z.object({ folder: z.string(), sizeBytes: z.int() }).exactOptional(),
+  shutdownSeconds: z.int().exactOptional(),
+  shape: z.int().exactOptional(),
   accelerator: z.enum(['kvm', 'tcg']),
   /** Absent: the newest that its QEMU has. */
   hardware: guestHardware.exactOptional(),

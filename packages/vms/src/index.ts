@@ -6,3 +6,4 @@
 export { VM_COMMANDS, VM_TTL_MS } from './commands.ts'
 export { vmComponents } from './components.ts'
 export { type MadeImage, makeImage } from './images/made-images.ts'
+export type { VmsOfNode } from './vms-of-node.ts'

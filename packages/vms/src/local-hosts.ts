@@ -4,7 +4,7 @@ import { once } from 'node:events'
 import { rm } from 'node:fs/promises'
 import { join } from 'node:path'
 import { isAnswering, NotReadyError, withRemedy } from '@mycelium/component'
-import { type BootImage, guestSettingArguments } from '@mycelium/images'
+import type { BootImage } from '@mycelium/images'
 import type {
   BulkChannel,
   Clock,
@@ -17,8 +17,8 @@ import { delegateLinks, DELEGATION_MS_MAX, type UnixChannels } from '@mycelium/r
 import type { PrimaryState } from '@mycelium/spores/component'
 import { alertOf } from './core/vm-figures.ts'
 import type { VmDefinition } from './definition.ts'
-import { diskNameOf } from './disk-folders.ts'
 import { spawnHost } from './host-folder.ts'
+import { setupOf } from './host-setup.ts'
 import { type FromHost, hostSocketName, type HostState, type Surroundings } from './host-wire.ts'
 import { LocalHost } from './local-host.ts'
 import { partsOf } from './purposes.ts'
@@ -161,8 +161,9 @@ export class LocalHosts implements AsyncDisposable {
       }
       this.#wanted.set(name, wanted)
     }
-    const { id, bootEpoch } = wanted.definition
-    if (id !== definition.id || bootEpoch !== definition.bootEpoch) wanted.setUpAt = NEVER
+    const { id, bootEpoch, shape } = wanted.definition
+    if (id !== definition.id || bootEpoch !== definition.bootEpoch || shape !== definition.shape)
+      wanted.setUpAt = NEVER
     wanted.definition = definition
     const host = this.#attached.get(name)
     if (host === undefined) return this.#start(wanted)
@@ -234,7 +235,7 @@ export class LocalHosts implements AsyncDisposable {
 
   #setUp(wanted: Wanted, host: LocalHost, publicKey: string): void {
     const { definition } = wanted
-    const { self, seed } = this.#init
+    const { self, seed, diskFolder } = this.#init
     const { clock, bootImage } = this.#deps
     const now = clock.unixMs()
     wanted.setUpAt = now
@@ -248,33 +249,13 @@ export class LocalHosts implements AsyncDisposable {
       },
     )
     bootImage(definition).then(
-      ({ kernelPath, initrdPath, kernelArguments, diskPath: imagePath }) => {
-        const { accelerator, hardware, cpus, memoryMebibytes, network, gateways, ttlMs, hosts } =
-          definition
-        const { id, disk, isNew, bootEpoch, unprotected, pacing, survive } = definition
-        const folder = join(this.#init.diskFolder, diskNameOf(definition))
-        const setup = {
+      (image) => {
+        const setup = setupOf(definition, image, {
           self,
           certificate,
-          id,
-          isFirst: hosts[0] === self,
-          isNew,
-          bootEpoch,
-          accelerator,
-          ...(hardware && { hardware }),
-          cpus,
-          memoryMebibytes,
-          kernelPath,
-          initrdPath,
-          kernelArguments: `${kernelArguments} ${guestSettingsOf(definition)}`,
-          gateways,
-          ttlMs: Math.max(ttlMs, Math.ceil(this.#deps.ttlMsMin())),
-          unprotected,
-          ...(pacing && { pacing }),
-          ...(survive && { survive }),
-          ...(network && { mac: network.mac }),
-          ...(disk && { disk: { folder, sizeBytes: disk.bytes, ...(imagePath && { imagePath }) } }),
-        }
+          diskFolder,
+          ttlMsMin: this.#deps.ttlMsMin(),
+        })
         host.tell({ type: 'setup', setup })
       },
       (error: unknown) => {
@@ -343,20 +324,6 @@ export class LocalHosts implements AsyncDisposable {
     if (role === 'active') failures.delete(wanted.definition)
     if (!failures.has(wanted.definition)) wanted.restartMs = RESTART_MS_MIN
   }
-}
-
-/** The gateway that is its way out answers for names too. */
-function guestSettingsOf({ name, network, restart, volume }: VmDefinition): string {
-  const { address, router } = network ?? {}
-  return guestSettingArguments({
-    name,
-    restart,
-    ...(volume && { growsDisk: true }),
-    ...(address !== undefined && {
-      network: { address, ...(router !== undefined && { gateway: router }) },
-    }),
-    ...(router !== undefined && { nameServer: router }),
-  })
 }
 
 /** Asks it to end its guest, and waits; kills it if it takes too long. */

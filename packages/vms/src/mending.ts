@@ -25,6 +25,8 @@ export interface MendingDeps {
   readonly gatewaysOf: (definition: VmDefinition) => readonly NodeId[]
   /** Lets its volume, if it has one, follow its hosts. */
   readonly placeVolume: (definition: VmDefinition) => Promise<void>
+  /** Boots one that was stopped for a change, if its guest has ended. */
+  readonly startAgain: (name: string) => Promise<void>
   /** As `Definitions.change`. */
   readonly change: (
     name: string,
@@ -83,9 +85,11 @@ export class Mending implements AsyncDisposable {
     const isLooking = now >= this.#lookAt
     if (isLooking) this.#lookAt = now + LOOK_MS
     for (const definition of all) {
-      const { name, hosts, isStopped } = definition
-      if (isStopped || hosts.find((node) => !this.#away.has(node)) !== self) continue
+      const { name, hosts, isStopped, startsAgain } = definition
+      if (hosts.find((node) => !this.#away.has(node)) !== self) continue
       try {
+        if (startsAgain && isLooking) await this.#deps.startAgain(name)
+        if (isStopped) continue
         await this.#addGateways(definition)
         await this.#replace(definition, lost, isLooking)
         if (isLooking && definition.disk) await this.#boot(definition)

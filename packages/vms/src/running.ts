@@ -1,11 +1,14 @@
 import type { ConfigOf, RunningComponent } from '@mycelium/component'
 import type { AbortOptions } from '@mycelium/interface'
+import { vmChange } from './change-vm.ts'
 import type { VM_COMMANDS } from './commands.ts'
 import { vmMetrics } from './core/vm-figures.ts'
 import { vmCreate, vmPlan } from './create-vm.ts'
+import { PrivatePorts } from './gateway/private-ports.ts'
 import { reachVm } from './reach-vm.ts'
 import type { VmsShape } from './settings.ts'
 import {
+  startAgain,
   vmConsole,
   vmDelete,
   vmFailover,
@@ -16,13 +19,29 @@ import {
   vmStart,
   vmStop,
 } from './vm-commands.ts'
+import type { VmsOfNode } from './vms-of-node.ts'
 import { VmsPart, type VmsPartDeps } from './vms-part.ts'
 
 export function createVms(
   context: VmsPartDeps,
   config: ConfigOf<VmsShape>,
 ): RunningComponent<typeof VM_COMMANDS> {
-  const vms = new VmsPart(context, config)
+  const vms: VmsPart = new VmsPart(context, {
+    ...config,
+    startAgain: (name, options) => startAgain(vms, name, options),
+  })
+  const ports = new PrivatePorts({
+    ...context,
+    find: async (name, options) => {
+      await vms.untilKnown(options)
+      const known = vms.definitions.get(name)
+      return known?.isStopped === false ? known : await vms.definitions.find(name, options)
+    },
+    gateway: () => vms.gateway,
+    reached: () => context.fabric.peers.map(({ peer }) => peer),
+  })
+  const connectVm: VmsOfNode['connectVm'] = (name, port, options) =>
+    ports.connect(name, port, options)
   const handler =
     <Input, Result>(ask: (vms: VmsPart, input: Input, options: AbortOptions) => Promise<Result>) =>
     (input: Input, options: AbortOptions): Promise<Result> =>
@@ -31,7 +50,10 @@ export function createVms(
         return await ask(vms, input, options)
       })
   return {
-    start: () => vms.start(),
+    start: async () => {
+      await vms.start()
+      void ports.serve()
+    },
     handlers: {
       'vm.create': handler(vmCreate),
       'vm.plan': handler(vmPlan),
@@ -41,15 +63,19 @@ export function createVms(
       'vm.console': handler(vmConsole),
       'vm.start': handler(vmStart),
       'vm.stop': handler(vmStop),
+      'vm.change': handler(vmChange),
       'vm.protect': handler(vmProtect),
       'vm.migrate': handler(vmMigrate),
       'vm.failover': handler(vmFailover),
       'vm.delete': handler(vmDelete),
     },
-    provides: { vms },
-    isBusy: () => vms.hasWork || vms.gateway !== undefined,
+    provides: { vms, connectVm },
+    isBusy: () => vms.hasWork || config.gateway !== '',
     offers: () => (vms.gateway ? [vms.gateway.offer] : []),
     metrics: () => vmMetrics(vms.hostStates),
-    [Symbol.asyncDispose]: () => vms[Symbol.asyncDispose](),
+    [Symbol.asyncDispose]: async () => {
+      ports[Symbol.dispose]()
+      await vms[Symbol.asyncDispose]()
+    },
   }
 }

@@ -70,9 +70,10 @@ export async function vmStop(
   options: AbortOptions,
 ): Promise<CommandResult<'vm.stop'>> {
   await definitionOf(vms, name)
+  const { active } = await vms.leases.view(name)
   const definition = await vms.definitions.change(
     name,
-    (now) => (now.isStopped ? undefined : { ...now, isStopped: true }),
+    (now) => (now.isStopped && !now.startsAgain ? undefined : stoppedOn(now, active)),
     options,
   )
   if (definition.disk === undefined) await vms.leases.writeOff(name)
@@ -82,10 +83,24 @@ export async function vmStop(
   return { vm: await describeNow(vms, definition) }
 }
 
+/** One with a scratch disk is to boot where it ran. */
+export function stoppedOn(vm: VmDefinition, active: NodeId | undefined): VmDefinition {
+  const isFirst = (node: NodeId): number => Number(vm.survive === 'restart' && node === active)
+  const hosts = vm.hosts.toSorted((one, other) => isFirst(other) - isFirst(one))
+  return { ...vm, hosts, isStopped: true, startsAgain: undefined }
+}
+
+/** Boots a VM that was stopped for a change, if its guest has ended, and nobody else has. */
+export async function startAgain(vms: VmsPart, name: string, options: AbortOptions): Promise<void> {
+  const { active } = await vms.leases.view(name)
+  if (active !== undefined || !(await definitionOf(vms, name)).startsAgain) return
+  await vmStart(vms, { name }, { ...options, isAgain: true })
+}
+
 export async function vmStart(
   vms: VmsPart,
   { name }: CommandInput<'vm.start'>,
-  options: AbortOptions,
+  { isAgain = false, ...options }: AbortOptions & { readonly isAgain?: boolean },
 ): Promise<CommandResult<'vm.start'>> {
   const before = await definitionOf(vms, name)
   const now = await vms.leases.view(name)
@@ -100,13 +115,13 @@ export async function vmStart(
   const definition = await vms.definitions.change(
     name,
     (latest) => {
-      if (!latest.isStopped) return undefined
+      if (!latest.isStopped || (isAgain && !latest.startsAgain)) return undefined
       if (latest.volume && latest.volume.stage !== 'written') {
         throw new ConflictError(`${name} has no whole disk any more: mycelium vm delete ${name}`)
       }
       const bootEpoch = String(now.view.epoch)
       const isNew = latest.isNew && latest.bootEpoch === bootEpoch
-      return { ...latest, ...planned, isStopped: false, isNew, bootEpoch }
+      return { ...latest, ...planned, isStopped: false, startsAgain: undefined, isNew, bootEpoch }
     },
     options,
   )

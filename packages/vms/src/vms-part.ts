@@ -25,17 +25,17 @@ import { Definitions } from './definitions.ts'
 import { diskNameOf, sweepDisks } from './disk-folders.ts'
 import type { KnownHost } from './fit-hosts.ts'
 import { diskFolderOf, hostFolderOf } from './folders.ts'
+import { OwnGateway } from './gateway/own-gateway.ts'
+import { gatewaysIn, type ServiceGateway } from './gateway/service-gateway.ts'
 import { acceptHosts } from './host-channels.ts'
 import { listenForReleases } from './host-folder.ts'
 import { DAEMON, type Surroundings } from './host-wire.ts'
 import type { HostingOfNode } from './hosting.ts'
-import { FirstPlan } from './house/first-plan.ts'
 import type { ImagesPart } from './images/images-part.ts'
 import { LocalHosts } from './local-hosts.ts'
 import { Mending } from './mending.ts'
 import { MergedChannels } from './merged-channels.ts'
 import { Placement } from './placement.ts'
-import { gatewaysIn, ServiceGateway } from './service-gateway.ts'
 import type { VmsShape } from './settings.ts'
 import { VmLeases } from './vm-leases.ts'
 import { serveDisk } from './volume/serve-disk.ts'
@@ -56,7 +56,10 @@ export interface VmsPartDeps
   readonly images: ImagesPart
 }
 
-export type VmsPartInit = Pick<ConfigOf<VmsShape>, 'gateway'>
+export interface VmsPartInit extends Pick<ConfigOf<VmsShape>, 'gateway'> {
+  /** For {@link Mending}. */
+  readonly startAgain: (name: string, options: AbortOptions) => Promise<void>
+}
 
 /** VMs in a daemon: hosts those that it should, and leads to those that it may. */
 export class VmsPart implements AsyncDisposable {
@@ -64,8 +67,7 @@ export class VmsPart implements AsyncDisposable {
   readonly placement: Placement
   readonly leases: VmLeases
   readonly volumes: VmVolumes
-  /** On a gateway. */
-  firstPlan: FirstPlan | undefined
+  readonly own: OwnGateway
   readonly #deps: VmsPartDeps
   readonly #init: VmsPartInit
   readonly #self: NodeId
@@ -75,7 +77,6 @@ export class VmsPart implements AsyncDisposable {
   #definitions: Definitions | undefined
   #hosts: LocalHosts | undefined
   #consoles: Consoles | undefined
-  #gateway: ServiceGateway | undefined
   #mending: Mending | undefined
   #keepers: readonly NodeId[] = []
   /** When disks are looked at that nobody wants. */
@@ -90,6 +91,8 @@ export class VmsPart implements AsyncDisposable {
     this.#self = membership.node
     const folder = hostFolderOf(paths.socket)
     this.#near = createUnixChannels({ clock, random }, { local: DAEMON, folder, ...CHANNEL_TIMES })
+    const channels = new MergedChannels([this.#near, deps.channels])
+    this.own = new OwnGateway({ ...deps, channels, self: this.#self })
     this.images = deps.images
     this.leases = new VmLeases(deps, this.#stopped.signal)
     this.volumes = new VmVolumes({
@@ -101,7 +104,7 @@ export class VmsPart implements AsyncDisposable {
     this.placement = new Placement({
       ...deps,
       offersOf: (service) => this.#offersOf(service),
-      gateways: () => this.#gateways.map(({ node }) => node),
+      gateways: () => this.gateways.map(({ node }) => node),
       definitions: () => this.#definitions?.all ?? [],
       activeOf: async (name) => (await this.leases.view(name)).active,
     })
@@ -151,7 +154,7 @@ export class VmsPart implements AsyncDisposable {
   }
 
   get gateway(): ServiceGateway | undefined {
-    return this.#gateway
+    return this.own.gateway
   }
 
   async start(): Promise<void> {
@@ -191,20 +194,7 @@ export class VmsPart implements AsyncDisposable {
       },
     )
     this.#hosts = this.#ends.use(hosts)
-    this.#mending = this.#ends.use(
-      new Mending({
-        clock,
-        logger,
-        self: this.#self,
-        reached: () => this.#peers,
-        view: (name) => this.leases.view(name),
-        plan: (definition, lost) => this.placement.plan(definition, lost),
-        unfitFor: (definition) => this.placement.unfitFor(definition),
-        gatewaysOf: (definition) => this.#gatewaysOf(definition),
-        placeVolume: (definition) => this.volumes.follow(definition, this.#stopped),
-        change: (name, change) => definitions.change(name, change, this.#stopped),
-      }),
-    )
+    this.#startMending(definitions)
     this.#consoles = this.#ends.use(
       new Consoles({ clock, transport: transport('vm-consoles'), hosts, vms: this.leases }),
     )
@@ -216,7 +206,8 @@ export class VmsPart implements AsyncDisposable {
       }),
     )
     void acceptHosts({ channels: this.#near, logger }, (one) => hosts.serve(one), this.#stopped)
-    await this.#openGateway(this.#init.gateway)
+    this.#ends.use(this.own)
+    if (this.#init.gateway !== '') await this.own.open({ address: this.#init.gateway })
     this.#lookLater()
   }
 
@@ -225,11 +216,11 @@ export class VmsPart implements AsyncDisposable {
     const { clock } = this.#deps
     const end = AbortSignal.any([this.#stopped.signal, ...(signal ? [signal] : [])])
     const until = clock.now() + OFFER_MS_MAX
-    while (this.#gateways.length === 0 && clock.now() < until && !end.aborted) {
+    while (this.gateways.length === 0 && clock.now() < until && !end.aborted) {
       await pause(LOOK_MS, end, clock)
     }
     end.throwIfAborted()
-    return this.#gateways
+    return this.gateways
   }
 
   /** Nodes that host VMs; waits until this one knows whether it does, and has said so. */
@@ -265,7 +256,8 @@ export class VmsPart implements AsyncDisposable {
     return members.filter(({ role }) => role !== 'learner').map(({ node }) => node)
   }
 
-  get #gateways(): readonly GatewayOffer[] {
+  /** Those that are reached. */
+  get gateways(): readonly GatewayOffer[] {
     return gatewaysIn((service) => this.#offersOf(service))
   }
 
@@ -278,15 +270,23 @@ export class VmsPart implements AsyncDisposable {
     return this.#deps.fabric.peers.map(({ peer }) => peer)
   }
 
-  async #openGateway(address: string): Promise<void> {
-    if (address === '') return
+  #startMending(definitions: Definitions): void {
     const { clock, logger } = this.#deps
-    this.firstPlan = this.#ends.use(new FirstPlan(this.#deps))
-    const channels = new MergedChannels([this.#near, this.#deps.channels])
-    const gateway = new ServiceGateway({ clock, logger, channels }, { self: this.#self, address })
-    this.#ends.use(gateway)
-    await gateway.start()
-    this.#gateway = gateway
+    this.#mending = this.#ends.use(
+      new Mending({
+        clock,
+        logger,
+        self: this.#self,
+        reached: () => this.#peers,
+        view: (name) => this.leases.view(name),
+        plan: (definition, lost) => this.placement.plan(definition, lost),
+        unfitFor: (definition) => this.placement.unfitFor(definition),
+        gatewaysOf: (definition) => this.#gatewaysOf(definition),
+        placeVolume: (definition) => this.volumes.follow(definition, this.#stopped),
+        startAgain: (name) => this.#init.startAgain(name, { signal: this.#stopped.signal }),
+        change: (name, change) => definitions.change(name, change, this.#stopped),
+      }),
+    )
   }
 
   #lookLater(): void {
@@ -318,8 +318,8 @@ export class VmsPart implements AsyncDisposable {
     this.#sweepDisks(all, hosts)
     for (const vm of hosts.vms) if (definitions.get(vm) === undefined) hosts.unwant(vm, 'guest')
     const reached = new Set([this.#self, ...this.#peers])
-    const gateways = this.#gateways.filter(({ node }) => reached.has(node))
-    if (this.firstPlan?.isAwaited() === false) this.#gateway?.serve(all, gateways)
+    const gateways = this.gateways.filter(({ node }) => reached.has(node))
+    this.own.look(all, gateways)
     this.#mending?.look(all)
   }
 
@@ -338,7 +338,7 @@ export class VmsPart implements AsyncDisposable {
   #gatewaysOf({ network }: VmDefinition): readonly NodeId[] {
     const own = parseIpv4Interface(network?.address ?? '')
     const used = usedBy(this.#definitions?.all ?? [])
-    const gateways = this.#gateways
+    const gateways = this.gateways
     return gateways
       .filter(({ address }) => own !== undefined && isSameNetwork(address, own))
       .filter((gateway) => conflictOf(gateway, gateways, used) === undefined)

@@ -45,6 +45,10 @@ beforeEach(() => {
     },
     unfitFor: async () => await Promise.resolve(new Set(unfit)),
     placeVolume: () => Promise.resolve(),
+    startAgain: () => {
+      definition = { ...definition, isStopped: false }
+      return Promise.resolve()
+    },
     gatewaysOf: () => gateways,
     change: async (_, change) => {
       definition = (await Promise.resolve(change(definition))) ?? definition

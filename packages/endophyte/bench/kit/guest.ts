@@ -10,7 +10,8 @@ import { createRegion, type Region } from '@mycelium/ram'
 import { cpuModelOf } from '../../src/core/qemu-probe.ts'
 import { createDeadlineRegion, spawnGuarded } from '../../src/guard.ts'
 import { probeAccelerator, probeQemu, type QemuProbe } from '../../src/qemu/probe.ts'
-import { createQemu, type Qemu } from '../../src/qemu/qemu.ts'
+import { createQemu } from '../../src/qemu/qemu.ts'
+import type { Qemu } from '../../src/qemu/qemu-types.ts'
 import type { QemuSpawner } from '../../src/qemu/spawner.ts'
 
 /** How long a guest may take to boot: emulated and on a busy machine. */

@@ -71,6 +71,10 @@ export class BootingVmHost extends TypedTarget<EndophyteEvents> implements Booti
     this.#machine?.setHeirs(heirs)
   }
 
+  pressPowerButton(): void {
+    this.#machine?.pressPowerButton().catch(() => {}) // it does not run yet, or has ended
+  }
+
   async shutDown(): Promise<void> {
     if (this.#lease === undefined) await this.stop()
     else await this.#leave({ state: 'stopped' }, 'the guest was stopped')

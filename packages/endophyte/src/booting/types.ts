@@ -38,6 +38,8 @@ export interface BootingHost extends AsyncDisposable, TypedEvents<EndophyteEvent
   setStandbys(nodes: readonly NodeId[]): void
   /** As that of `EndophyteHost`. */
   setHeirs(heirs: Heirs): void
+  /** As that of `EndophyteHost`. */
+  pressPowerButton(): void
   /** Cuts the guest's power for good: nobody boots it. Where it does not run, as `stop`. */
   shutDown(): Promise<void>
   /** Cuts its power, and lets a standby boot it. Rejects `ERR_ENDOPHYTE_NOT_MOVED`. */

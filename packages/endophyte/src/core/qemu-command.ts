@@ -40,6 +40,8 @@ export interface QemuMachine extends GuestHardware {
   readonly hasDisk?: boolean
   /** In place of that: an export of the NBD server whose socket the descriptor names. */
   readonly diskExport?: string
+  /** Behind that disk, in order: raw files, from descriptor {@link DESCRIPTOR_COUNT} on. */
+  readonly localDisks?: readonly LocalDisk[]
   /** Further arguments, in order; addresses must be fixed. */
   readonly deviceArguments: readonly string[]
 }
@@ -58,6 +60,17 @@ export interface DiskInit {
   readonly sizeBytes: number
   /** A raw image that the disk holds when the guest starts for the first time. @default zeroes */
   readonly imagePath?: string
+}
+
+/**
+ * A raw file of this host as a virtio disk, outside the epochs. A guest whose memory goes on
+ * elsewhere may have only such as are read-only, and equal on all hosts.
+ */
+export interface LocalDisk {
+  /** Open to everybody by its own mode, as far as the guest may use it: QEMU is another user. */
+  readonly path: string
+  /** @default false */
+  readonly isWritable?: boolean
 }
 
 /** `-m` in whole MiB, so that QEMU never rounds up and RAM stays exactly as large as its file. */
@@ -162,6 +175,7 @@ export function buildQemuArguments(machine: QemuMachine, role: QemuRole): string
     ...networkArguments(machine.networkCard),
     ...(machine.hasDisk === true ? diskArguments(role) : []),
     ...(machine.diskExport === undefined ? [] : exportArguments(machine.diskExport)),
+    ...(machine.localDisks ?? []).flatMap(localDiskArguments),
     ...machine.deviceArguments,
     // A guest that ends must not take QEMU with it: its death would call the backup.
     '-action',
@@ -213,6 +227,15 @@ function exportArguments(name: string): readonly string[] {
   }
   const device = 'virtio-blk-pci,drive=disk,werror=stop,rerror=stop'
   return ['-blockdev', JSON.stringify(blockdev), '-device', device]
+}
+
+/** Without locks: several QEMUs read one file. A full disk of the host halts the guest. */
+function localDiskArguments({ isWritable }: LocalDisk, index: number): readonly string[] {
+  const file = `driver=file,node-name=local${index},filename=${path(DESCRIPTOR_COUNT + index)}`
+  return [
+    ...['-blockdev', `${file},locking=off,${isWritable ? 'discard=unmap' : 'read-only=on'}`],
+    ...['-device', `virtio-blk-pci,drive=local${index}`],
+  ]
 }
 
 /** A descriptor as a path: QEMU opens it anew, so permissions of the file count, not those of the

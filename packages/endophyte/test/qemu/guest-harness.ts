@@ -11,7 +11,8 @@ import { emulatedPlatform } from '../../src/core/host-abilities.ts'
 import type { QemuMachine } from '../../src/core/qemu-command.ts'
 import { openNamelessFile } from '../../src/qemu/nameless-file.ts'
 import { probeQemu, type QemuProbe } from '../../src/qemu/probe.ts'
-import { createQemu, type Qemu, type QemuEvents } from '../../src/qemu/qemu.ts'
+import { createQemu } from '../../src/qemu/qemu.ts'
+import type { Qemu, QemuEvents } from '../../src/qemu/qemu-types.ts'
 import { createDirectSpawner, type QemuUser } from '../../src/qemu/spawner.ts'
 
 export const MEMORY_BYTES = 128 * 1_048_576

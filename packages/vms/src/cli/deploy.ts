@@ -11,7 +11,8 @@ import {
   renderTable,
 } from '@mycelium/component/cli'
 import { decodeText } from '@mycelium/component/core'
-import { carryOut, type CommandInput, type CommandResult, imageName } from '../commands.ts'
+import { carryOut, type CommandInput, type CommandResult } from '../commands.ts'
+import { imageName } from '../images/commands.ts'
 import { memoryFor } from '../core/vm-memory.ts'
 import { isMadeHere } from '../images/made-images.ts'
 import type { Deployment } from './manifest.ts'

@@ -15,7 +15,8 @@ import {
   pullImage,
   type RegistryLogin,
 } from '@mycelium/images'
-import { carryOut, type CommandResult, imageName } from '../commands.ts'
+import { carryOut, type CommandResult } from '../commands.ts'
+import { imageName } from '../images/commands.ts'
 import { openIncoming } from './incoming.ts'
 import { findSavedLogin } from './saved-login.ts'
 

@@ -12,7 +12,8 @@ import {
   renderTable,
 } from '@mycelium/component/cli'
 import { type Command, Option } from 'commander'
-import { carryOut, type CommandResult, imageName } from '../commands.ts'
+import { carryOut, type CommandResult } from '../commands.ts'
+import { imageName } from '../images/commands.ts'
 import type { PullOptions } from './image-pull.ts'
 
 interface ImportOptions extends NodeOptions {

@@ -2,14 +2,8 @@
 import { UsageError } from '@mycelium/component'
 import { numberOf, switchOf, unquoted } from '@mycelium/component/core'
 import * as z from 'zod'
-import {
-  DISK_MEBIBYTES_MAX,
-  imageName,
-  SURVIVALS,
-  VM_COMMANDS,
-  vmName,
-  vmPacing,
-} from '../commands.ts'
+import { DISK_MEBIBYTES_MAX, SURVIVALS, VM_COMMANDS, vmName, vmPacing } from '../commands.ts'
+import { imageName } from '../images/commands.ts'
 
 const newVm = VM_COMMANDS['vm.create'].input
 type NewVm = z.output<typeof newVm>

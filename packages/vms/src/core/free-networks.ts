@@ -23,9 +23,14 @@ function rangeOf(address: (index: number) => string): readonly Ipv4Interface[] {
 }
 
 /** Gateways of networks that overlap none of `taken`, the best first. */
-export function freeNetworks(taken: readonly Ipv4Interface[]): readonly Ipv4Interface[] {
+export function freeNetworks(
+  taken: readonly Ipv4Interface[],
+  prefixLength = 24,
+): readonly Ipv4Interface[] {
   const near = taken.filter(({ prefixLength }) => prefixLength >= PREFIX_MIN)
-  return CANDIDATES.filter((one) => !near.some((other) => isOverlapping(one, other)))
+  return CANDIDATES.map(({ host }) => ({ host, prefixLength })).filter(
+    (one) => !near.some((other) => isOverlapping(one, other)),
+  )
 }
 
 /** Where the routes of this machine lead, as `/proc/net/route` has them (proc_net(5)). */

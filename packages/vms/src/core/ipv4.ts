@@ -66,7 +66,7 @@ export function firstFreeHost(
 }
 
 /** The network's own address. */
-function firstOf({ host, prefixLength }: Ipv4Interface): number {
+export function firstOf({ host, prefixLength }: Ipv4Interface): number {
   const size = 2 ** (32 - prefixLength)
   return host - (host % size)
 }

@@ -15,6 +15,10 @@ export interface GatewayOffer {
   readonly address: Ipv4Interface
   /** Of the first release, which hears nothing of VMs that are made now. */
   readonly isOld?: boolean
+  /** Nobody has set it up: it is one while VMs with `opensGateways` want it. */
+  readonly isAutomatic?: boolean
+  /** It leads to the world only if its machine forwards and masquerades. */
+  readonly lacksPasst?: boolean
 }
 
 /** That lead to one VM. */

@@ -7,7 +7,7 @@ export type HostRole = 'active' | 'backup'
 export interface GuestSize {
   readonly memoryMebibytes: number
   /** Absent: `memory`. */
-  readonly survive?: 'memory' | 'disk' | undefined
+  readonly survive?: 'memory' | 'disk' | 'restart' | undefined
 }
 
 /** A VM that hosts have already. */

@@ -1,3 +1,6 @@
+import { open } from 'node:fs/promises'
+import { join } from 'node:path'
+import { openPrivateFolder } from '@mycelium/disk'
 import { type EndophyteHost, type EndophyteHostDeps, probeQemu } from '@mycelium/endophyte'
 import type { BulkChannelProvider, NodeId } from '@mycelium/interface'
 import type { HostSetup } from '../host-wire.ts'
@@ -6,7 +9,10 @@ import type { Wills } from './wills.ts'
 
 /** What runs a guest here, or waits to, whatever of it survives. */
 export interface HostedGuest {
-  readonly host: Pick<EndophyteHost, 'addEventListener' | 'stop' | 'shutDown' | 'handOver'> &
+  readonly host: Pick<
+    EndophyteHost,
+    'addEventListener' | 'stop' | 'shutDown' | 'handOver' | 'pressPowerButton'
+  > &
     Partial<Pick<EndophyteHost, 'setPeers'>>
   /** Another host would go on with it. */
   readonly isSurvived: () => boolean
@@ -35,7 +41,7 @@ export async function machineOf(
   leaseSocket: string,
 ): Promise<EndophyteHostDeps['machine']> {
   const { accelerator, hardware, cpus, memoryMebibytes, mac, disk } = setup
-  const { kernelPath, initrdPath, kernelArguments } = setup
+  const { kernelPath, initrdPath, kernelArguments, systemDiskPath, scratch } = setup
   return {
     qemu: await probeQemu(hardware),
     accelerator,
@@ -47,5 +53,22 @@ export async function machineOf(
     leaseSocket,
     ...(mac !== undefined && { networkCard: { mac } }),
     ...(disk && { disk }),
+    localDisks: [
+      ...(systemDiskPath ? [{ path: systemDiskPath }] : []),
+      ...(scratch ? [{ path: await makeScratch(scratch), isWritable: true }] : []),
+    ],
   }
+}
+
+/** Sparse. What a guest wrote to it on this host before stays. @returns its path */
+async function makeScratch({
+  folder,
+  sizeBytes,
+}: NonNullable<HostSetup['scratch']>): Promise<string> {
+  const path = join(await openPrivateFolder(folder), 'scratch')
+  await using file = await open(path, 'a')
+  // QEMU opens it as another user, by a descriptor; the folder keeps everybody else out.
+  await file.chmod(0o666)
+  await file.truncate(sizeBytes)
+  return path
 }

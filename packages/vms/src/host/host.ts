@@ -42,6 +42,8 @@ const CHANNEL_TIMES = {
 const ROLES = { memory: hostWithMemory, disk: hostWithDisk } as const
 /** For the active to write down that the guest has ended. */
 const BACKUP_END_MS = 5_000
+/** Between two presses of the power button: a guest that boots does not listen yet. */
+const PRESS_MS = 2_000
 /** A daemon that is started anew finds its hosts within this time. */
 const REDIAL_MS = 200
 
@@ -161,9 +163,12 @@ class HostProcess implements AsyncDisposable {
   #told(message: ToHost): void {
     switch (message.type) {
       case 'setup':
+        // It was started again while this one, which does not run it, still waited for its end.
+        if (this.#isEnding && !this.#epoch) return this.end()
         this.#setup ??= message.setup
         // Another VM has this name now, or it is to boot again: a new host comes in place of this.
         if (message.setup.id !== this.#setup.id) return this.end()
+        if (message.setup.shape !== this.#setup.shape) return this.end()
         if (message.setup.bootEpoch !== this.#setup.bootEpoch && !this.#epoch) return this.end()
         this.#certify(message.setup)
         this.#begin()
@@ -199,11 +204,25 @@ class HostProcess implements AsyncDisposable {
     this.#isEnding = true
     // It follows nobody yet. If it waited, the VM might be started again by then, and end with it.
     if (this.#running === undefined) return this.end()
+    await this.#askToShutDown()
     if (this.#epoch === undefined && this.#setup?.survive === undefined) {
       await pause(BACKUP_END_MS, this.#ended.signal, this.#deps.clock)
     }
     if (this.#guest === undefined) this.end()
     else await this.#guest.host.shutDown()
+  }
+
+  /** Until the guest has ended, or had its time. Backups hold its memory so long. */
+  async #askToShutDown(): Promise<void> {
+    const { clock } = this.#deps
+    const { signal } = this.#ended
+    const { shutdownSeconds = 0, survive } = this.#setup ?? {}
+    if (survive && this.#epoch === undefined) return
+    const until = clock.now() + shutdownSeconds * 1_000
+    while (!signal.aborted && clock.now() < until) {
+      this.#guest?.host.pressPowerButton()
+      await pause(PRESS_MS, signal, clock)
+    }
   }
 
   /** The certificate of its links ends after a day; each setup brings a new one. */

@@ -1,5 +1,5 @@
 import type { NodeContext, Offer } from '@mycelium/component'
-import { type HouseLink, type PublishedPort, whyNoDoor } from '@mycelium/gateway'
+import { type HouseLink, type OpenPort, type PublishedPort, whyNoDoor } from '@mycelium/gateway'
 import type { MonotonicMs } from '@mycelium/interface'
 import { pause } from '@mycelium/interface/system'
 import type { PrimaryState } from '@mycelium/spores/component'
@@ -8,7 +8,7 @@ import { namesOf } from '../core/house/mdns.ts'
 import type { AddressRange, Publication } from '../core/house/plan.ts'
 import { eachPort, isLocal } from '../core/house/ports.ts'
 import { hostOf, type VmDefinition } from '../definition.ts'
-import type { ServiceGateway } from '../service-gateway.ts'
+import type { ServiceGateway } from '../gateway/service-gateway.ts'
 import type { VmsPart } from '../vms-part.ts'
 import { type Duty, Holding, type HoldingInit, LOOK_MS } from './holding.ts'
 import { linksTo } from './link.ts'
@@ -105,20 +105,26 @@ export class Entrance implements AsyncDisposable {
     const key = [at, ...all.map(({ id }) => id)].join()
     if (key === this.#published) return
     this.#gateway.doors.publish(all.flatMap(publishedPortsOf))
-    const tcpOf = ({ ports }: Served): number[] =>
-      eachPort(ports).flatMap(({ protocol, guest }) => (protocol === 'tcp' ? [guest] : []))
-    this.#gateway.wantPorts(new Map(all.map((one) => [one.vm, tcpOf(one)])))
+    const openOf = ({ ports }: Served): OpenPort[] =>
+      eachPort(ports).map((one) => ({
+        protocol: one.protocol,
+        port: one.guest,
+        isLocal: isLocal(one),
+      }))
+    this.#gateway.publish(new Map(all.map((one) => [one.vm, openOf(one)])))
     this.#published = key
-    this.#deps.vms.firstPlan?.followed()
+    this.#deps.vms.own.firstPlan?.followed()
   }
 
   /** Those on the loopback; or with the address of this machine, those for the house. */
   #relaysOf({ vm, ports, definition }: Served, machine?: string): readonly Relay[] {
     const meant = eachPort(ports.filter((one) => isLocal(one) === (machine === undefined)))
-    const targetOf = this.#gateway.targetsOf(definition)
+    const host = hostOf(definition.network?.address ?? '')
     return meant.map((port) => {
-      const { protocol, own, address = machine ?? '' } = port
-      return { vm, protocol, address, own, to: targetOf(port) }
+      const { protocol, own, guest, address = machine ?? '' } = port
+      const relay = { vm, protocol, address, own, to: { host, port: guest } }
+      if (protocol === 'tcp') return { ...relay, dial: () => this.#gateway.dial(vm, guest) }
+      return this.#gateway.hasInterface ? relay : { ...relay, to: undefined }
     })
   }
 

@@ -1,6 +1,6 @@
 /** Ports of this machine itself that lead to guests. Their connections end with this process. */
 import { createSocket, type Socket as UdpSocket } from 'node:dgram'
-import { connect, createServer, type Socket } from 'node:net'
+import { createServer, type Socket } from 'node:net'
 import type { Clock, MonotonicMs } from '@mycelium/interface'
 import { placeOf } from '../core/house/plan.ts'
 import type { Port } from '../core/house/ports.ts'
@@ -30,6 +30,8 @@ export interface Relay extends Pick<Port, 'protocol' | 'own'> {
   readonly address: string
   /** Absent: passt leads to the guest, and not with this protocol. */
   readonly to: Target | undefined
+  /** How TCP gets there; nothing: not now. */
+  readonly dial?: () => Socket | undefined
 }
 
 interface Opened {
@@ -83,22 +85,19 @@ export class Relays implements Disposable {
     const closed = `${placeOf(address, relay)} is not open`
     const opened: Opened = { vm, close: () => {}, retryAt: Infinity }
     if (to === undefined) return { ...opened, problem: `${closed}: UDP needs root` }
-    opened.close = (protocol === 'tcp' ? relayTcp : relayUdp)(
-      relay,
-      to,
-      ({ code = '', syscall }) => {
-        // Anything else is about one client.
-        if (syscall !== 'listen' && syscall !== 'bind') return
-        opened.problem = `${closed}: ${REASONS[code] ?? code}`
-        opened.retryAt = this.#clock.now() + RETRY_MS
-      },
-    )
+    const fail: Fail = ({ code = '', syscall }) => {
+      // Anything else is about one client.
+      if (syscall !== 'listen' && syscall !== 'bind') return
+      opened.problem = `${closed}: ${REASONS[code] ?? code}`
+      opened.retryAt = this.#clock.now() + RETRY_MS
+    }
+    opened.close = protocol === 'tcp' ? relayTcp(relay, fail) : relayUdp(relay, to, fail)
     return opened
   }
 }
 
 /** @returns closes it */
-function relayTcp({ address, own }: Relay, to: Target, fail: Fail): () => void {
+function relayTcp({ address, own, dial }: Relay, fail: Fail): () => void {
   const sockets = new Set<Socket>()
   const lead = (from: Socket, other: Socket): void => {
     sockets.add(from)
@@ -108,7 +107,8 @@ function relayTcp({ address, own }: Relay, to: Target, fail: Fail): () => void {
       .pipe(other)
   }
   const server = createServer(STREAM, (client) => {
-    const guest = connect({ ...to, ...STREAM })
+    const guest = dial?.()
+    if (guest === undefined) return void client.destroy()
     lead(client, guest)
     lead(guest, client)
   })

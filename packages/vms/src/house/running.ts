@@ -24,7 +24,7 @@ import {
 } from '../core/house/plan.ts'
 import { parsePorts } from '../core/house/ports.ts'
 import { isSameNetwork, parseIpv4Interface } from '../core/ipv4.ts'
-import type { VmDefinition } from '../definition.ts'
+import { checkPrivate, type VmDefinition } from '../definition.ts'
 import type { HOUSE_COMMANDS, Published } from './commands.ts'
 import { describePublication, type Found } from './describe.ts'
 import { Entrance, type HouseDeps, namesIn } from './entrance.ts'
@@ -76,11 +76,12 @@ class House implements AsyncDisposable {
   }
 
   start(): void {
-    const { gateway } = this.#deps.vms
-    if (gateway === undefined) return
-    const entrance = this.#ends.use(new Entrance(this.#deps, gateway))
-    this.#ends.use(this.#stored.follow((plan) => (entrance.wanted = plan)))
-    this.entrance = entrance
+    const forget = this.#deps.vms.own.whenOpen((gateway) => {
+      const entrance = this.#ends.use(new Entrance(this.#deps, gateway))
+      this.#ends.use(this.#stored.follow((plan) => (entrance.wanted = plan)))
+      this.entrance = entrance
+    })
+    this.#stopped.signal.addEventListener('abort', forget)
   }
 
   async list(options: AbortOptions): Result<'house.list'> {
@@ -116,6 +117,10 @@ class House implements AsyncDisposable {
     const definition = await this.#deps.vms.definitions.find(vm, options)
     if (definition === undefined) throw new UsageError(`there is no VM ${vm}`)
     if (definition.network === undefined) throw new UsageError(`${vm} was made without a network`)
+    checkPrivate(
+      definition,
+      ports.filter(({ protocol }) => protocol === 'tcp'),
+    )
     const signal = AbortSignal.any([
       this.#stopped.signal,
       ...(options.signal ? [options.signal] : []),

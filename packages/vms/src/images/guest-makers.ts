@@ -1,2 +1,7 @@
 /** For `import()`: that of the package itself would make all of it one part of the bundle. */
-export { prepareGuestImage, preparePostgresGuest, prepareRedisGuest } from '@mycelium/images'
+export {
+  prepareComposeGuest,
+  prepareGuestImage,
+  preparePostgresGuest,
+  prepareRedisGuest,
+} from '@mycelium/images'

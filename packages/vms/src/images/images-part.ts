@@ -1,3 +1,4 @@
+import { hash } from 'node:crypto'
 import { mkdtemp, rm, stat } from 'node:fs/promises'
 import { join } from 'node:path'
 import { NotReadyError, UsageError } from '@mycelium/component'
@@ -18,12 +19,15 @@ import type {
   Logger,
   NodeId,
 } from '@mycelium/interface'
+import { Serial } from '@mycelium/interface/serial'
 import { incomingFolder } from '../folders.ts'
 import { receiveImage, sendImage } from './image-transfer.ts'
 import { isMadeHere, MADE_IMAGES, makeImage } from './made-images.ts'
 import type { Making } from './making.ts'
 
 const PREFIX = 'image/1/'
+/** The system that can be made here. */
+const COMPOSE = 'compose'
 
 /** Names an image for all nodes. */
 export interface ImageRef {
@@ -33,6 +37,7 @@ export interface ImageRef {
 
 export interface FoundImage {
   readonly ref: ImageRef
+  readonly kernelArguments: string
   /** What its disk holds at first. */
   readonly diskBytes?: number
   /** Of a guest, so that the files fit that it holds there; 0: not known. */
@@ -67,6 +72,7 @@ export class ImagesPart implements AsyncDisposable {
   readonly #dataFolder: string
   readonly #folder: string
   readonly #stopped = new AbortController()
+  readonly #makingSystems = new Serial()
   /** Opened when it is first needed: most nodes have none. */
   #store: Promise<ImageStore> | undefined
   #serving: Promise<void> = Promise.resolve()
@@ -86,16 +92,49 @@ export class ImagesPart implements AsyncDisposable {
     const store = await this.#open()
     const known = store.listImages().find((image) => image.name === name)
     const { digest } = known ?? (await this.#make(store, name, options))
-    const { diskPath } = await store.openImage(name)
+    const { diskPath, kernelArguments } = await store.openImage(name)
     const found = {
       ref: { name, digest },
+      kernelArguments,
       memoryMebibytesMin: (await store.leastMemoryOf(name)) / 2 ** 20,
     }
     return diskPath === undefined ? found : { ...found, diskBytes: (await stat(diskPath)).size }
   }
 
+  /** As {@link find}, for a system disk. `renew`: one that is made here, of the newest packages. */
+  async findSystem(
+    name: string,
+    init: AbortOptions & { readonly renew?: true },
+  ): Promise<FoundImage> {
+    const stored =
+      name === COMPOSE ? await this.#makingSystems.run(() => this.#makeSystem(init)) : name
+    const found = await this.find(stored, init)
+    if (found.diskBytes === undefined) throw new UsageError(`${name} has no disk with a system`)
+    return { ...found, ref: { ...found.ref, name } }
+  }
+
+  /** @returns its name in the store: each edition has one, since VMs keep theirs */
+  async #makeSystem({ signal, renew }: AbortOptions & { readonly renew?: true }): Promise<string> {
+    const { prepareComposeGuest } = await import('./guest-makers.ts')
+    const options = signal && { signal }
+    const guest = await this.#deps.making.prepare(COMPOSE, (init) =>
+      prepareComposeGuest({ ...init, ...options, ...(renew && { renew }) }),
+    )
+    const { mtimeMs } = await stat(guest.systemDiskPath)
+    const name = `${COMPOSE}-${hash('sha256', JSON.stringify([guest, mtimeMs])).slice(0, 12)}`
+    const store = await this.#open()
+    if (!store.listImages().some((image) => image.name === name)) {
+      await store.importImage(name, sourceOf({ ...guest, diskPath: guest.systemDiskPath }), options)
+    }
+    return name
+  }
+
   /** Rejects as {@link find} does where there is none; one that is not made yet stays so. */
-  async findMade(name: string): Promise<FoundImage | undefined> {
+  async findMade(
+    name: string,
+    { systemDisk }: { readonly systemDisk?: boolean | undefined } = {},
+  ): Promise<FoundImage | undefined> {
+    if (systemDisk && name === COMPOSE) return undefined
     const store = await this.#open()
     const isThere = store.listImages().some((image) => image.name === name)
     if (!isThere && !isMadeHere(name)) throw missing(store, name)

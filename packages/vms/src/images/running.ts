@@ -1,5 +1,5 @@
 import type { Links, NodeContext, RunningComponent } from '@mycelium/component'
-import type { IMAGE_COMMANDS } from '../commands.ts'
+import type { IMAGE_COMMANDS } from './commands.ts'
 import type { HostingOfNode } from '../hosting.ts'
 import { describeImage, ImagesPart } from './images-part.ts'
 

@@ -58,7 +58,7 @@ export class VmVolumes {
     const { volumes, imagePath } = this.#deps
     if (vm.volume?.stage !== 'planned') return
     const name = volumeNameOf(vm)
-    const path = await imagePath(vm)
+    const path = vm.hasSystemDisk ? undefined : await imagePath(vm)
     const { bytes: sizeBytes, isEncrypted: encrypt } = vm.volume
     const found = await this.show(vm, options)
     if (found?.state === 'incomplete') await volumes.remove(name, options)

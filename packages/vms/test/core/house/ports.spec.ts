@@ -1,5 +1,4 @@
 import { expect, it } from 'vitest'
-import { passtPorts } from '../../../src/core/house/passt-ports.ts'
 import { formatPorts, parsePorts, type Ports, urlOf } from '../../../src/core/house/ports.ts'
 
 it.each([
@@ -28,13 +27,4 @@ it.each([
   ['localhost:1:1', /no IPv4/],
 ])('-p %s is refused', (text, why) => {
   expect(parsePorts(text)).toMatch(why)
-})
-
-it('passt gets one port for each of the guest, in whatever order they are wanted', () => {
-  const made = [{ own: 61_080, guest: 22 }]
-  expect(passtPorts(made, [443, 22, 80, 80])).toEqual([
-    ...made,
-    { own: 61_081, guest: 80 },
-    { own: 61_443, guest: 443 },
-  ])
 })

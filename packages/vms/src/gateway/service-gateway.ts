@@ -1,39 +1,32 @@
-import { networkInterfaces } from 'node:os'
-import { ConflictError, type KnownOffer, NotReadyError, type Offer } from '@mycelium/component'
+import { connect, type Socket } from 'node:net'
+import type { KnownOffer, Offer } from '@mycelium/component'
 import {
   createGateway,
   type DoorSegment,
+  Firewall,
   type Gateway,
   type GatewayVmStats,
-  hasPasst,
-  openPasst,
-  openTap,
-  PasstMissingError,
+  type OpenPort,
   type PasstSegment,
   type RateLimit,
   type StandInSegment,
-  TapError,
   VMS_MAX,
   withDoors,
-  withNames,
-  withStandIn,
 } from '@mycelium/gateway'
 import type { BulkChannelProvider, Clock, Logger, NodeId } from '@mycelium/interface'
-import { knowsNewVms, READS_DEFINITIONS } from './abilities.ts'
-import type { CommandResult } from './commands.ts'
-import { passtPorts } from './core/house/passt-ports.ts'
-import type { Port } from './core/house/ports.ts'
+import { knowsNewVms, READS_DEFINITIONS } from '../abilities.ts'
+import type { CommandResult } from '../commands.ts'
 import {
   formatIpv4,
   formatIpv4Interface,
   type Ipv4Interface,
-  isOverlapping,
   isSameNetwork,
   parseIpv4Interface,
-} from './core/ipv4.ts'
-import type { GatewayOffer } from './core/plan-vm-network.ts'
-import { carriesBetween, conflictOf, routersToStandInFor } from './core/vm-gateways.ts'
-import { hostOf, macOf, usedBy, type VmDefinition } from './definition.ts'
+} from '../core/ipv4.ts'
+import type { GatewayOffer } from '../core/plan-vm-network.ts'
+import { carriesBetween, conflictOf, routersToStandInFor } from '../core/vm-gateways.ts'
+import { hostOf, usedBy, type VmDefinition } from '../definition.ts'
+import { checkApart, openWay } from './way.ts'
 
 /** Under this name the registry has the nodes that lead to VMs. */
 const GATEWAY_SERVICE = 'mycelium-gateway'
@@ -42,6 +35,13 @@ const ENDPOINT = /^\/ip4\/([\d.]+)\/ipcidr\/(\d{1,2})$/
 
 /** Two of the largest frames. */
 const BURST_BYTES_MIN = 20_000
+/** A guest that has booted anew is found out after so long, and a takeover is outlasted. */
+const STREAM = {
+  allowHalfOpen: true,
+  noDelay: true,
+  keepAlive: true,
+  keepAliveInitialDelay: 30_000,
+}
 
 export interface ServiceGatewayDeps {
   readonly clock: Clock
@@ -58,79 +58,28 @@ export function gatewaysIn(
     const [, host, prefixLength] = ENDPOINT.exec(endpoint) ?? []
     const address = parseIpv4Interface(`${host}/${prefixLength}`)
     if (address === undefined) return []
-    return [{ node, address, ...(!knowsNewVms(details) && { isOld: true }) }]
+    return [
+      {
+        node,
+        address,
+        ...(!knowsNewVms(details) && { isOld: true }),
+        ...traitsOf(details?.['traits']),
+      },
+    ]
   })
 }
 
-/**
- * Packets for others would go to the VMs.
- *
- * @throws {ConflictError} this machine has an interface in that network
- */
-export function checkApart(text: string): void {
-  const address = parseIpv4Interface(text)
-  for (const [name, addresses = []] of Object.entries(networkInterfaces())) {
-    for (const { cidr } of addresses) {
-      const other = parseIpv4Interface(cidr ?? '')
-      if (!address || !other || !isOverlapping(address, other)) continue
-      throw new ConflictError(
-        `the gateway's network ${text} is also that of ${name}, ${cidr}: take another`,
-      )
-    }
+function traitsOf(traits: readonly string[] = []): Partial<GatewayOffer> {
+  return {
+    ...(traits.includes('automatic') && { isAutomatic: true }),
+    ...(traits.includes('no-passt') && { lacksPasst: true }),
   }
-}
-
-/**
- * Whether this machine could have a way to VMs.
- *
- * @throws {NotReadyError} it gives neither an interface nor ports; `fix` says what to do
- */
-export function checkWay(): void {
-  try {
-    openTap().close()
-  } catch (error) {
-    if (!(error instanceof TapError)) throw error
-    if (!hasPasst()) throw noWay(error)
-  }
-}
-
-function noWay(cause: TapError): NotReadyError {
-  const fix = `${cause.fix}, or install passt: sudo apt-get install passt`
-  return new NotReadyError(`there is no way from here to VMs: ${cause.reason}`, { fix, cause })
 }
 
 /** At once it may send what is allowed for a tenth of a second. */
 function limitOf(megabitsPerSecond: number): RateLimit {
   const bytesPerSecond = megabitsPerSecond * 125_000
   return { bytesPerSecond, burstBytes: Math.max(bytesPerSecond / 10, BURST_BYTES_MIN) }
-}
-
-/**
- * An interface of this machine, or where the system gives none ports of it.
- *
- * @throws {NotReadyError} neither can be had
- */
-function openWay(
-  deps: Pick<ServiceGatewayDeps, 'clock' | 'logger'>,
-  address: string,
-): { readonly segment: StandInSegment; readonly passt?: PasstSegment } {
-  try {
-    const tap = openTap({ address })
-    const [{ mac } = { mac: '' }] = networkInterfaces()[tap.name] ?? []
-    return { segment: withNames(withStandIn(tap, mac), { mac, address: hostOf(address) }) }
-  } catch (error) {
-    if (!(error instanceof TapError)) throw error
-    try {
-      const mac = macOf(hostOf(address))
-      const passt = openPasst(deps, { address, mac })
-      deps.logger.log('info', 'VMs are reached by ports of this machine', { why: error.message })
-      const segment = withNames(withStandIn(passt, mac), { mac, address: hostOf(address) })
-      return { segment, passt }
-    } catch (missing) {
-      if (!(missing instanceof PasstMissingError)) throw missing
-      throw noWay(error)
-    }
-  }
 }
 
 /** In the loopback network: each VM has one of its own, so that all can serve the same port. */
@@ -149,14 +98,19 @@ export class ServiceGateway implements AsyncDisposable {
   readonly #address: Ipv4Interface
   /** Where this machine has no interface in their network. */
   readonly #passt: PasstSegment | undefined
+  readonly #wayOut: PasstSegment | undefined
+  /** As others read {@link offer}. */
+  readonly asOffered: GatewayOffer
   /** For the registry. */
   readonly offer: Offer
   /** Its own among the VMs, as `10.77.0.1/24`. */
   readonly address: string
   /** The ways from the house to its VMs. */
   readonly doors: DoorSegment
-  #wantedPorts: ReadonlyMap<string, readonly number[]> = new Map()
-  #served: ReadonlySet<string> = new Set()
+  #published: ReadonlyMap<string, readonly OpenPort[]> = new Map()
+  #served: ReadonlyMap<string, VmDefinition> = new Map()
+  /** By the address of their VM. */
+  #firewalls = new Map<string, Firewall>()
   #gatewaysOf: ReadonlyMap<string, readonly NodeId[]> = new Map()
   #reached: ReadonlySet<NodeId> = new Set()
   /** Why this node cannot lead to VMs. */
@@ -169,7 +123,11 @@ export class ServiceGateway implements AsyncDisposable {
    */
   constructor(
     deps: ServiceGatewayDeps,
-    { self, address }: { readonly self: NodeId; readonly address: string },
+    {
+      self,
+      address,
+      isAutomatic,
+    }: { readonly self: NodeId; readonly address: string; readonly isAutomatic?: boolean },
   ) {
     this.#self = self
     this.#logger = deps.logger
@@ -179,8 +137,20 @@ export class ServiceGateway implements AsyncDisposable {
     checkApart(address)
     const [host, prefixLength] = address.split('/')
     const endpoints = [`/ip4/${host}/ipcidr/${prefixLength}`]
-    this.offer = { service: GATEWAY_SERVICE, endpoints, details: READS_DEFINITIONS }
-    const { segment, passt } = openWay(deps, address)
+    const isAnswer = (guest: string, frame: Uint8Array): boolean =>
+      this.#firewalls.get(`${guest}/${prefixLength}`)?.isAnswer(frame) ?? true
+    const { segment, passt, wayOut } = openWay(deps, { address, isAnswer })
+    const traits = [
+      ...(isAutomatic ? ['automatic'] : []),
+      ...((passt ?? wayOut) ? [] : ['no-passt']),
+    ]
+    this.offer = {
+      service: GATEWAY_SERVICE,
+      endpoints,
+      details: { ...READS_DEFINITIONS, ...(traits.length > 0 && { traits }) },
+    }
+    this.asOffered = { node: self, address: parsed, ...traitsOf(traits) }
+    this.#wayOut = wayOut
     this.#segment = segment
     this.#passt = passt
     const carries = (from: string, to: string): boolean => {
@@ -189,7 +159,10 @@ export class ServiceGateway implements AsyncDisposable {
     }
     this.address = address
     this.doors = withDoors(segment, deps)
-    this.#gateway = createGateway({ ...deps, segment: this.doors, carries }, { vms: [] })
+    this.#gateway = createGateway(
+      { ...deps, segment: this.doors, carries, firewallOf: (vm) => this.#firewallOf(vm) },
+      { vms: [] },
+    )
   }
 
   async start(): Promise<void> {
@@ -217,42 +190,76 @@ export class ServiceGateway implements AsyncDisposable {
     })
     this.#gateway.setVms(vms)
     const isNew = vms.some(({ vm }) => !this.#served.has(vm))
-    this.#served = new Set(vms.map(({ vm }) => vm))
+    this.#served = new Map(served.flatMap((vm) => (vm.network ? [[vm.name, vm]] : [])))
     this.#beRouter(new Set(served.flatMap(({ network }) => network?.router ?? [])), offers, isNew)
-    this.#passt?.setGuests(
-      served.flatMap(({ name, network, ports: made }) => {
-        if (network === undefined) return []
-        const { mac, address } = network
-        const ports = passtPorts(made, this.#wantedPorts.get(name))
-        return [{ mac, address: hostOf(address), reachedAt: loopbackOf(address), ports }]
-      }),
-    )
+    this.#guard(served)
+    this.#leadByPasst(served)
   }
 
   serves(vm: string): boolean {
     return this.#served.has(vm)
   }
 
-  /** TCP ports of guests, by VM, that this machine is to reach even by passt. */
-  wantPorts(ports: ReadonlyMap<string, readonly number[]>): void {
-    this.#wantedPorts = ports
+  /** Programs of this machine reach VMs at their own addresses, by UDP too. */
+  get hasInterface(): boolean {
+    return this.#passt === undefined
   }
 
-  /** Where this machine reaches a port of a guest; nothing: passt does not lead there. */
-  targetsOf({
-    name,
-    network,
-    ports,
-  }: VmDefinition): (port: Port) => { host: string; port: number } | undefined {
-    const address = network?.address ?? ''
-    if (this.#passt === undefined) return ({ guest }) => ({ host: hostOf(address), port: guest })
-    const led = new Map(
-      passtPorts(ports, this.#wantedPorts.get(name)).map(({ guest, own }) => [guest, own]),
-    )
-    return ({ protocol, guest }) => {
-      const port = protocol === 'tcp' ? led.get(guest) : undefined
-      return port === undefined ? undefined : { host: loopbackOf(address), port }
+  /** Ports of guests that the house has published, by VM. */
+  publish(ports: ReadonlyMap<string, readonly OpenPort[]>): void {
+    this.#published = ports
+    this.#guard([...this.#served.values()])
+  }
+
+  /** Connects to any TCP port of a guest, a private one too. Nothing: it does not lead there. */
+  dial(vm: string, guest: number): Socket | undefined {
+    const { network } = this.#served.get(vm) ?? {}
+    const line = network && this.#passt?.lineTo(network.mac)
+    if (network === undefined || (this.#passt && !line)) return undefined
+    const { host, port } = line ?? { host: hostOf(network.address), port: guest }
+    const socket = connect({ host, port, ...STREAM })
+    // By then it has its port, and none of its frames was read yet.
+    process.nextTick(() => {
+      if (socket.localPort === undefined) return
+      const ports = { own: socket.localPort, guest }
+      for (const end of [line?.announce(ports), this.#firewallOf(vm)?.admit(ports)]) {
+        if (end) socket.once('close', end)
+      }
+    })
+    return socket
+  }
+
+  #firewallOf(vm: string): Firewall | undefined {
+    return this.#firewalls.get(this.#served.get(vm)?.network?.address ?? '')
+  }
+
+  /** VMs with private ports are closed, but for those that they were given or that are published. */
+  #guard(served: readonly VmDefinition[]): void {
+    const before = this.#firewalls
+    this.#firewalls = new Map()
+    for (const { name, network, ports, privatePorts } of served) {
+      if (network === undefined || privatePorts === undefined) continue
+      const firewall =
+        before.get(network.address) ??
+        new Firewall({ guest: network.address, gateway: this.address })
+      const given = ports.map(({ guest }): OpenPort => ({ protocol: 'tcp', port: guest }))
+      const all = [...given, ...(this.#published.get(name) ?? [])]
+      firewall.open(
+        all.filter(({ protocol, port }) => protocol === 'udp' || !privatePorts.includes(port)),
+      )
+      this.#firewalls.set(network.address, firewall)
     }
+  }
+
+  #leadByPasst(served: readonly VmDefinition[]): void {
+    const guestOf = ({ network, ports }: VmDefinition) => {
+      if (network === undefined) return []
+      const { mac, address } = network
+      return [{ mac, address: hostOf(address), reachedAt: loopbackOf(address), ports }]
+    }
+    this.#passt?.setGuests(served.flatMap(guestOf).map((guest) => ({ ...guest, hasLine: true })))
+    const closed = served.filter(({ privatePorts }) => privatePorts).flatMap(guestOf)
+    this.#wayOut?.setGuests(closed.map((guest) => ({ ...guest, ports: [] })))
   }
 
   /** A guest sends what is for the world to the address of one gateway, which may be gone. */
@@ -272,6 +279,7 @@ export class ServiceGateway implements AsyncDisposable {
     gateways,
     network,
     ports,
+    privatePorts,
   }: VmDefinition): Pick<CommandResult<'vm.show'>['vm'], 'reachedAt' | 'unreachable'> {
     const address = parseIpv4Interface(network?.address ?? '')
     if (network === undefined || address === undefined) return {}
@@ -284,8 +292,11 @@ export class ServiceGateway implements AsyncDisposable {
     }
     if (this.#passt === undefined) return {}
     const unreachable =
-      ports.length === 0 ? 'it was made without --ports' : this.#passt.problemOf(network.mac)
+      ports.length === 0 && !privatePorts
+        ? 'it was made without --ports'
+        : this.#passt.problemOf(network.mac)
     if (unreachable !== undefined) return { unreachable }
+    if (ports.length === 0) return {}
     return { reachedAt: ports.map(({ own }) => `${loopbackOf(network.address)}:${own}`) }
   }
 

@@ -1,0 +1,44 @@
+import { passingFrames, selectFrames } from './core/frame-batch.ts'
+import { formatAddress, ICMP, isOfMachine, networkOf, readPacket } from './core/packet.ts'
+import type { PasstSegment } from './passt-types.ts'
+import type { Segment } from './tap.ts'
+
+const ECHO = 8
+
+export interface WayOutInit {
+  /** Of the gateway, as `10.77.0.1/24`. */
+  readonly address: string
+  /** Whether a frame of the guest with this address is for a client that came by the interface. */
+  readonly isAnswer: (guest: string, frame: Uint8Array) => boolean
+}
+
+/**
+ * An interface leads to the world only where its machine forwards and masquerades. With this, what
+ * the guests of `passt` begin leaves as from a program of the machine. Both become the new one's.
+ */
+export function withWayOut(segment: Segment, passt: PasstSegment, init: WayOutInit): Segment {
+  const isNear = networkOf(init.address)
+  const leaves = (frame: Uint8Array): boolean => {
+    const packet = readPacket(frame)
+    if (packet?.part !== 'whole') return false
+    const { protocol, from, to, bodyAt } = packet
+    if (isNear(to.address) || !isOfMachine(to.address)) return false
+    if (protocol === ICMP && frame[bodyAt] !== ECHO) return false
+    return passt.carries(frame) && !init.isAnswer(formatAddress(from.address), frame)
+  }
+  return {
+    send: (frames) => {
+      const batch = passingFrames(frames)
+      const out = batch && selectFrames(batch, leaves)
+      const rest = batch && out ? selectFrames(batch, (frame) => !leaves(frame)) : batch
+      if (out) passt.send(out.bytes)
+      if (rest) segment.send(rest.bytes)
+    },
+    receive: (deliver, lost) => {
+      for (const one of [segment, passt]) one.receive(deliver, lost)
+    },
+    close: () => {
+      for (const one of [segment, passt]) one.close()
+    },
+  }
+}

@@ -1,0 +1,79 @@
+import { Duplex } from 'node:stream'
+import type { BulkChannel } from '@mycelium/interface'
+
+/** The first byte of a message. */
+const KIND = { connected: 0, data: 1, end: 2 } as const
+/** For what was written last to arrive. */
+const CLOSE_MS_MAX = 60_000
+
+type Done = (error?: Error | null) => void
+
+/** One TCP connection over a channel. As a socket it emits `connect`, and each half ends alone. */
+export class ChannelStream extends Duplex {
+  readonly #channel: BulkChannel
+  #wanted = Promise.withResolvers<void>()
+
+  constructor(channel: BulkChannel) {
+    super()
+    this.#channel = channel
+    this.#receive().catch((error: unknown) => this.destroy(error as Error))
+  }
+
+  /** Tells the other end that it is connected, with `socket`. */
+  leadTo(socket: Duplex): void {
+    this.#channel.send(Uint8Array.of(KIND.connected)).catch(() => {}) // heard by `receive`
+    for (const [from, to] of [
+      [this, socket],
+      [socket, this],
+    ] as const) {
+      from.on('error', (error: Error) => to.destroy(error))
+      from.on('close', () => from.readableEnded || to.destroy())
+      from.pipe(to)
+    }
+  }
+
+  override _read(): void {
+    this.#wanted.resolve()
+  }
+
+  override _write(chunk: Buffer, _: BufferEncoding, done: Done): void {
+    this.#send(chunk).then(() => done(), done)
+  }
+
+  override _final(done: Done): void {
+    this.#channel.send(Uint8Array.of(KIND.end)).then(() => done(), done)
+  }
+
+  override _destroy(error: Error | null, done: Done): void {
+    this.#wanted.resolve()
+    if (this.readableEnded && this.writableFinished) {
+      this.#channel.close({ signal: AbortSignal.timeout(CLOSE_MS_MAX) }).catch(() => {}) // aborted
+    } else this.#channel.abort(error ?? new Error('the connection was ended'))
+    done(error)
+  }
+
+  async #send(chunk: Buffer): Promise<void> {
+    const step = this.#channel.messageBytesMax - 1
+    for (let at = 0; at < chunk.length; at += step) {
+      await this.#channel.send(
+        Buffer.concat([Uint8Array.of(KIND.data), chunk.subarray(at, at + step)]),
+      )
+    }
+  }
+
+  async #receive(): Promise<void> {
+    let isEnded = false
+    for await (const { bytes } of this.#channel.receive()) {
+      if (this.destroyed) return
+      if (bytes[0] === KIND.connected) this.emit('connect')
+      else if (bytes[0] === KIND.end) {
+        isEnded = true
+        this.push(null)
+      } else {
+        this.#wanted = Promise.withResolvers()
+        if (!this.push(Buffer.from(bytes.subarray(1)))) await this.#wanted.promise
+      }
+    }
+    if (!isEnded) throw new Error('the connection was cut short')
+  }
+}

@@ -1,0 +1,130 @@
+/** How a daemon reaches a private port of a VM: by its own gateway, or by that of another node. */
+import { once } from 'node:events'
+import type { Duplex } from 'node:stream'
+import { type Links, NotReadyError, UsageError } from '@mycelium/component'
+import type { AbortOptions, BulkChannel, Logger, NodeId } from '@mycelium/interface'
+import type { VmDefinition } from '../definition.ts'
+import { ChannelStream } from './channel-stream.ts'
+import type { ServiceGateway } from './service-gateway.ts'
+
+/** Hosts of VMs may open only what begins with `vm/`. */
+const PREFIX = 'vm-port/1/'
+/** By one gateway. Longer than a takeover. */
+const CONNECT_MS_MAX = 15_000
+/** For other nodes, at a time. */
+const STREAMS_MAX = 1_024
+
+export interface PrivatePortsDeps extends Links {
+  readonly logger: Logger
+  readonly find: (name: string, options: AbortOptions) => Promise<VmDefinition | undefined>
+  readonly gateway: () => Pick<ServiceGateway, 'serves' | 'dial'> | undefined
+  /** Other nodes that are connected. */
+  readonly reached: () => readonly NodeId[]
+}
+
+export class PrivatePorts implements Disposable {
+  readonly #deps: PrivatePortsDeps
+  readonly #stopped = new AbortController()
+  readonly #streams = new Set<Duplex>()
+  readonly #served = new Set<BulkChannel>()
+
+  constructor(deps: PrivatePortsDeps) {
+    this.#deps = deps
+  }
+
+  /** For other nodes, until it is disposed of. Never rejects. */
+  async serve(): Promise<void> {
+    const { channels, logger } = this.#deps
+    const { signal } = this.#stopped
+    try {
+      for await (const channel of channels.accept(PREFIX, { signal })) {
+        this.#lead(channel).catch((error: unknown) => channel.abort(error as Error))
+      }
+    } catch (error) {
+      if (!signal.aborted) logger.log('error', 'ports are not served', { error: String(error) })
+    }
+  }
+
+  /** As `VmsOfNode.connectVm`. */
+  async connect(name: string, port: number, options: AbortOptions = {}): Promise<Duplex> {
+    const { gateway, reached } = this.#deps
+    const vm = await this.#find(name, port, options)
+    const others = vm.gateways.filter((node) => reached().includes(node))
+    let why = 'none of its gateways is reached'
+    for (const node of gateway()?.serves(name) ? [undefined, ...others] : others) {
+      try {
+        return await (node ? this.#through(node, vm, port, options) : this.#dial(vm, port, options))
+      } catch (error) {
+        options.signal?.throwIfAborted()
+        why = (error as Error).message
+        // The guest would tell the others the same.
+        if (why.includes('ECONNREFUSED')) break
+      }
+    }
+    throw new NotReadyError(`${name} does not answer on port ${port}: ${why}`, {
+      fix: `mycelium vm show ${name}`,
+    })
+  }
+
+  [Symbol.dispose](): void {
+    this.#stopped.abort(new Error('the node stops'))
+    for (const stream of this.#streams) stream.destroy()
+  }
+
+  async #find(name: string, port: number, options: AbortOptions): Promise<VmDefinition> {
+    const vm = await this.#deps.find(name, options)
+    if (vm === undefined) throw new UsageError(`there is no VM ${name}`)
+    if (!vm.privatePorts?.includes(port))
+      throw new UsageError(`${port} is no private port of ${name}`)
+    if (vm.isStopped)
+      throw new NotReadyError(`${name} is stopped`, { fix: `mycelium vm start ${name}` })
+    return vm
+  }
+
+  async #dial(vm: VmDefinition, port: number, options: AbortOptions): Promise<Duplex> {
+    const socket = this.#deps.gateway()?.dial(vm.name, port)
+    if (socket === undefined) throw new NotReadyError('its gateway does not lead there yet')
+    return await this.#connected(socket, options)
+  }
+
+  async #through(
+    node: NodeId,
+    { name }: VmDefinition,
+    port: number,
+    options: AbortOptions,
+  ): Promise<Duplex> {
+    const channel = await this.#deps.channels.open(node, `${PREFIX}${name}/${port}`, options)
+    return await this.#connected(new ChannelStream(channel), options)
+  }
+
+  async #connected(stream: Duplex, options: AbortOptions): Promise<Duplex> {
+    const signal = AbortSignal.any([
+      this.#stopped.signal,
+      ...(options.signal ? [options.signal] : []),
+    ])
+    this.#streams.add(stream)
+    // It may fail before whoever gets it listens.
+    stream.on('close', () => this.#streams.delete(stream)).on('error', () => {})
+    const late = setTimeout(() => stream.destroy(new Error('it is silent')), CONNECT_MS_MAX)
+    try {
+      await once(stream, 'connect', { signal })
+      return stream
+    } catch (error) {
+      stream.destroy()
+      throw error
+    } finally {
+      clearTimeout(late)
+    }
+  }
+
+  async #lead(channel: BulkChannel): Promise<void> {
+    if (this.#served.size >= STREAMS_MAX) throw new NotReadyError('too many connections are open')
+    if (channel.state === 'closed') return
+    this.#served.add(channel)
+    channel.addEventListener('closed', () => this.#served.delete(channel))
+    const [name = '', text] = channel.purpose.slice(PREFIX.length).split('/')
+    const port = Number(text)
+    const guest = await this.#dial(await this.#find(name, port, this.#stopped), port, {})
+    new ChannelStream(channel).leadTo(guest)
+  }
+}

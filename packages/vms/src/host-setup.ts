@@ -1,0 +1,82 @@
+/** What a host process is told of its VM. */
+import { join } from 'node:path'
+import { UsageError } from '@mycelium/component'
+import { KERNEL_ARGUMENTS_BYTES_MAX } from '@mycelium/endophyte'
+import { type BootImage, guestSettingArguments } from '@mycelium/images'
+import type { VmDefinition } from './definition.ts'
+import { diskNameOf } from './disk-folders.ts'
+import type { HostSetup } from './host-wire.ts'
+
+interface Here extends Pick<HostSetup, 'self' | 'certificate'> {
+  readonly diskFolder: string
+  readonly ttlMsMin: number
+}
+
+type Kernel = Pick<BootImage, 'kernelArguments'>
+
+export function setupOf(
+  vm: VmDefinition,
+  image: BootImage,
+  { diskFolder, ttlMsMin, ...here }: Here,
+): HostSetup {
+  const { accelerator, hardware, cpus, memoryMebibytes, network, gateways, ttlMs, hosts } = vm
+  const { id, disk, isNew, bootEpoch, unprotected, pacing, survive, volume } = vm
+  const { hasSystemDisk, shutdownSeconds, shape } = vm
+  const { kernelPath, initrdPath, diskPath } = image
+  const [systemDiskPath, imagePath] = hasSystemDisk ? [diskPath] : [undefined, diskPath]
+  const folder = join(diskFolder, diskNameOf(vm))
+  return {
+    ...{ ...here, id, isNew, bootEpoch, gateways, unprotected },
+    ...{ accelerator, cpus, memoryMebibytes, kernelPath, initrdPath },
+    isFirst: hosts[0] === here.self,
+    kernelArguments: kernelArgumentsOf(vm, image),
+    ttlMs: Math.max(ttlMs, Math.ceil(ttlMsMin)),
+    ...(hardware && { hardware }),
+    ...(pacing && { pacing }),
+    ...(survive && { survive: 'disk' }),
+    ...(network && { mac: network.mac }),
+    ...(disk && { disk: { folder, sizeBytes: disk.bytes, ...(imagePath && { imagePath }) } }),
+    ...(systemDiskPath && { systemDiskPath }),
+    ...(survive === 'restart' && volume && { scratch: { folder, sizeBytes: volume.bytes } }),
+    ...(shutdownSeconds && { shutdownSeconds }),
+    ...(shape && { shape }),
+  }
+}
+
+/** @throws {UsageError} no host could give it its boot files */
+export function checkKernelArguments(vm: VmDefinition, image: Kernel): void {
+  if (vm.bootFiles === undefined) return
+  let excess: number
+  try {
+    excess = Buffer.byteLength(kernelArgumentsOf(vm, image)) - KERNEL_ARGUMENTS_BYTES_MAX
+  } catch (error) {
+    throw new UsageError(`its boot files: ${(error as Error).message}`)
+  }
+  if (excess > 0) throw new UsageError(`its boot files take ${excess} bytes more than there are`)
+}
+
+function kernelArgumentsOf(vm: VmDefinition, { kernelArguments }: Kernel): string {
+  return `${kernelArguments} ${guestSettingsOf(vm)}`
+}
+
+/** The gateway that is its way out answers for names too. */
+function guestSettingsOf({
+  name,
+  network,
+  restart,
+  volume,
+  hasSystemDisk,
+  bootFiles,
+}: VmDefinition): string {
+  const { address, router } = network ?? {}
+  return guestSettingArguments({
+    name,
+    restart,
+    ...(bootFiles && { files: bootFiles }),
+    ...(volume && !hasSystemDisk && { growsDisk: true }),
+    ...(address !== undefined && {
+      network: { address, ...(router !== undefined && { gateway: router }) },
+    }),
+    ...(router !== undefined && { nameServer: router }),
+  })
+}
