@@ -1,4 +1,5 @@
 import type { Component } from '@mycelium/component'
+import { projectsComponent } from '@mycelium/compose/component'
 import { consensusComponent } from '@mycelium/consensus/component'
 import { drillsComponent } from '@mycelium/drills'
 import { endpointsComponent } from '@mycelium/endpoints/component'
@@ -18,5 +19,6 @@ export const COMPONENTS: readonly Component[] = [
   tasksComponent,
   volumesComponent,
   ...vmComponents,
+  projectsComponent,
   drillsComponent,
 ]

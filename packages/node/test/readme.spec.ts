@@ -220,6 +220,12 @@ it('the pages have every key of the configuration, with its default', () => {
 const GROUPS =
   /^(bench|decisions|endpoint|house|links|log|kv|members|place|vm|volume|image|lease)\..*/
 
+const TYPED: Readonly<Record<string, string>> = {
+  'project.list': 'ps',
+  'project.plan': 'deploy',
+  'project.remove': 'rm',
+}
+
 it('the pages say which commands need a daemon, and which need that none runs', () => {
   const wanting = (where: 'daemon' | 'offline'): string[] => {
     const names = [...BUILT_IN.commands].filter(([, { spec }]) => spec.where === where)
@@ -227,7 +233,7 @@ it('the pages say which commands need a daemon, and which need that none runs', 
       ...new Set(
         names
           .map(([name]) => (where === 'daemon' ? name.replace(GROUPS, '$1') : name))
-          .map((name) => name.replace('.', ' ')),
+          .map((name) => TYPED[name] ?? name.replace(/^project\./, '').replace('.', ' ')),
       ),
     ].sort()
   }

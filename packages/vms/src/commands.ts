@@ -106,6 +106,9 @@ const vm = z.lazy(() =>
     backups: z.int(),
     /** Nodes that can go on with it at any moment. */
     protectedBy: z.array(nodeId),
+    /** It goes on if the node that runs it dies now: by a backup, and by enough votes. */
+    isProtected: z.boolean().optional(),
+    diskMebibytes: z.int().optional(),
     unprotected: z.enum(UNPROTECTED_POLICIES),
     address: z.string().optional(),
     /** Where programs of the node that answers reach it, if they do not by its own address. */

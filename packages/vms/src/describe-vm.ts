@@ -40,6 +40,7 @@ export function describeVm(
   const state = stateOf(definition, now)
   const copies = volume ? copiesBeside(disk, active) : Infinity
   const protectedBy = state === 'running' ? backupsIn(now).slice(0, copies) : []
+  const diskBytes = (volume ?? definition.disk)?.bytes
   const missing = hosts.filter((node) => node !== active && !protectedBy.includes(node))
   const failures = candidates.flatMap(({ node, failure }) =>
     failure && state !== 'stopped' && missing.includes(node)
@@ -56,6 +57,8 @@ export function describeVm(
     hosts: [...hosts],
     backups,
     protectedBy,
+    isProtected: protectedBy.length > 0 && bearsDeath({ pair, keeperCount }),
+    ...(diskBytes && { diskMebibytes: Math.floor(diskBytes / 2 ** 20) }),
     unprotected,
     ...(network && { address: hostOf(network.address) }),
     ...gateway?.waysTo(definition),
@@ -100,6 +103,11 @@ function describeAppliance(
     ...(privatePorts &&
       lacking && { noWayOut: `its gateway ${lacking.node} has no way out for it. To do: ${fix}` }),
   }
+}
+
+/** Whether leases are still granted after the death of any one node. */
+function bearsDeath({ pair, keeperCount }: Pick<VmsPart, 'pair' | 'keeperCount'>): boolean {
+  return pair ? pair.mayDie.length === 2 : keeperCount === 0 || keeperCount >= KEEPERS_MIN
 }
 
 /** Who can go on with it as it is now. */
@@ -168,12 +176,9 @@ function messageOf(vm: {
     case 'running': {
       if (vm.backups === 0) return 'runs, not protected'
       if (vm.protectedBy >= vm.backups) {
-        const safe = SAFE[vm.survive ?? 'memory']
-        if (vm.pair?.mayDie.length === 2) return safe
+        if (bearsDeath(vm)) return SAFE[vm.survive ?? 'memory']
         if (vm.pair) return 'held twice, but not every death is borne now: status says why'
-        return vm.keeperCount === 0 || vm.keeperCount >= KEEPERS_MIN
-          ? safe
-          : 'held twice, but lost with the node that alone votes: add a place or a third node'
+        return 'held twice, but lost with the node that alone votes: add a place or a third node'
       }
       const isHeld = vm.unprotected === 'hold' && vm.protectedBy === 0
       const waits = 'what it says waits for a backup'

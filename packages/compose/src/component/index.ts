@@ -1,2 +1,3 @@
 /** This package as a part of a node. It needs the optional peer dependencies. */
-export {}
+export { PROJECT_COMMANDS, type ProjectView } from './commands.ts'
+export { projectsComponent } from './component.ts'

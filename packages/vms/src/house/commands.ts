@@ -12,6 +12,8 @@ const published = z.lazy(() =>
     vm: z.string(),
     /** Where the house reaches it now. */
     address: z.string().optional(),
+    /** The address or name that stays when another gateway takes over. */
+    host: z.string().optional(),
     /** That mDNS answers. */
     names: z.array(z.string()),
     ports: z.array(z.string()),

@@ -32,6 +32,7 @@ export function describePublication(publication: Publication, found: Found): Pub
   return {
     vm,
     ...(address !== undefined && { address, holder }),
+    ...(publication.address && { host: standing?.whyPorts ? names[0] : publication.address }),
     names: publication.address === undefined ? [] : [...names],
     ports: ports.map(formatPorts),
     urls,

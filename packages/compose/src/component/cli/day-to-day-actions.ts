@@ -1,0 +1,95 @@
+import { clientOf, EXIT_FAILED, EXIT_OK } from '@mycelium/component'
+import { type CommandContext, type NodeOptions, pathsOf } from '@mycelium/component/cli'
+import { callProject, type ProjectCallInit } from '../client.ts'
+import { type Input, PROJECT_COMMANDS } from '../commands.ts'
+import { projectLines } from '../project-lines.ts'
+import { drained, execute } from './terminal.ts'
+
+export interface Options extends NodeOptions, Pick<Input<'project.update'>, 'only'> {
+  readonly follow?: boolean
+  readonly tail?: number
+  readonly terminal?: boolean
+  readonly user?: string
+  readonly workdir?: string
+  readonly volumes?: boolean
+}
+
+type Action = (
+  args: readonly string[],
+  options: Options,
+  context: CommandContext,
+) => Promise<number>
+
+const NONE = 'There are no projects. In a folder with a Compose file: mycelium deploy'
+
+function initOf(options: Options, { signal, note }: CommandContext): ProjectCallInit {
+  return { paths: pathsOf(options), signal, onProgress: note }
+}
+
+const ps: Action = async ([name], options, context) => {
+  const result = await clientOf(PROJECT_COMMANDS)(
+    'project.list',
+    { name },
+    initOf(options, context),
+  )
+  const lines = result.projects.length === 0 ? [NONE] : result.projects.flatMap(projectLines)
+  context.result('mycelium.project.list/1', result, () => lines.map((line) => context.typed(line)))
+  return EXIT_OK
+}
+
+const logs: Action = async ([name = '', ...services], options, context) => {
+  const input = { ...options, name, services }
+  await callProject('project.logs', input, initOf(options, context), async (message) => {
+    if (!('service' in message)) return
+    const { service, stream, line } = message
+    context.result('mycelium.project.log/1', { service, stream, line }, () => [
+      services.length === 1 ? line : `${service} | ${line}`,
+    ])
+    await drained(process.stdout, context)
+  })
+  return EXIT_OK
+}
+
+const exec: Action = async (
+  [name = '', service = '', ...command],
+  { terminal, ...options },
+  context,
+) =>
+  await execute(
+    { ...options, name, service, command },
+    { ...initOf(options, context), mayHaveTerminal: terminal === true },
+  )
+
+function change(word: 'restart' | 'stop' | 'start' | 'update'): Action {
+  return async ([name = '', ...services], options, context) => {
+    const result = await callProject(
+      `project.${word}`,
+      { ...options, name, services },
+      initOf(options, context),
+    )
+    const { project, changes } = result
+    const done = word === 'update' && changes.length === 0 ? ['There is nothing newer.'] : changes
+    context.result(`mycelium.project.${word}/1`, result, () =>
+      [...done, ...projectLines(project)].map((line) => context.typed(line)),
+    )
+    return word !== 'stop' && project.state === 'degraded' ? EXIT_FAILED : EXIT_OK
+  }
+}
+
+const rm: Action = async ([name = ''], options, context) => {
+  const result = await callProject('project.remove', { ...options, name }, initOf(options, context))
+  context.result('mycelium.project.remove/1', result, () => [`${name} is gone, with its data.`])
+  return EXIT_OK
+}
+
+/** By the word that people type. */
+export const ACTIONS = {
+  ps,
+  logs,
+  exec,
+  rm,
+  restart: change('restart'),
+  stop: change('stop'),
+  start: change('start'),
+  update: change('update'),
+} as const

@@ -1,0 +1,72 @@
+/** The caller's side of commands that stream. Files are read here, with the caller's rights. */
+import type { OptionsOf, Paths } from '@mycelium/component'
+import { type Caller, converse } from '@mycelium/component/conversation'
+import type { AbortOptions } from '@mycelium/interface'
+import type { OpenContent, ProjectSource } from '../core/project-source.ts'
+import type { Commands, ProjectSettings, Result } from './commands.ts'
+import type { CallerMessage, DaemonMessage } from './messages.ts'
+
+export interface ProjectCallInit extends AbortOptions {
+  readonly paths: Pick<Paths, 'socket'>
+  readonly onProgress?: (line: string) => void
+}
+
+export interface Deployment {
+  readonly source: ProjectSource
+  /** What they leave out stays as it is. */
+  readonly wishes?: ProjectSettings
+  /** For a new project. */
+  readonly defaults?: ProjectSettings
+}
+
+/** Has the daemon carry out a command that streams. Rejects as that does. */
+export async function callProject<Name extends Exclude<keyof Commands, 'project.list'>>(
+  name: Name,
+  input: OptionsOf<Commands[Name]>,
+  { paths, signal, onProgress }: ProjectCallInit,
+  onMessage?: (message: DaemonMessage | Uint8Array, caller: Caller) => Promise<void> | void,
+): Promise<Result<Name>> {
+  const take = async (given: unknown, caller: Caller): Promise<void> => {
+    const message = given as DaemonMessage | Uint8Array
+    if ('type' in message && message.type === 'progress') onProgress?.(message.line)
+    else await onMessage?.(message, caller)
+  }
+  const options = { ...(signal && { signal }), onMessage: take }
+  // SAFETY: the daemon says what the specification of the command does.
+  return (await converse(paths.socket, { name, input }, options)) as Result<Name>
+}
+
+export async function planProject(
+  deployment: Deployment,
+  init: ProjectCallInit,
+): Promise<Result<'project.plan'>> {
+  return await callProject('project.plan', inputOf(deployment), init)
+}
+
+export async function deployProject(
+  deployment: Deployment & { readonly open: OpenContent },
+  init: ProjectCallInit,
+): Promise<Result<'project.deploy'>> {
+  const readings = new Map<number, AsyncIterator<Uint8Array>>()
+  try {
+    return await callProject('project.deploy', inputOf(deployment), init, async (said, caller) => {
+      if (!('id' in said)) return
+      if (said.type === 'close') {
+        await readings.get(said.id)?.return?.()
+        readings.delete(said.id)
+        return
+      }
+      const reading = readings.get(said.id) ?? deployment.open(said.content)[Symbol.asyncIterator]()
+      readings.set(said.id, reading)
+      const next = await reading.next()
+      caller.beside(caller.send(next.done ? ({ type: 'end' } satisfies CallerMessage) : next.value))
+    })
+  } finally {
+    for (const reading of readings.values()) await reading.return?.()
+  }
+}
+
+function inputOf({ source, wishes, defaults }: Deployment): OptionsOf<Commands['project.deploy']> {
+  // SAFETY: the types differ in what is read-only.
+  return { name: source.name, source: source as never, wishes, defaults }
+}

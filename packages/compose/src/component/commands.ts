@@ -1,0 +1,180 @@
+import { type CommandSpecs, type InputOf, nodeId, type ResultOf } from '@mycelium/component'
+import { VM_COMMANDS } from '@mycelium/vms'
+import * as z from 'zod'
+import { CONDITIONS, PROJECT_STATES } from '../core/project-health.ts'
+
+/** Of the records in the shared state. */
+export const PROJECTS_PREFIX = 'placement/projects/'
+export const UPDATED_PARTS = ['images', 'system'] as const
+
+/** Its VM has the same. */
+const name = VM_COMMANDS['vm.show'].input.shape.name
+const lines = z.lazy(() => z.array(z.string()))
+const service = z.lazy(() => z.string().regex(/^[\w.][\w.-]{0,254}$/, 'is no name of a service'))
+
+const settings = z.lazy(() => {
+  const vm = VM_COMMANDS['vm.create'].input.unwrap().shape
+  return z.object({
+    survive: vm.survive,
+    memoryMebibytes: vm.memoryMebibytes.unwrap().optional(),
+    cpus: vm.cpus.unwrap().optional(),
+    diskMebibytes: vm.diskMebibytes,
+    backups: vm.backups.unwrap().optional(),
+    ttlMs: vm.ttlMs.unwrap().optional(),
+    /** Its ports are on the one address of the house that VMs share. */
+    isShared: z.boolean().optional(),
+  })
+})
+
+/** A `ProjectSource` without its name. What only the guest acts on is left to the guest. */
+const source = z.lazy(() => {
+  const objects = z.array(z.looseObject({}))
+  return z.looseObject({
+    model: z.looseObject({ services: z.record(service, z.looseObject({})) }),
+    environment: z.record(z.string(), z.string()),
+    passwords: z.array(z.looseObject({ name: z.string(), length: z.int().min(1).max(4_096) })),
+    ports: z.array(
+      z.object({
+        service,
+        port: z.int().min(1).max(65_535),
+        protocol: z.enum(['tcp', 'udp']),
+        address: z.ipv4().exactOptional(),
+      }),
+    ),
+    files: objects,
+    archives: objects,
+    logins: objects,
+  })
+})
+
+/** What `wishes` leave out stays as it is; a new project takes it from `defaults`. */
+const deployment = z.lazy(() =>
+  z.object({ name, source, wishes: settings.default({}), defaults: settings.default({}) }),
+)
+
+const project = z.lazy(() =>
+  z.object({
+    name: z.string(),
+    /** `unfinished`: its last deploy, or its removal, has not come to its end. */
+    state: z.enum(PROJECT_STATES),
+    survive: settings.unwrap().shape.survive,
+    vm: VM_COMMANDS['vm.create'].output.shape.vm.optional(),
+    /** Containers. A node that cannot ask the engine has only `name` and `condition`. */
+    services: z.array(
+      z.object({
+        name: z.string(),
+        condition: z.enum(CONDITIONS),
+        containerId: z.string().optional(),
+        image: z.string().optional(),
+        state: z.string().optional(),
+        health: z.string().optional(),
+        exitCode: z.int().optional(),
+        startedAt: z.string().optional(),
+        isStopped: z.boolean().optional(),
+      }),
+    ),
+    urls: lines,
+    /** What does not work, and what to do, for people. */
+    notes: lines,
+    /** Where it runs and what it survives, for people. */
+    message: z.string(),
+  }),
+)
+
+const side = z.lazy(() => z.int().min(1).max(65_535))
+export const terminalSize = z.lazy(() => z.object({ rows: side, columns: side }))
+/** No service: all. */
+const chosen = z.lazy(() => z.object({ name, services: z.array(service).max(256).default([]) }))
+const changed = z.lazy(() => z.object({ project, changes: lines }))
+
+const STREAMED = {
+  where: 'daemon',
+  isStreamed: true,
+  isAudited: true,
+  auditedFields: ['name', 'service', 'services'],
+} as const
+const OPERATION = { ...STREAMED, authority: 'operate', input: chosen, output: changed } as const
+
+/** What a node can be asked to do about projects. `messages.ts` has what they stream. */
+export const PROJECT_COMMANDS = {
+  'project.list': {
+    summary: 'Tells how projects and their services are.',
+    authority: 'read',
+    where: 'daemon',
+    // An engine that does not answer is waited for.
+    silenceMs: 60_000,
+    input: z.lazy(() => z.object({ name: name.optional() })),
+    output: z.lazy(() => z.object({ projects: z.array(project) })),
+  },
+  'project.plan': {
+    summary: 'Tells what a deploy would change, and what it would refuse.',
+    authority: 'read',
+    where: 'daemon',
+    isStreamed: true,
+    input: deployment,
+    output: z.lazy(() =>
+      z.object({
+        isNew: z.boolean(),
+        settings,
+        hosts: z.array(nodeId),
+        lacks: lines,
+        changes: lines,
+      }),
+    ),
+  },
+  'project.deploy': {
+    ...STREAMED,
+    summary: 'Makes a project, or changes what differs.',
+    authority: 'admin',
+    input: deployment,
+    output: changed,
+  },
+  'project.logs': {
+    ...STREAMED,
+    summary: 'Prints what the services of a project have printed.',
+    authority: 'operate',
+    input: z.lazy(() =>
+      chosen
+        .unwrap()
+        .extend({ follow: z.boolean().default(false), tail: z.int().min(0).exactOptional() }),
+    ),
+    output: z.lazy(() => z.object({})),
+  },
+  'project.exec': {
+    ...STREAMED,
+    summary: 'Runs a command in a service of a project.',
+    authority: 'admin',
+    input: z.lazy(() =>
+      z.object({
+        name,
+        service,
+        command: z.array(z.string()).min(1),
+        user: z.string().exactOptional(),
+        workdir: z.string().exactOptional(),
+        terminal: terminalSize.exactOptional(),
+      }),
+    ),
+    output: z.lazy(() => z.object({ exitCode: z.int() })),
+  },
+  'project.restart': { ...OPERATION, summary: 'Restarts the services of a project, or some.' },
+  'project.stop': { ...OPERATION, summary: 'Stops a project, or some services. Data stays.' },
+  'project.start': { ...OPERATION, summary: 'Starts a project, or some services.' },
+  'project.update': {
+    ...OPERATION,
+    summary: 'Gives a project newer images, and a newer kernel and engine. Data stays.',
+    input: z.lazy(() => z.object({ name, only: z.enum(UPDATED_PARTS).optional() })),
+  },
+  'project.remove': {
+    ...STREAMED,
+    summary: 'Removes a project with all its data.',
+    authority: 'admin',
+    input: z.lazy(() => z.object({ name, volumes: z.boolean().default(false) })),
+    output: z.lazy(() => z.object({ name })),
+  },
+} as const satisfies CommandSpecs
+
+export type Commands = typeof PROJECT_COMMANDS
+export type Input<Name extends keyof Commands> = InputOf<Commands[Name]>
+export type Result<Name extends keyof Commands> = ResultOf<Commands[Name]>
+export type ProjectView = z.output<typeof project>
+export type ProjectSettings = z.output<typeof settings>

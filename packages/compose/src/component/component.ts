@@ -1,0 +1,25 @@
+import { type Component, defineComponent, EXIT_NOT_READY, EXIT_USAGE } from '@mycelium/component'
+import * as z from 'zod'
+import { addDayToDay } from './cli/day-to-day.ts'
+import { PROJECT_COMMANDS, PROJECTS_PREFIX } from './commands.ts'
+
+/** Compose projects, each in a VM. It runs on every node of a network that has one. */
+export const projectsComponent: Component = defineComponent({
+  name: 'projects',
+  needs: ['state', 'vms'],
+  records: PROJECTS_PREFIX,
+  commands: PROJECT_COMMANDS,
+  cli: addDayToDay,
+  status: {
+    fields: { projects: z.string().optional() },
+    lines: ({ projects }: { readonly projects?: string }) =>
+      projects === undefined ? [] : [['projects', projects]],
+  },
+  words: {
+    exitCodes: {
+      ERR_COMPOSE_ENGINE_UNREACHABLE: EXIT_NOT_READY,
+      ERR_COMPOSE_NO_SERVICE: EXIT_USAGE,
+    },
+  },
+  load: async () => (await import('./running.ts')).createProjects,
+})

@@ -1,0 +1,23 @@
+import type { NodeContext, OptionsOf, ResultOf } from '@mycelium/component'
+import type { AbortOptions } from '@mycelium/interface'
+import type { PrimaryState } from '@mycelium/spores/component'
+import type { HOUSE_COMMANDS, VM_COMMANDS, VmsOfNode } from '@mycelium/vms'
+import type { Records } from './records.ts'
+
+type Below = typeof VM_COMMANDS & typeof HOUSE_COMMANDS
+
+export type ProjectsDeps = NodeContext & PrimaryState & VmsOfNode
+
+/** What all parts of the component work with. */
+export interface Context extends Omit<ProjectsDeps, 'call'> {
+  readonly records: Records
+  readonly call: <Name extends keyof Below>(
+    name: Name,
+    input: OptionsOf<Below[Name]>,
+    options: AbortOptions,
+  ) => Promise<ResultOf<Below[Name]>>
+}
+
+export type Vm = ResultOf<Below['vm.show']>['vm']
+export type NewVm = OptionsOf<Below['vm.create']>
+export type House = ResultOf<Below['house.list']>

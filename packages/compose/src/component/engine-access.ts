@@ -1,0 +1,132 @@
+/** The way from a daemon to the engine of a project: TLS, by which each side knows the other. */
+import { once } from 'node:events'
+import type { Duplex } from 'node:stream'
+import { connect } from 'node:tls'
+import { codeOf, NotReadyError } from '@mycelium/component'
+import { ENGINE_PORT, engineFingerprint } from '@mycelium/images'
+import type { AbortOptions } from '@mycelium/interface'
+import { pause, within } from '@mycelium/interface/system'
+import { createProjectEngine, type ProjectEngine } from '../engine/project-engine.ts'
+import { certifyClient, openKey } from './authority.ts'
+import type { Call } from './call.ts'
+import type { Context } from './context.ts'
+import { checkStarted, guestOf } from './guest.ts'
+import type { ProjectRecord } from './records.ts'
+
+/** Longer than a takeover holds packets back. */
+const HANDSHAKE_MS_MAX = 20_000
+/** For a host to fetch the system disk, and an emulated guest to boot on a busy machine. */
+const BOOT_MS_MAX = 600_000
+const RETRY_MS = 500
+/** Of work whose guest is booted anew under it, or whose way there dies. */
+const ATTEMPTS_MAX = 3
+
+export function isUnreachable(error: unknown): boolean {
+  return codeOf(error) === 'ERR_COMPOSE_ENGINE_UNREACHABLE'
+}
+
+/** Its connections end with `work`. Rejects `ERR_NODE_NOT_READY` if this node lacks the key. */
+export async function withEngine<Answer>(
+  context: Context,
+  record: ProjectRecord,
+  work: (engine: ProjectEngine) => Promise<Answer>,
+): Promise<Answer> {
+  openKey(context, record)
+  const engine = createProjectEngine({
+    connect: ({ signal }) =>
+      within(HANDSHAKE_MS_MAX, signal, (signal) => connectEngine(context, record, signal)),
+  })
+  try {
+    return await work(engine)
+  } finally {
+    engine.close()
+  }
+}
+
+/** As {@link withEngine}, once the engine answers. */
+export async function withReadyEngine<Answer>(
+  context: Context,
+  record: ProjectRecord,
+  { signal, onProgress }: Call,
+  work: (engine: ProjectEngine) => Promise<Answer>,
+): Promise<Answer> {
+  const { clock } = context
+  const { name } = record
+  const until = clock.now() + BOOT_MS_MAX
+  return await withEngine(context, record, async (engine) => {
+    for (let told = ''; ; await pause(RETRY_MS, signal, clock)) {
+      signal.throwIfAborted()
+      const vm = await guestOf(context, record, { signal })
+      checkStarted(vm)
+      try {
+        await engine.ping({ signal })
+        break
+      } catch (cause) {
+        if (!isUnreachable(cause)) throw cause
+        const fix = `see what its guest says: mycelium vm console ${name}`
+        if (clock.now() >= until)
+          throw new NotReadyError(`${name}: ${(cause as Error).message}`, { fix, cause })
+      }
+      const line =
+        vm.state === 'running'
+          ? `waiting for the engine of ${name}`
+          : `waiting for the guest of ${name}: ${vm.message}`
+      if (line !== told) onProgress(line)
+      told = line
+    }
+    return await work(engine)
+  })
+}
+
+/** As {@link withReadyEngine}, for work that may be done twice: again if the engine goes. */
+export async function insist<Answer>(
+  context: Context,
+  record: ProjectRecord,
+  call: Call,
+  work: (engine: ProjectEngine) => Promise<Answer>,
+): Promise<Answer> {
+  for (let attempt = 1; ; attempt++) {
+    try {
+      return await withReadyEngine(context, record, call, work)
+    } catch (error) {
+      if (!isUnreachable(error) || attempt === ATTEMPTS_MAX) throw error
+    }
+  }
+}
+
+async function connectEngine(
+  context: Context,
+  record: ProjectRecord,
+  signal: AbortSignal,
+): Promise<Duplex> {
+  const client = certifyClient(context, record)
+  const socket = await context.connectVm(record.name, ENGINE_PORT, { signal })
+  // Its certificate is pinned, which is checked before anything is sent.
+  const secure = connect({ socket, ...client, minVersion: 'TLSv1.3', rejectUnauthorized: false })
+  secure.on('error', () => {}).on('close', () => socket.destroy())
+  try {
+    await once(secure, 'secureConnect', { signal })
+    const shown = secure.getPeerCertificate().fingerprint256.replaceAll(':', '').toLowerCase()
+    if (shown !== record.engine) await pin(context, record, shown, { signal })
+    if (secure.destroyed) throw new Error('the engine has closed the connection')
+    return secure
+  } catch (error) {
+    secure.destroy()
+    throw error
+  }
+}
+
+/** Only the guest's own system writes to its console, and names its certificate there. */
+async function pin(
+  { records, call }: Context,
+  record: ProjectRecord,
+  shown: string,
+  options: AbortOptions,
+): Promise<void> {
+  const now = await records.get(record.name, options)
+  if (now.id === record.id && now.engine === shown) return
+  const { lines } = await call('vm.console', { name: record.name }, options)
+  if (engineFingerprint(lines) !== shown)
+    throw new Error('it shows a certificate that its guest has not named')
+  await records.change(record, () => ({ engine: shown }), options)
+}

@@ -1,0 +1,104 @@
+/** What changes a project between deploys. */
+import { ConflictError } from '@mycelium/component'
+import type { Call } from './call.ts'
+import type { Input, Result } from './commands.ts'
+import type { Context } from './context.ts'
+import { describeSettled } from './describe.ts'
+import { insist, withEngine } from './engine-access.ts'
+import { checkStarted, explainFailure, findGuest, guestOf } from './guest.ts'
+
+type Chosen = Input<'project.start'>
+type Changed = Result<'project.start'>
+
+export async function restart(
+  context: Context,
+  { name, services }: Chosen,
+  call: Call,
+): Promise<Changed> {
+  const record = await context.records.get(name, call)
+  await insist(context, record, call, (engine) => engine.restart(services, call))
+  return { project: await describeSettled(context, record, call), changes: [] }
+}
+
+export async function start(
+  context: Context,
+  { name, services }: Chosen,
+  call: Call,
+): Promise<Changed> {
+  const record = await context.records.get(name, call)
+  const { state } = await guestOf(context, record, call)
+  if (state === 'stopped') await context.call('vm.start', { name }, call)
+  await insist(context, record, call, (engine) => engine.start(services, call))
+  return { project: await describeSettled(context, record, call), changes: [] }
+}
+
+/** Without services, its guest too. */
+export async function stop(
+  context: Context,
+  { name, services }: Chosen,
+  call: Call,
+): Promise<Changed> {
+  const record = await context.records.get(name, call)
+  const { state } = await guestOf(context, record, call)
+  if (services.length > 0)
+    await insist(context, record, call, (engine) => engine.stop(services, call))
+  else {
+    if (state === 'running') {
+      // In their order, and each with its time. A broken engine must not keep the guest running.
+      await withEngine(context, record, (engine) => engine.stop([], call)).catch(
+        (error: unknown) => {
+          call.signal.throwIfAborted()
+          call.onProgress(`its services end with its guest: ${(error as Error).message}`)
+        },
+      )
+    }
+    await context.call('vm.stop', { name }, call)
+  }
+  return { project: await describeSettled(context, record, call), changes: [] }
+}
+
+export async function update(
+  context: Context,
+  { name, only }: Input<'project.update'>,
+  call: Call,
+): Promise<Changed> {
+  const record = await context.records.get(name, call)
+  const vm = await guestOf(context, record, call)
+  checkStarted(vm)
+  const changes: string[] = []
+  if (only !== 'images') {
+    call.onProgress('looking for a newer kernel and engine, with which the guest would restart')
+    const { isRestarted } = await context.call('vm.change', { name, renewSystem: true }, call)
+    if (isRestarted) changes.push('the guest has a newer system')
+  }
+  await insist(context, record, call, async (engine) => {
+    if (only !== 'system') changes.push(...(await engine.update(call)).changes)
+  }).catch((error: unknown) => explainFailure(error, vm))
+  return { project: await describeSettled(context, record, call), changes }
+}
+
+/** Needs neither its engine nor its key. The record goes last, so that it can be finished. */
+export async function remove(
+  context: Context,
+  { name, volumes }: Input<'project.remove'>,
+  call: Call,
+): Promise<Result<'project.remove'>> {
+  const { records } = context
+  const record = await records.get(name, call)
+  if (await findGuest(context, record, call)) {
+    if (!volumes && record.stage !== 'new') {
+      throw new ConflictError(
+        `the volumes, files and passwords of ${name} would go with it, for ever. ` +
+          `To keep them: mycelium stop ${name}. To delete them: mycelium rm ${name} --volumes`,
+      )
+    }
+    await records.change(record, () => ({ stage: 'removing' }), call)
+    const { vms } = await context.call('house.list', {}, call)
+    if (vms.some(({ vm }) => vm === name)) await context.call('house.unpublish', { vm: name }, call)
+    call.onProgress(`stopping the guest of ${name}`)
+    await context.call('vm.stop', { name }, call)
+    await context.call('vm.delete', { name }, call)
+  }
+  await records.delete(record, call)
+  return { name }
+}

@@ -1,0 +1,20 @@
+import { inOneLine, renderTable } from '@mycelium/component/cli'
+import type { ProjectView } from './commands.ts'
+
+/** What is true of a project now, and what to do next. */
+export function projectLines({
+  name,
+  state,
+  message,
+  services,
+  urls,
+  notes,
+}: ProjectView): string[] {
+  const [first, ...more] = services.map(({ name, condition, exitCode, image = '' }) => [
+    name,
+    condition === 'failed' && exitCode !== undefined ? `failed with ${exitCode}` : condition,
+    image,
+  ])
+  const details = [...(first ? renderTable(first, more) : []), ...urls, ...notes]
+  return [`${name} is ${state}: ${message}`, ...details.map((line) => `  ${line}`)].map(inOneLine)
+}

@@ -1,0 +1,115 @@
+import { type HandlerOptions, NotReadyError, type RunningComponent } from '@mycelium/component'
+import { AsyncDisposableStack } from '@mycelium/interface/disposal'
+import { pause } from '@mycelium/interface/system'
+import { alone } from './alone.ts'
+import { checkFullNode, holdersOf } from './authority.ts'
+import { type Call, callOf } from './call.ts'
+import type { Commands, Input, Result } from './commands.ts'
+import type { Context, ProjectsDeps } from './context.ts'
+import { deploy } from './deploy.ts'
+import { describe, stateOf } from './describe.ts'
+import { findGuest } from './guest.ts'
+import { offeredHealth } from './health-offers.ts'
+import { exec, logs } from './insight.ts'
+import { remove, restart, start, stop, update } from './operations.ts'
+import { plan } from './plan.ts'
+import { Records } from './records.ts'
+import { Steward } from './steward.ts'
+
+/** As long as `status` waits for a component. */
+const SUMMARY_MS_MAX = 2_000
+
+type Work<Given, Answer> = (context: Context, input: Given, call: Call) => Promise<Answer>
+
+export function createProjects(deps: ProjectsDeps): RunningComponent<Commands> {
+  const records = new Records(deps)
+  // SAFETY: a command answers as its specification says.
+  const context: Context = { ...deps, records, call: deps.call as Context['call'] }
+  const steward = new Steward(context)
+  const stopped = new AbortController()
+  const ends = new AsyncDisposableStack()
+  let summary = ''
+  const streamed =
+    <Given, Answer>(work: Work<Given, Answer>) =>
+    async (input: Given, { conversation, signal }: Required<HandlerOptions>): Promise<Answer> => {
+      checkFullNode(context)
+      const call = callOf(conversation, AbortSignal.any([signal, stopped.signal]))
+      return await deps.askState(() => work(context, input, call))
+    }
+  const changing = <Given extends { readonly name: string }, Answer>(work: Work<Given, Answer>) =>
+    streamed<Given, Answer>((_, input, call) =>
+      alone(context, input.name, call, (own) => work(context, input, own)),
+    )
+  return {
+    start: () => {
+      ends.use(records.follow())
+      const tending = steward.run(stopped.signal)
+      ends.defer(() => tending)
+    },
+    handlers: {
+      'project.list': (input, { signal = stopped.signal }) =>
+        deps.askState(() => list(context, input, signal)),
+      'project.plan': streamed(plan),
+      'project.logs': streamed(logs),
+      'project.exec': streamed(exec),
+      'project.deploy': changing(deploy),
+      'project.restart': changing(restart),
+      'project.stop': changing(stop),
+      'project.start': changing(start),
+      'project.update': changing(update),
+      'project.remove': changing(remove),
+    },
+    offers: () => steward.offers,
+    refresh: async () => {
+      summary = await summarize(context, stopped.signal)
+    },
+    status: () => ({ fields: summary === '' ? {} : { projects: summary } }),
+    irreplaceable: async () => keysOnlyHere(context),
+    [Symbol.asyncDispose]: async () => {
+      stopped.abort(new NotReadyError('the node stops'))
+      await ends.disposeAsync()
+    },
+  }
+}
+
+async function list(
+  context: Context,
+  { name }: Input<'project.list'>,
+  signal: AbortSignal,
+): Promise<Result<'project.list'>> {
+  const { records, call } = context
+  const all =
+    name === undefined ? await records.list({ signal }) : [await records.get(name, { signal })]
+  const house = await call('house.list', {}, { signal })
+  return {
+    projects: await Promise.all(all.map((one) => describe(context, one, house, { signal }))),
+  }
+}
+
+/** From what is published: no engine is asked. */
+async function summarize(context: Context, signal: AbortSignal): Promise<string> {
+  const parts = context.records.all.map(async (record) => {
+    const { name } = record
+    const late = pause(SUMMARY_MS_MAX, signal, context.clock).then(() => 'unknown')
+    const known = findGuest(context, record, { signal }).then(
+      (vm) => {
+        const state = stateOf(record, vm, offeredHealth(context.directory, name))
+        return vm?.state === 'running' && !vm.isProtected ? `${state}, not protected` : state
+      },
+      () => 'unknown',
+    )
+    return `${name}: ${await Promise.race([known, late])}`
+  })
+  return (await Promise.all(parts)).sort().join('; ')
+}
+
+function keysOnlyHere(context: Context): string[] {
+  return context.records.all
+    .filter(
+      (one) =>
+        holdersOf(context, one)
+          .filter((node) => node in one.keys)
+          .join() === context.membership.node,
+    )
+    .map(({ name }) => `the key of the project ${name}`)
+}

@@ -1,0 +1,67 @@
+import type { ServiceStatus } from './service-status.ts'
+
+/** How a service is, in one word; the worst first. `done`: it has ended well by itself. */
+export const CONDITIONS = [
+  'failed',
+  'restarting',
+  'unhealthy',
+  'paused',
+  'starting',
+  'running',
+  'healthy',
+  'stopped',
+  'done',
+] as const
+export type Condition = (typeof CONDITIONS)[number]
+/** By the name of the service. */
+export type Conditions = Readonly<Record<string, Condition>>
+
+export const PROJECT_STATES = [
+  'running',
+  'degraded',
+  'starting',
+  'stopped',
+  'lost',
+  'unfinished',
+] as const
+export type ProjectState = (typeof PROJECT_STATES)[number]
+
+export function conditionOf({ state, health, exitCode, isStopped }: ServiceStatus): Condition {
+  switch (state) {
+    case 'running':
+      return health ?? state
+    case 'paused':
+    case 'restarting':
+      return state
+    case 'created':
+    case 'removing':
+      return isStopped ? 'stopped' : 'starting'
+    case 'exited':
+    case 'dead':
+      if (isStopped) return 'stopped'
+      return exitCode === 0 ? 'done' : 'failed'
+  }
+}
+
+/** A service is as its worst container. */
+export function conditionsOf(containers: readonly ServiceStatus[]): Conditions {
+  const worst = new Map<string, Condition>()
+  for (const one of containers) {
+    const both = [conditionOf(one), worst.get(one.name)]
+    worst.set(one.name, CONDITIONS.find((known) => both.includes(known)) ?? 'failed')
+  }
+  return Object.fromEntries(worst)
+}
+
+export function isTroubled(condition: Condition): boolean {
+  return CONDITIONS.indexOf(condition) < CONDITIONS.indexOf('starting')
+}
+
+/** Of a project whose guest runs. @param conditions - absent: its engine does not answer */
+export function stateBy(conditions: Conditions | undefined): ProjectState {
+  if (conditions === undefined) return 'starting'
+  const all = Object.values(conditions)
+  if (all.some(isTroubled)) return 'degraded'
+  if (all.includes('starting')) return 'starting'
+  return all.includes('running') || all.includes('healthy') ? 'running' : 'stopped'
+}
