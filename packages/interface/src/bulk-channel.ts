@@ -17,6 +17,11 @@ export interface BulkSendOptions extends AbortOptions {
    * closed).
    */
   readonly onReleased?: () => void
+  /**
+   * It may wait for the end of this turn of the event loop, to share a system call with the
+   * messages after it. @default false
+   */
+  readonly mayWait?: boolean
 }
 /**
  * Session between two PROCESSES. While both live: each accepted message is delivered exactly once

@@ -197,7 +197,7 @@ export class DuplexChannel extends TypedTarget<LinkedChannelEvents> implements L
       throw error
     }
     ticket.onAbort(() => this.#step({ type: 'withdraw', message: ticket }))
-    this.#step({ type: 'send', message: ticket })
+    this.#step({ type: 'send', message: ticket }, options.mayWait)
     await ticket.accepted
   }
 
@@ -301,8 +301,9 @@ export class DuplexChannel extends TypedTarget<LinkedChannelEvents> implements L
 
   // ---- the session
 
-  #step(input: SessionInput<SendTicket>): void {
-    this.#carryOut(this.#session.step(input, this.#deps.clock.now()))
+  #step(input: SessionInput<SendTicket>, mayWait = false): void {
+    if (!this.#performAll(this.#session.step(input, this.#deps.clock.now()))) return
+    return mayWait ? this.#goOnSoon() : this.#goOn()
   }
 
   #carryOut(effects: readonly SessionEffect<SendTicket>[]): void {

@@ -38,6 +38,19 @@ const closing = [
     assert.equal(opener.state, 'closed')
     assert.equal(acceptor.state, 'closed')
   }),
+  caseOf('what may wait comes by itself, in order, before the end', async (setup) => {
+    const { opener, acceptor } = setup
+    await opener.send(numbered(0), { mayWait: true })
+    const numbers: number[] = []
+    let closed: Promise<void> | undefined
+    for await (const { bytes } of acceptor.receive()) {
+      if (numbers.push(numberOf(bytes)) > 1) continue
+      for (const number of [1, 2, 3]) await opener.send(numbered(number), { mayWait: number !== 2 })
+      closed = opener.close()
+    }
+    await closed
+    assert.deepEqual(numbers, [0, 1, 2, 3])
+  }),
   caseOf('after close: ERR_BULK_CLOSED at both ends', async ({ opener, acceptor }) => {
     const closed = nextEvent(acceptor, 'closed')
     await opener.close()
