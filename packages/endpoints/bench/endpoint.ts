@@ -2,25 +2,36 @@
  * Requests and a download through an endpoint, over a channel on a unix socket, beside a bare proxy
  * of `node:net`, which carries each connection to the service and nothing more. Client with its
  * endpoint or proxy, and serving end with its service, are two processes.
+ *
+ * An endpoint has two hops, and over HTTP it reads each request. The floors do only that.
  */
 import { type ChildProcess, fork } from 'node:child_process'
 import { once } from 'node:events'
 import { mkdtempSync, rmSync } from 'node:fs'
-import { Agent, createServer as createHttpServer, get, type IncomingMessage } from 'node:http'
-import { type AddressInfo, connect, createServer, type Server } from 'node:net'
+import { Agent, createServer as createHttpServer, type IncomingMessage, request } from 'node:http'
+import {
+  type AddressInfo,
+  connect,
+  createServer,
+  type NetConnectOpts,
+  type Server,
+  type Socket,
+} from 'node:net'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { createSystemClock, createSystemRandom } from '@mycelium/identity'
 import type { NodeId } from '@mycelium/interface'
 import { createUnixChannels } from '@mycelium/rhizomorph'
-import { createEndpoint, serveInstances } from '../src/index.ts'
+import { createEndpoint, type Endpoint, serveInstances } from '../src/index.ts'
 
 const HOST = '127.0.0.1'
 const ANY = { host: HOST, port: 0 }
 const SAMPLES = 7
-/** In one sample. */
-const REQUESTS = 2_000
+/** Of requests. */
+const SAMPLE_MS = 500
+/** Samples before those that count, until the code is hot. */
+const WARM_UPS = 3
 /** Connections of the client, which are kept. */
 const CONCURRENCY = 16
 const DOWNLOAD_BYTES: number = 256 * 2 ** 20
@@ -48,6 +59,7 @@ async function serve(folder: string): Promise<void> {
   await channels.start()
   const services = { web: { host: HOST, port } }
   await serveInstances({ ...deps, channels }, { services }).start()
+  await once(createProxy({ host: HOST, port }).listen(hopOf(folder)), 'listening')
   process.once('disconnect', () => process.exit())
   process.send?.(port)
 }
@@ -58,24 +70,38 @@ async function listen(server: Server): Promise<number> {
   return (server.address() as AddressInfo).port
 }
 
+/** Where the second of two bare hops listens. */
+function hopOf(folder: string): { readonly path: string } {
+  return { path: join(folder, 'hop') }
+}
+
 /** As little as a proxy can do. */
-async function startProxy(target: number): Promise<{ readonly port: number; stop(): void }> {
-  const server = createServer((near) => {
-    const far = connect({ host: HOST, port: target })
+function createProxy(target: NetConnectOpts): Server {
+  return createServer((near) => {
+    const far = connect(target)
     near.pipe(far).pipe(near)
     for (const socket of [near, far]) socket.on('error', () => {})
   })
-  return { port: await listen(server), stop: () => server.close() }
 }
 
-async function answerOf(port: number, path: string, agent: Agent): Promise<IncomingMessage> {
-  return await new Promise((resolve, reject) => {
-    get({ host: HOST, port, path, agent }, resolve).once('error', reject)
+/** Less than any proxy on Node's HTTP server can do: it passes on no header and reads no answer. */
+function createReadingProxy(target: NetConnectOpts): Server {
+  const fars = new WeakMap<Socket, Socket>()
+  return createHttpServer(({ socket }, response) => {
+    const far = fars.get(socket)
+    far?.once('data', () => response.end('hello')).write('GET / HTTP/1.1\r\nHost: x\r\n\r\n')
+  }).on('connection', (near) => {
+    const far = connect(target).on('error', () => {})
+    fars.set(near, far)
+    near.once('close', () => far.destroy())
   })
 }
 
-async function bytesOf(port: number, path: string, agent: Agent): Promise<number> {
-  const answer = await answerOf(port, path, agent)
+async function bytesOf(port: number, path: string, agent: Agent, method = 'GET'): Promise<number> {
+  const answer = await new Promise<IncomingMessage>((resolve, reject) => {
+    request({ host: HOST, port, path, agent, method }, resolve).once('error', reject).end()
+  })
+  if (answer.statusCode !== 200) throw new Error(`the answer has status ${answer.statusCode}`)
   let bytes = 0
   answer.on('data', ({ byteLength }: Buffer) => (bytes += byteLength))
   await once(answer, 'end')
@@ -83,15 +109,15 @@ async function bytesOf(port: number, path: string, agent: Agent): Promise<number
 }
 
 /** Requests per second. */
-async function measureRequests(port: number): Promise<number> {
+async function measureRequests(port: number, method = 'GET'): Promise<number> {
   const agent = new Agent({ keepAlive: true, maxSockets: CONCURRENCY })
   const startMs = performance.now()
-  let left = REQUESTS
+  let count = 0
   const caller = async (): Promise<void> => {
-    while (left-- > 0) await bytesOf(port, '/', agent)
+    for (; performance.now() < startMs + SAMPLE_MS; count++) await bytesOf(port, '/', agent, method)
   }
   await Promise.all(Array.from({ length: CONCURRENCY }, caller))
-  const perSecond = (REQUESTS * 1_000) / (performance.now() - startMs)
+  const perSecond = (count * 1_000) / (performance.now() - startMs)
   agent.destroy()
   return perSecond
 }
@@ -112,25 +138,34 @@ function quantile(values: readonly number[], part: number): number {
 
 type Measure = (port: number) => Promise<number>
 
+/** A figure for each of `ports`, which take turns with the bare proxy. */
 async function compare(
-  [name, unit, measure]: readonly [string, string, Measure],
-  ports: { readonly ours: number; readonly peer: number },
-): Promise<object> {
-  const [ours, peer]: [number[], number[]] = [[], []]
-  for (const port of Object.values(ports)) await measure(port) // until the code is hot
-  for (let sample = 0; sample < SAMPLES; sample++) {
-    ours.push(await measure(ports.ours))
-    peer.push(await measure(ports.peer))
+  [what, unit, measure]: readonly [string, string, Measure],
+  ports: Readonly<Record<string, number>>,
+  barePort: number,
+): Promise<object[]> {
+  const rows = Object.entries(ports).map(([how, port]) => ({ how, port, values: [] as number[] }))
+  const bare = { port: barePort, values: [] as number[] }
+  for (let sample = -WARM_UPS; sample < SAMPLES; sample++) {
+    for (const { port, values } of [...rows, bare]) {
+      const value = await measure(port)
+      if (sample >= 0) values.push(value)
+    }
   }
-  return {
-    name,
+  return rows.map(({ how, values }) => ({
+    name: `${what}, ${how}`,
     unit,
     samples: SAMPLES,
-    ours: quantile(ours, 0.5),
-    oursSpread: quantile(ours, 0.75) - quantile(ours, 0.25),
+    ours: quantile(values, 0.5),
+    oursSpread: quantile(values, 0.75) - quantile(values, 0.25),
     peerName: 'bare proxy of node:net',
-    peer: quantile(peer, 0.5),
-  }
+    peer: quantile(bare.values, 0.5),
+  }))
+}
+
+async function start(endpoint: Endpoint): Promise<number> {
+  await endpoint.start()
+  return (endpoint.address as { readonly port: number }).port
 }
 
 export async function bench(): Promise<readonly object[]> {
@@ -143,22 +178,23 @@ export async function bench(): Promise<readonly object[]> {
     const init = { service: 'web', listen: ANY, instances: [{ node: SERVER }] }
     await using http = createEndpoint({ ...deps, channels }, { ...init, protocol: 'http' })
     await using tcp = createEndpoint({ ...deps, channels }, init)
-    const proxy = await startProxy(target)
-    const ports = { ours: 0, peer: proxy.port }
-    const figures: object[] = []
-    for (const [protocol, endpoint] of Object.entries({ http, tcp })) {
-      await endpoint.start()
-      const { port } = endpoint.address as { readonly port: number }
-      for (const [what, unit, measure] of [
-        ['requests, 16 callers', 'per s', measureRequests],
-        ['a download of 256 MiB', 'MB/s', measureDownload],
-      ] as const) {
-        const name = `${what}, as ${protocol}`
-        figures.push(await compare([name, unit, measure], { ...ports, ours: port }))
-      }
+    await using proxy = createProxy({ host: HOST, port: target })
+    await using twoHops = createProxy(hopOf(folder))
+    await using reading = createReadingProxy(hopOf(folder))
+    const bare = await listen(proxy)
+    const asHttp = { 'as http': await start(http) }
+    const ours = { ...asHttp, 'as tcp': await start(tcp) }
+    const withFloors = {
+      ...ours,
+      'floor of http: two bare hops behind node:http': await listen(reading),
+      'floor of tcp: two bare hops': await listen(twoHops),
     }
-    proxy.stop()
-    return figures
+    const measurePosts: Measure = (port) => measureRequests(port, 'POST')
+    return [
+      ...(await compare(['requests, 16 callers', 'per s', measureRequests], withFloors, bare)),
+      ...(await compare(['POST, 16 callers', 'per s', measurePosts], asHttp, bare)),
+      ...(await compare(['a download of 256 MiB', 'MB/s', measureDownload], ours, bare)),
+    ]
   } finally {
     child.disconnect()
     await exited

@@ -95,7 +95,7 @@ class VirtualEndpoint implements Endpoint {
     this.#dialer = new StreamDialer({ clock, logger, table, links: this.#links }, this.#config)
     this.#server =
       protocol === 'http'
-        ? createHttpServer({ clock, dialer: this.#dialer, table }, this.#config)
+        ? createHttpServer({ dialer: this.#dialer, table }, this.#config)
         : createServer({ allowHalfOpen: true, pauseOnConnect: true, noDelay: true }, (socket) => {
             void this.#carry(socket)
           })

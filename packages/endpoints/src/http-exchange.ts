@@ -1,85 +1,107 @@
-import { type ClientRequest, type IncomingMessage, request, type ServerResponse } from 'node:http'
-import type { Clock } from '@mycelium/interface'
-import { endToEndHeaders } from './http-headers.ts'
-import { cutOff } from './join-streams.ts'
+import type { IncomingMessage, ServerResponse } from 'node:http'
+import { AnswerReader } from './answer-reader.ts'
+import { endToEndHeaders, rawHead } from './http-headers.ts'
+import type { Client } from './kept-streams.ts'
 import type { MuxStream } from './mux-stream.ts'
 import type { KeptBody } from './request-body.ts'
-
-/** Bound on the head of an answer; what an instance says is trusted more than what clients say. */
-export const ANSWER_HEAD_BYTES_MAX: number = 64 * 1024
-
-/**
- * After its answer an instance may take so long to close. Longer spares slow ones a reset, shorter
- * bounds the streams to one that never closes.
- */
-const LINGER_MS = 250
 
 /** Methods whose requests have no body unless they say so; others say that they have none. */
 const WITHOUT_BODY: readonly string[] = ['GET', 'HEAD', 'DELETE', 'OPTIONS', 'TRACE']
 
 export interface ExchangeInit {
-  readonly clock: Clock
-  /** To the instance, fresh; belongs to the exchange. */
+  /** To the instance; nothing else is under way on it. */
   readonly stream: MuxStream
+  readonly client: Client
   readonly request: IncomingMessage
   readonly response: ServerResponse
   readonly body: KeptBody
+  /** The instance is asked to close after its answer. */
+  readonly isLast: boolean
   /** Called when the head of the answer is there. */
   readonly onAnswer: () => void
 }
 
 /**
- * One request and its answer over a stream to an instance. Resolves when the client has the whole
- * answer. Rejects with why the instance gave none; if the answer has begun, the client's connection
- * is cut off, so that it does not take a part for the whole.
+ * One request and its answer over a stream to an instance. Resolves when the whole answer is on its
+ * way to the client, with whether the stream can take another request. Rejects with why there is no
+ * whole answer; then the stream is destroyed.
  */
-export async function exchange(init: ExchangeInit): Promise<void> {
-  const { stream, response } = init
-  const giveUp = (): void => {
-    if (!response.writableFinished) stream.destroy()
+export async function exchange(init: ExchangeInit): Promise<boolean> {
+  const { stream, client, request, response, onAnswer } = init
+  const { promise, resolve, reject } = Promise.withResolvers<void>()
+  const reader = new AnswerReader(request.method ?? '', ({ status, reason, rawHeaders }) => {
+    onAnswer()
+    response.writeHead(status, reason, endToEndHeaders(rawHeaders))
+  })
+  const take = (bytes: Buffer): void => {
+    try {
+      for (const part of reader.read(bytes)) if (!response.write(part)) stream.pause()
+      if (reader.isWhole) finish()
+    } catch (error) {
+      stream.destroy(error as Error)
+    }
   }
-  response.once('close', giveUp)
+  const finish = (): void => {
+    response.end()
+    resolve()
+  }
+  const end = (): void => {
+    reader.end()
+    if (reader.isWhole) finish()
+    else fail()
+  }
+  const fail = (): void => {
+    const when = response.headersSent ? 'within its' : 'without an'
+    reject(stream.errored ?? new Error(`the instance closed ${when} answer`))
+  }
+  const resume = (): void => void stream.resume()
+  stream.on('data', take).on('end', end).on('close', fail)
+  response.on('drain', resume).on('close', fail)
+  // An answer that waits behind another is not told of the end of its connection.
+  const isQueued = response.socket === null
+  if (isQueued) client.addEventListener('abort', fail)
+  const stopAsking = ask(init)
+  if (!stream.readable) fail()
   try {
-    const asked = ask(init)
-    await deliver(await answerTo(asked), init, asked)
-    linger(init)
+    await promise
+    return !init.isLast && !reader.isLast && stream.unreadBytes === 0
   } catch (error) {
     stream.destroy()
     throw error
   } finally {
-    response.removeListener('close', giveUp)
+    stopAsking?.()
+    if (isQueued) client.removeEventListener('abort', fail)
+    response.off('drain', resume).off('close', fail)
+    stream.off('data', take).off('end', end).off('close', fail).resume()
   }
 }
 
-/** The instance was asked to close its connection; a reset would trouble its logs. */
-function linger({ stream, clock }: ExchangeInit): void {
-  stream.end()
-  stream.resume()
-  const cancel = clock.schedule(clock.now() + LINGER_MS, () => stream.destroy())
-  if (stream.closed) cancel()
-  else stream.once('close', cancel)
-}
-
-function ask({ stream, request: incoming, body }: ExchangeInit): ClientRequest {
-  const { method = 'GET', url = '/' } = incoming
-  const asked = request({
-    createConnection: () => stream,
-    method,
-    path: url,
-    headers: [
-      ...endToEndHeaders(incoming.rawHeaders, ['content-length', 'expect']),
-      ...framing(incoming, body),
-      'Connection',
-      'close',
-    ],
-    setHost: false,
-    maxHeaderSize: ANSWER_HEAD_BYTES_MAX,
-  })
-  asked.on('error', () => {}) // also after the one that somebody waits for
-  for (const chunk of body.chunks) asked.write(chunk)
-  if (body.isWhole) asked.end()
-  else incoming.pipe(asked)
-  return asked
+/** @returns for a body that is still coming: what drops the rest of it */
+function ask({ stream, request, body, isLast }: ExchangeInit): (() => void) | undefined {
+  const headers = endToEndHeaders(request.rawHeaders, ['content-length', 'expect'])
+  const framed = framing(request, body)
+  headers.push(...framed, 'Connection', isLast ? 'close' : 'keep-alive')
+  const isChunked = framed.includes('chunked')
+  const send = (chunk: Buffer): void => {
+    stream.cork()
+    if (isChunked) stream.write(`${chunk.byteLength.toString(16)}\r\n`)
+    if (!stream.write(chunk)) request.pause()
+    if (isChunked) stream.write('\r\n')
+    stream.uncork()
+  }
+  stream.cork()
+  stream.write(rawHead(`${request.method} ${request.url} HTTP/1.1`, headers))
+  for (const chunk of body.chunks) send(chunk)
+  if (body.isWhole) return void stream.uncork()
+  const resume = (): void => void request.resume()
+  const end = (): void => {
+    if (isChunked) stream.write('0\r\n\r\n')
+  }
+  stream.on('drain', resume)
+  if (request.readableEnded) end()
+  else request.on('data', send).on('end', end).resume()
+  process.nextTick(() => stream.uncork()) // what has come of the body goes with the head
+  return () => void request.off('data', send).off('end', end).resume()
 }
 
 /** How long the body is, or that it says so itself; once, whatever the client's headers were. */
@@ -92,40 +114,4 @@ function framing(incoming: IncomingMessage, { chunks, isWhole }: KeptBody): stri
   }
   if (length !== undefined) return ['Content-Length', length]
   return WITHOUT_BODY.includes(incoming.method ?? '') ? [] : ['Content-Length', '0']
-}
-
-async function answerTo(asked: ClientRequest): Promise<IncomingMessage> {
-  return await new Promise((resolve, reject) => {
-    const close = (): void => reject(new Error('the instance closed without an answer'))
-    asked.once('response', (answer) => {
-      asked.off('close', close)
-      resolve(answer)
-    })
-    asked.once('error', reject)
-    asked.once('close', close)
-  })
-}
-
-async function deliver(
-  answer: IncomingMessage,
-  { response, onAnswer }: ExchangeInit,
-  asked: ClientRequest,
-): Promise<void> {
-  onAnswer()
-  const encoding = answer.headers['transfer-encoding']
-  if (encoding !== undefined && encoding.toLowerCase() !== 'chunked') {
-    throw new Error(`the instance answered in transfer encoding ${encoding}`)
-  }
-  const { statusCode = 502, statusMessage, rawHeaders } = answer
-  response.writeHead(statusCode, statusMessage, endToEndHeaders(rawHeaders))
-  await new Promise<void>((resolve, reject) => {
-    response.once('close', resolve)
-    // Before the parser takes the end of a broken stream for the end of a body without length.
-    asked.once('error', (error) => {
-      if (response.socket !== null) cutOff(response.socket)
-      reject(error)
-    })
-    answer.once('error', reject)
-    answer.pipe(response)
-  })
 }

@@ -33,26 +33,35 @@ export function endToEndHeaders(
   rawHeaders: readonly string[],
   without: readonly string[] = [],
 ): string[] {
-  const named = pairs(rawHeaders)
-    .filter(([name]) => name.toLowerCase() === 'connection')
-    .flatMap(([, value]) => value.split(',').map((token) => token.trim().toLowerCase()))
-    .filter((token) => !PROTECTED.includes(token))
-  const dropped = new Set([...HOP_BY_HOP, ...without, ...named])
-  return pairs(rawHeaders)
-    .filter(([name]) => !dropped.has(name.toLowerCase()))
-    .flat()
-}
-
-/** A head as bytes, for what is carried on raw. Node's parser has checked each part. */
-export function rawHead(firstLine: string, rawHeaders: readonly string[]): Buffer {
-  const lines = pairs(rawHeaders).map(([name, value]) => `${name}: ${value}`)
-  return Buffer.from(`${[firstLine, ...lines].join('\r\n')}\r\n\r\n`, 'latin1')
-}
-
-function pairs(rawHeaders: readonly string[]): [string, string][] {
-  const all: [string, string][] = []
-  for (let index = 0; index + 1 < rawHeaders.length; index += 2) {
-    all.push([rawHeaders[index] ?? '', rawHeaders[index + 1] ?? ''])
+  const named = tokensOf(rawHeaders, 'connection')
+  const kept: string[] = []
+  for (let index = 0; index < rawHeaders.length; index += 2) {
+    const name = rawHeaders[index] ?? ''
+    const lower = name.toLowerCase()
+    if (HOP_BY_HOP.includes(lower) || without.includes(lower)) continue
+    if (named.includes(lower) && !PROTECTED.includes(lower)) continue
+    kept.push(name, rawHeaders[index + 1] ?? '')
   }
-  return all
+  return kept
+}
+
+/** What all headers of a name list between commas. Name and result are in lower case. */
+export function tokensOf(rawHeaders: readonly string[], name: string): string[] {
+  const tokens: string[] = []
+  for (let index = 0; index < rawHeaders.length; index += 2) {
+    const found = rawHeaders[index] ?? ''
+    if (found.length !== name.length || found.toLowerCase() !== name) continue
+    const value = rawHeaders[index + 1] ?? ''
+    for (const token of value.split(',')) tokens.push(token.trim().toLowerCase())
+  }
+  return tokens
+}
+
+/** A head as bytes. Node's parser has checked each part. */
+export function rawHead(firstLine: string, rawHeaders: readonly string[]): Buffer {
+  let head = firstLine
+  for (let index = 0; index < rawHeaders.length; index += 2) {
+    head += `\r\n${rawHeaders[index]}: ${rawHeaders[index + 1]}`
+  }
+  return Buffer.from(`${head}\r\n\r\n`, 'latin1')
 }

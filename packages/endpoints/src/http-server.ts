@@ -1,14 +1,21 @@
+import { setMaxListeners } from 'node:events'
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http'
 import type { Duplex } from 'node:stream'
-import type { Clock } from '@mycelium/interface'
 import type { InstanceTable } from './core/instance-table.ts'
 import type { EndpointConfig } from './endpoint-config.ts'
 import { EndpointFullError, InstanceTimeoutError, NoInstanceError } from './errors.ts'
 import { exchange } from './http-exchange.ts'
 import { isIdempotent, rawHead } from './http-headers.ts'
 import { cutOff, joinStreams } from './join-streams.ts'
+import type { Client } from './kept-streams.ts'
 import { type KeptBody, keepBody } from './request-body.ts'
-import { newTries, type StreamDialer } from './stream-dialer.ts'
+import {
+  type Dialed,
+  isAnswered,
+  newTries,
+  type StreamDialer,
+  type Tries,
+} from './stream-dialer.ts'
 
 /** Bound on the head of a request. */
 export const HEAD_BYTES_MAX: number = 16 * 1024
@@ -21,14 +28,13 @@ const KEEP_ALIVE_MS = 65_000
 class UnknownEncodingError extends Error {}
 
 export interface HttpServerDeps {
-  readonly clock: Clock
   readonly dialer: StreamDialer
   readonly table: InstanceTable
 }
 
 /**
  * HTTP/1.1 before the instances. Node's parser, which refuses what two readers could understand in
- * two ways, reads each request; each goes over a stream of its own.
+ * two ways, reads each request; a stream carries one at a time, and those of one client only.
  */
 export function createHttpServer(deps: HttpServerDeps, config: EndpointConfig): Server {
   const server = createServer({
@@ -50,6 +56,7 @@ export function createHttpServer(deps: HttpServerDeps, config: EndpointConfig): 
 class HttpForwarder {
   readonly #deps: HttpServerDeps
   readonly #config: EndpointConfig
+  readonly #clients = new WeakMap<Duplex, Client>()
 
   constructor(deps: HttpServerDeps, config: EndpointConfig) {
     this.#deps = deps
@@ -58,54 +65,88 @@ class HttpForwarder {
 
   async forward(request: IncomingMessage, response: ServerResponse): Promise<void> {
     response.sendDate = false // the instance's, or none
-    const gone = new AbortController()
-    response.once('close', () => {
-      if (!response.writableFinished) gone.abort(new Error('the client went'))
-    })
+    const client = this.#clientOf(request.socket)
     try {
       checkEncoding(request)
-      const isRepeatable = isIdempotent(request.method ?? '')
-      const { bodyBytesMax } = this.#config
-      const body = isRepeatable ? await keepBody(request, bodyBytesMax) : NOTHING_KEPT
-      await this.#send(request, response, body, gone.signal)
+      await this.#send(request, response, await this.#bodyOf(request), client)
     } catch (error) {
       answer(response, error)
     }
   }
 
-  /** Once, and once more elsewhere if that can do no harm. */
+  #clientOf(socket: Duplex): Client {
+    const known = this.#clients.get(socket)
+    if (known !== undefined) return known
+    const gone = new AbortController()
+    setMaxListeners(0, gone.signal) // one for each of its streams
+    socket.once('close', () => gone.abort(new Error('the client went')))
+    this.#clients.set(socket, gone.signal)
+    return gone.signal
+  }
+
+  #bodyOf(request: IncomingMessage): KeptBody | Promise<KeptBody> {
+    if (!isIdempotent(request.method ?? '')) return NOTHING_KEPT
+    const { 'transfer-encoding': encoding, 'content-length': length = '0' } = request.headers
+    if (encoding === undefined && length === '0') return NO_BODY
+    return keepBody(request, this.#config.bodyBytesMax)
+  }
+
+  /** Once, and once more if that can do no harm. */
   async #send(
     request: IncomingMessage,
     response: ServerResponse,
     body: KeptBody,
-    signal: AbortSignal,
+    client: Client,
   ): Promise<void> {
-    const { clock, dialer, table } = this.#deps
+    const { dialer, table } = this.#deps
+    // What changes something is sent only where an instance has just taken a stream for it.
+    const isPlainGet = request.method === 'GET' && body === NO_BODY
+    const isLast = !isPlainGet || !response.shouldKeepAlive
+    const sendOver = async (dialed: Dialed): Promise<void> => {
+      const { node, stream } = dialed
+      const onAnswer = (): void => table.succeeded(node)
+      try {
+        const init = { stream, client, request, response, body, isLast, onAnswer }
+        dialer.release(dialed, client, await exchange(init))
+      } catch (error) {
+        const isStale = dialed.earlierBytes > 0 && !isAnswered(dialed)
+        if (!client.aborted && !isStale) dialer.failed(node, error)
+        throw error
+      }
+    }
     const tries = newTries()
-    const { node, stream } = await dialer.dial(tries, signal)
-    const onAnswer = (by: typeof node) => () => table.succeeded(by)
+    const first = await dialer.dial(tries, client, isPlainGet)
     try {
-      await exchange({ clock, stream, request, response, body, onAnswer: onAnswer(node) })
+      await sendOver(first)
     } catch (error) {
-      if (signal.aborted) throw error
-      dialer.failed(node, error)
-      if (stream.receivedBytes > 0 || !body.isWhole || --tries.left < 1) throw error
-      tries.failed.add(node)
-      const second = await dialer.dial(tries, signal).catch(() => undefined)
-      if (second === undefined) throw error
-      const again = { clock, request, response, body, onAnswer: onAnswer(second.node) }
-      await exchange({ stream: second.stream, ...again })
+      if (client.aborted || isAnswered(first) || !body.isWhole || --tries.left < 1) throw error
+      const second = await this.#dialAgain(first, tries, client).catch((why: unknown) => {
+        throw first.earlierBytes > 0 ? why : error
+      })
+      await sendOver(second)
+    }
+  }
+
+  /** Elsewhere. An instance that has only closed a kept stream will do where no other does. */
+  async #dialAgain({ node, earlierBytes }: Dialed, tries: Tries, client: Client): Promise<Dialed> {
+    const { dialer } = this.#deps
+    tries.failed.add(node)
+    try {
+      return await dialer.dial(tries, client)
+    } catch (error) {
+      // Whoever waits has tried all of them.
+      if (earlierBytes === 0 || this.#config.policy.type === 'wait') throw error
+      tries.failed.delete(node)
+      return await dialer.dial({ failed: tries.failed, left: 1 }, client)
     }
   }
 
   /** After an upgrade, and through a tunnel, bytes flow whose meaning is not ours. */
   async carryRaw(request: IncomingMessage, socket: Duplex, head: Buffer): Promise<void> {
     const { dialer, table } = this.#deps
-    const gone = new AbortController()
     socket.on('error', () => {}) // `close` follows
-    socket.once('close', () => gone.abort(new Error('the client went')))
     try {
-      const { node, stream } = await dialer.dial(newTries(), gone.signal)
+      const { node, stream } = await dialer.dial(newTries(), this.#clientOf(socket))
       table.succeeded(node)
       const { method = '', url = '', httpVersion, rawHeaders } = request
       stream.write(rawHead(`${method} ${url} HTTP/${httpVersion}`, rawHeaders))
@@ -120,6 +161,7 @@ class HttpForwarder {
 }
 
 const NOTHING_KEPT: KeptBody = { chunks: [], isWhole: false }
+const NO_BODY: KeptBody = { chunks: [], isWhole: true }
 
 function checkEncoding({ headers }: IncomingMessage): void {
   const encoding = headers['transfer-encoding']
@@ -132,7 +174,9 @@ function answer(response: ServerResponse, error: unknown): void {
   if (response.destroyed) return
   if (response.headersSent) {
     // The client must not take what it has for the whole.
-    if (response.socket !== null) cutOff(response.socket)
+    if (response.socket === null)
+      response.once('socket', cutOff) // behind an earlier answer
+    else cutOff(response.socket)
     return
   }
   const { status, line } = explain(error)

@@ -46,6 +46,14 @@ export class InstanceLinks {
     return stream
   }
 
+  /** Whether its channel has a link, stays, and has so much room that idle streams do no harm. */
+  mayKeepStreams(node: NodeId): boolean {
+    const link = this.#links.get(node)
+    if (link?.connection === undefined || link.retirement !== undefined) return false
+    const { channel, streamCount } = link.connection
+    return channel.state === 'open' && streamCount <= STREAMS_MAX / 2
+  }
+
   /** The instance is gone: its streams may go on for so long. */
   retire(node: NodeId, timeoutMs: number): void {
     const link = this.#links.get(node)

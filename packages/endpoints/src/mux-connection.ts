@@ -21,6 +21,11 @@ interface Entry {
   onAccepted: (() => void) | undefined
 }
 
+/** A frame up to this size costs less than its system call: those of one turn share one. */
+const SMALL_BYTES_MAX: number = 16 * 1024
+/** More saves system calls, but then the two ends work in turns instead of at the same time. */
+const SHARING_FRAMES_MAX = 4
+
 /** Nobody waits for it: frames are sent in place, see {@link MuxStream}. */
 const onReleased = (): void => {}
 
@@ -35,6 +40,7 @@ export class MuxConnection implements StreamHost {
   readonly #entries = new Map<number, Entry>()
   readonly #ids = new WeakMap<MuxStream, number>()
   readonly #isSending = { control: false, bulk: false }
+  #smallCount = 0
   #isClosed = false
 
   constructor(channel: BulkChannel, init: MuxConnectionInit) {
@@ -183,7 +189,11 @@ export class MuxConnection implements StreamHost {
       for (;;) {
         const send = this.#mux.next(priority)
         if (send === undefined || this.#isClosed) break
-        await this.channel.send(encodeFrame(send.frame), { priority, onReleased })
+        const parts = encodeFrame(send.frame)
+        const bytes = parts.reduce((sum, { byteLength }) => sum + byteLength, 0)
+        const isSmall = priority === 'bulk' && bytes <= SMALL_BYTES_MAX
+        const mayWait = isSmall && ++this.#smallCount % SHARING_FRAMES_MAX !== 0
+        await this.channel.send(parts, { priority, onReleased, mayWait })
         if (send.isDrained) this.#drained(send.frame.id)
       }
     } catch (error) {

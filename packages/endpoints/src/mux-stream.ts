@@ -37,6 +37,11 @@ export class MuxStream extends Duplex {
     return this.#receivedBytes
   }
 
+  /** How many of them nobody has read. */
+  get unreadBytes(): number {
+    return this.#chunks.reduce((sum, { byteLength }) => sum + byteLength, this.readableLength)
+  }
+
   /** Takes what came. Only for the host. */
   deliver(parts: readonly Uint8Array[]): void {
     for (const part of parts) {

@@ -9,6 +9,7 @@ import {
   StreamRefusedError,
 } from './errors.ts'
 import type { InstanceLinks } from './instance-links.ts'
+import { type Client, KeptStreams } from './kept-streams.ts'
 import type { MuxStream } from './mux-stream.ts'
 
 /** Refusals that say nothing of the next stream. */
@@ -18,6 +19,13 @@ const PASSING: readonly string[] = ['busy', 'aborted'] satisfies ResetCode[]
 export interface Dialed {
   readonly node: NodeId
   readonly stream: MuxStream
+  /** Of earlier answers. Above 0 the stream was kept, and its instance may have gone since. */
+  readonly earlierBytes: number
+}
+
+/** Whether a byte has come since it was dialed. */
+export function isAnswered({ stream, earlierBytes }: Dialed): boolean {
+  return stream.receivedBytes > earlierBytes
 }
 
 /** The channel to an instance has no link, and another instance can be reached. */
@@ -57,10 +65,14 @@ export class StreamDialer {
   readonly #config: EndpointConfig
   readonly #waiting = new Set<() => void>()
   readonly #openings = new Set<Opening>()
+  /** Streams that count in the table. */
+  readonly #active = new Map<MuxStream, Dialed>()
+  readonly #kept: KeptStreams
 
   constructor(deps: StreamDialerDeps, config: EndpointConfig) {
     this.#deps = deps
     this.#config = config
+    this.#kept = new KeptStreams(deps.clock)
   }
 
   /** Clients that wait for an instance. */
@@ -73,20 +85,26 @@ export class StreamDialer {
     for (const resolve of this.#waiting) resolve()
   }
 
-  /** A channel lost its last link: what is being opened there goes elsewhere, if it can. */
+  /** A channel lost its last link: what it may never have taken goes elsewhere, if it can. */
   suspended(node: NodeId): void {
     const { clock, table } = this.#deps
     if (!table.hasLinked(clock.now())) return
     for (const opening of this.#openings) {
       if (opening.node === node) opening.trying.abort(new LinklessError(`no link to ${node}`))
     }
+    for (const dialed of this.#active.values()) {
+      if (dialed.node !== node || dialed.earlierBytes === 0 || isAnswered(dialed)) continue
+      dialed.stream.destroy(new LinklessError(`no link to ${node}`))
+    }
   }
 
   /**
-   * A stream on which nothing was sent yet. Rejects with why the last instance failed, or
+   * A stream on which nothing is under way. Rejects with why the last instance failed, or
    * `ERR_ENDPOINTS_NO_INSTANCE`, `ERR_ENDPOINTS_TIMEOUT`, `ERR_ENDPOINTS_FULL`.
+   *
+   * @param mayBeKept - a stream that this client has used before will do
    */
-  async dial(tries: Tries, signal: AbortSignal): Promise<Dialed> {
+  async dial(tries: Tries, signal: Client, mayBeKept = false): Promise<Dialed> {
     const { clock, table } = this.#deps
     const { policy, service } = this.#config
     const deadline = policy.type === 'wait' ? clock.now() + policy.timeoutMs : undefined
@@ -95,7 +113,9 @@ export class StreamDialer {
       const node = table.choose(clock.now(), tries.failed)
       if (node !== undefined) {
         try {
-          return await this.#try(node, signal)
+          // A kept one may turn out to be closed: not for the last try.
+          const kept = this.#takeKept(node, signal, mayBeKept && tries.left > 1)
+          return kept ?? (await this.#try(node, signal))
         } catch (error) {
           signal.throwIfAborted()
           lastError = error
@@ -111,6 +131,31 @@ export class StreamDialer {
       tries.failed.clear()
       await this.#changed(deadline, signal, lastError)
     }
+  }
+
+  /** An answer is whole: the stream waits for the client's next request, or ends. */
+  release({ node, stream }: Dialed, client: Client, isReusable: boolean): void {
+    this.#finish(node, stream)
+    if (isReusable && this.#deps.links.mayKeepStreams(node)) this.#kept.keep(node, client, stream)
+    else this.#kept.end(stream)
+  }
+
+  #takeKept(node: NodeId, client: Client, isWanted: boolean): Dialed | undefined {
+    if (!this.#deps.links.mayKeepStreams(node)) this.#kept.resetAll(node)
+    const stream = this.#kept.take(node, client)
+    if (stream === undefined) return undefined
+    if (isWanted) return this.#begin({ node, stream, earlierBytes: stream.receivedBytes })
+    this.#kept.end(stream) // a service that serves one connection at a time would wait for it
+    return undefined
+  }
+
+  #begin(dialed: Dialed): Dialed {
+    this.#active.set(dialed.stream, dialed)
+    return dialed
+  }
+
+  #finish(node: NodeId, stream: MuxStream): void {
+    if (this.#active.delete(stream)) this.#deps.table.finished(node)
   }
 
   async #try(node: NodeId, client: AbortSignal): Promise<Dialed> {
@@ -129,8 +174,8 @@ export class StreamDialer {
       client.throwIfAborted()
       const stream = await links.open(node, { signal: trying.signal })
       table.opened(node, clock.now() - startMs)
-      stream.once('close', () => table.finished(node))
-      return { node, stream }
+      stream.once('close', () => this.#finish(node, stream))
+      return this.#begin({ node, stream, earlierBytes: 0 })
     } catch (error) {
       table.finished(node)
       // Neither a client that went nor our own bound says anything of the instance, and the table

@@ -5,9 +5,10 @@ import { describe, expect, it } from 'vitest'
 import * as constants from '../src/constants.ts'
 import type { Instance } from '../src/core/instance-table.ts'
 import { checkInstances, type EndpointInit, resolveEndpointConfig } from '../src/endpoint-config.ts'
-import { ANSWER_HEAD_BYTES_MAX } from '../src/http-exchange.ts'
+import { ANSWER_HEAD_BYTES_MAX } from '../src/answer-reader.ts'
 import { HEAD_BYTES_MAX, HEADERS_MS } from '../src/http-server.ts'
 import { CHANNELS_MAX_DEFAULT } from '../src/instance-server.ts'
+import { KEPT_MS } from '../src/kept-streams.ts'
 
 const INIT: EndpointInit = { service: 'web', listen: { path: '/x' } }
 const resolve = (init: object): unknown => resolveEndpointConfig({ ...INIT, ...init })
@@ -82,6 +83,7 @@ it('the limits in the README are the constants', () => {
     `${grouped(connectionsMax)} and ${waitingMax} by default`,
     `${kib(bodyBytesMax)} by default`,
     `${kib(HEAD_BYTES_MAX)} and ${kib(ANSWER_HEAD_BYTES_MAX)}`,
+    `${KEPT_MS / 1_000} s`,
     `${HEADERS_MS / 1000} s`,
     `${CHANNELS_MAX_DEFAULT} by default`,
   ])

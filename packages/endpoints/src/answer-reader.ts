@@ -1,0 +1,179 @@
+/** Finds head, body and end of one answer of HTTP/1.1 in the bytes of a stream (RFC 9112). */
+import { tokensOf } from './http-headers.ts'
+
+/** Bound on the head of an answer; what an instance says is trusted more than what clients say. */
+export const ANSWER_HEAD_BYTES_MAX: number = 64 * 1024
+
+const LINE_FEED = 10
+const STATUS_LINE = /^HTTP\/(\d\.\d) ([1-9]\d\d)(?: ([\t -~\x80-\xff]*))?$/
+/** Blanks before the value are taken whole, so that a bad line is not tried again from each. */
+const FIELD_LINE = /^([\w!#$%&'*+.^`|~-]+):[\t ]*(?![\t ])([\t -~\x80-\xff]*)$/
+const CHUNK_LINE = /^([\da-f]+)(?:;[\t -~\x80-\xff]*)?$/i
+
+export interface AnswerHead {
+  readonly status: number
+  readonly reason: string
+  /** Names and values in turn. */
+  readonly rawHeaders: string[]
+}
+
+type LineState = 'status' | 'header' | 'chunk-size' | 'chunk-end' | 'trailer'
+type State = LineState | 'body' | 'chunk' | 'until-end' | 'whole'
+
+/** Refuses whatever leaves the end of the answer in doubt. Drops interim answers and trailers. */
+export class AnswerReader {
+  readonly #method: string
+  readonly #onHead: (head: AnswerHead) => void
+  #state: State = 'status'
+  #head: AnswerHead = { status: 0, reason: '', rawHeaders: [] }
+  /** The beginning of a line whose end has not come. */
+  #line = ''
+  /** Of all lines since the last head or bytes of the body. */
+  #lineBytes = 0
+  /** Of the body, or of its chunk. */
+  #leftBytes = 0
+  #isLast = false
+
+  /** @param method - of the request */
+  constructor(method: string, onHead: (head: AnswerHead) => void) {
+    this.#method = method
+    this.#onHead = onHead
+  }
+
+  get isWhole(): boolean {
+    return this.#state === 'whole'
+  }
+
+  /** No other answer can be trusted to follow it on this stream. */
+  get isLast(): boolean {
+    return this.#isLast
+  }
+
+  /**
+   * @returns what belongs to the body, as views of `bytes`
+   * @throws {Error} the answer is malformed
+   */
+  read(bytes: Buffer): Buffer[] {
+    const parts: Buffer[] = []
+    for (let at = 0; at < bytes.length;) {
+      const state = this.#state
+      if (state === 'whole') {
+        this.#isLast = true // more than it announced
+        break
+      }
+      if (state === 'body' || state === 'chunk' || state === 'until-end') {
+        const part = bytes.subarray(at, at + this.#leftBytes)
+        parts.push(part)
+        at += part.length
+        this.#leftBytes -= part.length
+        this.#lineBytes = 0
+        if (this.#leftBytes === 0) this.#state = state === 'chunk' ? 'chunk-end' : 'whole'
+      } else at = this.#readLine(state, bytes, at)
+    }
+    return parts
+  }
+
+  /** The stream has ended regularly. */
+  end(): void {
+    this.#isLast = true
+    if (this.#state === 'until-end') this.#state = 'whole'
+  }
+
+  /** @returns where the rest begins */
+  #readLine(state: LineState, bytes: Buffer, at: number): number {
+    const feed = bytes.indexOf(LINE_FEED, at)
+    const end = feed < 0 ? bytes.length : feed
+    // A line costs what Node's parser counts of it, without `: ` and its end, and never nothing.
+    this.#lineBytes += feed < 0 ? end - at : Math.max(1, end - at - 3)
+    if (this.#lineBytes > ANSWER_HEAD_BYTES_MAX) {
+      throw malformed(`more than ${ANSWER_HEAD_BYTES_MAX} bytes of headers`)
+    }
+    const line = this.#line + bytes.toString('latin1', at, end)
+    this.#line = feed < 0 ? line : ''
+    if (feed < 0) return end
+    if (!line.endsWith('\r')) throw malformed('a line that does not end in CR LF')
+    this.#state = this.#afterLine(state, line.slice(0, -1))
+    return end + 1
+  }
+
+  #afterLine(state: LineState, line: string): State {
+    switch (state) {
+      case 'status': {
+        if (line === '') return state
+        const [, version, status, reason = ''] = match(STATUS_LINE, line, 'status line')
+        this.#head = { status: Number(status), reason, rawHeaders: [] }
+        this.#isLast = version !== '1.1'
+        return 'header'
+      }
+      case 'header': {
+        if (line === '') return this.#afterHead()
+        const [, name = '', value = ''] = match(FIELD_LINE, line, 'header')
+        this.#head.rawHeaders.push(name, withoutLastBlanks(value))
+        return state
+      }
+      case 'chunk-size':
+        this.#expect(Number.parseInt(match(CHUNK_LINE, line, 'size of a chunk')[0], 16))
+        return this.#leftBytes === 0 ? 'trailer' : 'chunk'
+      case 'chunk-end':
+        if (line !== '') throw malformed('a chunk that is longer than it says')
+        return 'chunk-size'
+      case 'trailer':
+        if (line === '') return 'whole'
+        match(FIELD_LINE, line, 'trailer')
+        return state
+    }
+  }
+
+  /** Section 6.3. */
+  #afterHead(): State {
+    const { status, rawHeaders } = this.#head
+    this.#lineBytes = 0
+    if (status === 101) throw malformed('an upgrade that nobody asked for')
+    if (status < 200) return 'status'
+    const body = this.#announcedBody()
+    const hasNone = this.#method === 'HEAD' || status === 204 || status === 304
+    // Some services send the body that they announce, also where there must be none.
+    const isInDoubt = hasNone && (body === 'body' || body === 'chunk-size')
+    if (isInDoubt || tokensOf(rawHeaders, 'connection').includes('close')) this.#isLast = true
+    this.#onHead(this.#head)
+    return hasNone ? 'whole' : body
+  }
+
+  #announcedBody(): State {
+    const encodings = tokensOf(this.#head.rawHeaders, 'transfer-encoding')
+    const lengths = tokensOf(this.#head.rawHeaders, 'content-length')
+    if (encodings.length > 0) {
+      if (encodings.join() !== 'chunked') throw malformed(`transfer encoding ${encodings.join()}`)
+      if (lengths.length > 0) throw malformed('both a length and chunks')
+      return 'chunk-size'
+    }
+    if (lengths.length === 0) {
+      this.#leftBytes = Infinity
+      return 'until-end'
+    }
+    this.#expect(Number(match(/^\d+$/, lengths.join(), 'length')[0]))
+    return this.#leftBytes === 0 ? 'whole' : 'body'
+  }
+
+  #expect(bytes: number): void {
+    if (!Number.isSafeInteger(bytes)) throw malformed('a length that is too great')
+    this.#leftBytes = bytes
+  }
+}
+
+/** `trimEnd` would also take the byte A0, in which characters of UTF-8 may end. */
+function withoutLastBlanks(value: string): string {
+  let end = value.length
+  while (value[end - 1] === ' ' || value[end - 1] === '\t') end--
+  return value.slice(0, end)
+}
+
+function match(pattern: RegExp, text: string, what: string): RegExpExecArray {
+  const found = pattern.exec(text)
+  if (found === null) throw malformed(`a malformed ${what}`)
+  return found
+}
+
+function malformed(what: string): Error {
+  return new Error(`the instance answered with ${what}`)
+}
