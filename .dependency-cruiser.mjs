@@ -88,9 +88,9 @@ export default {
         path: '^packages/[^/]+/(?:src|dist|test)/',
         pathNot: [
           '^packages/$1/',
-          '^packages/[^/]+/src/(?:index|core|disposal|events|testing)[.]ts$',
+          '^packages/[^/]+/src/(?:index|cli|core|disposal|events|testing)[.]ts$',
           '^packages/interface/src/(?:errors|serial|system)[.]ts$',
-          '^packages/component/src/(?:cli|yaml)[.]ts$',
+          '^packages/component/src/(?:yaml)[.]ts$',
           '^packages/[^/]+/src/component/index[.]ts$',
         ],
       },

@@ -1,4 +1,5 @@
 import { parseAllDocuments, stringify } from 'yaml'
+import { decodeText } from './core/typed-text.ts'
 import { UsageError } from './errors.ts'
 
 /** Of one file: a configuration has some hundred bytes. */
@@ -14,15 +15,13 @@ export function parseYaml(path: string, text: string): unknown {
     throw new UsageError(`${path}: is longer than ${FILE_BYTES_MAX} bytes`)
   }
   try {
-    // What is copied from a web page may have spaces that do not break, and a fence around it.
-    const plain = text
-      .replaceAll(/^[- \u00a0]+|:\u00a0+/gm, (gap) => gap.replaceAll('\u00a0', ' '))
-      .replaceAll(/^```\w*$/gm, '')
-    const values = parseAllDocuments(plain, { logLevel: 'error' }).map((document): unknown => {
-      const [error] = document.errors
-      if (error !== undefined) throw error
-      return document.toJS({ maxAliasCount: 0 })
-    })
+    const values = parseAllDocuments(unpasted(text), { logLevel: 'error' }).map(
+      (document): unknown => {
+        const [error] = document.errors
+        if (error !== undefined) throw error
+        return document.toJS({ maxAliasCount: 0 })
+      },
+    )
     // A `---` at the end begins an empty one.
     const [value = null, ...others] = values.filter((one) => one !== null)
     if (others.length > 0) throw new Error('has several documents, and only one is read')
@@ -31,6 +30,18 @@ export function parseYaml(path: string, text: string): unknown {
     const [line = ''] = (cause instanceof Error ? cause.message : String(cause)).split('\n')
     throw new UsageError(`${path}: ${line.replace(/:$/, '')}`, { cause })
   }
+}
+
+/** The text of a file as people save it, for another parser. Its lines keep their numbers. */
+export function decodeYaml(bytes: Uint8Array): string {
+  return unpasted(decodeText(bytes))
+}
+
+/** What is copied from a web page may have spaces that do not break, and a fence around it. */
+function unpasted(text: string): string {
+  return text
+    .replaceAll(/^[- \u00a0]+|:\u00a0+/gm, (gap) => gap.replaceAll('\u00a0', ' '))
+    .replaceAll(/^```\w*$/gm, '')
 }
 
 export function renderYaml(value: object): string {

@@ -13,7 +13,7 @@ import { addSupportBundle } from './commands/support-bundle.ts'
 import { addToken } from './commands/token.ts'
 import { upOf } from './commands/up.ts'
 import { BUILT_IN, NODE } from './composition.ts'
-import { optionsLast } from './core/option-order.ts'
+import { optionsLast, withOptionsEnded } from './core/option-order.ts'
 import { messageOf, oneLine } from './failures.ts'
 import { version } from './version.ts'
 import type { Composition } from './composition.ts'
@@ -84,7 +84,7 @@ export async function parse(
 ): Promise<void> {
   const { command, words } = optionsLast(args, program, valuedOptions(program))
   try {
-    await program.parseAsync(words, { from: 'user' })
+    await program.parseAsync(keepingCommand(program, command, words), { from: 'user' })
   } catch (error) {
     if (!(error instanceof CommanderError)) throw error
     if (error.exitCode === 0) return // help, version
@@ -93,11 +93,28 @@ export async function parse(
   }
 }
 
-/** Of all commands: a name has a value everywhere or nowhere, whichever command it is of. */
+/** What an argument `command...` gets is left as it is. */
+function keepingCommand(
+  program: Command,
+  name: string,
+  words: readonly string[],
+): readonly string[] {
+  const command = program.commands.find((one) => one.name() === name)
+  const last = command?.registeredArguments.at(-1)
+  if (!command || last?.name() !== 'command' || !last.variadic) return words
+  const valued = new Set([program, command].flatMap(ownValuedOptions))
+  return withOptionsEnded(words, command.registeredArguments.length, valued)
+}
+
+/** Of all commands: before a command, a name has a value if it has one anywhere. */
 function valuedOptions(command: Command): ReadonlySet<string> {
-  const own = command.options.filter(({ required }) => required)
-  const names = own.flatMap(({ long, short }) => [long, short]).filter((name) => name != null)
-  return new Set([...names, ...command.commands.flatMap((one) => [...valuedOptions(one)])])
+  const below = command.commands.flatMap((one) => [...valuedOptions(one)])
+  return new Set([...ownValuedOptions(command), ...below])
+}
+
+function ownValuedOptions({ options }: Command): string[] {
+  const valued = options.filter(({ required }) => required)
+  return valued.flatMap(({ long, short }) => [long, short]).filter((name) => name != null)
 }
 
 /** What commander says, in words of ours where its own do not help. */

@@ -109,7 +109,7 @@ describe('deploy', () => {
     })
   nodes.run([
     ...usage(
-      ['no manifest', () => ['deploy'], "required option '-f, --file <file>' not specified"],
+      ['no file', () => ['deploy'], /has no compose\.yaml or docker-compose\.yml\. To do: /],
       [
         'a file that is not there',
         () => ['deploy', '-f', nodes.path('nowhere'), '--plan'],

@@ -1,5 +1,4 @@
 import { type Component, defineComponent } from '@mycelium/component'
-import { addDeploy } from './cli/deploy.ts'
 import { addHostRole } from './cli/host-role.ts'
 import { addImage } from './cli/image.ts'
 import { addVm } from './cli/vm.ts'
@@ -45,7 +44,7 @@ const vms = defineComponent({
   settings: VMS_SETTINGS,
   commands: VM_COMMANDS,
   cli: (program, act) => {
-    for (const add of [addVm, addDeploy, addHostRole]) add(program, act)
+    for (const add of [addVm, addHostRole]) add(program, act)
   },
   idleMetrics: vmMetrics([]),
   words: VMS_WORDS,

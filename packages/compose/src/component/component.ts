@@ -1,6 +1,8 @@
 import { type Component, defineComponent, EXIT_NOT_READY, EXIT_USAGE } from '@mycelium/component'
 import * as z from 'zod'
 import { addDayToDay } from './cli/day-to-day.ts'
+import { addDeploy } from './cli/deploy.ts'
+import { addRun } from './cli/run.ts'
 import { PROJECT_COMMANDS, PROJECTS_PREFIX } from './commands.ts'
 
 /** Compose projects, each in a VM. It runs on every node of a network that has one. */
@@ -9,7 +11,9 @@ export const projectsComponent: Component = defineComponent({
   needs: ['state', 'vms'],
   records: PROJECTS_PREFIX,
   commands: PROJECT_COMMANDS,
-  cli: addDayToDay,
+  cli: (program, act) => {
+    for (const add of [addRun, addDeploy, addDayToDay]) add(program, act)
+  },
   status: {
     fields: { projects: z.string().optional() },
     lines: ({ projects }: { readonly projects?: string }) =>

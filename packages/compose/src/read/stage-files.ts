@@ -5,6 +5,7 @@ import {
   entriesAt,
   type Outline,
   type OutlineEntry,
+  partsAt,
   remarksOn,
   type Spot,
   type TextRange,
@@ -167,21 +168,16 @@ async function stageText(
 
 async function stageIncludes(walk: Walk, outline: Outline, follow: Follow): Promise<void> {
   const { stage } = walk
-  for (const item of entriesAt(outline, 'include.*')) {
-    const rest = outline.slice(outline.indexOf(item))
-    const end = rest.findIndex((entry) => entry !== item && entry.path.length <= 2)
+  for (const part of partsAt(outline, 'include.*')) {
+    const [item] = part
     const followAll = async (...keys: readonly string[]): Promise<string[]> => {
-      const entries = entriesAt(
-        end < 0 ? rest : rest.slice(0, end),
-        ...keys.map((key) => `include.*${key}`),
-      )
       const paths = []
-      for (const entry of entries) paths.push(await follow(entry))
+      for (const entry of entriesAt(part, ...keys)) paths.push(await follow(entry))
       return paths.filter((path) => path !== undefined)
     }
-    const files = await followAll('', '.path', '.path.*')
-    const [base = dirname(files[0] ?? join(walk.base, '-'))] = await followAll('.project_directory')
-    const envFiles = await followAll('.env_file', '.env_file.*')
+    const files = await followAll('', 'path', 'path.*')
+    const [base = dirname(files[0] ?? join(walk.base, '-'))] = await followAll('project_directory')
+    const envFiles = await followAll('env_file', 'env_file.*')
     for (const path of envFiles.length > 0 ? envFiles : dotEnvOf(stage, base))
       await stage.addEnvFile(path, '.env', item)
     // Compose tells a folder from a file by looking at it.

@@ -39,3 +39,30 @@ export function optionsLast(
   }
   return { command: path.join(' '), words: [...path, ...options, ...args.slice(at)] }
 }
+
+/**
+ * Ends our options where the command line of another program begins, as in `run IMAGE ls -o`.
+ *
+ * @param ownCount - so many words that are no options stand before that
+ * @param valued - options of this command that have a value
+ */
+export function withOptionsEnded(
+  words: readonly string[],
+  ownCount: number,
+  valued: ReadonlySet<string>,
+): readonly string[] {
+  let at = 0
+  for (let count = 0; count < ownCount && at < words.length; at++) {
+    const word = words[at] ?? ''
+    if (word === '--') return words
+    if (!/^-./.test(word)) count++
+    else if (takesNextWord(word, valued)) at++
+  }
+  return at >= words.length || words[at] === '--' ? words : words.toSpliced(at, 0, '--')
+}
+
+/** `-dp 80` does, `-p80` does not. */
+function takesNextWord(option: string, valued: ReadonlySet<string>): boolean {
+  if (option.startsWith('--')) return valued.has(option)
+  return option.split('').findIndex((letter) => valued.has(`-${letter}`)) === option.length - 1
+}

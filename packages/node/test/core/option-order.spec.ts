@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest'
-import { type CommandNames, optionsLast } from '../../src/core/option-order.ts'
+import { type CommandNames, optionsLast, withOptionsEnded } from '../../src/core/option-order.ts'
 
 const command = (name: string, ...commands: CommandNames['commands']) => ({
   name: () => name,
@@ -27,4 +27,15 @@ it.each([
   const args = given.split(' ').filter((word) => word !== '')
   const words = ordered.split(' ').filter((word) => word !== '')
   expect(optionsLast(args, program, valued)).toEqual({ command: name, words })
+})
+
+it.each([
+  ['run -o json image ls -o x', 'run -o json image -- ls -o x'],
+  ['run -do json image --version', 'run -do json image -- --version'],
+  ['run -ofoo --data-dir=D image ls -- x', 'run -ofoo --data-dir=D image -- ls -- x'],
+  ['run image -- ls', 'run image -- ls'],
+  ['run -- image ls', 'run -- image ls'],
+  ['run --data-dir', 'run --data-dir'],
+])('ends the options of %j as in %j', (given, ended) => {
+  expect(withOptionsEnded(given.split(' '), 2, valued).join(' ')).toBe(ended)
 })

@@ -1,49 +1,42 @@
 import { codeOf, ConflictError, EXIT_OK, UsageError } from '@mycelium/component'
 import {
-  type AddCommand,
-  addNodeOptions,
   checkArgument,
   type CommandContext,
-  integer,
   type NodeOptions,
   pathsOf,
-  readBounded,
   renderTable,
 } from '@mycelium/component/cli'
-import { decodeText } from '@mycelium/component/core'
+import { parseYaml } from '@mycelium/component/yaml'
 import { carryOut, type CommandInput, type CommandResult } from '../commands.ts'
 import { imageName } from '../images/commands.ts'
 import { memoryFor } from '../core/vm-memory.ts'
 import { isMadeHere } from '../images/made-images.ts'
-import type { Deployment } from './manifest.ts'
+import { type Deployment, planDeployment } from './manifest.ts'
 import { createVm, describeNewVm } from './new-vm.ts'
 import { renderVms, type Vm } from './vm.ts'
 
 interface DeployOptions extends NodeOptions {
-  readonly file: string
   readonly plan?: true
   readonly image?: string
-  readonly memory?: number
+  readonly memory?: number | undefined
   readonly network: boolean
 }
 
 type NewVm = CommandInput<'vm.create'>
 
-/** Adds `mycelium deploy`. */
-export const addDeploy: AddCommand = (program, act) => {
-  const deploy = program
-    .command('deploy')
-    .description('Makes the VM that a manifest describes, unless it is there.')
-    .requiredOption('-f, --file <file>', 'YAML of an EndophyteVM; - is standard input')
-    .option('--plan', 'only tell what would be made, and what is missing')
-    .option('--image <name>', 'what it boots from, whatever the manifest says')
-    .option('--memory <MiB>', 'of the guest, whatever the manifest says', integer(64, 1_048_576))
-    .option('--no-network', 'without a network: it is seen by its console alone')
-  addNodeOptions(deploy).action(act(runDeploy))
+interface ManifestText {
+  /** Of the text, for messages. */
+  readonly source: string
+  readonly text: string
 }
 
-async function runDeploy(options: DeployOptions, context: CommandContext): Promise<number> {
-  const { vm: planned, warnings } = await readManifest(options)
+/** Makes the VM that a manifest describes, unless it is there. */
+export async function deployManifest(
+  manifest: ManifestText,
+  options: DeployOptions,
+  context: CommandContext,
+): Promise<number> {
+  const { vm: planned, warnings } = readManifest(manifest, options)
   const vm = { ...planned, network: options.network }
   if (options.plan) return await showPlan({ vm, warnings }, options, context)
   const existing = await findVm(vm.name, options, context)
@@ -67,16 +60,15 @@ async function runDeploy(options: DeployOptions, context: CommandContext): Promi
   return EXIT_OK
 }
 
-async function readManifest({ file, image, memory }: DeployOptions): Promise<Deployment> {
+function readManifest(
+  { source, text }: ManifestText,
+  { image, memory }: DeployOptions,
+): Deployment {
   const overrides = {
     image: image === undefined ? undefined : checkArgument(image, imageName),
     memoryMebibytes: memory,
   }
-  const { FILE_BYTES_MAX, parseYaml } = await import('@mycelium/component/yaml')
-  const { planDeployment } = await import('./manifest.ts')
-  const bytes = await readBounded({ file, what: 'the manifest', bytesMax: FILE_BYTES_MAX })
-  const source = file === '-' ? 'standard input' : file
-  const manifest = parseYaml(source, decodeText(bytes))
+  const manifest = parseYaml(source, text)
   try {
     return planDeployment(manifest, overrides)
   } catch (cause) {

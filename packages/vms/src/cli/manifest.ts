@@ -56,20 +56,20 @@ const UNITS: Readonly<Record<string, number>> = {
 const QUANTITY = /^(\d{1,15}(?:\.\d{1,6})?)(|[kMGT]|[KMGT]i)$/
 
 /** A quantity of Kubernetes, in bytes; NaN: it is none. */
-function bytesOf(quantity: unknown): number {
+export function bytesOfQuantity(quantity: unknown): number {
   const said = typeof quantity === 'number' ? `${quantity}` : quantity
   const [, digits = '', unit = ''] = (typeof said === 'string' && QUANTITY.exec(said)) || []
   return digits === '' ? NaN : Number(digits) * (UNITS[unit] ?? NaN)
 }
 
-const mebibytesOf = (quantity: unknown): number => Math.ceil(bytesOf(quantity) / 2 ** 20)
+const mebibytesOf = (quantity: unknown): number => Math.ceil(bytesOfQuantity(quantity) / 2 ** 20)
 
 const bytes = z
   .unknown()
-  .refine((value) => bytesOf(value) > 0, 'must be a number of bytes, as 512Mi or 100Gi')
+  .refine((value) => bytesOfQuantity(value) > 0, 'must be a number of bytes, as 512Mi or 100Gi')
 const buffer = z
   .unknown()
-  .refine((value) => bytesOf(value) >= 2 ** 20, 'must be 1Mi or more, as 512Mi')
+  .refine((value) => bytesOfQuantity(value) >= 2 ** 20, 'must be 1Mi or more, as 512Mi')
 const memory = z.unknown().refine((value) => {
   const mebibytes = mebibytesOf(value)
   return mebibytes >= 64 && mebibytes <= 2 ** 20
@@ -132,7 +132,7 @@ const ENDOPHYTE_VM: ManifestForm = {
       {
         schema: buffer,
         instead: 'at most 1Gi waits for backups',
-        isMet: (value) => bytesOf(value) <= BUFFER_BYTES_MAX,
+        isMet: (value) => bytesOfQuantity(value) <= BUFFER_BYTES_MAX,
       },
     ],
     [THRESHOLD, { schema: part }],
@@ -245,7 +245,7 @@ function pacingOf(values: ReadonlyMap<string, unknown>): Pick<z.input<typeof new
   }
   const pacing = {
     ...(size !== undefined && {
-      bufferBytes: Math.min(Math.ceil(bytesOf(size)), BUFFER_BYTES_MAX),
+      bufferBytes: Math.min(Math.ceil(bytesOfQuantity(size)), BUFFER_BYTES_MAX),
     }),
     ...(Object.keys(throttle).length > 0 && { throttle }),
     ...(emergencyPause !== undefined && { emergencyPause }),

@@ -83,7 +83,7 @@ function lineageOf(outline: Outline, path: KeyPath): KeyPath[] {
 
 /** Entries whose path fits, as `services.*.image`. */
 export function entriesAt(outline: Outline, ...patterns: readonly string[]): OutlineEntry[] {
-  const wanted = patterns.map((pattern) => pattern.split('.'))
+  const wanted = patterns.map((pattern) => pattern.split('.').filter(Boolean))
   return outline.filter(({ path }) =>
     wanted.some(
       (keys) =>
@@ -104,4 +104,14 @@ export function inReadingOrder(findings: readonly Finding[]): Finding[] {
   return [...new Map(findings.map((one) => [findingLine(one), one])).values()].sort((one, other) =>
     one.file === other.file ? (one.line ?? 0) - (other.line ?? 0) : one.file < other.file ? -1 : 1,
   )
+}
+
+/** An outline of its own for each entry whose path fits: that, and what is in it. */
+export function partsAt(outline: Outline, ...patterns: readonly string[]): Outline[] {
+  return entriesAt(outline, ...patterns).map((top) => {
+    const [start, depth] = [outline.indexOf(top), top.path.length]
+    let end = start + 1
+    while ((outline[end]?.path.length ?? 0) > depth) end++
+    return outline.slice(start, end).map((entry) => ({ ...entry, path: entry.path.slice(depth) }))
+  })
 }

@@ -1,0 +1,163 @@
+/** Tells what `deploy` was given, and hands it to who reads that. */
+import { stat } from 'node:fs/promises'
+import { availableParallelism } from 'node:os'
+import { EXIT_OK, UsageError } from '@mycelium/component'
+import { type CommandContext, inOneLine, readBounded } from '@mycelium/component/cli'
+import { decodeYaml, parseYaml } from '@mycelium/component/yaml'
+import { deployManifest } from '@mycelium/vms/cli'
+import { kindOfText } from '../../core/read/file-kind.ts'
+import { type Finding, findingLine } from '../../core/read/outline.ts'
+import { selectModel, type Workload, workloadsOf } from '../../core/read/select-model.ts'
+import { referenceOf } from '../../read/find-images.ts'
+import type { ReadProjectInit } from '../../read/read-init.ts'
+import { TEXT_BYTES_MAX } from '../../read/stage.ts'
+import { readKubernetes } from './deploy-kubernetes.ts'
+import { choiceLines, optionsOf, warningLine } from './deploy-lines.ts'
+import type { ProjectOptions } from './deploy-options.ts'
+import { DEPLOY_SCHEMA, planAndDeploy, wishesOf } from './deploy-project.ts'
+import { imageIn, isArchiveName } from './run-archive.ts'
+
+export interface DeployOptions extends ProjectOptions {
+  readonly file?: readonly string[]
+  readonly yes?: true
+  readonly profile?: readonly string[]
+  readonly envFile?: readonly string[]
+  readonly image?: string
+  readonly network: boolean
+}
+
+const OF_PROJECTS = [
+  'name',
+  'survive',
+  'cpus',
+  'disk',
+  'backups',
+  'ttl',
+  'shared',
+  'archive',
+  'login',
+  'passwordFile',
+  'profile',
+  'envFile',
+] as const
+
+export async function deployPath(
+  given: string | undefined,
+  options: DeployOptions,
+  context: CommandContext,
+): Promise<number> {
+  const [path = '.', ...overrides] = [
+    ...(given === undefined ? [] : [given]),
+    ...(options.file ?? []),
+  ]
+  const found = path === '-' ? undefined : await stat(path).catch(() => undefined)
+  if (found?.isDirectory()) return await deployCompose({ path, overrides }, options, context)
+  const isImageName = given !== undefined && referenceOf(path) && !/\.(?:ya?ml|json)$/.test(path)
+  if (isArchiveName(path) || (!found && isImageName))
+    return await adviseOnImage(path, options, context)
+  const what = given === undefined ? 'the manifest' : 'the project'
+  const text = decodeYaml(await readBounded({ file: path, what, bytesMax: TEXT_BYTES_MAX }))
+  const file = path === '-' ? 'standard input' : path
+  switch (kindOfText(text)) {
+    case 'compose': {
+      // A pipe is read once, and has no folder.
+      const place =
+        found?.isFile() && !path.startsWith('/dev/stdin')
+          ? { path }
+          : { path: '.', inline: { text, file } }
+      return await deployCompose({ ...place, overrides }, options, context)
+    }
+    case 'manifest': {
+      if (overrides.length > 0) {
+        context.note(warningLine(`${file} is left out: of manifests the last one counts`))
+        return await deployPath(undefined, { ...options, file: overrides }, context)
+      }
+      const odd = OF_PROJECTS.find((key) => options[key] !== undefined)?.replace('File', '-file')
+      if (odd)
+        throw new UsageError(`--${odd} is for Compose projects, and ${file} is a VM's manifest`)
+      return await deployManifest({ source: file, text }, options, context)
+    }
+    case 'kubernetes': {
+      if (!options.plan || overrides.length > 0) {
+        throw new UsageError(
+          `${file} is for Kubernetes, which does not run here. ` +
+            `To do: give it alone with --plan, which tells what fits`,
+        )
+      }
+      const next = (flags: string): string =>
+        `Kubernetes does not run here. Write it as a Compose file, then: mycelium deploy ${flags}`
+      return advise({ kind: 'kubernetes', ...readKubernetes(text, file), next }, options, context)
+    }
+    case undefined:
+      parseYaml(file, text)
+      throw new UsageError(
+        `${file}: has neither services, as a Compose file, nor apiVersion and kind, as a manifest`,
+      )
+  }
+}
+
+async function deployCompose(
+  place: ReadProjectInit,
+  options: DeployOptions,
+  context: CommandContext,
+): Promise<number> {
+  if (options.image !== undefined || !options.network) {
+    throw new UsageError('--image and --no-network are for the manifest of a VM: give it by -f')
+  }
+  const reading = {
+    ...place,
+    profiles: options.profile,
+    envFiles: options.envFile,
+    environment: process.env,
+  }
+  const isAsked =
+    !options.yes && !options.file && !place.inline && context.isLive && process.stdin.isTTY
+  return await planAndDeploy({ reading, consent: isAsked ? 'ask' : 'given' }, options, context)
+}
+
+async function adviseOnImage(
+  path: string,
+  options: DeployOptions,
+  context: CommandContext,
+): Promise<number> {
+  const isArchive = isArchiveName(path)
+  const what = `${path} is ${isArchive ? 'an archive' : 'no file or folder here'}`
+  if (!options.plan)
+    throw new UsageError(
+      `${what}. To do: name a Compose file, or for an image: mycelium run ${path}`,
+    )
+  const image = isArchive ? await imageIn(path, context) : path
+  const workloads = workloadsOf({ services: { [image]: { image } } })
+  const findings = [
+    { file: '', severity: 'warning', message: `${what}: it is judged as an image, by its name` },
+  ] as const
+  const next = (flags: string): string => `run it: mycelium run ${flags} ${path}`
+  return advise({ kind: 'image', workloads, findings, next }, options, context)
+}
+
+interface Subject {
+  readonly kind: 'image' | 'kubernetes'
+  readonly workloads: readonly Workload[]
+  readonly findings: readonly Finding[]
+  readonly next: (flags: string) => string
+}
+
+function advise(
+  { kind, workloads, findings, next }: Subject,
+  options: DeployOptions,
+  context: CommandContext,
+): number {
+  const selection = selectModel(workloads, { memory: options.memory, cpus: availableParallelism() })
+  const { why: _, ...settings } = { ...selection, ...wishesOf(options) }
+  const warnings = findings.map(findingLine)
+  const flags = optionsOf(settings, kind === 'image' ? '--guest-memory' : '--memory')
+  const plan = { kind, ...settings, selection }
+  context.result(DEPLOY_SCHEMA, { outcome: 'planned', plan, warnings }, () =>
+    [
+      ...warnings.map(warningLine),
+      ...choiceLines(selection, settings, 'all'),
+      context.typed(next(flags)),
+    ].map(inOneLine),
+  )
+  return EXIT_OK
+}

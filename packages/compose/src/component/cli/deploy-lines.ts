@@ -1,0 +1,138 @@
+/** A plan, for programs and in words. It has names and sizes, and no value of a project. */
+import { inOneLine } from '@mycelium/component/cli'
+import { memoryFor } from '@mycelium/vms/cli'
+import type { ProjectSource } from '../../core/project-source.ts'
+import type { GuestSettings, Selection } from '../../core/read/select-model.ts'
+import { type Survival, SURVIVAL_COSTS, SURVIVALS } from '../../core/read/survival-costs.ts'
+
+type Settings = GuestSettings & { readonly backups?: number | undefined }
+
+export interface Summary {
+  readonly name: string
+  readonly services: readonly {
+    readonly name: string
+    readonly image: string | undefined
+    readonly isBuilt: boolean
+  }[]
+  readonly ports: ProjectSource['ports']
+  /** What is at the top of the project's folder, of all that goes along. */
+  readonly paths: readonly string[]
+  readonly fileCount: number
+  readonly archives: readonly string[]
+  readonly contentBytes: number
+  readonly passwords: readonly string[]
+  readonly registries: readonly string[]
+}
+
+const LISTED_MAX = 8
+
+export function summaryOf({
+  name,
+  model,
+  ports,
+  files,
+  archives,
+  passwords,
+  logins,
+}: ProjectSource): Summary {
+  const contents = files.filter((file) => file.kind === 'file')
+  return {
+    name,
+    services: Object.entries(model.services).map(([name, { image, build }]) => ({
+      name,
+      image,
+      isBuilt: build !== undefined,
+    })),
+    ports,
+    paths: files.map(({ path }) => path).filter((path) => path !== '.' && !path.includes('/')),
+    fileCount: contents.length,
+    archives: archives.map((archive) => archive.name),
+    contentBytes: [...contents, ...archives].reduce((sum, { size }) => sum + size, 0),
+    passwords: passwords.map((password) => password.name),
+    registries: logins.map(({ registry }) => registry),
+  }
+}
+
+export function summaryLines(summary: Summary): string[] {
+  const { services, ports, paths, archives, fileCount, contentBytes, passwords, registries } =
+    summary
+  const described = services.map(({ name, image, isBuilt }) => {
+    const own = ports
+      .filter(({ service }) => service === name)
+      .map(({ address, port, protocol }) => `${address ? `${address}:` : ''}${port}/${protocol}`)
+    const origin = isBuilt ? 'built in the guest' : image
+    return `${name}: ${origin}${own.length > 0 ? `, on ${listed(own)}` : ''}`
+  })
+  const size =
+    contentBytes < 1e6
+      ? `${Math.ceil(contentBytes / 1e3)} kB`
+      : `${Math.ceil(contentBytes / 1e6)} MB`
+  const row = (label: string, names: readonly string[], rest: string): string[] =>
+    rows(label, names.length > 0 ? [`${listed(names)}: ${rest}`] : [])
+  return [
+    ...rows('project', [summary.name]),
+    ...rows('services', described),
+    ...row(
+      'takes',
+      [...paths, ...archives],
+      `${counted(fileCount + archives.length, 'file')}, ${size}`,
+    ),
+    ...row('passwords', passwords, 'made once, and kept in the guest'),
+    ...row('log-ins', registries, 'kept in the guest'),
+  ]
+}
+
+/** @param shown - `all`: the other choices too */
+export function choiceLines(
+  selection: Selection,
+  settings: Settings,
+  shown: 'all' | 'chosen',
+): string[] {
+  const { survive, memoryMebibytes, cpus, diskMebibytes, backups } = settings
+  const describe = (one: Survival): string[] => {
+    const { outcome, traffic, waiting } = SURVIVAL_COSTS[one]
+    const guest = { memoryMebibytes, survive: one }
+    return [
+      `--survive ${one}: ${outcome}`,
+      `  memory:  up to ${memoryFor(guest, 'active')} MiB on its machine, ` +
+        `${memoryFor(guest, 'backup')} MiB set aside on another`,
+      `  traffic: ${traffic}`,
+      `  waiting: ${waiting}`,
+    ]
+  }
+  const others = shown === 'all' ? SURVIVALS.filter((one) => one !== survive) : []
+  return [
+    ...rows('guest', [
+      `${memoryMebibytes} MiB of memory, ${counted(cpus, 'processor')}, ` +
+        `a disk of up to ${diskMebibytes} MiB`,
+    ]),
+    ...rows(
+      'at a death',
+      backups === 0 ? ['--backups 0: no other machine can go on with it'] : describe(survive),
+    ),
+    ...others.flatMap((one) => rows('or', describe(one))),
+    ...rows('best fit', [`--survive ${selection.survive}: ${selection.why}`]),
+  ]
+}
+
+export function optionsOf(
+  { survive, memoryMebibytes, cpus, diskMebibytes }: GuestSettings,
+  memoryFlag: string,
+): string {
+  const memory = `${memoryFlag} ${memoryMebibytes}`
+  return `--survive ${survive} ${memory} --cpus ${cpus} --disk ${diskMebibytes}`
+}
+
+export function rows(label: string, lines: readonly string[]): string[] {
+  return lines.map((line, at) => inOneLine(`${(at === 0 ? label : '').padEnd(12)}${line}`))
+}
+
+export const warningLine = (warning: string): string => `warning: ${warning}`
+
+export const counted = (count: number, noun: string): string =>
+  `${count} ${noun}${count === 1 ? '' : 's'}`
+
+function listed(names: readonly string[]): string {
+  const more = names.length - LISTED_MAX
+  return `${names.slice(0, LISTED_MAX).join(', ')}${more > 0 ? ` and ${more} more` : ''}`
+}

@@ -1,0 +1,39 @@
+import { UsageError } from '@mycelium/component'
+import { type CommandContext, readPassword } from '@mycelium/component/cli'
+import { findSavedLogin } from '@mycelium/vms/cli'
+import { referenceOf } from '../../read/find-images.ts'
+import type { ReadProjectInit } from '../../read/read-init.ts'
+import type { ProjectOptions } from './deploy-options.ts'
+
+/** What `--login` says. A user's name may be an e-mail address. */
+export function namedLogin({
+  login,
+  passwordFile,
+}: ProjectOptions): { readonly user: string; readonly registry: string } | undefined {
+  if (login === undefined) {
+    if (passwordFile !== undefined) throw new UsageError('--password-file needs --login')
+    return undefined
+  }
+  const [, user, host] = /^([^:]+)@(localhost|[^@/]*[.:][^@/]*)$/.exec(login) ?? []
+  const registry = referenceOf(`${host}/image`)?.registry
+  if (user && registry) return { user, registry }
+  throw new UsageError('--login must be USER@REGISTRY, as ann@docker.io, without a password')
+}
+
+export function loginFinder(
+  options: ProjectOptions,
+  { signal, note }: CommandContext,
+): NonNullable<ReadProjectInit['findLogin']> {
+  const named = namedLogin(options)
+  return async (image) => {
+    if (named?.registry !== image.registry)
+      return (await findSavedLogin(image, { env: process.env, signal, note }))?.login
+    const source = {
+      flag: '--password-file',
+      file: options.passwordFile,
+      variable: 'MYCELIUM_PASSWORD_FILE',
+    }
+    const password = await readPassword({ what: 'password', ...source }, { signal })
+    return { user: named.user, password: password.reveal() }
+  }
+}

@@ -1,0 +1,179 @@
+/** The one way of `deploy` and `run`: read, plan, ask, deploy. */
+import { availableParallelism } from 'node:os'
+import { createInterface } from 'node:readline'
+import { codeOf, ConflictError, EXIT_FAILED, EXIT_OK, UsageError } from '@mycelium/component'
+import { checkArgument, type CommandContext, pathsOf } from '@mycelium/component/cli'
+import { decodeYaml } from '@mycelium/component/yaml'
+import { vmName } from '@mycelium/vms/cli'
+import { findingLine } from '../../core/read/outline.ts'
+import {
+  defaultsOf,
+  type GuestSettings,
+  selectModel,
+  type Workload,
+  workloadsOf,
+} from '../../core/read/select-model.ts'
+import { ProjectRefusedError } from '../../errors.ts'
+import type { ReadProjectInit } from '../../read/read-init.ts'
+import { type ReadProject, readProject } from '../../read/read-project.ts'
+import { deployProject, planProject } from '../client.ts'
+import type { ProjectSettings } from '../commands.ts'
+import { projectLines } from '../project-lines.ts'
+import { choiceLines, counted, rows, summaryLines, summaryOf, warningLine } from './deploy-lines.ts'
+import { loginFinder, namedLogin } from './deploy-logins.ts'
+import type { ProjectOptions } from './deploy-options.ts'
+
+export const DEPLOY_SCHEMA = 'mycelium.deploy/1'
+
+interface Order {
+  readonly reading: ReadProjectInit
+  /** `if-new`: a project of this name that differs is left alone. */
+  readonly consent: 'ask' | 'given' | 'if-new'
+}
+
+const NO_NODE = 'whether machines have room for it is not known, because no node runs here'
+
+export async function planAndDeploy(
+  { reading, consent }: Order,
+  options: ProjectOptions,
+  context: CommandContext,
+): Promise<number> {
+  const { source, findings, open } = await read(reading, options, context)
+  const summary = summaryOf(source)
+  const workloads = workloadsOf(source.model)
+  const selection = selectModel(workloads, {
+    ...summary,
+    memory: options.memory,
+    cpus: availableParallelism(),
+  })
+  const deployment = { source, open, wishes: wishesOf(options), defaults: defaultsOf(selection) }
+  const call = { paths: pathsOf(options), signal: context.signal, onProgress: context.progress }
+  const found = await planProject(deployment, call).catch((error: unknown) => {
+    if (!options.plan || codeOf(error) !== 'ERR_NODE_NOT_RUNNING') throw error
+    return undefined
+  })
+  const { isNew, hosts = [], changes = [], lacks = [NO_NODE] } = found ?? {}
+  const settings = { ...deployment.defaults, ...given(found?.settings ?? deployment.wishes) }
+  const warnings = [...findings.map(findingLine), ...judgeSize(workloads, settings), ...lacks]
+  const lines = [
+    ...summaryLines(summary),
+    ...choiceLines(selection, settings, options.plan ? 'all' : 'chosen'),
+    ...rows('will', isNew === false && changes.length === 0 ? ['change nothing'] : changes),
+    ...warnings.map(warningLine),
+  ]
+  if (options.plan) {
+    const plan = { kind: 'compose', ...summary, ...settings, selection, isNew, hosts, changes }
+    const first = found ? '' : 'mycelium up, then '
+    const next = `Nothing was done. To do it: ${first}the same without --plan`
+    context.result(DEPLOY_SCHEMA, { outcome: 'planned', plan, warnings }, () =>
+      [...lines, next].map((line) => context.typed(line)),
+    )
+    return EXIT_OK
+  }
+  if (context.isForPeople) for (const line of lines) context.progress(line)
+  if (consent === 'if-new' && !isNew && changes.length > 0) {
+    throw new ConflictError(
+      `there is a project ${source.name} already, which differs. ` +
+        `To do: give --replace, or another --name`,
+    )
+  }
+  if (consent === 'ask' && (isNew || changes.length > 0) && !(await agrees(context))) {
+    context.print('Nothing was done.')
+    return EXIT_FAILED
+  }
+  const done = await deployProject(deployment, call)
+  const outcome = isNew ? 'created' : done.changes.length > 0 ? 'changed' : 'unchanged'
+  context.result(DEPLOY_SCHEMA, { outcome, ...done, warnings }, () =>
+    projectLines(done.project).map((line) => context.typed(line)),
+  )
+  return done.project.state === 'degraded' ? EXIT_FAILED : EXIT_OK
+}
+
+type Given = { [Key in keyof ProjectSettings]?: NonNullable<ProjectSettings[Key]> }
+
+export function wishesOf({
+  survive,
+  memory,
+  cpus,
+  disk,
+  backups,
+  ttl,
+  shared,
+}: ProjectOptions): Given {
+  return given({
+    survive,
+    memoryMebibytes: memory,
+    cpus,
+    diskMebibytes: disk,
+    backups,
+    ttlMs: ttl,
+    isShared: shared,
+  })
+}
+
+function given(settings: ProjectSettings): Given {
+  return Object.fromEntries(Object.entries(settings).filter(([, value]) => value !== undefined))
+}
+
+async function read(
+  reading: ReadProjectInit,
+  options: ProjectOptions,
+  context: CommandContext,
+): Promise<ReadProject> {
+  const project = await readProject({
+    ...reading,
+    name: options.name === undefined ? undefined : checkArgument(options.name, vmName),
+    archives: options.archive ?? [],
+    findLogin: loginFinder(options, context),
+    decode: decodeYaml,
+    onProgress: context.note,
+    signal: context.signal,
+  }).catch((cause: unknown) => {
+    if (!(cause instanceof ProjectRefusedError)) throw cause
+    const refusals = cause.findings.filter(({ severity }) => severity === 'refusal')
+    for (const one of cause.findings)
+      if (one.severity === 'warning') context.note(warningLine(findingLine(one)))
+    if (refusals.length === 1 || !context.isForPeople)
+      throw new UsageError(cause.message, { cause })
+    for (const one of refusals) context.note(findingLine(one))
+    throw new UsageError(`${refusals.length} things cannot work, so nothing was done`, { cause })
+  })
+  const { registry } = namedLogin(options) ?? {}
+  if (registry && !project.source.logins.some((login) => login.registry === registry)) {
+    throw new UsageError(`--login: no image of the project comes from ${registry}`)
+  }
+  return project
+}
+
+/** @returns warnings */
+function judgeSize(
+  workloads: readonly Workload[],
+  { cpus, memoryMebibytes, survive }: GuestSettings,
+): string[] {
+  return workloads.flatMap(({ name, data, ...wanted }) => {
+    // The engine would refuse its container.
+    if (wanted.cpus > cpus) {
+      throw new UsageError(
+        `${name} wants more than the guest's ${counted(cpus, 'processor')}. ` +
+          `To do: give --cpus ${Math.ceil(wanted.cpus)}`,
+      )
+    }
+    return [
+      ...(wanted.memoryMebibytes >= memoryMebibytes
+        ? [`${name} may take more memory than the guest's ${memoryMebibytes} MiB`]
+        : []),
+      ...(survive === 'restart' && data === 'kept'
+        ? [`what ${name} keeps in volumes is lost when its machine dies`]
+        : []),
+    ]
+  })
+}
+
+async function agrees({ signal }: CommandContext): Promise<boolean> {
+  process.stderr.write('Go on? [Y/n] ')
+  const answers = createInterface({ input: process.stdin, terminal: false, signal })
+  const answer = await answers[Symbol.asyncIterator]().next()
+  answers.close()
+  signal.throwIfAborted()
+  return !answer.done && /^(?:y|yes|)$/i.test(answer.value.trim())
+}

@@ -1,0 +1,130 @@
+/** The selector: what a workload should survive, and how large its guest should be. */
+import type { ProjectSource } from '../project-source.ts'
+import { replicasOf } from './judge-model.ts'
+import { valueAt } from './outline.ts'
+import type { Survival } from './survival-costs.ts'
+
+/** A service of Compose, or a container of Kubernetes. */
+export interface Workload {
+  readonly name: string
+  readonly image: string
+  /** `unknown`: it names no volume, but its image may have one. */
+  readonly data: 'kept' | 'none' | 'unknown'
+  readonly replicas: number
+  /** Its limit; 0: it has none. */
+  readonly memoryMebibytes: number
+  readonly reservedMebibytes: number
+  /** 0: it does not say. */
+  readonly cpus: number
+}
+
+export interface GuestSettings {
+  readonly survive: Survival
+  readonly memoryMebibytes: number
+  readonly cpus: number
+  readonly diskMebibytes: number
+}
+
+export interface Selection extends GuestSettings {
+  /** Of `survive`. */
+  readonly why: string
+}
+
+const MEBIBYTE = 2 ** 20
+/** Kernel, engine, and Compose while it deploys. */
+const GUEST_MEBIBYTES = 384
+/** For a service without a limit. These are guesses that leave room, by what the image is. */
+const SERVICE_MEBIBYTES = 256
+const HUNGRY: readonly (readonly [RegExp, number])[] = [
+  [/^gitlab-[ce]e$|^ollama$/, 4_096],
+  [/^(?:elasticsearch|opensearch|cassandra|clickhouse-server|immich-.*|minecraft-server)$/, 1_536],
+  [/^(?:mysql|mongo|keycloak|jenkins|kafka|paperless-ngx|home-assistant|jellyfin)$/, 768],
+]
+/** Where some service has no limit. */
+const GUESSED_MEBIBYTES_MIN = 1_024
+const MEMORY_STEP_MEBIBYTES = 128
+/** Its host needs twice that and 1 GiB, which a machine of 8 GB just has. */
+const MIRRORED_MEBIBYTES_MAX = 3_072
+/** It takes room only as it fills. */
+const DISK_MEBIBYTES = 16_384
+/** An archive is unpacked, and its next version lies beside it for a while. */
+const DISK_PER_CONTENT = 6
+const DATABASE =
+  /postg|pgvect|timescale|mysql|mariadb|mongo|redis|valkey|memcached|rabbitmq|mosquitto|influxdb/
+const STATELESS = /^(?:nginx(?:-unprivileged)?|httpd|haproxy|whoami|cloudflared)$/
+
+const programOf = ({ image }: Workload): string => image.replaceAll(/^.*\/|[:@].*$/g, '')
+
+/**
+ * @param known - `cpus`: no more are chosen unasked. `contentBytes`: of files and archives.
+ *   `memory`: MiB that were asked for
+ */
+export function selectModel(
+  workloads: readonly Workload[],
+  known: {
+    readonly cpus: number
+    readonly contentBytes?: number
+    readonly memory?: number | undefined
+  },
+): Selection {
+  const needed = workloads.reduce((sum, one) => sum + one.replicas * memoryOf(one), GUEST_MEBIBYTES)
+  const least = workloads.every((one) => one.memoryMebibytes > 0) ? 0 : GUESSED_MEBIBYTES_MIN
+  const memoryMebibytes =
+    Math.ceil(Math.max(needed, least) / MEMORY_STEP_MEBIBYTES) * MEMORY_STEP_MEBIBYTES
+  const usual = Math.min(known.cpus, workloads.length > 4 ? 4 : 2)
+  const contentGibibytes = Math.floor((DISK_PER_CONTENT * (known.contentBytes ?? 0)) / 2 ** 30)
+  return {
+    ...survivalOf(workloads, known.memory ?? memoryMebibytes),
+    memoryMebibytes,
+    cpus: Math.ceil(Math.max(usual, ...workloads.map(({ cpus }) => cpus))),
+    diskMebibytes: DISK_MEBIBYTES + 1_024 * contentGibibytes,
+  }
+}
+
+/** For a new project. Only its owner may choose to lose volumes: a later version may have some. */
+export function defaultsOf({ why: _, survive, ...sizes }: Selection): GuestSettings {
+  return { ...sizes, survive: survive === 'restart' ? 'memory' : survive }
+}
+
+function memoryOf(workload: Workload): number {
+  const [, guess = SERVICE_MEBIBYTES] =
+    HUNGRY.find(([name]) => name.test(programOf(workload))) ?? []
+  return workload.memoryMebibytes || Math.max(guess, workload.reservedMebibytes)
+}
+
+function survivalOf(
+  workloads: readonly Workload[],
+  mebibytes: number,
+): Pick<Selection, 'survive' | 'why'> {
+  const database = workloads.find((one) => DATABASE.test(programOf(one)))
+  const keeper = workloads.find(({ data }) => data === 'kept')
+  const unknown = workloads.find((one) => one.data === 'unknown' && !STATELESS.test(programOf(one)))
+  const reason =
+    (database && `${database.name} holds data and long connections`) ??
+    (keeper && `${keeper.name} keeps data`) ??
+    (unknown && `${unknown.name} may keep data or sessions`)
+  if (reason === undefined) return { survive: 'restart', why: 'nothing in it keeps data' }
+  return mebibytes > MIRRORED_MEBIBYTES_MAX
+    ? {
+        survive: 'disk',
+        why: `${reason}, and ${mebibytes} MiB are too much to mirror on machines of 8 GB`,
+      }
+    : { survive: 'memory', why: `${reason}, and ${mebibytes} MiB are few enough to mirror` }
+}
+
+export function workloadsOf({ services }: ProjectSource['model']): Workload[] {
+  return Object.entries(services).map(([name, service]) => {
+    const most = (...keys: readonly string[]): number =>
+      Math.max(0, ...keys.map((key) => Number(valueAt(service, key)) || 0))
+    const writes = service.volumes?.some((one) => one.type !== 'tmpfs' && !one.read_only)
+    return {
+      name,
+      image: service.image ?? '',
+      data: writes ? 'kept' : 'unknown',
+      replicas: replicasOf(service),
+      memoryMebibytes: most('mem_limit', 'deploy.resources.limits.memory') / MEBIBYTE,
+      reservedMebibytes: most('mem_reservation', 'deploy.resources.reservations.memory') / MEBIBYTE,
+      cpus: most('cpus', 'deploy.resources.limits.cpus'),
+    }
+  })
+}
