@@ -59,7 +59,7 @@ function markOf(file: ProjectFile): Mark {
 const byPath = <T extends { path: string }>(files: readonly T[]): Map<string, T> =>
   new Map(files.map((file) => [file.path, file]))
 
-/** What differs here from what was taken, with the folders above it. Nothing else is looked at. */
+/** What differs here from what was taken, with the folders above it. */
 export function editedFiles({ here, taken }: FileSides): ProjectFile[] {
   const known = byPath(taken)
   const edited = here.filter((file) => {
@@ -75,17 +75,61 @@ export function vanishedFiles({ here, taken }: FileSides): TakenFile[] {
   return taken.filter(({ path }) => !present.has(path))
 }
 
+/** What lies in a folder of PostgreSQL, MySQL, MariaDB, MongoDB, LevelDB or RocksDB, and Redis. */
+const DATABASE_SIGN = /(?:^|\/)(?:PG_VERSION|ibdata1|WiredTiger|CURRENT|[^/]*\.aof\.manifest)$/
+/** What SQLite keeps beside a database. */
+const JOURNAL = /-(?:wal|shm|journal)$/
+
+/**
+ * By each path that differs here and may be part of a database: the database, and the path by which
+ * to tell that the guest has it in use.
+ */
+function databaseParts(sides: FileSides): Map<string, { database: string; sign: string }> {
+  const isWritable = ({ path }: { path: string }): boolean =>
+    sides.writable.some((folder) => isWithin(path, folder))
+  const signs = [...sides.here, ...sides.taken]
+    .filter(({ path }) => DATABASE_SIGN.test(path))
+    .filter(isWritable)
+  const signOf = new Map(signs.map(({ path }) => [foldersAbove(path)[0], path]))
+  return new Map(
+    [...editedFiles(sides), ...vanishedFiles(sides)].filter(isWritable).map(({ path }) => {
+      const folder = foldersAbove(path).findLast((one) => signOf.has(one))
+      if (folder !== undefined) return [path, { database: folder, sign: signOf.get(folder)! }]
+      const database = path.replace(JOURNAL, '')
+      return [path, { database, sign: database === path ? `${path}-wal` : database }]
+    }),
+  )
+}
+
+/** A mix of two states of a database is none: so these paths stay. Each with its database. */
+function heldPaths(sides: FileSides, guest: GuestFiles): Map<string, string> {
+  const taken = byPath(sides.taken)
+  // In doubt, the sign may be the first half of what an apply has brought.
+  const held = [...databaseParts(sides)].filter(
+    ([, { sign }]) => guest.marks.has(sign) && !taken.get(sign)?.isInDoubt,
+  )
+  return new Map(held.map(([path, { database }]) => [path, database]))
+}
+
+/** All that a merge has to know of the guest. */
+export function pathsToSurvey(sides: FileSides): string[] {
+  const differing = [...editedFiles(sides), ...vanishedFiles(sides)]
+  const signs = [...databaseParts(sides).values()].map(({ sign }) => sign)
+  return [...new Set([...differing.flatMap(({ path }) => [path, ...foldersAbove(path)]), ...signs])]
+}
+
 /** Whether the way to a path leads over something that is no folder, as a service's link. */
 const isBarred = (path: string, guest: GuestFiles): boolean =>
   foldersAbove(path).some((folder) => (guest.marks.get(folder) ?? 'folder') !== 'folder')
 
 /**
- * A database needs also those of its files that it never changed. So nothing is removed from a
+ * A service may need also those of its files that it never changed. So nothing is removed from a
  * writable folder that has no files here any more, or in which the guest changed a vanished one.
  */
 function removals(
   sides: FileSides,
   guest: GuestFiles,
+  held: ReadonlyMap<string, string>,
 ): Pick<FileMerge, 'remove' | 'removeFolders' | 'left'> {
   const gone = vanishedFiles(sides).filter(
     ({ path }) => guest.marks.has(path) && !isBarred(path, guest),
@@ -100,16 +144,17 @@ function removals(
   const removeFolders: string[] = []
   const left: string[] = []
   for (const file of gone) {
-    const stays = isChanged(file) || spared.some((folder) => isWithin(file.path, folder))
+    const stays =
+      held.has(file.path) || isChanged(file) || spared.some((folder) => isWithin(file.path, folder))
     if (guest.marks.get(file.path) !== 'folder') (stays ? left : remove).push(file.path)
     else if (!stays && file.path !== '.') removeFolders.push(file.path)
   }
   return { remove, removeFolders: removeFolders.sort().reverse(), left }
 }
 
-/** @param guest - of the edited and the vanished files, and the folders above them */
 export function mergeFiles(sides: FileSides, guest: GuestFiles): FileMerge {
-  const gone = removals(sides, guest)
+  const held = heldPaths(sides, guest)
+  const gone = removals(sides, guest, held)
   const during = byPath(sides.taken)
   const after = byPath(sides.taken)
   for (const { path } of vanishedFiles(sides)) after.delete(path)
@@ -132,7 +177,7 @@ export function mergeFiles(sides: FileSides, guest: GuestFiles): FileMerge {
     if (there === mark || isOnlyMode) {
       if (old && old.mode !== mode && file.kind !== 'link')
         modes.push({ path, from: old.mode, to: mode })
-    } else if (there === undefined || isOurs(there)) {
+    } else if (!held.has(path) && (there === undefined || isOurs(there))) {
       put.set(path, file)
       during.set(path, {
         path,
@@ -141,7 +186,7 @@ export function mergeFiles(sides: FileSides, guest: GuestFiles): FileMerge {
         isInDoubt: true,
       })
     } else {
-      conflicts.add(path)
+      conflicts.add(held.get(path) ?? path)
       continue
     }
     after.set(path, { path, mode, marks: [mark] })

@@ -7,8 +7,10 @@ import {
   type ProjectSource,
 } from './project-source.ts'
 
-/** On every container of the project: a digest of what it is given and Compose does not compare. */
-export const GIVEN_LABEL = 'mycelium.given'
+/** On every container of the project: a digest of all that it was made from, but its image. */
+export const DEFINITION_LABEL = 'mycelium.definition'
+/** The services with which it is replaced, with spaces between. */
+export const TIES_LABEL = 'mycelium.ties'
 
 export type Digest = (value: unknown) => string
 
@@ -88,23 +90,60 @@ export function guestModel(
   const builds: Record<string, string> = {}
   const files = taken.toSorted((a, b) => (a.path < b.path ? -1 : 1))
   for (const [name, service] of Object.entries(source.model.services)) {
+    const variablesOf = (value: object): unknown =>
+      Object.entries(source.environment).filter(([key]) => JSON.stringify(value).includes(key))
+    const ties = tiesOf(service).filter(
+      (other) => replicasOf(source.model.services[other] ?? { scale: 0 }) > 0,
+    )
+    const own = containerOf(service)
+    definitions[name] = digest([own, ties, variablesOf(own), givenTo(service, source, files)])
     services[name] = {
       ...service,
       // They differ only in that the engine, at a boot, starts what was stopped.
       ...(service['restart'] === 'always' && { restart: 'unless-stopped' }),
-      labels: { ...service.labels, [GIVEN_LABEL]: digest(givenTo(service, source, files)) },
+      labels: {
+        ...service.labels,
+        [DEFINITION_LABEL]: definitions[name],
+        [TIES_LABEL]: ties.join(' '),
+      },
     }
-    const text = JSON.stringify(services[name])
-    const variables = Object.entries(source.environment).filter(([key]) =>
-      text.includes(`\${${key}}`),
-    )
-    definitions[name] = digest([text, variables])
     if (!service.build) continue
     const inputs = buildInputs(service.build)
     const read = files.filter(({ path }) => inputs.some((input) => isWithin(path, input)))
-    builds[name] = digest([service.build, service.image, service['platform'], variables, read])
+    builds[name] = digest([
+      service.build,
+      service.image,
+      service['platform'],
+      variablesOf(service.build),
+      read,
+    ])
   }
   return { model: { ...source.model, services }, definitions, builds }
+}
+
+export function replicasOf({ scale, deploy }: ComposeService): number {
+  return Number(scale ?? (deploy as { replicas?: number } | undefined)?.replicas ?? 1)
+}
+
+/** Without what changes no container that is there. */
+function containerOf(service: ComposeService): object {
+  const without = (value: unknown, ...keys: string[]): unknown =>
+    Object.entries(value ?? {}).filter(([key]) => !keys.includes(key))
+  return [
+    without(service, 'build', 'depends_on', 'deploy', 'pull_policy', 'scale'),
+    without(service['deploy'], 'replicas'),
+  ]
+}
+
+function tiesOf(service: ComposeService): string[] {
+  const shared = ['network_mode', 'ipc', 'pid'].flatMap(
+    (key) => /^service:(.+)/.exec(String(service[key]))?.[1] ?? [],
+  )
+  const lenders = ((service['volumes_from'] ?? []) as string[]).map((one) => one.replace(/:.*/, ''))
+  const leaders = Object.entries(service.depends_on ?? {}).filter(
+    ([, how]) => 'restart' in how && how.restart,
+  )
+  return [...new Set([...shared, ...lenders, ...leaders.map(([name]) => name)])]
 }
 
 /** A container holds on to a single file that is bound into it; into a folder it sees. */
@@ -129,6 +168,8 @@ function givenTo(
   return [
     resources.map((resource) => [resource, environment[resource.environment ?? '']]),
     paths.flatMap((path) => behind(path, LINKS_MAX)),
+    (service.volumes ?? []).map(({ source = '' }) => model.volumes?.[source]?.['name']),
+    Object.keys(service['networks'] ?? {}).map((network) => model.networks?.[network]?.['name']),
   ]
 }
 

@@ -44,8 +44,19 @@ ${text}
 MODEL`
 }
 
-/** Compose's words for starting what is there. */
-export const UP: readonly string[] = ['up', '--detach', '--no-build', '--pull=never']
+const AS_IT_IS = ['--no-build', '--pull=never']
+/** Compose's words for starting in its order, which makes missing containers and replaces none. */
+export const UP: readonly string[] = ['up', ...AS_IT_IS, '--detach', '--no-recreate']
+/** For replacing the services that follow, and no others, without starting them. */
+export const REPLACE: readonly string[] = [
+  'up',
+  ...AS_IT_IS,
+  '--no-start',
+  '--no-deps',
+  '--force-recreate',
+  '--remove-orphans',
+  '--',
+]
 
 /** What the guest runs after each boot. Its first line is the roster. */
 export function bootScript(roster: Roster): string {
@@ -60,7 +71,7 @@ trap 'rm -f ${TURN_FOLDER}/boot' EXIT
 : > ${TURN_FOLDER}/boot
 [ -e ${OWN_FOLDER}/compose ] && [ ! -e ${TURN_FOLDER}/applied ] || exit 0
 ${stopped.length === 0 ? '' : compose('stop', '--', ...stopped)}
-${wanted.length === 0 ? '' : compose(...UP, '--no-recreate', ...only)}`
+${wanted.length === 0 ? '' : compose(...UP, ...only)}`
 }
 
 /** The roster in a boot script, as JSON. */
@@ -106,8 +117,8 @@ commit() {
   for name; do mv -f "${OWN_FOLDER}/$name.next" "${OWN_FOLDER}/$name" || return; done
   flush
 }
+waited=0
 await_boot() {
-  waited=0
   while [ -e ${TURN_FOLDER}/boot ] && [ $((waited += 1)) -le ${BOOT_WAIT_SECONDS_MAX} ]; do
     sleep 1
   done

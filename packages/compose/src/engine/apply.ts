@@ -12,20 +12,30 @@ import {
   type Digest,
   guestModel,
   imageNames,
+  replicasOf,
   wantedImages,
   writablePaths,
 } from '../core/guest-model.ts'
 import { bootScript, composeScript, rosterOf, TURN_FOLDER, UP } from '../core/guest-scripts.ts'
 import { HOST_VARIABLE, type OpenContent, type ProjectSource } from '../core/project-source.ts'
 import { isUp, serviceChanges } from '../core/service-status.ts'
-import { listContainers, listServices, serviceOf } from './containers.ts'
-import { type EngineApi, unless } from './engine-api.ts'
+import { ComposeFailedError } from '../errors.ts'
+import { findStale, listServices } from './containers.ts'
+import type { EngineApi } from './engine-api.ts'
 import { adoptFolder, placeFiles, stageFiles, surveyFiles } from './guest-files.ts'
-import { dockerConfig, failing, findImage, isLoaded, loadArchive, pull } from './images.ts'
+import {
+  dockerConfig,
+  failing,
+  findImage,
+  isLoaded,
+  loadArchive,
+  pruneImages,
+  pull,
+} from './images.ts'
 import { type Job, withJob } from './job.ts'
 import { type Notes, readNotes } from './notes.ts'
 import { makePassword } from './passwords.ts'
-import { runCompose } from './run-compose.ts'
+import { replaceStale, runCompose } from './run-compose.ts'
 
 /** Lines for people. */
 export interface ProjectChanges {
@@ -64,22 +74,7 @@ const passwordLines = ({ passwords }: ProjectSource, notes: Notes): string[] =>
     .filter(({ name }) => !Object.hasOwn(notes.passwords, name))
     .map(({ name }) => `password ${name}: made, and kept in the guest`)
 
-/** Services whose image's name has come to mean another image. */
-export async function outdatedServices(api: EngineApi): Promise<string[]> {
-  const names: string[] = []
-  for (const container of await listContainers(api)) {
-    if ((await findImage(api, container.Config.Image))?.Id !== container.Image)
-      names.push(serviceOf(container))
-  }
-  return names
-}
-
-/** Removes the images that have lost their names and their containers. */
-export async function pruneImages(api: EngineApi): Promise<void> {
-  await api.call('POST /images/prune').catch(unless(409))
-}
-
-/** What Compose would do to the services. */
+/** What an apply would do to the services. */
 async function serviceLines(
   api: EngineApi,
   source: ProjectSource,
@@ -87,14 +82,15 @@ async function serviceLines(
 ): Promise<string[]> {
   const { definitions, builds } = guestModel(source, notes.files, digest)
   const before = await listServices(api)
-  const outdated = await outdatedServices(api)
+  const stale = await findStale(api, definitions)
   const names = new Set([...Object.keys(definitions), ...before.map(({ name }) => name)])
   return [...names].flatMap((name) => {
     const own = before.filter((one) => one.name === name)
     if (!Object.hasOwn(definitions, name)) return `service ${name}: removed, its volumes stay`
-    if (own.length === 0) return `service ${name}: added`
-    if (definitions[name] !== notes.definitions[name] || outdated.includes(name))
-      return `service ${name}: replaced`
+    const count = replicasOf(source.model.services[name]!)
+    if (own.length !== count)
+      return `service ${name}: ${own.length === 0 ? 'added' : `scaled to ${count}`}`
+    if (stale.includes(name)) return `service ${name}: replaced`
     if (builds[name] !== notes.builds[name])
       return `service ${name}: built, and replaced if its image changes`
     return own.every(isUp) ? [] : `service ${name}: started`
@@ -189,12 +185,15 @@ async function bringFiles(
   notes: Notes,
 ): Promise<FileMerge> {
   const sides = sidesOf(source, notes)
-  if (isEdited(sides)) onProgress('taking files along')
-  // The slow part first: services go on writing, and the survey must be fresh when it is acted on.
-  const stage = await stageFiles(job, editedFiles(sides), open)
-  await job.run('flush')
+  const { put } = mergeFiles(sides, await surveyFiles(job, sides))
+  if (put.length > 0) onProgress('taking files along')
+  const stage = await stageFiles(job, put, open)
+  // That can take long, and services go on writing: what is acted on must be fresh.
   const guest = await surveyFiles(job, sides)
   const merge = mergeFiles(sides, guest)
+  const staged = new Set(put)
+  const late = merge.put.find((file) => !staged.has(file))
+  if (late) throw new ComposeFailedError(`the guest has just changed ${late.path}: deploy again`)
   await job.save({
     notes: JSON.stringify({ ...notes, files: merge.during }),
     'config.json': dockerConfig(notes.logins),
@@ -220,12 +219,13 @@ async function bringUp(job: Job, { source, onProgress }: Applying, notes: Notes)
     // From the draft: should it fail, a boot still finds a project that it can start.
     await runCompose(job, ['build', '--', ...stale], { ...reporting, script: 'compose.next' })
   }
-  const built = { ...notes, builds, images: wantedImages(source) }
+  const built = { ...notes, builds, definitions, images: wantedImages(source) }
   await job.draft('notes', JSON.stringify(built))
   await job.draft('boot', bootScript(rosterOf(model)))
   await job.run('commit', 'notes', 'boot', 'compose')
   await job.run('touch', `${TURN_FOLDER}/applied`)
+  await replaceStale(job, definitions, reporting)
   await runCompose(job, [...UP, '--remove-orphans'], reporting)
   await pruneImages(job.api)
-  return { ...built, definitions }
+  return built
 }

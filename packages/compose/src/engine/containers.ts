@@ -1,13 +1,16 @@
 /** The containers of the project, and how they are. */
-import { GIVEN_LABEL } from '../core/guest-model.ts'
+import { DEFINITION_LABEL, TIES_LABEL } from '../core/guest-model.ts'
 import type { ServiceStatus } from '../core/service-status.ts'
+import { type ExistingContainer, staleServices } from '../core/stale-services.ts'
 import { EngineUnreachableError } from '../errors.ts'
 import { type EngineApi, unless } from './engine-api.ts'
+import { findImage } from './images.ts'
 import { readRoster } from './notes.ts'
 
 export interface Container {
   readonly Id: string
   readonly Name: string
+  readonly Created: string
   /** Its id. */
   readonly Image: string
   readonly Config: {
@@ -32,7 +35,7 @@ export const serviceOf = ({ Config }: Container): string =>
 
 /** Sorted by service. */
 export async function listContainers(api: EngineApi): Promise<Container[]> {
-  const query = { all: '1', filters: JSON.stringify({ label: [GIVEN_LABEL] }) }
+  const query = { all: '1', filters: JSON.stringify({ label: [DEFINITION_LABEL] }) }
   const containers: Container[] = []
   for (const { Id } of await api.json<{ Id: string }[]>('GET /containers/json', { query })) {
     const container = await api.json<Container>(`GET /containers/${Id}/json`).catch(unless(404))
@@ -62,11 +65,37 @@ export async function listServices(api: EngineApi): Promise<ServiceStatus[]> {
   })
 }
 
+/** Which of the services in `definitions` have to be replaced. */
+export async function findStale(
+  api: EngineApi,
+  definitions: Readonly<Record<string, string>>,
+): Promise<string[]> {
+  const existing: ExistingContainer[] = []
+  for (const container of await listContainers(api)) {
+    const { Config, Created, Image } = container
+    const service = serviceOf(container)
+    if (!Object.hasOwn(definitions, service)) continue
+    existing.push({
+      service,
+      createdMs: Date.parse(Created),
+      isOutdated:
+        Config.Labels[DEFINITION_LABEL] !== definitions[service] ||
+        (await findImage(api, Config.Image))?.Id !== Image,
+      tiedTo: Config.Labels[TIES_LABEL]?.match(/\S+/g) ?? [],
+    })
+  }
+  return staleServices(existing)
+}
+
 /** Yields at once, and whenever containers have changed since. Between events nothing is sent. */
 export async function* containerChanges(api: EngineApi): AsyncGenerator<void, never> {
   const ended = new AbortController()
   try {
-    const filters = JSON.stringify({ type: ['container'], label: [GIVEN_LABEL], event: CHANGES })
+    const filters = JSON.stringify({
+      type: ['container'],
+      label: [DEFINITION_LABEL],
+      event: CHANGES,
+    })
     // The engine answers before it subscribes: its recent events close that gap.
     const events = await api
       .until(ended.signal)

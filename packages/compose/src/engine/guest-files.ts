@@ -5,10 +5,9 @@ import {
   editedFiles,
   type FileMerge,
   type FileSides,
-  foldersAbove,
   type GuestFiles,
   type Mark,
-  vanishedFiles,
+  pathsToSurvey,
 } from '../core/file-merge.ts'
 import { OWN_FOLDER } from '../core/guest-scripts.ts'
 import { PAX_END_BYTES, paxHeader, paxPadding } from '../core/pax.ts'
@@ -26,12 +25,8 @@ function* batches(paths: readonly string[]): Generator<string[]> {
 }
 
 export async function surveyFiles(job: Job, sides: FileSides): Promise<GuestFiles> {
-  const edited = editedFiles(sides)
-  const paths = new Set(
-    [...edited, ...vanishedFiles(sides)].flatMap(({ path }) => [path, ...foldersAbove(path)]),
-  )
   const marks = new Map<string, Mark>()
-  for (const batch of batches([...paths])) {
+  for (const batch of batches(pathsToSurvey(sides))) {
     const kinds = await job.run('kinds', ...batch.map(word))
     const hashes = await hashFiles(
       job,
@@ -46,7 +41,7 @@ export async function surveyFiles(job: Job, sides: FileSides): Promise<GuestFile
     }
   }
   const counts = new Map<string, number>()
-  for (const { path, kind } of edited) {
+  for (const { path, kind } of editedFiles(sides)) {
     if (kind === 'folder' || marks.get(path) !== 'folder') continue
     counts.set(path, Number((await job.run('count_files', word(path)))[0]))
   }
@@ -74,6 +69,7 @@ export async function stageFiles(
   await job.run('rm', '-rf', STAGES)
   await job.run('mkdir', '-p', stage)
   await job.unpack(stage, pack(files, open))
+  await job.run('flush')
   return stage
 }
 

@@ -92,6 +92,11 @@ export async function pull(
   }
 }
 
+/** Removes the images that have lost their names and their containers. */
+export async function pruneImages(api: EngineApi): Promise<void> {
+  await api.call('POST /images/prune').catch(unless(409))
+}
+
 /** Docker's `config.json`, by which builds pull what they begin from. */
 export function dockerConfig(logins: readonly ProjectLogin[]): string {
   const auths = logins.map(

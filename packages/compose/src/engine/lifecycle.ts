@@ -1,16 +1,15 @@
 /** Stops, starts and updates what has been applied. */
 import { bootScript, type Roster, UP, withDependencies } from '../core/guest-scripts.ts'
-import { checkServices, serviceChanges } from '../core/service-status.ts'
+import { checkServices, serviceChanges, type ServiceStatus } from '../core/service-status.ts'
 import { NoServiceError } from '../errors.ts'
-import { outdatedServices, pruneImages } from './apply.ts'
-import { listServices } from './containers.ts'
+import { findStale, listServices } from './containers.ts'
 import type { EngineApi } from './engine-api.ts'
-import { findImage, pull } from './images.ts'
+import { findImage, pruneImages, pull } from './images.ts'
 import { withJob } from './job.ts'
 import { readNotes, readRoster } from './notes.ts'
-import { runCompose } from './run-compose.ts'
+import { replaceStale, runCompose } from './run-compose.ts'
 
-const WORDS = { stop: ['stop'], restart: ['restart'], start: [...UP, '--no-recreate'] }
+const WORDS = { stop: ['stop'], restart: ['restart'], start: UP }
 
 async function deployedRoster(api: EngineApi): Promise<Roster> {
   const roster = await readRoster(api)
@@ -43,8 +42,8 @@ export async function update(
   api: EngineApi,
   onProgress: (line: string) => void,
 ): Promise<{ changes: string[] }> {
-  const { stopped, services } = await deployedRoster(api)
-  const { images, logins, passwords } = await readNotes(api)
+  await deployedRoster(api)
+  const { images, logins, passwords, definitions } = await readNotes(api)
   for (const image of images) {
     const isLocal = (await findImage(api, image.name))?.RepoDigests.length === 0
     if (isLocal || image.policy === 'never')
@@ -52,21 +51,18 @@ export async function update(
     else await pull(api, image, { logins, onProgress })
   }
   const before = await listServices(api)
-  // An update that was killed leaves containers that have never run.
-  const unstarted = before
-    .filter(({ state, isStopped }) => state === 'created' && !isStopped)
-    .map(({ name }) => name)
-  const due = [...(await outdatedServices(api)), ...unstarted].filter((name) => name in services)
-  if (due.length === 0) return { changes: [] }
+  // An update that was killed leaves such services too.
+  const unstarted = (services: readonly ServiceStatus[]): string[] =>
+    services
+      .filter(({ state, isStopped }) => state === 'created' && !isStopped)
+      .map(({ name }) => name)
+  if ([...(await findStale(api, definitions)), ...unstarted(before)].length === 0)
+    return { changes: [] }
   await withJob(api, 'writes', async (job) => {
     const reporting = { onProgress, secrets: Object.values(passwords) }
-    for (const [isStopped, names] of Map.groupBy(due, (name) => stopped.includes(name))) {
-      await runCompose(
-        job,
-        [...UP, `--no-start=${isStopped}`, '--no-deps', '--', ...names],
-        reporting,
-      )
-    }
+    await replaceStale(job, definitions, reporting)
+    const names = unstarted(await listServices(api))
+    if (names.length > 0) await runCompose(job, [...UP, '--no-deps', '--', ...names], reporting)
     await pruneImages(api)
     await job.run('flush')
   })

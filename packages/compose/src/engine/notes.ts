@@ -32,6 +32,7 @@ const NO_NOTES: Notes = {
   logins: [],
   images: [],
   archives: {},
+
   definitions: {},
   builds: {},
   applied: '',

@@ -1,9 +1,9 @@
 /** Runs Compose in the guest. */
 import { setTimeout } from 'node:timers/promises'
 import { causeIn, failureWords, isPassing, withoutSecrets } from '../core/failure-words.ts'
-import { OWN_FOLDER } from '../core/guest-scripts.ts'
+import { OWN_FOLDER, REPLACE } from '../core/guest-scripts.ts'
 import { ComposeFailedError } from '../errors.ts'
-import { listContainers, serviceOf, settleReplacements } from './containers.ts'
+import { findStale, listContainers, serviceOf, settleReplacements } from './containers.ts'
 import type { Job } from './job.ts'
 
 /** The engine finishes a removal or a creation within seconds, also under emulation. */
@@ -14,6 +14,17 @@ export interface Reporting {
   readonly onProgress: (line: string) => void
   /** Left out of progress and errors. */
   readonly secrets: readonly string[]
+}
+
+/** Gives the services that need it new containers, which do not run yet. */
+export async function replaceStale(
+  job: Job,
+  definitions: Readonly<Record<string, string>>,
+  reporting: Reporting,
+): Promise<void> {
+  await job.run('await_boot')
+  const stale = await findStale(job.api, definitions)
+  if (stale.length > 0) await runCompose(job, [...REPLACE, ...stale], reporting)
 }
 
 /** @throws {ComposeFailedError} */
