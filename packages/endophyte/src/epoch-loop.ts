@@ -202,7 +202,7 @@ export class EpochLoop {
   async #run(primary: RamPrimary): Promise<void> {
     const { signal } = this.#deps
     while (!signal.aborted) {
-      await this.#untilDue()
+      await this.#untilDue(primary)
       if (signal.aborted) return
       if (this.#isShutDown || this.#isPausedByOther || primary.backups().length === 0) {
         this.#missing()
@@ -299,10 +299,11 @@ export class EpochLoop {
   }
 
   /** Until it is time for an epoch, or until the VM ends here. */
-  async #untilDue(): Promise<void> {
+  async #untilDue(primary: RamPrimary): Promise<void> {
     const { clock, signal } = this.#deps
     while (!signal.aborted) {
-      const at = this.#pacing.nextEpochAt
+      const isJoining = primary.backups().some(({ phase }) => phase !== 'in-sync')
+      const at = this.#pacing.nextEpochAt(isJoining || this.#leaving !== undefined)
       if (clock.now() >= at) return
       const woken = this.#woken()
       const cancel = clock.schedule(at, () => this.wake())

@@ -10,6 +10,7 @@ import {
 } from '@mycelium/ram'
 import { CONVERGE_MS, INTENSITY_STEP, LOOK_MS, LOOKS_PART_MAX } from './constants.ts'
 import { Convergence } from './core/convergence.ts'
+import { Quiet } from './core/quiet.ts'
 import type { EndophyteEvents, VmConfig } from './host-types.ts'
 import type { Brake } from './machine.ts'
 import type { OutputCommit } from './output-commit.ts'
@@ -51,6 +52,8 @@ export class GuestPacing {
   readonly #pacer: Pacer
   /** Given: it does not follow the profile. */
   readonly #compression: Compression | undefined
+  /** None where an interval is given. */
+  readonly #quiet: Quiet | undefined
   #told: Pacing
   /** Greatest intensity since the last capture. */
   #peak = 0
@@ -68,6 +71,7 @@ export class GuestPacing {
     this.#deps = deps
     this.#pacer = createPacer(config)
     this.#compression = config.compression
+    this.#quiet = config.intervalMs === undefined ? new Quiet() : undefined
     this.#told = this.#pacer.pacing
     this.#ranSince = deps.clock.now()
   }
@@ -76,8 +80,12 @@ export class GuestPacing {
     return this.#pacer.pacing
   }
 
-  get nextEpochAt(): MonotonicMs {
-    return this.#pacer.checkpointAt(this.#deps.commit.isWaiting)
+  /** @param isAwaited - by a backup that joins, or for a move */
+  nextEpochAt(isAwaited: boolean): MonotonicMs {
+    const { isWaiting, isHeld } = this.#deps.commit
+    const at = this.#pacer.checkpointAt(isWaiting)
+    const isUrgent = isAwaited || isWaiting || !isHeld || this.#isBehind
+    return isUrgent ? at : Math.max(at, this.#quiet?.until ?? at)
   }
 
   /** Slows the guest down more and more, to move it. @returns when that has taken too long */
@@ -112,13 +120,16 @@ export class GuestPacing {
     const now = this.#deps.clock.now()
     this.#ranSince = now
     this.#pacer.step({ type: 'checkpoint', startedAt, pauseMs }, now)
+    this.#quiet?.taken(startedAt, primary.stats().waitingPages)
     const trips = primary
       .backups()
       .flatMap(({ phase, roundTripMs }) => (phase === 'in-sync' ? (roundTripMs ?? []) : []))
     if (trips.length === 0) return
     // Output waits for the one that is farthest away.
     const { profile } = this.#pacer.step({ type: 'round-trip', ms: Math.max(...trips) }, now)
-    const compression = COMPRESSIONS[LATENCY_PROFILES[profile].compression]
+    const compression = this.#quiet?.isWorthPacking
+      ? 'zstd'
+      : COMPRESSIONS[LATENCY_PROFILES[profile].compression]
     if (this.#compression === undefined) primary.setCompression(compression)
   }
 

@@ -48,7 +48,10 @@ export interface VmConfig extends PacerInit {
   readonly unprotected?: UnprotectedPolicy
   /** @default the best that works */
   readonly tier?: TrackerTierName
-  /** @default by the round trip to the backups: none, `lz4` from 10 ms, `zstd` from 100 ms */
+  /**
+   * @default by the round trip to the backups: none, `lz4` from 10 ms, `zstd` from 100 ms; and
+   * `zstd` for a quiet guest
+   */
   readonly compression?: Compression
   /** Compare the RAM with the last epoch after loading, before the guest runs. @default false */
   readonly verify?: boolean

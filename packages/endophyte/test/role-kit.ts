@@ -106,7 +106,7 @@ export class RoleNode {
         vm: VM,
         self: this.id,
         peers: peers as readonly NodeId[],
-        intervalMs: 10,
+        ...(world.hasInterval && { intervalMs: 10 }),
         ttlMs: TTL_MS,
         verify: true,
         ...world.config,
@@ -260,6 +260,8 @@ export class RoleWorld {
   readonly #resumed = new Set<number>()
   /** Of the hosts made from now on. */
   config: Partial<VmConfig> = {}
+  /** Epochs come regularly, also of a quiet guest. */
+  hasInterval = true
   /** The node of the VM's gateway; set before the first host. */
   gateway: NodeId | undefined
 

@@ -43,6 +43,21 @@ it('an epoch comes as soon as output waits, and otherwise by the interval', asyn
   await active.until('an early epoch', () => intervals(active, length).some(isEarly))
 })
 
+it('a quiet guest has few epochs, and many again when it speaks', async () => {
+  const world = await makeRoleWorld()
+  world.hasInterval = false
+  const { active, backup } = await world.pair()
+  active.machine.isSilent = true
+  const areLast = (fits: (ms: number) => boolean): boolean =>
+    intervals(active, 0).slice(-2).filter(fits).length === 2
+  await active.until('seldom epochs', () => areLast((ms) => ms > 400))
+  active.machine.isSilent = false
+  await active.until('frequent epochs', () => areLast((ms) => ms < 400))
+  active.machine.die('SIGKILL')
+  await world.takenOverBy(backup)
+  expect(backup.machine.errors).toBe(0)
+})
+
 describe('a guest that writes faster than its backup takes', () => {
   it('is slowed down, stands still at a full buffer, and goes on when there is room', async () => {
     const { world, active, backup } = await pairWith({ ...SMALL, emergencyPause: true })

@@ -1,0 +1,20 @@
+import { expect, it } from 'vitest'
+import { Quiet, QUIET_MS_MAX, QUIET_PAGES_MAX } from '../../src/core/quiet.ts'
+
+function after(gapMs: number, pages: number): [restMs: number, isWorthPacking: boolean] {
+  const quiet = new Quiet()
+  quiet.taken(-gapMs, 0)
+  quiet.taken(0, pages)
+  return [quiet.until, quiet.isWorthPacking]
+}
+
+it('doubles the time between small epochs up to its bound, and packs those that are seldom', () => {
+  expect(after(20, 0)).toEqual([40, false])
+  expect(after(400, 100)).toEqual([800, true])
+  expect(after(QUIET_MS_MAX, 100)).toEqual([QUIET_MS_MAX, true])
+})
+
+it('shortens it at once for a guest that writes much', () => {
+  expect(after(1_000, QUIET_PAGES_MAX)).toEqual([1_000, true])
+  expect(after(1_000, 10 * QUIET_PAGES_MAX)).toEqual([100, false])
+})
