@@ -1,10 +1,15 @@
 /** Boots an image under emulation, as any user of QEMU would. */
-import { spawn } from 'node:child_process'
+import { type ChildProcess, spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { createInterface } from 'node:readline'
 import { Duplex } from 'node:stream'
 import { hostArchitecture } from '../src/architecture.ts'
-import { type BootImage, type GuestRestart, guestSettingArguments } from '../src/index.ts'
+import {
+  type BootImage,
+  type GuestArchitecture,
+  type GuestRestart,
+  guestSettingArguments,
+} from '../src/index.ts'
 
 /** Bound on one wait: a guest boots in 3 s on an idle machine. */
 const PATIENCE_MS = 60_000
@@ -24,9 +29,10 @@ export interface BootedGuest extends AsyncDisposable {
   /** What it printed so far. */
   readonly lines: readonly string[]
   /** The first line that fits, now or later. */
-  line(pattern: RegExp): Promise<string>
+  line(pattern: RegExp, patienceMs?: number): Promise<string>
   /** Local port that leads to the guest's. */
   port(): Promise<number>
+  pressPowerButton(): void
   readonly exited: Promise<unknown>
 }
 
@@ -35,17 +41,25 @@ export interface BootInit {
   /** In MiB. */
   readonly memory?: number
   readonly restart?: GuestRestart
+  readonly architecture?: GuestArchitecture
+  /** Further ones, as QEMU's `-drive` takes them. */
+  readonly drives?: readonly string[]
 }
 
-export function boot(
+function spawnQemu(
   image: BootImage,
-  { guestPort, memory = 256, restart = 'no' }: BootInit = {},
-): BootedGuest {
+  {
+    guestPort,
+    memory = 256,
+    restart = 'no',
+    drives = [],
+    architecture = hostArchitecture(),
+  }: BootInit,
+): ChildProcess {
   const settings = guestSettingArguments({ name: 'shop', ...NETWORK, restart })
-  const architecture = hostArchitecture()
   // Port 0: QEMU takes a free one, and tells which when it is asked.
   const forward = guestPort === undefined ? '' : `,hostfwd=tcp:127.0.0.1:0-:${guestPort}`
-  const child = spawn(
+  return spawn(
     `qemu-system-${architecture}`,
     [
       ...MACHINES[architecture],
@@ -57,10 +71,17 @@ export function boot(
       ...(image.diskPath === undefined
         ? []
         : ['-drive', `file=${image.diskPath},format=raw,if=virtio,snapshot=on`]),
+      ...drives.flatMap((drive) => ['-drive', `${drive},format=raw,if=virtio`]),
       ...['-chardev', 'socket,fd=3,id=monitor', '-mon', 'monitor,mode=readline'],
     ],
     { stdio: ['ignore', 'pipe', 'inherit', 'pipe'] },
   )
+}
+
+export function boot(image: BootImage, init: BootInit = {}): BootedGuest {
+  const child = spawnQemu(image, init)
+  const monitor = child.stdio[3]
+  if (!(monitor instanceof Duplex)) throw new TypeError('no monitor')
   const exited = once(child, 'close') // all that it printed is read by then
   const lines: string[] = []
   const waiting = new Set<() => void>()
@@ -72,11 +93,11 @@ export function boot(
   return {
     lines,
     exited,
-    line: (pattern) =>
+    line: (pattern, patienceMs = PATIENCE_MS) =>
       new Promise((resolve, reject) => {
         const end = setTimeout(() => {
           reject(new Error(`no line ${pattern}; it printed ${lines.join('\n')}`))
-        }, PATIENCE_MS)
+        }, patienceMs)
         const look = (): void => {
           const found = lines.find((line) => pattern.test(line))
           if (found === undefined) return
@@ -87,9 +108,8 @@ export function boot(
         waiting.add(look)
         look()
       }),
+    pressPowerButton: () => void monitor.write('system_powerdown\n'),
     port: async () => {
-      const monitor = child.stdio[3]
-      if (!(monitor instanceof Duplex)) throw new TypeError('no monitor')
       monitor.write('info usernet\n')
       let answer = ''
       for await (const chunk of monitor.iterator({ destroyOnReturn: false })) {

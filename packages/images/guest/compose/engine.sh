@@ -33,6 +33,8 @@ keep_running() {
     [ $(($(date +%s) - began)) -lt 60 ] || pause=1
     say "$1 ended with exit code $code, and starts again in $pause s"
     sleep $pause
+    # Without an engine nobody can read its log.
+    tail -n 3 /var/log/messages | sed -n 's/.* engine: \(failed to start daemon\)/guest: \1/p'
     pause=$((pause < 32 ? pause * 2 : 32))
   done
 }
@@ -59,7 +61,8 @@ start_engine() {
 stop_engine() {
   touch /run/stopping
   keep_containers false
-  while ask GET /info | grep -q '"LiveRestoreEnabled":true'; do
+  for _ in $(seq 20); do
+    ask GET /info | grep -q '"LiveRestoreEnabled":true' || break
     kill -HUP "$(cat /run/dockerd.pid)"
     sleep 0.2
   done
@@ -78,7 +81,7 @@ forget_containers_of_other_disk() {
 }
 
 start_project() {
-  until [ -S /run/docker.sock ] && ask GET /_ping > /dev/null; do sleep 0.5; done
+  until [ -S /run/docker.sock ] && ask GET /_ping > /dev/null; do sleep 1; done
   ask GET /images/mycelium-tools/json > /dev/null ||
     ask POST /images/load /usr/share/mycelium/tools.tar > /run/log
   forget_containers_of_other_disk
@@ -92,7 +95,7 @@ start_project() {
     sleep $pause
   done
   # A host that takes the guest over has not seen what it printed before.
-  while sleep 5 && [ -z "$(ls -A /srv/project)" ]; do
+  while sleep 5 && [ ! -e /srv/mycelium/boot ] && [ -z "$(ls -A /srv/project)" ]; do
     say "engine certificate sha256 ${sum%% *}"
   done
 }

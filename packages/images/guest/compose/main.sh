@@ -19,6 +19,7 @@ power_off() {
   sync
   # Frozen, a file system is clean, whoever still has it mounted.
   for folder in /scratch /data; do fsfreeze --freeze $folder 2> /dev/null; done
+  say 'has shut down'
   poweroff -f
 }
 
@@ -48,6 +49,7 @@ prepare_system() {
   [ -c /dev/net/tun ] || mknod -m 666 /dev/net/tun c 10 200
   [ -c /dev/fuse ] || mknod -m 666 /dev/fuse c 10 229
   echo 'PRETTY_NAME="Debian 13 in Mycelium"' > /etc/os-release
+  touch /etc/resolv.conf
   mkdir -p /var/log
   syslogd -O /var/log/messages -s 256 -b 1
 }
@@ -91,5 +93,4 @@ wait $button
 say 'shuts down'
 kill $project 2> /dev/null
 stop_engine
-say 'has shut down'
 power_off

@@ -43,7 +43,11 @@ const PACKAGES = [
 
 /** Below /usr. */
 const UNUSED = [
-  ...['bin/ctr', 'bin/containerd-shim', 'bin/containerd-shim-runc-v1', 'share', 'lib/systemd'],
+  'bin/ctr',
+  'bin/containerd-shim',
+  'bin/containerd-shim-runc-v1',
+  'share',
+  'lib/systemd',
 ]
 /** Modules of other drivers are for hardware that the guest has not. */
 const DRIVERS = new Set(['acpi', 'block', 'char', 'input', 'net', 'virtio'])
@@ -150,7 +154,7 @@ async function install(tree: string, { names }: GuestMaking): Promise<void> {
     textEntry(`${OWN}/ssl/certs/ca-certificates.crt`, certificates.join('\n')),
     textEntry(`${OWN}/docker/daemon.json`, JSON.stringify(ENGINE_SETTINGS)),
     ...['iptables', 'ip6tables'].map((name) => linkEntry(`usr/sbin/${name}`, 'xtables-nft-multi')),
-    ...['dev', 'proc', 'sys'].map((name) => folderEntry(name)),
+    ...['dev', 'proc', 'sys', `${OWN}/ssl`, `${OWN}/ssl/certs`].map((name) => folderEntry(name)),
     ...rootEntries(),
     ...busyboxEntries(),
   ])

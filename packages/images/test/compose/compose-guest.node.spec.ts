@@ -1,0 +1,40 @@
+/** What needs no boot. The rest: ../programs/compose-guest.ts. */
+import { execFileSync } from 'node:child_process'
+import { mkdir, mkdtemp, readdir, rm, writeFile } from 'node:fs/promises'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { expect, it, onTestFinished, vi } from 'vitest'
+import { engineFingerprint, guestSettingArguments, prepareComposeGuest } from '../../src/index.ts'
+
+it('takes nothing from a mirror that Debian has not signed, whatever apt may', async () => {
+  const folder = await mkdtemp(join(tmpdir(), 'mirror-'))
+  onTestFinished(async () => {
+    vi.unstubAllEnvs()
+    await rm(folder, { recursive: true })
+  })
+  for (const path of ['debian/dists/trixie', 'debian-security/dists/trixie-security']) {
+    await mkdir(join(folder, path), { recursive: true })
+    await writeFile(join(folder, path, 'Release'), 'Components: main\n')
+  }
+  await writeFile(join(folder, 'apt.conf'), 'Acquire::AllowInsecureRepositories "true";\n')
+  vi.stubEnv('APT_CONFIG', join(folder, 'apt.conf'))
+  vi.stubEnv('DEBIAN_MIRROR', `file:${folder}/debian`)
+  const cacheFolder = join(folder, 'cache')
+  await expect(prepareComposeGuest({ cacheFolder })).rejects.toThrow(/is not signed/)
+  expect(await readdir(cacheFolder)).toEqual([])
+})
+
+it('gives a boot file as one word, which a shell turns back into the text', () => {
+  const text = '-----A B-----\n1+/=\n"*" \\0 %s ä\n'
+  const word = guestSettingArguments({ files: { 'ca.pem': text } })
+  const [, escaped = ''] = /^guest\.file=ca\.pem:([^\s"*]+)$/.exec(word) ?? []
+  expect(execFileSync('printf', ['%b', escaped], { encoding: 'utf8' })).toBe(text)
+  expect(() => guestSettingArguments({ files: { '../a': '' } })).toThrow(/plain names/)
+})
+
+it('knows the engine by the last whole line that names it', () => {
+  const line = (digit: string): string => `guest: engine certificate sha256 ${digit.repeat(64)}`
+  const lines = [line('a'), `${line('b')}\r`, `web: ${line('c')}`, line('d').slice(0, -1)]
+  expect(engineFingerprint(lines)).toBe('b'.repeat(64))
+  expect(engineFingerprint([])).toBeUndefined()
+})
