@@ -57,7 +57,7 @@ export async function exchange(init: ExchangeInit): Promise<boolean> {
   const resume = (): void => void stream.resume()
   stream.on('data', take).on('end', end).on('close', fail)
   response.on('drain', resume).on('close', fail)
-  // An answer that waits behind another is not told of the end of its connection.
+  // Older versions of Node do not close an answer that waits behind another with its connection.
   const isQueued = response.socket === null
   if (isQueued) client.addEventListener('abort', fail)
   const stopAsking = ask(init)
