@@ -15,6 +15,9 @@ import { ProjectRefusedError } from '../errors.ts'
 /** A few bytes of aliases can stand for gigabytes. A file of 70 services has some 5,000. */
 const STEPS_MAX = 100_000
 const DEPTH_MAX = 64
+/** For Compose's parser and not for ours, which would miss the keys behind one. */
+const OTHER_LINE_END = /\r(?!\n)|[\u0085\u2028\u2029]/
+const MERGE_TAG = 'tag:yaml.org,2002:merge'
 
 /** @throws {ProjectRefusedError} it is no YAML, or has no end */
 export function outlineYaml(text: string, file: string): OutlineEntry[] {
@@ -42,10 +45,13 @@ export function outlineYaml(text: string, file: string): OutlineEntry[] {
       textOf(resolve(pair.key, document, depth)) ?? '',
       pair,
     ])
+    const odd = pairs.find(([name, { key }]) => name === '<<' && !isBare(key))
+    if (odd) refuse(rangeOf(odd[1].key)[0], 'write << without quotes or tags')
     const merged = pairs.flatMap(([key, { value }]) =>
       key === '<<' ? pairsOf(value, document, depth + 1) : [],
     )
-    return [...new Map([...merged, ...pairs.filter(([key]) => key !== '<<')])]
+    const own = pairs.filter(([key, { value }]) => key !== '<<' && !isReset(value))
+    return [...new Map([...pairs.filter(([key]) => key !== '<<'), ...merged, ...own])]
   }
   const visit = (given: unknown, document: Document, path: KeyPath, key?: unknown): void => {
     const node = resolve(given, document, path.length)
@@ -70,8 +76,16 @@ export function outlineYaml(text: string, file: string): OutlineEntry[] {
     if (error) refuse(error.pos[0], `this is no YAML: ${error.message.replace(/\b: .*/s, '')}`)
     visit(document.contents, document, [])
   }
+  const hidden = text.search(OTHER_LINE_END)
+  if (hidden >= 0) refuse(hidden, 'here is an invisible end of a line. To do: type the line again')
   return entries
 }
+
+const isBare = (key: unknown): boolean =>
+  isScalar(key) && key.type === 'PLAIN' && (key.tag ?? MERGE_TAG) === MERGE_TAG
+
+/** Compose drops such a key before it merges. */
+const isReset = (value: unknown): boolean => isNode(value) && value.tag === '!reset'
 
 function textOf(node: unknown): string | undefined {
   if (!isScalar(node) || node.value === null) return undefined

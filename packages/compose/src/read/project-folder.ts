@@ -18,12 +18,13 @@ export function overrideFilesIn(folder: string): string[] {
 
 /**
  * Where a path leads, which need not exist, relative to a folder whose own path has no links.
- * Nothing: out of it, or through a link that leads nowhere.
+ * Nothing: out of it, to the whole system, or through a link that leads nowhere.
  */
 export function pathInside(folder: string, path: string): string | undefined {
   const real = realPathOf(resolve(folder, path))
-  const inner = real && (relative(folder, real) || '.')
-  return inner?.split('/')[0] === '..' ? undefined : inner
+  if (real === undefined || real === '/') return undefined
+  const inner = relative(folder, real) || '.'
+  return inner.split('/')[0] === '..' ? undefined : inner
 }
 
 function realPathOf(path: string): string | undefined {

@@ -116,7 +116,7 @@ async function secretValuesOf(
   for (const kind of ['secrets', 'configs'] as const) {
     for (const [key, { environment: name }] of Object.entries(model[kind] ?? {})) {
       if (name === undefined || passwords.some((one) => one.name === name)) continue
-      const value = await stage.evaluate(`\${${name}-}`, values)
+      const value = await stage.evaluate(`\${${name}-}`, { values })
       if (value === '' || value !== withVariables(value)) {
         at([kind, key, 'environment']).refuse(
           `${name} has no value of its own. To do: set it in .env`,

@@ -48,7 +48,7 @@ export async function stageProject(
     }
   }
   const text = inline?.text ?? (await stage.read(first))
-  const walk = { stage, seen: new Set([first]), base: folder }
+  const walk = { stage, seen: new Set([first]), base: folder, envFiles: stage.envFiles }
   await stageText(walk, { path: first, file: stage.firstFile, text })
   for (const other of others) await stageFile(walk, other)
   return { files, text }
@@ -97,6 +97,8 @@ interface Walk {
   readonly seen: Set<string>
   /** Relative paths begin here. */
   readonly base: string
+  /** Set the variables in paths. */
+  readonly envFiles: readonly string[]
 }
 
 /** The path that an entry names, to whose copy it is made to lead. Nothing: it is refused. */
@@ -120,13 +122,17 @@ async function stageText(
   const { stage, base } = walk
   const outline = outlineYaml(text, file)
   stage.addOutline(outline)
+  const odd = outline.find(({ path, value, keyRange }) =>
+    path.length === 0 ? value : path.length === 1 && !keyRange,
+  )
+  if (odd) stage.refuse(odd, 'a Compose file has keys at its top, as services')
   const edits = new Map<number, readonly [end: number, text: string]>()
   const replace = ([start, end]: TextRange, value: string): void => {
     edits.set(start, [start + text.slice(start, end).trimEnd().length, JSON.stringify(value)])
   }
   const follow: Follow = async (entry) => {
     if (entry.value === undefined || !entry.valueRange) return undefined
-    const given = await stage.evaluate(entry.value)
+    const given = await stage.evaluate(entry.value, { envFiles: walk.envFiles })
     const named = resolve(
       base,
       given.replace(/^~(?=\/)/, () => stage.environment['HOME'] ?? ''),
@@ -144,6 +150,9 @@ async function stageText(
     return named
   }
   for (const entry of entriesAt(outline, ...ofServices(ENV_FILES))) {
+    // In a merge Compose would take its keys for paths.
+    if (entry.path.length === 4 && entry.keyRange)
+      stage.refuse(entry, `${entry.path[2]} is a path, or a list of paths`)
     const named = await follow(entry)
     // Compose knows whether it may be missing.
     if (named && isThere(named)) await stage.addEnvFile(named, 'env_file', entry)
@@ -162,8 +171,8 @@ async function stageText(
   const edited = [...edits]
     .sort(([one], [other]) => other - one)
     .reduce((rest, [start, [end, value]]) => rest.slice(0, start) + value + rest.slice(end), text)
-  // Compose refuses the empty document that this begins.
-  await stage.write(path, edited.replace(/\n---\s*$/, '\n'))
+  // Compose refuses an empty document, which a last `---` begins too.
+  await stage.write(path, outline.length > 1 ? edited.replace(/\n---\s*$/, '\n') : 'services: {}')
 }
 
 async function stageIncludes(walk: Walk, outline: Outline, follow: Follow): Promise<void> {
@@ -177,11 +186,12 @@ async function stageIncludes(walk: Walk, outline: Outline, follow: Follow): Prom
     }
     const files = await followAll('', 'path', 'path.*')
     const [base = dirname(files[0] ?? join(walk.base, '-'))] = await followAll('project_directory')
-    const envFiles = await followAll('env_file', 'env_file.*')
-    for (const path of envFiles.length > 0 ? envFiles : dotEnvOf(stage, base))
-      await stage.addEnvFile(path, '.env', item)
+    const named = await followAll('env_file', 'env_file.*')
+    const own = named.length > 0 ? named : dotEnvOf(stage, base)
+    for (const path of own) await stage.addEnvFile(path, '.env', item)
+    const envFiles = [...own, ...walk.envFiles]
     // Compose tells a folder from a file by looking at it.
     await stage.write(join(base, '.mycelium-folder'), '')
-    for (const path of files) await stageFile({ ...walk, base }, path, item)
+    for (const path of files) await stageFile({ ...walk, base, envFiles }, path, item)
   }
 }

@@ -30,6 +30,7 @@ export class Stage {
   readonly #init: ReadProjectInit
   /** Compose gets only those of the caller's variables that the files mention. */
   readonly #words = new Set(['HOME', 'COMPOSE_PROFILES', 'COMPOSE_PROJECT_NAME'])
+  readonly #copies = new Map<string, string>()
   #textCount = 0
 
   private constructor(root: string, folder: string, init: ReadProjectInit) {
@@ -90,7 +91,13 @@ export class Stage {
     return text
   }
 
+  /** A copy whose paths were checked is never replaced by one whose were not. */
   async write(path: string, text: string): Promise<void> {
+    if ((this.#copies.get(path) ?? text) !== text) {
+      const file = relative(this.folder, path)
+      this.refuse({ file: '' }, `${file} is named as a Compose file and as an env file`)
+    }
+    this.#copies.set(path, text)
     for (const [word] of text.matchAll(/\w+/g)) this.#words.add(word)
     await mkdir(dirname(this.copyOf(path)), { recursive: true })
     await writeFile(this.copyOf(path), text, { mode: 0o600 })
@@ -112,17 +119,27 @@ export class Stage {
   }
 
   /** A text with its variables replaced, as Compose does it. */
-  async evaluate(text: string, values: Readonly<Record<string, string>> = {}): Promise<string> {
+  async evaluate(
+    text: string,
+    from: Pick<ConfigInit, 'values' | 'envFiles'> = {},
+  ): Promise<string> {
     if (!text.includes('$')) return text
     const additions = { services: {}, 'x-value': text }
-    const said = await this.config({ name: 'value', files: [], additions, values, isQuiet: true })
+    const said = await this.config({ name: 'value', files: [], additions, ...from, isQuiet: true })
     return unescaped((JSON.parse(said) as typeof additions)['x-value'])
   }
 
   /** @returns JSON, with the paths of this machine */
-  async config({ name, files, additions, values, isQuiet }: ConfigInit): Promise<string> {
+  async config({
+    name,
+    files,
+    additions,
+    values,
+    envFiles = this.envFiles,
+    isQuiet,
+  }: ConfigInit): Promise<string> {
     const { signal, profiles = [], onProgress } = this.#init
-    const last = join(this.folder, '.mycelium-additions.json')
+    const last = join(this.folder, `.mycelium-additions-${this.#copies.size}.json`)
     await this.write(last, JSON.stringify(additions))
     const { command } = await prepareComposeProgram({
       ...(signal && { signal }),
@@ -134,7 +151,7 @@ export class Stage {
       ...(name === undefined ? [] : [`--project-name=${name}`]),
       ...profiles.map((profile) => `--profile=${profile}`),
       '--env-file=/dev/null',
-      ...this.envFiles.map((path) => `--env-file=${this.copyOf(path)}`),
+      ...envFiles.map((path) => `--env-file=${this.copyOf(path)}`),
       ...[...files, last].map((path) => `--file=${this.copyOf(path)}`),
       'config',
       '--format=json',
@@ -169,7 +186,9 @@ interface ConfigInit {
   /** One more file. */
   readonly additions: object
   /** Of variables, beside the caller's. */
-  readonly values: Readonly<Record<string, string>>
+  readonly values?: Readonly<Record<string, string>>
+  /** Later ones win. @default the project's */
+  readonly envFiles?: readonly string[]
   /** Its warnings are dropped. */
   readonly isQuiet?: boolean
 }

@@ -100,6 +100,22 @@ secrets: {key: {file: key.txt}, token: {environment: TOKEN}}`,
     })
   })
 
+  it('may be named by the variables of an include, be nested, and be empty', async () => {
+    const { source } = await read({
+      'compose.yaml': 'include: [{path: [a/a.yml], project_directory: b, env_file: a/vars}]',
+      'compose.override.yaml': '# nothing yet\n',
+      'a/a.yml': 'include: [c/c.yml]',
+      'a/vars': 'WHICH=live',
+      'b/c/c.yml': web('env_file: ${WHICH:-test}.env', 'volumes: [./d:/d]'),
+      'b/c/live.env': 'A=live',
+      'b/c/test.env': 'A=test',
+    })
+    expect(source.model.services['web']).toMatchObject({
+      environment: { A: 'live' },
+      volumes: [{ source: '/srv/project/b/c/d' }],
+    })
+  })
+
   it('become a model that means the same when it is read again', async () => {
     const { source } = await read({
       'compose.yaml': `${web(
@@ -205,6 +221,16 @@ secrets:
     ],
     [web('env_file: ${UP:-..}/out.env'), /^compose.yaml:4: .* leads out/, OUTSIDE],
     [web(), /\.env leads out.*--env-file/, { ...OUTSIDE, '.env': '-> ../out.env' }],
+    [web('# \u2028    env_file: ../out.env'), /^compose.yaml:4: .*invisible/, OUTSIDE],
+    [web('!!merge "<<": {user: a}'), /^compose.yaml:4: write <</],
+    [web('<<: {env_file: ../out.env}', 'env_file: !reset []'), /:4: .* leads out/, OUTSIDE],
+    [
+      'include: [a.yml, b.yml]',
+      /a.yml is named as a Compose file and as an env file/,
+      { 'a.yml': web('env_file: a.env'), 'b.yml': web('env_file: a.yml') },
+    ],
+    [web(), /^compose.override.yml:1: /, { 'compose.override.yml': '- a' }],
+    [web('env_file: {../out.env: }'), /^compose.yaml:4: env_file is a path, or/, OUTSIDE],
     [web(), /^.env:1: this is not UTF-8/, { '.env': Buffer.from('A=grün', 'latin1') }],
     [web(), /^.env:1: a quote is still open/, { '.env': 'A="hunter2' }],
     [web('environment: {A: "hunter2${"}'), /^compose.yaml:4: invalid interpolation/],
@@ -250,6 +276,20 @@ describe('templates', () => {
     expect(findings.map(findingLine)).toEqual([
       expect.stringMatching(/:4: SMTP_PASSWORD is not set/),
     ])
+  })
+
+  it('get none for a name that has its value elsewhere, and one for a secret', async () => {
+    const { source } = await read({
+      'compose.yaml': `${web(
+        'env_file: a.env',
+        'environment: {B_PASS: b}',
+        'command: ping $B_PASS',
+        'secrets: [c]',
+      )}secrets: {c: {environment: C_PASS}}`,
+      'a.env': 'A_PASS=a\nURL=me:${A_PASS}',
+    })
+    expect(source.passwords.map(({ name }) => name)).toEqual(['C_PASS'])
+    expect(source.model.services['web']?.environment).toMatchObject({ URL: 'me:a' })
   })
 
   it("of Coolify's kind get addresses, ports and volumes", async () => {

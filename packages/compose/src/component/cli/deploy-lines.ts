@@ -78,6 +78,10 @@ export function summaryLines(summary: Summary): string[] {
       `${counted(fileCount + archives.length, 'file')}, ${size}`,
     ),
     ...row('passwords', passwords, 'made once, and kept in the guest'),
+    ...rows(
+      '',
+      passwords.length > 0 ? [`see them: mycelium exec ${summary.name} SERVICE env`] : [],
+    ),
     ...row('log-ins', registries, 'kept in the guest'),
   ]
 }

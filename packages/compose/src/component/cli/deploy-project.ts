@@ -1,7 +1,14 @@
 /** The one way of `deploy` and `run`: read, plan, ask, deploy. */
 import { availableParallelism } from 'node:os'
 import { createInterface } from 'node:readline'
-import { codeOf, ConflictError, EXIT_FAILED, EXIT_OK, UsageError } from '@mycelium/component'
+import {
+  codeOf,
+  ConflictError,
+  EXIT_FAILED,
+  EXIT_OK,
+  NotReadyError,
+  UsageError,
+} from '@mycelium/component'
 import { checkArgument, type CommandContext, pathsOf } from '@mycelium/component/cli'
 import { decodeYaml } from '@mycelium/component/yaml'
 import { vmName } from '@mycelium/vms/cli'
@@ -54,7 +61,16 @@ export async function planAndDeploy(
   })
   const { isNew, hosts = [], changes = [], lacks = [NO_NODE] } = found ?? {}
   const settings = { ...deployment.defaults, ...given(found?.settings ?? deployment.wishes) }
-  const warnings = [...findings.map(findingLine), ...judgeSize(workloads, settings), ...lacks]
+  const isOutgrown =
+    !options.memory && changes.length > 0 && selection.memoryMebibytes > settings.memoryMebibytes
+  const warnings = [
+    ...findings.map(findingLine),
+    ...judgeSize(workloads, settings),
+    ...(isOutgrown
+      ? [`its guest keeps its size; a new one would get ${selection.memoryMebibytes} MiB`]
+      : []),
+    ...(options.plan ? lacks : []),
+  ]
   const lines = [
     ...summaryLines(summary),
     ...choiceLines(selection, settings, options.plan ? 'all' : 'chosen'),
@@ -71,6 +87,7 @@ export async function planAndDeploy(
     return EXIT_OK
   }
   if (context.isForPeople) for (const line of lines) context.progress(line)
+  if (lacks.length > 0) throw new NotReadyError(lacks.join('; '))
   if (consent === 'if-new' && !isNew && changes.length > 0) {
     throw new ConflictError(
       `there is a project ${source.name} already, which differs. ` +

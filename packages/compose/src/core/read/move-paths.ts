@@ -39,7 +39,7 @@ const GUESTS_OWN: readonly (readonly [RegExp, string])[] = [
 ]
 
 export function outsideMessage(path: string, remedy = 'copy it there'): string {
-  return `${path} leads out of the project's folder, which alone goes along. To do: ${remedy}`
+  return `${path} leads out of the project's folder, and is not taken. To do: ${remedy}`
 }
 
 export function movePaths(

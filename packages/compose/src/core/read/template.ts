@@ -17,7 +17,7 @@ export interface FilledTemplate {
 const GENERATED =
   /^SERVICE_(PASSWORD(?:WITHSYMBOLS)?|(?:REAL)?BASE64|HEX|(?:LOWERCASE)?USER)_(?:(32|64|128)_)?./
 const PASSWORD =
-  /(?:PASSW(?:OR)?D|_PASS|_PWD?|SECRET(?:_KEY|_KEY_BASE)?|SALT|(?:ENCRYPTION|MASTER)_KEY|APP_SEED)$/i
+  /(?:PASSW(?:OR)?D|_PASS|_PWD?|SECRET|KEY_BASE|SALT|(?:SECRET|ENCRYPTION|MASTER)_KEY|APP_SEED)$/i
 /** Somebody else has issued these, so one by chance is of no use. */
 const ISSUED =
   /SMTP|IMAP|MAIL|CLIENT|OAUTH|OIDC|LDAP|VPN|PROXY|AWS|S3_|STRIPE|GITHUB|GOOGLE|CAPTCHA|API_/i
@@ -45,7 +45,16 @@ export function fillTemplate(
   environment: Readonly<Record<string, string>>,
   findings: Finding[],
 ): FilledTemplate {
-  const given = new Map([...assignmentsIn(outline, '.env'), ...Object.entries(environment)])
+  // A second value for what a container is given under this name would lock it out.
+  const elsewhere = [
+    ...assignmentsIn(outline, 'env_file'),
+    ...settingsIn(outline).map(({ name, value = '' }) => [name, value] as const),
+  ].filter(([name, value]) => value !== '' && !/\$\{|^\$/.test(value) && passwordFor(name))
+  const given = new Map([
+    ...elsewhere,
+    ...assignmentsIn(outline, '.env'),
+    ...Object.entries(environment),
+  ])
   const declared = settingsIn(outline).filter(({ value }) => !value || value.startsWith('/'))
   const uses = [
     ...usesIn(outline).filter(({ isAccident }) => !isAccident),

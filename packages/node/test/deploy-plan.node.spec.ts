@@ -1,0 +1,169 @@
+/** `deploy` and `run` up to their call of a daemon. */
+import { execFileSync } from 'node:child_process'
+import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest'
+import { mycelium, type Outcome, Place } from './commands-kit.ts'
+
+const SHOP = `services:
+  db:
+    image: example.invalid/postgres:17
+    command: [--password, '\${GIVEN}']
+    environment: {POSTGRES_PASSWORD: '\${DB_PASSWORD}', KEY: hunter2}
+    ports: ['\${PORT}:5432']
+    volumes: [./init:/init]
+    mem_limit: 1g
+`
+const KUBERNETES = `apiVersion: v1
+kind: Service
+---
+apiVersion: apps/v1
+kind: Deployment
+spec:
+  replicas: 2
+  template:
+    spec:
+      containers:
+        - {name: app, image: app, resources: {limits: {memory: 2Gi, cpu: 2500m}}}
+`
+
+const place = new Place()
+const shop = place.path('shop')
+const call = (...args: string[]): Promise<Outcome> =>
+  mycelium('--data-dir', place.path('down'), ...args)
+
+async function planOf(command: string, ...args: string[]): Promise<unknown> {
+  const { stdout, stderr, exitCode } = await call(command, '--plan', '-o', 'json', ...args)
+  expect(exitCode, stderr).toBe(0)
+  expect(stdout + stderr).not.toContain('hunter2')
+  const { plan, warnings } = JSON.parse(stdout) as { plan: object; warnings: string[] }
+  return { ...plan, warnings }
+}
+
+beforeAll(async () => {
+  const auths = {
+    'example.invalid': { auth: btoa('a:hunter2') },
+    'b.invalid': { auth: btoa('b:b') },
+  }
+  vi.stubEnv('REGISTRY_AUTH_FILE', place.put('auth.json', JSON.stringify({ auths })))
+  vi.stubEnv('PORT', undefined)
+  vi.stubEnv('DB_PASSWORD', undefined)
+  const powerShell = (text: string): Buffer =>
+    Buffer.from(`\ufeff${text.replaceAll('\n', '\r\n')}`, 'utf16le')
+  const pasted = `\`\`\`yaml\n${SHOP.replaceAll('  ', '\u00a0 ')}\`\`\`\n`
+  place.put('shop/compose.yaml', powerShell(pasted))
+  place.put('shop/.env', powerShell('GIVEN=hunter2\nPORT=5433\n'))
+  place.put('shop/init/a.sql', 'hunter2')
+  // The first fetches Compose.
+  await planOf('deploy', shop)
+}, 600_000)
+afterAll(async () => {
+  vi.unstubAllEnvs()
+  await place[Symbol.asyncDispose]()
+})
+
+describe('deploy --plan', () => {
+  it('tells of a pasted project, saved by PowerShell, all but its secrets', async () => {
+    const { stdout } = await call('deploy', shop, '--plan')
+    for (const line of [
+      'db: example.invalid/postgres:17, on 5433/tcp',
+      'init: 1 file',
+      'DB_PASSWORD: made once',
+      'log-ins     example.invalid: kept',
+      '1408 MiB of memory',
+      'at a death  --survive memory',
+      'up to 3840 MiB on its machine, 2432 MiB set aside',
+      'best fit    --survive memory: db holds data',
+    ]) {
+      expect(stdout).toContain(line)
+    }
+    expect(stdout).not.toContain('hunter2')
+  })
+
+  it('takes files and settings as they are given', async () => {
+    const more = place.put('more.json', '{"services":{"web":{"image":"web","profiles":["all"]}}}')
+    const files = ['-f', `${shop}/compose.yaml`, '-f', more, '--env-file', place.put('e', 'PORT=1')]
+    const login = ['--login', 'a@b.c@docker.io', '--password-file', place.put('word', 'hunter2')]
+    const flags = '--profile all --name x --survive restart --memory 4G --cpus 3'.split(' ')
+    expect(await planOf('deploy', ...files, ...login, ...flags)).toMatchObject({
+      name: 'x',
+      ports: [{ port: 1 }],
+      registries: ['example.invalid', 'docker.io'],
+      survive: 'restart',
+      memoryMebibytes: 4096,
+      cpus: 3,
+      selection: { survive: 'disk' },
+      warnings: expect.arrayContaining([expect.stringMatching(/db keeps in volumes is lost/)]),
+    })
+  })
+
+  it.each([
+    ['nginx:1', 'restart'],
+    ['redis', 'memory'],
+    ['ann/unknown', 'memory'],
+    ['gitlab/gitlab-ce', 'disk'],
+  ])('finds for the image %s: %s', async (image, survive) => {
+    expect(await planOf('deploy', image)).toMatchObject({ kind: 'image', survive })
+  })
+
+  it('judges a Kubernetes manifest', async () => {
+    expect(await planOf('deploy', place.put('k.yaml', KUBERNETES))).toMatchObject({
+      survive: 'restart',
+      memoryMebibytes: 4480,
+      cpus: 3,
+      warnings: [expect.stringMatching(/:2: a Service/), expect.stringMatching(/:7: copies/)],
+    })
+    const spec = { containers: [{ image: 'a' }], volumes: [{ persistentVolumeClaim: {} }] }
+    const list = JSON.stringify({ apiVersion: 'v1', kind: 'List', items: [{ kind: 'Pod', spec }] })
+    expect(await planOf('deploy', place.put('k.json', list))).toMatchObject({ survive: 'memory' })
+  })
+})
+
+describe('run --plan', () => {
+  it('leaves what follows the image alone, and never loses volumes unasked', async () => {
+    const words = '-dp 8080:80 -e A=hunter2 -m 128m nginx:1 nginx -o x -p 1 --version'.split(' ')
+    expect(await planOf('run', ...words)).toMatchObject({
+      name: 'nginx',
+      ports: [{ port: 8080 }],
+      memoryMebibytes: 512,
+      survive: 'memory',
+      selection: { survive: 'restart' },
+    })
+  })
+
+  it('takes an archive, also of an image without a name', async () => {
+    place.put('manifest.json', JSON.stringify([{ Config: `blobs/sha256/${'a'.repeat(64)}` }]))
+    execFileSync('tar', ['-cf', 'My_App.tar', 'manifest.json'], { cwd: place.folder })
+    expect(await planOf('run', place.path('My_App.tar'))).toMatchObject({
+      name: 'my-app',
+      services: [{ image: `sha256:${'a'.repeat(64)}` }],
+      archives: ['My_App.tar'],
+    })
+  })
+})
+
+it.each<[string, string, RegExp]>([
+  ['deploy FILE', KUBERNETES, /is for Kubernetes.*--plan/],
+  ['deploy FILE', '', /has neither services/],
+  [
+    'deploy FILE',
+    'services:\n a:\n  image: A\n  gpus: all',
+    /:3: an image.*\n.*:4: gpus.*\n.*2 things/,
+  ],
+  ['deploy FILE --plan --cpus 1', 'services: {a: {image: a, cpus: 1.5}}', /give --cpus 2/],
+  ['deploy FILE --no-network', SHOP, /for the manifest of a VM/],
+  ['deploy FILE --survive disk', 'kind: EndophyteVM', /--survive is for Compose projects/],
+  ['deploy nextcloud', '', /no file or folder here.*run nextcloud/],
+  ['run nginx --plan', '', /--plan must stand before the image/],
+  ['run -v /mnt/media:/media nginx', '', /^mycelium: \/mnt\/media leads out/],
+  ['run --env-file FILE nginx', '# a\nexport A=hunter2', /:2: must be NAME=VALUE/],
+  ['run --login a:hunter2@docker.io nginx', '', /must be USER@REGISTRY/],
+  ['run --login a@b.invalid nginx', '', /no image of the project comes from b.invalid/],
+  ['run -m much nginx', '', /as 512, 512m or 2g/],
+])('%s with %j is refused before a node is asked', async (line, text, message) => {
+  const file = place.put('wrong/file', text)
+  const { exitCode, stderr } = await call(
+    ...line.split(' ').map((word) => word.replace('FILE', file)),
+  )
+  expect(stderr).toMatch(message)
+  expect(stderr).not.toContain('hunter2')
+  expect(exitCode).toBe(2)
+})
