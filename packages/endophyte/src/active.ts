@@ -224,7 +224,9 @@ export class ActiveVm {
       'shutdown',
       () => {
         this.#commit.hasEndedByItself = true
-        this.#shutDown(false)
+        if (!machine.disk) return this.#shutDown(false)
+        this.#epochs.shutDown()
+        void machine.disk.settle(this.#deps.clock, signal, (isHeld) => this.#shutDown(isHeld))
       },
       { signal },
     )

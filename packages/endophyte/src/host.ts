@@ -178,7 +178,9 @@ export class VmHost extends TypedTarget<EndophyteEvents> implements EndophyteHos
   }
 
   pressPowerButton(): void {
-    if (this.#active) this.#machine?.pressPowerButton().catch(() => {}) // it has ended
+    if (this.#active === undefined) return
+    this.#machine?.disk?.shuttingDown()
+    this.#machine?.pressPowerButton().catch(() => {}) // it has ended
   }
 
   async shutDown(): Promise<void> {

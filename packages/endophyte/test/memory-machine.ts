@@ -49,6 +49,7 @@ export class MemoryMachine extends TypedTarget<MachineEvents> implements Machine
   /** Ticks that are still to be left out. */
   #restTicks = 0
   #isScribbling = false
+  #ending: 'flushes' | 'flushed' | undefined
   /** Asked of the disk, and not answered yet. */
   readonly #asked = new Set<Promise<void>>()
   #phase: 'new' | 'paused' | 'running' | 'paused by other' | 'gone' = 'new'
@@ -132,7 +133,13 @@ export class MemoryMachine extends TypedTarget<MachineEvents> implements Machine
     return this.canThrottle
   }
 
-  async pressPowerButton(): Promise<void> {}
+  /** It ends its work, flushes, and is off as soon as it runs again. */
+  async pressPowerButton(): Promise<void> {
+    this.#ending = 'flushes'
+    await Promise.all(this.#asked)
+    await this.disk?.volume.flush()
+    this.#ending = 'flushed'
+  }
 
   deliver(frames: Uint8Array): void {
     this.delivered.push(...numbersIn(frames))
@@ -234,6 +241,8 @@ export class MemoryMachine extends TypedTarget<MachineEvents> implements Machine
 
   #tick(): void {
     if (this.#phase !== 'running') return
+    if (this.#ending === 'flushed') this.shutDown()
+    if (this.#ending) return
     this.#restTicks += this.intensity
     if (this.#restTicks >= 1) {
       this.#restTicks--

@@ -101,17 +101,20 @@ describe('a guest with a disk', () => {
     expect(await next.machine.readDisk(count % PAGES)).toBeGreaterThanOrEqual(count)
   })
 
-  test('that was ended from outside starts again on a backup, with all that it wrote', async () => {
-    const world = await makeDiskWorld()
-    const { active, backup } = await world.pair()
-    await active.shows(5)
-    await active.host.shutDown()
-    await Promise.all([active.over(), backup.over()])
-    const { count } = active.machine
-    await Promise.all([active, backup].map(die))
-    const next = await world.active('b')
-    expect(await next.machine.readDisk(count % PAGES)).toBeGreaterThanOrEqual(count)
-  })
+  test.each(['shutDown', 'pressPowerButton'] as const)(
+    'after %s starts again on a backup, with all that it wrote',
+    async (end) => {
+      const world = await makeDiskWorld()
+      const { active, backup } = await world.pair()
+      await active.shows(5)
+      await active.host[end]()
+      await Promise.all([active.over(), backup.over()])
+      const { count } = active.machine
+      await Promise.all([active, backup].map(die))
+      const next = await world.active('b')
+      expect(await next.machine.readDisk(count % PAGES)).toBeGreaterThanOrEqual(count)
+    },
+  )
 
   test('begins anew where another VM had its name, if nobody else did so before', async () => {
     const world = await makeDiskWorld()

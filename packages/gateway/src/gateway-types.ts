@@ -30,6 +30,8 @@ export interface GatewayDeps {
   readonly carries?: (from: string, to: string) => boolean
   /** Judges all that comes for a VM, also from other VMs. @default none has one */
   readonly firewallOf?: (vm: string) => Firewall | undefined
+  /** A guest has booted anew, and knows none of the connections that it had. */
+  readonly booted?: (vm: string) => void
 }
 
 export interface GatewayInit {
@@ -56,6 +58,8 @@ export interface Gateway extends Startable {
    * @throws {RangeError} as {@link createGateway}; then nothing has changed
    */
   setVms(vms: readonly GatewayVm[]): void
+  /** Whether the host that runs a VM is connected. */
+  reaches(vm: string): boolean
   /** @throws {NoPortError} `ERR_GATEWAY_NO_PORT` */
   stats(vm: string): GatewayVmStats
 }

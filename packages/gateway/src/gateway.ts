@@ -71,6 +71,10 @@ export class SegmentGateway implements Gateway {
     return Promise.resolve()
   }
 
+  reaches(vm: string): boolean {
+    return this.#vms.get(vm)?.served.hasHost ?? false
+  }
+
   stats(vm: string): GatewayVmStats {
     const plugged = this.#vms.get(vm)
     if (plugged === undefined) throw new NoPortError(vm)
@@ -92,7 +96,8 @@ export class SegmentGateway implements Gateway {
   #make(init: GatewayVm): Plugged {
     const pass = (frames: FrameBatch): void => this.#fromGuest(init.vm, frames)
     const firewall = () => this.#deps.firewallOf?.(init.vm)
-    const served = new ServedVm({ clock: this.#deps.clock, pass, firewall }, init)
+    const booted = () => this.#deps.booted?.(init.vm)
+    const served = new ServedVm({ clock: this.#deps.clock, pass, firewall, booted }, init)
     return { init, served, unplugged: new AbortController(), serving: Promise.resolve() }
   }
 

@@ -19,6 +19,7 @@ export interface ServedVmDeps {
   /** What may be seen outside. */
   pass(frames: FrameBatch): void
   firewall(): Firewall | undefined
+  booted(): void
 }
 
 /** One VM of a gateway: its hosts, addresses and share. The I/O shell of {@link GatewayPort}. */
@@ -28,7 +29,9 @@ export class ServedVm {
   readonly #guest: GuestAddresses
   readonly #bucket: TokenBucket | undefined
   readonly #senders = new Map<HostId, FrameSender>()
+  readonly #channels = new Map<HostId, BulkChannel>()
   #lastHost: HostId = 0
+  #fencing = 0n
   #foreign = 0
   #limited = 0
   #unsent = 0
@@ -39,6 +42,11 @@ export class ServedVm {
     this.#bucket = limit && new TokenBucket(limit)
     // Microseconds since 1970: above whatever a gateway before has given.
     this.#core = new GatewayPort(Math.floor(deps.clock.unixMs()) * 1_000)
+  }
+
+  get hasHost(): boolean {
+    const { host } = this.#core
+    return host !== undefined && this.#channels.get(host)?.state === 'open'
   }
 
   get stats(): GatewayVmStats {
@@ -54,6 +62,7 @@ export class ServedVm {
   /** Serves a host until its channel ends. Rejects if it failed, or the host talks nonsense. */
   async serve(channel: BulkChannel): Promise<void> {
     const host = ++this.#lastHost
+    this.#channels.set(host, channel)
     this.#senders.set(host, new FrameSender(channel))
     try {
       for await (const { bytes } of channel.receive()) {
@@ -66,6 +75,7 @@ export class ServedVm {
         }
       }
     } finally {
+      this.#channels.delete(host)
       this.#senders.delete(host)
       this.#step({ type: 'gone', host })
     }
@@ -91,6 +101,10 @@ export class ServedVm {
   }
 
   #told(host: HostId, message: HostMessage): void {
+    if (message.type === 'activate' && message.fencing > this.#fencing) {
+      if (this.#fencing > 0n && message.from === undefined) this.#deps.booted()
+      this.#fencing = message.fencing
+    }
     if (message.type !== 'sent') {
       this.#step({ type: 'told', host, message })
       return

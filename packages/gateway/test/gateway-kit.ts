@@ -82,6 +82,7 @@ export class MemorySegment extends Outlet implements Segment {
 
 export interface TestGateway {
   readonly gateway: Gateway
+  readonly booted: string[]
   /** Warnings. */
   readonly logged: string[]
   readonly segment: MemorySegment
@@ -108,15 +109,19 @@ export class World {
     const channels = await this.channels(name)
     const segment = new MemorySegment()
     const logged: string[] = []
+    const booted: string[] = []
     const logger: Logger = { log: (_, event) => logged.push(event) }
-    const gateway = createGateway({ channels, segment, clock, logger }, { vms })
+    const gateway = createGateway(
+      { channels, segment, clock, logger, booted: (vm) => booted.push(vm) },
+      { vms },
+    )
     this.#stack.use(gateway)
     await gateway.start()
     const stop = async (): Promise<void> => {
       await gateway.stop()
       await channels.stop()
     }
-    return { gateway, segment, logged, stop }
+    return { gateway, segment, logged, booted, stop }
   }
 
   async host(

@@ -38,17 +38,12 @@ export async function vmChange(
     const changed = { ...now, ...wish, ports: ports ?? now.ports, shape: (now.shape ?? 0) + 1 }
     return now.isStopped ? changed : { ...stoppedOn(changed, active), startsAgain: true }
   }
-  const { startsAgain = false } = await vms.definitions.change(name, change, options)
+  const { startsAgain = false, shape = 0 } = await vms.definitions.change(name, change, options)
   if (startsAgain) {
-    const { view } = await vms.leases.view(name)
-    // Whoever finishes it first: after a new boot the lease is held again.
-    await vms.leases.until(
-      name,
-      (now) =>
-        now.active === undefined ||
-        (now.view.epoch > view.epoch && !vms.definitions.get(name)?.startsAgain),
-      options,
-    )
+    const isDone = (now = vms.definitions.get(name)): boolean =>
+      (now?.shape ?? 0) >= shape && !now?.startsAgain
+    // A host may be the first to boot it again.
+    await vms.leases.until(name, (now) => now.active === undefined || isDone(), options)
     await startAgain(vms, name, options)
   }
   return { vm: await describeNow(vms, await definitionOf(vms, name)), isRestarted: startsAgain }
@@ -64,6 +59,8 @@ function isReshaped(vm: Shape, wish: Partial<Shape>): boolean {
 /** Before it is stopped: they have its disk, so all of them must be able to go on with it. */
 async function checkHosts(vms: VmsPart, before: VmDefinition, wish: Partial<Shape>): Promise<void> {
   const vm = { ...before, ...wish }
+  if (!vm.disk && !vm.volume)
+    throw new UsageError(`${vm.name} has no disk to keep: make another VM`)
   const candidates = (await vms.placement.candidates(vm)).filter(({ node }) =>
     vm.hosts.includes(node),
   )

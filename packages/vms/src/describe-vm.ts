@@ -84,7 +84,8 @@ export function describeVm(
         hosts: hosts.length,
         keeperCount,
         pair,
-        lastLines: now.record?.lastLines,
+        // One that would have booted again was asked to end.
+        lastLines: definition.restart === 'always' ? undefined : now.record?.lastLines,
         wanted: wantedBy(definition),
       })
     ).concat(...failures),

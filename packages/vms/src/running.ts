@@ -37,6 +37,8 @@ export function createVms(
       const known = vms.definitions.get(name)
       return known?.isStopped === false ? known : await vms.definitions.find(name, options)
     },
+    self: context.membership.node,
+    isAuthority: (node) => context.membership.status().network?.authorities.includes(node) === true,
     gateway: () => vms.gateway,
     reached: () => context.fabric.peers.map(({ peer }) => peer),
   })

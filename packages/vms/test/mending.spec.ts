@@ -142,3 +142,9 @@ describe('a VM whose hosts have all died', () => {
     expect(definition.bootEpoch).toBe('4')
   })
 })
+
+it.each([true, false])('a stopped VM is booted if a change was left half done: %s', async (is) => {
+  definition = { ...definition, isStopped: true, startsAgain: is }
+  await pass(1)
+  expect(definition.isStopped).toBe(!is)
+})

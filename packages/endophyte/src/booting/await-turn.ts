@@ -35,7 +35,8 @@ export async function awaitTurn(
       if (notBefore === undefined || clock.now() >= notBefore) {
         const init = { ttlMs, record, expectVersion: view.version }
         const lease = await leases.acquire(vm, init, { signal })
-        const away = turn === 'any' ? decodeVmRecord(view.record).runner : undefined
+        const hasDied = bootTurn(view, { ...config, prefersRunner: false }) === 'any'
+        const away = hasDied ? decodeVmRecord(view.record).runner : undefined
         return { lease, ...(away && away !== self && { away }) }
       }
     } catch (error) {

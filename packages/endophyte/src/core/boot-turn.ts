@@ -8,6 +8,8 @@ export interface BootOrder {
   readonly after: FencingEpoch
   /** This host is to be the first that runs it. */
   readonly isFirst: boolean
+  /** Who ran it has something that others lack: when all hosts start, it goes first. */
+  readonly prefersRunner?: boolean
 }
 
 /**
@@ -23,8 +25,8 @@ export function bootTurn(view: Pick<LeaseView, 'epoch' | 'record'>, order: BootO
   if (view.epoch <= order.after || view.record.length === 0) {
     return order.isFirst ? 'called' : 'later'
   }
-  const { state, successor } = decodeVmRecord(view.record)
+  const { state, successor, runner } = decodeVmRecord(view.record)
   if (state === 'stopped') return 'never'
-  if (successor === undefined) return 'any'
+  if (successor === undefined) return order.prefersRunner && runner !== order.self ? 'later' : 'any'
   return successor === order.self ? 'called' : 'later'
 }

@@ -1,7 +1,7 @@
 import { diskRefusalOf } from '@mycelium/disk'
 import type { BulkChannel, FencingEpoch } from '@mycelium/interface'
 import { Serial } from '@mycelium/interface/serial'
-import { chunksOf, groupChunks, readChunks, sumOfChunk } from '@mycelium/storage'
+import { chunksOf, groupChunks, sumOfChunk } from '@mycelium/storage'
 import type { DiskMap } from '@mycelium/storage/core'
 import {
   DiskReplicaCore,
@@ -11,6 +11,7 @@ import {
 import { DiskError } from '../errors.ts'
 import type { DiskFolder } from './disk-folder.ts'
 import { SharedChannel } from './shared-channel.ts'
+import { sparseReader } from './sparse-reader.ts'
 import { decodeDiskMessage, type DiskMessage, encodeDiskMessage } from './wire.ts'
 
 /** Keeps the disk of a VM that runs elsewhere: the I/O shell around {@link DiskReplicaCore}. */
@@ -103,9 +104,10 @@ export class DiskReplica {
 
   async #sendSums(channel: BulkChannel, regions: DiskMap): Promise<void> {
     const { volume } = this.#folder
+    const read = sparseReader(volume)
     let first = 0
     for (const chunks of groupChunks(chunksOf(regions, volume.sizeBytes))) {
-      const sums = Buffer.concat((await readChunks(volume, chunks)).map(sumOfChunk))
+      const sums = Buffer.concat((await read(chunks)).map(sumOfChunk))
       await channel.send(encodeDiskMessage({ type: 'sums', first, sums }))
       first += chunks.length
     }

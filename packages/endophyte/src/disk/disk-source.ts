@@ -13,6 +13,7 @@ import { DiskError } from '../errors.ts'
 import { ALL_EPOCHS } from './disk-folder.ts'
 import type { ServedDisk } from './served-disk.ts'
 import { SharedChannel } from './shared-channel.ts'
+import { type ChunkReader, sparseReader } from './sparse-reader.ts'
 import { decodeDiskMessage, encodeDiskMessage, HEAD_BYTES } from './wire.ts'
 
 /** Chunks that a backup may lack when its disk begins to follow: 4 MiB. */
@@ -169,6 +170,8 @@ export class DiskSource {
 
   async #compare(shared: SharedChannel, follower: Follower, regions: DiskMap): Promise<void> {
     const { sizeBytes } = this.#disk
+    // What the guest writes meanwhile is sent afterwards.
+    const read = sparseReader(this.#disk)
     let first = 0
     for (const chunks of groupChunks(chunksOf(regions, sizeBytes))) {
       const message = decodeDiskMessage(await shared.next(), sizeBytes)
@@ -176,7 +179,7 @@ export class DiskSource {
       if (!isNext || message.sums.length !== chunks.length * SUM_BYTES) {
         throw new DiskError('the backup sent other sums than of its next chunks')
       }
-      await this.#sendChunks(follower, chunks, message.sums)
+      await this.#sendChunks(follower, chunks, message.sums, read)
       first += chunks.length
     }
   }
@@ -190,9 +193,10 @@ export class DiskSource {
     follower: Follower,
     chunks: readonly number[],
     sums?: Uint8Array,
+    read: ChunkReader = (all) => readChunks(this.#disk, all),
   ): Promise<void> {
     await this.#inTurn(follower, async () => {
-      const found = await readChunks(this.#disk, chunks)
+      const found = await read(chunks)
       const writes = found.filter((write, index) => {
         const known = sums?.subarray(index * SUM_BYTES, (index + 1) * SUM_BYTES)
         return known === undefined || Buffer.compare(known, sumOfChunk(write)) !== 0

@@ -1,10 +1,11 @@
 import type { Duplex } from 'node:stream'
-import type { BlockVolume, FencingEpoch } from '@mycelium/interface'
+import type { BlockVolume, Clock, FencingEpoch } from '@mycelium/interface'
 import { createNbdServer, type NbdServer } from '@mycelium/nbd'
 import { DiskHistory, DiskMap, REGION_BYTES } from '@mycelium/storage/core'
 import type { DiskState } from '../core/disk-state.ts'
 import type { DiskInit } from '../core/qemu-command.ts'
 import { DiskError } from '../errors.ts'
+import { sleep } from '../sleep.ts'
 import { DiskFolder } from './disk-folder.ts'
 import { DiskReplica } from './disk-replica.ts'
 import { DiskSource } from './disk-source.ts'
@@ -26,6 +27,8 @@ export interface DiskCommit {
  * more. Fewer: a guest that writes to the same places waits for marks more often.
  */
 const MARKED_EPOCHS = 64
+/** For the last epoch of a guest that is off to reach its backups. */
+const LAST_EPOCH = { pauseMs: 20, triesMax: 250 } as const
 
 /** The disk of a VM on this host, whatever role that has. */
 export class GuestDisk {
@@ -34,6 +37,8 @@ export class GuestDisk {
   #folder: DiskFolder | undefined
   #served: ServedDisk | undefined
   #server: NbdServer | undefined
+  /** Whether backups have all that was written; nothing: there are none. */
+  #isReleased: () => boolean | undefined = () => undefined
   #closing: Promise<void> | undefined
 
   constructor(init: DiskInit) {
@@ -83,6 +88,21 @@ export class GuestDisk {
     stopped.then(end, end)
   }
 
+  /** The guest was asked to shut down. Its backups are to get all that it flushes until then. */
+  shuttingDown(): void {
+    this.#opened(this.#served).isShuttingDown = true
+  }
+
+  /** The guest is off. Tells, at once unless it was asked to, whether backups have all it wrote. */
+  async settle(clock: Clock, signal: AbortSignal, tell: (isHeld: boolean) => void): Promise<void> {
+    if (this.#served?.isShuttingDown !== true) return tell(false)
+    for (let tries = 0; tries < LAST_EPOCH.triesMax && this.#isReleased() === false; tries++) {
+      await sleep(clock, LAST_EPOCH.pauseMs, signal)
+      if (signal.aborted) return
+    }
+    tell(this.#isReleased() === true)
+  }
+
   /** The guest runs elsewhere, and its disk is kept here. */
   follow(isMemoryWhole: () => boolean): DiskReplica {
     return new DiskReplica(this.#opened(this.#folder), isMemoryWhole)
@@ -113,6 +133,8 @@ export class GuestDisk {
       isCovered: () => commit.isHeld,
       failed,
     }
+    this.#isReleased = () =>
+      commit.isHeld ? current.after(commit.releasedEpoch)?.count === 0 : undefined
     const ready = folder.use(fencing)
     ready.catch(failed)
     served.use(ready.then(() => user))

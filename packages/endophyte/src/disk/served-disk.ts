@@ -37,6 +37,8 @@ export class ServedDisk implements BlockVolume {
   readonly listeners: Set<DiskListener> = new Set()
   /** Captures need what is written. */
   isLogging = false
+  /** Once it is off nothing can be captured: so a flush waits until what was written is. */
+  isShuttingDown = false
   readonly #volume: BlockVolume
   readonly #underWay = new Set<Promise<void>>()
   readonly #user = Promise.withResolvers<DiskUser>()
@@ -144,6 +146,10 @@ export class ServedDisk implements BlockVolume {
 
   async flush(): Promise<void> {
     const user = await this.#user.promise
+    if (this.isShuttingDown && this.#writes.length > 0 && !this.#isStopping) {
+      user.full()
+      await this.#room.promise
+    }
     const flushed = this.#attempt(() => this.#volume.flush())
     if (!user.isCovered()) return await flushed
     // Backups make each epoch durable before what the guest says after it is let out. So nobody

@@ -16,3 +16,12 @@ test.each<[string, bigint, Partial<VmRecord>, boolean, BootTurn]>([
   const record = encodeVmRecord({ state: 'running', inSync: [], ...fields })
   expect(bootTurn({ epoch, record }, { self, after: 4n, isFirst })).toBe(turn)
 })
+
+test.each([
+  [self, 'any'],
+  [other, 'later'],
+])('one that is to stay where it ran, on %s', (runner, turn) => {
+  const record = encodeVmRecord({ state: 'running', inSync: [], runner })
+  const order = { self, after: 4n, isFirst: true, prefersRunner: true }
+  expect(bootTurn({ epoch: 5n, record }, order)).toBe(turn)
+})

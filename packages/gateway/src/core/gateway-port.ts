@@ -113,6 +113,11 @@ export class GatewayPort {
     return this.#fencing
   }
 
+  /** The one that runs the guest, if it is connected. */
+  get host(): HostId | undefined {
+    return this.#host
+  }
+
   get stats(): GatewayPortStats {
     return {
       ...this.#counts,

@@ -17,29 +17,11 @@ import {
 } from '../../src/core/packet.ts'
 import { Recent } from '../../src/core/recent.ts'
 import { Translator } from '../../src/core/translator.ts'
+import { end, packet, read } from '../packets.ts'
 
-const end = (address: string, port: number): End => ({ address: addressOf(address), port })
 const [client, guest] = [end('192.0.2.2', 5_000), end('10.77.0.2', 7)]
 const house = (port: number): End => end('192.0.2.9', port)
 const RESET = { flags: 4 }
-
-function read(frame: Uint8Array | undefined): Packet {
-  const packet = frame && readPacket(frame)
-  assert(packet)
-  return packet
-}
-
-function packet(from: End, to: End, { protocol = TCP, flags = 0 } = {}): Packet {
-  const frame = new Uint8Array(75)
-  frame.set([8, 0, 0x45], 12)
-  frame[23] = protocol
-  frame[47] = flags
-  for (const [side, { address, port }] of [from, to].entries()) {
-    viewOf(frame).setUint32(26 + 4 * side, address)
-    viewOf(frame).setUint16(34 + 2 * side, port)
-  }
-  return read(seal(frame))
-}
 
 /** Ports 80 and 81 both lead to the guest. */
 function published(): Translator {

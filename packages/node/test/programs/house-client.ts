@@ -1,10 +1,11 @@
 /**
- * usage: house-client.ts tcp HOST PORT | name NAME OWN_ADDRESS
+ * usage: house-client.ts tcp HOST PORT | name NAME OWN_ADDRESS | server
  *
- * A device in the house: joins its input and output to a connection, or asks mDNS for a name.
+ * A device in the house: joins its input and output to a connection, asks mDNS for a name, or
+ * prints its port and then who connects there.
  */
 import { createSocket } from 'node:dgram'
-import { connect } from 'node:net'
+import { type AddressInfo, connect, createServer } from 'node:net'
 
 const [what, host = '', more = ''] = process.argv.slice(2)
 const GROUP = '224.0.0.251'
@@ -13,6 +14,9 @@ if (what === 'tcp') {
   const socket = connect(Number(more), host)
   socket.on('error', ({ code }: NodeJS.ErrnoException) => console.log(code))
   process.stdin.pipe(socket).pipe(process.stdout)
+} else if (what === 'server') {
+  const server = createServer((socket) => console.log(socket.remoteAddress))
+  server.listen(0, '0.0.0.0', () => console.log((server.address() as AddressInfo).port))
 } else {
   const name = Buffer.from(
     [...host.split('.'), ''].flatMap((label) => [label.length, ...Buffer.from(label)]),

@@ -89,7 +89,17 @@ async function holder(): Promise<DrillNode> {
 }
 
 await formation.form()
-await mycelium('vm create cache --image redis --memory 128 --backups 0 --ttl 60000 --ports 9999')
+await host.command('vm.create', {
+  ...{ name: 'cache', image: 'redis', memoryMebibytes: 128, backups: 0, ttlMs: 60_000 },
+  ...{ ports: [{ own: 6_379, guest: 6_379 }], privatePorts: [2_376] },
+})
+await untilAnswer('+PONG', one, 'tcp', '10.77.0.1', '6379')
+await host.command('vm.change', { name: 'cache', ports: [{ own: 9_999, guest: 9_999 }] })
+await untilAnswer('ECONNREFUSED', one, 'tcp', '10.77.0.1', '6379')
+await assert.rejects(
+  host.command('house.publish', { vm: 'cache', ports: ['2370-2379'] }),
+  /2376 of cache is private/,
+)
 const setUp = (): string[] => [one, two].map((at) => ip(at, '-4 address') + ip(at, 'route'))
 const before = setUp()
 
@@ -113,6 +123,11 @@ assert.deepEqual(setUp(), before)
 
 const writer = client(laptop, 'tcp', ADDRESS, '7000')
 assert.equal(await writer.ask('INCR n'), ':1')
+// No machine forwards or masquerades.
+const server = client(laptop, 'server')
+assert.equal(await writer.ask(`REPLICAOF ${laptop.address} ${await server.next()}`), '+OK')
+assert([one.address, two.address].includes(await server.next()))
+assert.equal(await writer.ask('REPLICAOF NO ONE'), '+OK')
 // It says nothing more, so no later holder knows of it when the guest answers.
 const waiter = client(laptop, 'tcp', ADDRESS, '7001')
 assert.equal(await waiter.ask('PING\r\nBLPOP news 0'), '+PONG')
@@ -138,9 +153,12 @@ assert.equal(await waiter.next(), '*2')
 for (const gateway of gateways) await gateway.stopDaemon()
 gatewayAt({ ...one, prefix: [...one.prefix, ...WITHOUT_RIGHTS] }, 101).up()
 await untilAnswer(one.address, laptop, 'name', 'cache.drill.local', laptop.address)
+await untilAnswer('+PONG', laptop, 'tcp', one.address, '7000')
+const kept = client(laptop, 'tcp', one.address, '7000')
+assert.equal(await kept.ask('PING'), '+PONG')
 const lesser = await mycelium('house publish cache -p 7000:6379 -p 53/udp -p 8080:80')
 assert.match(lesser, /does not run as root.*UDP needs root.*redis:\/\/10.203.0.1:7000/s)
-await untilAnswer('+PONG', laptop, 'tcp', one.address, '7000')
+assert.equal(await kept.ask('PING'), '+PONG')
 await mycelium('house unpublish cache')
 await untilAnswer('ECONNREFUSED', laptop, 'tcp', one.address, '7000')
 await mycelium('house range none')

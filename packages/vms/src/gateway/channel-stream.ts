@@ -46,9 +46,11 @@ export class ChannelStream extends Duplex {
 
   override _destroy(error: Error | null, done: Done): void {
     this.#wanted.resolve()
-    if (this.readableEnded && this.writableFinished) {
-      this.#channel.close({ signal: AbortSignal.timeout(CLOSE_MS_MAX) }).catch(() => {}) // aborted
-    } else this.#channel.abort(error ?? new Error('the connection was ended'))
+    const abort = (): void => this.#channel.abort(error ?? new Error('the connection was ended'))
+    const patience = { signal: AbortSignal.timeout(CLOSE_MS_MAX) }
+    if (!this.writableFinished) abort()
+    else if (this.readableEnded) this.#channel.close(patience).catch(abort)
+    else this.#channel.flush(patience).then(abort, abort)
     done(error)
   }
 

@@ -13,11 +13,14 @@ const PREFIX = 'vm-port/1/'
 const CONNECT_MS_MAX = 15_000
 /** For other nodes, at a time. */
 const STREAMS_MAX = 1_024
+const FULL_NODES = 'only full nodes reach the private ports of a VM'
 
 export interface PrivatePortsDeps extends Links {
+  readonly self: NodeId
   readonly logger: Logger
   readonly find: (name: string, options: AbortOptions) => Promise<VmDefinition | undefined>
   readonly gateway: () => Pick<ServiceGateway, 'serves' | 'dial'> | undefined
+  readonly isAuthority: (node: NodeId) => boolean
   /** Other nodes that are connected. */
   readonly reached: () => readonly NodeId[]
 }
@@ -49,6 +52,7 @@ export class PrivatePorts implements Disposable {
   async connect(name: string, port: number, options: AbortOptions = {}): Promise<Duplex> {
     const { gateway, reached } = this.#deps
     const vm = await this.#find(name, port, options)
+    if (!this.#deps.isAuthority(this.#deps.self)) throw new UsageError(FULL_NODES)
     const others = vm.gateways.filter((node) => reached().includes(node))
     let why = 'none of its gateways is reached'
     for (const node of gateway()?.serves(name) ? [undefined, ...others] : others) {
@@ -118,6 +122,7 @@ export class PrivatePorts implements Disposable {
   }
 
   async #lead(channel: BulkChannel): Promise<void> {
+    if (!this.#deps.isAuthority(channel.remote)) throw new UsageError(FULL_NODES)
     if (this.#served.size >= STREAMS_MAX) throw new NotReadyError('too many connections are open')
     if (channel.state === 'closed') return
     this.#served.add(channel)

@@ -26,6 +26,7 @@ import {
 import type { GatewayOffer } from '../core/plan-vm-network.ts'
 import { carriesBetween, conflictOf, routersToStandInFor } from '../core/vm-gateways.ts'
 import { hostOf, usedBy, type VmDefinition } from '../definition.ts'
+import { STREAM } from '../house/relays.ts'
 import { checkApart, openWay } from './way.ts'
 
 /** Under this name the registry has the nodes that lead to VMs. */
@@ -35,13 +36,6 @@ const ENDPOINT = /^\/ip4\/([\d.]+)\/ipcidr\/(\d{1,2})$/
 
 /** Two of the largest frames. */
 const BURST_BYTES_MIN = 20_000
-/** A guest that has booted anew is found out after so long, and a takeover is outlasted. */
-const STREAM = {
-  allowHalfOpen: true,
-  noDelay: true,
-  keepAlive: true,
-  keepAliveInitialDelay: 30_000,
-}
 
 export interface ServiceGatewayDeps {
   readonly clock: Clock
@@ -111,6 +105,8 @@ export class ServiceGateway implements AsyncDisposable {
   #served: ReadonlyMap<string, VmDefinition> = new Map()
   /** By the address of their VM. */
   #firewalls = new Map<string, Firewall>()
+  /** With their VMs. */
+  readonly #dialled = new Map<Socket, string>()
   #gatewaysOf: ReadonlyMap<string, readonly NodeId[]> = new Map()
   #reached: ReadonlySet<NodeId> = new Set()
   /** Why this node cannot lead to VMs. */
@@ -160,7 +156,13 @@ export class ServiceGateway implements AsyncDisposable {
     this.address = address
     this.doors = withDoors(segment, deps)
     this.#gateway = createGateway(
-      { ...deps, segment: this.doors, carries, firewallOf: (vm) => this.#firewallOf(vm) },
+      {
+        ...deps,
+        segment: this.doors,
+        carries,
+        firewallOf: (vm) => this.#firewallOf(vm),
+        booted: (vm) => this.#hangUp(vm),
+      },
       { vms: [] },
     )
   }
@@ -200,6 +202,11 @@ export class ServiceGateway implements AsyncDisposable {
     return this.#served.has(vm)
   }
 
+  /** Whether the host that runs a VM is connected. */
+  reaches(vm: string): boolean {
+    return this.#gateway.reaches(vm)
+  }
+
   /** Programs of this machine reach VMs at their own addresses, by UDP too. */
   get hasInterface(): boolean {
     return this.#passt === undefined
@@ -218,6 +225,8 @@ export class ServiceGateway implements AsyncDisposable {
     if (network === undefined || (this.#passt && !line)) return undefined
     const { host, port } = line ?? { host: hostOf(network.address), port: guest }
     const socket = connect({ host, port, ...STREAM })
+    this.#dialled.set(socket, vm)
+    socket.once('close', () => this.#dialled.delete(socket))
     // By then it has its port, and none of its frames was read yet.
     process.nextTick(() => {
       if (socket.localPort === undefined) return
@@ -227,6 +236,13 @@ export class ServiceGateway implements AsyncDisposable {
       }
     })
     return socket
+  }
+
+  /** Who only listens would wait for ever. */
+  #hangUp(vm: string): void {
+    for (const [socket, to] of this.#dialled) {
+      if (to === vm) socket.destroy(new Error(`${vm} has booted again`))
+    }
   }
 
   #firewallOf(vm: string): Firewall | undefined {

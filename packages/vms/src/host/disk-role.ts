@@ -9,7 +9,14 @@ export const hostWithDisk: GuestRole = async (deps, { vm, setup, near, teller, w
   const asking = { clock: deps.clock, near, isSurvived }
   await using host = createBootingHost(
     { ...deps, attachDisk: (request) => askForDisk(asking, { vm, id, ttlMs }, request) },
-    { vm, self, isFirst, ttlMs, after: BigInt(bootEpoch) },
+    {
+      vm,
+      self,
+      isFirst,
+      ttlMs,
+      after: BigInt(bootEpoch),
+      prefersRunner: setup.scratch !== undefined,
+    },
   )
   adopt({ host, isSurvived })
   teller.listen(host)

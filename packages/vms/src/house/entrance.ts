@@ -4,6 +4,7 @@ import type { MonotonicMs } from '@mycelium/interface'
 import { pause } from '@mycelium/interface/system'
 import type { PrimaryState } from '@mycelium/spores/component'
 import { VM_TTL_MS } from '../commands.ts'
+import { CutOff } from '../core/house/cut-off.ts'
 import { namesOf } from '../core/house/mdns.ts'
 import type { AddressRange, Publication } from '../core/house/plan.ts'
 import { eachPort, isLocal } from '../core/house/ports.ts'
@@ -12,7 +13,7 @@ import type { ServiceGateway } from '../gateway/service-gateway.ts'
 import type { VmsPart } from '../vms-part.ts'
 import { type Duty, Holding, type HoldingInit, LOOK_MS } from './holding.ts'
 import { linksTo } from './link.ts'
-import { gatewaysWith, offerOf } from './records.ts'
+import { cutOffAt, gatewaysWith, offerOf } from './records.ts'
 import { type Relay, Relays } from './relays.ts'
 import type { DatedPlan } from './stored-plan.ts'
 
@@ -48,6 +49,7 @@ export class Entrance implements AsyncDisposable {
   readonly #holdings = new Map<string, Holding>()
   readonly #stopped = new AbortController()
   readonly #running: Promise<void>
+  readonly #cutOff = new CutOff()
   #published = ''
   #tried: Tried | undefined
   wanted: DatedPlan | undefined
@@ -134,17 +136,36 @@ export class Entrance implements AsyncDisposable {
     all: readonly Served[],
     planAt: number,
   ): (readonly [HoldingInit, Duty])[] {
-    const { clock, directory } = this.#deps
+    const { clock, directory, membership } = this.#deps
     const links = linksTo(range).filter(({ address }) => address !== this.#gateway.address)
     const { link, why: whyPorts, at } = this.#try(links)
     const ability = whyPorts === undefined ? 'address' : 'ports'
-    this.offers = [offerOf(range, link ? ability : 'none')]
+    const unreached = all.filter(
+      ({ vm, definition }) =>
+        !definition.isStopped && this.#gateway.serves(vm) && !this.#gateway.reaches(vm),
+    )
+    const cutOff = this.#cutOff.note(
+      unreached.flatMap(({ address }) => address ?? []),
+      clock.now(),
+    )
+    this.offers = [offerOf(range, link ? ability : 'none', cutOff)]
+    const equals = gatewaysWith(directory, range, ability).filter((one) => one !== membership.node)
     if (!link || (whyPorts && clock.now() < at + DEFER_MS)) return []
     const better = whyPorts ? gatewaysWith(directory, range, 'address') : []
     return [...Map.groupBy(all, ({ address }) => address)].flatMap(([address, vms]) => {
       // One that is being added to a VM's gateways does not let go of those that share with it.
       if (address === undefined || !vms.some(({ vm }) => this.#gateway.serves(vm))) return []
       if (vms.some(({ definition }) => better.some((node) => definition.gateways.includes(node))))
+        return []
+      const others = equals.filter((node) =>
+        vms.every((one) => one.definition.gateways.includes(node)),
+      )
+      if (
+        this.#cutOff.yields(
+          address,
+          others.map((node) => cutOffAt(directory, node)),
+        )
+      )
         return []
       const isOwn = links.some((one) => hostOf(one.address) === address)
       const names = new Map(vms.map(({ vm }) => [vm, namesIn(this.#deps, vm)]))

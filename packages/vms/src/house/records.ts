@@ -88,8 +88,14 @@ export function leaseNameOf(held: string): string {
 /** What a gateway can give the house: any address of the range, ports of its own, or nothing. */
 export type Ability = 'address' | 'ports' | 'none'
 
-export function offerOf(range: AddressRange, ability: Ability): Offer {
-  return { service: SERVICE, details: { range: [formatRange(range)], gives: [ability] } }
+/** @param cutOff - addresses whose VMs it does not reach */
+export function offerOf(range: AddressRange, ability: Ability, cutOff: readonly string[]): Offer {
+  const details = { range: [formatRange(range)], gives: [ability] }
+  return { service: SERVICE, details: { ...details, ...(cutOff.length > 0 && { cutOff }) } }
+}
+
+export function cutOffAt(directory: Directory, gateway: NodeId): readonly string[] {
+  return directory.offersOf(SERVICE).find(({ node }) => node === gateway)?.details?.['cutOff'] ?? []
 }
 
 /** Those that are reached, and have said so of this range. */

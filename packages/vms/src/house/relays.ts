@@ -9,7 +9,7 @@ import type { Port } from '../core/house/ports.ts'
 const CLIENTS_MAX = 1_024
 const RETRY_MS = 1_000
 /** A client that has vanished does not keep its place. */
-const STREAM = {
+export const STREAM = {
   allowHalfOpen: true,
   noDelay: true,
   keepAlive: true,

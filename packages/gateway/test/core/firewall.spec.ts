@@ -1,0 +1,71 @@
+import { beforeEach, expect, it } from 'vitest'
+import { Firewall } from '../../src/core/firewall.ts'
+import { type End, TCP, UDP } from '../../src/core/packet.ts'
+import { Switchboard, SWITCHED_PORT } from '../../src/core/switchboard.ts'
+import { arp, OTHER } from '../frames.ts'
+import { end, packet, read } from '../packets.ts'
+
+const [local, neighbour] = [end('10.0.0.9', 5_000), end('10.0.0.2', 5_000)]
+const guest = (port: number): End => end('10.0.0.1', port)
+let firewall: Firewall
+
+const passes = (from: End, to: End, protocol = TCP, flags = 2): boolean =>
+  firewall.passes(packet(from, to, { protocol, flags }).frame, () => {})
+
+beforeEach(() => {
+  firewall = new Firewall({ guest: '10.0.0.1', gateway: '10.0.0.9' })
+})
+
+it.each([
+  ['tcp', TCP, UDP],
+  ['udp', UDP, TCP],
+] as const)('only open ports of %s are reached', (protocol, own, other) => {
+  firewall.open([
+    { protocol, port: 1 },
+    ...[1, 2].map((port) => ({ protocol, port, isLocal: true })),
+  ])
+  const reached = (from: End, by: number) => [1, 2, 3].filter((at) => passes(from, guest(at), by))
+  expect([reached(neighbour, own), reached(local, own), reached(local, other)]).toEqual([
+    [1],
+    [1, 2],
+    [],
+  ])
+  expect(passes(local, end('172.17.0.2', 1), own)).toBe(false)
+  firewall.open([])
+  expect(reached(local, own)).toEqual([])
+})
+
+it('what the guest begins is answered, by who was asked', () => {
+  firewall.sent(packet(guest(7), neighbour, { protocol: UDP }).frame)
+  expect([neighbour, local].map((from) => passes(from, guest(7), UDP))).toEqual([true, false])
+  expect([0x12, 2].map((flags) => passes(neighbour, guest(7), TCP, flags))).toEqual([true, false])
+})
+
+it('one socket is admitted, for as long as it is', () => {
+  const close = firewall.admit({ own: local.port, guest: 7 })
+  const all = [local, neighbour, { ...local, port: 1 }]
+  expect(all.filter((from) => passes(from, guest(7)))).toEqual([local])
+  close()
+  expect(passes(local, guest(7))).toBe(false)
+})
+
+it('ARP passes, IPv6 and VLANs do not', () => {
+  const types = [0x0806, 0x86dd, 0x8100]
+  expect(types.filter((type) => firewall.passes(arp(OTHER, OTHER.mac, type), () => {}))).toEqual([
+    0x0806,
+  ])
+})
+
+it('a line of passt leads where it was announced to, and nobody inherits it', () => {
+  const board = new Switchboard('10.0.0.9')
+  const leadsTo = (flags: number): number => {
+    const { frame } = packet(local, guest(SWITCHED_PORT), { flags })
+    board.toGuest(frame)
+    return read(frame).to.port
+  }
+  const close = board.connect({ own: local.port, guest: 7 })
+  expect(leadsTo(2)).toBe(7)
+  close()
+  expect(read(board.fromGuest(packet(guest(7), local).frame)).from.port).toBe(SWITCHED_PORT)
+  expect([leadsTo(0x11), leadsTo(2)]).toEqual([7, SWITCHED_PORT])
+})
