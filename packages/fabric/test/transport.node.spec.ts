@@ -14,8 +14,13 @@ async function setup(): Promise<MessageTransportSetup> {
     fabric.transport('test', { handlersMax: HANDLERS_MAX, messageBytesMax: 100_000 }),
   )
   await Promise.all(fabrics.map((fabric) => fabric.start()))
-  introduce(fabrics)
+  // One of each two calls. Where both do, one connection is closed a second later, and a request
+  // that a case keeps open on it is lost, as the contract allows.
+  for (const [index, one] of fabrics.entries()) {
+    for (const other of fabrics.slice(index + 1)) one.learn(other.nodeId, other.addresses)
+  }
   await meshed(fabrics)
+  introduce(fabrics)
   const find = (node: NodeId): Fabric => {
     const fabric = fabrics.find(({ nodeId }) => nodeId === node)
     if (fabric === undefined) throw new TypeError(`node must be a member, got ${node}`)
