@@ -26,3 +26,19 @@ export {
 export type { Finding } from './core/read/outline.ts'
 export type { ReadProjectInit } from './read/read-init.ts'
 export { type ReadProject, readProject } from './read/read-project.ts'
+export {
+  type ComposeModel,
+  type ComposeMount,
+  type ComposePort,
+  type ComposeResource,
+  type ComposeService,
+  HOST_VARIABLE,
+  type ImageArchive,
+  type OpenContent,
+  type ProjectContent,
+  type ProjectFile,
+  type ProjectLogin,
+  type ProjectPort,
+  type ProjectSource,
+  type WantedPassword,
+} from './core/project-source.ts'

@@ -1,3 +1,3 @@
-/** For tests of what applies projects: the guest's engine without a guest, and cases to run on it. */
+/** For tests: the guest's engine without a guest, and cases to run on it. */
 export { KEY_OBSERVATIONS, observeKeyCases, writeKeyCases } from './testing/key-cases.ts'
 export { type NativeEngine, nativeEngineLack, startNativeEngine } from './testing/native-engine.ts'

@@ -43,7 +43,7 @@ const REMEDIES: readonly (readonly [RegExp, string])[] = [
   [/failed to solve/, 'Mend the Dockerfile, and deploy again'],
 ]
 const NOISE =
-  /Error response from daemon: |failed to create (?:task for container|shim task): |OCI runtime \w+ failed: |: unknown$/g
+  /Error response from daemon: |(?:failed to create \w* ?task|OCI runtime)[\w ]*: |: unknown$/g
 const CAUSE_CHARACTERS_MAX = 1000
 /** Shorter values are words like `true`, without which no message could be read. */
 const SECRET_CHARACTERS_MIN = 6
@@ -62,7 +62,7 @@ export function failureWords(
   return `${what}: ${cause}${advice === undefined ? '' : `. ${advice}`}`
 }
 
-const STEP = /^\s*(?:Container|Network|Volume) \S+\s+\w+\s*$|^#\d+ |^time="/
+const STEP = /^ (?:Container|Network|Volume) |^#\d+ |^time="/
 
 /** Compose says why it failed after the last of its steps. */
 export function causeIn(lines: readonly string[]): string {
@@ -72,9 +72,7 @@ export function causeIn(lines: readonly string[]): string {
 
 /** Whether the engine was still at work for a Compose that has been killed. */
 export function isPassing(said: string): boolean {
-  return /already in progress|marked for removal|is already in use by container|No such container|network with name \S+ already exists/.test(
-    said,
-  )
+  return /already (?:in progress|in use by|exists)|marked for removal|No such container/.test(said)
 }
 
 export function withoutSecrets(text: string, secrets: readonly string[]): string {

@@ -213,9 +213,8 @@ export function mergeLines(merge: FileMerge): { changes: string[]; conflicts: st
   const line = (paths: readonly string[], what: string): string[] => {
     if (paths.length === 0) return []
     const more = paths.length > NAMED_MAX ? ` and ${paths.length - NAMED_MAX} more` : ''
-    return [
-      `${paths.length > 1 ? 'files' : 'file'} ${paths.slice(0, NAMED_MAX).join(', ')}${more}: ${what}`,
-    ]
+    const named = paths.slice(0, NAMED_MAX).join(', ')
+    return [`${paths.length > 1 ? 'files' : 'file'} ${named}${more}: ${what}`]
   }
   const taken = [...merge.put.filter(({ kind }) => kind !== 'folder'), ...merge.modes]
   return {
@@ -229,7 +228,8 @@ export function mergeLines(merge: FileMerge): { changes: string[]; conflicts: st
     conflicts: [
       ...line(
         merge.conflicts,
-        "changed here and in the guest, whose version stays. For yours, remove the guest's with exec and deploy again",
+        'changed here and in the guest, whose version stays. ' +
+          "For yours, remove the guest's with exec and deploy again",
       ),
       ...line(merge.left, 'gone here, but left in the guest as data of a service'),
     ],

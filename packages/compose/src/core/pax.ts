@@ -1,4 +1,4 @@
-/** The pax format of POSIX.1-2024, in which the engine takes and gives files of any name and size. */
+/** The pax format of POSIX, in which the engine takes and gives files of any name and size. */
 import type { ProjectFile } from './project-source.ts'
 
 const BLOCK_BYTES = 512

@@ -23,6 +23,7 @@ export interface Container {
     readonly ExitCode: number
     readonly Error: string
     readonly StartedAt: string
+    readonly FinishedAt: string
     readonly Health?: { readonly Status: NonNullable<ServiceStatus['health']> }
   }
 }

@@ -1,4 +1,4 @@
-/** A shell in the guest. One container serves all steps of an operation, for each start is costly. */
+/** A shell in the guest. One container serves all steps of an operation, for starts are costly. */
 import { randomUUID } from 'node:crypto'
 import type { Duplex } from 'node:stream'
 import { FrameReader, LineReader } from '../core/engine-output.ts'

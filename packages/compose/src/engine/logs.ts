@@ -77,11 +77,18 @@ async function followAll(
       const cursor = cursors.get(container.Id) ?? { query: {}, reads: new Serial() }
       cursors.set(container.Id, cursor)
       if (cursor.isQueued || cursor.startedAt === container.State.StartedAt) continue
+      const isLater = cursor.startedAt !== undefined
       cursor.startedAt = container.State.StartedAt
       cursor.isQueued = true
       cursor.reads
         .run(async () => {
           cursor.isQueued = false
+          if (isLater && 'tail' in cursor.query) {
+            // No line has told a time yet. The time of a start can lie after its first lines.
+            cursor.query = {
+              since: (Math.max(0, Date.parse(container.State.FinishedAt)) / 1000).toFixed(3),
+            }
+          }
           for await (const line of linesOf(api, container, cursor, true)) {
             await new Promise((written) => lines.write(line, written))
           }

@@ -86,7 +86,8 @@ until grep -qs 'API listen' /run/log; do
   sleep 0.1
 done
 echo "$pid"
-read -r _`
+exec 3<&0; read -r _ <&3 &
+wait $! # which takes in orphans`
 
 const ENV = { PATH: '/usr/sbin:/usr/bin:/sbin:/bin', HOME: '/root' }
 

@@ -1,8 +1,5 @@
 /** Against the guest's engine, natively. Each test applies its project over that of the last. */
-import { spawn, spawnSync } from 'node:child_process'
-import { once } from 'node:events'
-import { writeFile } from 'node:fs/promises'
-import { createInterface } from 'node:readline'
+import { spawnSync } from 'node:child_process'
 import { Duplex, PassThrough, Readable } from 'node:stream'
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest'
 import type {
@@ -15,6 +12,7 @@ import { EngineApi, EngineConnections } from '../../src/engine/engine-api.ts'
 import { createProjectEngine, type ProjectChanges, type ProjectEngine } from '../../src/index.ts'
 import { type NativeEngine, nativeEngineLack, startNativeEngine } from '../../src/testing.ts'
 import { busyboxArchive, contentOf, execute, filesOf, open, sourceOf } from './engine-kit.ts'
+import { startRegistry } from './registry-kit.ts'
 
 const lack = nativeEngineLack()
 const noRegistry = spawnSync('docker-registry', ['--version']).error
@@ -75,37 +73,6 @@ function mortalEngine(isLast: (sent: string) => boolean): ProjectEngine {
     mortal.close()
   })
   return mortal
-}
-
-/** On the loopback of the engine's own network, for ada alone. @returns host and port */
-async function startRegistry(): Promise<string> {
-  const home = `/proc/${native.pid}/root/tmp`
-  await writeFile(
-    `${home}/users`,
-    'ada:$2b$04$abcdefghijklmnopqrstuuCYhJMbRE.2T7zAkyFOoPoWJul1rwtb2\n',
-  )
-  const auth = { htpasswd: { realm: 'test', path: `${home}/users` } }
-  const storage = { filesystem: { rootdirectory: `${home}/registry` } }
-  await writeFile(
-    `${home}/config.yml`,
-    JSON.stringify({ version: '0.1', storage, auth, http: { addr: '127.0.0.1:0' } }),
-  )
-  const words = ['setpriv', '--pdeathsig=KILL', 'docker-registry', 'serve', `${home}/config.yml`]
-  const child = spawn('nsenter', [`--target=${native.pid}`, '--net', ...words], {
-    env: { PATH: process.env['PATH'], OTEL_TRACES_EXPORTER: 'none' },
-    stdio: ['ignore', 'ignore', 'pipe'],
-  })
-  const closed = once(child, 'close')
-  onTestFinished(async () => {
-    child.kill('SIGKILL')
-    await closed
-  })
-  return await new Promise((resolve) => {
-    createInterface(child.stderr).on('line', (line) => {
-      const host = /listening on (127\.0\.0\.1:\d+)/.exec(line)?.[1]
-      if (host !== undefined) resolve(host)
-    })
-  })
 }
 
 describe.skipIf(lack)(`a project's engine${lack}`, { timeout: 300_000 }, () => {
@@ -316,7 +283,7 @@ describe.skipIf(lack)(`a project's engine${lack}`, { timeout: 300_000 }, () => {
 
   it('follows logs and health through a restart and a replacement', async () => {
     const saying = (word: string, tty: boolean): ProjectSource => {
-      const script = `echo >> /runs; printf '%020000d\\n' 0; echo ${word} $$(wc -l < /runs); sleep 1d`
+      const script = `echo >>/n; printf '%020000d\\n' 0; echo ${word} $$(wc -l </n); sleep 1d`
       const healthcheck = {
         test: ['CMD', 'test', '-e', '/well'],
         start_period: '1h',
@@ -376,7 +343,7 @@ describe.skipIf(lack)(`a project's engine${lack}`, { timeout: 300_000 }, () => {
   })
 
   it.skipIf(noRegistry)(`pulls, updates and builds with a log-in${noRegistry}`, async () => {
-    const registry = await startRegistry()
+    const registry = await startRegistry(native)
     const image = `${registry}/team/shop`
     const logins = [{ registry, user: 'ada', password: 'open:sesame ü' }]
     const publish = async (version: number): Promise<void> => {

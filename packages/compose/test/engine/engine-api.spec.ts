@@ -1,0 +1,49 @@
+import { Duplex } from 'node:stream'
+import { expect, it } from 'vitest'
+import { createProjectEngine } from '../../src/index.ts'
+
+/** Gives each request the next answer, and then breaks. */
+const answering = (...answers: string[]): Promise<Duplex> =>
+  Promise.resolve(
+    new Duplex({
+      read() {},
+      write(chunk: Buffer, _, done) {
+        if (chunk.length > 0) setImmediate(() => this.push(answers.shift() ?? null))
+        done()
+      },
+    }),
+  )
+const answer = (status: number, body: string): string =>
+  `HTTP/1.1 ${status} X\r\ncontent-length: ${body.length}\r\n\r\n${body}`
+
+it.each([
+  ['no connection', () => Promise.reject(new Error('refused')), 'UNREACHABLE'],
+  ['no answer', () => answering(), 'UNREACHABLE'],
+  ['no HTTP', () => answering('SSH-2.0\r\n'), 'UNREACHABLE'],
+  ['no JSON', () => answering(answer(200, '<html>')), 'REFUSED'],
+  ['an error', () => answering(answer(500, '{"message":"no"}')), 'REFUSED'],
+])('has a code for %s', async (_, connect, code) => {
+  const engine = createProjectEngine({ connect })
+  await expect(engine.services()).rejects.toMatchObject({ code: `ERR_COMPOSE_ENGINE_${code}` })
+  engine.close()
+})
+
+it('uses a connection again, and another when that has died', async () => {
+  let count = 0
+  const engine = createProjectEngine({
+    connect() {
+      count++
+      return answering(answer(200, 'OK'), answer(200, 'OK'))
+    },
+  })
+  for (let ping = 0; ping < 4; ping++) await engine.ping()
+  expect(count).toBe(2)
+  engine.close()
+})
+
+it('gives up a connection that never comes', async () => {
+  const ended = new AbortController()
+  const pinged = createProjectEngine({ connect: () => new Promise(() => {}) }).ping(ended)
+  ended.abort(new Error('enough'))
+  await expect(pinged).rejects.toThrow('enough')
+})
