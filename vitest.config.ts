@@ -11,6 +11,10 @@ const SYSTEM = 'packages/*/test/**/*.node.spec.ts'
 /** Commands as a person uses them, networks and guests. */
 const COMMANDS = 'packages/*/test/**/*.e2e.spec.ts'
 
+/** Those of them that keep two processors busy, or weigh a process. */
+const ALONE_NAMES = 'compose,demo,demo-end,house,loaded,pair,survive-disk,volume-drill'
+const ALONE = `packages/*/test/{${ALONE_NAMES}}.e2e.spec.ts`
+
 const SEEDS = 'scripts/property-seed-setup.ts'
 const SET_UP = [SEEDS, 'scripts/child-coverage-setup.ts']
 
@@ -24,12 +28,15 @@ const SEARCH_TIMEOUT_MS = 600_000
 
 /** Simulations and commands as a person uses them take minutes: the end must not wait for one. */
 const LONG = /[.](?:sim|e2e)[.]spec[.]ts$/
+/** The heaviest guest does not run beside CI's first checks, one of which is a whole demo. */
+const LAST = /compose[.]e2e/
 
 class LongFirst extends BaseSequencer {
   override async sort(files: TestSpecification[]): Promise<TestSpecification[]> {
     const sorted = await super.sort(files)
-    const isLong = ({ moduleId }: TestSpecification): boolean => LONG.test(moduleId)
-    return [...sorted.filter(isLong), ...sorted.filter((file) => !isLong(file))]
+    const rank = ({ moduleId }: TestSpecification): number =>
+      LONG.test(moduleId) && !LAST.test(moduleId) ? 0 : 1
+    return sorted.toSorted((one, other) => rank(one) - rank(other))
   }
 }
 
@@ -83,6 +90,9 @@ export default defineConfig({
         test: {
           ...inMemory,
           name: 'searches',
+          // Node loads them itself: through vite each use of an import is a call.
+          experimental: { viteModuleRunner: false, nodeLoader: false },
+          execArgv: [...inMemory.execArgv, '--max-semi-space-size=64'],
           testTimeout: SEARCH_TIMEOUT_MS,
           setupFiles: SEEDS,
           include: [SEARCHES],
@@ -92,7 +102,18 @@ export default defineConfig({
       { ...shared, test: { ...system, name: 'system', include: [SYSTEM], ...inParallel(2, 1) } },
       {
         ...shared,
-        test: { ...system, name: 'commands', include: [COMMANDS], ...inParallel(1, 2) },
+        test: { ...system, name: 'commands', include: [ALONE], ...inParallel(1, 2) },
+      },
+      // Last: in CI the checks have ended by then, and left their processor.
+      {
+        ...shared,
+        test: {
+          ...system,
+          name: 'light-commands',
+          include: [COMMANDS],
+          exclude: [ALONE],
+          ...inParallel(2, 3),
+        },
       },
     ],
     coverage: {

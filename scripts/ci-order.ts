@@ -24,10 +24,10 @@ export const TESTS: readonly Tests[] = [
   { name: 'npm test: searches', projects: ['searches'], isMeasured: false, isPatient: true },
 ]
 
-/** Beside the checks: they mostly wait, one file at a time. Only their processes are measured. */
+/** Beside the checks: they mostly wait. Only their processes are measured. */
 export const TESTS_BESIDE: Tests = {
   name: 'npm test: commands',
-  projects: ['commands'],
+  projects: ['commands', 'light-commands'],
   isMeasured: false,
   isPatient: false,
 }

@@ -3,13 +3,15 @@
 export interface Counts {
   readonly passed: number
   readonly failed: number
-  /** Names of the tests that failed. */
+  /** Names of the tests that failed, with the reason where it is known. */
   readonly failures: readonly string[]
   /** One line for each that was skipped. */
   readonly skipped: readonly string[]
   /** What is wrong with the report itself, one line each; counted in `failed`. */
   readonly faults: readonly string[]
 }
+
+const REASON_LENGTH_MAX = 600
 
 const NOTHING: Counts = { passed: 0, failed: 0, failures: [], skipped: [], faults: [] }
 
@@ -22,6 +24,7 @@ interface VitestReport {
     readonly assertionResults: readonly {
       readonly status: string
       readonly fullName: string
+      readonly failureMessages?: readonly string[]
       readonly meta: { readonly skipReason?: string }
     }[]
   }[]
@@ -48,7 +51,9 @@ export function countVitest(report: string | undefined): Counts {
   return {
     passed: ofStatus('passed').length,
     failed: ofStatus('failed').length + faults.length,
-    failures: ofStatus('failed').map(({ fullName }) => fullName),
+    failures: ofStatus('failed').map(({ fullName, failureMessages = [] }) =>
+      [fullName, ...failureMessages.slice(0, 1).map(inBrief)].join(': '),
+    ),
     // The reason is in its name, or was given when it ran: see vitest-skip-reasons.ts.
     skipped: tests
       .filter(({ status }) => status !== 'passed' && status !== 'failed')
@@ -57,6 +62,11 @@ export function countVitest(report: string | undefined): Counts {
       ),
     faults,
   }
+}
+
+/** Whoever sees only the end of the output still learns why. */
+function inBrief(message: string): string {
+  return message.replaceAll(/\s+/g, ' ').slice(0, REASON_LENGTH_MAX)
 }
 
 /** A test of TAP, at any depth, with what node:test says of it: a suite is no test. */
