@@ -90,7 +90,7 @@ export default {
           '^packages/$1/',
           '^packages/[^/]+/src/(?:index|cli|core|disposal|events|testing)[.]ts$',
           '^packages/interface/src/(?:errors|serial|system)[.]ts$',
-          '^packages/component/src/(?:yaml)[.]ts$',
+          '^packages/component/src/(?:conversation|yaml)[.]ts$',
           '^packages/[^/]+/src/component/index[.]ts$',
         ],
       },

@@ -97,7 +97,10 @@ describe("vitest's JSON", () => {
     assert.deepEqual(countVitest(report), {
       passed: 1,
       failed: 3,
-      failures: ['a suite fails'],
+      failures: [
+        'a suite fails: AssertionError: expected 1 to be 2 // Object.is equality ' +
+          'at /home/me/packages/ram/test/one.spec.ts:4:31',
+      ],
       skipped: [
         'a suite is skipped: no KVM here',
         'a suite is skipped when it runs: no userfaultfd',

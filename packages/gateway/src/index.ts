@@ -25,6 +25,7 @@ export type {
   PasstGuest,
   PasstInit,
   PasstSegment,
+  PasstWay,
 } from './passt-types.ts'
 export type { ClaimState } from './core/address-claim.ts'
 export type { HouseLink } from './core/neighbours.ts'

@@ -55,6 +55,10 @@ export interface PasstSegment extends Segment {
   setGuests(guests: readonly PasstGuest[]): void
   /** Why a guest cannot be reached now, for people; nothing: it can, or is not led to. */
   problemOf(mac: string): string | undefined
+}
+
+/** What `openPasst` gives. */
+export interface PasstWay extends PasstSegment {
   /** Nothing: the guest has none, or not yet. */
   lineTo(mac: string): PasstLine | undefined
   /** Whether `send` would give this frame to a passt that works. */

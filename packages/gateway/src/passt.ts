@@ -6,7 +6,7 @@ import { askedInArp, ipv4Target, isTo, parseIpv4, parseMac } from './core/ethern
 import { passingFrames, selectFrames } from './core/frame-batch.ts'
 import { PasstMissingError } from './errors.ts'
 import { PASST, PasstProcess } from './passt-process.ts'
-import type { PasstDeps, PasstGuest, PasstInit, PasstLine, PasstSegment } from './passt-types.ts'
+import type { PasstDeps, PasstGuest, PasstInit, PasstLine, PasstWay } from './passt-types.ts'
 
 /** Where a frame has its sender. */
 const SOURCE_AT = 6
@@ -26,7 +26,7 @@ function ownAddresses(): ReadonlySet<string> {
  * @throws {PasstMissingError} `ERR_GATEWAY_NO_PASST`
  * @throws {RangeError} a value of `init` is malformed
  */
-export function openPasst(deps: Defaulted<PasstDeps>, init: PasstInit): PasstSegment {
+export function openPasst(deps: Defaulted<PasstDeps>, init: PasstInit): PasstWay {
   if (!hasPasst()) throw new PasstMissingError()
   return new PasstGateway(withClock(deps), init)
 }
@@ -42,7 +42,7 @@ interface Led {
   readonly process: PasstProcess
 }
 
-class PasstGateway implements PasstSegment {
+class PasstGateway implements PasstWay {
   readonly #deps: PasstDeps
   readonly #init: PasstInit
   readonly #mac: Uint8Array

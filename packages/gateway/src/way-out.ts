@@ -1,6 +1,6 @@
 import { passingFrames, selectFrames } from './core/frame-batch.ts'
 import { formatAddress, ICMP, isOfMachine, networkOf, readPacket } from './core/packet.ts'
-import type { PasstSegment } from './passt-types.ts'
+import type { PasstWay } from './passt-types.ts'
 import type { Segment } from './tap.ts'
 
 const ECHO = 8
@@ -16,7 +16,7 @@ export interface WayOutInit {
  * An interface leads to the world only where its machine forwards and masquerades. With this, what
  * the guests of `passt` begin leaves as from a program of the machine. Both become the new one's.
  */
-export function withWayOut(segment: Segment, passt: PasstSegment, init: WayOutInit): Segment {
+export function withWayOut(segment: Segment, passt: PasstWay, init: WayOutInit): Segment {
   const isNear = networkOf(init.address)
   const leaves = (frame: Uint8Array): boolean => {
     const packet = readPacket(frame)

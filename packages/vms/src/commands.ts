@@ -162,7 +162,7 @@ const newVm = z.lazy(() =>
     restart: restartPolicy.default('no'),
     /** Absent: `memory`. */
     survive: survival.optional(),
-    /** Of its volume, or of the blank disk beside a system disk. Absent: as its image, or 16 GiB. */
+    /** Of its volume, or the blank disk beside a system disk. Absent: as its image, or 16 GiB. */
     diskMebibytes: z.int().min(1).max(DISK_MEBIBYTES_MAX).optional(),
     encrypt: z.boolean().optional(),
     /** The disk of its image is read-only, and its second. `compose` is made here then. */

@@ -20,7 +20,7 @@ export async function deploy(
   if (found.lacks.length > 0) throw new NotReadyError(found.lacks.join('; '))
   let record = await records.create(found.record, call)
   const vm = await prepareGuest(context, { ...found, record }, call)
-  // Ports change when the services have, unless those must be told an address that is still to come.
+  // Ports change when the services have, unless those must be told an address still to come.
   const host = found.host ?? (await publish(context, record, found, call))
   const open = contentsOf(call)
   const { changes, conflicts } = await insist(context, record, call, async (engine) => {

@@ -1,20 +1,8 @@
-import assert from 'node:assert/strict'
 import fc from 'fast-check'
 import { expect, it } from 'vitest'
 import { answerTo, undelivered } from '../../src/core/icmp.ts'
 import { finishedFrames } from '../../src/core/offload.ts'
-import {
-  addressOf,
-  type End,
-  ICMP,
-  type Packet,
-  readPacket,
-  seal,
-  TCP,
-  UDP,
-  viewOf,
-  withEnd,
-} from '../../src/core/packet.ts'
+import { type End, ICMP, readPacket, TCP, UDP, withEnd } from '../../src/core/packet.ts'
 import { Recent } from '../../src/core/recent.ts'
 import { Translator } from '../../src/core/translator.ts'
 import { end, packet, read } from '../packets.ts'

@@ -35,8 +35,8 @@ export function baseEntries(): RootEntry[] {
 }
 
 /** Those that others than its own shell start: that finds all without a link. */
-const APPLETS = `[ ash awk base64 basename cat chmod chown cmp cp cut date dd df diff dirname du echo
-  env false find free grep gzip head hostname httpd id ip kill ln ls mkdir mktemp mount mv nc
+const APPLETS = `[ ash awk base64 basename cat chmod chown cmp cp cut date dd df diff dirname du
+  echo env false find free grep gzip head hostname httpd id ip kill ln ls mkdir mktemp mount mv nc
   netstat nslookup ping printf ps pwd readlink realpath rm rmdir sed seq sh sha256sum sleep sort
   stat stty sync tail tar tee test timeout top touch tr true tty umount uname vi wc wget whoami
   xargs xz yes`

@@ -73,23 +73,25 @@ export class OwnGateway implements AsyncDisposable {
   async volunteer(all: readonly VmDefinition[]): Promise<GatewayOffer> {
     return await this.#serial.run(async () => {
       for (const network of this.gateway || this.#ends.disposed ? [] : networksFor(all)) {
-        // Under the name of a dev network's, which may want the same.
-        const release = await claimOf(
-          formatIpv4Interface({ host: firstOf(network) + 1, prefixLength: 24 }),
-        )
-        if (release === undefined) continue
-        await using claim = new AsyncDisposableStack()
-        claim.defer(release)
-        await this.open({
-          address: formatIpv4Interface(this.#addressIn(network)),
-          isAutomatic: true,
-        })
-        this.#ends.use(claim.move())
-        break
+        if (await this.#openIn(network)) break
       }
       if (this.gateway === undefined) throw noNetwork()
       return this.gateway.asOffered
     })
+  }
+
+  /** @returns false: another node of this machine has that network */
+  async #openIn(network: Ipv4Interface): Promise<boolean> {
+    // Under the name of a dev network's, which may want the same.
+    const release = await claimOf(
+      formatIpv4Interface({ host: firstOf(network) + 1, prefixLength: 24 }),
+    )
+    if (release === undefined) return false
+    await using claim = new AsyncDisposableStack()
+    claim.defer(release)
+    await this.open({ address: formatIpv4Interface(this.#addressIn(network)), isAutomatic: true })
+    this.#ends.use(claim.move())
+    return true
   }
 
   /** @param offers - of all who are reached and lead to VMs */

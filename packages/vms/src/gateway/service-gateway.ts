@@ -7,7 +7,7 @@ import {
   type Gateway,
   type GatewayVmStats,
   type OpenPort,
-  type PasstSegment,
+  type PasstWay,
   type RateLimit,
   type StandInSegment,
   VMS_MAX,
@@ -91,8 +91,8 @@ export class ServiceGateway implements AsyncDisposable {
   readonly #self: NodeId
   readonly #address: Ipv4Interface
   /** Where this machine has no interface in their network. */
-  readonly #passt: PasstSegment | undefined
-  readonly #wayOut: PasstSegment | undefined
+  readonly #passt: PasstWay | undefined
+  readonly #wayOut: PasstWay | undefined
   /** As others read {@link offer}. */
   readonly asOffered: GatewayOffer
   /** For the registry. */
@@ -249,7 +249,7 @@ export class ServiceGateway implements AsyncDisposable {
     return this.#firewalls.get(this.#served.get(vm)?.network?.address ?? '')
   }
 
-  /** VMs with private ports are closed, but for those that they were given or that are published. */
+  /** VMs with private ports are closed, but for those that were given or are published. */
   #guard(served: readonly VmDefinition[]): void {
     const before = this.#firewalls
     this.#firewalls = new Map()

@@ -5,7 +5,7 @@ import {
   hasPasst,
   openPasst,
   openTap,
-  type PasstSegment,
+  type PasstWay,
   type Segment,
   type StandInSegment,
   TapError,
@@ -21,9 +21,9 @@ import { hostOf, macOf } from '../definition.ts'
 export interface Way {
   readonly segment: StandInSegment
   /** In place of an interface. */
-  readonly passt?: PasstSegment
+  readonly passt?: PasstWay
   /** Beside an interface, to the world. */
-  readonly wayOut?: PasstSegment
+  readonly wayOut?: PasstWay
 }
 
 /**

@@ -88,7 +88,11 @@ describe('an image', () => {
   it('is found by its name where it is, and not made up', async () => {
     const image = await importAt(HERE)
     const part = startPart(HERE)
-    expect(await part.find('mine')).toEqual({ ref: image, memoryMebibytesMin: 0 })
+    expect(await part.find('mine')).toEqual({
+      ref: image,
+      memoryMebibytesMin: 0,
+      kernelArguments: 'quiet',
+    })
     const refusal = {
       code: 'ERR_NODE_USAGE',
       message: 'there is no image constructor; there are redis, postgres, mine',
