@@ -127,6 +127,9 @@ importers:
       '@mycelium/component':
         specifier: workspace:^
         version: link:../component
+      '@mycelium/compose':
+        specifier: workspace:^
+        version: link:../compose
       '@mycelium/endophyte':
         specifier: workspace:^
         version: link:../endophyte

@@ -7,11 +7,12 @@ import {
   type OptionsOf,
   type ResultOf,
 } from '@mycelium/component'
+import { PROJECT_COMMANDS } from '@mycelium/compose/component'
 import { ENDPOINTS_COMMANDS } from '@mycelium/endpoints/component'
 import { LINKS_COMMANDS } from '@mycelium/rhizomorph/component'
 import { PLACE_COMMANDS, primaryStatus, STATE_COMMANDS } from '@mycelium/spores/component'
 import { VOLUME_COMMANDS } from '@mycelium/storage/component'
-import { VM_COMMANDS } from '@mycelium/vms'
+import { HOUSE_COMMANDS, VM_COMMANDS } from '@mycelium/vms'
 
 const status: NodeCommands['status'] = NODE_COMMANDS.status
 
@@ -23,7 +24,9 @@ type Commands = Omit<NodeCommands, 'status'> & { readonly status: Status } & typ
   typeof LINKS_COMMANDS &
   typeof ENDPOINTS_COMMANDS &
   typeof VOLUME_COMMANDS &
-  typeof VM_COMMANDS
+  typeof VM_COMMANDS &
+  typeof HOUSE_COMMANDS &
+  Pick<typeof PROJECT_COMMANDS, 'project.list'>
 
 const COMMANDS: Commands = {
   ...NODE_COMMANDS,
@@ -34,6 +37,8 @@ const COMMANDS: Commands = {
   ...ENDPOINTS_COMMANDS,
   ...VOLUME_COMMANDS,
   ...VM_COMMANDS,
+  ...HOUSE_COMMANDS,
+  'project.list': PROJECT_COMMANDS['project.list'],
 }
 
 export type CommandName = keyof Commands

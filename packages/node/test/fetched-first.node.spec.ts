@@ -21,6 +21,7 @@ const COMMANDS: Readonly<Record<string, boolean>> = {
   'drill memory': true,
   'drill failover': true,
   'drill volume': false,
+  'drill project': true,
 }
 
 let folder: string

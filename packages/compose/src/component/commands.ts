@@ -164,6 +164,25 @@ export const PROJECT_COMMANDS = {
     summary: 'Gives a project newer images, and a newer kernel and engine. Data stays.',
     input: z.lazy(() => z.object({ name, only: z.enum(UPDATED_PARTS).optional() })),
   },
+  'project.failover': {
+    ...STREAMED,
+    summary: 'Kills the copy of a project that runs, and tells what its clients saw.',
+    authority: 'admin',
+    input: z.lazy(() => z.object({ name })),
+    output: z.lazy(() =>
+      z.object({
+        ok: z.boolean(),
+        /** The node that ran it. */
+        from: z.string(),
+        /** The longest for an answer; where it boots again, until its ports answer. */
+        waitMs: z.int(),
+        /** That answered before. */
+        urls: lines,
+        failures: lines,
+        project,
+      }),
+    ),
+  },
   'project.remove': {
     ...STREAMED,
     summary: 'Removes a project with all its data.',

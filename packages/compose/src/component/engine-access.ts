@@ -25,19 +25,25 @@ export function isUnreachable(error: unknown): boolean {
   return codeOf(error) === 'ERR_COMPOSE_ENGINE_UNREACHABLE'
 }
 
-/** Its connections end with `work`. Rejects `ERR_NODE_NOT_READY` if this node lacks the key. */
+/**
+ * Its connections end with `work`, which can ask how many were begun. Rejects `ERR_NODE_NOT_READY`
+ * if this node lacks the key.
+ */
 export async function withEngine<Answer>(
   context: Context,
   record: ProjectRecord,
-  work: (engine: ProjectEngine) => Promise<Answer>,
+  work: (engine: ProjectEngine, connections: () => number) => Promise<Answer>,
 ): Promise<Answer> {
   openKey(context, record)
+  let connections = 0
   const engine = createProjectEngine({
-    connect: ({ signal }) =>
-      within(HANDSHAKE_MS_MAX, signal, (signal) => connectEngine(context, record, signal)),
+    connect: ({ signal }) => {
+      connections++
+      return within(HANDSHAKE_MS_MAX, signal, (signal) => connectEngine(context, record, signal))
+    },
   })
   try {
-    return await work(engine)
+    return await work(engine, () => connections)
   } finally {
     engine.close()
   }

@@ -8,6 +8,7 @@ import type { Commands, Input, Result } from './commands.ts'
 import type { Context, ProjectsDeps } from './context.ts'
 import { deploy } from './deploy.ts'
 import { describe, stateOf } from './describe.ts'
+import { failover } from './failover.ts'
 import { findGuest } from './guest.ts'
 import { offeredHealth } from './health-offers.ts'
 import { exec, logs } from './insight.ts'
@@ -57,6 +58,7 @@ export function createProjects(deps: ProjectsDeps): RunningComponent<Commands> {
       'project.stop': changing(stop),
       'project.start': changing(start),
       'project.update': changing(update),
+      'project.failover': changing(failover),
       'project.remove': changing(remove),
     },
     offers: () => steward.offers,

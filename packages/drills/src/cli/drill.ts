@@ -10,6 +10,7 @@ import {
   type NodeOptions,
   pathsOf,
 } from '@mycelium/component/cli'
+import { failOverProject } from '@mycelium/compose/component'
 import { type Command, InvalidArgumentError, Option } from 'commander'
 import type { ContainedDrills } from '../drill/contained.ts'
 import {
@@ -36,6 +37,8 @@ import {
   WEATHERS_IN_TURN,
 } from '../drill/pair-options.ts'
 import { describePair } from '../drill/pair-report.ts'
+import { DEATHS_OF_PROJECT } from '../drill/project/options.ts'
+import { describeProject } from '../drill/project/report.ts'
 import { describeReboots } from '../drill/reboot-report.ts'
 import { renderNetworkReport, renderPrimaryReport } from '../drill/report.ts'
 import { describeService } from '../drill/service-report.ts'
@@ -44,6 +47,17 @@ import { describeVolume } from '../drill/volume-report.ts'
 import { addMemoryDrill } from './drill-memory.ts'
 
 const KINDS = Object.keys(DEATHS) as readonly Death[]
+const OF_OWN_VM = [
+  'two',
+  'survive',
+  'kills',
+  'deaths',
+  'seconds',
+  'backups',
+  'delay',
+  'mbit',
+  'qemu',
+]
 
 /** Adds `mycelium drill`. */
 export const addDrill: AddCommand = (program, act) => {
@@ -72,6 +86,7 @@ export const addDrill: AddCommand = (program, act) => {
   addMemoryDrill(drill, act)
   addFailover(drill, act)
   addVolume(drill, act)
+  addProject(drill, act)
 }
 
 function addState(drill: Command, act: Act): void {
@@ -102,6 +117,7 @@ function addFailover(drill: Command, act: Act): void {
   const command = drill
     .command('failover')
     .description('Protects a VM with Redis in it, and lets the machines die that run it.')
+    .argument('[project]', 'one of your own instead: its running copy is killed, once')
     .option('--running', 'in the network of this node, instead of one of its own')
     .addOption(
       new Option(
@@ -133,7 +149,32 @@ function addFailover(drill: Command, act: Act): void {
         .default([], 'all have the one that is installed'),
     )
     .addOption(slack())
-  addPlaceOptions(command).action(act(failover))
+  addPlaceOptions(command).action(
+    act(async (options: FailoverOptions, context) => {
+      const [name] = command.args
+      if (name === undefined) return await failover(options, context)
+      const isGiven = (key: string): boolean => command.getOptionValueSource(key) === 'cli'
+      const odd = OF_OWN_VM.find(isGiven)
+      if (odd) throw new UsageError(`--${odd} is for the drill's own VM, not for ${name}`)
+      return await failOverProject(name, await findNode(options, context), context)
+    }),
+  )
+}
+
+function addProject(drill: Command, act: Act): void {
+  const known = Object.fromEntries(DEATHS_OF_PROJECT.map((death) => [death, DEATHS[death]]))
+  drill
+    .command('project')
+    .description('Deploys a Compose project on two machines, and lets them die while it is in use.')
+    .option('--kills <count>', 'how many', integer(0, 10_000), 3)
+    .addOption(
+      new Option('--deaths <list>', `kinds, one after the other: ${DEATHS_OF_PROJECT.join(', ')}`)
+        .argParser(listOf(known))
+        .default(DEATHS_OF_PROJECT, 'each of them'),
+    )
+    .option('--seconds <count>', 'of work before each', integer(1, 86_400), 3)
+    .addOption(slack())
+    .action(act(contained('project', describeProject)))
 }
 
 function addVolume(drill: Command, act: Act): void {

@@ -124,6 +124,19 @@ function addServiceRoles(internal: Command, act: Act): void {
       ),
     )
   internal
+    .command('page-reader')
+    .exitOverride()
+    .requiredOption('--host <address>')
+    .requiredOption('--port <port>', '', integer(1, 65_535))
+    .action(
+      act(
+        asChild(async (init: WriterInit, { signal }) => {
+          const { runPageReader } = await import('../internal/page-reader.ts')
+          return await runPageReader(init, signal)
+        }),
+      ),
+    )
+  internal
     .command('stream-client')
     .exitOverride()
     .requiredOption('--host <address>')

@@ -11,6 +11,9 @@ import type { MajorityReport } from './majority-report.ts'
 import type { MajorityInit } from './majority.ts'
 import type { PairDrillInit } from './pair-options.ts'
 import type { PairReport } from './pair-report.ts'
+import type { ProjectDrillInit } from './project/options.ts'
+import type { ProjectReport } from './project/report.ts'
+import { prepareShop } from './project/shop.ts'
 import type { RebootReport } from './reboot-report.ts'
 import type { RebootInit } from './reboot.ts'
 import type { ServiceReport } from './service-report.ts'
@@ -24,6 +27,7 @@ export interface ContainedDrills {
   readonly failover: { readonly init: FailoverInit; readonly report: FailoverReport }
   readonly majority: { readonly init: MajorityInit; readonly report: MajorityReport }
   readonly pair: { readonly init: PairDrillInit; readonly report: PairReport }
+  readonly project: { readonly init: ProjectDrillInit; readonly report: ProjectReport }
   readonly reboot: { readonly init: RebootInit; readonly report: RebootReport }
   readonly service: { readonly init: ServiceDrillInit; readonly report: ServiceReport }
   readonly volume: { readonly init: VolumeDrillInit; readonly report: VolumeReport }
@@ -95,7 +99,8 @@ export async function drillContained<Drill extends Name>(
       fix: 'run it as root, or see the memory of a guest alone: mycelium drill memory',
     })
   }
-  if (image !== undefined) await makeImage(image, { signal, onProgress: note })
+  if (image === 'compose') await prepareShop({ signal, onProgress: note })
+  else if (image !== undefined) await makeImage(image, { signal, onProgress: note })
   const { promise, resolve, reject } = Promise.withResolvers<ContainedDrills[Drill]['report']>()
   const child = new Child<ContainedCommand, ContainedEvent<Drill>>(
     ['contained-drill'],

@@ -56,11 +56,11 @@ export class DrillNode implements AsyncDisposable {
   }
 
   async found(network: string): Promise<void> {
-    this.#take(await this.#run(['init', '--name', network, '-o', 'json']))
+    this.#take(await this.type(['init', '--name', network, '-o', 'json']))
   }
 
   async join(token: string): Promise<void> {
-    this.#take(await this.#run(['join', '--token-file', '-', '-o', 'json'], token))
+    this.#take(await this.type(['join', '--token-file', '-', '-o', 'json'], token))
   }
 
   /** Comes with a token that must not let it in. Resolves when it was turned away. */
@@ -77,7 +77,7 @@ export class DrillNode implements AsyncDisposable {
 
   /** Tells who it is, also where no daemon runs and no network took it in. */
   async identify(): Promise<void> {
-    this.#take(await this.#run(['identity', 'show', '-o', 'json']))
+    this.#take(await this.type(['identity', 'show', '-o', 'json']))
   }
 
   /** Starts the daemon, and does not wait for it. */
@@ -167,10 +167,24 @@ export class DrillNode implements AsyncDisposable {
     }
   }
 
+  /** A command line, as a person types it there. @returns what it prints */
+  async type(args: readonly string[], input?: string): Promise<string> {
+    const process = this.#start(args, input)
+    try {
+      return await process.result(this.#init.signal)
+    } catch (error) {
+      this.#init.signal.throwIfAborted()
+      const [name] = args
+      throw new BrokenPromiseError(`${this.name}: ${name}: ${(error as Error).message}`, {
+        cause: error,
+      })
+    }
+  }
+
   /** The newest entries of its audit log, oldest first. */
   async audit(): Promise<CommandResult<'audit.show'>['entries']> {
     if (this.#daemon) return (await this.command('audit.show', { last: AUDIT_ENTRIES })).entries
-    const output = await this.#run(['audit', 'show', '--last', `${AUDIT_ENTRIES}`, '-o', 'json'])
+    const output = await this.type(['audit', 'show', '--last', `${AUDIT_ENTRIES}`, '-o', 'json'])
     return (JSON.parse(output) as CommandResult<'audit.show'>).entries
   }
 
@@ -197,26 +211,13 @@ export class DrillNode implements AsyncDisposable {
     await this.#daemon?.stop()
   }
 
-  async #run(args: readonly string[], input?: string): Promise<string> {
-    const process = this.#start(args, input)
-    try {
-      return await process.result(this.#init.signal)
-    } catch (error) {
-      this.#init.signal.throwIfAborted()
-      const [name] = args
-      throw new BrokenPromiseError(`${this.name}: ${name}: ${(error as Error).message}`, {
-        cause: error,
-      })
-    }
-  }
-
   #start(args: readonly string[], input?: string): CliProcess {
     const { place, folder, programFolder } = this.#init
     // Files of this machine's own node must not configure ours: that folder is never there.
     const places = ['--data-dir', this.#dataFolder, '--config-dir', join(folder, 'no-config')]
     return new CliProcess({
       prefix: place.prefix,
-      args: [...args, ...places],
+      args: [...places, ...args],
       ...(programFolder !== undefined && { programFolder }),
       ...(input !== undefined && { input }),
     })

@@ -33,6 +33,7 @@ export type WriterEvent =
     }
   | {
       readonly type: 'checked'
+      readonly acknowledged: number
       readonly missing: number
       /** Written more than once. */
       readonly duplicated: number
@@ -53,6 +54,7 @@ export class KeyWriter {
   #problem: string | undefined
   #isAsked = false
   #isChecking = false
+  #redis: Redis | undefined
   #written: Promise<void> = Promise.resolve()
 
   constructor(init: WriterInit, tell: (event: WriterEvent) => void) {
@@ -63,6 +65,7 @@ export class KeyWriter {
   /** Connects as soon as the server is there: its guest may still boot. */
   async start(signal: AbortSignal): Promise<void> {
     const redis = await this.#connect(signal)
+    this.#redis = redis
     this.#written = this.#write(redis).catch((error: unknown) => {
       this.#problem = error instanceof Error ? error.message : String(error)
       if (this.#isAsked) this.#report()
@@ -78,9 +81,11 @@ export class KeyWriter {
   /** Ends the writing, and reads everything back. */
   async check(signal: AbortSignal): Promise<void> {
     this.#isChecking = true
+    // Its last question may never be answered, if the server has lost its memory.
+    this.#redis?.destroy()
     await this.#written
     const redis = await Redis.connect(this.#init, signal)
-    const counts = { missing: 0, duplicated: 0 }
+    const counts = { acknowledged: this.#acknowledged, missing: 0, duplicated: 0 }
     for (let from = 1; from <= this.#acknowledged; from += PAGE_KEYS) {
       const count = Math.min(PAGE_KEYS, this.#acknowledged - from + 1)
       const keys = Array.from({ length: count }, (_, index) => `key:${from + index}`)
@@ -90,7 +95,7 @@ export class KeyWriter {
       }
     }
     this.#tell({ type: 'checked', ...counts, runId: await redis.runId() })
-    redis.end()
+    redis.destroy()
   }
 
   /** Counts from its first answer on: passt connects before the guest listens. */
@@ -116,7 +121,6 @@ export class KeyWriter {
       lastAt = now
       if (this.#isAsked) this.#report()
     }
-    redis.end()
   }
 
   #report(): void {
@@ -170,8 +174,8 @@ class Redis {
     return /^run_id:(\w+)$/m.exec((await this.#text()) ?? '')?.[1] ?? ''
   }
 
-  end(): void {
-    this.#socket.end()
+  destroy(): void {
+    this.#socket.destroy()
   }
 
   #send(request: string): void {

@@ -8,7 +8,8 @@ export const VM_IMAGES = {
   failover: 'redis',
   majority: 'postgres',
   pair: undefined,
+  project: 'compose',
   reboot: 'postgres',
   service: undefined,
   volume: undefined,
-} as const satisfies Readonly<Record<string, MadeImage | undefined>>
+} as const satisfies Readonly<Record<string, MadeImage | 'compose' | undefined>>

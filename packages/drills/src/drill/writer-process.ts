@@ -32,15 +32,20 @@ export class WriterProcess implements AsyncDisposable {
     return await this.#ask('report', 'report', timeoutMs)
   }
 
+  /** Reads everything back over a second connection: the last thing that it does. */
+  async readBack(slack: number): Promise<Of<'checked'>> {
+    return await this.#ask('check', 'checked', CHECK_MS_MAX * slack)
+  }
+
   /**
-   * Reads everything back over a second connection, and judges: the last thing that it does.
+   * Reads everything back, and judges a connection that had to survive.
    *
    * @param firstRunId - of the Redis that answered at the beginning
    * @param slack - by which deadlines are stretched
    */
   async conclude(firstRunId: string, slack: number): Promise<Verdict> {
-    const { acknowledged, problem } = await this.report(TAKEOVER_MS_MAX * slack)
-    const { missing, duplicated, runId } = await this.#ask('check', 'checked', CHECK_MS_MAX * slack)
+    const { problem } = await this.report(TAKEOVER_MS_MAX * slack)
+    const { acknowledged, missing, duplicated, runId } = await this.readBack(slack)
     const failures: string[] = []
     if (problem !== undefined) failures.push(`the client's connection ended: ${problem}`)
     if (missing > 0) failures.push(`${missing} acknowledged keys are missing`)

@@ -4,6 +4,7 @@ import type { ContainedCommand, ContainedEvent } from '../drill/contained.ts'
 import { drillFailover, type FailoverDeps } from '../drill/failover.ts'
 import { drillMajority } from '../drill/majority.ts'
 import { drillPair } from '../drill/pair.ts'
+import { drillProject } from '../drill/project/drill.ts'
 import { drillReboot } from '../drill/reboot.ts'
 import { drillService } from '../drill/service.ts'
 import { drillVolume } from '../drill/volume.ts'
@@ -44,6 +45,8 @@ async function run(
       return await drillMajority(command.init, deps)
     case 'pair':
       return await drillPair(command.init, deps)
+    case 'project':
+      return await drillProject(command.init, deps)
     case 'reboot':
       return await drillReboot(command.init, deps)
     case 'service':

@@ -1,0 +1,32 @@
+import { EXIT_FAILED, EXIT_OK } from '@mycelium/component'
+import { type CommandContext, type NodeOptions, pathsOf } from '@mycelium/component/cli'
+import { callProject } from '../client.ts'
+import type { Result } from '../commands.ts'
+import { projectLines } from '../project-lines.ts'
+
+export async function failOver(
+  name: string,
+  options: NodeOptions,
+  context: CommandContext,
+): Promise<number> {
+  const init = { paths: pathsOf(options), signal: context.signal, onProgress: context.note }
+  const report = await callProject('project.failover', { name }, init)
+  context.result('mycelium.project.failover/1', report, () =>
+    [...projectLines(report.project), ...verdictOf(report)].map((line) => context.typed(line)),
+  )
+  return report.ok ? EXIT_OK : EXIT_FAILED
+}
+
+function verdictOf({ ok, waitMs, urls, failures, project }: Result<'project.failover'>): string[] {
+  if (!ok) return [`FAILED: ${failures.join('; ')}`]
+  const wait = `${(waitMs / 1_000).toFixed(1)} s`
+  return [
+    project.survive === 'memory'
+      ? `ok: a client waited ${wait}, its connection went on, and no service started again.`
+      : `ok: it booted on another machine, and was back after ${wait}. Connections ended.`,
+    urls.length > 0
+      ? `Answering as before: ${urls.join(', ')}`
+      : 'No port was tried: none answers this machine.',
+    'A pulled plug takes some seconds longer, since the lease must run out. Now pull one.',
+  ]
+}

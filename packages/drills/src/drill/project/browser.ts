@@ -1,0 +1,36 @@
+import { Child, ownProgram } from '../../demo/child.ts'
+import { BrokenPromiseError } from '../until.ts'
+import type { House } from './house.ts'
+import type { PageEvent } from './page-reader.ts'
+import { PAGE, WEB_PORT } from './shop.ts'
+
+/** A web client on the laptop of a house, in a process of its own. */
+export class Browser implements AsyncDisposable {
+  readonly #house: House
+  readonly #child: Child<object, PageEvent>
+  #body: string | undefined
+
+  constructor(house: House, host: string) {
+    this.#house = house
+    this.#child = new Child(
+      ['page-reader', '--host', host, '--port', `${WEB_PORT}`],
+      ({ body }) => (this.#body = body),
+      { ...ownProgram(), prefix: house.laptop.prefix },
+    )
+  }
+
+  /** @returns the milliseconds until a new connection got the shop's page */
+  async open(timeoutMs: number): Promise<number> {
+    this.#body = undefined
+    this.#child.tell({})
+    const look = (): Promise<string | undefined> =>
+      Promise.resolve(this.#body === undefined ? this.#child.complaint || 'no answer' : undefined)
+    const ms = await this.#house.formation.wait(look, 'a new connection', timeoutMs)
+    if (this.#body !== PAGE) throw new BrokenPromiseError(`the page says ${String(this.#body)}`)
+    return ms
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    await this.#child.stop()
+  }
+}

@@ -1,0 +1,205 @@
+import { setTimeout } from 'node:timers/promises'
+import { CopyWatch } from '../copy-watch.ts'
+import type { DrillNode } from '../drill-node.ts'
+import {
+  BOOT_MS_MAX,
+  type Death,
+  DEATHS,
+  PROTECTED_MS_MAX,
+  REDIS_PORT,
+  TAKEOVER_MS_MAX,
+} from '../failover-options.ts'
+import { inflict } from '../inflict.ts'
+import { BrokenPromiseError } from '../until.ts'
+import { WriterProcess } from '../writer-process.ts'
+import { Browser } from './browser.ts'
+import { House, type HouseDeps, type Parts } from './house.ts'
+import { DEATHS_OF_MACHINE, type ProjectDrillInit } from './options.ts'
+import { inSeconds, partOf, type ProjectReport } from './report.ts'
+import { SHOP } from './shop.ts'
+
+/** What the machine that dies has done until then, in turn: the hardest comes first. */
+const TURNS = [
+  { runs: true, holds: true },
+  { runs: false, holds: true },
+  { runs: true, holds: false },
+] as const
+
+interface Clients {
+  readonly writer: WriterProcess
+  readonly browser: Browser
+}
+
+/**
+ * Deploys a project on two machines, and lets them die under it while a laptop uses it. Then it
+ * replaces a service, and cuts the power of both. A broken promise is in the report; rejects if the
+ * drill itself cannot go on, or is ended.
+ */
+export async function drillProject(
+  init: ProjectDrillInit,
+  deps: HouseDeps,
+): Promise<ProjectReport> {
+  await using house = await House.form(deps, init.slack)
+  return await new ProjectDrill(house, init, deps).run()
+}
+
+/** It leaves the shop running. */
+export class ProjectDrill {
+  readonly #house: House
+  readonly #init: ProjectDrillInit
+  readonly #deps: HouseDeps
+  #found: Omit<ProjectReport, 'ok' | 'failures'> = {
+    deployMs: null,
+    kills: [],
+    updateGapMs: null,
+    rebootMs: null,
+    acknowledged: null,
+    missing: null,
+  }
+
+  constructor(house: House, init: ProjectDrillInit, deps: HouseDeps) {
+    this.#house = house
+    this.#init = init
+    this.#deps = deps
+  }
+
+  async run(): Promise<ProjectReport> {
+    try {
+      await this.#drill()
+      return { ok: true, ...this.#found, failures: [] }
+    } catch (error) {
+      if (!(error instanceof BrokenPromiseError)) throw error
+      return { ok: false, ...this.#found, failures: [error.message] }
+    }
+  }
+
+  async #drill(): Promise<void> {
+    const { signal, note } = this.#deps
+    const { kills, deaths, slack } = this.#init
+    const host = await this.#deploy()
+    await using browser = new Browser(this.#house, host)
+    const { prefix } = this.#house.laptop
+    await using writer = new WriterProcess({ host, port: REDIS_PORT }, prefix, signal)
+    await browser.open(BOOT_MS_MAX)
+    await writer.report(BOOT_MS_MAX * slack)
+    note(`a laptop reads http://${host}, and writes numbered keys over one connection`)
+    for (let number = 0; number < kills; number++) {
+      const [round, at] = [Math.floor(number / deaths.length), number % deaths.length]
+      const turn = TURNS[(round + at) % TURNS.length] ?? TURNS[0]
+      await this.#survive(deaths[at] ?? 'machine', turn, { writer, browser })
+    }
+    await this.#update({ writer, browser })
+    await this.#cutAllPower({ writer, browser })
+  }
+
+  /** @returns its address in the house */
+  async #deploy(): Promise<string> {
+    const house = this.#house
+    this.#deps.note(`deploying ${SHOP}: Redis with a volume, and a web server with a folder`)
+    const startedAt = performance.now()
+    await house.deployShop(house.nodes[0], 1)
+    const { runner, address } = await house.waitProtected(SHOP)
+    const deployMs = Math.round(performance.now() - startedAt)
+    this.#note(`${runner.name} runs it, protected after ${inSeconds(deployMs)}`, { deployMs })
+    return address
+  }
+
+  async #survive(how: Death, turn: (typeof TURNS)[number], clients: Clients): Promise<void> {
+    const house = this.#house
+    const { victim, runner, holder } = await this.#cast(how, turn)
+    const ledPrimary = (await house.formation.leader()) === victim
+    const part = { ranGuest: victim === runner, heldAddress: victim === holder }
+    await setTimeout(this.#init.seconds * 1_000, undefined, { signal: this.#deps.signal })
+    const shown = await victim.command('vm.show', { name: SHOP })
+    await this.#gapOf(clients.writer)
+    const survivor = house.otherThan(victim)
+    const mend = await inflict(how, { victim, shown, asker: survivor })
+    this.#deps.note(`${victim.name}, which ${partOf(part)}: ${DEATHS[how]}`)
+    const pageMs = await clients.browser.open(TAKEOVER_MS_MAX)
+    // Until then the dead may count as alive, and answers may be of the time before.
+    await this.#waitMissed(how, victim)
+    using copy = new CopyWatch(part.ranGuest && how !== 'daemon' ? shown.here : undefined)
+    const clientGapMs = await this.#gapOf(clients.writer)
+    this.#note(
+      `the connection goes on after ${inSeconds(clientGapMs)}, ` +
+        `a new one works after ${inSeconds(pageMs)}`,
+      { kills: [...this.#found.kills, { how, ...part, ledPrimary, clientGapMs, pageMs }] },
+    )
+    await mend()
+    await house.waitProtected(SHOP)
+    if (copy.hasRun) throw new BrokenPromiseError('two copies of the guest ran')
+  }
+
+  /** Moves the guest to where this turn wants it. */
+  async #cast(how: Death, turn: (typeof TURNS)[number]): Promise<Parts & { victim: DrillNode }> {
+    const house = this.#house
+    const parts = await house.waitProtected(SHOP)
+    if (!DEATHS_OF_MACHINE.includes(how)) {
+      return { ...parts, victim: how === 'backup' ? house.otherThan(parts.runner) : parts.runner }
+    }
+    const victim = turn.holds ? parts.holder : house.otherThan(parts.holder)
+    if (turn.runs === (victim === parts.runner)) return { ...parts, victim }
+    await victim.command('vm.migrate', { name: SHOP })
+    return { ...(await house.waitProtected(SHOP)), victim }
+  }
+
+  /** Until the survivor runs the guest, and does not count on the victim. */
+  async #waitMissed(how: Death, victim: DrillNode): Promise<void> {
+    if (how === 'daemon') return
+    const survivor = this.#house.otherThan(victim)
+    const isBackSoon = !DEATHS_OF_MACHINE.includes(how) && how !== 'backup'
+    const look = async (): Promise<string | undefined> => {
+      const { vm } = await survivor.command('vm.show', { name: SHOP })
+      const isMissed = vm.node === survivor.id && (isBackSoon || vm.protectedBy.length === 0)
+      return isMissed ? undefined : vm.message
+    }
+    await this.#house.formation.wait(() => look().catch(String), 'the takeover', TAKEOVER_MS_MAX)
+  }
+
+  /** From the other machine than the first deploy. */
+  async #update({ writer, browser }: Clients): Promise<void> {
+    const house = this.#house
+    await this.#gapOf(writer)
+    const { changes } = await house.deployShop(house.nodes[1], 2)
+    if (changes.join() !== 'service web: replaced') {
+      throw new BrokenPromiseError(`a new web service changed: ${changes.join(', ') || 'nothing'}`)
+    }
+    await browser.open(TAKEOVER_MS_MAX)
+    const updateGapMs = await this.#gapOf(writer)
+    this.#note(
+      `a deploy replaced the web service; the database's client waited ${inSeconds(updateGapMs)}`,
+      { updateGapMs },
+    )
+  }
+
+  async #cutAllPower({ writer, browser }: Clients): Promise<void> {
+    const { nodes, formation } = this.#house
+    await Promise.all(nodes.map((node) => node.failMachine()))
+    this.#deps.note('both machines lose power, and start again')
+    for (const node of nodes) node.up()
+    const rebootMs = await browser.open(PROTECTED_MS_MAX)
+    this.#note(`without a command, the page is back after ${inSeconds(rebootMs)}`, { rebootMs })
+    const look = async (): Promise<string | undefined> => {
+      const { projects } = await nodes[0].command('project.list', { name: SHOP })
+      return projects[0]?.state === 'running' ? undefined : `it is ${projects[0]?.state}`
+    }
+    await formation.wait(() => look().catch(String), 'the health of all services', BOOT_MS_MAX)
+    const { acknowledged, missing, duplicated } = await writer.readBack(this.#init.slack)
+    this.#found = { ...this.#found, acknowledged, missing }
+    if (missing + duplicated > 0) {
+      throw new BrokenPromiseError(`${missing} keys are missing, ${duplicated} were written twice`)
+    }
+  }
+
+  /** The longest wait since the last call. Rejects if the connection has ended. */
+  async #gapOf(writer: WriterProcess): Promise<number> {
+    const { gapMs, problem } = await writer.report(TAKEOVER_MS_MAX * this.#init.slack)
+    if (problem !== undefined) throw new BrokenPromiseError(`the connection ended: ${problem}`)
+    return gapMs
+  }
+
+  #note(line: string, found: Partial<ProjectReport>): void {
+    this.#found = { ...this.#found, ...found }
+    this.#deps.note(line)
+  }
+}

@@ -1,0 +1,120 @@
+import { join } from 'node:path'
+import type { ProjectView } from '@mycelium/compose/component'
+import { AsyncDisposableStack } from '@mycelium/interface/disposal'
+import { DrillBucket } from '../drill-bucket.ts'
+import { DrillNode } from '../drill-node.ts'
+import { PROTECTED_MS_MAX } from '../failover-options.ts'
+import type { FailoverDeps } from '../failover.ts'
+import { Formation } from '../formation.ts'
+import { waitWhole } from '../pair-trial.ts'
+import { BrokenPromiseError } from '../until.ts'
+import { createWire, type Place, type Wire } from '../wire.ts'
+import { prepareShop, SHOP, writeShop } from './shop.ts'
+
+/** In the network of a wire, and above its machines. */
+const RANGE = '10.203.0.240-249'
+
+export type HouseDeps = Pick<FailoverDeps, 'folder' | 'signal' | 'note'>
+
+/** What `mycelium deploy -o json` prints. */
+export interface Deployed {
+  readonly outcome: 'created' | 'changed' | 'unchanged'
+  readonly changes: readonly string[]
+  readonly project: ProjectView
+}
+
+/** Which machine does what for a project. */
+export interface Parts {
+  readonly runner: DrillNode
+  readonly holder: DrillNode
+  /** In the house. */
+  readonly address: string
+}
+
+/** Two machines as they come, a bucket with their third vote, and a laptop that has no route. */
+export class House implements AsyncDisposable {
+  readonly formation: Formation
+  readonly nodes: readonly [DrillNode, DrillNode]
+  readonly laptop: Place
+  readonly #deps: HouseDeps
+  readonly #wire: Wire
+  readonly #bucket: DrillBucket
+
+  private constructor(deps: HouseDeps, wire: Wire, slack: number) {
+    const { folder, signal, note: progress } = deps
+    const [one, other, bucket, laptop] = wire.places
+    if (!one || !other || !bucket || !laptop?.signalAll) {
+      throw new Error(`it needs machines, and is ${wire.description}`)
+    }
+    this.nodes = [
+      new DrillNode({ name: 'node-1', place: one, folder, signal }),
+      new DrillNode({ name: 'node-2', place: other, folder, signal }),
+    ]
+    this.formation = new Formation({ signal, progress }, { nodes: this.nodes, slack })
+    this.laptop = laptop
+    this.#deps = deps
+    this.#wire = wire
+    this.#bucket = new DrillBucket(bucket)
+  }
+
+  /** Resolves when either machine may die. @param slack - by which deadlines are stretched */
+  static async form(deps: HouseDeps, slack: number): Promise<House> {
+    await using made = new AsyncDisposableStack()
+    const house = made.use(new House(deps, await createWire(4, deps.signal), slack))
+    await house.#bucket.form(house.formation)
+    await house.nodes[0].command('house.range', { range: RANGE })
+    deps.note(`formed: 2 machines and a place; the house has set ${RANGE} aside`)
+    made.move()
+    return house
+  }
+
+  /** As a person does it. @param options - of `mycelium deploy` */
+  async deployShop(
+    at: DrillNode,
+    edition: number,
+    options: readonly string[] = [],
+  ): Promise<Deployed> {
+    const { signal, note } = this.#deps
+    const folder = join(this.#deps.folder, SHOP)
+    await writeShop(folder, edition)
+    const archive = await prepareShop({ signal, onProgress: note })
+    const line = ['deploy', folder, '--archive', archive, ...options, '-o', 'json']
+    return JSON.parse(await at.type(line)) as Deployed
+  }
+
+  otherThan(node: DrillNode): DrillNode {
+    const [one, other] = this.nodes
+    return node === one ? other : one
+  }
+
+  /** Until either machine may die, with all that it does for the project. */
+  async waitProtected(name: string): Promise<Parts> {
+    await waitWhole(this.formation)
+    let parts: Parts | undefined
+    const look = async (): Promise<string | undefined> => {
+      for (const node of this.nodes) {
+        const { vm } = await node.command('vm.show', { name })
+        if (!vm.isProtected) return vm.message
+        const { vms } = await node.command('house.list', {})
+        const { address, standbys = [], ...published } = vms.find((one) => one.vm === name) ?? {}
+        const [runner, holder] = [vm.node, 'holder' in published && published.holder].map((id) =>
+          this.nodes.find((one) => one.id === id),
+        )
+        if (!runner || !holder || !address) return 'nobody holds its address'
+        if (standbys.length === 0) return 'nobody can take its address over'
+        parts = { runner, holder, address }
+      }
+      return undefined
+    }
+    await this.formation.wait(() => look().catch(String), 'protection', PROTECTED_MS_MAX)
+    if (parts === undefined) throw new BrokenPromiseError(`nobody runs ${name}`)
+    return parts
+  }
+
+  /** Guests end too: they would outlive their daemons. */
+  async [Symbol.asyncDispose](): Promise<void> {
+    await Promise.all(this.nodes.map((node) => node.failMachine()))
+    await this.#bucket.stop()
+    await this.#wire[Symbol.asyncDispose]()
+  }
+}

@@ -1,0 +1,29 @@
+import type { Death } from '../failover-options.ts'
+
+/** What hits a machine, whatever it does for the project. */
+export const DEATHS_OF_MACHINE: readonly Death[] = [
+  'machine',
+  'cut',
+  'freeze',
+  'mute',
+  'node',
+  'daemon',
+]
+
+export const DEATHS_OF_PROJECT: readonly Death[] = [
+  ...DEATHS_OF_MACHINE,
+  'host',
+  'failover',
+  'move',
+  'backup',
+]
+
+export interface ProjectDrillInit {
+  readonly kills: number
+  /** One after the other, and from the beginning again. */
+  readonly deaths: readonly Death[]
+  /** Of work before each. */
+  readonly seconds: number
+  /** By which deadlines are stretched. */
+  readonly slack: number
+}
