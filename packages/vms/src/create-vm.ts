@@ -4,7 +4,7 @@ import { ConflictError, NotReadyError, UsageError } from '@mycelium/component'
 import { hostArchitecture } from '@mycelium/images'
 import type { AbortOptions, NodeId } from '@mycelium/interface'
 import type { CommandInput, CommandResult } from './commands.ts'
-import { describeLack } from './core/plan-vm-hosts.ts'
+import { describeLack, whyNotNew } from './core/plan-vm-hosts.ts'
 import { planVmNetwork, type VmNetworkPlan } from './core/plan-vm-network.ts'
 import { checkPrivate, hostOf, macOf, type VmDefinition } from './definition.ts'
 import { unableOf } from './describe-vm.ts'
@@ -148,9 +148,9 @@ async function platformFor(
   const request = { hosts: [], backups, memoryMebibytes, survive, lost: new Set<NodeId>() }
   const wishes = { architecture: hostArchitecture(), accelerator, cpus }
   const plan = planPlatform(known, wishes, request)
-  const fit = plan?.candidates.filter(({ unfit }) => unfit === undefined) ?? []
+  const fit = plan?.candidates.filter((one) => whyNotNew(one) === undefined) ?? []
   if (plan === undefined || fit.length === 0) {
-    const reasons = plan?.candidates.map(({ node, unfit }) => `${node}: ${unfit}`) ?? ['no KVM']
+    const reasons = plan?.candidates.map((one) => `${one.node}: ${whyNotNew(one)}`) ?? ['no KVM']
     throw new NotReadyError(`no node can run it (${reasons.join('; ')})`)
   }
   if (plan.hosts.length >= Math.min(backups + 1, fit.length)) return plan

@@ -2,7 +2,7 @@
 import { describePlatform, holdersIn } from '@mycelium/endophyte'
 import type { NodeId } from '@mycelium/interface'
 import type { CommandResult } from './commands.ts'
-import type { HostCandidate } from './core/plan-vm-hosts.ts'
+import { type HostCandidate, whyNotNew } from './core/plan-vm-hosts.ts'
 import { type GuestSize, memoryFor } from './core/vm-memory.ts'
 import { hostOf, type VmDefinition, volumeNameOf } from './definition.ts'
 import { stateOf, type VmState, type VmView } from './vm-view.ts'
@@ -123,8 +123,10 @@ export function unableOf(
   candidates: readonly HostCandidate[],
 ): { readonly node: NodeId; readonly why: string }[] {
   const needed = memoryFor(guest, 'backup')
-  return candidates.flatMap(({ node, unfit, freeMebibytes = Infinity }) => {
-    if (unfit !== undefined) return { node, why: unfit }
+  return candidates.flatMap((candidate) => {
+    const { node, unfit, freeMebibytes = Infinity } = candidate
+    const why = hosts.includes(node) ? unfit : whyNotNew(candidate)
+    if (why !== undefined) return { node, why }
     if (hosts.includes(node) || freeMebibytes >= needed) return []
     return { node, why: `it has ${Math.max(0, freeMebibytes)} MiB for it, and needs ${needed}` }
   })

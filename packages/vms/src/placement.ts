@@ -55,16 +55,15 @@ export class Placement {
       const { details } = offers.find(({ node }) => node === candidate.node) ?? {}
       const unfit = refusalIn(details, definition)
       const failure = refusalIn(details, definition, 'failed')
-      const { rank } = this.#deps.trust.standingOf(candidate.node)
-      return { ...candidate, rank, ...(unfit && { unfit }), ...(failure && { failure }) }
+      return { ...candidate, ...(unfit && { unfit }), ...(failure && { failure }) }
     })
   }
 
-  /** Nodes that host VMs, with what others than this one leave them. */
+  /** Nodes that host VMs, with their rank and what others than this one leave them. */
   async hosts(vm: Pick<VmDefinition, 'name' | 'apartFrom'>): Promise<readonly KnownHost[]> {
-    const { fabric, directory, offersOf, gateways, definitions } = this.#deps
+    const { fabric, directory, offersOf, gateways, definitions, trust } = this.#deps
     const recordOf = (node: NodeId) => directory.node(node)
-    return hostCandidates(
+    const hosts = hostCandidates(
       { fabric, recordOf },
       {
         vm,
@@ -74,6 +73,7 @@ export class Placement {
         holders: await this.#readHolders(),
       },
     )
+    return hosts.map((host) => ({ ...host, rank: trust.standingOf(host.node).rank }))
   }
 
   /** Those that cannot go on with it, whoever runs it. */

@@ -3,7 +3,7 @@ import { randomBytes } from 'node:crypto'
 import { ConflictError, NotReadyError, UsageError } from '@mycelium/component'
 import type { AbortOptions, NodeId } from '@mycelium/interface'
 import type { CommandInput, CommandResult } from './commands.ts'
-import { describeLack, hasRoom } from './core/plan-vm-hosts.ts'
+import { describeLack, hasRoom, whyNotNew } from './core/plan-vm-hosts.ts'
 import type { VmDefinition } from './definition.ts'
 import { backupsIn, describeVm, fixOfLost } from './describe-vm.ts'
 import { planBoot } from './host/plan-boot.ts'
@@ -175,8 +175,8 @@ export async function vmMigrate(
     const candidates = all.filter(({ node }) => node === target)
     const [candidate] = candidates
     if (!candidate) throw new UsageError(`${target} is not reached, or runs no VMs`)
-    const { unfit } = candidate
-    if (unfit !== undefined) throw new ConflictError(`${name} cannot run on ${target}: ${unfit}`)
+    const why = whyNotNew(candidate)
+    if (why !== undefined) throw new ConflictError(`${name} cannot run on ${target}: ${why}`)
     if (!hasRoom(candidate, before, 'active')) {
       throw new NotReadyError(describeLack({ ...before, backups: 0, candidates }))
     }

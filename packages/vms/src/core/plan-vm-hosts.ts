@@ -75,6 +75,11 @@ export function planVmHosts(plan: VmHostsPlan): readonly NodeId[] {
   return [...kept.slice(0, -1), active]
 }
 
+/** Why a node gets no VM that it does not host yet, memory apart. */
+export function whyNotNew({ node, unfit, rank }: HostCandidate): string | undefined {
+  return unfit ?? (rank === 'barred' ? `it is barred: see mycelium trust ${node}` : undefined)
+}
+
 /** Whether a node has the memory for a guest, as far as that is known. */
 export function hasRoom(
   { freeMebibytes = Infinity }: HostCandidate,
