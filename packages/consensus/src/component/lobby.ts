@@ -67,6 +67,8 @@ export class Lobby {
   readonly #dueAt = new Map<NodeId, number>()
   readonly #reading = new Map<NodeId, Promise<void>>()
   #told: Uint8Array = new Uint8Array()
+  /** The transport took no word of the card for them, as just after they have refused a stream. */
+  #untold: readonly NodeId[] = []
 
   constructor(deps: LobbyDeps) {
     this.#deps = deps
@@ -101,10 +103,10 @@ export class Lobby {
     const own = encode(CARD, card())
     const isNews = Buffer.compare(own, this.#told) !== 0
     this.#told = own
-    for (const peer of transport.peers()) {
-      if (isNews) transport.send(peer, Uint8Array.of(0))
-      if (nodes.includes(peer)) this.#read(peer)
-    }
+    const peers = transport.peers()
+    const due = peers.filter((peer) => isNews || this.#untold.includes(peer))
+    this.#untold = due.filter((peer) => !transport.send(peer, Uint8Array.of(0)))
+    for (const peer of peers) if (nodes.includes(peer)) this.#read(peer)
   }
 
   /** `undefined`: it says no, nothing, or nonsense. This node may be asked too. */
