@@ -31,3 +31,9 @@ test('the limits of a log are the real ones', () => {
     ].map((limit) => limit.toLocaleString('en')),
   )
 })
+
+test('three peers find their liar in at most 30 lines', () => {
+  const [, program = ''] = /^```ts run\n(.*?)\n```$/ms.exec(readme) ?? []
+  expect(program).toContain('createVerifier(')
+  expect(program.split('\n').length).toBeLessThanOrEqual(30)
+})

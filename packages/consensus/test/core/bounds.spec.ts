@@ -1,6 +1,8 @@
 /** Each bound at it and one past it, on the cores, with the cheap signatures of the simulation. */
 import { describe, expect, test } from 'vitest'
 import { authorOf, crypto } from '../../sim/results/record.ts'
+import type { Council } from '../../src/component/council.ts'
+import { standingOf } from '../../src/component/report.ts'
 import * as limits from '../../src/constants.ts'
 import type { Header } from '../../src/core/certificate.ts'
 import type { Effect } from '../../src/core/effects.ts'
@@ -11,6 +13,7 @@ import type { Spec } from '../../src/core/results/documents.ts'
 import { Parcel } from '../../src/core/room.ts'
 import { viewLengthMs } from '../../src/core/round.ts'
 import { SealBook } from '../../src/core/seal-book.ts'
+import { firstStanding, standingAfter } from '../../src/core/trust.ts'
 import { DivergedError, foundLog, MalformedError } from '../../src/index.ts'
 import { AUTHORS, Bench, entryOf, NOW, seatOf, sized, times } from './replica-kit.ts'
 
@@ -295,5 +298,45 @@ describe('the state', () => {
     })
     expect(earned.slice(-3)).toEqual([999, 1_000, 1_000])
     expect(trust.snapshot().marks).toHaveLength(31)
+  })
+})
+
+describe('trust', () => {
+  const { node } = AUTHORS[0]!
+  const after = (trust: number, cause: 'contradicted' | 'idle', days = 0): number => {
+    const moment = { height: 1, time: NOW + days * limits.DAY_MS }
+    return standingAfter(firstStanding(node, trust, NOW), cause, moment).trust
+  }
+
+  test('falls to a quarter of at most 120, and to no less than 1', () => {
+    const left = [3, 119, 120, 124, 1_000].map((trust) => after(trust, 'contradicted'))
+    expect(left).toEqual([1, 29, 30, 30, 30])
+  })
+
+  test('fades after 30 days, down to 10, and does not rise to that', () => {
+    const left = [30, 31, 119, 120, 121].map((days) => after(100, 'idle', days))
+    expect([...left, after(6, 'idle', 121)]).toEqual([100, 99, 11, 10, 10, 6])
+  })
+
+  test('is lost by two votes for 30 days after their height', () => {
+    const { trust, members } = new Bench().ledger
+    const findings = [{ node: members[0]!, cause: 'lied', occasion: '1' }] as const
+    const verdicts = [0, 30, 31].map((days, at) => {
+      const moment = { height: at + 1, time: NOW + days * limits.DAY_MS }
+      trust.beginHeight(members, moment)
+      return trust.judge({ type: 'conduct', height: 1, findings }, members, moment)
+    })
+    expect(verdicts).toEqual(['now', 'now', 'expired'])
+  })
+
+  test.each([
+    [60, undefined, 'trusted'],
+    [59, undefined, 'unproven'],
+    [undefined, undefined, 'trusted'],
+    [60, NOW, 'barred'],
+    [undefined, Infinity, 'barred'],
+  ])('of %s, barred until %s, ranks a node as %s', (points, until, rank) => {
+    const consensus = { trustOf: () => points, barredUntil: () => until }
+    expect(standingOf({ consensus } as unknown as Council, node)).toEqual({ points, rank })
   })
 })
