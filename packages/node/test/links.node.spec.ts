@@ -163,6 +163,7 @@ describe('tasks', { timeout: MS_MAX }, () => {
     const unable = await mycelium(...run, '--requires', 'sums@3,art', '--timeout', '1')
     expect(unable).toMatchObject({ exitCode: EXIT_NOT_READY, stdout: '' })
     expect(unable.stderr).toMatch(/^mycelium: no worker that suits the task .*\n$/)
+    expect(unable.stderr).toMatch(/is there, .*--requires with taskCapabilities/)
     const result = place.path('result')
     const line = await must(...run, '--result', result)
     expect(line).toBe(`4 bytes by ${printed.worker} in ${result}\n`)

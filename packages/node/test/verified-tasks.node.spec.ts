@@ -42,6 +42,8 @@ it('a liar is named and no longer asked; four full nodes take its trust', { time
   await add('eve', `components: ['${LIAR}']`, 'rhizomorph')
   await untilWorkers('ann', 'it has 3')
   expect(await garden.try('ann', `${RUN} --liars 16`)).toMatchObject({ exitCode: EXIT_USAGE })
+  // Before anything is computed: else the liar would be shunned, and named to nobody.
+  expect((await garden.try('ann', `${RUN} --verify --result ${module}`)).stderr).toContain('exists')
   expect(await garden.try('ann', `${RUN} --verify`)).toEqual({
     exitCode: 0,
     stdout: `${btoa('yes')}\n`,

@@ -99,7 +99,10 @@ export class TaskUnplacedError extends KnownError<typeof TaskUnplacedError> {
   readonly deadlineMs: number
 
   constructor(deadlineMs: number, options?: ErrorOptions) {
-    super(`no worker that suits the task had a place for it within ${deadlineMs} ms`, options)
+    super(
+      `no worker that suits the task is there, or had a place for it within ${deadlineMs} ms`,
+      options,
+    )
     this.deadlineMs = deadlineMs
   }
 }

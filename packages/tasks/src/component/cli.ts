@@ -18,6 +18,8 @@ const TASK_BYTES_MAX = 700_000
 /** What a daemon has for its answer, beyond the times of the task. */
 const ANSWER_MS = 60_000
 
+type Answer = CommandResult<'task.run'>
+
 interface TaskOptions extends NodeOptions {
   readonly input?: string
   readonly result?: string
@@ -75,24 +77,22 @@ async function runTask(
       : await readBounded({ file: inputFile, what: 'the input beside the module', bytesMax })
   const silenceMs = ANSWER_MS + 3 * timeoutSeconds * 1_000
   const liarsMax = options.liars ?? (options.verify ? 1 : 0)
-  const { output, worker, verified } = await carryOut(
-    'task.run',
-    {
-      module: module.toString('base64'),
-      input: input.toString('base64'),
-      timeoutSeconds,
-      requires: [...requires],
-      liarsMax,
-    },
-    { paths: pathsOf(options), signal: context.signal, silenceMs },
-  )
-  if (liarsMax > 0 && verified === undefined) {
+  const task = {
+    module: module.toString('base64'),
+    input: input.toString('base64'),
+    timeoutSeconds,
+    requires: [...requires],
+    liarsMax,
+  }
+  const init = { paths: pathsOf(options), signal: context.signal, silenceMs }
+  const { output, worker, verified } = await into(result, async () => {
+    const answer = await carryOut('task.run', task, init)
+    if (liarsMax === 0 || answer.verified !== undefined) return answer
     throw new NotReadyError('the daemon is of a version that verifies no results', {
       fix: 'start it again with this one',
     })
-  }
+  })
   const bytes = Buffer.from(output, 'base64')
-  if (result !== undefined) await writeNewFile(result, async () => await Promise.resolve(bytes))
   const printed = result === undefined ? { worker, output } : { worker, file: result }
   context.result('mycelium.task.run/1', { ...printed, verified }, () => [
     result === undefined ? output : `${bytes.byteLength} bytes by ${worker} in ${result}`,
@@ -101,11 +101,18 @@ async function runTask(
   return EXIT_OK
 }
 
-function linesOf({
-  agreeing,
-  liars,
-  isFinal,
-}: NonNullable<CommandResult<'task.run'>['verified']>): string[] {
+/** The file first: no result is computed, and no liar found, for a name that cannot be written. */
+async function into(file: string | undefined, run: () => Promise<Answer>): Promise<Answer> {
+  if (file === undefined) return await run()
+  let answer!: Answer
+  await writeNewFile(file, async () => {
+    answer = await run()
+    return Buffer.from(answer.output, 'base64')
+  })
+  return answer
+}
+
+function linesOf({ agreeing, liars, isFinal }: NonNullable<Answer['verified']>): string[] {
   return [
     `Verified: ${agreeing.length} ${isFinal ? 'deciding members' : 'nodes'} computed the same.`,
     ...liars.map((node) => `${node} lied, and gets no tasks of this node for two days.`),

@@ -1,4 +1,5 @@
 import {
+  codeOf,
   type Component,
   defineComponent,
   EXIT_NOT_READY,
@@ -29,6 +30,10 @@ export const tasksComponent: Component = defineComponent({
       ERR_TASKS_LIMIT: EXIT_USAGE,
       ERR_TASKS_UNPLACED: EXIT_NOT_READY,
     },
+    remedyOf: (error) =>
+      codeOf(error) === 'ERR_TASKS_UNPLACED'
+        ? 'compare --requires with taskCapabilities of the nodes that lend processors, or try later'
+        : undefined,
   },
   load: async () => {
     const { TasksPart } = await import('./tasks-part.ts')
