@@ -25,6 +25,8 @@ const isOrdinary = (operation: Operation): operation is DeputyOrder =>
 export class SimOwner {
   isOpen = false
   isDead = false
+  /** A write was answered: so no copy in sync is left that has not caught up with this owner. */
+  hasWritten = false
   frozenUntil = 0
   readonly #cluster: Cluster
   readonly #epoch: bigint
@@ -60,7 +62,10 @@ export class SimOwner {
   /** @returns its cancel */
   begin(operation: Operation, answer: (outcome: Outcome) => void = () => {}): () => void {
     const id = ++this.#lastId
-    this.#answers.set(id, answer)
+    this.#answers.set(id, (outcome) => {
+      this.hasWritten ||= operation.type === 'write'
+      answer(outcome)
+    })
     if (this.#deputy && !this.isDead && isOrdinary(operation)) this.#deputy.begin(id, operation)
     else this.#step({ type: 'begin', id, operation })
     return () => {

@@ -206,7 +206,9 @@ class Run {
       left.every(({ machine }) => machine.rotten.has(block))
     if (left.length === 0) return coverage.hit('every copy in sync was wiped')
     // Opened with too few copies, an owner takes nothing from those that come later: see Limits.
-    const isHeldUp = oracle.record.copiesMin > 1 && (this.#rotted.size > 0 || left.length < 2)
+    const { copies, copiesMin } = oracle.record
+    const isHarmed = this.#rotted.size > 0 || left.length < copies.filter(isInSync).length
+    const isHeldUp = copiesMin > 1 && !this.#owner.hasWritten && isHarmed
     if (this.#owner.isDead || isHeldUp) this.#failOver()
     const owner = this.#owner
     const until = (what: string, isDone: () => boolean = () => owner.unanswered === 0): void => {

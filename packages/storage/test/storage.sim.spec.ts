@@ -31,6 +31,10 @@ test('a failover whose source dies goes on with a copy that came late', () => {
   expect(simulation.simulate(553).coverage['whole again']).toBe(1)
 })
 
+test('opened with one copy of three, which is then wiped, it is whole once reopened', () => {
+  expect(simulation.simulate(6_479).coverage['whole again']).toBe(1)
+})
+
 test('each mistake that is put back is found', async ({ signal }) => {
   const args = [
     '--conditions=@mycelium/source',
