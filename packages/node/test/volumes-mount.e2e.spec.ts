@@ -61,6 +61,14 @@ it.skipIf(!mayMount)(`no file system is made over data, wherever it lies${why}`,
   await qemuIo((await mount('raw', '--device')).at, 'read -P 0 0 15M', 'read -P 7 15M 512')
 })
 
+it.skipIf(!mayMount)(`a folder that cannot be made is refused${why}`, async () => {
+  await ann.type('create spare --size 8M')
+  // In /proc every new name "does not exist", however often its parent is found.
+  for (const path of [`${place.put('file', '')}/below`, '/proc/not/here'])
+    await expect(mount('spare', path)).rejects.toThrow(`the folder ${path} cannot be made`)
+  expect((await ann.type('show spare')).stdout).toMatch(/used on +no node/)
+})
+
 it.skipIf(!mayMount)(`a folder keeps its files, and grows with its volume${why}`, async () => {
   await ann.type('create web --size 16M --encrypt')
   expect(await mount('web', folder)).toMatchObject({ fileSystem: 'made' })

@@ -4,6 +4,7 @@
  */
 import { constants, existsSync } from 'node:fs'
 import { access, mkdir, readdir, rm, writeFile } from 'node:fs/promises'
+import { dirname } from 'node:path'
 import {
   codeOf,
   ConflictError,
@@ -147,6 +148,14 @@ async function checkEmpty(folder: string): Promise<void> {
     throw new UsageError(`${folder} must be an empty folder, or not be there yet`)
 }
 
+/** Node's recursive `mkdir` never returns where a file system refuses with `ENOENT`, as /proc. */
+async function makeFolder(folder: string): Promise<void> {
+  if (!existsSync(dirname(folder))) await makeFolder(dirname(folder))
+  await mkdir(folder).catch((error: unknown) => {
+    if (codeOf(error) !== 'EEXIST') throw error
+  })
+}
+
 async function startRelay(
   { name, paths, signal }: Named,
   files: MountFiles,
@@ -186,7 +195,9 @@ async function mountFolder(
       `a file system needs ${renderSize(FILE_SYSTEM_BYTES_MIN)}: see mycelium volume resize`,
     )
   }
-  await mkdir(folder, { recursive: true })
+  await makeFolder(folder).catch((cause: unknown) => {
+    throw new UsageError(`the folder ${folder} cannot be made: ${codeOf(cause)}`, { cause })
+  })
   const fileSystem = await prepareFileSystem(disk, volume)
   signal.throwIfAborted()
   const isReady = (): boolean => mounts().some(({ source }) => source === disk)
