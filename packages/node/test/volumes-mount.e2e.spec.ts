@@ -85,6 +85,9 @@ it.skipIf(!mayMount)(`writes wait for room, and the node says so${why}`, async (
   await run('mount', ['-t', 'tmpfs', '-o', 'size=9M,mode=700', 'none', ann.copiesFolder])
   onTestFinished(async () => void (await run('umount', ['--lazy', ann.copiesFolder])))
   await ann.type('create tight --size 8M')
+  // Only what is added must be free, and a size that is refused is not taken.
+  expect((await ann.type('resize tight --size 20M')).stderr).toContain('would grow by 12 MiB')
+  expect((await ann.type('resize tight --size 16M')).stdout).toContain('has 16 MiB')
   await run('mount', ['-o', 'remount,size=2M', ann.copiesFolder])
   const writing = ann.use('tight', 'write -P 9 0 4M', 'read -P 9 0 4M')
   await vi.waitFor(async () => {

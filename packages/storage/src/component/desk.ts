@@ -129,6 +129,7 @@ export class Desk implements Volumes {
     if (sizeBytes < record.sizeBytes) {
       throw new UsageError(`volume ${name} has ${renderSize(record.sizeBytes)}, and can only grow`)
     }
+    await this.#refuseGrowth(name, record, sizeBytes - record.sizeBytes, signal)
     await this.#deps.holders.insist(volume, { type: 'resize', sizeBytes }, signal)
     return await this.#view(volume, signal)
   }
@@ -189,6 +190,27 @@ export class Desk implements Volumes {
         found.push(`the key of volume ${name}`)
     }
     return found
+  }
+
+  /** It cannot be undone, and no node would be fit to replace a copy of a size that none has. */
+  async #refuseGrowth(
+    name: string,
+    { copies }: VolumeRecord,
+    addedBytes: number,
+    signal: AbortSignal,
+  ): Promise<void> {
+    const { members } = this.#deps
+    const keepers = copies
+      .filter(({ node, isLeaving }) => !isLeaving && members.isReached(node))
+      .map(({ node }) => node)
+    const measured = await members.measure(members.describe(keepers), signal)
+    const tight = measured.find(({ freeBytes }) => freeBytes < addedBytes)
+    if (tight === undefined) return
+    throw new NotReadyError(
+      `volume ${name} would grow by ${renderSize(addedBytes)}, and ${tight.node}, ` +
+        `which has a copy, has ${renderSize(tight.freeBytes)} free`,
+      { fix: 'ask for less, or make room there' },
+    )
   }
 
   /** Shut out by all other copies, its user would write on to its own alone, or wait for ever. */

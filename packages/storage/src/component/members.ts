@@ -8,6 +8,7 @@ import type { StorageTrust } from '../core/placement.ts'
 import type { KnownNode } from '../core/plan-volume.ts'
 import type { Answer, Calls } from './calls.ts'
 import type { VolumeDefinition } from './definition.ts'
+import { copiesFolderOf } from './places.ts'
 import type { VolumesConfig } from './settings.ts'
 
 /** Offered by each node whose engine runs. */
@@ -112,7 +113,9 @@ export class Members {
   }
 
   async ownFigures(): Promise<Answer<'figures'>> {
-    const { bavail, bsize } = await statfs(this.#deps.folder)
+    const { folder } = this.#deps
+    // That of copies may be a disk of its own, and is not there before the first of them.
+    const { bavail, bsize } = await statfs(copiesFolderOf(folder)).catch(() => statfs(folder))
     const [, runnable = 0] = loadavg()
     // Never 1: among busy machines room still counts.
     const load = runnable / (runnable + availableParallelism())
