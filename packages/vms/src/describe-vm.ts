@@ -80,6 +80,7 @@ export function describeVm(
       diskMessage(definition, state, disk) ??
       messageOf({
         ...{ name, state, backups, unprotected, survive },
+        ...(definition.disk && { disk: definition.disk }),
         protectedBy: protectedBy.length,
         hosts: hosts.length,
         keeperCount,
@@ -141,7 +142,8 @@ function wantedBy({ hardware, accelerator, cpus, ...guest }: VmDefinition): stri
   return `${machine}${processors} and ${memoryFor(guest, 'backup')} MiB free`
 }
 
-export function fixOfLost(name: string): string {
+export function fixOfLost({ name, disk }: Pick<VmDefinition, 'name' | 'disk'>): string {
+  if (disk) return 'wait: if no backup takes over within a minute, it boots from its disk'
   const anew = `mycelium vm stop ${name}, then mycelium vm start ${name}`
   return `wait for a backup; if none takes over, its memory is lost, and it begins anew by ${anew}`
 }
@@ -155,27 +157,28 @@ function whyEnded(lastLines: readonly string[]): string {
   return `ended by itself: ${why}${hint === undefined ? '' : `; ${hint}`}`
 }
 
-function messageOf(vm: {
-  readonly name: string
-  readonly state: VmState
-  readonly backups: number
-  readonly unprotected: VmDefinition['unprotected']
-  readonly survive: VmDefinition['survive']
-  readonly protectedBy: number
-  readonly hosts: number
-  readonly keeperCount: number
-  readonly pair: VmsPart['pair']
-  readonly lastLines: readonly string[] | undefined
-  /** What node could hold a copy. */
-  readonly wanted: string
-}): string {
+function messageOf(
+  vm: Pick<VmDefinition, 'name' | 'disk'> & {
+    readonly state: VmState
+    readonly backups: number
+    readonly unprotected: VmDefinition['unprotected']
+    readonly survive: VmDefinition['survive']
+    readonly protectedBy: number
+    readonly hosts: number
+    readonly keeperCount: number
+    readonly pair: VmsPart['pair']
+    readonly lastLines: readonly string[] | undefined
+    /** What node could hold a copy. */
+    readonly wanted: string
+  },
+): string {
   switch (vm.state) {
     case 'stopped':
       return vm.lastLines === undefined ? 'stopped' : whyEnded(vm.lastLines)
     case 'starting':
       return 'starts'
     case 'lost':
-      return `nobody runs it. To do: ${fixOfLost(vm.name)}`
+      return `nobody runs it. To do: ${fixOfLost(vm)}`
     case 'running': {
       if (vm.backups === 0) return 'runs, not protected'
       if (vm.protectedBy >= vm.backups) {

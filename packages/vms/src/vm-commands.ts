@@ -108,7 +108,9 @@ export async function vmStart(
     throw new NotReadyError(`${name} is still being stopped`, { fix: 'try again' })
   }
   if (stateOf(before, now) === 'lost' && before.survive === undefined) {
-    throw new NotReadyError(`nobody runs ${name}, and it was not stopped`, { fix: fixOfLost(name) })
+    throw new NotReadyError(`nobody runs ${name}, and it was not stopped`, {
+      fix: fixOfLost(before),
+    })
   }
   await vms.volumes.prepare(before, options)
   const planned = await planBoot(vms, before)
