@@ -30,16 +30,30 @@ export const addAudit: AddCommand = (program, act) => {
       )
       result('mycelium.audit.show/1', { entries }, () =>
         renderTable(
-          ['NUMBER', 'TIME', 'COUNT', 'EVENT', 'NODE', 'ADDRESS', 'REASON'],
-          entries.map(({ number, at, count = 1, event, node = '', address = '', reason = '' }) => [
-            String(number),
-            new Date(at).toISOString(),
-            String(count),
-            event,
-            node,
-            address,
-            reason,
-          ]),
+          ['NUMBER', 'TIME', 'COUNT', 'EVENT', 'NODE', 'ADDRESS', 'REASON', 'DETAIL'],
+          entries.map(
+            ({
+              number,
+              at,
+              count = 1,
+              event,
+              node = '',
+              address = '',
+              reason = '',
+              detail = {},
+            }) => [
+              String(number),
+              new Date(at).toISOString(),
+              String(count),
+              event,
+              node,
+              address,
+              reason,
+              Object.entries(detail)
+                .flatMap(([key, value]) => (value === '' ? [] : `${key}=${value}`))
+                .join(' '),
+            ],
+          ),
         ),
       )
       return EXIT_OK
