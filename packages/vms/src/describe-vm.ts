@@ -7,7 +7,7 @@ import { type GuestSize, memoryFor } from './core/vm-memory.ts'
 import { hostOf, type VmDefinition, volumeNameOf } from './definition.ts'
 import { stateOf, type VmState, type VmView } from './vm-view.ts'
 import type { VmsPart } from './vms-part.ts'
-import { copiesBeside, diskMessage, type DiskView } from './volume/describe-disk.ts'
+import { spareCopies, diskMessage, type DiskView } from './volume/describe-disk.ts'
 
 /** Of fewer that vote on leases one death may leave no majority, and nobody may take over. */
 const KEEPERS_MIN = 3
@@ -38,7 +38,7 @@ export function describeVm(
   const { hosts, network, accelerator, pacing, survive, volume } = definition
   const { active, view } = now
   const state = stateOf(definition, now)
-  const copies = volume ? copiesBeside(disk, active) : Infinity
+  const copies = volume ? spareCopies(disk) : Infinity
   const protectedBy = state === 'running' ? backupsIn(now).slice(0, copies) : []
   const diskBytes = (volume ?? definition.disk)?.bytes
   const missing = hosts.filter((node) => node !== active && !protectedBy.includes(node))

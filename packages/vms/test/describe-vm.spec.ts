@@ -126,3 +126,18 @@ test.each([
   expect(shown(a)).toMatchObject({ message, volume: { mebibytes: 2 } })
   expect(shown().message).toBe('waits for its daemon to serve its disk')
 })
+
+test.each([
+  [[b], []],
+  [[b, c], [b]],
+])('on a volume with copies only on %j, the last copy is no backup', (nodes, protectedBy) => {
+  const volume = { bytes: 2 ** 20, isEncrypted: false, stage: 'written' } as const
+  const vm = someVm({ version: 3, survive: 'disk', volume })
+  const well = { state: 'in-sync', isReached: true, isLeaving: false } as const
+  const copies = nodes.map((node) => ({ ...well, node }))
+  const disk = { sizeBytes: 2 ** 20, state: 'degraded', message: '', copies, usedOn: a } as const
+  const now = runs({ state: 'running', inSync: [b] })
+  const shown = describeVm({ keeperCount: 3, gateway: undefined }, vm, now, [], disk)
+  expect(shown.protectedBy).toEqual(protectedBy)
+  expect(shown.message).toMatch(protectedBy.length > 0 ? /^its disk is protected/ : /^unprotected/)
+})

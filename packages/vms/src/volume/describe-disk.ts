@@ -1,15 +1,14 @@
 /** What the volume of a VM adds to how that is. */
-import type { NodeId } from '@mycelium/interface'
 import type { VolumeView } from '@mycelium/storage/component'
 import type { VmDefinition } from '../definition.ts'
 import type { VmState } from '../vm-view.ts'
 
 export type DiskView = Pick<VolumeView, 'sizeBytes' | 'state' | 'message' | 'copies' | 'usedOn'>
 
-/** Copies in sync that would outlive the machine which runs it. */
-export function copiesBeside(disk: DiskView | undefined, active: NodeId | undefined): number {
+/** Copies in sync that may be lost. The last is none, also on a machine that does not run it. */
+export function spareCopies(disk: DiskView | undefined): number {
   const inSync = disk?.copies.filter(({ state, isReached }) => state === 'in-sync' && isReached)
-  return inSync?.filter(({ node }) => node !== active).length ?? 0
+  return Math.max(0, (inSync?.length ?? 0) - 1)
 }
 
 export function isUsable(disk: DiskView | undefined): boolean {
