@@ -24,6 +24,8 @@ export class Machine {
   readonly copiesFolder: string
   #daemon: Daemon | undefined
   node = ''
+  /** For its next start. */
+  settings: { readonly zone?: string } = {}
 
   constructor(place: Place, name: string) {
     this.#place = place
@@ -45,7 +47,7 @@ export class Machine {
 
   async start(): Promise<void> {
     const settings = { vms: false, volumeReplaceSeconds: 2, volumeSlowMs: 500 }
-    this.#daemon = await this.#place.start(this.#name, settings)
+    this.#daemon = await this.#place.start(this.#name, { ...settings, ...this.settings })
     const status = await must('status', '--wait', '--timeout', '90', '-o', 'json', ...this.at)
     this.node = (JSON.parse(status) as NodeStatus).node
   }

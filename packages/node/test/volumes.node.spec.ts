@@ -1,4 +1,4 @@
-import { mkdirSync, readdirSync, readFileSync } from 'node:fs'
+import { mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { basename } from 'node:path'
 import { ask, socketIn } from '@mycelium/component'
 import { afterAll, beforeAll, expect, it, onTestFinished, vi } from 'vitest'
@@ -13,6 +13,8 @@ place.put('etc/config.yaml', `components: ['${import.meta.dirname}/programs/knoc
 const ann = new Machine(place, 'ann')
 const bob = new Machine(place, 'bob')
 const rae = new Machine(place, 'rae')
+ann.settings = bob.settings = { zone: 'north' }
+rae.settings = { zone: 'south' }
 beforeAll(() => ann.found())
 afterAll(() => place[Symbol.asyncDispose]())
 
@@ -52,6 +54,19 @@ it('has metrics of it', async () => {
   }, PATIENCE)
 })
 
+it('is damaged while a block is whole on no copy, and healthy once that is written', async () => {
+  await ann.type('create rotten --size 1M')
+  await ann.use('rotten', 'write -P 1 0 8k')
+  writeFileSync(`${ann.copiesOf('rotten')[0]}/image`, 'rot', { flag: 'r+' })
+  const { exitCode, stdout } = await ann.type('scrub rotten')
+  expect([exitCode, stdout]).toEqual([1, expect.stringContaining('4 KiB lost')])
+  expect((await ann.type('show rotten')).stdout).toContain('damaged: 4 KiB are whole on no copy')
+  await ann.use('rotten', 'read -P 1 4k 4k', 'write -P 2 0 4k')
+  expect((await ann.type('scrub rotten')).exitCode).toBe(0)
+  await ann.untilHealthyOn('rotten', [ann])
+  await ann.type('delete rotten')
+})
+
 const ROTATE = ['identity', 'rotate', '--what', 'node-key']
 
 it.for([['leave'], ROTATE])('refuses %s on the node with its only copy and key', async (words) => {
@@ -75,6 +90,15 @@ it('gives copies to machines that join, and the key only to those that may use i
   expect((await rae.type('delete secret')).stderr).toContain('only full nodes')
   await ann.type(`change secret --allow ${rae.node}`)
   await rae.use('secret', 'read -P 65 0 1M')
+})
+
+it('spreads copies over the zones that the settings of nodes name', async () => {
+  for (const first of [ann, bob]) {
+    const wish = { name: 'spread', sizeBytes: 2 ** 20, copies: 2, on: [first.node] }
+    const { copies } = await ann.ask('volume.create', wish)
+    expect(copies.map(({ node }) => node)).toEqual([first.node, rae.node])
+    await ann.type('delete spread')
+  }
 })
 
 it('takes the native data path between daemons', async ({ skip }) => {
@@ -108,6 +132,16 @@ it('is resized and scrubbed from one node while another uses it, and not taken',
   await expect(ann.use(name)).rejects.toThrow(`in use on ${bob.node}`)
   await expect(bob.use(name)).rejects.toThrow('in use on this node')
   await bob.ask('volume.detach', { name })
+})
+
+it('goes to a node that waits for it when its user is done, with what that wrote', async () => {
+  const name = 'secret'
+  const { uri } = await bob.ask('volume.attach', { name, ttlMs: 60_000 })
+  const waiting = ann.ask('volume.attach', { name, wait: true })
+  await qemuIo(uri, 'write -P 69 2M 4k')
+  await bob.ask('volume.detach', { name })
+  await qemuIo((await waiting).uri, 'read -P 69 2M 4k')
+  await ann.ask('volume.detach', { name })
 })
 
 it('replaces a node that stays away; back, it catches up and erases what is over', async () => {
