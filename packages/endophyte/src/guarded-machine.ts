@@ -254,7 +254,8 @@ class GuardedMachine extends TypedTarget<MachineEvents> implements LoneMachine {
   stopAndSaveState(): StoppedState {
     this.#quota?.lift()
     const saved = this.#qemu.stopAndSaveState()
-    this.disk?.stopping(saved.stopped)
+    // Saving stops it once more, and QEMU sends each flush on to NBD, with writes before or not.
+    this.disk?.stopping(saved.state)
     return saved
   }
 
@@ -278,7 +279,7 @@ class GuardedMachine extends TypedTarget<MachineEvents> implements LoneMachine {
 
   saveHead(): Promise<Uint8Array> {
     const saved = this.#qemu.saveHead()
-    this.disk?.stopping(saved.then(() => {}))
+    this.disk?.stopping(saved)
     return saved
   }
 

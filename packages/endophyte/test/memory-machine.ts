@@ -100,12 +100,12 @@ export class MemoryMachine extends TypedTarget<MachineEvents> implements Machine
 
   stopAndSaveState(): StoppedState {
     const stopped = this.#stopForSave()
-    this.disk?.stopping(stopped)
     const state = stopped.then(async () => {
       await this.onSave()
       this.#check()
       return new Uint8Array(new Float64Array([this.count]).buffer)
     })
+    this.disk?.stopping(state)
     stopped.catch(() => {})
     state.catch(() => {})
     return { stopped, state }

@@ -81,7 +81,7 @@ export class GuestDisk {
   }
 
   /** The guest is being stopped: see {@link ServedDisk.stopping}. */
-  stopping(stopped: Promise<void>): void {
+  stopping(stopped: Promise<unknown>): void {
     const served = this.#served
     served?.stopping()
     const end = (): void => served?.stopped()
