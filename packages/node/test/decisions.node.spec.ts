@@ -76,6 +76,10 @@ it('admits with one of two dead, and seats the new full nodes', async () => {
   for (const name of 'bcd') await start(name)
   await garden.shows('abcd', 'decisions', /3 of 4 full nodes must agree; bears 1 liar[^]*copies 2/)
   await garden.shows('a', `trust ${garden.ids['d']}`, /became a member +10 /)
+  // They can earn no trust where no tasks run.
+  await garden.meet(['a', 'b', 'c', 'd'])
+  await garden.do('a', 'volume create vault --size 16M --class critical --copies 3')
+  await garden.do('a', 'volume delete vault')
 })
 
 it('gives a new vote key for a folder that is restored, and for one that is damaged', async () => {

@@ -13,8 +13,11 @@ import type { VolumesConfig } from './settings.ts'
 
 /** Offered by each node whose engine runs. */
 const SERVICE = 'mycelium-volumes'
-/** A node that has yet to prove itself gets standard data, and none that is sensitive. */
-const SCORES = { trusted: 1, unproven: 0.5, barred: 0 } as const
+/**
+ * A node that has yet to prove itself comes last, but may have all data: trust grows only by
+ * verified tasks, which many networks never run.
+ */
+const SCORES = { trusted: 1, unproven: 0.9, barred: 0 } as const
 
 type MembersDeps = Pick<NodeContext, 'membership' | 'members' | 'fabric' | 'folder' | 'trust'> &
   Pick<SharedState, 'directory'> & { readonly calls: Calls }
