@@ -1,5 +1,5 @@
 /** What changes a project between deploys. */
-import { ConflictError } from '@mycelium/component'
+import { codeOf, ConflictError } from '@mycelium/component'
 import type { Call } from './call.ts'
 import type { Input, Result } from './commands.ts'
 import type { Context } from './context.ts'
@@ -68,7 +68,13 @@ export async function update(
   const changes: string[] = []
   if (only !== 'images') {
     call.onProgress('looking for a newer kernel and engine, with which the guest would restart')
-    const { isRestarted } = await context.call('vm.change', { name, renewSystem: true }, call)
+    const { isRestarted } = await context
+      .call('vm.change', { name, renewSystem: true }, call)
+      .catch((error: unknown) => {
+        if (error instanceof Error && codeOf(error) === 'ERR_IMAGES_GUEST')
+          error.message += `; for its images alone: mycelium update ${name} --only images`
+        throw error
+      })
     if (isRestarted) changes.push('the guest has a newer system')
   }
   await insist(context, record, call, async (engine) => {

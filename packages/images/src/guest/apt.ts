@@ -144,7 +144,7 @@ class Apt implements AptDownloads {
       if (exitCode !== undefined) continue
       throw new GuestImageError({ reason, fix: 'use Debian 12, Ubuntu 24.04 or newer' })
     }
-    if (this.#init.sources) await this.#makePrivate('cannot get the lists of packages')
+    if (this.#init.sources) await this.#makePrivate('cannot download the lists of packages')
     else if (own.output.trim() !== this.#architecture) {
       await this.#makePrivate(`the guest has another architecture, ${this.#architecture}`)
     }
