@@ -54,6 +54,10 @@ export class CliProcess {
     })
   }
 
+  get pid(): number | undefined {
+    return this.#process.pid
+  }
+
   /** The last thing that it complained of. */
   get complaint(): string {
     return this.#errors.trim().split('\n').at(-1) ?? ''

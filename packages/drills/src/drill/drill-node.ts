@@ -51,6 +51,11 @@ export class DrillNode implements AsyncDisposable {
     return join(this.#dataFolder, 'mycelium.sock')
   }
 
+  /** Of its daemon, while that runs. */
+  get pid(): number | undefined {
+    return this.#daemon?.pid
+  }
+
   get address(): string {
     return this.#init.place.address
   }

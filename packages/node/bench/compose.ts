@@ -1,0 +1,167 @@
+/**
+ * What it costs a Compose project to survive: Redis with a health check every 5 s, and a web
+ * server, on two machines in namespaces. Beside it the same guest a moment before or after, without
+ * a backup. All is on one machine, so that the backup takes processor time from the guest.
+ */
+import { fork } from 'node:child_process'
+import { once } from 'node:events'
+import { chmodSync, mkdtempSync, readFileSync, rmSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { setTimeout as delay } from 'node:timers/promises'
+import { fileURLToPath } from 'node:url'
+import { type DrillNode, House, prepareShop, SHOP } from '@mycelium/drills/testing'
+import { cpuSecondsOf } from '../../../scripts/processor-time.ts'
+import { median, spread } from '../../../scripts/statistics.ts'
+
+const BLOCKS = 3
+/** For what a deploy or a load has written to be on the disk and with the backup. */
+const CALM_MS = 15_000
+/** Six health checks. */
+const IDLE_MS = 30_000
+const LOAD_MS = 4_000
+const CLIENTS = 50
+const LOAD = new URL('../../endophyte/bench/kit/redis-load.ts', import.meta.url)
+
+const MEASURES = {
+  idleKilobytes: ['idle: traffic between the machines', 'kB/s'],
+  idleCpus: ['idle: processor time of both machines', 's/s'],
+  answerMs: ['a durable write of a lone client', 'ms'],
+  answers: [`durable writes of ${CLIENTS} clients`, '1/s'],
+  busyCpus: [`processor time of both machines under ${CLIENTS} clients`, 's/s'],
+} as const
+
+/** Memory in MB, of the guest's host process and QEMU. */
+type Block = Readonly<Record<keyof typeof MEASURES | 'host' | 'backup' | 'guest', number>>
+
+async function pidsOf(node: DrillNode): Promise<number[]> {
+  const { here } = await node.command('vm.show', { name: SHOP })
+  return [here?.pid, here?.qemuPid].filter((pid) => pid !== undefined)
+}
+
+function kibibytesIn(text: string, field: string): number {
+  return Number(new RegExp(`^${field}:\\s+(\\d+) kB$`, 'm').exec(text)?.[1] ?? 0)
+}
+
+/** Pages that both share count once. */
+async function megabytesOn(node: DrillNode): Promise<number> {
+  const shares = (await pidsOf(node)).map((pid) =>
+    kibibytesIn(readFileSync(`/proc/${pid}/smaps_rollup`, 'utf8'), 'Pss'),
+  )
+  return (shares.reduce((sum, one) => sum + one, 0) * 1_024) / 1e6
+}
+
+/** Received and sent, with all headers (proc_net(5)). */
+function kilobytesOf({ pid }: DrillNode): number {
+  const [, line = ''] = /eth0:(.*)/.exec(readFileSync(`/proc/${pid}/net/dev`, 'utf8')) ?? []
+  const fields = line.trim().split(/ +/)
+  return (Number(fields[0]) + Number(fields[8])) / 1e3
+}
+
+async function load({ laptop }: House, address: string, clients: number) {
+  const [execPath = '', ...prefix] = laptop.prefix
+  const child = fork(LOAD, [address, '6379'], { execPath, execArgv: [...prefix, process.execPath] })
+  const failed = new AbortController()
+  child.on('exit', () => failed.abort(new Error('the load has ended')))
+  child.send({ clients, ms: LOAD_MS })
+  const [report] = (await once(child, 'message', { signal: failed.signal })) as [
+    { readonly perSecond: number; readonly answerMs: number },
+  ]
+  child.disconnect()
+  return report
+}
+
+async function measureBlock(house: House, address: string): Promise<Block> {
+  const { vm } = await house.nodes[0].command('vm.show', { name: SHOP })
+  const runner = house.nodes.find(({ id }) => id === vm.node) ?? house.nodes[0]
+  await delay(CALM_MS)
+  const pids = [
+    ...house.nodes.flatMap(({ pid }) => pid ?? []),
+    ...(await Promise.all(house.nodes.map(pidsOf))).flat(),
+  ]
+  const cpuSeconds = (): number => pids.reduce((sum, pid) => sum + cpuSecondsOf(pid), 0)
+  const rateOf = (count: () => number): (() => number) => {
+    const [before, startedAt] = [count(), performance.now()]
+    return () => ((count() - before) * 1_000) / (performance.now() - startedAt)
+  }
+  const [traffic, idle] = [rateOf(() => kilobytesOf(runner)), rateOf(cpuSeconds)]
+  await delay(IDLE_MS)
+  const [idleKilobytes, idleCpus] = [traffic(), idle()]
+  const [host, backup] = [await megabytesOn(runner), await megabytesOn(house.otherThan(runner))]
+  const memory = await runner.type(['exec', SHOP, 'web', 'cat', '/proc/meminfo'])
+  const guest = ((kibibytesIn(memory, 'MemTotal') - kibibytesIn(memory, 'MemFree')) * 1_024) / 1e6
+  const { answerMs } = await load(house, address, 1)
+  const busy = rateOf(cpuSeconds)
+  const { perSecond: answers } = await load(house, address, CLIENTS)
+  return { idleKilobytes, idleCpus, answerMs, answers, busyCpus: busy(), host, backup, guest }
+}
+
+function figure(name: string, unit: string, ours: number[], peerName: string, peer: number[]) {
+  const [samples, oursSpread] = [ours.length, spread(ours)]
+  return { name, unit, samples, ours: median(ours), oursSpread, peerName, peer: median(peer) }
+}
+
+function figuresOf(survive: string, ours: readonly Block[], peer: readonly Block[]): object[] {
+  const of = (blocks: readonly Block[], key: keyof Block): number[] => blocks.map((one) => one[key])
+  const [bare, used] = ['unprotected', 'what the guest uses, with its caches']
+  return [
+    ...Object.entries(MEASURES).map(([key, [name, unit]]) => {
+      const [mine, others] = [of(ours, key as keyof Block), of(peer, key as keyof Block)]
+      return figure(`${survive}: ${name}`, unit, mine, bare, others)
+    }),
+    figure(`${survive}: memory on its machine`, 'MB', of(ours, 'host'), used, of(ours, 'guest')),
+    figure(`${survive}: memory on the other`, 'MB', of(ours, 'backup'), used, of(ours, 'guest')),
+  ]
+}
+
+/** The death of its host, beside its first deploy. */
+async function failoverFigure(house: House, survive: string, deployMs: number): Promise<object> {
+  await house.waitProtected(SHOP)
+  const said = await house.nodes[0].type(['drill', 'failover', SHOP, '-o', 'json'])
+  const { waitMs } = JSON.parse(said) as { readonly waitMs: number }
+  const name = `${survive}: the wait when its host is killed`
+  return figure(name, 'ms', [waitMs], 'its first deploy', [deployMs])
+}
+
+async function measure(house: House): Promise<object[]> {
+  const [node] = house.nodes
+  const figures: object[] = []
+  const peer: Block[] = []
+  for (const survive of ['memory', 'disk', 'restart']) {
+    console.error(`--survive ${survive}`)
+    const startedAt = performance.now()
+    await house.deployShop(node, 1, ['--survive', survive])
+    const deployMs = performance.now() - startedAt
+    const { address } = await house.waitProtected(SHOP)
+    const ours: Block[] = []
+    for (let block = 0; block < BLOCKS; block++) {
+      ours.push(await measureBlock(house, address))
+      if (survive !== 'memory') continue
+      await house.deployShop(node, 1, ['--backups', '0'])
+      peer.push(await measureBlock(house, address))
+      await house.deployShop(node, 1, ['--backups', '1'])
+    }
+    figures.push(...figuresOf(survive, ours, peer))
+    // The drill refuses what empties volumes.
+    if (survive !== 'restart') figures.push(await failoverFigure(house, survive, deployMs))
+    await node.type(['rm', SHOP, '--volumes'])
+  }
+  return figures
+}
+
+export async function bench(): Promise<readonly object[]> {
+  // Nodes of a house are this program again.
+  process.argv[1] = fileURLToPath(new URL('../dist/bin.js', import.meta.url))
+  const ended = new AbortController()
+  for (const name of ['SIGINT', 'SIGTERM']) process.once(name, () => ended.abort(new Error(name)))
+  const { signal } = ended
+  await prepareShop({ signal, onProgress: console.error })
+  const folder = mkdtempSync(join(tmpdir(), 'bench-compose-'))
+  chmodSync(folder, 0o711) // QEMU runs as another user
+  try {
+    await using house = await House.form({ folder, signal, note: console.error }, 1)
+    return await measure(house)
+  } finally {
+    rmSync(folder, { recursive: true })
+  }
+}
