@@ -221,6 +221,7 @@ const GROUPS =
   /^(bench|decisions|endpoint|house|links|log|kv|members|place|vm|volume|image|lease)\..*/
 
 const TYPED: Readonly<Record<string, string>> = {
+  'project.failover': 'drill failover NAME',
   'project.list': 'ps',
   'project.plan': 'deploy',
   'project.remove': 'rm',

@@ -1,0 +1,31 @@
+import { spawn } from 'node:child_process'
+import { once } from 'node:events'
+import { chmodSync } from 'node:fs'
+import { text } from 'node:stream/consumers'
+import { fileURLToPath } from 'node:url'
+import { whyNotContained } from '@mycelium/drills/testing'
+import { expect } from 'vitest'
+import { BUNDLE } from './bundle.ts'
+import { Place } from './commands-kit.ts'
+
+const CONTAINER = ['--net', '--pid', '--fork', '--kill-child', '--mount-proc']
+
+const why = process.geteuid?.() === 0 ? whyNotContained() : 'it needs root'
+/** For the name of a test; empty: it can run. */
+export const NOT_CONTAINED = why && ` (not tried: ${why})`
+
+/** Runs one of `programs/` as the first process of a PID namespace, and expects its success. */
+export async function runContained(name: string, signal: AbortSignal): Promise<string> {
+  const program = fileURLToPath(new URL(`programs/${name}.ts`, import.meta.url))
+  await using place = new Place()
+  chmodSync(place.folder, 0o711) // QEMU runs as another user
+  const line = [process.execPath, '--conditions=@mycelium/source', program, BUNDLE, place.folder]
+  const child = spawn('unshare', [...CONTAINER, ...line], { signal, killSignal: 'SIGKILL' })
+  const [said, complaint] = await Promise.all([
+    text(child.stdout),
+    text(child.stderr),
+    once(child, 'exit'),
+  ])
+  expect(child.exitCode, complaint + said).toBe(0)
+  return said
+}

@@ -1,0 +1,121 @@
+/**
+ * usage: compose.ts BUNDLE FOLDER, as the first process of a PID namespace
+ *
+ * The life of one project on two machines, since each guest takes a minute to boot. Prints what it
+ * does, and fails where a promise is broken.
+ */
+import assert from 'node:assert/strict'
+import { spawnSync } from 'node:child_process'
+import { globSync, readFileSync, statSync } from 'node:fs'
+import { join } from 'node:path'
+import type { ProjectView } from '@mycelium/compose/component'
+import { KEY_OBSERVATIONS, observeKeyCases, writeKeyCases } from '@mycelium/compose/testing'
+import { type Deployed, House, ProjectDrill, SHOP } from '@mycelium/drills/testing'
+import { ENGINE_PORT, prepareContainerArchive } from '@mycelium/images'
+
+const [bundle = '', folder = ''] = process.argv.slice(2)
+process.argv[1] = bundle
+const SLACK = 3
+const note = (line: string): void => console.log(`${Math.round(process.uptime())} s: ${line}`)
+const deps = { folder, signal: new AbortController().signal, note }
+
+const house = await House.form(deps, SLACK)
+const [one, other] = house.nodes
+
+async function mycelium(at: typeof one, ...words: string[]): Promise<string> {
+  note(`${at.name} $ mycelium ${words.join(' ').slice(0, 80)}`)
+  return await at.type(words)
+}
+
+async function conditions(): Promise<Record<string, string>> {
+  const { projects } = JSON.parse(await one.type(['ps', '-o', 'json'])) as {
+    projects: ProjectView[]
+  }
+  const services = projects.flatMap((project) => project.services)
+  return Object.fromEntries(services.map(({ name, condition }) => [name, condition]))
+}
+
+/** How a connection of the kernel ends. */
+function knock(prefix: readonly string[], host: string, port: number): string {
+  const script = `net.connect(${port}, '${host}', () => end('open')).on('error', (e) => end(e.code))
+    setTimeout(end, 10_000, 'silent')
+    function end(how) { process.stdout.write(how); process.exit() }`
+  const [program = '', ...args] = [...prefix, process.execPath, '-e', script]
+  return spawnSync(program, args, { encoding: 'utf8' }).stdout
+}
+
+const init = { kills: 2, deaths: ['machine', 'cut'], seconds: 1, slack: SLACK } as const
+const report = await new ProjectDrill(house, init, deps).run()
+assert.deepEqual(report.failures, [])
+assert.deepEqual(
+  report.kills.map(({ ranGuest, heldAddress }) => ({ ranGuest, heldAddress })),
+  [
+    { ranGuest: true, heldAddress: true },
+    { ranGuest: false, heldAddress: true },
+  ],
+)
+assert(report.acknowledged !== null && report.acknowledged > 0 && report.missing === 0)
+
+const { address } = await house.waitProtected(SHOP)
+assert.equal(knock(house.laptop.prefix, address, 80), 'open')
+assert.equal(knock(house.laptop.prefix, address, ENGINE_PORT), 'ECONNREFUSED')
+const guest = (await one.command('vm.show', { name: SHOP })).vm.address ?? ''
+const ofGateway = ['nsenter', `--net=/proc/${one.pid}/ns/net`, '--']
+assert.equal(knock(ofGateway, guest, ENGINE_PORT), 'ECONNREFUSED')
+
+assert.equal((await house.deployShop(one, 2)).outcome, 'unchanged')
+assert.match(await mycelium(other, 'logs', SHOP, 'db'), /Ready to accept connections/)
+await assert.rejects(mycelium(other, 'exec', SHOP, 'web', 'sh', '-c', 'exit 7'), /ended with 7/)
+const password = await mycelium(one, 'exec', SHOP, 'web', 'sh', '-c', 'printf %s $ADMIN_PASSWORD')
+assert.match(password, /^\w{32}$/)
+assert.match(await mycelium(other, 'audit', 'show'), /project-exec .* name=shop service=web\n/)
+// Disks of guests have it, and nothing else does.
+const kept = globSync(join(folder, 'node-?/**')).filter(
+  (path) => !/[/](disks|images)[/]/.test(path),
+)
+assert(kept.some((path) => path.includes('raft')) && kept.some((path) => path.includes('audit')))
+for (const path of [
+  ...kept.filter((path) => statSync(path).isFile()),
+  ...globSync('/proc/*/cmdline'),
+]) {
+  assert(!readOrNothing(path).includes(password), `${path} has the password`)
+}
+
+assert.match(
+  await mycelium(other, 'drill', 'failover', SHOP),
+  /ok: a client waited .*, its connection went on.*\nAnswering as before: http:.*redis:/,
+)
+await mycelium(one, 'stop', SHOP, 'web')
+assert.deepEqual(await conditions(), { db: 'healthy', web: 'stopped' })
+await mycelium(other, 'start', SHOP)
+assert.deepEqual(await conditions(), { db: 'healthy', web: 'running' })
+
+const keys = join(folder, 'keys')
+await writeKeyCases(keys)
+const { archivePath } = await prepareContainerArchive('busybox')
+const line = ['deploy', keys, '--name', SHOP, '--archive', archivePath, '-o', 'json']
+assert.equal((JSON.parse(await mycelium(one, ...line)) as Deployed).outcome, 'changed')
+const seen = await observeKeyCases(async (service, command) => ({
+  stdout: await mycelium(other, 'exec', SHOP, service, ...command),
+}))
+assert.deepEqual(seen, KEY_OBSERVATIONS)
+assert.equal(knock(house.laptop.prefix, address, 18_080), 'open')
+assert.equal(knock(house.laptop.prefix, address, 80), 'ECONNREFUSED')
+
+await assert.rejects(mycelium(one, 'rm', SHOP), /with 4: .*--volumes/)
+await mycelium(other, 'rm', SHOP, '--volumes')
+assert.deepEqual(await conditions(), {})
+assert.deepEqual((await one.command('vm.list', {})).vms, [])
+assert.deepEqual((await one.command('house.list', {})).vms, [])
+note('all held')
+// All that it has started ends with it.
+process.exit(0)
+
+/** Processes end, and logs are replaced. */
+function readOrNothing(path: string): Buffer {
+  try {
+    return readFileSync(path)
+  } catch {
+    return Buffer.alloc(0)
+  }
+}
