@@ -1,7 +1,10 @@
 /** Turns what Compose and the engine say into a cause and a remedy. */
 
 const REMEDIES: readonly (readonly [RegExp, string])[] = [
-  [/no space left on device/i, "The guest's disk is full: remove data, or give it a larger one"],
+  [
+    /no space left on device/i,
+    "The guest's disk is full: remove data, or deploy under another --name with a larger --disk",
+  ],
   [
     /cannot allocate memory|out of memory|exit(?:ed| code:)? \(?137/i,
     'It was killed, as when memory runs out: give it more',

@@ -1,5 +1,5 @@
 /** The folder of a project: which files Compose would read in it, and what lies inside. */
-import { lstatSync, realpathSync } from 'node:fs'
+import { lstatSync, readdirSync, realpathSync } from 'node:fs'
 import { basename, dirname, join, relative, resolve } from 'node:path'
 
 /** In the order in which Compose prefers them. */
@@ -8,6 +8,17 @@ const USUAL_NAMES = ['compose.yaml', 'compose.yml', 'docker-compose.yml', 'docke
 /** Of the files with usual names, the one that counts is the first. */
 export function usualFilesIn(folder: string): string[] {
   return USUAL_NAMES.map((name) => join(folder, name)).filter(isThere)
+}
+
+/** A name that Compose passes over for its letter case, or for what an editor has added. */
+export function misnamedFileIn(folder: string): string | undefined {
+  try {
+    return readdirSync(folder).find((name) =>
+      USUAL_NAMES.includes(name.toLowerCase().replace(/\.txt$/, '')),
+    )
+  } catch {
+    return undefined // it is only for a hint
+  }
 }
 
 export function overrideFilesIn(folder: string): string[] {

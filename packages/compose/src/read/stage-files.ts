@@ -12,7 +12,13 @@ import {
 } from '../core/read/outline.ts'
 import { assignmentsIn, literal } from '../core/read/variables.ts'
 import { outlineYaml } from './outline-yaml.ts'
-import { isThere, overrideFilesIn, pathInside, usualFilesIn } from './project-folder.ts'
+import {
+  isThere,
+  misnamedFileIn,
+  overrideFilesIn,
+  pathInside,
+  usualFilesIn,
+} from './project-folder.ts'
 import type { ReadProjectInit } from './read-init.ts'
 import type { Stage } from './stage.ts'
 
@@ -67,9 +73,13 @@ async function findFiles(stage: Stage, { environment = {} }: ReadProjectInit): P
     return [first]
   }
   if (!isListed && usualFilesIn(folder).length === 0) {
+    const misnamed = misnamedFileIn(folder)
+    const remedy = misnamed
+      ? `rename ${misnamed}, or give it by -f`
+      : 'name a file or another folder'
     stage.refuse(
       { file: '' },
-      `${folder} has no compose.yaml or docker-compose.yml. To do: name a file or another folder`,
+      `${folder} has no compose.yaml or docker-compose.yml. To do: ${remedy}`,
     )
   }
   const files = isListed

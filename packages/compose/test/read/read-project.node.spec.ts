@@ -373,3 +373,7 @@ describe('what goes along', () => {
     await expect(reading('other.tar')).rejects.toThrow(/other.tar.*docker save/)
   })
 })
+
+it.each(['Docker-Compose.YML', 'compose.yaml.txt'])('names %s, which is not read', async (name) => {
+  expect((await refusalOf({ [name]: web() })).message).toContain(`rename ${name}, or give it by -f`)
+})
