@@ -37,6 +37,23 @@ describe('decisions', () => {
     },
   )
 
+  test('a node that is behind catches up in a quiet log, though it missed all greetings', async () => {
+    const group = await new Group(4, 1).start([0, 1, 2, 3])
+    await group.run(group.at(0).decide(change('key')))
+    await group.clock.advance(HOUR_MS)
+    let isLossy = true
+    for (const { transport } of group.machines.slice(0, 4)) {
+      const send = transport.send.bind(transport)
+      transport.send = (...args) => !isLossy && send(...args)
+    }
+    await group.start([4])
+    await group.clock.advance(10_000)
+    isLossy = false
+    await group.clock.advance(HOUR_MS)
+    expect(await keysOf(group.at(4))).toEqual(['key'])
+    expect(group.clock.pendingCount).toBe(0)
+  })
+
   test('of changes of one key at once one wins, also of equal ones', async () => {
     const group = await new Group(4).start()
     const calls = [0, 0, 1].map((at) => group.at(at).decide(change('key')))

@@ -24,7 +24,7 @@ export const MISTAKES: readonly Mistake[] = [
     right: 'void this.#quorums.set(placeOf(kind, view), note.quorum)',
     wrong: '',
     foundAs: 'L1',
-    firstSeed: 38,
+    firstSeed: 82,
   },
   {
     name: 'a vote leaves before it is durable',
@@ -33,7 +33,7 @@ export const MISTAKES: readonly Mistake[] = [
     wrong:
       'effects.map((it) => it.message && this.#send(it.to, it.message))\nconst snapshot = this',
     foundAs: 'S5',
-    firstSeed: 27,
+    firstSeed: 38,
   },
   {
     name: 'a proposal without proof',
@@ -41,7 +41,7 @@ export const MISTAKES: readonly Mistake[] = [
     right: ' || !this.#proves(proof, vote.view)',
     wrong: ' || (vote.view > this.view && !this.#proves(proof, vote.view))',
     foundAs: 'S1',
-    firstSeed: 166,
+    firstSeed: 233,
   },
   {
     name: 'a proposal against its proof',
@@ -49,7 +49,7 @@ export const MISTAKES: readonly Mistake[] = [
     right: 'batch.value === proof[0].vote.value',
     wrong: 'batch.entries.length === 0 || batch.value === proof[0].vote.value',
     foundAs: 'S1',
-    firstSeed: 43,
+    firstSeed: 57,
   },
   {
     name: 'nullify and finalize',
@@ -57,7 +57,7 @@ export const MISTAKES: readonly Mistake[] = [
     right: "(this.#has('nullify') || !this.isSeated)",
     wrong: '!this.isSeated',
     foundAs: 'S5',
-    firstSeed: 2,
+    firstSeed: 13,
   },
   {
     name: 'nothing is repeated',
@@ -81,7 +81,7 @@ export const MISTAKES: readonly Mistake[] = [
     right: ' && isAscending',
     wrong: '',
     foundAs: 'S1',
-    firstSeed: 8,
+    firstSeed: 11,
   },
   {
     name: 'reveal before the seal',
@@ -96,7 +96,7 @@ export const MISTAKES: readonly Mistake[] = [
     right: 'this.#seals.has(id) || ',
     wrong: '',
     foundAs: 'S4',
-    firstSeed: 5,
+    firstSeed: 17,
   },
   {
     name: 'a change without approvals',
@@ -112,6 +112,7 @@ export const MISTAKES: readonly Mistake[] = [
     right: ' || !isTimely',
     wrong: '',
     foundAs: 'time',
+    firstSeed: 39,
   },
   {
     name: 'evidence that is not signed',
@@ -119,6 +120,7 @@ export const MISTAKES: readonly Mistake[] = [
     right: 'demand(isSigned,',
     wrong: 'demand(true,',
     foundAs: 'S5',
+    firstSeed: 7,
   },
   {
     name: 'evidence never expires',
@@ -126,6 +128,6 @@ export const MISTAKES: readonly Mistake[] = [
     right: 'height < (oldest?.[1] ?? moment.height)',
     wrong: 'false',
     foundAs: 'entries',
-    firstSeed: 32,
+    firstSeed: 328,
   },
 ]

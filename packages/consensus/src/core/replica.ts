@@ -10,6 +10,7 @@ import { CatchUp } from './catch-up.ts'
 import type { Item } from './claim.ts'
 import { send, type Context, type Effect, type Instant, type ReplicaConfig } from './effects.ts'
 import { encodeEvidence } from './evidence.ts'
+import { Greetings } from './greetings.ts'
 import type { Ledger } from './ledger.ts'
 import { decisionIn, type Message, type Note, type RoundMessage } from './messages.ts'
 import { Pool } from './pool.ts'
@@ -27,6 +28,7 @@ export class Replica {
   round: Round
   readonly #context: Context
   readonly #catchUp: CatchUp
+  readonly #greetings: Greetings
   #lastRound: Round | undefined
   /** Messages of the next height: one proposal and one vote of each kind for each member. */
   readonly #early = new Map<string, readonly [NodeId, RoundMessage]>()
@@ -40,6 +42,7 @@ export class Replica {
     this.pool = new Pool(this.#context, ledger)
     this.round = new Round(this.#context, ledger, this.pool)
     this.#catchUp = new CatchUp(this.#context)
+    this.#greetings = new Greetings(this.#context)
   }
 
   /** Takes the notes of `round.height`, before any input. True: it was decided, go on. */
@@ -67,10 +70,12 @@ export class Replica {
       case 'up':
         this.#context.connected.add(input.peer)
         this.#toTell.add(input.peer)
+        this.#greetings.expect(input.peer)
         if (!this.ledger.members.includes(input.peer)) return
         this.pool.repeat(input.peer)
         return this.round.repeat([input.peer])
       case 'down':
+        this.#greetings.end(input.peer)
         return void this.#context.connected.delete(input.peer)
       case 'submit':
         return this.pool.submit(input.item)
@@ -87,6 +92,7 @@ export class Replica {
     } while (this.#conclude())
     const { height } = this.round
     this.#catchUp.act(height)
+    for (const peer of this.#greetings.takeDue()) this.#toTell.add(peer)
     send(this.#context, [...this.#toTell], { type: 'at', height })
     this.#toTell.clear()
     return this.#context.effects.splice(0)
@@ -95,13 +101,20 @@ export class Replica {
   /** When `endTurn` is due without an input; `Infinity`: never. */
   nextDeadline(): MonotonicMs {
     const [round, pool, catchUp] = [this.round.deadline, this.pool.deadline, this.#catchUp.deadline]
-    return Math.min(round ?? Infinity, pool ?? Infinity, catchUp ?? Infinity)
+    return Math.min(
+      round ?? Infinity,
+      pool ?? Infinity,
+      catchUp ?? Infinity,
+      this.#greetings.deadline,
+    )
   }
 
   #receive(from: NodeId, message: Message): void {
     const { height } = this.round
     switch (message.type) {
       case 'at':
+        // It may have missed the greeting of this node, and wait for one.
+        if (this.#greetings.end(from)) this.#toTell.add(from)
         return this.#compare(from, message.height, true)
       case 'ask':
         if (message.height >= height) return

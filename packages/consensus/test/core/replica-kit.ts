@@ -64,8 +64,11 @@ export class Bench {
       { crypto, self, voteSigner: self.signer, viewMs: 1_000 },
       this.ledger,
     )
-    for (const peer of this.ledger.members.slice(1))
+    for (const peer of this.ledger.members.slice(1)) {
       this.replica.step({ type: 'up', peer }, this.now)
+      const message = { type: 'at', height: 1 } as const
+      this.replica.step({ type: 'message', from: peer, message }, this.now)
+    }
   }
 
   hear(from: number, sent: Message): Effect[] {
