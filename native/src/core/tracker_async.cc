@@ -34,6 +34,10 @@ class AsyncTracker final : public DirtyTracker {
         uffd_(std::move(uffd)),
         regions_(kRegionsPerCall) {}
 
+  // Closing is not enough: a child that was just forked has the descriptor too, and the next
+  // tracker would be refused.
+  ~AsyncTracker() override { Unregister(uffd_.get(), start_, target_.memory->bytes()); }
+
   TrackerTier tier() const override { return TrackerTier::kAsync; }
 
   void Scan(PageBitmap& out) override {
@@ -94,7 +98,7 @@ class AsyncTracker final : public DirtyTracker {
   TrackerTarget target_;
   uint64_t start_;
   UniqueFd pagemap_;
-  UniqueFd uffd_;  // the watch lasts as long as it is open
+  UniqueFd uffd_;
   std::vector<kernel::PageRegion> regions_;
 };
 
