@@ -13,7 +13,7 @@ import { addSupportBundle } from './commands/support-bundle.ts'
 import { addToken } from './commands/token.ts'
 import { upOf } from './commands/up.ts'
 import { BUILT_IN, NODE } from './composition.ts'
-import { optionsLast, withOptionsEnded } from './core/option-order.ts'
+import { optionsLast, type OrderedWords, withOptionsEnded } from './core/option-order.ts'
 import { messageOf, oneLine } from './failures.ts'
 import { version } from './version.ts'
 import type { Composition } from './composition.ts'
@@ -63,7 +63,7 @@ export function createProgram(
  * commands neither wait for them nor fail with them.
  */
 export function foreignPlace(program: Command, args: readonly string[]): NodeOptions | undefined {
-  const { command, words } = optionsLast(args, program, valuedOptions(program))
+  const { command, words } = ordered(args, program)
   if (!['', 'up', 'config validate', 'completion', 'internal'].includes(command)) return undefined
   const parted = words.flatMap((word) => /^(--config-dir)=(.*)$/s.exec(word)?.slice(1) ?? word)
   const configDir = parted.findLast((_, at) => parted[at - 1] === '--config-dir')
@@ -82,7 +82,7 @@ export async function parse(
   args: readonly string[],
   unloaded?: unknown,
 ): Promise<void> {
-  const { command, words } = optionsLast(args, program, valuedOptions(program))
+  const { command, words } = ordered(args, program)
   try {
     await program.parseAsync(keepingCommand(program, command, words), { from: 'user' })
   } catch (error) {
@@ -102,19 +102,24 @@ function keepingCommand(
   const command = program.commands.find((one) => one.name() === name)
   const last = command?.registeredArguments.at(-1)
   if (!command || last?.name() !== 'command' || !last.variadic) return words
-  const valued = new Set([program, command].flatMap(ownValuedOptions))
-  return withOptionsEnded(words, command.registeredArguments.length, valued)
+  const valued = [...program.options, ...command.options].filter(({ required }) => required)
+  return withOptionsEnded(words, command.registeredArguments.length, namesOf(valued))
 }
 
-/** Of all commands: before a command, a name has a value if it has one anywhere. */
-function valuedOptions(command: Command): ReadonlySet<string> {
-  const below = command.commands.flatMap((one) => [...valuedOptions(one)])
-  return new Set([...ownValuedOptions(command), ...below])
+/** Before a command, a name has a value if it has one anywhere. */
+function ordered(args: readonly string[], program: Command): OrderedWords {
+  const below = (command: Command): Option[] => [
+    ...command.options,
+    ...command.commands.flatMap(below),
+  ]
+  const { true: valued = [], false: bare = [] } = Object.groupBy(below(program), ({ required }) =>
+    String(required),
+  )
+  return optionsLast(args, program, namesOf(valued), namesOf(bare))
 }
 
-function ownValuedOptions({ options }: Command): string[] {
-  const valued = options.filter(({ required }) => required)
-  return valued.flatMap(({ long, short }) => [long, short]).filter((name) => name != null)
+function namesOf(options: readonly Option[]): ReadonlySet<string> {
+  return new Set(options.flatMap(({ long, short }) => [long, short]).filter((name) => name != null))
 }
 
 /** What commander says, in words of ours where its own do not help. */

@@ -16,11 +16,13 @@ export interface OrderedWords {
  * looks for its own. The order of all else stays.
  *
  * @param valued - options that have a value, with their dashes, of all commands
+ * @param bare - those that have none in some command: the name of a command is not their value
  */
 export function optionsLast(
   args: readonly string[],
   program: CommandNames,
   valued: ReadonlySet<string>,
+  bare: ReadonlySet<string> = new Set(),
 ): OrderedWords {
   const path: string[] = []
   const options: string[] = []
@@ -34,7 +36,11 @@ export function optionsLast(
       commands = found.commands
     } else if (/^-./.test(word) && word !== '--') {
       options.push(word)
-      if (valued.has(word) && at + 1 < args.length) options.push(args[++at] ?? '')
+      const next = args[at + 1]
+      if (next === undefined || !valued.has(word)) continue
+      if (bare.has(word) && commands.some((one) => one.name() === next)) continue
+      options.push(next)
+      at++
     } else break
   }
   return { command: path.join(' '), words: [...path, ...options, ...args.slice(at)] }
