@@ -5,6 +5,7 @@ import { afterEach, beforeEach, expect, it } from 'vitest'
 import { KeyWriter, type WriterEvent } from '../../src/drill/key-writer.ts'
 
 const { signal } = new AbortController()
+const acknowledged: unknown = expect.any(Number)
 
 /** As much of a Redis server as the writer speaks to, with its faults. */
 class Store {
@@ -18,7 +19,8 @@ class Store {
   #serve(socket: Socket): void {
     this.sockets.push(socket)
     socket.on('error', () => {})
-    createInterface({ input: socket }).on('line', (line) => {
+    const lines = createInterface({ input: socket }).on('error', () => {})
+    lines.on('line', (line) => {
       if (socket.writable) socket.write(this.#answer(line))
     })
   }
@@ -88,7 +90,13 @@ it('finds each key once where the server has lost nothing', async () => {
   expect(report).toMatchObject({ type: 'report', runId: 'abc123' })
   expect(report).not.toHaveProperty('problem')
   await writer.check(signal)
-  expect(await next()).toEqual({ type: 'checked', missing: 0, duplicated: 0, runId: 'abc123' })
+  expect(await next()).toEqual({
+    type: 'checked',
+    acknowledged,
+    missing: 0,
+    duplicated: 0,
+    runId: 'abc123',
+  })
   expect(store.sockets).toHaveLength(2)
 })
 
@@ -102,7 +110,13 @@ it('finds keys that are missing, and those that were written twice, on all pages
   await write(1_010)
   store.runId = 'def456'
   await writer.check(signal)
-  expect(await next()).toEqual({ type: 'checked', missing: 2, duplicated: 3, runId: 'def456' })
+  expect(await next()).toEqual({
+    type: 'checked',
+    acknowledged,
+    missing: 2,
+    duplicated: 3,
+    runId: 'def456',
+  })
 })
 
 it('tells that its connection is lost, and opens no other to go on', async () => {
