@@ -11,8 +11,8 @@ const SYSTEM = 'packages/*/test/**/*.node.spec.ts'
 /** Commands as a person uses them, networks and guests. */
 const COMMANDS = 'packages/*/test/**/*.e2e.spec.ts'
 
-/** Those of them that keep two processors busy, or weigh a process. */
-const ALONE_NAMES = 'compose,demo,demo-end,house,loaded,pair,survive-disk,volume-drill'
+/** Those of them that keep two processors busy, have leases of a second, or weigh a process. */
+const ALONE_NAMES = 'demo,demo-end,faults,house,loaded,memory-drill,pair,survive-disk,volume-drill'
 const ALONE = `packages/*/test/{${ALONE_NAMES}}.e2e.spec.ts`
 
 const SEEDS = 'scripts/property-seed-setup.ts'
@@ -28,14 +28,16 @@ const SEARCH_TIMEOUT_MS = 600_000
 
 /** Simulations and commands as a person uses them take minutes: the end must not wait for one. */
 const LONG = /[.](?:sim|e2e)[.]spec[.]ts$/
-/** The heaviest guest does not run beside CI's first checks, one of which is a whole demo. */
-const LAST = /compose[.]e2e/
+/** It takes as long as all others of its group together. */
+const FIRST = /compose[.]e2e/
+/** Short leases do not run beside CI's first checks, one of which is a whole demo. */
+const LAST = /(?:faults|memory-drill)[.]e2e/
 
 class LongFirst extends BaseSequencer {
   override async sort(files: TestSpecification[]): Promise<TestSpecification[]> {
     const sorted = await super.sort(files)
     const rank = ({ moduleId }: TestSpecification): number =>
-      LONG.test(moduleId) && !LAST.test(moduleId) ? 0 : 1
+      FIRST.test(moduleId) ? 0 : LONG.test(moduleId) && !LAST.test(moduleId) ? 1 : 2
     return sorted.toSorted((one, other) => rank(one) - rank(other))
   }
 }

@@ -32,15 +32,16 @@ export const TESTS_BESIDE: Tests = {
   isPatient: false,
 }
 
-/** The longest ones begin first, so that the end does not wait for one alone. */
-export const FIRST: readonly string[] = [
-  'check:first-command',
+/** They only compute, and begin one after the other when the first of {@link TESTS} has ended. */
+export const EARLY: readonly string[] = [
   'check:arm64',
   'check:native',
-  'check:rules',
   'check:lint',
-  'check:ended',
+  'check:format',
 ]
+
+/** Of the others the longest ones begin first, so that the end does not wait for one alone. */
+export const FIRST: readonly string[] = ['check:first-command', 'check:rules', 'check:ended']
 
 /** Their processes wait for each other, as those of tests do: they do not stand back for these. */
 export const HASTY: readonly string[] = ['check:first-command']

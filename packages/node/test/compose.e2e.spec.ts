@@ -4,7 +4,7 @@ import { it } from 'vitest'
 import { NOT_CONTAINED, runContained } from './contained-kit.ts'
 
 it.skipIf(NOT_CONTAINED)(
-  `a project outlives deaths, an update and a power cut, and behaves as under Compose${NOT_CONTAINED}`,
+  `a project outlives deaths and an update, and behaves as under Compose${NOT_CONTAINED}`,
   { timeout: 1_200_000 },
   async ({ signal }) => {
     await prepareShop({ signal, onProgress: () => {} })

@@ -173,6 +173,7 @@ function addProject(drill: Command, act: Act): void {
         .default(DEATHS_OF_PROJECT, 'each of them'),
     )
     .option('--seconds <count>', 'of work before each', integer(1, 86_400), 3)
+    .option('--no-power-cut', 'leave out the end, at which both machines lose power')
     .addOption(slack())
     .action(act(contained('project', describeProject)))
 }

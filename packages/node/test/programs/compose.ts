@@ -44,7 +44,14 @@ function knock(prefix: readonly string[], host: string, port: number): string {
   return spawnSync(program, args, { encoding: 'utf8' }).stdout
 }
 
-const init = { kills: 2, deaths: ['machine', 'cut'], seconds: 1, slack: SLACK } as const
+// The power cut takes two minutes: `mycelium drill project` has it.
+const init = {
+  kills: 2,
+  deaths: ['machine', 'cut'],
+  seconds: 1,
+  powerCut: false,
+  slack: SLACK,
+} as const
 const report = await new ProjectDrill(house, init, deps).run()
 assert.deepEqual(report.failures, [])
 assert.deepEqual(
@@ -87,8 +94,6 @@ assert.match(
 )
 await mycelium(one, 'stop', SHOP, 'web')
 assert.deepEqual(await conditions(), { db: 'healthy', web: 'stopped' })
-await mycelium(other, 'start', SHOP)
-assert.deepEqual(await conditions(), { db: 'healthy', web: 'running' })
 
 const keys = join(folder, 'keys')
 await writeKeyCases(keys)

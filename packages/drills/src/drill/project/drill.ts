@@ -89,7 +89,12 @@ export class ProjectDrill {
       await this.#survive(deaths[at] ?? 'machine', turn, { writer, browser })
     }
     await this.#update({ writer, browser })
-    await this.#cutAllPower({ writer, browser })
+    if (this.#init.powerCut) await this.#cutAllPower(browser)
+    const { acknowledged, missing, duplicated } = await writer.readBack(slack)
+    this.#found = { ...this.#found, acknowledged, missing }
+    if (missing + duplicated > 0) {
+      throw new BrokenPromiseError(`${missing} keys are missing, ${duplicated} were written twice`)
+    }
   }
 
   /** @returns its address in the house */
@@ -172,7 +177,7 @@ export class ProjectDrill {
     )
   }
 
-  async #cutAllPower({ writer, browser }: Clients): Promise<void> {
+  async #cutAllPower(browser: Browser): Promise<void> {
     const { nodes, formation } = this.#house
     await Promise.all(nodes.map((node) => node.failMachine()))
     this.#deps.note('both machines lose power, and start again')
@@ -184,11 +189,6 @@ export class ProjectDrill {
       return projects[0]?.state === 'running' ? undefined : `it is ${projects[0]?.state}`
     }
     await formation.wait(() => look().catch(String), 'the health of all services', BOOT_MS_MAX)
-    const { acknowledged, missing, duplicated } = await writer.readBack(this.#init.slack)
-    this.#found = { ...this.#found, acknowledged, missing }
-    if (missing + duplicated > 0) {
-      throw new BrokenPromiseError(`${missing} keys are missing, ${duplicated} were written twice`)
-    }
   }
 
   /** The longest wait since the last call. Rejects if the connection has ended. */

@@ -24,6 +24,8 @@ export interface ProjectDrillInit {
   readonly deaths: readonly Death[]
   /** Of work before each. */
   readonly seconds: number
+  /** At the end both machines lose power, and start again. */
+  readonly powerCut: boolean
   /** By which deadlines are stretched. */
   readonly slack: number
 }

@@ -57,7 +57,7 @@ export function describeProject(report: ProjectReport): readonly string[] {
           waits('  a new connection', pages),
         ]),
     ok
-      ? 'ok: nothing was lost, and the connection lived through all but the loss of both machines'
+      ? 'ok: nothing was lost, and the connection outlived the death of either machine'
       : `FAILED: ${failures.join('; ')}`,
   ]
 }
