@@ -62,9 +62,13 @@ export async function keepKernel(
   if (image === undefined) throw brokenPackage(making, `${kernelPackage} holds no kernel`)
   await copyReadable(join(boot, image), join(folder, 'vmlinuz'))
   await mkdir(join(folder, 'modules'))
-  for (const path of await readdir(tree, { recursive: true })) {
-    if (!/\.ko(\.\w+)?$/.test(path) || !KERNEL_MODULES.includes(moduleName(path))) continue
-    await copyReadable(join(tree, path), join(folder, 'modules', basename(path)))
+  // Without their types Node follows links, and those of packages lead into this machine's /etc.
+  for (const { name, parentPath } of await readdir(tree, {
+    recursive: true,
+    withFileTypes: true,
+  })) {
+    if (!/\.ko(\.\w+)?$/.test(name) || !KERNEL_MODULES.includes(moduleName(name))) continue
+    await copyReadable(join(parentPath, name), join(folder, 'modules', name))
   }
   await writeFile(join(folder, 'kernel-package'), `${kernelPackage}\n`)
 }
