@@ -16,7 +16,7 @@ import { join } from 'node:path'
 import { after, describe, test } from 'node:test'
 import { familyOf, survivors, until } from '../packages/node/test/process-family.ts'
 import config from '../vitest.config.ts'
-import { AFTER, FIRST, HASTY, TESTS, TESTS_BESIDE } from './ci-order.ts'
+import { AFTER, EARLY, FIRST, HASTY, TESTS, TESTS_BESIDE } from './ci-order.ts'
 import { countTap, countVitest, judge, summarize } from './ci-report.ts'
 import { root } from './system.ts'
 
@@ -376,9 +376,9 @@ describe('the list of tests and checks', () => {
   })
 
   test('has each begin after those that it waits for', () => {
-    const early = [TESTS_BESIDE.name, ...FIRST]
+    const early = [TESTS_BESIDE.name, ...EARLY, ...FIRST]
     for (const awaited of Object.values(AFTER)) assert.ok(early.includes(awaited), awaited)
-    for (const waiting of Object.keys(AFTER)) assert.ok(!FIRST.includes(waiting), waiting)
+    for (const waiting of Object.keys(AFTER)) assert.ok(!early.includes(waiting), waiting)
   })
 })
 
