@@ -93,7 +93,18 @@ async function measureBlock(house: House, address: string): Promise<Block> {
   const { answerMs } = await load(house, address, 1)
   const busy = rateOf(cpuSeconds)
   const { perSecond: answers } = await load(house, address, CLIENTS)
-  return { idleKilobytes, idleCpus, answerMs, answers, busyCpus: busy(), host, backup, guest }
+  const block = {
+    idleKilobytes,
+    idleCpus,
+    answerMs,
+    answers,
+    busyCpus: busy(),
+    host,
+    backup,
+    guest,
+  }
+  console.error(JSON.stringify(block)) // the whole takes a quarter of an hour
+  return block
 }
 
 function figure(name: string, unit: string, ours: number[], peerName: string, peer: number[]) {
