@@ -37,7 +37,7 @@ describe('decisions', () => {
     },
   )
 
-  test('a node that is behind catches up in a quiet log, though it missed all greetings', async () => {
+  test('who is behind catches up in a quiet log, though it missed all greetings', async () => {
     const group = await new Group(4, 1).start([0, 1, 2, 3])
     await group.run(group.at(0).decide(change('key')))
     await group.clock.advance(HOUR_MS)
