@@ -27,9 +27,10 @@ export class MessagePool {
     const index = this.#free.findLastIndex(
       ({ byteLength }) => byteLength >= bytes && byteLength <= SLACK * bytes,
     )
-    const [found] = index < 0 ? [] : this.#free.splice(index, 1)
-    this.#freeBytes -= found?.byteLength ?? 0
-    const whole = found ?? Buffer.allocUnsafeSlow(bytes)
+    // Where none fits, the oldest goes: memory of a burst does not stay for ever.
+    const [taken] = this.#free.splice(Math.max(index, 0), 1)
+    this.#freeBytes -= taken?.byteLength ?? 0
+    const whole = index < 0 || taken === undefined ? Buffer.allocUnsafeSlow(bytes) : taken
     this.#lent.add(whole.buffer)
     return whole.subarray(0, bytes)
   }

@@ -7,8 +7,6 @@ describe('message pool', () => {
     const first = pool.take(100)
     pool.give(first)
     expect(pool.freeBytes).toBe(100)
-    expect(pool.take(101).buffer).not.toBe(first.buffer)
-    expect(pool.take(49).buffer).not.toBe(first.buffer)
     const again = pool.take(60)
     expect(again.buffer).toBe(first.buffer)
     expect(again.byteLength).toBe(60)
@@ -17,15 +15,22 @@ describe('message pool', () => {
     expect(pool.take(100).buffer).toBe(first.buffer)
   })
 
-  it('takes nothing twice, nothing that it did not give, and nothing that was given away', () => {
+  it.each([49, 101])('lets go of what does not fit a message of %i bytes', (bytes) => {
     const pool = new MessagePool(1_000)
     const first = pool.take(100)
+    pool.give(first)
+    expect(pool.take(bytes).buffer).not.toBe(first.buffer)
+    expect(pool.freeBytes).toBe(0)
+  })
+
+  it('takes nothing twice, nothing that it did not give, and nothing that was given away', () => {
+    const pool = new MessagePool(1_000)
+    const [first, moved] = [pool.take(100), pool.take(200)]
     pool.give(first)
     pool.give(first)
     pool.give(new Uint8Array(100))
     pool.give(Buffer.from('a part of memory that others use'))
     expect(pool.freeBytes).toBe(100)
-    const moved = pool.take(200)
     structuredClone(moved.buffer, { transfer: [moved.buffer as ArrayBuffer] })
     pool.give(moved)
     expect(pool.freeBytes).toBe(100)
