@@ -1,5 +1,7 @@
 #include "core/chunk_pool.h"
 
+#include <malloc.h>
+
 #include <algorithm>
 #include <cstdlib>
 #include <new>
@@ -57,6 +59,8 @@ void ChunkPool::GiveBack(uint8_t* bytes, size_t capacity) noexcept {
 void ChunkPool::Trim() {
   const std::lock_guard lock(mutex_);
   FreeIdle(idle_.size() - std::min(least_idle_, idle_.size()));
+  // glibc keeps what is freed in the arena of each thread: tens of MiB after a burst.
+  if (least_idle_ > 0) malloc_trim(0);
   least_idle_ = idle_.size();
 }
 

@@ -4,7 +4,6 @@
 #include <unistd.h>
 
 #include <algorithm>
-#include <bitset>
 #include <cerrno>
 #include <cstring>
 #include <stdexcept>
@@ -19,92 +18,85 @@ namespace {
 // Buffers for chunks that so many epochs had no use for are given back.
 constexpr size_t kEncodingsPerTrim = 16;
 
-// 2 MiB, a huge page of x86-64 and of arm64 with pages of 4 KiB. Where huge pages are larger, the
-// kernel takes ordinary ones.
-constexpr size_t kBlockPages = 512;
-
 // st_blocks counts in these, whatever the block size of the file system (stat(2)).
 constexpr size_t kStatBlockBytes = 512;
 
 }  // namespace
 
-Source::Source(std::shared_ptr<Memory> memory, std::shared_ptr<DirtyTracker> tracker)
+Source::Source(std::shared_ptr<Memory> memory, std::shared_ptr<DirtyTracker> tracker,
+               CopyBound copies)
     : memory_(std::move(memory)),
       tracker_(std::move(tracker)),
-      shadow_(memory_->bytes()),
       hashes_(memory_->pages()),
+      bound_(copies),
+      copies_(memory_->pages()),
       staging_(memory_->pages()),
       found_(memory_->pages()),
-      populated_(memory_->pages()),
-      zeroed_(memory_->pages()) {}
+      populated_(memory_->pages()) {}
+
+bool Source::compares() const {
+  return tracker_->tier() == TrackerTier::kHash || tracker_->tier() == TrackerTier::kShadow;
+}
+
+void Source::Require(const PageBitmap& pages) const {
+  if (!seeded_) throw NotSeededError();
+  if (pages.pages() != this->pages()) {
+    throw std::out_of_range("pages must be a set of this memory's pages");
+  }
+}
+
+size_t Source::Capacity() const {
+  const auto part = static_cast<size_t>(bound_.part * static_cast<double>(populated_count_));
+  return std::max(bound_.pages, part);
+}
 
 void Source::SetHash(size_t page, uint64_t hash) {
-  if (hash == 0 && hashes_[page] != 0) zeroed_.Set(page);
+  if (hash == 0) copies_.Forget(page);
   root_ += hash - hashes_[page];
   hashes_[page] = hash;
 }
 
-void Source::GiveBackZeroPages() {
-  size_t first = 0;
-  size_t end = 0;
-  zeroed_.ForEach([&](size_t page) {
-    if (hashes_[page] != 0) return;  // it has come to hold something again
-    if (page != end) {
-      shadow_.GiveBack(first * kPageBytes, (end - first) * kPageBytes);
-      first = page;
-    }
-    end = page + 1;
-  });
-  shadow_.GiveBack(first * kPageBytes, (end - first) * kPageBytes);
-  zeroed_.ClearAll();
-}
-
-// In huge pages where that wastes less than half: a fault for each page took 0.09 s of the 0.13 s
-// of processor time for 192 MiB.
-void Source::SeedBlock(size_t first, size_t end, const PageBitmap& populated) {
-  std::bitset<kBlockPages> holding;
-  const auto content = [&](size_t page) { return memory_->data() + page * kPageBytes; };
-  for (size_t page = first; page < end; ++page) {
-    holding[page - first] = populated.Test(page) && !ops_.is_zero(content(page));
-  }
-  if (holding.count() * 2 >= kBlockPages) {
-    shadow_.PreferHuge(first * kPageBytes, (end - first) * kPageBytes);
-  }
-  for (size_t page = first; page < end; ++page) {
-    if (!holding[page - first]) {
-      SetHash(page, 0);
-      tracker_->Taken(page, nullptr);
-      continue;
-    }
-    std::memcpy(Shadow(page), content(page), kPageBytes);
-    tracker_->Taken(page, Shadow(page));
-    // The hash is that of the copy: the page may be written meanwhile.
-    SetHash(page, HashPage(Shadow(page), page));
-  }
+// Returns whether the page may have changed. Nothing says that it will be written again, so its
+// copy is kept only where that costs little.
+bool Source::AbsorbPage(size_t page, bool populated) {
+  // The hash is that of a copy: the page may be written meanwhile.
+  alignas(64) uint8_t content[kPageBytes];
+  if (populated) std::memcpy(content, Page(page), kPageBytes);
+  tracker_->Taken(page, populated ? content : nullptr);
+  const uint64_t before = hashes_[page];
+  SetHash(page, populated ? HashPage(content, page) : 0);
+  if (hashes_[page] == 0) return before != 0;
+  uint8_t* copy = copies_.Find(page);
+  if (copy != nullptr && ops_.equal(copy, content)) return false;
+  if (copy == nullptr && copies_.count() < bound_.pages) copy = copies_.Admit(page, bound_.pages);
+  if (copy != nullptr) std::memcpy(copy, content, kPageBytes);
+  return true;
 }
 
 size_t Source::Seed() {
   seeded_ = false;
   staging_.Clear();
-  tracker_->Scan(found_);  // what it finds is copied with everything else
+  held_.reset();
+  tracker_->Scan(found_);  // what it finds is taken with everything else
   found_.ClearAll();
   PageBitmap populated(pages());
   memory_->PopulatedPages(populated);
-  for (size_t first = 0; first < pages(); first += kBlockPages) {
-    SeedBlock(first, std::min(first + kBlockPages, pages()), populated);
-  }
-  GiveBackZeroPages();
+  for (size_t page = 0; page < pages(); ++page) AbsorbPage(page, populated.Test(page));
   populated_ = std::move(populated);
   populated_count_ = populated_.Count();
   seeded_ = true;
   return populated_count_;
 }
 
-size_t Source::Capture() {
+size_t Source::Find() {
   if (!seeded_) throw NotSeededError();
   tracker_->Scan(found_);
-  const size_t count = found_.Count();
-  if (count > 0) CopyToStaging();
+  return found_.Count();
+}
+
+size_t Source::Capture() {
+  const size_t count = Find();
+  if (count > 0) CopyFound();
   return count;
 }
 
@@ -133,7 +125,8 @@ bool Source::SomePageWasPunched() const {
 // Reading a hole through the mapping would make the kernel allocate it: 4 KiB for nothing. Asking
 // the file costs a system call a page, which is too much for each page of each capture; so the
 // file is asked for pages not seen before, and for all pages once holes have been punched.
-void Source::CopyToStaging() {
+template <typename Take>
+void Source::TakeFound(Take take) {
   const bool ask_for_all = SomePageWasPunched();
   size_t hole_end = 0;
   found_.ForEach([&](size_t page) {
@@ -149,48 +142,74 @@ void Source::CopyToStaging() {
         --populated_count_;
       }
     }
+    take(page, populated);
+    found_.Clear(page);
+  });
+}
+
+void Source::CopyFound() {
+  TakeFound([&](size_t page, bool populated) {
     PageStaging::Slot slot = staging_.SlotOf(page);
     if (!populated) {
       if (!staging_.Has(page) || slot != PageStaging::kZeroSlot) {
         staging_.Assign(page, PageStaging::kZeroSlot);
       }
       tracker_->Taken(page, nullptr);
-    } else {
-      const bool is_new = slot == PageStaging::kZeroSlot;
-      if (is_new) slot = staging_.Take();
-      std::memcpy(staging_.Room(slot), memory_->data() + page * kPageBytes, kPageBytes);
-      tracker_->Taken(page, staging_.Room(slot));
-      if (is_new) staging_.Assign(page, slot);
+      return;
     }
-    found_.Clear(page);
+    const bool is_new = slot == PageStaging::kZeroSlot;
+    if (is_new) slot = staging_.Take();
+    std::memcpy(staging_.Room(slot), Page(page), kPageBytes);
+    tracker_->Taken(page, staging_.Room(slot));
+    if (is_new) staging_.Assign(page, slot);
   });
 }
 
-void Source::EncodePage(size_t page, ChunkWriter& writer, PageBitmap& changed) {
+Absorption Source::Absorb() {
+  Absorption absorption{Find(), PageBitmap(pages())};
+  seeded_ = false;  // the shadow moves on, and a failure would lose what changed
+  staging_.pages().ForEach([&](size_t page) { found_.Set(page); });
+  staging_.Clear();
+  held_.reset();
+  TakeFound([&](size_t page, bool populated) {
+    if (AbsorbPage(page, populated)) absorption.changed.Set(page);
+  });
+  seeded_ = true;
+  return absorption;
+}
+
+// Returns whether the page may have changed. Equal hashes are no proof: whoever writes the memory
+// could make two contents with one hash.
+bool Source::EncodePage(size_t page, ChunkWriter& writer) {
   const PageStaging::Slot slot = staging_.SlotOf(page);
   const uint8_t* const content = staging_.Data(slot);
   const bool was_zero = hashes_[page] == 0;
-  uint8_t* const shadow = Shadow(page);
   if (slot == PageStaging::kZeroSlot || ops_.is_zero(content)) {
     if (was_zero) {
       ++writer.counts().equal;
-      return;
+      return false;
     }
     writer.AddZero(page);
     SetHash(page, 0);
-    changed.Set(page);
-    return;
+    return true;
   }
+  if (held_.has_value()) HoldPage(page, content);
+  uint8_t* copy = copies_.Find(page);
   const uint8_t* body = nullptr;
-  const RecordKind kind = writer.AddChanged(page, content, was_zero ? kZeroPage : shadow, body);
-  if (kind == RecordKind::kZero) return;
-  if (kind == RecordKind::kWords && !was_zero) {
-    ApplyDifference(body, shadow);
-  } else {
-    std::memcpy(shadow, content, kPageBytes);
+  if (copy == nullptr && !was_zero) {
+    writer.AddComplete(page, content);
+  } else if (writer.AddChanged(page, content, was_zero ? kZeroPage : copy, body) ==
+             RecordKind::kZero) {
+    return false;
   }
   SetHash(page, HashNonZeroPage(content, page));
-  changed.Set(page);
+  if (copy != nullptr && body != nullptr) {
+    ApplyDifference(body, copy);
+    return true;
+  }
+  if (copy == nullptr) copy = copies_.Admit(page, Capacity());
+  if (copy != nullptr) std::memcpy(copy, content, kPageBytes);
+  return true;
 }
 
 Encoding Source::Encode(const EncodeOptions& options) {
@@ -198,22 +217,51 @@ Encoding Source::Encode(const EncodeOptions& options) {
   ChunkWriter writer(options, pool_);
   PageBitmap changed(pages());
   if (++encodings_ % kEncodingsPerTrim == 0) pool_->Trim();
+  if (!std::exchange(holds_next_, false)) held_.reset();
   seeded_ = false;  // the shadow moves on while chunks can still be lost for lack of memory
-  staging_.pages().ForEach([&](size_t page) { EncodePage(page, writer, changed); });
+  staging_.pages().ForEach([&](size_t page) {
+    if (EncodePage(page, writer)) changed.Set(page);
+  });
   writer.Flush();
-  GiveBackZeroPages();
   Encoding encoding{writer.TakeChunks(), std::move(changed), writer.counts(), root_};
   staging_.Clear();
   seeded_ = true;
   return encoding;
 }
 
-ShadowEncoding Source::EncodeShadow(PageBitmap pages, const EncodeOptions& options) const {
-  if (!seeded_) throw NotSeededError();
-  if (pages.pages() != this->pages())
-    throw std::out_of_range("pages must be a set of this memory's pages");
+void Source::HoldPage(size_t page, const uint8_t* content) {
+  const PageStaging::Slot slot = held_->Take();
+  std::memcpy(held_->Room(slot), content, kPageBytes);
+  held_->Assign(page, slot);
+}
+
+// What is taken from the memory and is not the shadow's is captured again, and Encode holds that.
+void Source::Hold(const PageBitmap& pages) {
+  Require(pages);
+  held_.emplace(this->pages());
+  holds_next_ = true;
+  alignas(64) uint8_t room[kPageBytes];
+  pages.ForEach([&](size_t page) {
+    if (hashes_[page] != 0) HoldPage(page, Recall(page, room));
+  });
+}
+
+// Of a page that is not zero. Without a copy, any write makes it count as changed; but a tracker
+// that compares does not see one that was undone.
+const uint8_t* Source::Recall(size_t page, uint8_t* room) {
+  if (const uint8_t* const copy = copies_.Find(page)) return copy;
+  if (held_.has_value() && held_->Has(page)) return held_->Data(held_->SlotOf(page));
+  if (!compares()) return Page(page);
+  std::memcpy(room, Page(page), kPageBytes);
+  if (HashPage(room, page) != hashes_[page]) found_.Set(page);
+  return room;
+}
+
+ShadowEncoding Source::EncodeShadow(PageBitmap pages, const EncodeOptions& options) {
+  Require(pages);
   ChunkWriter writer(options, pool_);
   PageBitmap left = pages;
+  alignas(64) uint8_t room[kPageBytes];
   const auto words = pages.words();
   for (size_t index = 0; index < words.size() && !writer.IsFull(); ++index) {
     for (uint64_t word = words[index]; word != 0 && !writer.IsFull(); word &= word - 1) {
@@ -221,7 +269,12 @@ ShadowEncoding Source::EncodeShadow(PageBitmap pages, const EncodeOptions& optio
       if (hashes_[page] == 0) {
         writer.AddZero(page);
       } else {
-        writer.AddComplete(page, Shadow(page));
+        const uint8_t* content = Recall(page, room);
+        // A compressor must not see its input change.
+        if (options.lz4 && content == Page(page)) {
+          content = static_cast<const uint8_t*>(std::memcpy(room, content, kPageBytes));
+        }
+        writer.AddComplete(page, content);
       }
       left.Clear(page);
     }

@@ -17,6 +17,9 @@ namespace {
 // A larger buffer is not kept from one chunk to the next.
 constexpr size_t kPayloadBytesKept = size_t{16} << 20;
 
+// Differences of about kSmallPagesMax pages, as guests write them.
+constexpr size_t kSmallPayloadBytesMax = size_t{128} << 10;
+
 constexpr const char* kClosed = "the image is closed";
 
 // What a call leaves behind, told to the thread of the environment.
@@ -50,6 +53,7 @@ void RootToJs(Napi::Env env, Napi::Object& out, const Outcome& outcome) {
 
 ImageObject::ImageObject(const Napi::CallbackInfo& info) : Napi::ObjectWrap<ImageObject>(info) {
   state_->memory = MemoryObject::Require(info[0], "memory").core();
+  may_block_ = OptionOf(info[1], "mayBlock").ToBoolean();
   if (state_->memory->writable()) return;
   throw Napi::RangeError::New(info.Env(), "the memory of an image must be writable");
 }
@@ -74,7 +78,7 @@ std::pair<const char*, const char*> ImageObject::Absence() const {
 }
 
 template <typename Work, typename Convert>
-Napi::Value ImageObject::Run(Napi::Env env, Work work, Convert convert) {
+Napi::Value ImageObject::Run(Napi::Env env, Work work, Convert convert, bool is_small) {
   if (state_->core == nullptr) {
     const auto [code, text] = Absence();
     return RejectedPromise(env, code, text);
@@ -92,7 +96,8 @@ Napi::Value ImageObject::Run(Napi::Env env, Work work, Convert convert) {
         out.Set("pages", CountToJs(env, outcome.pages));
         convert(env, out, outcome);
         return out;
-      });
+      },
+      may_block_ && is_small);
 }
 
 Image& ImageObject::RequireIdle(Napi::Env env) const {
@@ -129,7 +134,7 @@ Napi::Value ImageObject::Stage(const Napi::CallbackInfo& info) {
       [payload = TakePayload(bytes), checksum](Image& core) {
         return core.Stage(*payload, checksum);
       },
-      [](Napi::Env, Napi::Object&, const Outcome&) {});
+      [](Napi::Env, Napi::Object&, const Outcome&) {}, bytes.ByteLength() <= kSmallPayloadBytesMax);
 }
 
 Napi::Value ImageObject::Fill(const Napi::CallbackInfo& info) {
@@ -164,7 +169,8 @@ Napi::Value ImageObject::Apply(const Napi::CallbackInfo& info) {
   std::optional<uint64_t> root;
   if (!info[0].IsUndefined()) root = ReadU64(info[0], "root");
   return Run(
-      info.Env(), [root](Image& core) { return core.Apply(root); }, RootToJs);
+      info.Env(), [root](Image& core) { return core.Apply(root); }, RootToJs,
+      state_->staged_pages <= kSmallPagesMax);
 }
 
 void ImageObject::Discard(const Napi::CallbackInfo& info) {
@@ -205,7 +211,7 @@ void InitImage(Napi::Env env, Napi::Object exports) {
               Napi::Function::New(
                   env,
                   [](const Napi::CallbackInfo& info) {
-                    return info.Env().GetInstanceData<AddonData>()->image.New({info[0]});
+                    return info.Env().GetInstanceData<AddonData>()->image.New({info[0], info[1]});
                   },
                   "createImage"));
 }

@@ -16,7 +16,7 @@ namespace mycelium {
 
 class ImageObject : public Napi::ObjectWrap<ImageObject> {
  public:
-  // createImage(memory)
+  // createImage(memory, options?)
   explicit ImageObject(const Napi::CallbackInfo& info);
 
  private:
@@ -36,7 +36,7 @@ class ImageObject : public Napi::ObjectWrap<ImageObject> {
   friend void InitImage(Napi::Env env, Napi::Object exports);
 
   template <typename Work, typename Convert>
-  Napi::Value Run(Napi::Env env, Work work, Convert convert);
+  Napi::Value Run(Napi::Env env, Work work, Convert convert, bool is_small = false);
   // What is wrong if there is no core: a code and a text.
   std::pair<const char*, const char*> Absence() const;
   Image& RequireIdle(Napi::Env env) const;
@@ -54,6 +54,7 @@ class ImageObject : public Napi::ObjectWrap<ImageObject> {
   std::shared_ptr<State> state_ = std::make_shared<State>();
   std::shared_ptr<CallSlot> slot_ = std::make_shared<CallSlot>();
   std::shared_ptr<Payload> payload_ = std::make_shared<Payload>();
+  bool may_block_ = false;
 };
 
 // Adds createImage.

@@ -1,8 +1,10 @@
-// Work on a thread of libuv's pool, seen from JavaScript as a promise.
+// Work on a thread of libuv's pool, or so little that it is done at once, seen from JavaScript as a
+// promise.
 #pragma once
 
 #include <napi.h>
 
+#include <algorithm>
 #include <exception>
 #include <memory>
 #include <optional>
@@ -112,29 +114,43 @@ class PromiseWorker {
   std::exception_ptr failure_;
 };
 
-// Runs `work()` on the pool, then `convert(env, result)` on the thread of the environment, and
-// resolves to what it gives. What either throws rejects the promise: see CurrentExceptionToJs.
-// Rejects with ERR_RAM_BUSY at once if one of `slots` is held; holds them until the end.
-// `work` must own (shared_ptr) all it touches: the objects of JavaScript may be closed or
-// collected meanwhile. It is destroyed on the pool.
-template <typename Work, typename Convert>
-Napi::Promise RunOnPool(Napi::Env env, CallSlots slots, Work work, Convert convert) {
-  for (const auto& slot : slots) {
-    if (!slot->busy()) continue;
-    const auto deferred = Napi::Promise::Deferred::New(env);
-    deferred.Reject(
-        CodedError(env, "ERR_RAM_BUSY", "another call on this object is at work").Value());
-    return deferred.Promise();
-  }
-  return PromiseWorker<Work, Convert>::Start(env, std::move(slots), std::move(work),
-                                             std::move(convert));
-}
-
 // A promise that is rejected with a code, for calls on a closed object.
 inline Napi::Promise RejectedPromise(Napi::Env env, const char* code, const char* message) {
   const auto deferred = Napi::Promise::Deferred::New(env);
   deferred.Reject(CodedError(env, code, message).Value());
   return deferred.Promise();
 }
+
+inline bool IsAnyBusy(const CallSlots& slots) {
+  return std::ranges::any_of(slots, [](const auto& slot) { return slot->busy(); });
+}
+
+// Runs `work()` on the pool, then `convert(env, result)` on the thread of the environment, and
+// resolves to what it gives. What either throws rejects the promise: see CurrentExceptionToJs.
+// Rejects with ERR_RAM_BUSY at once if one of `slots` is held; holds them until the end.
+// `work` must own (shared_ptr) all it touches: the objects of JavaScript may be closed or
+// collected meanwhile. It is destroyed on the pool.
+// `is_small`: both run here and now instead, which saves waking two threads.
+template <typename Work, typename Convert>
+Napi::Promise RunOnPool(Napi::Env env, CallSlots slots, Work work, Convert convert,
+                        bool is_small = false) {
+  if (IsAnyBusy(slots)) {
+    return RejectedPromise(env, "ERR_RAM_BUSY", "another call on this object is at work");
+  }
+  if (!is_small) {
+    return PromiseWorker<Work, Convert>::Start(env, std::move(slots), std::move(work),
+                                               std::move(convert));
+  }
+  const auto deferred = Napi::Promise::Deferred::New(env);
+  try {
+    deferred.Resolve(convert(env, work()));
+  } catch (...) {
+    deferred.Reject(CurrentExceptionToJs(env).Value());
+  }
+  return deferred.Promise();
+}
+
+// Pages that take about a millisecond to copy, encode or apply.
+inline constexpr size_t kSmallPagesMax = 1024;
 
 }  // namespace mycelium

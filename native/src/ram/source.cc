@@ -1,5 +1,6 @@
 #include "ram/source.h"
 
+#include <optional>
 #include <stdexcept>
 #include <utility>
 
@@ -12,7 +13,19 @@ namespace mycelium {
 
 namespace {
 
+// 2 GiB, which the kernel looks through in a millisecond.
+constexpr size_t kSmallScanPagesMax = size_t{1} << 19;
+
 Napi::Value RootToJs(Napi::Env env, uint64_t root) { return Napi::BigInt::New(env, root); }
+
+CopyBound ReadCopyBound(const Napi::Value& options) {
+  CopyBound bound;
+  const Napi::Value part = OptionOf(options, "copiedPart");
+  if (part.IsUndefined()) return bound;
+  bound.part = part.IsNumber() ? part.As<Napi::Number>().DoubleValue() : -1;
+  if (bound.part >= 0 && bound.part <= 1) return bound;
+  throw Napi::RangeError::New(options.Env(), "options.copiedPart must be a number from 0 to 1");
+}
 
 }  // namespace
 
@@ -24,20 +37,25 @@ SourceObject::SourceObject(const Napi::CallbackInfo& info) : Napi::ObjectWrap<So
       throw std::invalid_argument("tracker must be one of the same memory");
     }
     tracker_slot_ = tracker.slot();
-    state_->core = std::make_shared<Source>(memory.core(), tracker.core());
+    may_block_ = OptionOf(info[2], "mayBlock").ToBoolean();
+    state_->core = std::make_shared<Source>(memory.core(), tracker.core(), ReadCopyBound(info[2]));
   });
 }
 
 // One call at a time, and none beside a call on the tracker: a capture scans with it.
 template <typename Work, typename Convert>
-Napi::Value SourceObject::Run(Napi::Env env, Work work, Convert convert) {
+Napi::Value SourceObject::Run(Napi::Env env, Work work, Convert convert, bool is_small) {
   if (state_->core == nullptr) {
     return RejectedPromise(env, "ERR_RAM_CLOSED", "the source is closed");
   }
   return RunOnPool(
       env, {slot_, tracker_slot_},
       [core = state_->core, work = std::move(work)]() mutable { return work(*core); },
-      std::move(convert));
+      std::move(convert), is_small);
+}
+
+bool SourceObject::MayBlock() const {
+  return may_block_ && state_->core != nullptr && !IsAnyBusy({slot_, tracker_slot_});
 }
 
 const Source& SourceObject::RequireIdle(Napi::Env env) const {
@@ -66,6 +84,21 @@ Napi::Value SourceObject::Seed(const Napi::CallbackInfo& info) {
 }
 
 Napi::Value SourceObject::Capture(const Napi::CallbackInfo& info) {
+  if (MayBlock() && !state_->core->compares() && state_->core->pages() <= kSmallScanPagesMax) {
+    std::optional<size_t> found;
+    try {
+      found = state_->core->Find();
+    } catch (const std::exception&) {
+      // It fails again on the pool, and is told from there.
+    }
+    if (found.has_value()) {
+      const auto copy = [count = *found](Source& core) {
+        if (count > 0) core.CopyFound();
+        return count;
+      };
+      return Run(info.Env(), copy, CountToJs, *found <= kSmallPagesMax);
+    }
+  }
   return Run(
       info.Env(), [](Source& core) { return core.Capture(); }, CountToJs);
 }
@@ -86,7 +119,37 @@ Napi::Value SourceObject::Encode(const Napi::CallbackInfo& info) {
         out.Set("counts", CountsToJs(env, encoding.counts));
         out.Set("root", RootToJs(env, encoding.root));
         return out;
+      },
+      MayBlock() && state_->core->staged_pages() <= kSmallPagesMax);
+}
+
+Napi::Value SourceObject::Absorb(const Napi::CallbackInfo& info) {
+  return Run(
+      info.Env(),
+      [](Source& core) {
+        Absorption absorption = core.Absorb();
+        return std::pair(std::move(absorption), core.root());
+      },
+      [state = state_](Napi::Env env, const std::pair<Absorption, uint64_t>& result) {
+        state->root = result.second;
+        Napi::Object out = Napi::Object::New(env);
+        out.Set("found", CountToJs(env, result.first.found));
+        out.Set("changed", PagesToJs(env, result.first.changed));
+        return out;
       });
+}
+
+Napi::Value SourceObject::Hold(const Napi::CallbackInfo& info) {
+  if (state_->core == nullptr) {
+    return RejectedPromise(info.Env(), "ERR_RAM_CLOSED", "the source is closed");
+  }
+  return Run(
+      info.Env(),
+      [pages = ReadPages(info[0], state_->core->pages(), "pages")](Source& core) {
+        core.Hold(pages);
+        return true;
+      },
+      [](Napi::Env env, bool) { return env.Undefined(); });
 }
 
 Napi::Value SourceObject::EncodeShadow(const Napi::CallbackInfo& info) {
@@ -135,19 +198,22 @@ void InitSource(Napi::Env env, Napi::Object exports) {
           SourceObject::InstanceMethod<&SourceObject::Capture>("capture"),
           SourceObject::InstanceMethod<&SourceObject::StagedPages>("stagedPages"),
           SourceObject::InstanceMethod<&SourceObject::Encode>("encode"),
+          SourceObject::InstanceMethod<&SourceObject::Absorb>("absorb"),
+          SourceObject::InstanceMethod<&SourceObject::Hold>("hold"),
           SourceObject::InstanceMethod<&SourceObject::EncodeShadow>("encodeShadow"),
           SourceObject::InstanceMethod<&SourceObject::ShadowHashes>("shadowHashes"),
           SourceObject::InstanceMethod<&SourceObject::ShadowPages>("shadowPages"),
           SourceObject::InstanceMethod<&SourceObject::Close>("close"),
       });
   env.GetInstanceData<AddonData>()->source = Napi::Persistent(constructor);
-  exports.Set("createSource",
-              Napi::Function::New(
-                  env,
-                  [](const Napi::CallbackInfo& info) {
-                    return info.Env().GetInstanceData<AddonData>()->source.New({info[0], info[1]});
-                  },
-                  "createSource"));
+  exports.Set(
+      "createSource",
+      Napi::Function::New(
+          env,
+          [](const Napi::CallbackInfo& info) {
+            return info.Env().GetInstanceData<AddonData>()->source.New({info[0], info[1], info[2]});
+          },
+          "createSource"));
 }
 
 }  // namespace mycelium

@@ -13,7 +13,7 @@ namespace mycelium {
 
 class SourceObject : public Napi::ObjectWrap<SourceObject> {
  public:
-  // createSource(memory, tracker)
+  // createSource(memory, tracker, options?)
   explicit SourceObject(const Napi::CallbackInfo& info);
 
  private:
@@ -27,7 +27,9 @@ class SourceObject : public Napi::ObjectWrap<SourceObject> {
   friend void InitSource(Napi::Env env, Napi::Object exports);
 
   template <typename Work, typename Convert>
-  Napi::Value Run(Napi::Env env, Work work, Convert convert);
+  Napi::Value Run(Napi::Env env, Work work, Convert convert, bool is_small = false);
+  // Whether small work may be done at once, and the core may be looked at for that.
+  bool MayBlock() const;
   const Source& RequireIdle(Napi::Env env) const;
 
   Napi::Value Root(const Napi::CallbackInfo& info);
@@ -35,6 +37,8 @@ class SourceObject : public Napi::ObjectWrap<SourceObject> {
   Napi::Value Capture(const Napi::CallbackInfo& info);
   Napi::Value StagedPages(const Napi::CallbackInfo& info);
   Napi::Value Encode(const Napi::CallbackInfo& info);
+  Napi::Value Absorb(const Napi::CallbackInfo& info);
+  Napi::Value Hold(const Napi::CallbackInfo& info);
   Napi::Value EncodeShadow(const Napi::CallbackInfo& info);
   Napi::Value ShadowHashes(const Napi::CallbackInfo& info);
   Napi::Value ShadowPages(const Napi::CallbackInfo& info);
@@ -43,6 +47,7 @@ class SourceObject : public Napi::ObjectWrap<SourceObject> {
   std::shared_ptr<State> state_ = std::make_shared<State>();
   std::shared_ptr<CallSlot> slot_ = std::make_shared<CallSlot>();
   std::shared_ptr<CallSlot> tracker_slot_;
+  bool may_block_ = false;
 };
 
 // Adds createSource.

@@ -39,6 +39,12 @@ uint64_t ReadU64(const Napi::Value& value, const char* name) {
   return number;
 }
 
+Napi::Value OptionOf(const Napi::Value& options, const char* name) {
+  if (options.IsUndefined()) return options;
+  if (!options.IsObject()) ThrowType(options.Env(), "options", "an object");
+  return options.As<Napi::Object>().Get(name);
+}
+
 EncodeOptions ReadEncodeOptions(const Napi::Value& value) {
   const Napi::Env env = value.Env();
   if (!value.IsObject()) ThrowType(env, "options", "an object");

@@ -2,7 +2,7 @@
  * What the native addon does, over 64 pages that hold one small number each. A page of an epoch
  * travels as the difference from the page before, so that a wrong base gives a wrong image.
  */
-import { addDiffering, pageSetBytes } from '../src/core/page-set.ts'
+import { pageSetBytes } from '../src/core/page-set.ts'
 
 export const PAGES = 64
 const PAGE_VALUES = 256
@@ -59,6 +59,9 @@ const remove = (set: Uint8Array, page: number): void => {
   set[page >> 3] = (set[page >> 3] ?? 0) & ~(1 << (page & 7))
 }
 
+/** The others are known by their hashes alone. */
+const hasCopy = (page: number): boolean => page % 3 === 0
+
 /** The primary's side. Writers write with {@link ToySource.write}. */
 export class ToySource {
   readonly memory: Uint8Array
@@ -66,6 +69,8 @@ export class ToySource {
   readonly shadow: Uint8Array
   readonly #dirty = new Set<number>()
   readonly #staged = new Map<number, number>()
+  #held: Map<number, number> | undefined
+  #holdsNext = false
 
   constructor(image: Uint8Array) {
     this.memory = image.slice()
@@ -84,17 +89,21 @@ export class ToySource {
 
   encode(): { chunks: Uint8Array[]; changed: Uint8Array; root: bigint } {
     const records: number[][] = []
-    const before = this.shadow.slice()
+    const changed = new Uint8Array(pageSetBytes(PAGES))
+    if (!this.#holdsNext) this.#held = undefined
+    this.#holdsNext = false
     for (const [page, value] of this.#staged) {
       const old = this.shadow[page] ?? 0
-      if (value === old) continue
+      const hasBase = old === 0 || hasCopy(page)
+      this.#held?.set(page, value)
+      if (value === old && hasBase) continue
       const difference = (value - old + PAGE_VALUES) % PAGE_VALUES
-      records.push([value === 0 ? COMPLETE : DIFFERENCE, page, value === 0 ? 0 : difference])
+      const isWhole = value === 0 || !hasBase
+      records.push(isWhole ? [COMPLETE, page, value] : [DIFFERENCE, page, difference])
       this.shadow[page] = value
+      add(changed, page)
     }
     this.#staged.clear()
-    const changed = new Uint8Array(pageSetBytes(PAGES))
-    addDiffering(changed, hashesOf(before), hashesOf(this.shadow), 0)
     const chunks: Uint8Array[] = []
     for (let first = 0; first < records.length; first += RECORDS_MAX) {
       chunks.push(Uint8Array.from(records.slice(first, first + RECORDS_MAX).flat()))
@@ -102,12 +111,25 @@ export class ToySource {
     return { chunks, changed, root: rootOf(this.shadow) }
   }
 
+  hold(pages: Uint8Array): void {
+    this.#held = new Map()
+    this.#holdsNext = true
+    for (let page = 0; page < PAGES; page++) {
+      if (has(pages, page)) this.#held.set(page, this.#recall(page))
+    }
+  }
+
+  #recall(page: number): number {
+    if (this.shadow[page] === 0 || hasCopy(page)) return this.shadow[page] ?? 0
+    return this.#held?.get(page) ?? this.memory[page] ?? 0
+  }
+
   encodeShadow(pages: Uint8Array): { chunk?: Uint8Array; left: Uint8Array } {
     const left = pages.slice()
     const bytes: number[] = []
     for (let page = 0; page < PAGES && bytes.length < RECORDS_MAX * RECORD_BYTES; page++) {
       if (!has(left, page)) continue
-      bytes.push(COMPLETE, page, this.shadow[page] ?? 0)
+      bytes.push(COMPLETE, page, this.#recall(page))
       remove(left, page)
     }
     return { left, ...(bytes.length > 0 && { chunk: Uint8Array.from(bytes) }) }

@@ -125,6 +125,8 @@ export class ToyPrimary extends Process {
 
   *#seal(): Activity {
     const { random, judge, coverage } = this.world
+    this.#step({ type: 'begun' })
+    yield this.work()
     this.#isFrozen = true
     const moment = this.#source.memory.slice()
     yield* this.#turns.take(() => this.work())
@@ -228,6 +230,8 @@ export class ToyPrimary extends Process {
         end?.abort()
         return
       }
+      case 'hold':
+        return this.#source.hold(effect.pages)
       case 'offer':
         this.#offer(effect)
         return

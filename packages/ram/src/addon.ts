@@ -28,11 +28,21 @@ export interface RamAddon {
   /** Runs the self-tests, so it takes some milliseconds. */
   openTracker(memory: NativeMemory, options: NativeTrackerOptions): Promise<NativeTracker>
   /** For the primary: capture, shadow, encoding. */
-  createSource(memory: NativeMemory, tracker: NativeTracker): NativeSource
+  createSource(memory: NativeMemory, tracker: NativeTracker, options?: SourceOptions): NativeSource
   /** For a backup: staging, applying. The memory must be writable. {@link NativeImage.open} it. */
-  createImage(memory: NativeMemory): NativeImage
+  createImage(memory: NativeMemory, options?: WorkOptions): NativeImage
   /** XXH3-64 of `bytes`. Synchronous: for small things. */
   hash64(bytes: Uint8Array): bigint
+}
+
+interface WorkOptions {
+  /** What takes about a millisecond or less is done within the call, and not on the pool. */
+  readonly mayBlock?: boolean
+}
+
+interface SourceOptions extends WorkOptions {
+  /** Of the populated pages: of so many it keeps copies, or of 32 MiB if that is more. */
+  readonly copiedPart?: number
 }
 
 export interface NativeMemory {
@@ -100,8 +110,8 @@ export interface EncodeOptions {
 export interface NativeSource {
   /** Image hash of the shadow: see {@link NativeImage.apply}. */
   readonly root: bigint
-  /** Arms the tracker, then copies every populated page into the shadow while writers run. Pages
-   * written meanwhile are found by the next capture. Resolves to the pages copied. */
+  /** Arms the tracker, then takes every populated page into the shadow while writers run. Pages
+   * written meanwhile are found by the next capture. Resolves to the pages taken. */
   seed(): Promise<number>
   /** Scans, and copies the pages found to the staging area. Call it again for a tail scan: what it
    * finds is merged. Resolves to the number of pages found by this call. */
@@ -112,13 +122,19 @@ export interface NativeSource {
    * empties the staging area. */
   encode(options: EncodeOptions): Promise<{
     readonly chunks: readonly EncodedChunk[]
-    /** Pages whose content differs from the shadow as it was. */
+    /** Pages whose content may differ from the shadow as it was. */
     readonly changed: Uint8Array
     readonly counts: EncodingCounts
     readonly root: bigint
   }>
-  /** Encodes pages of `pages` from the shadow, complete (no differences), until the chunk is full.
-   * Resolves to the chunk, or none if the set is empty, and the bits that are left. */
+  /** As `capture` and `encode`, without chunks and without memory for them. */
+  absorb(): Promise<{ readonly found: number; readonly changed: Uint8Array }>
+  /** Before the captures of an epoch: once that is encoded, `encodeShadow` has these pages and the
+   * changed ones exactly as they were in it. */
+  hold(pages: Uint8Array): Promise<void>
+  /** Encodes pages of `pages`, complete (no differences), until the chunk is full. One that is
+   * newer than the shadow's is `changed` by the time that the next capture is encoded. Resolves to
+   * the chunk, or none if the set is empty, and the bits that are left. */
   encodeShadow(
     pages: Uint8Array,
     options: EncodeOptions,

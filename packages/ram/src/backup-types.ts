@@ -19,6 +19,8 @@ export interface RamBackupInit {
    * acknowledged by nobody. @default always
    */
   readonly isUsable?: () => boolean
+  /** As that of a primary. @default false */
+  readonly mayBlock?: boolean
 }
 
 export interface AppliedEpoch {

@@ -21,7 +21,7 @@ import {
   RejectedError,
 } from './errors.ts'
 import { resolveName } from './primary-config.ts'
-import { giveBack } from './give-back.ts'
+import { giveBackTo } from './give-back.ts'
 import { ImageFiller } from './image-filler.ts'
 import { nativeOf } from './region.ts'
 import { unpack } from './compression.ts'
@@ -56,7 +56,9 @@ export class BackupReplica extends TypedTarget<RamBackupEvents> implements RamBa
     this.#init = init
     const name = resolveName(init.name)
     this.#addon = loadAddon()
-    this.#image = this.#addon.createImage(nativeOf(deps.region))
+    this.#image = this.#addon.createImage(nativeOf(deps.region), {
+      mayBlock: init.mayBlock ?? false,
+    })
     this.#filler = new ImageFiller(this.#image)
     this.#regionHash = this.#addon.hash64(new TextEncoder().encode(name))
     this.#core = new BackupCore({ region: this.#regionHash, regionBytes: deps.region.bytes })
@@ -160,7 +162,7 @@ export class BackupReplica extends TypedTarget<RamBackupEvents> implements RamBa
       const message = await unpack(decodeMessage(bytes, this.#deps.region.bytes, hash64))
       await this.#step({ type: 'message', message })
       // Staged; everything else may be kept: an attachment, a text.
-      if (message.type === 'chunk') giveBack(bytes)
+      if (message.type === 'chunk') giveBackTo(channel, bytes)
     } catch (error) {
       await this.#refuse(error)
     }
@@ -180,7 +182,7 @@ export class BackupReplica extends TypedTarget<RamBackupEvents> implements RamBa
   async #fill({ payload, checksum }: Extract<BackupEffect, { type: 'fill' }>): Promise<void> {
     const channel = this.#channel
     const bytes = this.#received
-    const onRead = (): void => giveBack(bytes)
+    const onRead = (): void => giveBackTo(channel, bytes)
     await this.#filler.add({ payload, checksum, onRead }, (error) => {
       // An epoch that comes before the refusal is refused too: its image hash is not that of ours.
       const refused = this.#work.run(async () => {

@@ -1,3 +1,5 @@
+import type { BulkChannel } from '@mycelium/interface'
+
 /**
  * Gives the memory of `bytes` back at once, if nothing else lies in it; `bytes` is empty then.
  *
@@ -8,4 +10,13 @@
 export function giveBack(bytes: Uint8Array): void {
   const { buffer, byteLength } = bytes
   if (buffer instanceof ArrayBuffer && buffer.byteLength === byteLength) buffer.transfer(0)
+}
+
+/** The same of a message that was received; a channel that can use its memory again gets it. */
+export function giveBackTo(
+  channel: (BulkChannel & { recycle?(bytes: Uint8Array): void }) | undefined,
+  bytes: Uint8Array,
+): void {
+  if (channel?.recycle === undefined) giveBack(bytes)
+  else channel.recycle(bytes)
 }

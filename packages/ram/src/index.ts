@@ -97,7 +97,7 @@ export function adoptRegion(init: AdoptInit): Region {
 }
 
 /**
- * Makes the sending side. `start` opens the tracker and copies the region once, while the writer
+ * Makes the sending side. `start` opens the tracker and reads the region once, while the writer
  * runs; it rejects with `ERR_RAM_MEMORY` if the writer's memory cannot be tracked.
  */
 export function createPrimary(

@@ -70,7 +70,7 @@ export class PageSource {
     void this.#opened
   }
 
-  /** Opens the tracker and copies the region once. A second call waits for the first. */
+  /** Opens the tracker and reads the region once. A second call waits for the first. */
   open(): Promise<void> {
     if (this.#isClosed) return Promise.reject(new RamClosedError('the primary is stopped'))
     this.#opening ??= this.#work.run(() => this.#open())
@@ -82,13 +82,16 @@ export class PageSource {
     let source: NativeSource | undefined
     try {
       const memory = nativeOf(this.#region)
-      const { tier, writer } = this.#config
+      const { tier, writer, mayBlock, copiedPart } = this.#config
       tracker = await this.#addon.openTracker(memory, {
         ...(tier && { tier }),
         ...(writer && { pid: writer.pid, method: writer.method ?? 'inject' }),
         ...(writer?.shimSocketFd !== undefined && { shimSocketFd: writer.shimSocketFd }),
       })
-      source = this.#addon.createSource(memory, tracker)
+      source = this.#addon.createSource(memory, tracker, {
+        mayBlock,
+        ...(copiedPart !== undefined && { copiedPart }),
+      })
       if (!this.#isClosed) await source.seed()
     } catch (cause) {
       this.#isClosed = true
@@ -136,23 +139,28 @@ export class PageSource {
     readonly dirtyPages: number
     readonly root: bigint
   }> {
-    const encoding = await this.#encode({ lz4: this.isLz4 })
+    const encoding = await this.#guarded(async ({ source }) => {
+      const made = await source.encode({ lz4: this.isLz4, chunkBytesMax: CHUNK_BYTES_MAX })
+      this.#stagedPages = 0
+      return made
+    })
     const { zero, equal, words, raw, lz4 } = encoding.counts
     this.#count(encoding.counts)
     return { ...encoding, dirtyPages: zero + equal + words + raw + lz4 }
   }
 
-  /** Brings the shadow up to date with what was captured, and keeps no chunks. */
-  async absorb(): Promise<{ readonly changed: Uint8Array }> {
-    return await this.#encode({ lz4: false })
+  /** Brings the shadow up to date with what was written, and makes no chunks. */
+  absorb(): ReturnType<NativeSource['absorb']> {
+    return this.#guarded(async ({ source }) => {
+      const absorbed = await source.absorb()
+      this.#stagedPages = 0
+      return absorbed
+    })
   }
 
-  #encode({ lz4 }: { readonly lz4: boolean }): ReturnType<NativeSource['encode']> {
-    return this.#guarded(async ({ source }) => {
-      const encoding = await source.encode({ lz4, chunkBytesMax: CHUNK_BYTES_MAX })
-      this.#stagedPages = 0
-      return encoding
-    })
+  /** Keeps `pages`, and all that change, as the next epoch will have them. */
+  hold(pages: Uint8Array): Promise<void> {
+    return this.#guarded(({ source }) => source.hold(pages))
   }
 
   /** As much of `pages` as fits into one chunk, complete. */

@@ -8,6 +8,8 @@ export interface PrimaryConfig {
   readonly tier: TrackerTierName | undefined
   readonly writer: RamPrimaryInit['writer']
   readonly compression: 'none' | 'lz4' | 'zstd'
+  readonly copiedPart: number | undefined
+  readonly mayBlock: boolean
 }
 
 const TIERS: readonly (string | undefined)[] = ['async', 'sync', 'hash', 'shadow', undefined]
@@ -18,7 +20,7 @@ const FENCING_MAX = 2n ** 64n - 1n
 
 /** @throws {TypeError} {RangeError} beginning with the name of the argument */
 export function resolvePrimaryInit(init: RamPrimaryInit): PrimaryConfig {
-  const { fencing = 1n, tier, writer, compression = 'none' } = init
+  const { fencing = 1n, tier, writer, compression = 'none', copiedPart, mayBlock = false } = init
   if (typeof fencing !== 'bigint') {
     throw new TypeError(`fencing must be a bigint, got ${typeof fencing}`)
   }
@@ -27,13 +29,17 @@ export function resolvePrimaryInit(init: RamPrimaryInit): PrimaryConfig {
   }
   checkOneOf('tier', tier, TIERS)
   checkCompression(compression)
+  if (copiedPart !== undefined && !(copiedPart >= 0 && copiedPart <= 1)) {
+    throw new RangeError(`copiedPart must be 0 to 1, got ${copiedPart}`)
+  }
   if (writer !== undefined) {
     checkOneOf('writer.method', writer.method, METHODS)
     if (!Number.isSafeInteger(writer.pid) || writer.pid < 1) {
       throw new RangeError(`writer.pid must be the number of a process, got ${writer.pid}`)
     }
   }
-  return Object.freeze({ name: resolveName(init.name), fencing, tier, writer, compression })
+  const name = resolveName(init.name)
+  return Object.freeze({ name, fencing, tier, writer, compression, copiedPart, mayBlock })
 }
 
 /** @throws {RangeError} there is no such compression */

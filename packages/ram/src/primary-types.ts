@@ -40,6 +40,17 @@ export interface RamPrimaryInit {
   }
   /** `zstd` compresses whole chunks (for slow links), `lz4` single pages. @default 'none' */
   readonly compression?: Compression
+  /**
+   * Of the pages that were ever written: of so many a copy is kept, or of 32 MiB if that is more.
+   * Pages with a copy travel as differences, the others whole. More: less traffic from a writer
+   * that changes a little of very many pages. Less: less memory.
+   *
+   * @default 0.2
+   */
+  readonly copiedPart?: number
+  /** Steps of about a millisecond or less hold up the event loop instead of going to a thread,
+   * which makes small epochs quicker. @default false */
+  readonly mayBlock?: boolean
 }
 
 export type Compression = 'none' | 'lz4' | 'zstd'

@@ -5,7 +5,6 @@ import {
   BACKUPS_MAX,
   CHUNK_BYTES_MAX,
   DETACH_MS_MAX,
-  FILL_CHUNKS_MAX,
   FILL_FACTOR_MAX,
   JOIN_PAGES_MAX,
   PAGE_BYTES,
@@ -15,7 +14,7 @@ import { PrimaryCore, type PrimaryEffect, type PrimaryInput } from './core/prima
 import { type Captured, EpochSteps } from './epoch-steps.ts'
 import { attachmentsOf, differenceBytes, EpochWriter, type OutgoingEpoch } from './epoch-writer.ts'
 import { OrderError, RamClosedError, RegionError } from './errors.ts'
-import { FillSender } from './fill-sender.ts'
+import { PageSender } from './page-sender.ts'
 import { PageSource } from './page-source.ts'
 import { checkCompression, type PrimaryConfig, resolvePrimaryInit } from './primary-config.ts'
 import type {
@@ -50,7 +49,7 @@ export class PrimaryReplicator extends TypedTarget<RamPrimaryEvents> implements 
   readonly #regionHash: bigint
   /** Work for a backup belongs to its channel: the same backup may return over another. */
   readonly #channels = new Map<NodeId, BulkChannel>()
-  readonly #fillSender = new FillSender()
+  readonly #sender: PageSender
   #counter = 0
   #outgoing: OutgoingEpoch | undefined
   #settlers: Settlers | undefined
@@ -60,7 +59,6 @@ export class PrimaryReplicator extends TypedTarget<RamPrimaryEvents> implements 
   #isCapturing = false
   #epochs = 0
   #lastAcknowledged: EpochName | undefined
-  #sentBytes = 0
   #lastEpochBytes = 0
 
   constructor(deps: RamPrimaryDeps, init: RamPrimaryInit) {
@@ -83,6 +81,7 @@ export class PrimaryReplicator extends TypedTarget<RamPrimaryEvents> implements 
       region: this.#regionHash,
       hash: this.#addon.hash64,
     })
+    this.#sender = new PageSender(this.#source, this.#writer)
     this.setCompression(config.compression)
   }
 
@@ -172,10 +171,9 @@ export class PrimaryReplicator extends TypedTarget<RamPrimaryEvents> implements 
     if (this.#isCapturing || !this.#core.mayPrecopy) return 0
     this.#isCapturing = true
     try {
-      const pages = await this.#source.capture()
-      const { changed } = await this.#source.absorb()
+      const { found, changed } = await this.#source.absorb()
       await this.#step({ type: 'precopied', changed })
-      return pages
+      return found
     } finally {
       this.#isCapturing = false
     }
@@ -191,6 +189,12 @@ export class PrimaryReplicator extends TypedTarget<RamPrimaryEvents> implements 
     this.#source.checkOpen()
     if (this.#isCapturing) throw new OrderError('another epoch is being captured')
     this.#isCapturing = true
+    try {
+      await this.#step({ type: 'begun' })
+    } catch (error) {
+      this.#isCapturing = false
+      throw error
+    }
     return new EpochSteps({
       source: this.#source,
       seal: (captured) => this.#seal(captured),
@@ -213,7 +217,7 @@ export class PrimaryReplicator extends TypedTarget<RamPrimaryEvents> implements 
       epochs: this.#epochs,
       ...(lastAcknowledged && { lastAcknowledged }),
       ...this.#source.counts,
-      sentBytes: this.#sentBytes,
+      sentBytes: this.#sender.sentBytes,
       lastEpochBytes: this.#lastEpochBytes,
       backlogPages: Math.max(0, ...missing),
       waitingPages: (this.#outgoing?.dirtyPages ?? 0) + this.#source.stagedPages,
@@ -322,8 +326,10 @@ export class PrimaryReplicator extends TypedTarget<RamPrimaryEvents> implements 
       }
       case 'offer':
         return this.#serving(effect.backup, (channel) =>
-          this.#send(channel, this.#writer.offer(effect.mode, this.#deps.region.bytes)),
+          this.#sender.send(channel, [this.#writer.offer(effect.mode, this.#deps.region.bytes)]),
         )
+      case 'hold':
+        return this.#source.hold(effect.pages)
       case 'find-missing':
         return this.#serving(effect.backup, async (channel) => {
           const pages = await this.#source.shadowPages()
@@ -331,10 +337,18 @@ export class PrimaryReplicator extends TypedTarget<RamPrimaryEvents> implements 
         })
       case 'fill':
         // Not awaited: it goes on by itself, chunk after chunk.
-        void this.#serving(effect.backup, (channel) => this.#fill(channel, effect))
+        void this.#serving(effect.backup, async (channel) => {
+          const { backup, pages } = effect
+          const isWanted = (): boolean => this.#channels.get(backup) === channel
+          const filled = await this.#sender.fill(channel, pages, isWanted)
+          await this.#stepFor(channel, { type: 'filled', backup, ...filled })
+        })
         return undefined
       case 'send-epoch':
-        return this.#serving(effect.backup, (channel) => this.#sendEpoch(channel, effect))
+        return this.#serving(effect.backup, async (channel) => {
+          if (this.#outgoing === undefined) throw new OrderError('there is no epoch to send')
+          await this.#sender.epoch(channel, this.#outgoing, effect)
+        })
     }
   }
 
@@ -370,57 +384,6 @@ export class PrimaryReplicator extends TypedTarget<RamPrimaryEvents> implements 
     this.#settlers?.resolve(acknowledgement)
     this.#settlers = undefined
     this.emit('acknowledged', acknowledgement)
-  }
-
-  async #fill(
-    channel: BulkChannel,
-    { backup, pages }: Extract<PrimaryEffect, { type: 'fill' }>,
-  ): Promise<void> {
-    let left = pages
-    let bytes = 0
-    for (let count = 0; count < FILL_CHUNKS_MAX; count++) {
-      const encoding = await this.#source.encodeShadow(left)
-      left = encoding.left
-      const { chunk } = encoding
-      if (chunk === undefined || this.#channels.get(backup) !== channel) break
-      const message = await this.#writer.fill(chunk)
-      bytes += message.byteLength
-      this.#sentBytes += message.byteLength
-      await this.#fillSender.send(channel, message)
-    }
-    await this.#stepFor(channel, { type: 'filled', backup, left, bytes })
-  }
-
-  async #sendEpoch(
-    channel: BulkChannel,
-    { base, pages }: Extract<PrimaryEffect, { type: 'send-epoch' }>,
-  ): Promise<void> {
-    const outgoing = this.#outgoing
-    if (outgoing === undefined) throw new OrderError('there is no epoch to send')
-    let chunkCount = outgoing.chunks.length
-    if (pages === undefined) await this.#send(channel, ...outgoing.chunks)
-    else chunkCount = await this.#sendComplete(channel, outgoing.version.name, pages)
-    const footer = this.#writer.footer(outgoing, chunkCount, base)
-    await this.#send(channel, ...this.#writer.hashes(outgoing), footer)
-  }
-
-  /** Sends pages of the shadow, which stands still while the epoch is on its way. */
-  async #sendComplete(channel: BulkChannel, name: EpochName, pages: Uint8Array): Promise<number> {
-    let { chunk, left } = await this.#source.encodeShadow(pages)
-    let index = 0
-    for (; chunk !== undefined; index++) {
-      await this.#send(channel, await this.#writer.chunk(chunk, index, name))
-      ;({ chunk, left } = await this.#source.encodeShadow(left))
-    }
-    return index
-  }
-
-  async #send(channel: BulkChannel, ...messages: readonly Uint8Array[]): Promise<void> {
-    for (const message of messages) {
-      this.#sentBytes += message.byteLength
-      // Ours and never changed again: no copy.
-      await channel.send(message, { onReleased: () => {} })
-    }
   }
 
   /** Does nothing if the backup is gone already, perhaps while its channel still flushes. */

@@ -160,6 +160,32 @@ describe('the event loop goes on during', () => {
   })
 })
 
+describe('with mayBlock', () => {
+  it('a small epoch needs no thread, and a large one still does', async () => {
+    const bytes = 2_048 * PAGE
+    using region = createRegion({ bytes })
+    using other = createRegion({ bytes })
+    await using primary = createPrimary({ region }, { mayBlock: true })
+    await using backup = createBackup({ region: other }, { mayBlock: true })
+    await primary.start()
+    const pair = channelPair('b')
+    primary.attach(pair.opener)
+    await backup.attach(pair.acceptor)
+    await bringInSync({ primary })
+    region.buffer[0] = 1
+    const small = await primary.beginEpoch()
+    await small.capture() // a tier that compares always needs one
+    const release = holdPool()
+    const { by } = await (await small.seal()).acknowledged
+    await release()
+    expect({ by, first: other.buffer[0] }).toEqual({ by: ['b'], first: 1 })
+    region.buffer.fill(2)
+    const large = await primary.beginEpoch()
+    await expectBeside('capture', () => large.capture())
+    await expectBeside('seal', () => large.seal())
+  })
+})
+
 describe('a backup that is ended while it hashes its region', () => {
   it('does not take the channel', async () => {
     const endings = [

@@ -26,11 +26,13 @@ export interface PacerInit extends Partial<OverflowConfig> {
   /**
    * While output waits for a checkpoint: from the end of the last one to the next, instead of
    * `intervalMs` if that is later. Shorter: output waits less. Longer: a writer that always has
-   * output is left alone for longer. Never below twice the measured pause.
+   * output is left alone for longer.
    *
    * @default 5
    */
   readonly outputIntervalMs?: number
+  /** That time is at least so many times the measured pause. @default 2 */
+  readonly outputPausesMin?: number
 }
 
 export type PacerInput =
@@ -76,7 +78,12 @@ const PAUSES = 7
 /** @throws {RangeError} that begins with the name of what is wrong */
 export function createPacer(init: PacerInit = {}): Pacer {
   checkThrottle(init.throttle ?? {})
-  for (const name of ['bufferBytes', 'intervalMs', 'outputIntervalMs'] as const) {
+  for (const name of [
+    'bufferBytes',
+    'intervalMs',
+    'outputIntervalMs',
+    'outputPausesMin',
+  ] as const) {
     const value = init[name]
     if (value === undefined || (value > 0 && value < Infinity)) continue
     throw new RangeError(`${name} must be more than 0, got ${value}`)
@@ -134,7 +141,8 @@ class CheckpointPacer implements Pacer {
     const regularAt = this.#startedAt + this.#pacing.intervalMs
     if (!isOutputHeld) return regularAt
     const { outputIntervalMs = OUTPUT_INTERVAL_MS } = this.#init
-    const restMs = Math.max(outputIntervalMs, OUTPUT_INTERVAL_PAUSES_MIN * this.#pauseMs)
+    const { outputPausesMin = OUTPUT_INTERVAL_PAUSES_MIN } = this.#init
+    const restMs = Math.max(outputIntervalMs, outputPausesMin * this.#pauseMs)
     return Math.min(regularAt, this.#endedAt + restMs)
   }
 

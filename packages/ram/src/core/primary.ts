@@ -2,10 +2,11 @@
  * What a primary knows of its backups and sends to each, without I/O.
  *
  * A backup goes `greeting -> comparing? -> filling -> joining -> in-sync`. Filling happens in the
- * background from the shadow, which is the image of the last sealed epoch. What it still lacks when
- * it joins travels with one epoch, complete; from then on it gets differences. Every page that an
- * epoch changed is added to what each backup that is not in sync is missing, also for backups that
- * went away: one that returns with a known version gets only those pages.
+ * background, with pages of the last sealed epoch (the shadow) or newer ones. What it still lacks
+ * when an epoch begins is held, and travels with that epoch, complete; from then on it gets
+ * differences. Every page that an epoch changed is added to what each backup that is not in sync is
+ * missing, also for backups that went away: one that returns with a known version gets only those
+ * pages.
  */
 import type { NodeId } from '@mycelium/interface'
 import { LOST_BACKUPS_MAX, RESYNC_MAX } from '../constants.ts'
@@ -47,6 +48,8 @@ export type PrimaryInput =
       readonly left: Uint8Array
       readonly bytes: number
     }
+  /** An epoch is about to be captured. */
+  | { readonly type: 'begun' }
   | { readonly type: 'sealed'; readonly epoch: SealedEpoch }
   /** The shadow was brought nearer to the region outside of an epoch; nobody may be in sync. */
   | { readonly type: 'precopied'; readonly changed: Uint8Array }
@@ -74,6 +77,8 @@ export type PrimaryEffect =
     }
   /** Answer with `missing`: the pages of the shadow that are not zero. */
   | { readonly type: 'find-missing'; readonly backup: NodeId }
+  /** Before the capture: keep these pages, and all that change, as this epoch will have them. */
+  | { readonly type: 'hold'; readonly pages: Uint8Array }
   /** Send some or all of `pages`; answer with `filled`. */
   | { readonly type: 'fill'; readonly backup: NodeId; readonly pages: Uint8Array }
   /** Without `base`: `pages`, complete. With it: the difference. */
@@ -103,6 +108,8 @@ interface Backup {
   missing: Uint8Array
   /** `find-missing` or `fill` is not answered yet: `missing` is not all that it lacks. */
   isFilling: boolean
+  /** It was ready when the epoch began: nothing that it got is newer, and the rest is held. */
+  isDue: boolean
   /** Pages of the `fill` that is not answered yet. */
   underWay: Uint8Array | undefined
   filledBytes: number
@@ -158,6 +165,7 @@ export class PrimaryCore {
   /** @returns effects in the order in which they must be carried out */
   step(input: PrimaryInput): PrimaryEffect[] {
     if (input.type === 'attached') return this.#attach(input.backup)
+    if (input.type === 'begun') return this.#begin()
     if (input.type === 'sealed') return this.#seal(input.epoch)
     if (input.type === 'precopied') return this.#precopied(input.changed)
     const backup = this.#backups.get(input.backup)
@@ -194,6 +202,7 @@ export class PrimaryCore {
       applied: undefined,
       missing: new Uint8Array(pageSetBytes(this.#config.pages)),
       isFilling: false,
+      isDue: false,
       underWay: undefined,
       filledBytes: 0,
       resyncs: 0,
@@ -295,6 +304,21 @@ export class PrimaryCore {
     )
   }
 
+  /**
+   * Readiness counts before what this epoch changes, which travels in any case: a writer that
+   * changes more than `joinPagesMax` pages in every epoch would keep a backup out for ever.
+   */
+  #begin(): PrimaryEffect[] {
+    let pages: Uint8Array | undefined
+    for (const backup of this.#backups.values()) {
+      backup.isDue = backup.phase === 'filling' && !backup.isFilling && this.#isReady(backup)
+      if (!backup.isDue) continue
+      pages ??= new Uint8Array(backup.missing.length)
+      unite(pages, backup.missing)
+    }
+    return pages === undefined ? [] : [{ type: 'hold', pages }]
+  }
+
   #seal({ version, changed }: SealedEpoch): PrimaryEffect[] {
     if (this.#inFlight !== undefined) {
       throw new OrderError(`${formatName(this.#inFlight.version.name)} is still on its way`)
@@ -312,11 +336,12 @@ export class PrimaryCore {
         effects.push({ type: 'send-epoch', backup: id, base })
         continue
       }
-      // Before what this epoch changed, which travels in any case: a writer that changes more than
-      // `joinPagesMax` pages in every epoch would keep it out for ever.
-      const isJoining = backup.phase === 'filling' && !backup.isFilling && this.#isReady(backup)
       unite(backup.missing, changed)
-      if (!isJoining) continue
+      if (!backup.isDue) {
+        // It may have got ready during the capture, and lack too much again.
+        effects.push(...this.#continueFilling(id, backup))
+        continue
+      }
       awaited.add(id)
       effects.push(...this.#enter(id, backup, 'joining'))
       // A copy: it is sent piece by piece, while the set goes on changing.
@@ -433,6 +458,7 @@ export class PrimaryCore {
 
   #enter(id: NodeId, backup: Backup, phase: BackupPhase): PrimaryEffect[] {
     backup.phase = phase
+    backup.isDue = false
     return [{ type: 'phase', backup: id, phase }]
   }
 }

@@ -49,8 +49,10 @@ export const hello = (
   applied?: Version,
   root = applied?.root ?? 0n,
 ) => core.step({ type: 'hello', backup, regionBytes: BYTES, root, ...(applied && { applied }) })
-export const seal = (core: PrimaryCore, counter: number, changed = NONE) =>
-  core.step({ type: 'sealed', epoch: { version: version(counter), changed } })
+export const seal = (core: PrimaryCore, counter: number, changed = NONE) => {
+  core.step({ type: 'begun' })
+  return core.step({ type: 'sealed', epoch: { version: version(counter), changed } })
+}
 export const ack = (core: PrimaryCore, backup: NodeId, counter: number) =>
   core.step({ type: 'ack', backup, version: version(counter) })
 

@@ -1,0 +1,82 @@
+import type { BulkChannel } from '@mycelium/interface'
+import { FILL_CHUNKS_MAX } from './constants.ts'
+import type { EpochName } from './core/epoch.ts'
+import type { PrimaryEffect } from './core/primary.ts'
+import type { EpochWriter, OutgoingEpoch } from './epoch-writer.ts'
+import { FillSender } from './fill-sender.ts'
+import type { PageSource } from './page-source.ts'
+
+/** Sends fills and epochs of one source. Each call rejects as its channel or the source does. */
+export class PageSender {
+  readonly #source: PageSource
+  readonly #writer: EpochWriter
+  readonly #fills = new FillSender()
+  #sentBytes = 0
+
+  constructor(source: PageSource, writer: EpochWriter) {
+    this.#source = source
+    this.#writer = writer
+  }
+
+  /** Handed to all channels so far. */
+  get sentBytes(): number {
+    return this.#sentBytes
+  }
+
+  /** Sends some or all of `pages`, as long as that `isWanted`. */
+  async fill(
+    channel: BulkChannel,
+    pages: Uint8Array,
+    isWanted: () => boolean,
+  ): Promise<{ readonly left: Uint8Array; readonly bytes: number }> {
+    let left = pages
+    let bytes = 0
+    for (let count = 0; count < FILL_CHUNKS_MAX; count++) {
+      const encoding = await this.#source.encodeShadow(left)
+      left = encoding.left
+      const { chunk } = encoding
+      if (chunk === undefined || !isWanted()) break
+      const message = await this.#writer.fill(chunk)
+      bytes += message.byteLength
+      this.#sentBytes += message.byteLength
+      await this.#fills.send(channel, message)
+    }
+    return { left, bytes }
+  }
+
+  async epoch(
+    channel: BulkChannel,
+    outgoing: OutgoingEpoch,
+    { base, pages }: Extract<PrimaryEffect, { type: 'send-epoch' }>,
+  ): Promise<void> {
+    let chunkCount = outgoing.chunks.length
+    if (pages === undefined) await this.send(channel, outgoing.chunks, true)
+    else chunkCount = await this.#sendComplete(channel, outgoing.version.name, pages)
+    const footer = this.#writer.footer(outgoing, chunkCount, base)
+    await this.send(channel, [...this.#writer.hashes(outgoing), footer])
+  }
+
+  /** @param mayWait - more follows at once, with which they may share a system call */
+  async send(
+    channel: BulkChannel,
+    messages: readonly Uint8Array[],
+    mayWait = false,
+  ): Promise<void> {
+    for (const message of messages) {
+      this.#sentBytes += message.byteLength
+      // Ours and never changed again: no copy.
+      await channel.send(message, { onReleased: () => {}, mayWait })
+    }
+  }
+
+  /** Sends pages that are held, and stay so while the epoch is on its way. */
+  async #sendComplete(channel: BulkChannel, name: EpochName, pages: Uint8Array): Promise<number> {
+    let { chunk, left } = await this.#source.encodeShadow(pages)
+    let index = 0
+    for (; chunk !== undefined; index++) {
+      await this.send(channel, [await this.#writer.chunk(chunk, index, name)])
+      ;({ chunk, left } = await this.#source.encodeShadow(left))
+    }
+    return index
+  }
+}

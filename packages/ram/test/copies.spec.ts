@@ -1,0 +1,65 @@
+/** A region far larger than the copies that its primary keeps. */
+import { setImmediate as turn } from 'node:timers/promises'
+import { expect, it } from 'vitest'
+import { createBackup, createPrimary, createRegion } from '../src/index.ts'
+import { channelPair, PAGE } from './kit/cluster.ts'
+
+/** 64 MiB, twice what is always copied. */
+const PAGES = 16_384
+
+it.each([{ mayBlock: false, tier: 'hash' }, { mayBlock: true }] as const)(
+  'a backup joins while it is written, and is never refused: %o',
+  async (init) => {
+    using region = createRegion({ bytes: PAGES * PAGE })
+    using other = createRegion({ bytes: PAGES * PAGE })
+    region.buffer.fill(1)
+    await using primary = createPrimary({ region }, init)
+    await using backup = createBackup({ region: other }, init)
+    const refusals: unknown[] = []
+    backup.addEventListener('refused', ({ detail }) => refusals.push(detail))
+    await primary.start()
+    const pair = channelPair('b')
+    primary.attach(pair.opener)
+    await backup.attach(pair.acceptor)
+    let step = 0
+    const write = (): void => {
+      for (let count = 0; count < 300; count++) region.buffer[((++step * 53) % PAGES) * PAGE] = step
+    }
+    for (let held = 0; held < 3;) {
+      write()
+      await turn()
+      const { acknowledged } = await primary.checkpoint()
+      const sealed = Buffer.from(region.buffer)
+      write()
+      if ((await acknowledged).by.length === 0) continue
+      expect(sealed.equals(other.buffer)).toBe(true)
+      held++
+    }
+    expect(refusals).toEqual([])
+  },
+)
+
+it.each([
+  [{}, PAGES / 2, PAGES - 1],
+  [{ copiedPart: 1 }, 0, 0],
+])('with %o, of a second round %i to %i pages go whole', async (init, least, most) => {
+  using region = createRegion({ bytes: PAGES * PAGE })
+  region.buffer.fill(1)
+  await using primary = createPrimary({ region }, init)
+  await primary.start()
+  const round = async (value: number) => {
+    for (let page = 0; page < PAGES; page++) region.buffer[page * PAGE] = value
+    await primary.checkpoint()
+    return primary.stats().pages
+  }
+  const [first, second] = [await round(2), await round(3)]
+  const [words, raw] = [second.words - first.words, second.raw - first.raw]
+  expect(words + raw).toBe(PAGES)
+  expect(raw).toBeGreaterThanOrEqual(least)
+  expect(raw).toBeLessThanOrEqual(most)
+})
+
+it.each([-0.1, 1.1, NaN])('refuses a copiedPart of %s', (copiedPart) => {
+  using region = createRegion({ bytes: 16 * PAGE })
+  expect(() => createPrimary({ region }, { copiedPart })).toThrow(/^copiedPart must be 0 to 1/)
+})

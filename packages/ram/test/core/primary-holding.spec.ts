@@ -1,0 +1,31 @@
+import { expect, it } from 'vitest'
+import { A, B, FEW, hello, join, make, MANY, NONE, pageSet, seal } from '../kit/primary-core.ts'
+import { types, version } from '../kit/primary-core.ts'
+
+it('holds what all that are ready lack, and nothing for those in sync', () => {
+  const core = make()
+  for (const [backup, pages] of [
+    [A, pageSet(0, 2)],
+    [B, pageSet(1, 2)],
+  ] as const) {
+    core.step({ type: 'attached', backup })
+    hello(core, backup)
+    core.step({ type: 'missing', backup, pages })
+  }
+  expect(core.step({ type: 'begun' })).toEqual([{ type: 'hold', pages: FEW }])
+  const other = make()
+  join(other, A, 1)
+  expect(other.step({ type: 'begun' })).toEqual([])
+})
+
+it('who gets ready during a capture may have newer pages, and joins with the next epoch', () => {
+  const core = make()
+  core.step({ type: 'attached', backup: A })
+  hello(core, A)
+  core.step({ type: 'missing', backup: A, pages: MANY })
+  expect(core.step({ type: 'begun' })).toEqual([])
+  core.step({ type: 'filled', backup: A, left: NONE, bytes: 1 })
+  const sealed = core.step({ type: 'sealed', epoch: { version: version(1), changed: FEW } })
+  expect(types(sealed)).toEqual(['acknowledged'])
+  expect(types(seal(core, 2))).toEqual(['joining', 'send-epoch'])
+})
