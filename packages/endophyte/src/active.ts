@@ -165,6 +165,7 @@ export class ActiveVm {
     const init = {
       name: `vm/${vm}`,
       fencing: lease.epoch,
+      mayBlock: true,
       ...(tier && { tier }),
       ...(compression && { compression }),
     }

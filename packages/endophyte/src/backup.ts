@@ -65,6 +65,8 @@ export class BackupVm {
   #isTakingOver = false
   /** The newest that was heard of the lease. */
   #known: LeaseView | undefined
+  /** The lease of the active whose channel was attached last. */
+  #followed: bigint | undefined
 
   constructor(deps: BackupDeps, config: VmConfig) {
     this.#deps = deps
@@ -104,6 +106,7 @@ export class BackupVm {
       {
         name: `vm/${this.#config.vm}`,
         onApplied: (epoch) => this.#applied(epoch),
+        mayBlock: true,
         isUsable: () => this.#trials.isUsable,
       },
     )
@@ -170,6 +173,7 @@ export class BackupVm {
       this.#returned()
     })
     this.#returned()
+    this.#followed = fencing
     await replica.attach(this.#disk?.attach(channel) ?? channel)
   }
 
@@ -216,12 +220,19 @@ export class BackupVm {
     const { signal } = this.#stopping
     while (!signal.aborted) {
       try {
-        for await (const view of leases.watch(this.#config.vm, { signal })) this.#known = view
+        for await (const view of leases.watch(this.#config.vm, { signal })) this.#heard(view)
       } catch {
         // Nobody grants leases now: whoever takes over asks again.
       }
       await sleep(clock, RECONNECT_MS, signal)
     }
+  }
+
+  /** A process that dies closes its sockets last, long after its guard has spoken. */
+  #heard(view: LeaseView): void {
+    this.#known = view
+    const isFree = view.holder === undefined && view.epoch === this.#followed
+    if (isFree) this.#missed('its lease was given back')
   }
 
   /** What is known already, if it lets this backup take over; the lease refuses what is old. */
@@ -257,11 +268,12 @@ export class BackupVm {
   }
 
   async #contend(signal: AbortSignal): Promise<void> {
-    let known = this.#known
+    let tried = -1n
     while (!signal.aborted) {
       try {
-        const view = await this.#readRecord(known, signal)
-        known = undefined
+        const isNews = this.#known !== undefined && this.#known.version > tried
+        const view = await this.#readRecord(isNews ? this.#known : undefined, signal)
+        tried = view.version
         const record = decodeVmRecord(view.record)
         if (record.state === 'stopped') {
           this.#outcome.resolve(new GuestEndedError('the guest has shut down'))

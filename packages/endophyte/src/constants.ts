@@ -17,6 +17,10 @@ export const RELEASE_MS_MAX = 1_000
 export const INTERVAL_MS_MIN = 5
 export const INTERVAL_MS_MAX = 60_000
 
+/** While output waits, a guest that has work goes on for so many times its pause. More: it computes
+ * faster. Fewer: clients wait less for a guest that is busy with something else. */
+export const BUSY_PAUSES = 8
+
 /** While an epoch is on its way: from look to look at how much waits. Shorter: a guest that writes
  * fast is slowed down sooner. Longer: fewer pages are copied again because they were written again.
  */

@@ -44,6 +44,9 @@ interface Leaving extends PromiseWithResolvers<LastEpoch> {
   readonly stopped: (at: MonotonicMs) => void
 }
 
+/** Without a reason each abort makes an error, with its stack. */
+const ARRIVED = 'the epoch has arrived'
+
 /** Takes epochs of a running guest, one after the other, and tells of them. */
 export class EpochLoop {
   readonly #deps: EpochLoopDeps
@@ -229,12 +232,15 @@ export class EpochLoop {
     const lines = this.#captured
     this.#captured = undefined
     if (taken === undefined) return this.#missing()
-    const { startedAt, pauseMs } = taken.measures
-    this.#pacing.taken(startedAt, pauseMs, primary)
+    this.#pacing.taken(taken.startedAt, primary)
+    const resumed = taken.measures.then(({ startedAt, pauseMs }) => {
+      this.#pacing.resumed(startedAt, pauseMs)
+    })
     if (this.#isLast) this.#leaving?.stopped(taken.stoppedAt)
     const arrival = new AbortController()
-    const sent = this.#send(taken, lines, primary).finally(() => arrival.abort())
-    const [arrived] = await Promise.all([sent, this.#pacing.watch(primary, arrival.signal)])
+    const sent = this.#send(taken, lines, primary).finally(() => arrival.abort(ARRIVED))
+    const watched = resumed.then(() => this.#pacing.watch(primary, arrival.signal))
+    const [arrived] = await Promise.all([sent, watched])
     if (this.#isLast) await this.#leave(arrived)
     if (this.#deps.signal.aborted) return
     if (this.#isLast) await this.#taker.continue()
@@ -267,7 +273,7 @@ export class EpochLoop {
     if (this.#capturedDisk) await this.#disk?.send(this.#capturedDisk)
     const checkpoint = await seal().finally(() => this.#disk?.sealed())
     if (lines) this.#deps.commit.sealed(lines, checkpoint.name.counter)
-    return await this.#report(checkpoint, measures, primary)
+    return await this.#report(checkpoint, await measures, primary)
   }
 
   async #report(
@@ -300,14 +306,21 @@ export class EpochLoop {
 
   /** Until it is time for an epoch, or until the VM ends here. */
   async #untilDue(primary: RamPrimary): Promise<void> {
-    const { clock, signal } = this.#deps
-    while (!signal.aborted) {
+    const { clock, machine, signal } = this.#deps
+    let isIdle = false
+    const idle = (): void => {
+      isIdle = true
+      this.wake()
+    }
+    while (!signal.aborted && !isIdle) {
       const isJoining = primary.backups().some(({ phase }) => phase !== 'in-sync')
       const at = this.#pacing.nextEpochAt(isJoining || this.#leaving !== undefined)
       if (clock.now() >= at) return
       const woken = this.#woken()
       const cancel = clock.schedule(at, () => this.wake())
+      const unwatch = this.#pacing.isDueWhenIdle ? machine.whenIdle(idle) : undefined
       await woken
+      unwatch?.()
       cancel()
     }
   }

@@ -1,5 +1,5 @@
 import type { Clock, MonotonicMs } from '@mycelium/interface'
-import type { Checkpoint, RamPrimary } from '@mycelium/ram'
+import type { Checkpoint, EpochAttachment, RamPrimary } from '@mycelium/ram'
 import {
   type DeviceState,
   encodeDeviceState,
@@ -8,6 +8,13 @@ import {
 import { QemuPausedError } from './errors.ts'
 import type { EpochReport } from './host-types.ts'
 import type { Machine } from './machine.ts'
+
+/** So many pages are copied in the time in which QEMU saves its devices. */
+const PAUSE_PAGES_MAX = 1_024
+/** After a longer time the last epoch says nothing of the pages of the next. */
+const PAUSE_GAP_MS_MAX = 20
+
+const NOTHING = new Uint8Array()
 
 export interface EpochTakerDeps {
   readonly machine: Machine
@@ -31,7 +38,9 @@ export type EpochMeasures = Pick<EpochReport, 'startedAt' | 'pauseMs' | 'tailPag
 
 /** Captured, and not sent yet. */
 export interface TakenEpoch {
-  readonly measures: EpochMeasures
+  readonly startedAt: MonotonicMs
+  /** When the guest goes on, if it does. The epoch need not wait for that. */
+  readonly measures: Promise<EpochMeasures>
   /** When the guest stood still. */
   readonly stoppedAt: MonotonicMs
   /** Sends it. To be called once, before the next epoch. */
@@ -43,6 +52,9 @@ export class EpochTaker {
   readonly #deps: EpochTakerDeps
   #head: Uint8Array | undefined
   #lastState: Uint8Array | undefined
+  /** Of the last epoch. */
+  #pages = 0
+  #startedAt: MonotonicMs = -Infinity
   /** Times that somebody else continued the guest. */
   #resumptions = 0
   /** Page hashes with each epoch. */
@@ -74,8 +86,10 @@ export class EpochTaker {
       return undefined
     }
     const capture = await primary.beginEpoch()
-    // Most dirty pages are copied while the guest runs: it then stands still for few.
-    await capture.precopy()
+    // Many dirty pages are copied while the guest runs: it then stands still for few.
+    if (this.#pages > PAUSE_PAGES_MAX || clock.now() - this.#startedAt > PAUSE_GAP_MS_MAX) {
+      await capture.precopy()
+    }
     // What was waited for may have taken long.
     if (!this.#deps.mayTake()) {
       capture.abandon()
@@ -84,6 +98,7 @@ export class EpochTaker {
     const isHashed = this.isHashing
     const resumptions = this.#resumptions
     const startedAt = clock.now()
+    this.#startedAt = startedAt
     const { stopped, state } = machine.stopAndSaveState()
     // Both are awaited below; this keeps an early failure from being an unhandled rejection.
     state.catch(() => {})
@@ -106,10 +121,14 @@ export class EpochTaker {
       return undefined
     }
     // If somebody paused the guest meanwhile, or it shut down, the epoch is good all the same.
-    if (this.#deps.captured(startedAt)) await this.continue()
-    const attachment = this.#attachment(this.#head, tail)
+    const continued = this.#deps.captured(startedAt) ? this.continue() : Promise.resolve()
+    this.#pages = primary.stats().waitingPages
+    const attachment = this.#attachment(this.#head, tail, primary)
     return {
-      measures: { startedAt, pauseMs: clock.now() - startedAt, tailPages, isHashed },
+      startedAt,
+      measures: continued.then(() => {
+        return { startedAt, pauseMs: clock.now() - startedAt, tailPages, isHashed }
+      }),
       stoppedAt,
       seal: () => capture.seal(attachment),
     }
@@ -135,14 +154,14 @@ export class EpochTaker {
     }
   }
 
-  #attachment(
-    head: Uint8Array,
-    tail: Uint8Array,
-  ): { readonly full: Uint8Array; readonly difference?: Uint8Array } {
+  #attachment(head: Uint8Array, tail: Uint8Array, primary: RamPrimary): EpochAttachment {
     const last = this.#lastState
     this.#lastState = tail
-    const full = encodeDeviceState({ head, tail })
-    return { full, ...(last && { difference: encodeStateDifference(last, tail) }) }
+    const difference = last && encodeStateDifference(last, tail)
+    // Only who joins gets the whole, a quarter of a MiB; and who joins was there at the beginning.
+    const isWanted = primary.backups().some(({ phase }) => phase !== 'in-sync')
+    const full = isWanted || !difference ? encodeDeviceState({ head, tail }) : NOTHING
+    return { full, ...(difference && { difference }) }
   }
 
   #expectPaused(error: unknown): void {

@@ -27,6 +27,7 @@ import { createQemu } from './qemu/qemu.ts'
 import type { Qemu } from './qemu/qemu-types.ts'
 import type { QemuExit, QemuProcess, QemuSpawner, QemuUser } from './qemu/spawner.ts'
 import { sweepVcpuQuotas, VcpuQuota } from './vcpu-quota.ts'
+import { VcpuWatch } from './vcpu-watch.ts'
 
 /** Kernel and first file system of a guest; readable by everybody. */
 export interface GuestFiles {
@@ -141,6 +142,7 @@ class GuardedMachine extends TypedTarget<MachineEvents> implements LoneMachine {
   /** Made when it is first needed, which for most guests is never. */
   #quota: VcpuQuota | undefined
   #isQuotaRefused = false
+  #watch: VcpuWatch | undefined
 
   constructor(
     { exported, ...init }: GuardedMachineInit & { readonly exported?: ExportedDisk },
@@ -206,6 +208,7 @@ class GuardedMachine extends TypedTarget<MachineEvents> implements LoneMachine {
     sweepVcpuQuotas()
     await this.disk?.open()
     await this.#qemu.start()
+    if (!this.#isStopped) this.#watch = new VcpuWatch(this.pid, this.vcpuThreads)
   }
 
   throttle(intensity: number): boolean {
@@ -264,6 +267,10 @@ class GuardedMachine extends TypedTarget<MachineEvents> implements LoneMachine {
     this.#quota?.restore()
   }
 
+  whenIdle(callback: () => void): () => void {
+    return this.#watch?.whenIdle(callback) ?? (() => {})
+  }
+
   async pressPowerButton(): Promise<void> {
     await this.#qemu.qmp.execute('system_powerdown')
   }
@@ -300,6 +307,7 @@ class GuardedMachine extends TypedTarget<MachineEvents> implements LoneMachine {
     this.#unbinding.abort()
     await this.#qemu.stop()
     await this.#guarded?.exited
+    this.#watch?.[Symbol.dispose]()
     this.#quota?.close()
     this.#quota = undefined
     this.#preload?.close()

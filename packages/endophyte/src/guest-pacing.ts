@@ -8,7 +8,7 @@ import {
   type Pacing,
   type RamPrimary,
 } from '@mycelium/ram'
-import { CONVERGE_MS, INTENSITY_STEP, LOOK_MS, LOOKS_PART_MAX } from './constants.ts'
+import { BUSY_PAUSES, CONVERGE_MS, INTENSITY_STEP, LOOK_MS, LOOKS_PART_MAX } from './constants.ts'
 import { Convergence } from './core/convergence.ts'
 import { Quiet } from './core/quiet.ts'
 import type { EndophyteEvents, VmConfig } from './host-types.ts'
@@ -54,6 +54,8 @@ export class GuestPacing {
   readonly #compression: Compression | undefined
   /** None where an interval is given. */
   readonly #quiet: Quiet | undefined
+  /** Given: it does not follow the guest. */
+  readonly #hasOutputInterval: boolean
   #told: Pacing
   /** Greatest intensity since the last capture. */
   #peak = 0
@@ -69,7 +71,9 @@ export class GuestPacing {
 
   constructor(deps: GuestPacingDeps, config: VmConfig) {
     this.#deps = deps
-    this.#pacer = createPacer(config)
+    this.#hasOutputInterval = config.outputIntervalMs !== undefined
+    const busy = this.#hasOutputInterval ? {} : { outputPausesMin: BUSY_PAUSES }
+    this.#pacer = createPacer({ ...config, ...busy })
     this.#compression = config.compression
     this.#quiet = config.intervalMs === undefined ? new Quiet() : undefined
     this.#told = this.#pacer.pacing
@@ -86,6 +90,11 @@ export class GuestPacing {
     const at = this.#pacer.checkpointAt(isWaiting)
     const isUrgent = isAwaited || isWaiting || !isHeld || this.#isBehind
     return isUrgent ? at : Math.max(at, this.#quiet?.until ?? at)
+  }
+
+  /** The next epoch is due sooner than that if the guest has nothing to do: it loses nothing. */
+  get isDueWhenIdle(): boolean {
+    return !this.#hasOutputInterval && this.#deps.commit.isAwaited
   }
 
   /** Slows the guest down more and more, to move it. @returns when that has taken too long */
@@ -115,11 +124,15 @@ export class GuestPacing {
     return !this.#isStanding
   }
 
-  /** An epoch was taken, and the guest goes on unless it was told to stand. */
-  taken(startedAt: MonotonicMs, pauseMs: number, primary: RamPrimary): void {
+  /** After an epoch the guest goes on, unless it was told to stand. */
+  resumed(startedAt: MonotonicMs, pauseMs: number): void {
+    this.#ranSince = this.#deps.clock.now()
+    this.#pacer.step({ type: 'checkpoint', startedAt, pauseMs }, this.#ranSince)
+  }
+
+  /** An epoch was taken, and is about to be encoded. */
+  taken(startedAt: MonotonicMs, primary: RamPrimary): void {
     const now = this.#deps.clock.now()
-    this.#ranSince = now
-    this.#pacer.step({ type: 'checkpoint', startedAt, pauseMs }, now)
     this.#quiet?.taken(startedAt, primary.stats().waitingPages)
     const trips = primary
       .backups()

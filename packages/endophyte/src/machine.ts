@@ -73,6 +73,8 @@ export interface Machine extends EventSource<MachineEvents>, Brake, AsyncDisposa
    * Rejects `ERR_ENDOPHYTE_PAUSED` if somebody else has paused the guest. */
   stopAndSaveState(): StoppedState
   cont(): Promise<void>
+  /** Calls back once, perhaps at once, when the guest is idle. @returns what cancels it */
+  whenIdle(callback: () => void): () => void
   /** Asks the guest to shut down. */
   pressPowerButton(): Promise<void>
   /** Frames for the guest; they may be lost. The array must not change any more. */

@@ -115,7 +115,12 @@ export class OutputCommit {
 
   /** The guest waits for the next epoch, which should come soon: its output, or its disk. */
   get isWaiting(): boolean {
-    return this.#output.isWaiting || this.#hasSent || this.#isDiskWaiting
+    return this.#output.isWaiting || this.isAwaited
+  }
+
+  /** By a program, which may do nothing meanwhile: behind the network, or in the guest. */
+  get isAwaited(): boolean {
+    return this.#hasSent || this.#isDiskWaiting
   }
 
   /** The guest does not write on before the next epoch. */

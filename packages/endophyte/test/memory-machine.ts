@@ -42,6 +42,8 @@ export class MemoryMachine extends TypedTarget<MachineEvents> implements Machine
   onSave: () => Promise<void> | undefined = () => undefined
   /** It prints nothing by itself. */
   isSilent = false
+  /** It has nothing to do, as far as its host can tell. */
+  isIdle = false
   /** False: as on a host without control groups. */
   canThrottle = true
   /** What it was told last. */
@@ -126,6 +128,11 @@ export class MemoryMachine extends TypedTarget<MachineEvents> implements Machine
     if (this.#phase === 'paused by other') throw new QemuPausedError()
     this.#phase = 'running'
     this.#timer ??= setInterval(() => this.#tick(), TICK_MS)
+  }
+
+  whenIdle(callback: () => void): () => void {
+    if (this.isIdle) callback()
+    return () => {}
   }
 
   throttle(intensity: number): boolean {

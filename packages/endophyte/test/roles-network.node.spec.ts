@@ -1,9 +1,11 @@
 /** Both roles with a network: real leases, channels and gateway, and no QEMU. */
+import { setTimeout as delay } from 'node:timers/promises'
 import { createGateway, type Segment } from '@mycelium/gateway'
 import { createSystemRandom } from '@mycelium/identity'
 import type { NodeId } from '@mycelium/interface'
 import { createUnixChannels } from '@mycelium/rhizomorph'
 import { expect, onTestFinished, test } from 'vitest'
+import { BUSY_PAUSES } from '../src/constants.ts'
 import { frameOf, GUEST_NETWORK, numbersIn } from './number-frames.ts'
 import { makeRoleWorld, type RoleWorld, VM } from './role-kit.ts'
 
@@ -114,4 +116,21 @@ test('the network hears nothing of a guest that is held before a backup has it',
   active.host.setPeers([backup.id])
   await active.until('frames outside', () => outside.seen.length > 50)
   expect(outside.seen[0]).toBe(1)
+})
+
+test('what a guest has sent has an epoch when that is idle, and otherwise later', async () => {
+  const { world } = await makeNetwork()
+  world.config = { intervalMs: 500 }
+  const { active } = await world.pair()
+  const pauseMs = 20
+  active.machine.onSave = () => delay(pauseMs)
+  const rests = (): number[] => {
+    const epochs = active.told('epoch').filter((epoch) => epoch.pauseMs >= pauseMs - 1)
+    return epochs.slice(1).map(({ startedAt }, at) => startedAt - (epochs[at]?.startedAt ?? 0))
+  }
+  const busyMs = BUSY_PAUSES * (pauseMs - 1)
+  await active.until('long rests', () => rests().length >= 6)
+  expect(rests().at(-1)).toBeGreaterThan(busyMs)
+  active.machine.isIdle = true
+  await active.until('a short rest', () => (rests().at(-1) ?? Infinity) < busyMs)
 })

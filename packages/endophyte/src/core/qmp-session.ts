@@ -1,6 +1,6 @@
 /**
- * QMP without I/O: cuts bytes into lines, checks them, and matches replies with commands by id
- * (QEMU, docs/interop/qmp-spec.rst).
+ * QMP without I/O: cuts bytes into lines, checks them, and matches replies with commands by id,
+ * or by their order (QEMU, docs/interop/qmp-spec.rst).
  */
 
 /** Longest line from QEMU. The longest that we ask for, `query-commands`, has about 20 KiB. */
@@ -60,6 +60,12 @@ export class QmpSession {
   #nextId = 1
   #greeted = false
   #broken = false
+  readonly #isTerse: boolean
+
+  /** @param isTerse - commands have neither an id nor the end of a line */
+  constructor(isTerse = false) {
+    this.#isTerse = isTerse
+  }
 
   step(input: QmpInput): QmpEffect[] {
     if (this.#broken) return []
@@ -75,7 +81,11 @@ export class QmpSession {
     if (this.#pending.size + commands.length > QMP_PENDING_MAX) return { type: 'full' }
     const ids = commands.map(() => this.#nextId++)
     const text = commands
-      .map((command, index) => `${JSON.stringify({ ...command, id: ids[index] })}\n`)
+      .map((command, index) =>
+        this.#isTerse
+          ? JSON.stringify(command)
+          : `${JSON.stringify({ ...command, id: ids[index] })}\n`,
+      )
       .join('')
     for (const id of ids) this.#pending.add(id)
     return { type: 'write', text, ids }
@@ -160,7 +170,8 @@ export class QmpSession {
   }
 
   #reply(message: JsonObject): QmpEffect {
-    const { id, error } = message
+    const [oldest] = this.#isTerse ? this.#pending : []
+    const { id = oldest, error } = message
     if (typeof id !== 'number' || !this.#pending.delete(id)) {
       return this.#break(`a reply to no command of ours came: ${excerpt(message)}`)
     }

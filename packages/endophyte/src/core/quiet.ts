@@ -6,7 +6,7 @@
 import type { MonotonicMs } from '@mycelium/interface'
 
 /** Longer: less traffic. Shorter: a takeover undoes less, and a burst is noticed sooner. */
-export const QUIET_MS_MAX = 2_000
+export const QUIET_MS_MAX = 4_000
 /** What an epoch may gather, 16 MiB: the next output waits until that is sent. */
 export const QUIET_PAGES_MAX = 4_096
 /** Epochs so far apart are worth the milliseconds that compression takes. */

@@ -9,6 +9,10 @@ import { answerTime, takeTimeQuestions } from '../core/host-time.ts'
  */
 export const CARD_BYTES_MAX: number = 4 * 1024 * 1024
 
+/** From word to word of the time, after pauses. Longer: the guest's clock is further off. Shorter:
+ * it does more for nothing, half a millisecond for each word when it is emulated. */
+const TIME_MS_MIN = 25
+
 export interface NetworkCardEvents {
   /** Whole frames, each behind its length; without those that ask for the time. */
   readonly onFrames: (frames: Uint8Array) => void
@@ -21,6 +25,7 @@ export class NetworkCard {
   readonly #socket: Duplex
   /** By which the guest asked for the time. */
   #question: Uint8Array | undefined
+  #toldUnixMs = 0
 
   constructor(socket: Duplex, { onFrames, onBroken }: NetworkCardEvents) {
     this.#socket = socket
@@ -33,7 +38,7 @@ export class NetworkCard {
         for (const other of others) onFrames(other)
         if (!question) return
         this.#question = question
-        this.tellTime()
+        this.#tell(question)
       } catch (error) {
         socket.destroy()
         onBroken(error as Error)
@@ -49,7 +54,13 @@ export class NetworkCard {
 
   /** To be called when the guest has stood still. Nothing happens if it never asked. */
   tellTime(): void {
-    if (this.#question) this.deliver(answerTime(this.#question, Date.now()))
+    const isDue = Math.abs(Date.now() - this.#toldUnixMs) >= TIME_MS_MIN
+    if (this.#question && isDue) this.#tell(this.#question)
+  }
+
+  #tell(question: Uint8Array): void {
+    this.#toldUnixMs = Date.now()
+    this.deliver(answerTime(question, this.#toldUnixMs))
   }
 
   /**

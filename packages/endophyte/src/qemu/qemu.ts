@@ -266,7 +266,7 @@ class ProcessQemu extends TypedTarget<QemuEvents> implements Qemu {
     const socket = this.#process?.sockets[DESCRIPTOR.qmp]
     if (!socket) throw new TypeError('spawner gave no socket for QMP')
     try {
-      const qmp = await connectQmp({ socket }, options)
+      const qmp = await connectQmp({ socket, isTerse: true }, options)
       this.#qmp = qmp
       this.#listenToEvents(qmp)
       await qmp.execute('migrate-set-capabilities', {

@@ -22,6 +22,11 @@ import type {
 export interface QmpClientDeps {
   /** A connected stream, nothing read from it yet. The client closes it. */
   readonly socket: Duplex
+  /**
+   * Commands go without ids: QEMU reads them byte by byte, and a tenth of a guest's pause goes to
+   * that. For a QEMU that had no other client on this monitor before. @default false
+   */
+  readonly isTerse?: boolean
 }
 
 /**
@@ -80,7 +85,7 @@ export async function connectQmp(
   deps: QmpClientDeps,
   options: AbortOptions = {},
 ): Promise<QmpClient> {
-  const client = new SocketQmpClient(deps.socket)
+  const client = new SocketQmpClient(deps)
   const { signal } = options
   const abort = (): void => {
     client.lose('given up while connecting')
@@ -104,15 +109,16 @@ class SocketQmpClient extends TypedTarget<QmpEvents> implements QmpClient {
   readonly greeted: Promise<void>
   readonly closed: Promise<QmpLostError>
   readonly #socket: Duplex
-  readonly #session = new QmpSession()
+  readonly #session: QmpSession
   readonly #waiting = new Map<number, Waiting>()
   #greet: () => void = () => {}
   #finish: (error: QmpLostError) => void = () => {}
   #version: QmpVersion | undefined
   #lost: QmpLostError | undefined
 
-  constructor(socket: Duplex) {
+  constructor({ socket, isTerse }: QmpClientDeps) {
     super()
+    this.#session = new QmpSession(isTerse)
     this.#socket = socket
     this.closed = new Promise((resolve) => {
       this.#finish = resolve

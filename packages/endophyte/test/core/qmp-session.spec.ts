@@ -55,6 +55,21 @@ test('commands go out as one text, replies are matched by id', () => {
   ])
 })
 
+test('terse commands have no ids, and replies are matched by their order', () => {
+  const session = new QmpSession(true)
+  receive(session, GREETING)
+  const commands = [{ execute: 'stop' }, { execute: 'cont' }]
+  expect(session.step({ type: 'commands', commands })).toEqual([
+    { type: 'write', ids: [1, 2], text: '{"execute":"stop"}{"execute":"cont"}' },
+  ])
+  const replies = receive(session, '{"error": {"desc": "no"}}\n{"return": 7}\n{"return": 8}\n')
+  expect(replies).toMatchObject([
+    { type: 'failed', id: 1 },
+    { type: 'returned', id: 2, value: 7 },
+    { type: 'broken' },
+  ])
+})
+
 test('a reply frees its place; one command too many sends nothing', () => {
   const session = greeted()
   const commands = Array.from({ length: QMP_PENDING_MAX }, () => ({ execute: 'stop' }))

@@ -1,0 +1,51 @@
+import { spawn } from 'node:child_process'
+import { once } from 'node:events'
+import { setImmediate as turn } from 'node:timers/promises'
+import { expect, it, onTestFinished, vi } from 'vitest'
+import { VcpuWatch } from '../src/vcpu-watch.ts'
+
+/** More than all naps of a watch. */
+const TURNS = 50
+
+/** Computes until SIGUSR1, then sleeps. Its name looks like the end of a name, and a state. */
+async function startWorker() {
+  const program = `echo 'a) S (b' >/proc/$$/comm; trap 'read line' USR1; echo; while :; do :; done`
+  const child = spawn('sh', ['-c', program])
+  onTestFinished(() => void child.kill('SIGKILL'))
+  await once(child.stdout, 'data')
+  return { child, pid: child.pid ?? 0 }
+}
+
+async function turns(): Promise<void> {
+  for (let count = 0; count < TURNS; count++) await turn()
+}
+
+it('tells when the thread sleeps and not before, but not whoever has cancelled', async () => {
+  const { child, pid } = await startWorker()
+  using watch = new VcpuWatch(pid, [pid])
+  const [early, late, idle] = [vi.fn(), vi.fn(), Promise.withResolvers<void>()]
+  const told = vi.fn(idle.resolve)
+  watch.whenIdle(early)()
+  const cancel = watch.whenIdle(late)
+  watch.whenIdle(told)
+  await turns()
+  cancel()
+  expect(told).not.toHaveBeenCalled()
+  child.kill('SIGUSR1')
+  await idle.promise
+  await turns()
+  expect([early, late, told].map(({ mock }) => mock.calls.length)).toEqual([0, 0, 1])
+})
+
+it('a guest whose threads are gone, or never were there, is not idle', async () => {
+  const { child, pid } = await startWorker()
+  using gone = new VcpuWatch(pid, [pid])
+  using never = new VcpuWatch(pid, [pid, process.pid])
+  child.kill('SIGKILL')
+  await once(child, 'exit')
+  const told = vi.fn()
+  const cancels = [gone, never].map((watch) => watch.whenIdle(told))
+  await turns()
+  for (const cancel of cancels) cancel()
+  expect(told).not.toHaveBeenCalled()
+})
