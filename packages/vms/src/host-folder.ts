@@ -5,6 +5,9 @@ import { dirname } from 'node:path'
 import { makeFolders } from '@mycelium/disk'
 import { takeMessages } from './short-messages.ts'
 
+/** What a host makes lives for one epoch. V8 would let the room for it grow to tens of MiB. */
+const YOUNG_HEAP = '--max-semi-space-size=4'
+
 export interface SpawnInit {
   readonly vm: string
   /** Of the sockets. */
@@ -24,7 +27,7 @@ export async function spawnHost(init: SpawnInit): Promise<ChildProcess> {
   await makeFolders(dirname(logPath))
   await rename(logPath, `${logPath}.1`).catch(() => {}) // there is none yet
   await using log = await open(logPath, 'wx', 0o600)
-  const own = [...process.execArgv, process.argv[1] ?? '']
+  const own = [YOUNG_HEAP, ...process.execArgv, process.argv[1] ?? '']
   const bound = isBound ? ['--parent', `${process.pid}`] : []
   const args = [...own, 'internal', 'vm-host', '--folder', folder, '--vm', vm, ...bound]
   const child = spawn(process.execPath, args, {

@@ -35,7 +35,7 @@ it('candidates have the memory that the VMs of others leave, if they tell how mu
   expect(candidates).toEqual([
     {
       ...{ node: here, vms: 2, rivals: 2, isGateway: false, rttMs: 0, cores: 4, abilities },
-      freeMebibytes: 4_096 - 512 - 300,
+      freeMebibytes: 4_096 - 512 - 220,
     },
     {
       node: near,
@@ -44,7 +44,7 @@ it('candidates have the memory that the VMs of others leave, if they tell how mu
       isGateway: true,
       rttMs: 3,
       cores: 4,
-      freeMebibytes: 2_048 - 768,
+      freeMebibytes: 2_048 - 564,
     },
     { node: silent, vms: 0, rivals: 0, isGateway: false, cores: 4 },
   ])

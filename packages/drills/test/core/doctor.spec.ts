@@ -47,7 +47,7 @@ test('a good machine: all ok, nothing to do', () => {
     'ok    QEMU         /usr/bin/qemu-system-x86_64 7.2.22',
     'ok    guest image  linux-image-6.1.0-9-cloud-amd64, load program',
     'ok    KVM          a guest boots with it',
-    'ok    memory       8192 MiB available: runs a VM of up to 3584 MiB, or holds the copy of ' +
+    'ok    memory       8192 MiB available: runs a VM of up to 5973 MiB, or holds the copy of ' +
       'one of up to 7168 MiB',
     'ok    /dev/shm     takes files without a name',
     'ok    network      machines and VMs can be connected on this one',

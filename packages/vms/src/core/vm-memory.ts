@@ -26,12 +26,13 @@ export interface HostedVm extends GuestSize {
  */
 export const STAGING_MEBIBYTES_MAX = 1_024
 
-/** Of the guest's memory: who runs it has the memory itself and its state in the last epoch. */
-const IMAGES: Readonly<Record<HostRole, number>> = { active: 2, backup: 1 }
+/** Of the guest's memory: who runs it has copies of a fifth of it too (`copiedPart` there). */
+const FIFTHS: Readonly<Record<HostRole, number>> = { active: 6, backup: 5 }
 
 /** What a host needs for a guest of this size, in MiB. QEMU itself takes little beside it. */
 export function memoryNeeded(guestMebibytes: number, role: HostRole): number {
-  return IMAGES[role] * guestMebibytes + Math.min(guestMebibytes, STAGING_MEBIBYTES_MAX)
+  const pages = Math.ceil((FIFTHS[role] * guestMebibytes) / 5)
+  return pages + Math.min(guestMebibytes, STAGING_MEBIBYTES_MAX)
 }
 
 /** In MiB. Where its memory does not survive, each host keeps the room to boot it. */
@@ -44,10 +45,9 @@ export function memoryFor(
 
 /** The largest guest for which there is room: the inverse of {@link memoryNeeded}. */
 export function largestGuest(freeMebibytes: number, role: HostRole): number {
-  const images = IMAGES[role]
-  const small = Math.floor(freeMebibytes / (images + 1))
+  const small = Math.floor((5 * freeMebibytes) / (FIFTHS[role] + 5))
   if (small < STAGING_MEBIBYTES_MAX) return small
-  return Math.floor((freeMebibytes - STAGING_MEBIBYTES_MAX) / images)
+  return Math.floor((5 * (freeMebibytes - STAGING_MEBIBYTES_MAX)) / FIFTHS[role])
 }
 
 /** What a node keeps for VMs, in MiB: also for those that are stopped, so that they can start. */

@@ -24,7 +24,7 @@ function planned({ hosts = '', backups = 1, active, lost = '', candidates = [] }
   const plan: VmHostsPlan = {
     hosts: [...hosts] as NodeId[],
     backups,
-    memoryMebibytes: 256, // 768 for who runs it, 512 for a backup
+    memoryMebibytes: 256, // 564 for who runs it, 512 for a backup
     lost: new Set([...lost] as NodeId[]),
     candidates,
     ...(active !== undefined && { active: active as NodeId }),
@@ -95,17 +95,17 @@ describe('hosts of a new VM have the memory', () => {
     const candidates = [
       candidate('a', { freeMebibytes: 511 }),
       candidate('b', { freeMebibytes: 512 }),
-      candidate('c', { freeMebibytes: 767 }),
-      candidate('d', { freeMebibytes: 768 }),
+      candidate('c', { freeMebibytes: 563 }),
+      candidate('d', { freeMebibytes: 564 }),
     ]
     expect(planned({ backups: 3, candidates })).toBe('dbc')
   })
 
   it('or there are none, where nobody could run it', () => {
-    expect(planned({ candidates: [candidate('a', { freeMebibytes: 767 }), candidate('b')] })).toBe(
+    expect(planned({ candidates: [candidate('a', { freeMebibytes: 563 }), candidate('b')] })).toBe(
       'ba',
     )
-    const candidates = [...'abc'].map((node) => candidate(node, { freeMebibytes: 767 }))
+    const candidates = [...'abc'].map((node) => candidate(node, { freeMebibytes: 563 }))
     expect(planned({ candidates })).toBe('')
     expect(planned({ hosts: 'a', candidates })).toBe('ab')
   })
@@ -114,7 +114,7 @@ describe('hosts of a new VM have the memory', () => {
     const free = [-5, 700, 100, 300, 200, 400]
     const candidates = free.map((freeMebibytes, at) => candidate(`n${at}`, { freeMebibytes }))
     expect(describeLack({ backups: 1, memoryMebibytes: 256, candidates })).toBe(
-      'a guest with 256 MiB needs 768 MiB on the node that runs it and 512 MiB on each backup; ' +
+      'a guest with 256 MiB needs 564 MiB on the node that runs it and 512 MiB on each backup; ' +
         'there are 700 MiB on n1, 400 MiB on n5, 300 MiB on n3, 200 MiB on n4, 100 MiB on n2, ' +
         'less on 1 more',
     )

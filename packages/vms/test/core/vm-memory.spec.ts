@@ -4,9 +4,9 @@ import { expect, it } from 'vitest'
 import { memoryNeeded, memoryTaken, STAGING_MEBIBYTES_MAX } from '../../src/core/vm-memory.ts'
 
 it('a guest needs its memory once or twice, and what is on its way', () => {
-  expect(memoryNeeded(256, 'active')).toBe(3 * 256)
+  expect(memoryNeeded(256, 'active')).toBe(256 + 52 + 256)
   expect(memoryNeeded(256, 'backup')).toBe(2 * 256)
-  expect(memoryNeeded(8_192, 'active')).toBe(2 * 8_192 + 1_024)
+  expect(memoryNeeded(8_192, 'active')).toBe(8_192 + 1_639 + 1_024)
   expect(memoryNeeded(8_192, 'backup')).toBe(8_192 + 1_024)
 })
 
@@ -23,5 +23,5 @@ it('a node keeps memory for the VMs that it hosts, most for those that it runs',
     { memoryMebibytes: 100, hosts: [a, b] },
     { memoryMebibytes: 1_000, hosts: [a, b], active: b },
   ]
-  expect([a, b, c].map((node) => memoryTaken(node, vms))).toEqual([300 + 2_000, 200 + 3_000, 0])
+  expect([a, b, c].map((node) => memoryTaken(node, vms))).toEqual([220 + 2_000, 200 + 2_200, 0])
 })
