@@ -54,6 +54,7 @@ const OF_OWN_VM = [
   'deaths',
   'seconds',
   'backups',
+  'ttl',
   'delay',
   'mbit',
   'qemu',
@@ -138,6 +139,12 @@ function addFailover(drill: Command, act: Act): void {
     )
     .option('--seconds <count>', 'of work before each', integer(1, 86_400), 3)
     .option('--backups <count>', 'machines that hold a copy', integer(1, 4), 1)
+    .addOption(
+      new Option('--ttl <ms>', "of the VM's lease")
+        .argParser(integer(500, 60_000))
+        .default(undefined, 'that of vm create')
+        .conflicts('running'),
+    )
     .option('--delay <ms>', 'from one machine to another, one way', integer(0, 1_000), 0)
     .option('--mbit <count>', 'that each can send, where there is a delay', integer(1, 1_000), 100)
     .addOption(
@@ -226,8 +233,8 @@ async function failover(options: FailoverOptions, context: CommandContext): Prom
 }
 
 async function reboot(options: FailoverOptions, context: CommandContext): Promise<number> {
-  const { deaths = DEATHS_OF_DISK, running, two, delay, qemu, dataDir, configDir } = options
-  if (running || two || delay > 0 || qemu.length > 0 || (dataDir ?? configDir)) {
+  const { deaths = DEATHS_OF_DISK, running, two, ttl, delay, qemu, dataDir, configDir } = options
+  if (running || two || ttl || delay > 0 || qemu.length > 0 || (dataDir ?? configDir)) {
     throw new UsageError('--survive disk takes only --kills, --deaths, --seconds and --backups')
   }
   if (deaths.some((death) => !DEATHS_OF_DISK.includes(death))) {

@@ -57,6 +57,8 @@ export interface FailoverInit {
   readonly seconds: number
   /** Machines that hold a copy. */
   readonly backups: number
+  /** Of the VM's lease, in milliseconds. Absent: the usual one. */
+  readonly ttl?: number
   /** From one machine to another, one way, in milliseconds; 0: as fast as it goes. */
   readonly delay: number
   /** What each can send where there is a delay, in Mbit/s. */

@@ -109,6 +109,7 @@ class FailoverDrill implements AsyncDisposable {
       image: VM_IMAGES.failover,
       memoryMebibytes: MEMORY_MIB,
       backups: this.#init.backups,
+      ...(this.#init.ttl !== undefined && { ttlMs: this.#init.ttl }),
     })
     this.#accelerator = vm.accelerator
     const { address = '' } = vm
