@@ -6,14 +6,15 @@
  *
  * Ours counts two ways: `join`, a backup that comes to an active that replicates already (after
  * each failover, and whenever a backup returns), and `start`, which adds what an active does once:
- * to open its tracker and to copy the memory into its shadow. QEMU keeps nothing between two
- * migrations.
+ * to open its tracker and to hash the memory. QEMU keeps nothing between two migrations. The floor
+ * is `channel`: as many bytes over the channel alone, neither read from a guest nor written to one.
  */
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import type { NodeId } from '@mycelium/interface'
 import {
+  CHUNK_BYTES_MAX,
   createBoottimeClock,
   createPrimary,
   JOIN_PAGES_MAX,
@@ -25,7 +26,7 @@ import { createUnixChannels } from '@mycelium/rhizomorph'
 import { median, spread } from '../../../scripts/statistics.ts'
 import { migrationEnd } from '../src/qemu/migration.ts'
 import type { Qemu } from '../src/qemu/qemu-types.ts'
-import { hashOf, startBackup } from './kit/backup.ts'
+import { BARE_PURPOSE, hashOf, startBackup } from './kit/backup.ts'
 import { cpuSecondsOf, ownCpuSeconds } from '../../../scripts/processor-time.ts'
 import {
   boot,
@@ -156,6 +157,21 @@ async function measureOurs({ host, waiting, source, folder }: Setting): Promise<
   }
 }
 
+async function measureChannel({ host, waiting, folder }: Setting, bytes: number): Promise<Sample> {
+  const id = 'backup' as NodeId
+  const deps = { clock: createBoottimeClock(), random: createSystemRandom() }
+  await using backup = await startBackup({ host, guest: waiting, folder, id })
+  await using channels = createUnixChannels(deps, { local: 'active' as NodeId, folder })
+  const chunk = new Uint8Array(CHUNK_BYTES_MAX).fill(1)
+  return await measure(backup.cpuSeconds, async () => {
+    await using channel = await channels.open(id, BARE_PURPOSE)
+    for (let sent = 0; sent < bytes; sent += chunk.length) {
+      await channel.send(chunk, { onReleased: () => {} })
+    }
+    await channel.flush()
+  })
+}
+
 // ---- QEMU's own
 
 async function setUp(qemu: Qemu, multifdChannels: number | undefined): Promise<void> {
@@ -201,7 +217,7 @@ async function measurePeer(
   return sample
 }
 
-const WAYS = ['join', 'start', ...MULTIFD_CHANNELS] as const
+const WAYS = ['join', 'start', 'channel', ...MULTIFD_CHANNELS] as const
 type Way = (typeof WAYS)[number]
 
 const nameOf = (way: Way): string => {
@@ -238,6 +254,7 @@ async function measureVariant(
       const ours = await measureOurs(setting)
       note('start', ours.start)
       note('join', ours.join)
+      note('channel', await measureChannel(setting, bytes))
       for (const way of MULTIFD_CHANNELS) note(way, await measurePeer(setting, way))
       await source.qemu.cont()
     }
@@ -256,7 +273,7 @@ export async function bench(): Promise<readonly object[]> {
     const best = MULTIFD_CHANNELS.reduce((one, other) =>
       median(of(other).megabytesPerSecond) > median(of(one).megabytesPerSecond) ? other : one,
     )
-    for (const way of ['join', 'start'] as const) {
+    for (const way of ['join', 'start', 'channel'] as const) {
       for (const [unit, key] of [
         ['MB/s', 'megabytesPerSecond'],
         ['CPU s per GiB', 'cpuSeconds'],

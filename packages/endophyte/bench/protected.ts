@@ -1,22 +1,31 @@
 /**
  * What protection costs a guest: its Redis under load, and a loop that only computes, with all of
- * the guest on one to three backups, beside the same guest a moment before or after without any.
+ * the guest on one or three backups, beside the same guest a moment before or after without any.
  * Epochs come at a fixed pace, or as soon as output waits. Everything is on one machine, so that a
  * backup takes processor time from the guest, which it would not do on a machine of its own.
+ *
+ * The floor of an answer is what QEMU alone adds to it: the time to stop and to save its devices.
  */
+import { setTimeout as delay } from 'node:timers/promises'
 import { median, spread } from '../../../scripts/statistics.ts'
 import type { Child } from '../test/network/child.ts'
 import { makeNetworkKit, type NetworkHost, whyNoTap } from '../test/network/network-kit.ts'
 import { cpuSecondsOf } from '../../../scripts/processor-time.ts'
+import { boot, prepareGuestHost, startGuest } from './kit/guest.ts'
 import type { LoadCommand, LoadReport } from './kit/redis-load.ts'
 
 const LOAD_MS = 1_500
 const BLOCKS = 4
 /** Clients that each wait for their answer. */
 const CLIENTS = 50
+/** Of a guest that only computes: about half a second between two answers. */
+const SILENT_ROUNDS = 50
+const PAUSES = 300
 const MEMORY_GIB = 0.25
-/** Of guests whose epochs come as soon as it pays. */
+/** While no output waits. */
 const INTERVAL_MS = 50
+
+const PEER_NAME = 'the same guest without a backup'
 
 interface Setting {
   readonly name: string
@@ -26,10 +35,8 @@ interface Setting {
 }
 
 const SETTINGS: readonly Setting[] = [
-  ...[25, 50, 100].map((intervalMs) => {
-    return { name: `epochs of ${intervalMs} ms`, backups: 1, intervalMs, isAdaptive: false }
-  }),
-  ...[1, 2, 3].map((backups) => {
+  { name: 'epochs of 50 ms', backups: 1, intervalMs: INTERVAL_MS, isAdaptive: false },
+  ...[1, 3].map((backups) => {
     const name = `epochs as needed, ${backups} backup${backups > 1 ? 's' : ''}`
     return { name, backups, intervalMs: INTERVAL_MS, isAdaptive: true }
   }),
@@ -40,6 +47,7 @@ interface Block {
   readonly answerMs: number
   readonly answers: number
   readonly rounds: number
+  readonly silentRounds: number
   /** Processor time of replication, per second, while many clients ask. */
   readonly cpus: number
 }
@@ -48,9 +56,9 @@ async function measureBlock(
   client: Child<LoadReport>,
   hosts: readonly NetworkHost[],
 ): Promise<Block> {
-  const load = async (clients: number): Promise<LoadReport> => {
+  const load = async (clients: number, rounds = 1): Promise<LoadReport> => {
     const before = client.told.length
-    const command: LoadCommand = { clients, ms: LOAD_MS }
+    const command: LoadCommand = { clients, ms: LOAD_MS, rounds }
     client.process.send(command)
     return await client.until('report', (told) => told[before])
   }
@@ -62,7 +70,8 @@ async function measureBlock(
   const { perSecond: answers } = await load(CLIENTS)
   const cpus = (cpuSeconds() - seconds) / ((performance.now() - startedAt) / 1_000)
   const { perSecond: rounds } = await load(0)
-  return { answerMs, answers, rounds, cpus }
+  const { perSecond: silentRounds } = await load(0, SILENT_ROUNDS)
+  return { answerMs, answers, rounds, silentRounds, cpus }
 }
 
 async function measure({ backups, intervalMs, isAdaptive }: Setting) {
@@ -82,6 +91,40 @@ async function measure({ backups, intervalMs, isAdaptive }: Setting) {
   return { ours, peer }
 }
 
+/** Of a guest that does nothing, with nothing copied: until the devices are saved, and in all. */
+async function measureQemu(): Promise<{ readonly savedMs: number; readonly pauseMs: number }> {
+  const load = { memoryMebibytes: 1, pagesPerTick: 0, tickMs: 100 }
+  const init = { role: 'run', memoryBytes: MEMORY_GIB * 2 ** 30, load } as const
+  await using guest = await startGuest(await prepareGuestHost(), init)
+  await boot(guest, 1)
+  const [saves, pauses]: [number[], number[]] = [[], []]
+  for (let pause = 0; pause < PAUSES; pause++) {
+    await delay(2)
+    const startedAt = performance.now()
+    await guest.qemu.stopAndSaveState().state
+    saves.push(performance.now() - startedAt)
+    await guest.qemu.cont()
+    pauses.push(performance.now() - startedAt)
+  }
+  return { savedMs: median(saves), pauseMs: median(pauses) }
+}
+
+/** If pages took no time to be found, sent and acknowledged. */
+async function floorsOf(peer: readonly Block[]): Promise<readonly object[]> {
+  const { savedMs, pauseMs } = await measureQemu()
+  const answerMs = median(peer.map((block) => block.answerMs))
+  const answers = median(peer.map((block) => block.answers))
+  const floor = (name: string, unit: string, ours: number, bare: number): object => {
+    const figure = { name: `floor, by QEMU's pause alone: ${name}`, unit, samples: PAUSES }
+    return { ...figure, ours, oursSpread: 0, peerName: PEER_NAME, peer: bare }
+  }
+  const roundMs = (CLIENTS * 1_000) / answers + pauseMs
+  return [
+    floor('an answer to a lone client', 'ms', answerMs + savedMs, answerMs),
+    floor(`answers to ${CLIENTS} clients`, '1/s', (CLIENTS * 1_000) / roundMs, answers),
+  ]
+}
+
 export async function bench(): Promise<readonly object[]> {
   const why = whyNoTap()
   if (why !== '') throw new Error(`no network for guests here: ${why}`)
@@ -95,14 +138,16 @@ export async function bench(): Promise<readonly object[]> {
         samples: BLOCKS,
         ours: median(ours.map(of)),
         oursSpread: spread(ours.map(of)),
-        peerName: 'the same guest without a backup',
+        peerName: PEER_NAME,
         peer: median(peer.map(of)),
       })
     }
     add('an answer to a lone client', 'ms', ({ answerMs }) => answerMs)
     add(`answers to ${CLIENTS} clients`, '1/s', ({ answers }) => answers)
-    add('a loop that computes', '1/s', ({ rounds }) => rounds)
+    add('a loop that computes, and answers after each round', '1/s', ({ rounds }) => rounds)
+    add('a loop that only computes', '1/s', ({ silentRounds }) => silentRounds)
     add('processor time per GiB of guest', 's/s', ({ cpus }) => cpus / MEMORY_GIB)
+    if (setting.isAdaptive && setting.backups === 1) figures.push(...(await floorsOf(peer)))
   }
   return figures
 }

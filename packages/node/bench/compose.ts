@@ -5,14 +5,18 @@
  */
 import { fork } from 'node:child_process'
 import { once } from 'node:events'
-import { chmodSync, mkdtempSync, readFileSync, rmSync } from 'node:fs'
-import { tmpdir } from 'node:os'
-import { join } from 'node:path'
 import { setTimeout as delay } from 'node:timers/promises'
-import { fileURLToPath } from 'node:url'
-import { type DrillNode, House, prepareShop, SHOP } from '@mycelium/drills/testing'
+import { type House, SHOP } from '@mycelium/drills/testing'
 import { cpuSecondsOf } from '../../../scripts/processor-time.ts'
-import { median, spread } from '../../../scripts/statistics.ts'
+import {
+  figure,
+  inHouse,
+  kibibytesIn,
+  kilobytesOf,
+  megabytesOn,
+  pidsOf,
+  rateOf,
+} from './house/kit.ts'
 
 const BLOCKS = 3
 /** For what a deploy or a load has written to be on the disk and with the backup. */
@@ -33,30 +37,6 @@ const MEASURES = {
 
 /** Memory in MB, of the guest's host process and QEMU. */
 type Block = Readonly<Record<keyof typeof MEASURES | 'host' | 'backup' | 'guest', number>>
-
-async function pidsOf(node: DrillNode): Promise<number[]> {
-  const { here } = await node.command('vm.show', { name: SHOP })
-  return [here?.pid, here?.qemuPid].filter((pid) => pid !== undefined)
-}
-
-function kibibytesIn(text: string, field: string): number {
-  return Number(new RegExp(`^${field}:\\s+(\\d+) kB$`, 'm').exec(text)?.[1] ?? 0)
-}
-
-/** Pages that both share count once. */
-async function megabytesOn(node: DrillNode): Promise<number> {
-  const shares = (await pidsOf(node)).map((pid) =>
-    kibibytesIn(readFileSync(`/proc/${pid}/smaps_rollup`, 'utf8'), 'Pss'),
-  )
-  return (shares.reduce((sum, one) => sum + one, 0) * 1_024) / 1e6
-}
-
-/** Received and sent, with all headers (proc_net(5)). */
-function kilobytesOf({ pid }: DrillNode): number {
-  const [, line = ''] = /eth0:(.*)/.exec(readFileSync(`/proc/${pid}/net/dev`, 'utf8')) ?? []
-  const fields = line.trim().split(/ +/)
-  return (Number(fields[0]) + Number(fields[8])) / 1e3
-}
 
 async function load({ laptop }: House, address: string, clients: number) {
   const [execPath = '', ...prefix] = laptop.prefix
@@ -80,10 +60,6 @@ async function measureBlock(house: House, address: string): Promise<Block> {
     ...(await Promise.all(house.nodes.map(pidsOf))).flat(),
   ]
   const cpuSeconds = (): number => pids.reduce((sum, pid) => sum + cpuSecondsOf(pid), 0)
-  const rateOf = (count: () => number): (() => number) => {
-    const [before, startedAt] = [count(), performance.now()]
-    return () => ((count() - before) * 1_000) / (performance.now() - startedAt)
-  }
   const [traffic, idle] = [rateOf(() => kilobytesOf(runner)), rateOf(cpuSeconds)]
   await delay(IDLE_MS)
   const [idleKilobytes, idleCpus] = [traffic(), idle()]
@@ -105,11 +81,6 @@ async function measureBlock(house: House, address: string): Promise<Block> {
   }
   console.error(JSON.stringify(block)) // the whole takes a quarter of an hour
   return block
-}
-
-function figure(name: string, unit: string, ours: number[], peerName: string, peer: number[]) {
-  const [samples, oursSpread] = [ours.length, spread(ours)]
-  return { name, unit, samples, ours: median(ours), oursSpread, peerName, peer: median(peer) }
 }
 
 function figuresOf(survive: string, ours: readonly Block[], peer: readonly Block[]): object[] {
@@ -161,18 +132,5 @@ async function measure(house: House): Promise<object[]> {
 }
 
 export async function bench(): Promise<readonly object[]> {
-  // Nodes of a house are this program again.
-  process.argv[1] = fileURLToPath(new URL('../dist/bin.js', import.meta.url))
-  const ended = new AbortController()
-  for (const name of ['SIGINT', 'SIGTERM']) process.once(name, () => ended.abort(new Error(name)))
-  const { signal } = ended
-  await prepareShop({ signal, onProgress: console.error })
-  const folder = mkdtempSync(join(tmpdir(), 'bench-compose-'))
-  chmodSync(folder, 0o711) // QEMU runs as another user
-  try {
-    await using house = await House.form({ folder, signal, note: console.error }, 1)
-    return await measure(house)
-  } finally {
-    rmSync(folder, { recursive: true })
-  }
+  return await inHouse(measure)
 }

@@ -22,6 +22,9 @@ interface BackupInit {
   readonly id: NodeId
 }
 
+/** What comes over such a channel is thrown away. */
+export const BARE_PURPOSE = 'bench/bare'
+
 type Question = 'cpu' | 'hash'
 
 /** Answers of the backup, in this order: `ready`, then one to each question. */
@@ -90,7 +93,8 @@ async function serve({ host, guest, folder, id }: BackupInit): Promise<void> {
   void disconnected.then(() => accepting.abort())
   try {
     for await (const channel of channels.accept('bench', { signal: accepting.signal })) {
-      await backup.attach(channel)
+      if (channel.purpose !== BARE_PURPOSE) await backup.attach(channel)
+      else for await (const { bytes } of channel.receive()) channel.recycle(bytes)
     }
   } catch (error) {
     if (!accepting.signal.aborted) throw error

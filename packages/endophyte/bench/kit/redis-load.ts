@@ -11,6 +11,8 @@ export interface LoadCommand {
   /** Each waits for its answer before it asks again; 0: the guest computes instead. */
   readonly clients: number
   readonly ms: number
+  /** Of a guest that computes: rounds before each answer. @default 1 */
+  readonly rounds?: number
 }
 
 export interface LoadReport {
@@ -20,8 +22,10 @@ export interface LoadReport {
   readonly answerMs: number
 }
 
-/** 100,000 turns of a loop inside the guest: nothing but its processor matters. */
-const COMPUTE = 'EVAL "local n = 0 for i = 1, 100000 do n = n + i end return n" 0'
+/** Of a round, in a loop inside the guest: nothing but its processor matters. */
+const TURNS = 100_000
+const compute = (rounds: number): string =>
+  `EVAL "local n = 0 for i = 1, ${rounds * TURNS} do n = n + i end return n" 0`
 
 const [host = '', port = ''] = process.argv.slice(2)
 
@@ -41,10 +45,11 @@ async function openClient(): Promise<{ readonly socket: Socket; next(): Promise<
   }
 }
 
-async function load({ clients, ms }: LoadCommand): Promise<LoadReport> {
+async function load({ clients, ms, rounds = 1 }: LoadCommand): Promise<LoadReport> {
   const answers: number[] = []
   // So many at once that the guest computes while their answers wait.
-  const [command, count] = clients === 0 ? [COMPUTE, 20] : ['INCR counter', clients]
+  const computing = [compute(rounds), Math.ceil(20 / rounds)] as const
+  const [command, count] = clients === 0 ? computing : ['INCR counter', clients]
   const startedAt = performance.now()
   const work = async (): Promise<void> => {
     const { socket, next } = await openClient()
@@ -60,7 +65,7 @@ async function load({ clients, ms }: LoadCommand): Promise<LoadReport> {
   const seconds = (performance.now() - startedAt) / 1_000
   answers.sort((one, other) => one - other)
   return {
-    perSecond: answers.length / seconds,
+    perSecond: (answers.length * rounds) / seconds,
     answerMs: answers[Math.floor(answers.length / 2)] ?? NaN,
   }
 }

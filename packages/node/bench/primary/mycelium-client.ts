@@ -25,14 +25,21 @@ const LOOK_MS = 20
 
 const logger = { log: (): void => {} }
 
+type MyceliumConfig = Extract<ClientConfig, { readonly contender: 'mycelium' }>
+
+export async function connectMycelium(config: MyceliumConfig): Promise<Client> {
+  const node = await startClientNode(config)
+  return new MyceliumClient(node.primary.state, node)
+}
+
 /**
  * A node of the network that keeps no part of the state, as a program has it that uses the
  * libraries: connections to all members, each encrypted and both ends proven (TLS 1.3 with the
  * certificates of the network). Its identity is in a folder already.
  */
-export async function connectMycelium(
-  config: Extract<ClientConfig, { readonly contender: 'mycelium' }>,
-): Promise<Client> {
+export async function startClientNode(
+  config: MyceliumConfig,
+): Promise<AsyncDisposable & { readonly primary: Primary }> {
   await using opened = new AsyncDisposableStack()
   const store = opened.use(await createFileStore({ folder: config.identityFolder }))
   const clock = createSystemClock()
@@ -58,7 +65,8 @@ export async function connectMycelium(
   opened.use(primary)
   await until(() => fabric.peers.length >= config.members.length)
   await primary.state.get(`${KV_PREFIX}any`, { signal: AbortSignal.timeout(READY_MS_MAX) })
-  return new MyceliumClient(primary.state, opened.move())
+  const ends = opened.move()
+  return { primary, [Symbol.asyncDispose]: () => ends.disposeAsync() }
 }
 
 function makePrimary(fabric: Fabric, membership: Membership): Primary {

@@ -1,0 +1,117 @@
+/**
+ * What a protected guest takes on days on which nothing happens: an engine with one Redis that has
+ * stored half a gigabyte and is asked nothing. Memory is that of the host process and its QEMU,
+ * beside what the guest has touched; traffic is beside the same guest without a backup.
+ */
+import { execFileSync } from 'node:child_process'
+import {
+  mkdirSync,
+  readdirSync,
+  readFileSync,
+  readlinkSync,
+  statSync,
+  writeFileSync,
+} from 'node:fs'
+import { join } from 'node:path'
+import { setTimeout as delay } from 'node:timers/promises'
+import { type DrillNode, type House, SHOP } from '@mycelium/drills/testing'
+import {
+  figure,
+  type HouseFiles,
+  inHouse,
+  kibibytesIn,
+  kilobytesOf,
+  megabytesOn,
+  pidsOf,
+  rateOf,
+} from './house/kit.ts'
+
+const PROJECT = `name: ${SHOP}
+services:
+  db:
+    image: mycelium-redis:1
+    command: redis-server --protected-mode no --save "" --enable-debug-command yes
+    ports: ["6379:6379"]
+    mem_limit: 700m
+`
+const FILL = 'redis-cli debug populate 100000 key 4000'.split(' ')
+/** For the guest to write back what the deploy left in its caches. */
+const CALM_MS = 40_000
+const IDLE_MS = 16_000
+const BLOCKS = 3
+
+/** The pages that the file of the guest's memory has there. */
+async function touchedOn(node: DrillNode): Promise<number> {
+  const [host] = await pidsOf(node)
+  const files = readdirSync(`/proc/${host}/fd`).map((fd) => `/proc/${host}/fd/${fd}`)
+  const memory = files.find((file) => readlinkSync(file).includes('mycelium-guest')) ?? ''
+  return (statSync(memory).blocks * 512) / 1e6
+}
+
+/** An emulator's translated code: what may be executed, and is of no file. */
+async function translatedOn(node: DrillNode): Promise<number> {
+  const [, qemu] = await pidsOf(node)
+  const mappings = readFileSync(`/proc/${qemu}/smaps`, 'utf8').split(/^(?=[\da-f]+-)/m)
+  const code = mappings.filter((mapping) => /^\S+ rwx. \S+ 00:00 /.test(mapping))
+  return (code.reduce((sum, mapping) => sum + kibibytesIn(mapping, 'Pss'), 0) * 1_024) / 1e6
+}
+
+/** A backup writes most of its image without mapping it, so the file counts in place of that. */
+async function beyondOn(node: DrillNode): Promise<number> {
+  const mapped = (await pidsOf(node)).map((pid) =>
+    kibibytesIn(readFileSync(`/proc/${pid}/smaps_rollup`, 'utf8'), 'Pss_Shmem'),
+  )
+  const shared = (mapped.reduce((sum, one) => sum + one, 0) * 1_024) / 1e6
+  return (await megabytesOn(node)) - shared - (await translatedOn(node))
+}
+
+/** By its connections, to the backup and all others: with TLS, without the headers of TCP. */
+function kibibytesSentBy(pid: number | undefined): number {
+  const sockets = execFileSync('nsenter', ['-t', `${pid}`, '-n', 'ss', '-tinpOH']).toString()
+  const own = sockets.split('\n').filter((line) => line.includes(`pid=${pid},`))
+  return own.reduce((sum, line) => sum + Number(/bytes_sent:(\d+)/.exec(line)?.[1] ?? 0), 0) / 1_024
+}
+
+async function trafficOf(node: DrillNode): Promise<{ host: number[]; machine: number[] }> {
+  const [pid] = await pidsOf(node)
+  const [host, machine]: [number[], number[]] = [[], []]
+  for (let block = 0; block < BLOCKS; block++) {
+    const [sent, all] = [rateOf(() => kibibytesSentBy(pid)), rateOf(() => kilobytesOf(node))]
+    await delay(IDLE_MS)
+    host.push(sent())
+    machine.push(all())
+  }
+  return { host, machine }
+}
+
+async function measure(house: House, { folder, archive }: HouseFiles): Promise<object[]> {
+  const project = join(folder, SHOP)
+  mkdirSync(project)
+  writeFileSync(join(project, 'compose.yaml'), PROJECT)
+  const deploy = (backups: number): Promise<string> =>
+    house.nodes[0].type(['deploy', project, '--archive', archive, '--backups', `${backups}`])
+  await deploy(1)
+  const { runner } = await house.waitProtected(SHOP)
+  await runner.type(['exec', SHOP, 'db', ...FILL])
+  await delay(CALM_MS)
+  const traffic = await trafficOf(runner)
+  const memory = async (name: string, of: typeof beyondOn, node: DrillNode): Promise<object> =>
+    figure(name, 'MB', [await of(node)], 'what the guest has touched', [await touchedOn(runner)])
+  const figures = [
+    await memory('memory on the host, beyond that of the guest', beyondOn, runner),
+    await memory('memory on the backup, likewise', beyondOn, house.otherThan(runner)),
+    await memory('translated code of the emulator, beside these', translatedOn, runner),
+  ]
+  await deploy(0)
+  await delay(IDLE_MS)
+  const bare = await trafficOf(runner)
+  return [
+    ...figures,
+    figure('sent by the host process', 'KiB/s', traffic.host, 'no backup', bare.host),
+    figure('all between the machines', 'kB/s', traffic.machine, 'no backup', bare.machine),
+  ]
+}
+
+export async function bench(): Promise<readonly object[]> {
+  return await inHouse(measure)
+}

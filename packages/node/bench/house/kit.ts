@@ -1,0 +1,75 @@
+/** What benchmarks of projects have in common: their two machines, and what these use. */
+import { chmodSync, mkdtempSync, readFileSync, rmSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { fileURLToPath } from 'node:url'
+import { type DrillNode, House, prepareShop, SHOP } from '@mycelium/drills/testing'
+import { median, spread } from '../../../../scripts/statistics.ts'
+
+export interface HouseFiles {
+  /** Removed afterwards. */
+  readonly folder: string
+  /** Of the image that has a Redis. */
+  readonly archive: string
+}
+
+/** Of the host process of the project there, and of its QEMU. */
+export async function pidsOf(node: DrillNode): Promise<number[]> {
+  const { here } = await node.command('vm.show', { name: SHOP })
+  return [here?.pid, here?.qemuPid].filter((pid) => pid !== undefined)
+}
+
+export function kibibytesIn(text: string, field: string): number {
+  return Number(new RegExp(`^${field}:\\s+(\\d+) kB$`, 'm').exec(text)?.[1] ?? 0)
+}
+
+/** Pages that both share count once. */
+export async function megabytesOn(node: DrillNode): Promise<number> {
+  const shares = (await pidsOf(node)).map((pid) =>
+    kibibytesIn(readFileSync(`/proc/${pid}/smaps_rollup`, 'utf8'), 'Pss'),
+  )
+  return (shares.reduce((sum, one) => sum + one, 0) * 1_024) / 1e6
+}
+
+/** Received and sent, with all headers (proc_net(5)). */
+export function kilobytesOf({ pid }: DrillNode): number {
+  const [, line = ''] = /eth0:(.*)/.exec(readFileSync(`/proc/${pid}/net/dev`, 'utf8')) ?? []
+  const fields = line.trim().split(/ +/)
+  return (Number(fields[0]) + Number(fields[8])) / 1e3
+}
+
+/** @returns what tells by how much a second `count` has grown since now */
+export function rateOf(count: () => number): () => number {
+  const [before, startedAt] = [count(), performance.now()]
+  return () => ((count() - before) * 1_000) / (performance.now() - startedAt)
+}
+
+export function figure(
+  name: string,
+  unit: string,
+  ours: readonly number[],
+  peerName: string,
+  peer: readonly number[],
+): object {
+  const [samples, oursSpread] = [ours.length, spread(ours)]
+  return { name, unit, samples, ours: median(ours), oursSpread, peerName, peer: median(peer) }
+}
+
+export async function inHouse(
+  measure: (house: House, files: HouseFiles) => Promise<readonly object[]>,
+): Promise<readonly object[]> {
+  // Nodes of a house are this program again.
+  process.argv[1] = fileURLToPath(new URL('../../dist/bin.js', import.meta.url))
+  const ended = new AbortController()
+  for (const name of ['SIGINT', 'SIGTERM']) process.once(name, () => ended.abort(new Error(name)))
+  const { signal } = ended
+  const archive = await prepareShop({ signal, onProgress: console.error })
+  const folder = mkdtempSync(join(tmpdir(), 'bench-house-'))
+  chmodSync(folder, 0o711) // QEMU runs as another user
+  try {
+    await using house = await House.form({ folder, signal, note: console.error }, 1)
+    return await measure(house, { folder, archive })
+  } finally {
+    rmSync(folder, { recursive: true })
+  }
+}
