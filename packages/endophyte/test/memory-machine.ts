@@ -34,6 +34,8 @@ export class MemoryMachine extends TypedTarget<MachineEvents> implements Machine
   /** Pages that are not what the count says, when the state was loaded. */
   errors = 0
   isBound = false
+  /** What a guard would say to the lease server when the guest is dead. */
+  lastWord: Uint8Array = new Uint8Array()
   heirs: Heirs | undefined
   /** What the guest had from its network. */
   readonly delivered: number[] = []
@@ -93,6 +95,7 @@ export class MemoryMachine extends TypedTarget<MachineEvents> implements Machine
   /** As the guard does: the guest ends with its lease. */
   bind(lease: HeldLease): void {
     this.isBound = true
+    this.lastWord = lease.releaseMessage()
     lease.lost.addEventListener('abort', () => this.die('its lease was lost'))
   }
 

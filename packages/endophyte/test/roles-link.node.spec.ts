@@ -1,4 +1,5 @@
-/** A link that is cut in the middle of an epoch. */
+/** A link that is cut in the middle of an epoch, or outlives its active. */
+import { connect } from 'node:net'
 import { PAGE_BYTES } from '@mycelium/ram'
 import { describe, expect, it } from 'vitest'
 import type { LinkCable } from './link-cable.ts'
@@ -55,4 +56,14 @@ describe('a link that is cut in the middle of an epoch', () => {
     await world.takenOverBy(backup)
     world.checkOutput()
   })
+})
+
+it('a backup does not wait for the link to break when the lease is given back', async () => {
+  const world = await makeRoleWorld()
+  world.config = { ttlMs: 60_000 } // no renewal tells the active of it
+  const { active, backup } = await world.pair()
+  active.machine.pauseByOther()
+  connect(world.server.socketPath).end(active.machine.lastWord).resume()
+  await backup.until('the takeover', () => backup.told('takeover').length > 0)
+  expect(backup.status).toContain('the active is missed: its lease was given back')
 })

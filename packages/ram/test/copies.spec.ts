@@ -1,7 +1,7 @@
 /** A region far larger than the copies that its primary keeps. */
 import { setImmediate as turn } from 'node:timers/promises'
 import { expect, it } from 'vitest'
-import { createBackup, createPrimary, createRegion } from '../src/index.ts'
+import { createBackup, createPrimary, createRegion, JOIN_PAGES_MAX } from '../src/index.ts'
 import { channelPair, PAGE } from './kit/cluster.ts'
 
 /** 64 MiB, twice what is always copied. */
@@ -22,15 +22,22 @@ it.each([{ mayBlock: false, tier: 'hash' }, { mayBlock: true }] as const)(
     primary.attach(pair.opener)
     await backup.attach(pair.acceptor)
     let step = 0
-    const write = (): void => {
-      for (let count = 0; count < 300; count++) region.buffer[((++step * 53) % PAGES) * PAGE] = step
+    const write = (count: number, stride: number): void => {
+      step++
+      for (let at = 0; at < count; at++)
+        region.buffer[(((step + at) * stride) % PAGES) * PAGE] = step
     }
-    for (let held = 0; held < 3;) {
-      write()
-      await turn()
-      const { acknowledged } = await primary.checkpoint()
+    const lacks = (): number => primary.backups()[0]?.missingPages ?? 0
+    for (let held = 0; held < 2;) {
+      do {
+        write(10, 4_099)
+        await turn()
+      } while (lacks() > JOIN_PAGES_MAX)
+      const epoch = await primary.beginEpoch()
+      await epoch.capture()
       const sealed = Buffer.from(region.buffer)
-      write()
+      write(PAGES / 7, 7)
+      const { acknowledged } = await epoch.seal()
       if ((await acknowledged).by.length === 0) continue
       expect(sealed.equals(other.buffer)).toBe(true)
       held++
