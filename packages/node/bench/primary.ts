@@ -33,13 +33,14 @@ const EXIT_FAILED = 1
 const EXIT_USAGE = 2
 
 const USAGE = `usage: node packages/node/bench/primary.ts [--only NAME] [--blocks N] [--seconds N]
-         [-o table|json]
+         [--callers N] [-o table|json]
 
 Measures what npm run bench -- primary does, or less. Builds nothing.
 
   --only NAME          etcd or mycelium alone
   --blocks N           of each, 1 to 100 (default: ${BLOCKS})
   --seconds N          of each kind of load, 1 to 60 (default: 3, or 2 of gets alone)
+  --callers N          only the puts of so many callers, 1 to 1024
   -o, --output FORMAT  table or json (default: table)
   -h, --help           this text`
 
@@ -142,11 +143,12 @@ interface Options extends AlternateInit {
 /** Of the program alone; ends the process if they make no sense. */
 function readArguments(): Options {
   try {
-    const { only, blocks, seconds, output, help } = parseArgs({
+    const { only, blocks, seconds, callers, output, help } = parseArgs({
       options: {
         only: { type: 'string' },
         blocks: { type: 'string', default: String(BLOCKS) },
         seconds: { type: 'string' },
+        callers: { type: 'string' },
         output: { type: 'string', short: 'o', default: 'table' },
         help: { type: 'boolean', short: 'h', default: false },
       },
@@ -165,6 +167,7 @@ function readArguments(): Options {
       only,
       blocks: countOf('--blocks', blocks, 100),
       seconds: seconds === undefined ? undefined : countOf('--seconds', seconds, 60),
+      callers: callers === undefined ? undefined : countOf('--callers', callers, 1_024),
       isJson: output === 'json',
     }
   } catch (error) {

@@ -30,6 +30,8 @@ export interface Sample {
 export interface BlockInit {
   /** That each kind of load lasts. @default 3, or 2 of gets alone */
   readonly seconds?: number | undefined
+  /** Only the puts of so many callers are measured. @default all loads, memory and failovers */
+  readonly callers?: number | undefined
 }
 
 /**
@@ -40,7 +42,7 @@ export interface BlockInit {
  */
 export async function measureBlock(
   contender: Contender,
-  { seconds }: BlockInit = {},
+  init: BlockInit = {},
 ): Promise<readonly Sample[]> {
   try {
     await contender.start()
@@ -49,7 +51,8 @@ export async function measureBlock(
     await using load = new LoadProcess(contender.clientConfig)
     await load.fill()
     const warmUp = await load.run(WARM_UP)
-    const throughput = await measureThroughput(contender, load, seconds)
+    const throughput = await measureThroughput(contender, load, loadsOf(init))
+    if (init.callers !== undefined) return throughput.samples
     const puts = KEYS + warmUp.puts.count + throughput.puts
     const memory = memoryMegabytes(contender.members())
     const failovers: Sample[] = []
@@ -70,14 +73,26 @@ export async function measureBlock(
   }
 }
 
+type Load = Omit<RunOrder, 'kind'>
+
+function loadsOf({ seconds, callers }: BlockInit): readonly Load[] {
+  const puts = { seconds: seconds ?? PUT_SECONDS, putShare: 1 }
+  if (callers !== undefined) return [{ ...puts, callers }]
+  const gets = { seconds: seconds ?? GET_SECONDS, putShare: 0 }
+  return [
+    ...[puts, gets].flatMap((kind) => CALLERS.map((callers) => ({ ...kind, callers }))),
+    { ...puts, callers: MIXED_CALLERS, putShare: 0.5 },
+  ]
+}
+
 async function measureThroughput(
   contender: Contender,
   load: LoadProcess,
-  seconds?: number,
+  loads: readonly Load[],
 ): Promise<{ readonly samples: readonly Sample[]; readonly puts: number }> {
   const samples: Sample[] = []
   let puts = 0
-  const measure = async (order: Omit<RunOrder, 'kind'>): Promise<void> => {
+  for (const order of loads) {
     const beforeMs = processorMs(contender.members())
     const report = await load.run(order)
     const membersMs = processorMs(contender.members()) - beforeMs
@@ -99,10 +114,6 @@ async function measureThroughput(
       { name: `${what}: processor time of the client`, unit, value: costUs(report.processorMs) },
     )
   }
-  const [putSeconds, getSeconds] = [seconds ?? PUT_SECONDS, seconds ?? GET_SECONDS]
-  for (const callers of CALLERS) await measure({ callers, seconds: putSeconds, putShare: 1 })
-  for (const callers of CALLERS) await measure({ callers, seconds: getSeconds, putShare: 0 })
-  await measure({ callers: MIXED_CALLERS, seconds: putSeconds, putShare: 0.5 })
   return { samples, puts }
 }
 
