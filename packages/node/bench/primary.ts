@@ -9,17 +9,17 @@
  *
  * `node packages/node/bench/primary.ts` measures less, as `--help` says.
  */
-import { mkdirSync, mkdtempSync, rmSync, statfsSync } from 'node:fs'
-import { cpus, loadavg, tmpdir } from 'node:os'
+import { mkdirSync, rmSync } from 'node:fs'
+import { cpus, loadavg } from 'node:os'
 import { join } from 'node:path'
 import { parseArgs } from 'node:util'
 import { median, spread } from '../../../scripts/statistics.ts'
-import { argumentFault, EXIT_MACHINE_LACKS } from '../../../scripts/system.ts'
+import { argumentFault } from '../../../scripts/system.ts'
 import { type BlockInit, measureBlock, type Sample } from './primary/block.ts'
-import { type Contender, MachineLacksError } from './primary/contender.ts'
+import type { Contender } from './primary/contender.ts'
 import { createEtcdContender } from './primary/etcd.ts'
-import { type EtcdProgram, findEtcd } from './primary/etcd-program.ts'
 import { createMyceliumContender } from './primary/mycelium.ts'
+import { createDiskFolder, end, findProgram } from './primary/setting.ts'
 
 const BLOCKS = 5
 
@@ -43,9 +43,6 @@ Measures what npm run bench -- primary does, or less. Builds nothing.
   --callers N          only the puts of so many callers, 1 to 1024
   -o, --output FORMAT  table or json (default: table)
   -h, --help           this text`
-
-/** statfs(2): file systems that keep nothing. */
-const IN_MEMORY: readonly number[] = [0x0102_1994, 0x8584_58f6]
 
 /** Of one contender: a name, its unit, and what was measured in all blocks. */
 interface Series {
@@ -81,25 +78,18 @@ async function alternate(
   starts: readonly Start[],
   { blocks, ...init }: AlternateInit,
 ): Promise<readonly (readonly Series[])[]> {
-  const folder = mkdtempSync(join(tmpdir(), 'mycelium-bench-'))
+  using folder = createDiskFolder()
   const samples = starts.map((): Sample[] => [])
   for (const line of SIGNED) console.error(line)
-  try {
-    if (IN_MEMORY.includes(statfsSync(folder).type)) {
-      throw new Error(`${tmpdir()} is in memory: set TMPDIR to a folder on a disk`)
+  for (let block = 0; block < blocks; block++) {
+    for (const [index, start] of starts.entries()) {
+      const own = join(folder.path, `${block}-${index}`)
+      mkdirSync(own)
+      const contender = await start(own)
+      console.error(`${contender.name}: block ${block + 1} of ${blocks}`)
+      samples[index]?.push(...(await measureBlock(contender, init)))
+      rmSync(own, { recursive: true })
     }
-    for (let block = 0; block < blocks; block++) {
-      for (const [index, start] of starts.entries()) {
-        const own = join(folder, `${block}-${index}`)
-        mkdirSync(own)
-        const contender = await start(own)
-        console.error(`${contender.name}: block ${block + 1} of ${blocks}`)
-        samples[index]?.push(...(await measureBlock(contender, init)))
-        rmSync(own, { recursive: true })
-      }
-    }
-  } finally {
-    rmSync(folder, { recursive: true, force: true })
   }
   return samples.map(seriesOf)
 }
@@ -119,20 +109,6 @@ function seriesOf(samples: readonly Sample[]): readonly Series[] {
     const greatest = { name: `${name}, worst of ${values.length}`, unit }
     return [series, { ...greatest, values: [Math.max(...values)] }]
   })
-}
-
-function findProgram(): EtcdProgram {
-  try {
-    return findEtcd()
-  } catch (error) {
-    if (error instanceof MachineLacksError) end(error.message, EXIT_MACHINE_LACKS)
-    throw error
-  }
-}
-
-function end(message: string, exitCode: number): never {
-  console.error(`bench: ${message.replaceAll(/\s*\n\s*/g, ' ')}`)
-  process.exit(exitCode)
 }
 
 interface Options extends AlternateInit {

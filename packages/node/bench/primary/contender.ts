@@ -8,6 +8,7 @@ export const VALUE_BYTES = 100
 /** How a process reaches the members: all that a client needs, and crosses processes as JSON. */
 export type ClientConfig =
   | { readonly contender: 'etcd'; readonly endpoints: readonly string[] }
+  | { readonly contender: 'floor'; readonly port: number; readonly key: string }
   | {
       readonly contender: 'mycelium'
       /** Of the node that the client is. */
@@ -20,22 +21,26 @@ export interface Member {
   readonly pid: number
 }
 
-/** A store of three members with a folder each, durable, with the timeouts it has by default. */
-export interface Contender {
+/** Three members that keep what is put on their disks. */
+export interface Store {
   /** With its version. */
   readonly name: string
   /** Once started. */
   readonly clientConfig: ClientConfig
-  /** Starts the members; settled when each answers a linearizable read. Once. */
+  /** Starts the members; settled when each answers. Once. */
   start(): Promise<void>
   /** In an order that stays; one that was killed is named until it has been restarted. */
   members(): readonly Member[]
+  /** Ends all members, at once. Idempotent. */
+  stop(): Promise<void>
+}
+
+/** A store that outlives its leader, with the timeouts it has by default. */
+export interface Contender extends Store {
   /** The one that leads now. */
   leader(): Promise<Member>
   /** Starts a member again that was killed; settled when it answers a linearizable read. */
   restart(pid: number): Promise<void>
-  /** Ends all members, at once. Idempotent. */
-  stop(): Promise<void>
 }
 
 /**

@@ -5,6 +5,7 @@
 import type { Client, ClientConfig } from './contender.ts'
 import { connectEtcd } from './etcd-client.ts'
 import { FailoverLoad } from './failover-load.ts'
+import { connectFloor } from './floor-link.ts'
 import { connectMycelium } from './mycelium-client.ts'
 import type { Answer, Order } from './orders.ts'
 import { fill, run } from './steady-load.ts'
@@ -13,6 +14,8 @@ async function connectTo(config: ClientConfig): Promise<Client> {
   switch (config.contender) {
     case 'etcd':
       return await connectEtcd(config.endpoints)
+    case 'floor':
+      return await connectFloor(config)
     case 'mycelium':
       return await connectMycelium(config)
   }
