@@ -45,9 +45,10 @@ describe('snapshots', () => {
       await log.saveSnapshot({ ...snapshotOf(8, first), parts: [first] }, 1)
       expect(log.stats().snapshotBytes).toBe(700_000)
     }
-    expect(folder.names).toEqual([
+    // The spare segment is made in the background, and given up by the close.
+    expect(folder.names.filter((name) => name !== 'log-7')).toEqual([
       'disk',
-      ...numbers(3, 7).map((number) => `log-${number}`),
+      ...numbers(3, 6).map((number) => `log-${number}`),
       'snapshot-9-1',
     ])
     await using log = await open(folder)
