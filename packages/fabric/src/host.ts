@@ -18,7 +18,7 @@ import {
 import type { FabricConfig } from './config.ts'
 import { lazyTls } from './lazy-tls.ts'
 import type { MeshHost } from './mesh-host.ts'
-import { safeYamux } from './muxer.ts'
+import { mendedYamux } from './muxer.ts'
 
 /** One address that swallows packets must not take the time of the others. */
 const ADDRESS_DIAL_TIMEOUT_MS = 4_000
@@ -49,7 +49,7 @@ export async function createHost(
       encryptions.push(encrypter.protocol)
       return encrypter
     }),
-    streamMuxers: [() => safeYamux(yamux()())],
+    streamMuxers: [() => mendedYamux(yamux()())],
     connectionGater: createGater(mayConnect),
     connectionManager: {
       maxConnections: CONNECTIONS_MAX,

@@ -20,7 +20,7 @@ import type { Defaulted } from '@mycelium/interface'
 import { type FabricInit, resolveConfig } from './config.ts'
 import type { MeshHost } from './mesh-host.ts'
 import { Mesh } from './mesh.ts'
-import { safeYamux } from './muxer.ts'
+import { mendedYamux } from './muxer.ts'
 import type { FabricDeps, FabricService } from './types.ts'
 
 const YAMUX_PROTOCOL = '/yamux/1.0.0'
@@ -76,7 +76,7 @@ class GuestFabric extends Mesh implements Startable {
     this.#host = meshHostOf(components)
     const muxers = components.upgrader.getStreamMuxers()
     const yamux = muxers.get(YAMUX_PROTOCOL)
-    if (yamux !== undefined) muxers.set(YAMUX_PROTOCOL, safeYamux(yamux))
+    if (yamux !== undefined) muxers.set(YAMUX_PROTOCOL, mendedYamux(yamux))
   }
 
   // libp2p calls the hooks below only of what has these two.

@@ -46,11 +46,11 @@ export function encodeFrame(
 ): Uint8Array {
   const length = parts.reduce((sum, part) => sum + part.length, 0)
   const headBytes = KIND_BYTES + (id === undefined ? 0 : ID_BYTES)
-  const frame = new Uint8Array(LENGTH_BYTES + headBytes + length)
-  const view = new DataView(frame.buffer)
-  view.setUint32(0, headBytes + length)
-  view.setUint8(LENGTH_BYTES, FrameKind[kind])
-  if (id !== undefined) view.setBigUint64(LENGTH_BYTES + KIND_BYTES, id)
+  // Short ones come out of Node's pool. Every byte is written below.
+  const frame = Buffer.allocUnsafe(LENGTH_BYTES + headBytes + length)
+  frame.writeUInt32BE(headBytes + length)
+  frame[LENGTH_BYTES] = FrameKind[kind]
+  if (id !== undefined) frame.writeBigUInt64BE(id, LENGTH_BYTES + KIND_BYTES)
   let offset = LENGTH_BYTES + headBytes
   for (const part of parts) {
     frame.set(part, offset)
@@ -62,7 +62,7 @@ export function encodeFrame(
 /** Cuts a stream of bytes into frames. Holds one frame at most, of a length checked before. */
 export class FrameReader {
   readonly #messageBytesMax: number
-  readonly #head: Uint8Array = new Uint8Array(LENGTH_BYTES)
+  readonly #head = Buffer.alloc(LENGTH_BYTES)
   #headFilled = 0
   #body: Uint8Array | undefined
   #bodyFilled = 0
@@ -109,7 +109,7 @@ export class FrameReader {
   }
 
   #begin(): void {
-    const length = new DataView(this.#head.buffer).getUint32(0)
+    const length = this.#head.readUInt32BE()
     const bytesMax = KIND_BYTES + ID_BYTES + this.#messageBytesMax
     if (length < KIND_BYTES || length > bytesMax) {
       throw new FabricFrameError(`${length} bytes, allowed are 1..${bytesMax}`)

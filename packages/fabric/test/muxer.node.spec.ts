@@ -1,0 +1,44 @@
+import type { ConnectionEncrypter, SecuredConnection } from '@libp2p/interface'
+import { tls, type TLSComponents } from '@libp2p/tls'
+import { expect, it } from 'vitest'
+import { meshed, newFabric } from './kit/hosts.ts'
+
+/** TLS that counts the pieces which it is given: each becomes a record and a packet. */
+function countingTls(counted: { pieces: number }) {
+  const count = (secured: SecuredConnection): SecuredConnection => {
+    const { connection } = secured
+    const send = connection.send.bind(connection)
+    connection.send = (data) => {
+      counted.pieces += data instanceof Uint8Array ? 1 : [...data].length
+      return send(data)
+    }
+    return secured
+  }
+  return (components: TLSComponents): ConnectionEncrypter => {
+    const inner = tls()(components)
+    return {
+      protocol: inner.protocol,
+      secureInbound: async (...given) => count(await inner.secureInbound(...given)),
+      secureOutbound: async (...given) => count(await inner.secureOutbound(...given)),
+    }
+  }
+}
+
+it('a short question and its answer are two packets, also beyond the first window', async () => {
+  const counted = { pieces: 0 }
+  const init = { connectionEncrypters: [countingTls(counted)] }
+  await using ann = await newFabric(init)
+  await using bob = await newFabric(init)
+  await Promise.all([ann.start(), bob.start()])
+  ann.learn(bob.nodeId, bob.addresses)
+  await meshed([ann, bob])
+  bob.transport('echo').handle(async (_, message) => message)
+  const echo = ann.transport('echo')
+  const questions = 400
+  for (let number = 0; number < questions; number++) {
+    const question = Buffer.alloc(4_096, number)
+    expect(question.equals(await echo.request(bob.nodeId, question))).toBe(true)
+  }
+  // Six each with yamux as it comes. The rest: grants, and what a new connection says.
+  expect(counted.pieces).toBeLessThan(3 * questions)
+})
