@@ -61,6 +61,9 @@ class Member<Result> extends TypedTarget<RaftMemberEvents> implements RaftMember
   /** To be told at the end of this turn. */
   #events: (() => void)[] = []
   #isTurnDue = false
+  /** In this turn. */
+  #hasWritten = false
+  #isApplyPutOff = false
   #timerAt = Infinity
   #cancelTimer: () => void = () => {}
   #turns = 0
@@ -268,11 +271,15 @@ class Member<Result> extends TypedTarget<RaftMemberEvents> implements RaftMember
     const [incoming, actions] = [this.#incoming, this.#actions]
     this.#incoming = []
     this.#actions = []
+    this.#hasWritten = false
     // First: time that passed counts before anything that came meanwhile.
     driver.step(incoming, now)
     for (const action of actions) action(driver, now)
     driver.flush(now)
     if (!driver.isApplying) return
+    // A write begins when the turn ends, and a leader waits for it. Never twice in a row.
+    this.#isApplyPutOff = !this.#isApplyPutOff && this.#hasWritten && driver.state.role !== 'leader'
+    if (this.#isApplyPutOff) return this.#turnSoon()
     driver.apply(now)
     driver.flush(now)
     if (driver.isApplying) this.#turnSoon()
@@ -299,6 +306,7 @@ class Member<Result> extends TypedTarget<RaftMemberEvents> implements RaftMember
       keepsNoState: (id) => this.#deps.thirdVoter?.has(id) === true,
       sendSnapshot: (message, parts) => this.#links.sendSnapshot(message, parts),
       write: (record, done) => {
+        this.#hasWritten = true
         log.append(record, true, () => {
           done()
           this.#turnSoon()

@@ -5,6 +5,7 @@
  */
 import type { MonotonicMs, Random } from '@mycelium/interface'
 import { InvariantError, MembershipChangeError, ProposalDroppedError } from '../errors.ts'
+import { CommitNotices } from './commit-notices.ts'
 import type {
   DriverInit,
   DriverPorts,
@@ -81,6 +82,7 @@ export class RaftDriver<Result> {
   readonly #tickMs: MonotonicMs
   readonly #applyCountMax: number
   readonly #outgoing: Outgoing
+  readonly #notices = new CommitNotices()
   readonly #proposals: ProposalQueue<Result>
   readonly #reads: ReadRounds
   readonly #policy: SnapshotPolicy
@@ -180,7 +182,7 @@ export class RaftDriver<Result> {
   /** When something is due that no input brings. */
   get nextDeadline(): MonotonicMs {
     const tickAt = this.#startMs + (this.#ticks + 1) * this.#tickMs
-    return Math.min(tickAt, this.#failover.at ?? Infinity)
+    return Math.min(tickAt, this.#failover.at ?? Infinity, this.#notices.at)
   }
 
   /** Time that passed counts before anything else, also when the process was frozen. */
@@ -269,10 +271,15 @@ export class RaftDriver<Result> {
     this.#failover.lost(this.id, id, this.#membership, this.#now)
   }
 
-  /** Before `end`, for who stops in good order: what is committed is known after the next start. */
+  /**
+   * Before `end`, for who stops in good order: what is committed is known after the next start, and
+   * followers are told.
+   */
   writeCommit(): void {
+    if (this.#isEnded) return
+    for (const notice of this.#notices.takeAll()) this.#ports.send(notice.to, [notice])
     const hardState = this.#unwritten
-    if (hardState === undefined || this.#isEnded) return
+    if (hardState === undefined) return
     this.#unwritten = undefined
     this.#ports.write({ hardState, entries: [] }, () => {})
   }
@@ -294,7 +301,11 @@ export class RaftDriver<Result> {
     this.#finishWrites()
     this.#proposals.handIn()
     this.#pump()
-    for (const [to, messages] of this.#outgoing.take()) this.#ports.send(to, messages)
+    for (const [to, all] of this.#outgoing.take()) {
+      const messages = this.#notices.pass(to, all, this.#now)
+      if (messages.length > 0) this.#ports.send(to, messages)
+    }
+    for (const notice of this.#notices.take(this.#now)) this.#ports.send(notice.to, [notice])
     // What was asked when everything was applied already.
     this.#reads.applied(this.#applied.index)
     if (this.#isLeftOut()) this.#reads.drop()
