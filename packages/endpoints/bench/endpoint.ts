@@ -3,7 +3,8 @@
  * of `node:net`, which carries each connection to the service and nothing more. Client with its
  * endpoint or proxy, and serving end with its service, are two processes.
  *
- * An endpoint has two hops, and over HTTP it reads each request. The floors do only that.
+ * An endpoint has two hops, and over HTTP it reads each request. For a POST it connects to the
+ * service anew. The floors do only that.
  */
 import { type ChildProcess, fork } from 'node:child_process'
 import { once } from 'node:events'
@@ -60,6 +61,7 @@ async function serve(folder: string): Promise<void> {
   const services = { web: { host: HOST, port } }
   await serveInstances({ ...deps, channels }, { services }).start()
   await once(createProxy({ host: HOST, port }).listen(hopOf(folder)), 'listening')
+  await once(createConnectingProxy(port).listen(hopOf(folder, 'anew')), 'listening')
   process.once('disconnect', () => process.exit())
   process.send?.(port)
 }
@@ -71,8 +73,8 @@ async function listen(server: Server): Promise<number> {
 }
 
 /** Where the second of two bare hops listens. */
-function hopOf(folder: string): { readonly path: string } {
-  return { path: join(folder, 'hop') }
+function hopOf(folder: string, name = 'hop'): { readonly path: string } {
+  return { path: join(folder, name) }
 }
 
 /** As little as a proxy can do. */
@@ -94,6 +96,19 @@ function createReadingProxy(target: NetConnectOpts): Server {
     const far = connect(target).on('error', () => {})
     fars.set(near, far)
     near.once('close', () => far.destroy())
+  })
+}
+
+/** Asks the service over a new connection whenever something comes. */
+function createConnectingProxy(port: number): Server {
+  const post = 'POST / HTTP/1.1\r\nHost: x\r\nContent-Length: 0\r\nConnection: close\r\n\r\n'
+  return createServer((near) => {
+    near.on('error', () => {})
+    near.on('data', () => {
+      connect({ host: HOST, port })
+        .on('data', (answer) => near.write(answer))
+        .write(post)
+    })
   })
 }
 
@@ -181,19 +196,26 @@ export async function bench(): Promise<readonly object[]> {
     await using proxy = createProxy({ host: HOST, port: target })
     await using twoHops = createProxy(hopOf(folder))
     await using reading = createReadingProxy(hopOf(folder))
+    await using connecting = createReadingProxy(hopOf(folder, 'anew'))
     const bare = await listen(proxy)
     const asHttp = { 'as http': await start(http) }
     const ours = { ...asHttp, 'as tcp': await start(tcp) }
+    const hops = { 'floor of tcp: two bare hops': await listen(twoHops) }
     const withFloors = {
       ...ours,
       'floor of http: two bare hops behind node:http': await listen(reading),
-      'floor of tcp: two bare hops': await listen(twoHops),
+      ...hops,
     }
+    const posts = { ...asHttp, 'floor: that of http, connecting anew': await listen(connecting) }
     const measurePosts: Measure = (port) => measureRequests(port, 'POST')
     return [
       ...(await compare(['requests, 16 callers', 'per s', measureRequests], withFloors, bare)),
-      ...(await compare(['POST, 16 callers', 'per s', measurePosts], asHttp, bare)),
-      ...(await compare(['a download of 256 MiB', 'MB/s', measureDownload], ours, bare)),
+      ...(await compare(['POST, 16 callers', 'per s', measurePosts], posts, bare)),
+      ...(await compare(
+        ['a download of 256 MiB', 'MB/s', measureDownload],
+        { ...ours, ...hops },
+        bare,
+      )),
     ]
   } finally {
     child.disconnect()

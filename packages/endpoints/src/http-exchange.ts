@@ -8,6 +8,9 @@ import type { KeptBody } from './request-body.ts'
 /** Methods whose requests have no body unless they say so; others say that they have none. */
 const WITHOUT_BODY: readonly string[] = ['GET', 'HEAD', 'DELETE', 'OPTIONS', 'TRACE']
 
+/** So short an end of an answer goes as text, which Node joins with the head into one write. */
+const SHORT_BYTES_MAX = 2_048
+
 export interface ExchangeInit {
   /** To the instance; nothing else is under way on it. */
   readonly stream: MuxStream
@@ -35,14 +38,16 @@ export async function exchange(init: ExchangeInit): Promise<boolean> {
   })
   const take = (bytes: Buffer): void => {
     try {
-      for (const part of reader.read(bytes)) if (!response.write(part)) stream.pause()
-      if (reader.isWhole) finish()
+      const parts = reader.read(bytes)
+      const last = reader.isWhole && bytes.length <= SHORT_BYTES_MAX ? parts.pop() : undefined
+      for (const part of parts) if (!response.write(part)) stream.pause()
+      if (reader.isWhole) finish(last)
     } catch (error) {
       stream.destroy(error as Error)
     }
   }
-  const finish = (): void => {
-    response.end()
+  const finish = (last?: Buffer): void => {
+    response.end(last?.toString('latin1'), 'latin1')
     resolve()
   }
   const end = (): void => {

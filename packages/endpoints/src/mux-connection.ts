@@ -1,10 +1,11 @@
 import type { BulkChannel } from '@mycelium/interface'
 import { DATA_BYTES_MAX, FRAME_HEAD_BYTES } from './constants.ts'
-import type { MuxEffect, MuxInput, MuxRole, ResetCode } from './core/mux-types.ts'
+import type { MuxEffect, MuxInput, MuxRole, MuxSend, ResetCode } from './core/mux-types.ts'
 import { StreamMux } from './core/stream-mux.ts'
 import { EndpointFullError, StreamRefusedError, StreamResetError } from './errors.ts'
+import { FrameCarrier } from './frame-carrier.ts'
 import { MuxStream, type StreamHost } from './mux-stream.ts'
-import { decodeFrame, encodeFrame } from './wire.ts'
+import { GREETING } from './wire.ts'
 
 export interface MuxConnectionInit {
   readonly role: MuxRole
@@ -21,13 +22,7 @@ interface Entry {
   onAccepted: (() => void) | undefined
 }
 
-/** A frame up to this size costs less than its system call: those of one turn share one. */
-const SMALL_BYTES_MAX: number = 16 * 1024
-/** More saves system calls, but then the two ends work in turns instead of at the same time. */
-const SHARING_FRAMES_MAX = 4
-
-/** Nobody waits for it: frames are sent in place, see {@link MuxStream}. */
-const onReleased = (): void => {}
+const PRIORITIES = ['control', 'bulk'] as const
 
 /** Streams over a channel, from when it is made to the end of the channel. */
 export class MuxConnection implements StreamHost {
@@ -35,12 +30,12 @@ export class MuxConnection implements StreamHost {
   /** Settles, never rejects, when the channel has ended and all streams are destroyed. */
   readonly ended: Promise<void>
   readonly #mux: StreamMux
+  readonly #carrier: FrameCarrier
   readonly #streamsMax: number
   readonly #onStream: (stream: MuxStream) => void
   readonly #entries = new Map<number, Entry>()
   readonly #ids = new WeakMap<MuxStream, number>()
   readonly #isSending = { control: false, bulk: false }
-  #smallCount = 0
   #isClosed = false
 
   constructor(channel: BulkChannel, init: MuxConnectionInit) {
@@ -48,6 +43,13 @@ export class MuxConnection implements StreamHost {
     this.#streamsMax = init.streamsMax
     const dataBytesMax = Math.min(DATA_BYTES_MAX, channel.messageBytesMax - FRAME_HEAD_BYTES)
     this.#mux = new StreamMux({ ...init, dataBytesMax })
+    const isOpener = init.role === 'opener'
+    this.#carrier = new FrameCarrier(channel, isOpener, (error) => this.#fail(error))
+    if (isOpener) {
+      // The first number is the greeting's.
+      this.#mux.open()
+      this.#mux.step({ type: 'release', id: GREETING.id, code: 'aborted' })
+    }
     this.#onStream = init.onStream ?? ((): void => {})
     this.ended = this.#receive()
   }
@@ -177,27 +179,19 @@ export class MuxConnection implements StreamHost {
   }
 
   #send(): void {
-    for (const priority of ['control', 'bulk'] as const) {
-      if (!this.#isSending[priority]) void this.#sendAll(priority)
+    for (const priority of PRIORITIES) {
+      const first = this.#isSending[priority] ? undefined : this.#mux.next(priority)
+      if (first !== undefined) void this.#sendAll(priority, first)
     }
   }
 
-  /** One message at a time and class: what waits waits in the streams, which are bounded. */
-  async #sendAll(priority: 'control' | 'bulk'): Promise<void> {
+  /** One frame at a time and class: what waits waits in the streams, which are bounded. */
+  async #sendAll(priority: 'control' | 'bulk', first: MuxSend): Promise<void> {
     this.#isSending[priority] = true
-    try {
-      for (;;) {
-        const send = this.#mux.next(priority)
-        if (send === undefined || this.#isClosed) break
-        const parts = encodeFrame(send.frame)
-        const bytes = parts.reduce((sum, { byteLength }) => sum + byteLength, 0)
-        const isSmall = priority === 'bulk' && bytes <= SMALL_BYTES_MAX
-        const mayWait = isSmall && ++this.#smallCount % SHARING_FRAMES_MAX !== 0
-        await this.channel.send(parts, { priority, onReleased, mayWait })
-        if (send.isDrained) this.#drained(send.frame.id)
-      }
-    } catch (error) {
-      this.#fail(error)
+    let send: MuxSend | undefined = first
+    for (; send !== undefined && !this.#isClosed; send = this.#mux.next(priority)) {
+      await this.#carrier.send(send.frame, priority)
+      if (send.isDrained) this.#drained(send.frame.id)
     }
     this.#isSending[priority] = false
   }
@@ -224,7 +218,7 @@ export class MuxConnection implements StreamHost {
   /** Whether the peer keeps the protocol. If not, aborted before leaving the loop would close. */
   #take(bytes: Uint8Array): boolean {
     try {
-      this.#step({ type: 'frame', frame: decodeFrame(bytes) })
+      for (const frame of this.#carrier.read(bytes)) this.#step({ type: 'frame', frame })
       return true
     } catch (error) {
       this.#fail(error)

@@ -1,11 +1,14 @@
 /**
- * Bytes of the frames of streams, one frame per message of the channel. Little-endian: type u8,
- * flags u8 (1 in `data`: starved; else 0), stream u48, then
+ * Bytes of the frames of streams. Little-endian: type u8, flags
+ * u8 (1 in `data`: starved; else 0), stream u48, then
  *
  * - `open`, `accept`, `end`: nothing
  * - `data`: 1 to {@link DATA_BYTES_MAX} bytes
  * - `reset`: code u8
  * - `credit`: bytes u32, 1 to {@link WINDOW_BYTES_MAX}
+ *
+ * A message of the channel is one frame, or a bundle: the byte 7, then frames, each after its length
+ * u16. Only who has sent the {@link GREETING} gets bundles.
  */
 import { DATA_BYTES_MAX, FRAME_HEAD_BYTES, WINDOW_BYTES_MAX } from './constants.ts'
 import type { MuxFrame, ResetCode } from './core/mux-types.ts'
@@ -15,6 +18,8 @@ const TYPES = { open: 1, accept: 2, data: 3, end: 4, reset: 5, credit: 6 } as co
 const TYPE_NAMES = new Map<number, MuxFrame['type']>(
   (Object.entries(TYPES) as [MuxFrame['type'], number][]).map(([name, code]) => [code, name]),
 )
+const BUNDLE = 7
+const LENGTH_BYTES = 2
 const STARVED = 1
 const RESET_CODES: readonly ResetCode[] = [
   'unknown-service',
@@ -23,6 +28,19 @@ const RESET_CODES: readonly ResetCode[] = [
   'busy',
   'aborted',
 ]
+
+/** No longer than a frame, for it holds up the other streams as one does. */
+export const BUNDLE_BYTES_MAX: number = DATA_BYTES_MAX
+
+/**
+ * Says that its sender reads bundles. An opener that greets never opens stream 1, so to a version
+ * without bundles this is credit that came too late; and none of them grants so little.
+ */
+export const GREETING: MuxFrame & { readonly type: 'credit' } = { type: 'credit', id: 1, bytes: 1 }
+
+export function isGreeting(frame: MuxFrame): boolean {
+  return frame.type === 'credit' && frame.id === GREETING.id && frame.bytes === GREETING.bytes
+}
 
 /** Bytes of what follows the head, where they are fixed. */
 const BODY_BYTES: Readonly<Record<Exclude<MuxFrame['type'], 'data'>, number>> = {
@@ -36,20 +54,19 @@ const BODY_BYTES: Readonly<Record<Exclude<MuxFrame['type'], 'data'>, number>> = 
 /** A frame as one message: a head and, for data, the bytes in place. */
 export function encodeFrame(frame: MuxFrame): Uint8Array[] {
   const bodyBytes = frame.type === 'data' ? 0 : BODY_BYTES[frame.type]
-  const bytes = new Uint8Array(FRAME_HEAD_BYTES + bodyBytes)
-  const view = new DataView(bytes.buffer)
-  view.setUint8(0, TYPES[frame.type])
-  view.setUint16(2, frame.id % 2 ** 16, true)
-  view.setUint32(4, Math.floor(frame.id / 2 ** 16), true)
+  // Out of Node's pool: memory of its own would cost more than all else here.
+  const bytes = Buffer.allocUnsafe(FRAME_HEAD_BYTES + bodyBytes)
+  bytes[0] = TYPES[frame.type]
+  bytes[1] = frame.type === 'data' && frame.isStarved ? STARVED : 0
+  bytes.writeUIntLE(frame.id, 2, 6)
   switch (frame.type) {
     case 'data':
-      view.setUint8(1, frame.isStarved ? STARVED : 0)
       return [bytes, ...frame.parts]
     case 'reset':
-      view.setUint8(FRAME_HEAD_BYTES, RESET_CODES.indexOf(frame.code))
+      bytes[FRAME_HEAD_BYTES] = RESET_CODES.indexOf(frame.code)
       break
     case 'credit':
-      view.setUint32(FRAME_HEAD_BYTES, frame.bytes, true)
+      bytes.writeUInt32LE(frame.bytes, FRAME_HEAD_BYTES)
       break
     case 'open':
     case 'accept':
@@ -57,6 +74,48 @@ export function encodeFrame(frame: MuxFrame): Uint8Array[] {
       break
   }
   return [bytes]
+}
+
+/** What an encoded frame adds to a bundle, at most. */
+export function bundledBytes(frame: readonly Uint8Array[]): number {
+  return frame.reduce((sum, { byteLength }) => sum + byteLength, 1 + LENGTH_BYTES)
+}
+
+/** Encoded frames as one message. */
+export function encodeBundle(frames: readonly (readonly Uint8Array[])[]): Uint8Array {
+  const bytes = Buffer.allocUnsafe(frames.reduce((sum, frame) => sum + bundledBytes(frame), 0))
+  let at = bytes.writeUInt8(BUNDLE)
+  for (const frame of frames) {
+    const lengthAt = at
+    at += LENGTH_BYTES
+    for (const part of frame) {
+      bytes.set(part, at)
+      at += part.byteLength
+    }
+    bytes.writeUInt16LE(at - lengthAt - LENGTH_BYTES, lengthAt)
+  }
+  return bytes.subarray(0, at)
+}
+
+/**
+ * The frames in one message. Those of a bundle are copies: a few bytes that nobody reads must not
+ * keep all of it in memory.
+ *
+ * @throws {StreamFrameError} `ERR_ENDPOINTS_FRAME`
+ */
+export function decodeFrames(bytes: Uint8Array): MuxFrame[] {
+  if (bytes[0] !== BUNDLE) return [decodeFrame(bytes)]
+  if (bytes.byteLength > BUNDLE_BYTES_MAX) {
+    throw new StreamFrameError(`a bundle of ${bytes.byteLength} bytes`)
+  }
+  const frames: MuxFrame[] = []
+  for (let at = 1; at < bytes.byteLength;) {
+    const start = at + LENGTH_BYTES
+    at = start + (bytes[at] ?? 0) + (bytes[at + 1] ?? 0) * 256
+    if (at > bytes.byteLength) throw new StreamFrameError('a bundle that is cut off')
+    frames.push(decodeFrame(new Uint8Array(bytes.subarray(start, at))))
+  }
+  return frames
 }
 
 /**

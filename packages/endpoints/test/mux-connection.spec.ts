@@ -1,10 +1,13 @@
 import { buffer, text } from 'node:stream/consumers'
-import type { NodeId } from '@mycelium/interface'
+import type { BulkChannel, NodeId } from '@mycelium/interface'
 import { createMemoryChannelPair, type MemoryChannelPair } from '@mycelium/interface/testing'
-import { describe, expect, it } from 'vitest'
+import { describe, expect, it, vi } from 'vitest'
+import { DATA_BYTES_MAX } from '../src/constants.ts'
+import type { MuxRole } from '../src/core/mux-types.ts'
+import { StreamMux } from '../src/core/stream-mux.ts'
 import { MuxConnection } from '../src/mux-connection.ts'
 import type { MuxStream } from '../src/mux-stream.ts'
-import { encodeFrame } from '../src/wire.ts'
+import { decodeFrame, encodeFrame } from '../src/wire.ts'
 import { until } from './endpoint-kit.ts'
 
 const never = new AbortController().signal
@@ -149,6 +152,96 @@ describe('streams over a channel', () => {
     const [far] = streams
     pair.resume()
     expect(far === undefined ? 0 : (await buffer(far)).byteLength).toBe(500_000)
+  })
+})
+
+describe('bundles', () => {
+  const COUNT = 8
+  const words = Array.from({ length: COUNT }, (_, at) => `word ${at}`)
+
+  /** Says a word on each of several streams in one turn, and hears what comes back. */
+  async function sayAll(client: MuxConnection): Promise<string[]> {
+    const streams = await Promise.all(words.map(() => client.open({ signal: never })))
+    return await Promise.all(streams.map((stream, at) => text(stream.end(words[at]))))
+  }
+
+  /** The streams of a version without bundles, which sends back what it gets. */
+  function withoutBundles(channel: BulkChannel, role: MuxRole, heard: string[] = []) {
+    const mux = new StreamMux({ role, streamsMax: COUNT, dataBytesMax: DATA_BYTES_MAX })
+    const send = (): void => {
+      for (let next = mux.next('bulk'); next !== undefined; next = mux.next('bulk')) {
+        void channel.send(encodeFrame(next.frame))
+      }
+    }
+    const run = async (): Promise<void> => {
+      for await (const { bytes } of channel.receive()) {
+        const frame = decodeFrame(bytes)
+        // It would take that for credit of its first stream.
+        if (role === 'opener') expect(frame.type).not.toBe('credit')
+        for (const effect of mux.step({ type: 'frame', frame })) {
+          const { id } = effect
+          if (effect.type === 'opened') mux.step({ type: 'accept', id })
+          if (effect.type === 'ended') mux.step({ type: 'end', id })
+          if (effect.type !== 'data') continue
+          heard.push(Buffer.concat(effect.parts).toString())
+          mux.step({ type: 'write', id, parts: effect.parts })
+        }
+        send()
+      }
+    }
+    return { mux, send, running: run() }
+  }
+
+  it('carry the small frames of one turn, both ways', async () => {
+    const { pair, client, server } = connectEnds((stream) => {
+      server.accept(stream.pipe(stream))
+    }, 2 * COUNT)
+    await sayAll(client)
+    const sends = [pair.opener, pair.acceptor].map((channel) => vi.spyOn(channel, 'send'))
+    expect(await sayAll(client)).toEqual(words)
+    // Each stream has three frames each way.
+    for (const { mock } of sends) expect(mock.calls.length).toBeLessThan(2 * COUNT)
+  })
+
+  it('are not sent to an acceptor that does not know them', async () => {
+    const pair = createMemoryChannelPair()
+    const { running } = withoutBundles(pair.acceptor, 'acceptor')
+    const client = new MuxConnection(pair.opener, { role: 'opener', streamsMax: COUNT })
+    expect(await Promise.race([sayAll(client), running])).toEqual(words)
+  })
+
+  it('are not sent to an opener that does not know them', async () => {
+    const pair = createMemoryChannelPair()
+    const left = [...words]
+    const server: MuxConnection = new MuxConnection(pair.acceptor, {
+      role: 'acceptor',
+      streamsMax: COUNT,
+      onStream: (stream) => {
+        server.accept(stream)
+        stream.write(left.shift())
+      },
+    })
+    const heard: string[] = []
+    const { mux, send, running } = withoutBundles(pair.opener, 'opener', heard)
+    for (let count = 0; count < COUNT; count++) mux.open()
+    send()
+    await Promise.race([until(() => heard.length === COUNT), running])
+    expect(heard).toEqual(words)
+  })
+
+  it('do not pile up before a channel that takes nothing', async () => {
+    const pair = createMemoryChannelPair({ bufferBytesMax: 4_096 })
+    withoutBundles(pair.acceptor, 'acceptor')
+    const client = new MuxConnection(pair.opener, { role: 'opener', streamsMax: 1 })
+    const near = await client.open({ signal: never })
+    pair.suspend()
+    let written = 0
+    for (let turn = 0; turn < 200; turn++) {
+      near.write(Buffer.alloc(64), () => written++)
+      await new Promise(setImmediate)
+    }
+    expect(written).toBeLessThan(4_096 / 64)
+    expect(client.isClosed).toBe(false)
   })
 })
 

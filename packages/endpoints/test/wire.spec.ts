@@ -3,7 +3,13 @@ import { describe, expect, it } from 'vitest'
 import { DATA_BYTES_MAX, STREAM_ID_MAX, WINDOW_BYTES_MAX } from '../src/constants.ts'
 import type { MuxFrame, ResetCode } from '../src/core/mux-types.ts'
 import { StreamFrameError } from '../src/errors.ts'
-import { decodeFrame, encodeFrame } from '../src/wire.ts'
+import {
+  BUNDLE_BYTES_MAX,
+  decodeFrame,
+  decodeFrames,
+  encodeBundle,
+  encodeFrame,
+} from '../src/wire.ts'
 
 const CODES: readonly ResetCode[] = [
   'unknown-service',
@@ -118,5 +124,43 @@ describe('the frames of streams', () => {
       }),
       { numRuns: 20_000 },
     )
+  })
+})
+
+describe('bundles', () => {
+  it('hold frames, which keep no other in memory', () => {
+    fc.assert(
+      fc.property(fc.array(frame, { minLength: 1 }), (made) => {
+        const bundle = encodeBundle(made.map(encodeFrame))
+        const got = decodeFrames(bundle)
+        expect(got.map(bytesOf)).toEqual(made.map(bytesOf))
+        for (const one of got) {
+          if (one.type === 'data') expect(one.parts[0]?.buffer.byteLength).toBe(bytesOf(one).length)
+        }
+      }),
+    )
+  })
+
+  it('have the layout that is written down', () => {
+    const bundle = encodeBundle([encodeFrame({ type: 'end', id: 1 })])
+    expect([...bundle]).toEqual([7, 8, 0, ...head(4)])
+  })
+
+  it.each([
+    ['half a length', [7, 0]],
+    ['half a frame', [7, 9, 0, ...head(3)]],
+    ['an empty frame', [7, 0, 0]],
+    ['a bundle', [7, 11, 0, 7, 8, 0, ...head(4)]],
+  ])('with %s are refused', (_, bytes) => {
+    expect(() => decodeFrames(Uint8Array.from(bytes))).toThrow(StreamFrameError)
+  })
+
+  it('are bounded', () => {
+    const of = (bytes: number): Uint8Array => {
+      const parts = [new Uint8Array(bytes - 11)]
+      return encodeBundle([encodeFrame({ type: 'data', id: 1, isStarved: false, parts })])
+    }
+    expect(decodeFrames(of(BUNDLE_BYTES_MAX))).toHaveLength(1)
+    expect(() => decodeFrames(of(BUNDLE_BYTES_MAX + 1))).toThrow(StreamFrameError)
   })
 })
