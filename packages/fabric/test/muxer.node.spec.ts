@@ -24,7 +24,7 @@ function countingTls(counted: { pieces: number }) {
   }
 }
 
-it('a short question and its answer are two packets, also beyond the first window', async () => {
+it('a short question and its answer are two packets, also beyond the largest window', async () => {
   const counted = { pieces: 0 }
   const init = { connectionEncrypters: [countingTls(counted)] }
   await using ann = await newFabric(init)
@@ -34,9 +34,9 @@ it('a short question and its answer are two packets, also beyond the first windo
   await meshed([ann, bob])
   bob.transport('echo').handle(async (_, message) => message)
   const echo = ann.transport('echo')
-  const questions = 400
+  const questions = 1_200
   for (let number = 0; number < questions; number++) {
-    const question = Buffer.alloc(4_096, number)
+    const question = Buffer.alloc(16_000, number)
     expect(question.equals(await echo.request(bob.nodeId, question))).toBe(true)
   }
   // Six each with yamux as it comes. The rest: grants, and what a new connection says.

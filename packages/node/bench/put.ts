@@ -21,7 +21,7 @@ import { createDiskFolder, findProgram } from './primary/setting.ts'
 const TURN = { callers: 1, seconds: 0.5, putShare: 1 } as const
 const FIRST_TURNS = 6
 const WARM_UP_PUTS = 10_000
-const WARM_TURNS = 21
+const WARM_TURNS = 15
 
 const FIGURES = [
   { field: 'rate', name: 'rate', unit: 'per s' },
