@@ -7,8 +7,8 @@
  * - `reset`: code u8
  * - `credit`: bytes u32, 1 to {@link WINDOW_BYTES_MAX}
  *
- * A message of the channel is one frame, or a bundle: the byte 7, then frames, each after its length
- * u16. Only who has sent the {@link GREETING} gets bundles.
+ * A message of the channel is one frame, or a bundle: the byte 7, then frames, each after its
+ * length u16. Only who has sent the {@link GREETING} gets bundles.
  */
 import { DATA_BYTES_MAX, FRAME_HEAD_BYTES, WINDOW_BYTES_MAX } from './constants.ts'
 import type { MuxFrame, ResetCode } from './core/mux-types.ts'

@@ -8,7 +8,7 @@ type Send = ReturnType<YamuxFactory['createStreamMuxer']>['send']
 const HEAD_BYTES = 12
 /** Version 0, a window update, no flags. */
 const PLAIN_GRANT = 0x0001_0000
-/** A quarter of the smallest window: a sender keeps the rest, so it never waits for what is held. */
+/** A quarter of the smallest window: a sender has the rest, and never waits for what is held. */
 const GRANT_BYTES_MIN: number = 64 * 1024
 /** What one record of TLS holds. Longer frames take several anyway, and are not copied. */
 const JOINED_BYTES_MAX: number = 16 * 1024
@@ -18,7 +18,7 @@ const JOINED_BYTES_MAX: number = 16 * 1024
  *
  * - It sends the first frame of a new stream in a microtask where nobody catches, so that a
  *   connection cut in the same turn would end the process. Such a frame is lost instead.
- * - Head and data of a frame are two records and two packets, the second a turn later. They are one.
+ * - Head and data of a frame are two packets, the second a turn later. They are joined.
  * - It answers each frame of data with a window update. Those are gathered.
  */
 export function mendedYamux(factory: StreamMuxerFactory): StreamMuxerFactory {

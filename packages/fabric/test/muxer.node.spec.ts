@@ -34,7 +34,7 @@ it('a short question and its answer are two packets, also beyond the largest win
   await meshed([ann, bob])
   bob.transport('echo').handle(async (_, message) => message)
   const echo = ann.transport('echo')
-  const questions = 1_200
+  const questions = 1_500
   for (let number = 0; number < questions; number++) {
     const question = Buffer.alloc(16_000, number)
     expect(question.equals(await echo.request(bob.nodeId, question))).toBe(true)

@@ -1,6 +1,6 @@
 /**
- * One caller that puts, one key after the other: the Primary Spore and its floor beside etcd, set up
- * as in the benchmark `primary`. All three run at once and take short turns, for the speed of a
+ * One caller that puts, one key after the other: the Primary Spore and its floor beside etcd, set
+ * up as in the benchmark `primary`. All three run at once and take short turns, for the speed of a
  * shared machine changes within seconds.
  *
  * V8 compiles a function fully after 3,000 calls, so the first puts of a daemon are a row of their
