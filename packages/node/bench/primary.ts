@@ -9,17 +9,17 @@
  *
  * `node packages/node/bench/primary.ts` measures less, as `--help` says.
  */
-import { mkdirSync, mkdtempSync, rmSync, statfsSync } from 'node:fs'
-import { cpus, loadavg, tmpdir } from 'node:os'
+import { mkdirSync, rmSync } from 'node:fs'
+import { cpus, loadavg } from 'node:os'
 import { join } from 'node:path'
 import { parseArgs } from 'node:util'
 import { median, spread } from '../../../scripts/statistics.ts'
-import { argumentFault, EXIT_MACHINE_LACKS } from '../../../scripts/system.ts'
+import { argumentFault } from '../../../scripts/system.ts'
 import { type BlockInit, measureBlock, type Sample } from './primary/block.ts'
-import { type Contender, MachineLacksError } from './primary/contender.ts'
+import type { Contender } from './primary/contender.ts'
 import { createEtcdContender } from './primary/etcd.ts'
-import { type EtcdProgram, findEtcd } from './primary/etcd-program.ts'
 import { createMyceliumContender } from './primary/mycelium.ts'
+import { createDiskFolder, end, findProgram } from './primary/setting.ts'
 
 const BLOCKS = 5
 
@@ -33,18 +33,16 @@ const EXIT_FAILED = 1
 const EXIT_USAGE = 2
 
 const USAGE = `usage: node packages/node/bench/primary.ts [--only NAME] [--blocks N] [--seconds N]
-         [-o table|json]
+         [--callers N] [-o table|json]
 
 Measures what npm run bench -- primary does, or less. Builds nothing.
 
   --only NAME          etcd or mycelium alone
   --blocks N           of each, 1 to 100 (default: ${BLOCKS})
   --seconds N          of each kind of load, 1 to 60 (default: 3, or 2 of gets alone)
+  --callers N          only the puts of so many callers, 1 to 1024
   -o, --output FORMAT  table or json (default: table)
   -h, --help           this text`
-
-/** statfs(2): file systems that keep nothing. */
-const IN_MEMORY: readonly number[] = [0x0102_1994, 0x8584_58f6]
 
 /** Of one contender: a name, its unit, and what was measured in all blocks. */
 interface Series {
@@ -80,25 +78,18 @@ async function alternate(
   starts: readonly Start[],
   { blocks, ...init }: AlternateInit,
 ): Promise<readonly (readonly Series[])[]> {
-  const folder = mkdtempSync(join(tmpdir(), 'mycelium-bench-'))
+  using folder = createDiskFolder()
   const samples = starts.map((): Sample[] => [])
   for (const line of SIGNED) console.error(line)
-  try {
-    if (IN_MEMORY.includes(statfsSync(folder).type)) {
-      throw new Error(`${tmpdir()} is in memory: set TMPDIR to a folder on a disk`)
+  for (let block = 0; block < blocks; block++) {
+    for (const [index, start] of starts.entries()) {
+      const own = join(folder.path, `${block}-${index}`)
+      mkdirSync(own)
+      const contender = await start(own)
+      console.error(`${contender.name}: block ${block + 1} of ${blocks}`)
+      samples[index]?.push(...(await measureBlock(contender, init)))
+      rmSync(own, { recursive: true })
     }
-    for (let block = 0; block < blocks; block++) {
-      for (const [index, start] of starts.entries()) {
-        const own = join(folder, `${block}-${index}`)
-        mkdirSync(own)
-        const contender = await start(own)
-        console.error(`${contender.name}: block ${block + 1} of ${blocks}`)
-        samples[index]?.push(...(await measureBlock(contender, init)))
-        rmSync(own, { recursive: true })
-      }
-    }
-  } finally {
-    rmSync(folder, { recursive: true, force: true })
   }
   return samples.map(seriesOf)
 }
@@ -120,20 +111,6 @@ function seriesOf(samples: readonly Sample[]): readonly Series[] {
   })
 }
 
-function findProgram(): EtcdProgram {
-  try {
-    return findEtcd()
-  } catch (error) {
-    if (error instanceof MachineLacksError) end(error.message, EXIT_MACHINE_LACKS)
-    throw error
-  }
-}
-
-function end(message: string, exitCode: number): never {
-  console.error(`bench: ${message.replaceAll(/\s*\n\s*/g, ' ')}`)
-  process.exit(exitCode)
-}
-
 interface Options extends AlternateInit {
   readonly only: string | undefined
   readonly isJson: boolean
@@ -142,11 +119,12 @@ interface Options extends AlternateInit {
 /** Of the program alone; ends the process if they make no sense. */
 function readArguments(): Options {
   try {
-    const { only, blocks, seconds, output, help } = parseArgs({
+    const { only, blocks, seconds, callers, output, help } = parseArgs({
       options: {
         only: { type: 'string' },
         blocks: { type: 'string', default: String(BLOCKS) },
         seconds: { type: 'string' },
+        callers: { type: 'string' },
         output: { type: 'string', short: 'o', default: 'table' },
         help: { type: 'boolean', short: 'h', default: false },
       },
@@ -165,6 +143,7 @@ function readArguments(): Options {
       only,
       blocks: countOf('--blocks', blocks, 100),
       seconds: seconds === undefined ? undefined : countOf('--seconds', seconds, 60),
+      callers: callers === undefined ? undefined : countOf('--callers', callers, 1_024),
       isJson: output === 'json',
     }
   } catch (error) {
