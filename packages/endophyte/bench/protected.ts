@@ -14,32 +14,29 @@ import { cpuSecondsOf } from '../../../scripts/processor-time.ts'
 import { boot, prepareGuestHost, startGuest } from './kit/guest.ts'
 import type { LoadCommand, LoadReport } from './kit/redis-load.ts'
 
-const LOAD_MS = 1_500
-const BLOCKS = 4
+const LOAD_MS = 1_000
 /** Clients that each wait for their answer. */
 const CLIENTS = 50
 /** Of a guest that only computes: about half a second between two answers. */
 const SILENT_ROUNDS = 50
 const PAUSES = 300
 const MEMORY_GIB = 0.25
-/** While no output waits. */
-const INTERVAL_MS = 50
 
 const PEER_NAME = 'the same guest without a backup'
 
 interface Setting {
   readonly name: string
   readonly backups: number
-  readonly intervalMs: number
-  readonly isAdaptive: boolean
+  /** Absent: as VMs have it. */
+  readonly intervalMs?: number
+  readonly blocks: number
 }
 
+const USUAL: Setting = { name: 'epochs as needed, 1 backup', backups: 1, blocks: 9 }
 const SETTINGS: readonly Setting[] = [
-  { name: 'epochs of 50 ms', backups: 1, intervalMs: INTERVAL_MS, isAdaptive: false },
-  ...[1, 3].map((backups) => {
-    const name = `epochs as needed, ${backups} backup${backups > 1 ? 's' : ''}`
-    return { name, backups, intervalMs: INTERVAL_MS, isAdaptive: true }
-  }),
+  USUAL,
+  { name: 'epochs as needed, 3 backups', backups: 3, blocks: 2 },
+  { name: 'epochs of 50 ms', backups: 1, intervalMs: 50, blocks: 2 },
 ]
 
 /** Of one block, with or without backups. */
@@ -74,15 +71,15 @@ async function measureBlock(
   return { answerMs, answers, rounds, silentRounds, cpus }
 }
 
-async function measure({ backups, intervalMs, isAdaptive }: Setting) {
-  await using kit = await makeNetworkKit(intervalMs, 'redis', isAdaptive ? undefined : intervalMs)
+async function measure({ backups, intervalMs, blocks }: Setting) {
+  await using kit = await makeNetworkKit(intervalMs, 'redis', intervalMs)
   const active = kit.startHost('active', 'active')
   await active.serves()
   const others = Array.from({ length: backups }, (_, at) => kit.startHost(`backup-${at}`, 'backup'))
   for (const backup of others) await backup.first('ready')
   const client = kit.startProgram<LoadReport>(new URL('kit/redis-load.ts', import.meta.url))
   const [ours, peer]: [Block[], Block[]] = [[], []]
-  for (let block = 0; block < BLOCKS; block++) {
+  for (let block = 0; block < blocks; block++) {
     await active.protectedBy()
     peer.push(await measureBlock(client, [active, ...others]))
     await active.protectedBy(...others)
@@ -135,7 +132,7 @@ export async function bench(): Promise<readonly object[]> {
       figures.push({
         name: `${setting.name}: ${name}`,
         unit,
-        samples: BLOCKS,
+        samples: setting.blocks,
         ours: median(ours.map(of)),
         oursSpread: spread(ours.map(of)),
         peerName: PEER_NAME,
@@ -147,7 +144,7 @@ export async function bench(): Promise<readonly object[]> {
     add('a loop that computes, and answers after each round', '1/s', ({ rounds }) => rounds)
     add('a loop that only computes', '1/s', ({ silentRounds }) => silentRounds)
     add('processor time per GiB of guest', 's/s', ({ cpus }) => cpus / MEMORY_GIB)
-    if (setting.isAdaptive && setting.backups === 1) figures.push(...(await floorsOf(peer)))
+    if (setting === USUAL) figures.push(...(await floorsOf(peer)))
   }
   return figures
 }

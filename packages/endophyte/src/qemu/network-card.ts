@@ -9,9 +9,12 @@ import { answerTime, takeTimeQuestions } from '../core/host-time.ts'
  */
 export const CARD_BYTES_MAX: number = 4 * 1024 * 1024
 
-/** From word to word of the time, after pauses. Longer: the guest's clock is further off. Shorter:
- * it does more for nothing, half a millisecond for each word when it is emulated. */
-const TIME_MS_MIN = 25
+/**
+ * A guest hears the time when it has stood still for so long since it last did; it also asks by
+ * itself. Longer: its clock is further off. Shorter: a process of it wakes more often, and under
+ * emulation each change of process empties the TLB, which QEMU then makes smaller.
+ */
+const UNTOLD_MS_MAX = 25
 
 export interface NetworkCardEvents {
   /** Whole frames, each behind its length; without those that ask for the time. */
@@ -25,7 +28,7 @@ export class NetworkCard {
   readonly #socket: Duplex
   /** By which the guest asked for the time. */
   #question: Uint8Array | undefined
-  #toldUnixMs = 0
+  #untoldMs = 0
 
   constructor(socket: Duplex, { onFrames, onBroken }: NetworkCardEvents) {
     this.#socket = socket
@@ -52,15 +55,15 @@ export class NetworkCard {
     if (this.#socket.writable) this.#socket.write(frames)
   }
 
-  /** To be called when the guest has stood still. Nothing happens if it never asked. */
-  tellTime(): void {
-    const isDue = Math.abs(Date.now() - this.#toldUnixMs) >= TIME_MS_MIN
-    if (this.#question && isDue) this.#tell(this.#question)
+  /** To be called before the guest goes on. Nothing happens if it never asked. */
+  stoodStill(ms: number): void {
+    this.#untoldMs += ms
+    if (this.#question && this.#untoldMs >= UNTOLD_MS_MAX) this.#tell(this.#question)
   }
 
   #tell(question: Uint8Array): void {
-    this.#toldUnixMs = Date.now()
-    this.deliver(answerTime(question, this.#toldUnixMs))
+    this.#untoldMs = 0
+    this.deliver(answerTime(question, Date.now()))
   }
 
   /**

@@ -54,6 +54,7 @@ class ProcessQemu extends TypedTarget<QemuEvents> implements Qemu {
   /** Whose the next STOP or RESUME is. */
   #expects: { stop: boolean; resume: boolean } = { stop: false, resume: false }
   #paused: 'no' | 'by-us' | 'by-other' = 'by-us'
+  #stoppedAt = -Infinity
   #loaded = false
   #outputEnded: Promise<unknown> = Promise.resolve()
   /** Settles, never rejects, when a process is there or none will be. */
@@ -135,7 +136,7 @@ class ProcessQemu extends TypedTarget<QemuEvents> implements Qemu {
     this.#expects.resume = this.#paused !== 'no'
     try {
       // Before any program can read a clock that has stood still.
-      this.#card?.tellTime()
+      this.#card?.stoodStill(performance.now() - this.#stoppedAt)
       await qmp.execute('cont')
     } catch (cause) {
       // The guest shut down meanwhile; QEMU says so before it refuses.
@@ -289,6 +290,7 @@ class ProcessQemu extends TypedTarget<QemuEvents> implements Qemu {
   #listenToEvents(qmp: QmpClient): void {
     qmp.addEventListener('STOP', () => {
       const ours = this.#expects.stop
+      this.#stoppedAt = performance.now()
       this.#expects.stop = false
       const wasPaused = this.#paused === 'by-other'
       // A guest that shut down right before we paused it cannot be continued.

@@ -10,7 +10,7 @@ export interface NetworkHostConfig {
   readonly role: HostRole
   readonly leaseSocket: string
   readonly channelFolder: string
-  readonly intervalMs: number
+  readonly intervalMs?: number
   /** Absent: as soon as it pays. */
   readonly outputIntervalMs?: number
   readonly machine: GuardedMachineInit

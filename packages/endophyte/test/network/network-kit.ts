@@ -136,9 +136,9 @@ export interface NetworkKit extends AsyncDisposable {
   startProgram<Told>(program: URL): Child<Told>
 }
 
-/** @param outputIntervalMs - absent: epochs come as soon as it pays */
+/** Without intervals, epochs come as soon as it pays. */
 export async function makeNetworkKit(
-  intervalMs: number,
+  intervalMs: number | undefined,
   service: Service = 'redis',
   outputIntervalMs?: number,
 ): Promise<NetworkKit> {
@@ -167,7 +167,10 @@ export async function makeNetworkKit(
   stack.use(gateway)
   await gateway.until('start', ([ready]) => ready)
   const enter = ['nsenter', '-t', `${gateway.process.pid}`, '-U', '-n', '--preserve-credentials']
-  const interval = { intervalMs, ...(outputIntervalMs !== undefined && { outputIntervalMs }) }
+  const interval = {
+    ...(intervalMs !== undefined && { intervalMs }),
+    ...(outputIntervalMs !== undefined && { outputIntervalMs }),
+  }
   const common = { vm: VM, leaseSocket, channelFolder, ...interval }
   return {
     host: GUEST_ADDRESS,

@@ -40,7 +40,8 @@ const { vm, intervalMs, outputIntervalMs, machine } = config
 const host = createEndophyteHost(
   { leases, channels, clock, port, machine },
   {
-    ...{ vm, self, peers: [], intervalMs, ttlMs: TTL_MS },
+    ...{ vm, self, peers: [], ttlMs: TTL_MS },
+    ...(intervalMs !== undefined && { intervalMs }),
     ...(outputIntervalMs !== undefined && { outputIntervalMs }),
   },
 )
