@@ -248,6 +248,12 @@ importers:
         specifier: 4.6.7
         version: 4.6.7
 
+  packages/etcd:
+    dependencies:
+      '@mycelium/interface':
+        specifier: workspace:^
+        version: link:../interface
+
   packages/fabric:
     dependencies:
       '@libp2p/circuit-relay-v2':
