@@ -8,6 +8,7 @@ const layers = [
   ['rhizomorph', 'consensus'],
   ['ram', 'spores', 'tasks', 'endpoints', 'gateway', 'nbd'],
   ['storage'],
+  ['etcd', 'cni', 'csi'],
   ['endophyte'],
   ['vms'],
   ['compose'],

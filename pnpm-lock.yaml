@@ -30,6 +30,31 @@ importers:
         specifier: 24.21.0
         version: 24.21.0
 
+  packages/cni:
+    dependencies:
+      '@mycelium/disk':
+        specifier: workspace:^
+        version: link:../disk
+      '@mycelium/gateway':
+        specifier: workspace:^
+        version: link:../gateway
+      '@mycelium/interface':
+        specifier: workspace:^
+        version: link:../interface
+    devDependencies:
+      '@mycelium/component':
+        specifier: workspace:^
+        version: link:../component
+      '@mycelium/identity':
+        specifier: workspace:^
+        version: link:../identity
+      '@mycelium/rhizomorph':
+        specifier: workspace:^
+        version: link:../rhizomorph
+      fast-check:
+        specifier: 4.10.2
+        version: 4.10.2
+
   packages/component:
     dependencies:
       '@mycelium/disk':
@@ -115,6 +140,22 @@ importers:
       zod:
         specifier: 4.6.7
         version: 4.6.7
+
+  packages/csi:
+    dependencies:
+      '@mycelium/interface':
+        specifier: workspace:^
+        version: link:../interface
+    devDependencies:
+      '@mycelium/component':
+        specifier: workspace:^
+        version: link:../component
+      '@mycelium/storage':
+        specifier: workspace:^
+        version: link:../storage
+      fast-check:
+        specifier: 4.10.2
+        version: 4.10.2
 
   packages/disk:
     dependencies:

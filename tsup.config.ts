@@ -21,6 +21,8 @@ const libraries = [
   'tasks',
   'endpoints',
   'gateway',
+  'cni',
+  'csi',
   'nbd',
   'storage',
   'endophyte',

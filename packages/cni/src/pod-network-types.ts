@@ -1,0 +1,49 @@
+import type { BulkChannelProvider, Clock, Logger, NodeId } from '@mycelium/interface'
+import type { Cluster } from './core/cluster.ts'
+
+export interface PodNetworkDeps {
+  readonly channels: BulkChannelProvider
+  readonly clock: Clock
+  readonly logger: Logger
+}
+
+/** What Kubernetes was told. */
+export interface RuntimeInit {
+  /** The ranges of all machines lie in it: `--cluster-cidr`. */
+  readonly clusterRange: string
+  /** Where the container runtime finds plugins. @default '/opt/cni/bin' */
+  readonly pluginFolder?: string | undefined
+  /** Where it finds their configuration. @default '/etc/cni/net.d' */
+  readonly configFolder?: string | undefined
+}
+
+export interface PodNetworkInit extends RuntimeInit {
+  readonly self: NodeId
+  /** Private, for the addresses that pods have, and the socket of the shim. */
+  readonly folder: string
+}
+
+export interface PodNetworkStatus {
+  /** Why it takes no pods, or does not follow the cluster; none: all is well. */
+  readonly trouble: string | undefined
+  /** How many have an address here. */
+  readonly pods: number
+  /** The other machines. */
+  readonly machines: readonly { readonly node: NodeId; readonly isReached: boolean }[]
+}
+
+/** The network of the pods of one machine. Disposing of it is `stop`. */
+export interface PodNetwork extends AsyncDisposable {
+  /** Serves the pods that an earlier run has left. New ones need an `update` first. */
+  start(): Promise<void>
+  /**
+   * Call it once all lists are read, and after each change, however often: the latest counts.
+   * Resolves when that is in force, or `status` says why not. Never rejects.
+   */
+  update(cluster: Cluster): Promise<void>
+  status(): PodNetworkStatus
+  /** Pods keep their addresses, their policies and their way out, but reach no other machine. */
+  stop(): Promise<void>
+  /** Stops, and takes from this machine all that the network has made: for when its pods are gone. */
+  remove(): Promise<void>
+}

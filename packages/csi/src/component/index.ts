@@ -1,0 +1,2 @@
+/** This package as a part of a node. It needs the optional peer dependencies. */
+export type { CsiOfNode } from './csi-of-node.ts'

@@ -1,0 +1,61 @@
+/** What provisioning needs to know of Kubernetes: the fields that it reads, as the API has them. */
+import type { NodeId } from '@mycelium/interface'
+
+type Texts = Readonly<Record<string, string>>
+
+export interface Metadata {
+  readonly name: string
+  readonly namespace?: string | undefined
+  readonly uid?: string | undefined
+  readonly annotations?: Texts | undefined
+  readonly finalizers?: readonly string[] | undefined
+  readonly resourceVersion?: string | undefined
+  readonly deletionTimestamp?: string | undefined
+}
+
+export interface StorageClass {
+  readonly metadata: Metadata
+  readonly provisioner?: string
+  readonly parameters?: Texts
+  readonly reclaimPolicy?: string
+  readonly mountOptions?: readonly string[]
+}
+
+export interface PersistentVolumeClaim {
+  readonly metadata: Metadata
+  readonly spec?: {
+    readonly storageClassName?: string
+    readonly volumeName?: string
+    readonly volumeMode?: string
+    readonly accessModes?: readonly string[]
+    readonly resources?: { readonly requests?: { readonly storage?: string } }
+    readonly selector?: object
+    readonly dataSource?: object
+    readonly dataSourceRef?: object
+  }
+  readonly status?: {
+    readonly phase?: string
+    readonly capacity?: { readonly storage?: string }
+    readonly allocatedResources?: { readonly storage?: string }
+  }
+}
+
+export interface PersistentVolume {
+  readonly metadata: Metadata
+  readonly spec?: {
+    readonly capacity?: { readonly storage?: string }
+    readonly persistentVolumeReclaimPolicy?: string
+    readonly claimRef?: { readonly uid?: string }
+    readonly csi?: { readonly driver: string; readonly volumeHandle: string }
+  }
+  readonly status?: { readonly phase?: string }
+}
+
+/** Of all namespaces and drivers. */
+export interface StorageObjects {
+  /** The members that run a kubelet: they may use the volumes. */
+  readonly machines: readonly NodeId[]
+  readonly classes: readonly StorageClass[]
+  readonly claims: readonly PersistentVolumeClaim[]
+  readonly volumes: readonly PersistentVolume[]
+}
