@@ -1,7 +1,7 @@
 /** Layers, lowest first. A package may import only from layers strictly below its own. */
 const layers = [
   ['interface'],
-  ['disk', 'simulator'],
+  ['disk', 'grpc', 'simulator'],
   ['identity', 'raft', 'lease', 'images', 'places', 'volume'],
   ['fabric'],
   ['component'],

@@ -325,6 +325,12 @@ importers:
         specifier: 4.10.2
         version: 4.10.2
 
+  packages/grpc:
+    dependencies:
+      '@mycelium/interface':
+        specifier: workspace:^
+        version: link:../interface
+
   packages/identity:
     dependencies:
       '@libp2p/interface':

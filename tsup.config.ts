@@ -5,6 +5,7 @@ import { defineConfig, type Options } from 'tsup'
 const libraries = [
   'interface',
   'disk',
+  'grpc',
   'simulator',
   'identity',
   'raft',

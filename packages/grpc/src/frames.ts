@@ -1,0 +1,49 @@
+/** Before each message: a byte that says whether it is compressed, and its length. */
+import { GrpcError } from './errors.ts'
+import type { Message } from './message.ts'
+
+const HEAD_BYTES = 5
+
+export function frameOf(message: Message<unknown, unknown>, value: unknown): Buffer {
+  const frame = message.encode(value, HEAD_BYTES)
+  frame[0] = 0
+  frame.writeUInt32BE(frame.length - HEAD_BYTES, 1)
+  return frame
+}
+
+export class FrameReader {
+  readonly #bytesMax: number
+  #chunks: Buffer[] = []
+  #bytes = 0
+  #wanted = HEAD_BYTES
+
+  constructor(bytesMax: number) {
+    this.#bytesMax = bytesMax
+  }
+
+  /** The messages that this chunk completes. @throws {GrpcError} too long, or compressed */
+  read(chunk: Buffer): Buffer[] {
+    this.#chunks.push(chunk)
+    this.#bytes += chunk.length
+    if (this.#bytes < this.#wanted) return []
+    let rest = this.#chunks.length === 1 ? chunk : Buffer.concat(this.#chunks)
+    const messages: Buffer[] = []
+    for (;;) {
+      this.#wanted = HEAD_BYTES + (rest.length < HEAD_BYTES ? 0 : this.#lengthOf(rest))
+      if (rest.length < this.#wanted) break
+      messages.push(rest.subarray(HEAD_BYTES, this.#wanted))
+      rest = rest.subarray(this.#wanted)
+    }
+    this.#chunks = rest.length === 0 ? [] : [rest]
+    this.#bytes = rest.length
+    return messages
+  }
+
+  #lengthOf(frame: Buffer): number {
+    if (frame[0] !== 0) throw new GrpcError('UNIMPLEMENTED', 'compressed messages are not read')
+    const length = frame.readUInt32BE(1)
+    if (length <= this.#bytesMax) return length
+    const why = `a message of ${length} bytes, at most ${this.#bytesMax}`
+    throw new GrpcError('RESOURCE_EXHAUSTED', why)
+  }
+}

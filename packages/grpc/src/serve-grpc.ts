@@ -1,0 +1,127 @@
+/** The server's side of "gRPC over HTTP2". */
+import {
+  type IncomingHttpHeaders,
+  type OutgoingHttpHeaders,
+  performServerHandshake,
+  type ServerHttp2Stream,
+} from 'node:http2'
+import type { Duplex } from 'node:stream'
+import { GrpcError, malformed, STATUSES } from './errors.ts'
+import { frameOf, FrameReader } from './frames.ts'
+import type { Method, Methods } from './method.ts'
+import { PlainCall, StreamCall } from './stream-call.ts'
+
+export interface ServeInit {
+  /** Of one request. @default 4 MiB, as other servers have it */
+  readonly requestBytesMax?: number
+}
+
+export const REQUEST_BYTES_MAX: number = 4 * 2 ** 20
+/** Of one connection; clients hold further calls back. */
+const CALLS_MAX = 4_096
+/** Of a call and of a connection: with the 64 KiB by default a long request takes many rounds. */
+const WINDOW_BYTES = 2 ** 20
+/** Responses that wait in one connection, in MB. Above, new calls are refused. */
+const WAITING_MEGABYTES_MAX = 256
+/** Clients bound their headers to 8 KiB, and a character takes up to 9 bytes there. */
+const ERROR_CHARACTERS_MAX = 800
+
+const HEADERS = { ':status': 200, 'content-type': 'application/grpc' } as const
+const WITH_TRAILERS = { waitForTrailers: true, sendDate: false } as const
+const OK = { 'grpc-status': '0' } as const
+
+/** Answers the calls of one connection until it ends. Destroying the socket aborts them all. */
+export function serveGrpc(socket: Duplex, methods: Methods, init: ServeInit = {}): void {
+  const { requestBytesMax = REQUEST_BYTES_MAX } = init
+  const session = performServerHandshake(socket, {
+    maxSessionMemory: WAITING_MEGABYTES_MAX,
+    settings: { maxConcurrentStreams: CALLS_MAX, initialWindowSize: WINDOW_BYTES },
+  })
+  session.on('error', ignore)
+  session.on('connect', () => {
+    if (!session.destroyed) session.setLocalWindowSize(WINDOW_BYTES)
+  })
+  session.on('stream', (stream, headers) => {
+    stream.on('error', ignore)
+    const path = headers[':path'] ?? ''
+    const method = Object.hasOwn(methods, path) ? methods[path] : undefined
+    if (method === undefined) {
+      return refuse(stream, new GrpcError('UNIMPLEMENTED', `${path} is not served here`))
+    }
+    const incoming = { stream, headers, frames: new FrameReader(requestBytesMax) }
+    if (method.type === 'unary') serveUnary(method, incoming)
+    else void serveStreaming(method, incoming)
+  })
+}
+
+/** What breaks is closed by Node, and its calls hear of that. */
+function ignore(): void {}
+
+interface Incoming {
+  readonly stream: ServerHttp2Stream
+  readonly headers: IncomingHttpHeaders
+  readonly frames: FrameReader
+}
+
+function serveUnary(method: Method & { type: 'unary' }, incoming: Incoming): void {
+  const { stream, headers, frames } = incoming
+  let isTaken = false
+  const answer = async (request: Buffer): Promise<void> => {
+    const call = new PlainCall(headers, stream)
+    const frame = frameOf(
+      method.response,
+      await method.answer(method.request.decode(request), call),
+    )
+    if (stream.destroyed || stream.closed) return
+    stream.respond(HEADERS, WITH_TRAILERS)
+    stream.on('wantTrailers', () => stream.sendTrailers(OK))
+    stream.end(frame)
+  }
+  stream.on('data', (chunk: Buffer) => {
+    if (isTaken) return
+    try {
+      const [request] = frames.read(chunk)
+      if (request === undefined) return
+      answer(request).catch((error: unknown) => refuse(stream, error))
+    } catch (error) {
+      refuse(stream, error)
+    }
+    isTaken = true
+  })
+  stream.on('end', () => {
+    if (!isTaken) refuse(stream, malformed('it is cut off'))
+  })
+}
+
+async function serveStreaming(
+  method: Method & { type: 'streaming' },
+  { stream, headers, frames }: Incoming,
+): Promise<void> {
+  async function* requests(): AsyncGenerator<unknown, void> {
+    for await (const chunk of stream.iterator({ destroyOnReturn: false })) {
+      for (const request of frames.read(chunk as Buffer)) yield method.request.decode(request)
+    }
+  }
+  const encode = (response: unknown): Buffer => frameOf(method.response, response)
+  let trailers: OutgoingHttpHeaders = OK
+  try {
+    stream.respond(HEADERS, WITH_TRAILERS)
+    await method.run(new StreamCall({ headers, requests: requests(), out: stream, encode }))
+  } catch (error) {
+    trailers = trailersOf(error)
+  }
+  stream.on('wantTrailers', () => stream.sendTrailers(trailers))
+  stream.end()
+}
+
+function refuse(stream: ServerHttp2Stream, error: unknown): void {
+  if (stream.destroyed || stream.closed) return
+  stream.respond({ ...HEADERS, ...trailersOf(error) }, { endStream: true })
+  stream.resume()
+}
+
+function trailersOf(error: unknown): OutgoingHttpHeaders {
+  const { status, message } = GrpcError.of(error)
+  const text = message.slice(0, ERROR_CHARACTERS_MAX).toWellFormed()
+  return { 'grpc-status': STATUSES.indexOf(status), 'grpc-message': encodeURI(text) }
+}
