@@ -165,6 +165,33 @@ export const SNAPSHOT_PART_BYTES: number = 64 * 1_024
  */
 export const SNAPSHOT_BYTES_MAX: number = 256 * 2 ** 20
 
+// ---- key spaces
+
+export const SPACES_MAX = 16
+
+/** Of what stands in one, with {@link ITEM_OVERHEAD_BYTES} for each item. */
+export const SPACE_ITEM_BYTES_MAX: number = 64 * 2 ** 20
+
+/** The same with its history, of which the oldest is forgotten above. */
+export const SPACE_BYTES_MAX: number = 80 * 2 ** 20
+
+/** Of all: two that are full, a few small ones, and the rest of the state fit a snapshot. */
+export const SPACES_BYTES_MAX: number = 164 * 2 ** 20
+
+/** One change: a value of 1.5 MiB as etcd takes it, and what is around it. A message holds it. */
+export const SPACE_CHANGE_BYTES_MAX: number = 1_600 * 1_024
+
+/** Compares, and steps of each branch, of one transaction; and transactions within each other. */
+export const SPACE_STEPS_MAX = 128
+export const SPACE_DEPTH_MAX = 64
+
+/** That of etcd. */
+export const SPACE_TTL_SECONDS_MAX = 9_000_000_000
+
+/** So long the leader believes that a node knows key spaces, and that it does not. */
+export const ABLE_FRESH_MS = 15_000
+export const UNABLE_FRESH_MS = 2_000
+
 // ---- what travels
 
 /** One message between a client and a member, as `MessageTransport` bounds it. */

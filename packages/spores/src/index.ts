@@ -63,7 +63,22 @@ export { LeaseLoop } from './lease-loop.ts'
 export { Mirror, type MirrorDeps, type MirrorInit } from './mirror.ts'
 export { readPrefix } from './read-prefix.ts'
 export { createPrimary } from './primary.ts'
-export type { Primary, PrimaryDeps, PrimaryInit } from './primary.ts'
+export type { KeySpace, SpaceListener, SpaceReadOptions } from './key-spaces.ts'
+export type {
+  SpaceChange,
+  SpaceCompare,
+  SpaceItem,
+  SpaceLease,
+  SpaceOutcome,
+  SpaceRange,
+  SpaceRefusal,
+  SpaceStep,
+  SpaceTransaction,
+  SpaceView,
+  StepResult,
+} from './core/spaces/model.ts'
+export { isInSpaceRange } from './core/spaces/space.ts'
+export type { Primary, PrimaryDeps, PrimaryInit, WithKeySpaces } from './primary.ts'
 export type { PrimaryStatus } from './primary-status.ts'
 export {
   putRecord,

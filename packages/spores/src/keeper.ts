@@ -22,6 +22,7 @@ import { type GroupStatus, MembersDesk, nodeOf } from './core/members-desk.ts'
 import type { CommandResult, MembersView, PrimaryAnswer, PrimaryRequest } from './core/model.ts'
 import { type AskedRequest, PrimaryServer, type WritePolicy } from './core/primary-server.ts'
 import { PrimaryState, type PrimaryStateInit } from './core/primary-state.ts'
+import { SpacesDesk, type SpacesDeskPorts } from './core/spaces/spaces-desk.ts'
 import { NotKeeperError } from './errors.ts'
 import type { GroupName } from './group.ts'
 import type { LeaseLoop } from './lease-loop.ts'
@@ -44,6 +45,8 @@ export interface KeeperDeps {
   readonly log: MemberLog
   /** Absent: it speaks for no third voter. */
   readonly third?: ThirdDeps & Pick<ThirdVotersDeps, 'marks' | 'transport'>
+  /** Absent: no other node is taken to know key spaces. */
+  readonly probe?: SpacesDeskPorts['probe']
   /** As Raft's member has it. @default `setImmediate` */
   readonly nextTurn?: (callback: () => void) => void
 }
@@ -88,8 +91,10 @@ export class Keeper implements LocalServer, AsyncDisposable {
     this.raft = this.#createMember(init)
     const { state, thirds } = this
     const status = (): GroupStatus => this.#status()
+    const spaces = this.#createSpacesDesk()
+    const admits = (node: NodeId, now: number): boolean => spaces.admits(node, now)
     this.#members = new MembersDesk(
-      { group, state, thirds, status, items: (prefix) => itemsOf(state, prefix) },
+      { group, state, thirds, status, admits, items: (prefix) => itemsOf(state, prefix) },
       {
         change: (change, why) => {
           logger.log('info', 'members change', { why, changes: change.changes })
@@ -103,7 +108,7 @@ export class Keeper implements LocalServer, AsyncDisposable {
       { votersMax, replaceAfterMs },
     )
     this.#server = new PrimaryServer(
-      { state, policy, members: this.#members },
+      { state, policy, members: this.#members, spaces },
       {
         propose: (command, bytes, settle) => {
           this.raft.submit(bytes ?? encodeCommand(command), (outcome) => {
@@ -144,6 +149,21 @@ export class Keeper implements LocalServer, AsyncDisposable {
         },
         gone: (node, now) => server.gone(node, now),
       },
+    })
+  }
+
+  #createSpacesDesk(): SpacesDesk {
+    const { raft, state } = this
+    return new SpacesDesk({
+      spaces: () => state.spaces,
+      keepers: (now) => this.#members.others(now),
+      probe: this.#deps.probe ?? ((_, settle) => settle(false)),
+      propose: (command, settle) => {
+        raft.submit(encodeCommand(command), ({ kind }) => {
+          settle(kind === 'forwarded' ? 'unknown' : kind)
+        })
+      },
+      confirm: (settle) => raft.whenReadable((outcome) => settle(outcome === 'readable')),
     })
   }
 

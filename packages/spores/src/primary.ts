@@ -23,8 +23,7 @@ import {
   openDiskLog,
   ReadDroppedError,
 } from '@mycelium/raft'
-import type { PrimaryClient } from './client/ports.ts'
-import { createPrimaryClient } from './client/primary-client.ts'
+import { GroupClient } from './client/primary-client.ts'
 import type { LeaseTransport } from './client/ports.ts'
 import { createPrimaryLeases, type PrimaryLeases } from './client/primary-leases.ts'
 import { NOTHING } from './client/watch-asker.ts'
@@ -42,6 +41,7 @@ import type { AskedRequest, WritePolicy } from './core/primary-server.ts'
 import { NotKeeperError, PrimaryRefusedError } from './errors.ts'
 import { findGroup, type GroupName, putAside, supersedes } from './group.ts'
 import { Keeper } from './keeper.ts'
+import { type KeySpace, KeySpaces } from './key-spaces.ts'
 import { LeaseLoop } from './lease-loop.ts'
 import { type PrimaryStatus, statusOf } from './primary-status.ts'
 import { createSimpleCalls, type SimpleCalls } from './simple-calls.ts'
@@ -118,10 +118,15 @@ export interface Primary extends Startable {
   capture(): Promise<Iterable<Uint8Array>>
 }
 
+export interface WithKeySpaces {
+  /** Comes into being with its first change. @param name - 1 to 64 bytes */
+  keySpace(name: string): KeySpace
+}
+
 export function createPrimary(
   deps: Defaulted<Omit<PrimaryDeps, 'logger'>> & { readonly logger?: Logger },
   init: PrimaryInit = {},
-): Primary & SimpleCalls {
+): Primary & SimpleCalls & WithKeySpaces {
   const { logger = { log: (): void => {} } } = deps
   const primary = new NodePrimary(withClockAndRandom({ ...deps, logger }, createUptimeClock), init)
   return Object.assign(primary, createSimpleCalls(primary))
@@ -130,7 +135,8 @@ export function createPrimary(
 class NodePrimary implements Primary {
   readonly #deps: PrimaryDeps
   readonly #init: PrimaryInit
-  readonly #client: PrimaryClient
+  readonly #client: GroupClient
+  readonly #spaces: KeySpaces
   readonly #leases: PrimaryLeases
   /** Between the client and the server of leases of this node. */
   readonly #loop: LeaseLoop = new LeaseLoop()
@@ -157,13 +163,23 @@ class NodePrimary implements Primary {
     this.#startedAt = clock.now()
     const nodes = (): readonly NodeId[] => this.#nodes()
     const keeps = init.folder !== undefined
-    this.#client = createPrimaryClient({
+    this.#client = new GroupClient(
+      {
+        clock,
+        random,
+        logger,
+        transport: transports.primary,
+        nodes,
+        ...(keeps && { local: { ask: (requests, { signal }) => this.#ask(requests, signal) } }),
+      },
+      {},
+    )
+    this.#spaces = new KeySpaces({
       clock,
       random,
-      logger,
-      transport: transports.primary,
-      nodes,
-      ...(keeps && { local: { ask: (requests, { signal }) => this.#ask(requests, signal) } }),
+      client: this.#client,
+      keeper: () => this.#keeper,
+      askAlone: async (node, request) => (await this.#askPeer(node, [request]))[0],
     })
     this.#leases = createPrimaryLeases({
       clock,
@@ -180,6 +196,10 @@ class NodePrimary implements Primary {
 
   get leases(): PrimaryLeases {
     return this.#leases
+  }
+
+  keySpace(name: string): KeySpace {
+    return this.#spaces.space(name)
   }
 
   async start({ signal }: AbortOptions = {}): Promise<void> {
@@ -250,16 +270,22 @@ class NodePrimary implements Primary {
     const { raft, leases, primary: transport } = transports
     const marks = this.#marks
     const third = this.#deps.third && marks && { third: { ...this.#deps.third, marks, transport } }
+    const probe = (node: NodeId, settle: (isAble: boolean) => void): void => {
+      const asked = this.#askPeer(node, [{ type: 'spaces', isWanted: false }])
+      void asked.then((answers) => settle(answers.length > 0))
+    }
     const keeper = new Keeper(
-      { clock, random, logger, raft, leases, loop: this.#loop, policy, log, ...third },
+      { clock, random, logger, raft, leases, loop: this.#loop, policy, log, probe, ...third },
       {
         group,
         votersMax: votersMax ?? VOTERS_MAX,
         replaceAfterMs: replaceAfterMs ?? 60_000,
         tickMs: tickMs ?? 100,
         electionTicks: electionTicks ?? 10,
+        state: { spaces: { observer: this.#spaces } },
       },
     )
+    keeper.raft.observe({ restored: () => this.#spaces.restored() })
     keeper.raft.failed.addEventListener('abort', () => {
       const error = keeper.raft.failed.reason as Error
       this.#fail(error)
@@ -364,7 +390,9 @@ class NodePrimary implements Primary {
     const { primary } = this.#deps.transports
     try {
       return await this.#within(SEARCH_TIMEOUT_MS, async (signal) =>
-        decodeAnswers(await primary.request(peer, encodeRequests(requests), { signal })),
+        peer === primary.self
+          ? await this.#ask(requests, signal)
+          : decodeAnswers(await primary.request(peer, encodeRequests(requests), { signal })),
       )
     } catch {
       return [] // another one, next time

@@ -9,17 +9,18 @@ import {
   GENERATION_MAX,
   MEMBER_NAME_BYTES_MAX,
   MESSAGE_BYTES_MAX,
-  OPERATION_BYTES_MAX,
   POLL_WAIT_MS_MAX,
   REQUESTS_MAX,
+  SPACE_CHANGE_BYTES_MAX,
 } from './constants.ts'
 import { NAME_BOUNDS, readAnswer, readNode, writeAnswer } from './core/answer-codec.ts'
 import type { Candidate, Command, PrimaryAnswer, PrimaryRequest } from './core/model.ts'
 import { readOperation, readRange, writeOperation, writeRange } from './core/operation-codec.ts'
+import { readSigned, SPACE_NAME_BOUNDS, writeSigned } from './core/spaces/change-codec.ts'
 import { SporesWireError } from './errors.ts'
 
-/** What stands beside the operation in an entry. */
-const ENTRY_BYTES_MAX = OPERATION_BYTES_MAX + MEMBER_NAME_BYTES_MAX + 64
+/** The longest operation, and what stands beside it in an entry. */
+const ENTRY_BYTES_MAX = SPACE_CHANGE_BYTES_MAX + MEMBER_NAME_BYTES_MAX + 64
 
 /**
  * Reads all of the bytes.
@@ -49,7 +50,7 @@ function checkMessage({ length }: ByteWriter): void {
  * The first two are also requests: what a client sends is proposed as it came, with the name of
  * its node after the number of the kind. So they have the same numbers in both lists.
  */
-const COMMANDS = ['open-session', 'client', 'server', 'compact', 'restored'] as const
+const COMMANDS = ['open-session', 'client', 'server', 'compact', 'restored', 'open-spaces'] as const
 const REQUESTS = [
   'open-session',
   'execute',
@@ -59,6 +60,8 @@ const REQUESTS = [
   'members',
   'attach',
   'change-members',
+  'spaces',
+  'space-lease',
 ] as const
 
 /** One entry of the log. @throws {RangeError} something is out of its bounds */
@@ -78,6 +81,8 @@ export function encodeCommand(command: Command): Uint8Array {
       break
     case 'compact':
       writer.bigint(command.revision)
+      break
+    case 'open-spaces':
       break
     case 'restored':
       if (command.generation > GENERATION_MAX) {
@@ -124,6 +129,8 @@ function readCommand(reader: ByteReader): Command {
       return { type, operation: readOperation(reader) }
     case 'compact':
       return { type, revision: reader.bigint() }
+    case 'open-spaces':
+      return { type }
     case 'restored':
       return { type, generation: reader.number(GENERATION_MAX) }
   }
@@ -208,6 +215,12 @@ function writeRequest(writer: ByteWriter, request: PrimaryRequest): void {
     case 'change-members':
       writer.number(MEMBERS_CHANGES.indexOf(request.change.type))
       return writer.text(request.change.node, NAME_BOUNDS)
+    case 'spaces':
+      return writer.flag(request.isWanted)
+    case 'space-lease':
+      writer.text(request.space, SPACE_NAME_BOUNDS)
+      writeSigned(writer, request.lease)
+      return writer.flag(request.isRenewal)
   }
 }
 
@@ -253,6 +266,12 @@ function readRequest(reader: ByteReader): PrimaryRequest {
     case 'change-members': {
       const change = { type: reader.oneOf(MEMBERS_CHANGES), node: readNode(reader) }
       return { type, change }
+    }
+    case 'spaces':
+      return { type, isWanted: reader.flag() }
+    case 'space-lease': {
+      const [space, lease] = [reader.text(SPACE_NAME_BOUNDS), readSigned(reader)]
+      return { type, space, lease, isRenewal: reader.flag() }
     }
   }
 }

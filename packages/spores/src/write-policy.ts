@@ -50,6 +50,9 @@ export const OPEN_POLICY: WritePolicy = Object.freeze({
 export function createWritePolicy(deps: WritePolicyDeps): WritePolicy {
   return {
     refusal: (from, operation) => {
+      if (operation.type === 'space' && !deps.mayKeep(from)) {
+        return 'only nodes that may keep the state change key spaces'
+      }
       if (operation.type !== 'transact') return undefined
       const { success, failure = [] } = operation.transaction
       for (const mutation of [...success, ...failure]) {

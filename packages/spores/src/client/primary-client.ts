@@ -56,9 +56,10 @@ export function createPrimaryClient(
   return new GroupClient(withClockAndRandom(deps), init)
 }
 
+type LeaseRequest = Extract<PrimaryRequest, { readonly type: 'space-lease' }>
 type RangeRequest = Extract<PrimaryRequest, { readonly type: 'range' }>
 
-class GroupClient implements PrimaryClient {
+export class GroupClient implements PrimaryClient {
   readonly #deps: PrimaryClientDeps
   readonly #caller: GroupCaller
   readonly #places: PollPlaces
@@ -92,7 +93,7 @@ class GroupClient implements PrimaryClient {
     const { transaction: own, bytes } = checkTransaction(transaction)
     const parts = own.compare.length + own.success.length + (own.failure?.length ?? 0)
     const operation: Operation = { type: 'transact', transaction: own }
-    const result = await this.#execute(operation, bytes + parts * PART_HEAD_BYTES, options)
+    const result = await this.execute(operation, bytes + parts * PART_HEAD_BYTES, options)
     if (result.type !== 'transacted') throw unexpected(result)
     const { succeeded, revision } = result
     this.#saw(revision)
@@ -101,7 +102,7 @@ class GroupClient implements PrimaryClient {
 
   async grant(ttlMs: number, options: AbortOptions = {}): Promise<{ readonly leaseId: bigint }> {
     checkTtl(ttlMs)
-    const result = await this.#execute({ type: 'grant', ttlMs }, 0, options)
+    const result = await this.execute({ type: 'grant', ttlMs }, 0, options)
     if (result.type !== 'granted') throw unexpected(result)
     return { leaseId: result.leaseId }
   }
@@ -124,7 +125,7 @@ class GroupClient implements PrimaryClient {
     options.signal?.throwIfAborted()
     if (!isLeaseId(leaseId)) return
     try {
-      await this.#execute({ type: 'revoke', leaseId }, 0, options)
+      await this.execute({ type: 'revoke', leaseId }, 0, options)
     } catch (error) {
       if (!(error instanceof KeyValueLeaseNotFoundError)) throw error
     }
@@ -165,7 +166,10 @@ class GroupClient implements PrimaryClient {
     return this.#caller
   }
 
-  async ask(request: LeaderRequest, options: AbortOptions = {}): Promise<PrimaryAnswer> {
+  async ask(
+    request: LeaderRequest | LeaseRequest,
+    options: AbortOptions = {},
+  ): Promise<PrimaryAnswer> {
     return await this.#caller.ask({
       request,
       bytes: QUESTION_HEAD_BYTES + 2 * MEMBER_NAME_BYTES_MAX,
@@ -190,7 +194,7 @@ class GroupClient implements PrimaryClient {
     if (revision > this.#seen) this.#seen = revision
   }
 
-  async #execute(
+  async execute(
     operation: Operation,
     bytes: number,
     { signal }: AbortOptions,

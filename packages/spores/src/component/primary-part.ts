@@ -5,7 +5,7 @@ import { AsyncDisposableStack } from '@mycelium/interface/disposal'
 import { NODES_PREFIX, SERVICES_PREFIX } from '../constants.ts'
 import { FactsMirror } from '../facts-mirror.ts'
 import { Mirror } from '../mirror.ts'
-import { createPrimary, type Primary } from '../primary.ts'
+import { createPrimary, type Primary, type WithKeySpaces } from '../primary.ts'
 import { type NodeRecord, Registry } from '../registry.ts'
 import { createPrimaryTransports } from '../transports.ts'
 import { createWritePolicy } from '../write-policy.ts'
@@ -18,7 +18,7 @@ import type { StateConfig } from './settings.ts'
 
 /** The Primary Spore in a daemon: the state itself, the registry of nodes, the facts. */
 export class PrimaryPart implements AsyncDisposable {
-  readonly primary: Primary
+  readonly primary: Primary & WithKeySpaces
   readonly network: NetworkId
   readonly leaseDoor: LeaseDoor
   readonly keptPlaces: KeptPlaces

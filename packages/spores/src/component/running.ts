@@ -1,7 +1,7 @@
 import type { Check, NodeContext, RunningComponent, SharedState } from '@mycelium/component'
 import type { NetworkId } from '@mycelium/identity'
 import type { PrimaryStatus } from '../primary-status.ts'
-import type { Primary } from '../primary.ts'
+import type { Primary, WithKeySpaces } from '../primary.ts'
 import type { CommandResult, StateStatus } from './commands.ts'
 import { leaseList, stateHandlers } from './handlers.ts'
 import type { LeaseDoor } from './lease-door.ts'
@@ -37,13 +37,14 @@ export function createState(
       state: primary.state,
       leases: primary.leases,
       directory,
+      keySpace: (name) => primary.keySpace(name),
       primary,
       network,
       leaseDoor,
       keptPlaces: part.keptPlaces,
       listLeases: () => leaseList(part),
       askState: (ask) => askState(primary, ask),
-    } satisfies PrimaryState,
+    } satisfies PrimaryState & WithKeySpaces,
     checks: () => [checkOf(primary.status())],
     refresh: async () => await primary.checkPlace?.(),
     status: () => {

@@ -43,6 +43,7 @@ const ANSWERS = [
   'attached',
   'done',
   'failed',
+  'space-lease',
 ] as const
 
 /** @throws {RangeError} something is out of its bounds */
@@ -67,6 +68,11 @@ export function writeAnswer(writer: ByteWriter, answer: PrimaryAnswer): void {
     case 'alive':
     case 'done':
       return
+    case 'space-lease':
+      return writer.optional(answer.time, ({ ttlSeconds, leftMs }) => {
+        writer.number(ttlSeconds)
+        writer.number(leftMs)
+      })
     case 'failed':
       return writeFailure(writer, answer.why)
   }
@@ -98,6 +104,9 @@ export function readAnswer(reader: ByteReader): PrimaryAnswer {
     case 'alive':
     case 'done':
       return { type }
+    case 'space-lease':
+      if (!reader.flag()) return { type }
+      return { type, time: { ttlSeconds: reader.number(), leftMs: reader.number() } }
     case 'failed':
       return { type, why: readFailure(reader) }
   }

@@ -61,6 +61,7 @@ function dataBytesOf(answer: PrimaryAnswer): number {
     case 'alive':
     case 'attached':
     case 'done':
+    case 'space-lease':
     case 'failed':
       return 0
   }

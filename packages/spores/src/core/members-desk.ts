@@ -30,6 +30,8 @@ export interface ThirdsPort {
 
 export interface MembersDeps {
   readonly thirds?: ThirdsPort | undefined
+  /** May this node begin to keep the state? @default yes */
+  admits?(node: NodeId, now: MonotonicMs): boolean
   readonly group: string
   status(): GroupStatus
   /** Records under a prefix, of what is applied here. */
@@ -109,12 +111,24 @@ export class MembersDesk {
     else if (plan?.type === 'hand-over') this.#ports.handOver(plan.to)
   }
 
+  /** Other nodes that keep the state, or soon may. */
+  others(now: MonotonicMs): NodeId[] {
+    const { membership, self } = this.#deps.status()
+    const { voters, votersOutgoing, learners } = membership
+    const nodes = new Set([...machinesOf([...voters, ...votersOutgoing]), ...learners].map(nodeOf))
+    for (const [node, { at }] of this.#candidates) {
+      if (now - at < CANDIDATE_FRESH_MS && !this.isRemoved(node)) nodes.add(node)
+    }
+    return [...nodes].filter((node) => node !== nodeOf(self))
+  }
+
   #keepers(status: GroupStatus, now: MonotonicMs): Keeper[] {
     const { membership, progress, lastIndex, self } = status
     const pins = this.#pins()
     const ids = new Set([...machinesOf(membership.voters), ...membership.learners])
     for (const { candidate, at } of this.#candidates.values()) {
-      if (now - at < CANDIDATE_FRESH_MS) ids.add(candidate.raftId)
+      if (now - at >= CANDIDATE_FRESH_MS || ids.has(candidate.raftId)) continue
+      if (this.#deps.admits?.(nodeOf(candidate.raftId), now) ?? true) ids.add(candidate.raftId)
     }
     for (const id of this.#activeAt.keys()) if (!ids.has(id)) this.#activeAt.delete(id)
     return [...ids].sort().map((raftId): Keeper => {

@@ -20,6 +20,8 @@ export type Operation =
   | { readonly type: 'transact'; readonly transaction: Transaction }
   | { readonly type: 'grant'; readonly ttlMs: number }
   | { readonly type: 'revoke'; readonly leaseId: LeaseId }
+  /** A change of a key space. What came of it, its node sees when it applies it. */
+  | { readonly type: 'space'; readonly bytes: Uint8Array }
 
 /** One entry of the log. */
 export type Command =
@@ -45,11 +47,14 @@ export type Command =
   | { readonly type: 'compact'; readonly revision: Revision }
   /** First entry after a restore: epochs of leases and ids are above everything given before. */
   | { readonly type: 'restored'; readonly generation: number }
+  /** From here on there are key spaces, and no older version keeps the state. */
+  | { readonly type: 'open-spaces' }
 
 export type OperationResult =
   | { readonly type: 'transacted'; readonly succeeded: boolean; readonly revision: Revision }
   | { readonly type: 'granted'; readonly leaseId: LeaseId }
   | { readonly type: 'revoked' }
+  | { readonly type: 'applied' }
   | { readonly type: 'refused'; readonly why: OperationRefusal }
 
 /** Why an operation changed nothing; the same at every member. */
@@ -110,6 +115,14 @@ export type PrimaryRequest =
   /** A node that keeps a log offers itself, or says again that it is there. Leader only. */
   | { readonly type: 'attach'; readonly candidate: Candidate }
   | { readonly type: 'change-members'; readonly change: MembersChange }
+  /** Who answers at all knows key spaces. `isWanted`: the leader is to open them. */
+  | { readonly type: 'spaces'; readonly isWanted: boolean }
+  | {
+      readonly type: 'space-lease'
+      readonly space: string
+      readonly lease: bigint
+      readonly isRenewal: boolean
+    }
 
 /** A node that may keep the state, and as what. */
 export interface Candidate {
@@ -165,6 +178,11 @@ export type PrimaryAnswer =
   /** Taken note of; messages of the group carry its name. */
   | { readonly type: 'attached'; readonly group: string }
   | { readonly type: 'done' }
+  /** Without `time`: there is no such lease. */
+  | {
+      readonly type: 'space-lease'
+      readonly time?: { readonly ttlSeconds: number; readonly leftMs: number }
+    }
   | { readonly type: 'failed'; readonly why: PrimaryFailure }
 
 /** All changes of one revision inside the range of a watch. */

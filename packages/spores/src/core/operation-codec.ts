@@ -14,7 +14,7 @@ import {
   VALUE_BYTES_MAX,
 } from '@mycelium/interface'
 import { type ByteReader, type ByteWriter, WireError } from '@mycelium/raft/core'
-import { OPERATION_BYTES_MAX } from '../constants.ts'
+import { OPERATION_BYTES_MAX, SPACE_CHANGE_BYTES_MAX } from '../constants.ts'
 import type { Operation, OperationRefusal, OperationResult } from './model.ts'
 
 const KEY_BOUNDS = { min: 1, max: KEY_BYTES_MAX } as const
@@ -94,7 +94,7 @@ export function readRange(reader: ByteReader): KeyRange {
 
 // ---- operations
 
-const OPERATIONS = ['transact', 'grant', 'revoke'] as const
+const OPERATIONS = ['transact', 'grant', 'revoke', 'space'] as const
 const MUTATIONS = ['put', 'leased-put', 'delete'] as const
 
 /** @throws {RangeError} something is out of its bounds */
@@ -114,6 +114,9 @@ export function writeOperation(writer: ByteWriter, operation: Operation): void {
       break
     case 'revoke':
       writer.bigint(operation.leaseId)
+      break
+    case 'space':
+      return writer.bytes(operation.bytes)
   }
   const bytes = writer.length - before
   if (bytes > OPERATION_BYTES_MAX) {
@@ -125,7 +128,9 @@ export function writeOperation(writer: ByteWriter, operation: Operation): void {
 export function readOperation(reader: ByteReader): Operation {
   const before = reader.at
   const operation = readAnyOperation(reader)
-  if (reader.at - before > OPERATION_BYTES_MAX) throw new WireError('an operation is too long')
+  if (operation.type !== 'space' && reader.at - before > OPERATION_BYTES_MAX) {
+    throw new WireError('an operation is too long')
+  }
   return operation
 }
 
@@ -141,6 +146,8 @@ function readAnyOperation(reader: ByteReader): Operation {
     }
     case 'revoke':
       return { type, leaseId: reader.bigint() }
+    case 'space':
+      return { type, bytes: reader.view(SPACE_CHANGE_BYTES_MAX) }
   }
 }
 
@@ -194,7 +201,7 @@ function readMutation(reader: ByteReader): Mutation {
 
 // ---- results
 
-const RESULTS = ['transacted', 'granted', 'revoked', 'refused'] as const
+const RESULTS = ['transacted', 'granted', 'revoked', 'refused', 'applied'] as const
 const REFUSALS = [
   'lease-not-found',
   'full',
@@ -213,6 +220,7 @@ export function writeResult(writer: ByteWriter, result: OperationResult): void {
     case 'granted':
       return writer.bigint(result.leaseId)
     case 'revoked':
+    case 'applied':
       return
     case 'refused':
       writer.number(REFUSALS.indexOf(result.why.code))
@@ -228,6 +236,7 @@ export function readResult(reader: ByteReader): OperationResult {
     case 'granted':
       return { type, leaseId: reader.bigint() }
     case 'revoked':
+    case 'applied':
       return { type }
     case 'refused':
       return { type, why: readRefusal(reader) }

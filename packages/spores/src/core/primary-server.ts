@@ -27,6 +27,7 @@ import type {
 } from './model.ts'
 import { commandBytesOf } from '../wire.ts'
 import { Pollers } from './pollers.ts'
+import type { SpacesDesk } from './spaces/spaces-desk.ts'
 import { TtlClocks } from './ttl-clocks.ts'
 
 /** What the server reads of the replicated state: always of what is applied here. */
@@ -120,6 +121,7 @@ export class PrimaryServer {
   readonly #state: ServedState
   readonly #policy: WritePolicy
   readonly #members: MembersPort
+  readonly #spaces: SpacesDesk | undefined
   readonly #ports: ServerPorts
   readonly #pollers: Pollers
   readonly #waiting = new Map<number, Waiting>()
@@ -135,12 +137,14 @@ export class PrimaryServer {
       readonly state: ServedState
       readonly policy: WritePolicy
       readonly members: MembersPort
+      readonly spaces?: SpacesDesk
     },
     ports: ServerPorts,
   ) {
     this.#state = deps.state
     this.#policy = deps.policy
     this.#members = deps.members
+    this.#spaces = deps.spaces
     this.#ports = ports
     this.#pollers = new Pollers((range, key) => this.#state.includes(range, key))
     this.#revision = this.#state.revision
@@ -164,6 +168,7 @@ export class PrimaryServer {
   }
 
   #lost(): void {
+    this.#spaces?.lost()
     this.#ttl = undefined
     this.#leasesFrom = undefined
     if (this.#leases === undefined) return
@@ -214,6 +219,7 @@ export class PrimaryServer {
   #takeCharge(now: MonotonicMs): void {
     const isThere = (id: LeaseId): boolean => this.#state.ttlMsOf(id) !== undefined
     this.#ttl = new TtlClocks(this.#state.leases(), now, isThere)
+    this.#spaces?.takeCharge(now)
     const { epochFloor } = this.#state
     // After a restore somebody may hold what the backup knows nothing of, until that runs out.
     if (epochFloor > 0n && !this.#isOpened(epochFloor)) this.#leasesFrom = now + LEASE_TTL_MS_MAX
@@ -315,6 +321,10 @@ export class PrimaryServer {
       case 'change-members':
         if (!this.#leadership.isLeader) return answer(this.#notLeader())
         return this.#changeMembers(from, request.change, answer)
+      case 'spaces':
+      case 'space-lease':
+        if (!this.#spaces || this.#policy.mayKeep?.(from) === false) return answer(NO_KEEPER)
+        return this.#spaces.request(request, answer, now)
     }
   }
 
@@ -325,7 +335,7 @@ export class PrimaryServer {
     now: MonotonicMs,
   ): void {
     if (this.#policy.mayKeep?.(from) === false) {
-      return answer(failed({ code: 'denied', reason: 'nodes of this type keep no state' }))
+      return answer(NO_KEEPER)
     }
     this.#members.attach(from, candidate, now)
     answer({ type: 'attached', group: this.#members.group })
@@ -442,6 +452,7 @@ export class PrimaryServer {
     this.#openLater(now)
     this.#leases?.tick(now)
     this.#endLeases(now)
+    this.#spaces?.tick(now)
     for (const late of this.#pollers.takeLate(now)) this.#answerPoll(late)
   }
 
@@ -485,6 +496,8 @@ export class PrimaryServer {
 function failed(why: PrimaryFailure): PrimaryAnswer {
   return { type: 'failed', why }
 }
+
+const NO_KEEPER = failed({ code: 'denied', reason: 'nodes of this type keep no state' })
 
 const FAILURES = {
   dropped: { code: 'busy' },

@@ -26,10 +26,14 @@ import {
 } from './operation-codec.ts'
 import { ownedBytes } from './owned-bytes.ts'
 import type { SessionImage } from './sessions.ts'
+import { readSpaces, writeSpaces } from './spaces/image-codec.ts'
+import type { SpacesImage } from './spaces/spaces.ts'
 import type { TtlLeaseImage } from './ttl-leases.ts'
 
 /** First byte of each snapshot: another one is of another version. */
 const VERSION = 1
+/** The same with key spaces at its end. Until they are opened, older versions can read all. */
+const VERSION_WITH_SPACES = 2
 
 /** References to all of a state: later commands do not touch what they lead to. */
 export interface PrimaryImage {
@@ -41,6 +45,7 @@ export interface PrimaryImage {
   readonly leases: readonly TtlLeaseImage[]
   /** In order of ids. */
   readonly sessions: readonly SessionImage[]
+  readonly spaces?: SpacesImage | undefined
 }
 
 // ---- writing
@@ -50,12 +55,13 @@ type PartGenerator = Generator<Uint8Array, void, void>
 /** Parts of about {@link SNAPSHOT_PART_BYTES}, longer by one item at most, each made when taken. */
 export function* encodeSnapshot(image: PrimaryImage): PartGenerator {
   const parts = new Parts()
-  parts.writer.number(VERSION)
+  parts.writer.number(image.spaces ? VERSION_WITH_SPACES : VERSION)
   parts.writer.number(image.generation)
   parts.writer.bigint(image.lastLeaseId)
   yield* writeHistory(parts, image.history)
   yield* writeLeases(parts, image.leases)
   yield* writeSessions(parts, image.sessions)
+  if (image.spaces) yield* writeSpaces(parts, image.spaces)
   yield parts.writer.result
 }
 
@@ -138,13 +144,16 @@ function* writeSessions(parts: Parts, sessions: readonly SessionImage[]): PartGe
 export function decodeSnapshot(bytes: Uint8Array): PrimaryImage {
   return decodeAll(bytes, SNAPSHOT_BYTES_MAX, (reader) => {
     const version = reader.number()
-    if (version !== VERSION) throw new WireError(`a snapshot of version ${version}`)
+    if (version !== VERSION && version !== VERSION_WITH_SPACES) {
+      throw new WireError(`a snapshot of version ${version}`)
+    }
     return {
       generation: reader.number(GENERATION_MAX),
       lastLeaseId: reader.bigint(),
       history: readHistory(reader),
       leases: readLeases(reader),
       sessions: readSessions(reader),
+      spaces: version === VERSION ? undefined : readSpaces(reader),
     }
   })
 }

@@ -24,6 +24,7 @@ import type {
 import { planTransaction, type PlannedEdit } from './plan-transaction.ts'
 import { decodeSnapshot, digestOf, encodeSnapshot } from './primary-snapshot.ts'
 import { Sessions, type SessionLimits } from './sessions.ts'
+import { Spaces, type SpacesInit } from './spaces/spaces.ts'
 import { TtlLeases } from './ttl-leases.ts'
 
 /** Limits: alike at all members of a group, for what they allow is part of the state. */
@@ -45,6 +46,7 @@ export interface PrimaryStateInit {
    * Must not throw, and not change anything here. A snapshot that is restored tells nothing.
    */
   readonly revised?: (batch: ChangeBatch) => void
+  readonly spaces?: SpacesInit
 }
 
 /**
@@ -56,6 +58,7 @@ export class PrimaryState {
   #history: KeyValueHistory
   #leases: TtlLeases
   #sessions: Sessions
+  #spaces: Spaces | undefined
   #lastLeaseId: LeaseId = 0n
   #generation = 0
 
@@ -102,6 +105,9 @@ export class PrimaryState {
       case 'compact':
         this.#history.compact(numberOf(command.revision))
         return { type: 'done' }
+      case 'open-spaces':
+        this.#spaces ??= new Spaces(this.#init.spaces)
+        return { type: 'done' }
       case 'restored':
         this.#begin(command.generation)
         return { type: 'done' }
@@ -130,6 +136,10 @@ export class PrimaryState {
         return this.#grant(operation.ttlMs, node)
       case 'revoke':
         return this.#revoke(operation.leaseId, node)
+      case 'space':
+        if (this.#spaces === undefined) return { type: 'refused', why: { code: 'full' } }
+        this.#spaces.apply(operation.bytes)
+        return { type: 'applied' }
     }
   }
 
@@ -173,6 +183,7 @@ export class PrimaryState {
     this.#sessions.clear()
     const { revision } = this.#history
     this.#history.skipTo(Math.max(revision + 1, generation * REVISIONS_PER_GENERATION))
+    this.#spaces?.skipTo(generation * REVISIONS_PER_GENERATION)
   }
 
   // ---- reading
@@ -204,6 +215,11 @@ export class PrimaryState {
   /** Epochs of fencing leases are above it: whatever was granted before a restore is below. */
   get epochFloor(): bigint {
     return BigInt(this.#generation) * EPOCHS_PER_GENERATION
+  }
+
+  /** Absent: they were never opened. */
+  get spaces(): Spaces | undefined {
+    return this.#spaces
   }
 
   /** What stands at a key now. */
@@ -299,6 +315,7 @@ export class PrimaryState {
       history: this.#history.capture(),
       leases: this.#leases.capture(),
       sessions: this.#sessions.capture(),
+      spaces: this.#spaces?.capture(),
     })
   }
 
@@ -313,6 +330,7 @@ export class PrimaryState {
     this.#history = other.#history
     this.#leases = other.#leases
     this.#sessions = other.#sessions
+    this.#spaces = other.#spaces
     this.#lastLeaseId = other.#lastLeaseId
     this.#generation = other.#generation
   }
@@ -324,6 +342,7 @@ export class PrimaryState {
     state.#lastLeaseId = image.lastLeaseId
     state.#history = KeyValueHistory.restore(image.history, this.#init.history)
     state.#sessions = new Sessions(image.sessions, this.#init.sessions)
+    state.#spaces = image.spaces && new Spaces(this.#init.spaces, image.spaces)
     for (const { id, node, ttlMs, keys } of image.leases) {
       state.#leases.add(id, ttlMs, node)
       for (const key of keys) state.#hang(key, id)

@@ -42,6 +42,11 @@ export class TtlClocks {
     return true
   }
 
+  /** `undefined`: it is not counted, or ending. */
+  endOf(id: LeaseId): MonotonicMs | undefined {
+    return this.#ending.has(id) ? undefined : this.#endsAt.get(id)
+  }
+
   ended(id: LeaseId): void {
     this.#endsAt.delete(id)
     this.#ending.delete(id)

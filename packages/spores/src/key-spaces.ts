@@ -1,0 +1,216 @@
+/** Key spaces as a keeper offers them: changed through the leader, read from its own copy. */
+import {
+  type Clock,
+  KeyValueOutcomeUnknownError,
+  KeyValueTooLargeError,
+  KeyValueUnavailableError,
+  type NodeId,
+  type Random,
+} from '@mycelium/interface'
+import type { GroupClient } from './client/primary-client.ts'
+import { CALL_TIMEOUT_MS, SEARCH_EVERY_MS, SPACE_CHANGE_BYTES_MAX } from './constants.ts'
+import type { PrimaryAnswer, PrimaryRequest } from './core/model.ts'
+import { encodeSpaceChange } from './core/spaces/change-codec.ts'
+import type {
+  SpaceChange,
+  SpaceOutcome,
+  SpacesObserver,
+  SpaceTransaction,
+  SpaceView,
+} from './core/spaces/model.ts'
+import { Space } from './core/spaces/space.ts'
+import { isWriting, transact } from './core/spaces/transact.ts'
+import type { Keeper } from './keeper.ts'
+
+export interface SpaceReadOptions {
+  /** As this node has it, also without a majority, once it has caught up. @default false */
+  readonly isStale?: boolean
+}
+
+/** Is called while the state is applied: must not throw, and only read `view`. */
+export interface SpaceListener {
+  /** Perhaps there are new revisions. */
+  changed(): void
+  /** What stood before this revision is about to be forgotten. */
+  forgets(revision: number): void
+}
+
+/**
+ * One key space, on a node that holds a copy of the state. Calls reject `ERR_KV_UNAVAILABLE` after
+ * 10 s, and changes also `ERR_KV_OUTCOME_UNKNOWN` and `ERR_KV_TOO_LARGE`.
+ */
+export interface KeySpace {
+  /** As it is here now. */
+  readonly view: SpaceView
+  /** Who leads the state, as far as this node knows. */
+  readonly leadership: { readonly leader: NodeId | undefined; readonly term: number }
+  /** Resolves when {@link view} holds all that was acknowledged anywhere before the call. */
+  catchUp(options?: SpaceReadOptions): Promise<void>
+  /** Executes it at most once; {@link view} holds it then. What only reads is not logged. */
+  execute(
+    change: Exclude<SpaceChange, { readonly type: 'expire' }>,
+    options?: SpaceReadOptions,
+  ): Promise<SpaceOutcome>
+  /** As the leader counts it. `undefined`: there is no such lease, or it is ending. */
+  timeOf(
+    lease: bigint,
+    options: { readonly isRenewal: boolean },
+  ): Promise<{ readonly ttlSeconds: number; readonly leftMs: number } | undefined>
+  /** @returns its end */
+  listen(listener: SpaceListener): () => void
+}
+
+export interface KeySpacesDeps {
+  readonly clock: Clock
+  readonly random: Random
+  readonly client: Pick<GroupClient, 'ask' | 'execute'>
+  keeper(): Keeper | undefined
+  /** In a message of its own: an older version refuses all that travels with it. */
+  askAlone(node: NodeId, request: PrimaryRequest): Promise<PrimaryAnswer | undefined>
+}
+
+export class KeySpaces implements SpacesObserver {
+  readonly #deps: KeySpacesDeps
+  readonly #empty = new Space()
+  readonly #waiting = new Map<number, (outcome: SpaceOutcome) => void>()
+  readonly #listeners = new Map<string, Set<SpaceListener>>()
+  #lastTicket: number | undefined
+  #caughtUp: Keeper | undefined
+  #opening: Promise<void> | undefined
+
+  constructor(deps: KeySpacesDeps) {
+    this.#deps = deps
+  }
+
+  space(name: string): KeySpace {
+    const { keeper, client } = this.#deps
+    const own = (): Space => keeper()?.state.spaces?.get(name) ?? this.#empty
+    const listeners = this.#listeners.get(name) ?? new Set()
+    this.#listeners.set(name, listeners)
+    const read = async (change: SpaceTransaction, options?: SpaceReadOptions) => {
+      await this.#catchUp(options)
+      return transact(own(), change, { roomBytes: 0, isRead: true })
+    }
+    return {
+      get view() {
+        return own()
+      },
+      get leadership() {
+        return { leader: keeper()?.leader, term: keeper()?.raft.state.term ?? 0 }
+      },
+      catchUp: (options) => this.#catchUp(options),
+      execute: (change, options) =>
+        change.type === 'transact' && !isWriting(change)
+          ? read(change, options)
+          : this.#change(name, change),
+      timeOf: async (lease, { isRenewal }) => {
+        if (!this.#isOpen) await this.#catchUp()
+        if (!this.#isOpen) return undefined
+        const answer = await client.ask({ type: 'space-lease', space: name, lease, isRenewal })
+        if (answer.type === 'space-lease') return answer.time
+        throw new KeyValueUnavailableError(`an answer to something else: ${answer.type}`)
+      },
+      listen: (listener) => {
+        listeners.add(listener)
+        return () => void listeners.delete(listener)
+      },
+    }
+  }
+
+  // ---- what the state tells
+
+  isAwaited(ticket: number): boolean {
+    return this.#waiting.has(ticket)
+  }
+
+  applied(space: string, ticket: number, outcome: SpaceOutcome): void {
+    this.#waiting.get(ticket)?.(outcome)
+    for (const listener of this.#listeners.get(space) ?? []) listener.changed()
+  }
+
+  forgets(space: string, revision: number): void {
+    for (const listener of this.#listeners.get(space) ?? []) listener.forgets(revision)
+  }
+
+  /** A snapshot has replaced the state. */
+  restored(): void {
+    for (const listeners of this.#listeners.values()) for (const one of listeners) one.changed()
+  }
+
+  // ---- asking
+
+  get #isOpen(): boolean {
+    return this.#deps.keeper()?.state.spaces !== undefined
+  }
+
+  #keeper(): Keeper {
+    const keeper = this.#deps.keeper()
+    if (keeper === undefined) throw new KeyValueUnavailableError('this node holds no copy of it')
+    return keeper
+  }
+
+  async #catchUp({ isStale = false }: SpaceReadOptions = {}): Promise<void> {
+    const keeper = this.#keeper()
+    if (isStale && this.#caughtUp === keeper) return
+    const { clock } = this.#deps
+    const isReadable = await new Promise<boolean>((resolve) => {
+      const cancel = clock.schedule(clock.now() + CALL_TIMEOUT_MS, () => resolve(false))
+      keeper.raft.whenReadable((outcome) => {
+        cancel()
+        resolve(outcome === 'readable')
+      })
+    })
+    if (!isReadable || keeper !== this.#deps.keeper()) {
+      throw new KeyValueUnavailableError('no majority confirms the copy of this node')
+    }
+    this.#caughtUp = keeper
+  }
+
+  async #change(space: string, change: SpaceChange): Promise<SpaceOutcome> {
+    const { clock, random, client } = this.#deps
+    // Those of other nodes and of earlier lives begin elsewhere among 2^52.
+    this.#lastTicket ??= random.below(2 ** 26) * 2 ** 26 + random.below(2 ** 26)
+    const ticket = ++this.#lastTicket
+    const bytes = encodeSpaceChange({ space, ticket, change })
+    if (bytes.length > SPACE_CHANGE_BYTES_MAX) {
+      throw new KeyValueTooLargeError('transaction', bytes.length, SPACE_CHANGE_BYTES_MAX)
+    }
+    if (!this.#isOpen) {
+      await (this.#opening ??= this.#open().finally(() => (this.#opening = undefined)))
+    }
+    const { promise, resolve, reject } = Promise.withResolvers<SpaceOutcome>()
+    let cancel: (() => void) | undefined
+    this.#waiting.set(ticket, resolve)
+    client.execute({ type: 'space', bytes }, bytes.length, {}).then(() => {
+      if (!this.#waiting.has(ticket)) return
+      cancel = clock.schedule(clock.now() + CALL_TIMEOUT_MS, () => {
+        reject(new KeyValueOutcomeUnknownError('this node has not seen what came of it'))
+      })
+    }, reject)
+    try {
+      return await promise
+    } finally {
+      this.#waiting.delete(ticket)
+      cancel?.()
+    }
+  }
+
+  async #open(): Promise<void> {
+    const { clock, askAlone } = this.#deps
+    const deadline = clock.now() + CALL_TIMEOUT_MS
+    for (;;) {
+      const { leader } = this.#keeper()
+      const answer = leader && (await askAlone(leader, { type: 'spaces', isWanted: true }))
+      if (answer?.type === 'done') await this.#catchUp()
+      if (this.#isOpen) return
+      if (clock.now() >= deadline) throw new KeyValueUnavailableError(whyClosed(leader, answer))
+      await new Promise<void>((resolve) => clock.schedule(clock.now() + SEARCH_EVERY_MS, resolve))
+    }
+  }
+}
+
+function whyClosed(leader: NodeId | undefined, answer: PrimaryAnswer | undefined): string {
+  if (leader === undefined) return 'this node knows no leader'
+  const why = answer?.type === 'failed' && 'reason' in answer.why ? answer.why.reason : undefined
+  return why ?? `update or start its leader, which is older or away: ${leader}`
+}
