@@ -1,9 +1,12 @@
-import { type KeyObject, randomBytes, sign } from 'node:crypto'
+import { createPublicKey, hash, type KeyObject, randomBytes, sign } from 'node:crypto'
+import { isIPv4, isIPv6 } from 'node:net'
 
 const SEQUENCE = 0x30
 const SET = 0x31
 const INTEGER = 0x02
 const BIT_STRING = 0x03
+const OCTET_STRING = 0x04
+const OBJECT_ID = 0x06
 const UTF8_STRING = 0x0c
 const UTC_TIME = 0x17
 const GENERALIZED_TIME = 0x18
@@ -11,6 +14,11 @@ const GENERALIZED_TIME = 0x18
 const CONTEXT_0 = 0xa0
 /** `[3]` around the extensions. */
 const CONTEXT_3 = 0xa3
+/** Sections 4.2.1.1 and 4.2.1.6: keyIdentifier, dNSName, iPAddress. */
+const KEY_ID = 0x80
+const DNS_NAME = 0x82
+const IP_ADDRESS = 0x87
+const KEY_ID_BYTES = 20
 const SERIAL_BYTES = 16
 const COMMON_NAME_BYTES_MAX = 64
 /** RFC 5280, section 4.1.2.5: earlier years have two digits. */
@@ -18,22 +26,36 @@ const GENERALIZED_FROM_YEAR = 2050
 
 /** AlgorithmIdentifier of Ed25519 (RFC 8410, section 3): OID 1.3.101.112 without parameters. */
 const ED25519 = Buffer.from('300506032b6570', 'hex')
+/** That of ECDSA with SHA-256 (RFC 5758, section 3.2): OID 1.2.840.10045.4.3.2. */
+const ECDSA_SHA256 = Buffer.from('300a06082a8648ce3d040302', 'hex')
 /** OID 2.5.4.3, commonName. */
 const COMMON_NAME = Buffer.from('0603550403', 'hex')
 /** The extension basicConstraints (RFC 5280, section 4.2.1.9): critical, cA, no CA below it. */
 const IS_AUTHORITY = Buffer.from('30120603551d130101ff040830060101ff020100', 'hex')
+/** keyUsage (4.2.1.3): critical, keyCertSign. extKeyUsage (4.2.1.12): serverAuth, clientAuth. */
+const USAGES = {
+  authority: Buffer.from('300e0603551d0f0101ff040403020204', 'hex'),
+  server: Buffer.from('30130603551d25040c300a06082b06010505070301', 'hex'),
+  client: Buffer.from('30130603551d25040c300a06082b06010505070302', 'hex'),
+}
+/** Last numbers of the OIDs below 2.5.29. */
+const EXTENSIONS = { subjectKeyIdentifier: 14, subjectAltName: 17, authorityKeyIdentifier: 35 }
 
 export interface CertificateInit {
   readonly subject: string
   readonly issuer: string
-  /** Of the subject: Ed25519. */
+  /** Of the subject. */
   readonly publicKey: KeyObject
-  /** Of the issuer: Ed25519. */
+  /** Of the issuer: Ed25519 or P-256. */
   readonly issuerKey: KeyObject
   /** Milliseconds since 1970. Absent: without end. */
   readonly validity?: { readonly from: number; readonly until: number }
   /** It may sign others, for those who verify chains. @default false */
   readonly isAuthority?: boolean
+  /** It serves for this alone, and has all that strict verifiers ask for. */
+  readonly usage?: 'authority' | 'server' | 'client'
+  /** Names, in ASCII, and addresses by which a server is reached. */
+  readonly hosts?: readonly string[]
 }
 
 /**
@@ -45,21 +67,59 @@ export function buildCertificate(init: CertificateInit): string {
   const { subject, issuer, publicKey, issuerKey, validity } = init
   const serial = randomBytes(SERIAL_BYTES)
   serial.writeUInt8((serial.readUInt8(0) & 0x3f) | 0x40, 0) // positive and of full length
+  const isEcdsa = issuerKey.asymmetricKeyType === 'ec'
+  const algorithm = isEcdsa ? ECDSA_SHA256 : ED25519
+  const extensions = extensionsOf(init)
   const body = der(
     SEQUENCE,
     der(CONTEXT_0, der(INTEGER, Buffer.of(2))),
     der(INTEGER, serial),
-    ED25519,
+    algorithm,
     distinguishedName(issuer),
     validity === undefined
       ? endless()
       : der(SEQUENCE, timeOf(validity.from), timeOf(validity.until)),
     distinguishedName(subject),
     publicKey.export({ type: 'spki', format: 'der' }),
-    ...(init.isAuthority ? [der(CONTEXT_3, der(SEQUENCE, IS_AUTHORITY))] : []),
+    ...(extensions.length > 0 ? [der(CONTEXT_3, der(SEQUENCE, ...extensions))] : []),
   )
-  const signature = der(BIT_STRING, Buffer.of(0), sign(null, body, issuerKey))
-  return pem('CERTIFICATE', der(SEQUENCE, body, ED25519, signature))
+  const signature = der(BIT_STRING, Buffer.of(0), sign(isEcdsa ? 'sha256' : null, body, issuerKey))
+  return pem('CERTIFICATE', der(SEQUENCE, body, algorithm, signature))
+}
+
+function extensionsOf(init: CertificateInit): Buffer[] {
+  const { isAuthority, usage, hosts = [], publicKey, issuerKey } = init
+  const extensions: Buffer[] = isAuthority || usage === 'authority' ? [IS_AUTHORITY] : []
+  const add = (name: keyof typeof EXTENSIONS, value: Buffer): void => {
+    const id = der(OBJECT_ID, Buffer.of(0x55, 0x1d, EXTENSIONS[name]))
+    extensions.push(der(SEQUENCE, id, der(OCTET_STRING, value)))
+  }
+  if (usage !== undefined) {
+    extensions.push(USAGES[usage])
+    add('subjectKeyIdentifier', der(OCTET_STRING, keyIdOf(publicKey)))
+    add('authorityKeyIdentifier', der(SEQUENCE, der(KEY_ID, keyIdOf(createPublicKey(issuerKey)))))
+  }
+  if (hosts.length > 0) add('subjectAltName', der(SEQUENCE, ...hosts.map(generalName)))
+  return extensions
+}
+
+function keyIdOf(publicKey: KeyObject): Buffer {
+  const digest = hash('sha256', publicKey.export({ type: 'spki', format: 'der' }), 'buffer')
+  return digest.subarray(0, KEY_ID_BYTES)
+}
+
+function generalName(host: string): Buffer {
+  if (isIPv4(host)) return der(IP_ADDRESS, Buffer.from(host.split('.').map(Number)))
+  if (!isIPv6(host)) return der(DNS_NAME, Buffer.from(host))
+  // As a URL has it: all in hexadecimal digits, with `::` at most once.
+  const halves = new URL(`http://[${host}]`).hostname.slice(1, -1).split('::')
+  const [head = '', tail = ''] = halves.map((half) =>
+    half
+      .split(':')
+      .map((group) => group.padStart(4, '0'))
+      .join(''),
+  )
+  return der(IP_ADDRESS, Buffer.from(head + tail.padStart(32 - head.length, '0'), 'hex'))
 }
 
 function distinguishedName(commonName: string): Buffer {
