@@ -26,7 +26,7 @@ linkWorkspacePackages: true
 nodeVersion: 24.21.0
 # An install script that is not listed makes the install fail. esbuild works without its own;
 # pnpm's links its native program and downloads nothing. Of lz4 and xxhash-addon only the C sources
-# are used, compiled into our own addon.
-allowBuilds: { esbuild: false, lz4: false, pnpm: true, xxhash-addon: false }
+# are used, compiled into our own addon. That of protobufjs only warns.
+allowBuilds: { esbuild: false, lz4: false, pnpm: true, protobufjs: false, xxhash-addon: false }
 # scripts/with-node.sh installs what is missing; `pnpm exec` must not do it a second time.
 verifyDepsBeforeRun: false

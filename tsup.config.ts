@@ -24,6 +24,7 @@ const libraries = [
   'gateway',
   'nbd',
   'storage',
+  'etcd',
   'endophyte',
   'vms',
   'compose',

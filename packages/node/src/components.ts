@@ -3,6 +3,7 @@ import { projectsComponent } from '@mycelium/compose/component'
 import { consensusComponent } from '@mycelium/consensus/component'
 import { drillsComponent } from '@mycelium/drills'
 import { endpointsComponent } from '@mycelium/endpoints/component'
+import { etcdComponent } from '@mycelium/etcd/component'
 import { linksComponent } from '@mycelium/rhizomorph/component'
 import { placesComponent, stateComponent } from '@mycelium/spores/component'
 import { volumesComponent } from '@mycelium/storage/component'
@@ -18,6 +19,7 @@ export const COMPONENTS: readonly Component[] = [
   endpointsComponent,
   tasksComponent,
   volumesComponent,
+  etcdComponent,
   ...vmComponents,
   projectsComponent,
   drillsComponent,

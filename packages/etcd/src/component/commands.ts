@@ -1,0 +1,49 @@
+import { type CommandSpecs, nodeId, nothing } from '@mycelium/component'
+import * as z from 'zod'
+
+const client = z.lazy(() =>
+  z.object({
+    name: z.string().regex(/^[\w.-]{1,64}$/, 'must be 1 to 64 letters, digits, ., _ and -'),
+  }),
+)
+
+/** What a node can be asked about the etcd API. */
+export const ETCD_COMMANDS = {
+  'etcd.status': {
+    summary: 'Shows where the etcd API is served, how full it is, and who may use it.',
+    authority: 'read',
+    where: 'daemon',
+    input: nothing,
+    output: z.lazy(() =>
+      z.object({
+        servers: z.array(z.object({ node: nodeId, urls: z.array(z.string()) })),
+        revision: z.int(),
+        compactRevision: z.int(),
+        /** With its history. */
+        bytes: z.int(),
+        clients: z.array(z.string()),
+      }),
+    ),
+  },
+  'etcd.admit': {
+    summary: 'Makes a certificate with which a client uses the etcd API of any node.',
+    authority: 'admin',
+    where: 'daemon',
+    isAudited: true,
+    auditedFields: ['name'],
+    silenceMs: 60_000,
+    input: client,
+    /** As PEM. Nobody keeps `key`. */
+    output: z.lazy(() => z.object({ ca: z.string(), cert: z.string(), key: z.string() })),
+  },
+  'etcd.revoke': {
+    summary: 'Shuts a client out of the etcd API, and ends its connections.',
+    authority: 'admin',
+    where: 'daemon',
+    isAudited: true,
+    auditedFields: ['name'],
+    silenceMs: 60_000,
+    input: client,
+    output: nothing,
+  },
+} as const satisfies CommandSpecs

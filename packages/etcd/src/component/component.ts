@@ -1,0 +1,15 @@
+import { type Component, defineComponent } from '@mycelium/component'
+import { addEtcd } from './cli.ts'
+import { ETCD_COMMANDS } from './commands.ts'
+import { ETCD_SHAPE } from './settings.ts'
+
+/** The etcd API in a node: one key space for its users, and one for Kubernetes. */
+export const etcdComponent: Component = defineComponent({
+  name: 'etcd',
+  needs: ['state'],
+  isWantedAtStart: ({ etcdListen }) => etcdListen !== '',
+  settings: { shape: ETCD_SHAPE },
+  commands: ETCD_COMMANDS,
+  cli: addEtcd,
+  load: async () => (await import('./running.ts')).createEtcd,
+})

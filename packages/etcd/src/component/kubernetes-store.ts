@@ -1,0 +1,139 @@
+/**
+ * The key space of Kubernetes has a server of its own, on the loopback, with an authority that has
+ * signed one client and was thrown away.
+ */
+import { join } from 'node:path'
+import { codeOf, PortError, readStateFile, writeStateFile } from '@mycelium/component'
+import type { AbortOptions } from '@mycelium/interface'
+import { certifyClient, certifyServer, createAuthority, type Credentials } from '../authority.ts'
+import { type EtcdServer, serveEtcd } from '../serve-etcd.ts'
+import { checkFullNode, type EtcdContext, SPACES } from './context.ts'
+import type { Datastore, KubernetesStore } from './for-kubernetes.ts'
+import { Secrets } from './secrets.ts'
+
+const HOST = '127.0.0.1'
+/** Below those that Linux gives to connections and Kubernetes to services: none takes it meanwhile. */
+const PORTS = { first: 20_000, count: 10_000 } as const
+const PORT_TRIES_MAX = 32
+const EVERYTHING = { key: '', end: '' } as const
+
+interface Kept {
+  readonly port: number
+  readonly credentials: Credentials
+}
+
+export class NodeKubernetesStore implements KubernetesStore {
+  readonly #context: EtcdContext
+  readonly #secrets: Secrets
+  readonly #files: Omit<Datastore, 'url'>
+  readonly #keptFile: string
+  #server: Promise<EtcdServer> | undefined
+
+  constructor(context: EtcdContext) {
+    const path = (name: string): string => join(context.folder, 'kubernetes', name)
+    this.#context = context
+    this.#secrets = new Secrets(context.keySpace(SPACES.kubernetesSecrets))
+    this.#files = {
+      caFile: path('ca.crt'),
+      certFile: path('client.crt'),
+      keyFile: path('client.key'),
+    }
+    this.#keptFile = path('server.json')
+  }
+
+  get isServed(): boolean {
+    return this.#server !== undefined
+  }
+
+  async serve(options?: AbortOptions): Promise<Datastore> {
+    const { port } = await this.#ask(options, () => {
+      return (this.#server ??= this.#serve().catch((error: unknown) => {
+        this.#server = undefined
+        throw error
+      }))
+    })
+    return { url: `https://${HOST}:${port}`, ...this.#files }
+  }
+
+  async #serve(): Promise<EtcdServer> {
+    const bytes = await readStateFile(this.#keptFile)
+    if (bytes === undefined) return await this.#serveFirst()
+    const kept = JSON.parse(new TextDecoder().decode(bytes)) as Kept
+    return await this.#listen(kept).catch((error: Error) => {
+      throw new PortError(`the port in ${this.#keptFile}`, error)
+    })
+  }
+
+  async #serveFirst(): Promise<EtcdServer> {
+    const authority = createAuthority()
+    const { ca, cert, key } = certifyClient(authority, 'kube-apiserver')
+    await writeStateFile(this.#files.caFile, ca)
+    await writeStateFile(this.#files.certFile, cert)
+    await writeStateFile(this.#files.keyFile, key)
+    const credentials = certifyServer(authority, [HOST])
+    const server = await this.#listenAnywhere(credentials)
+    try {
+      await writeStateFile(this.#keptFile, JSON.stringify({ port: server.port, credentials }))
+    } catch (error) {
+      await server[Symbol.asyncDispose]()
+      throw error
+    }
+    return server
+  }
+
+  async #listenAnywhere(credentials: Credentials): Promise<EtcdServer> {
+    for (let tries = 1; ; tries++) {
+      const port = PORTS.first + this.#context.random.below(PORTS.count)
+      try {
+        return await this.#listen({ port, credentials })
+      } catch (error) {
+        if (codeOf(error) !== 'EADDRINUSE' || tries >= PORT_TRIES_MAX) throw error
+      }
+    }
+  }
+
+  #listen(kept: Kept): Promise<EtcdServer> {
+    const { clock, keySpace, membership, network } = this.#context
+    const init = { ...kept, host: HOST, self: membership.node, cluster: `${network}/kubernetes` }
+    return serveEtcd({ clock, space: keySpace(SPACES.kubernetes) }, init)
+  }
+
+  async close(): Promise<void> {
+    const starting = this.#server
+    this.#server = undefined
+    // Its failure is for who has called `serve`.
+    const server = await starting?.catch(() => undefined)
+    await server?.[Symbol.asyncDispose]()
+  }
+
+  async secret(name: string, options?: AbortOptions): Promise<Uint8Array | undefined> {
+    const [item] = await this.#ask(options, () => this.#secrets.read({ key: name }))
+    return item?.value.slice()
+  }
+
+  async secretOnce(name: string, value: Uint8Array, options?: AbortOptions): Promise<Uint8Array> {
+    return (await this.#ask(options, () => this.#secrets.create(name, value)))?.slice() ?? value
+  }
+
+  async erase(options?: AbortOptions): Promise<void> {
+    const keys = new Secrets(this.#context.keySpace(SPACES.kubernetes))
+    // In this order no key is ever there without what decrypts it.
+    for (const space of [keys, this.#secrets])
+      await this.#ask(options, () => space.erase(EVERYTHING))
+  }
+
+  /** An abort ends the waiting; what was asked goes on. */
+  async #ask<T>(options: AbortOptions | undefined, ask: () => Promise<T>): Promise<T> {
+    const signal = options?.signal
+    signal?.throwIfAborted()
+    checkFullNode(this.#context)
+    const { promise: aborted, reject } = Promise.withResolvers<never>()
+    const abort = (): void => reject(signal?.reason)
+    signal?.addEventListener('abort', abort)
+    try {
+      return await Promise.race([ask(), aborted])
+    } finally {
+      signal?.removeEventListener('abort', abort)
+    }
+  }
+}

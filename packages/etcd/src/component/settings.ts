@@ -1,0 +1,28 @@
+import { isIP } from 'node:net'
+import { type ConfigOf, textList } from '@mycelium/component'
+import * as z from 'zod'
+
+/** `undefined`: it is not as `127.0.0.1:2379` or `[::]:2379`. */
+export function addressOf(text: string): { host: string; port: number } | undefined {
+  const [, inBrackets, plain, digits] =
+    /^(?:\[([\da-f:.]+)\]|([\d.]+)):(\d{1,5})$/i.exec(text) ?? []
+  const [host, port] = [inBrackets ?? plain ?? '', Number(digits)]
+  return isIP(host) !== 0 && port <= 65_535 ? { host, port } : undefined
+}
+
+const isHost = (text: string): boolean =>
+  (isIP(text) !== 0 && !text.includes('%')) || /^[a-z\d][a-z\d.-]{0,252}$/i.test(text)
+
+export const ETCD_SHAPE = {
+  /** Where this node serves the etcd API; empty: it does not. Port 0: any. */
+  etcdListen: z
+    .string()
+    .refine((text) => text === '' || addressOf(text), 'must be as 127.0.0.1:2379 or [::]:2379')
+    .default(''),
+  /** Further names and addresses by which its clients reach it. */
+  etcdNames: textList(z.string().refine(isHost, 'must be a host name or an address'), 32).default(
+    [],
+  ),
+}
+
+export type EtcdConfig = ConfigOf<typeof ETCD_SHAPE>

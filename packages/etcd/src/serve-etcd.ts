@@ -1,0 +1,98 @@
+import type { X509Certificate } from 'node:crypto'
+import { once } from 'node:events'
+import { createServer as createHttpServer } from 'node:http'
+import type { AddressInfo, Socket } from 'node:net'
+import { createServer, type TLSSocket } from 'node:tls'
+import { serveGrpc } from '@mycelium/grpc'
+import type { Clock } from '@mycelium/interface'
+import { createSystemClock } from '@mycelium/interface/system'
+import type { KeySpace } from '@mycelium/spores'
+import type { Credentials } from './authority.ts'
+import { clusterService, type EtcdMember } from './cluster-service.ts'
+import { CONNECTIONS_MAX, HANDSHAKE_MS_MAX, KEEP_ALIVE_MS, REQUEST_BYTES_MAX } from './constants.ts'
+import { gateway } from './gateway.ts'
+import { kvService } from './kv-service.ts'
+import { leaseService } from './lease-service.ts'
+import { Store } from './store.ts'
+import { watchService } from './watch-service.ts'
+
+export interface EtcdDeps {
+  readonly space: KeySpace
+  readonly clock?: Clock
+  /** Of the clients that the authority has signed. @default all are admitted */
+  readonly admits?: (client: X509Certificate) => boolean
+  /** For clients that ask where else they can turn. @default none */
+  readonly others?: () => readonly EtcdMember[]
+}
+
+export interface EtcdInit {
+  /** Of the server. Clients need a certificate of the same authority. */
+  readonly credentials: Credentials
+  /** @default '127.0.0.1' */
+  readonly host?: string
+  /** @default 0: any */
+  readonly port?: number
+  /** This node, as the shared state names it. @default 'self' */
+  readonly self?: string
+  /** The same at all servers of the space. @default 'mycelium' */
+  readonly cluster?: string
+}
+
+/** Disposing ends all connections. */
+export interface EtcdServer extends AsyncDisposable {
+  readonly port: number
+  /** Ends the connections of clients that are admitted no more. */
+  review(): void
+}
+
+/** Serves a key space to clients of etcd, with TLS. Rejects as `listen` does. */
+export async function serveEtcd(deps: EtcdDeps, init: EtcdInit): Promise<EtcdServer> {
+  const { space, clock = createSystemClock(), admits = () => true, others = () => [] } = deps
+  const { credentials, host = '127.0.0.1', port = 0, self = 'self', cluster = 'mycelium' } = init
+  const store = new Store(space, { cluster, self })
+  const methods = {
+    ...kvService(store),
+    ...watchService(store, clock),
+    ...leaseService(store),
+    ...clusterService(store, { self, others }),
+  }
+  const http = createHttpServer(gateway(store, methods))
+  const sockets = new Set<Socket>()
+  const clients = new Map<TLSSocket, X509Certificate>()
+  const server = createServer({
+    ...credentials,
+    requestCert: true,
+    // Clients of gRPC offer only the second. Who offers both wants JSON.
+    ALPNProtocols: ['http/1.1', 'h2'],
+    handshakeTimeout: HANDSHAKE_MS_MAX,
+    noDelay: true,
+    keepAlive: true,
+    keepAliveInitialDelay: KEEP_ALIVE_MS,
+  })
+  server.maxConnections = CONNECTIONS_MAX
+  server.on('connection', (socket: Socket) => {
+    sockets.add(socket.on('close', () => sockets.delete(socket)))
+  })
+  server.on('tlsClientError', (_, socket) => socket.destroy())
+  server.on('secureConnection', (socket) => {
+    const client = socket.getPeerX509Certificate()
+    if (client === undefined || !admits(client)) return void socket.destroy()
+    clients.set(socket, client)
+    socket.on('close', () => clients.delete(socket))
+    if (socket.alpnProtocol !== 'h2') http.emit('connection', socket)
+    else serveGrpc(socket, methods, { requestBytesMax: REQUEST_BYTES_MAX })
+  })
+  await once(server.listen(port, host), 'listening')
+  server.on('error', () => {}) // one connection could not be accepted: its client tries again
+  return {
+    port: (server.address() as AddressInfo).port,
+    review: () => {
+      for (const [socket, client] of clients) if (!admits(client)) socket.destroy()
+    },
+    [Symbol.asyncDispose]: async () => {
+      const closed = new Promise((resolve) => server.close(resolve))
+      for (const socket of [...clients.keys(), ...sockets]) socket.destroy()
+      await closed
+    },
+  }
+}
