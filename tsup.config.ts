@@ -26,6 +26,7 @@ const libraries = [
   'csi',
   'nbd',
   'storage',
+  'etcd',
   'endophyte',
   'vms',
   'compose',
