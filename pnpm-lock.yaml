@@ -471,6 +471,9 @@ importers:
       '@multiformats/multiaddr':
         specifier: 13.0.3
         version: 13.0.3
+      '@mycelium/cni':
+        specifier: workspace:^
+        version: link:../cni
       '@mycelium/component':
         specifier: workspace:^
         version: link:../component
@@ -480,6 +483,9 @@ importers:
       '@mycelium/consensus':
         specifier: workspace:^
         version: link:../consensus
+      '@mycelium/csi':
+        specifier: workspace:^
+        version: link:../csi
       '@mycelium/disk':
         specifier: workspace:^
         version: link:../disk

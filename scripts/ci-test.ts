@@ -413,7 +413,7 @@ describe('scripts/ci.ts, ended', () => {
 
 describe('check:prebuilds', () => {
   test('says for each package that there is nothing for an architecture', () => {
-    const names = ['ram', 'rhizomorph', 'endophyte', 'images', 'gateway', 'storage', 'node']
+    const names = ['ram', 'rhizomorph', 'endophyte', 'images', 'gateway', 'storage', 'cni', 'node']
     const checkout = join(scratch, 'prebuilds')
     cpSync(join(root, 'scripts'), join(checkout, 'scripts'), { recursive: true })
     for (const name of names) {

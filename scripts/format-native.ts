@@ -17,9 +17,12 @@ function reasonToSkip(): string | undefined {
 
 const reason = reasonToSkip()
 if (reason === undefined) {
-  const files = globSync(['native/{src,test}/**/*.{c,cc,h}', 'packages/images/guest/*.{c,h}'], {
-    cwd: root,
-  }).sort()
+  const files = globSync(
+    ['native/{src,test}/**/*.{c,cc,h}', 'packages/{images/guest,cni/shim}/*.{c,h}'],
+    {
+      cwd: root,
+    },
+  ).sort()
   const mode = process.argv.includes('--write') ? ['-i'] : ['--dry-run', '--Werror']
   files.forEach((file, index) => {
     const { status, stderr } = spawnSync('clang-format', [...mode, file], {

@@ -38,6 +38,7 @@ const programs = {
   guard: ['mycelium-guard', 'g++ -std=c++20 -static guard/guard.cc'],
   init: ['mycelium-init', 'gcc -std=gnu17 -static guest/init.c'],
   load: ['mycelium-load', 'gcc -std=gnu17 -static guest/load.c'],
+  cni: ['mycelium-cni', 'gcc -std=gnu17 -static shim/shim.c'],
 } as const
 
 /** Its licence asks whoever passes such programs on for more than a notice. */
@@ -107,4 +108,5 @@ write('gateway', [nodeAddonApi])
 write('storage', [nodeAddonApi])
 write('endophyte', [cLibraryIn('guard')])
 write('images', [cLibraryIn('init', 'load')])
-write('node', [...compiled, cLibraryIn('guard', 'init', 'load'), ...bundled()])
+write('cni', [cLibraryIn('cni')])
+write('node', [...compiled, cLibraryIn('guard', 'init', 'load', 'cni'), ...bundled()])

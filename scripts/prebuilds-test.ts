@@ -47,6 +47,7 @@ const expected: Readonly<Record<string, readonly string[]>> = {
   images: ['mycelium-init', 'mycelium-load'],
   gateway: ['tap.node'],
   storage: ['storage.node'],
+  cni: ['mycelium-cni'],
   node: [
     'ram.node',
     'links.node',
@@ -56,6 +57,7 @@ const expected: Readonly<Record<string, readonly string[]>> = {
     'mycelium-guard',
     'mycelium-init',
     'mycelium-load',
+    'mycelium-cni',
   ],
 }
 const {

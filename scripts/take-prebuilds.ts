@@ -13,7 +13,7 @@ import { root } from './system.ts'
 const SOURCES = [
   'native/package.json',
   'native/src/**/*.{c,cc,h}',
-  'packages/images/guest/*.c',
+  'packages/{images/guest,cni/shim}/*.c',
   'scripts/{prebuild,native-sources}.ts',
 ]
 

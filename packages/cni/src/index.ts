@@ -3,6 +3,12 @@
  *
  * @packageDocumentation
  */
+import type { Defaulted } from '@mycelium/interface'
+import { withClock } from '@mycelium/interface/system'
+import type { PodNetwork, PodNetworkDeps, PodNetworkInit } from './pod-network-types.ts'
+import { KernelPodNetwork } from './pod-network.ts'
+
+export { CniSystemError } from './errors.ts'
 export type {
   Cluster,
   Container,
@@ -25,3 +31,15 @@ export type {
   PodNetworkStatus,
   RuntimeInit,
 } from './pod-network-types.ts'
+
+/**
+ * Changes the network namespace of this process, from `start` on.
+ *
+ * @throws {RangeError} `clusterRange` is malformed, or `folder` too long for a socket
+ */
+export function createPodNetwork(
+  deps: Defaulted<PodNetworkDeps>,
+  init: PodNetworkInit,
+): PodNetwork {
+  return new KernelPodNetwork(withClock(deps), init)
+}

@@ -4,7 +4,7 @@ import type { Cluster } from './core/cluster.ts'
 export interface PodNetworkDeps {
   readonly channels: BulkChannelProvider
   readonly clock: Clock
-  readonly logger: Logger
+  readonly logger?: Logger
 }
 
 /** What Kubernetes was told. */

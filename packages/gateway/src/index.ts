@@ -13,6 +13,7 @@ import { SegmentGateway } from './gateway.ts'
 import type { GatewaysVmPort, VmPortDeps, VmPortInit } from './vm-port-types.ts'
 
 export { openTap, type Segment, type Tap, type TapInit } from './tap.ts'
+export { type FrameBatch, framesIn, readBatch, selectFrames } from './core/frame-batch.ts'
 export type { GatewayPortStats } from './core/gateway-port.ts'
 export type { RateLimit } from './core/token-bucket.ts'
 export { hasPasst, openPasst } from './passt.ts'

@@ -1,3 +1,4 @@
+import { cniComponent } from '@mycelium/cni/component'
 import type { Component } from '@mycelium/component'
 import { projectsComponent } from '@mycelium/compose/component'
 import { consensusComponent } from '@mycelium/consensus/component'
@@ -18,6 +19,7 @@ export const COMPONENTS: readonly Component[] = [
   endpointsComponent,
   tasksComponent,
   volumesComponent,
+  cniComponent,
   ...vmComponents,
   projectsComponent,
   drillsComponent,

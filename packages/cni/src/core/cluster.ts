@@ -16,7 +16,6 @@ export type Labels = Readonly<Record<string, string>>
 export interface Metadata {
   readonly name: string
   readonly namespace?: string | undefined
-  readonly uid?: string | undefined
   readonly labels?: Labels | undefined
 }
 

@@ -1,0 +1,89 @@
+import type { NodeId } from '@mycelium/interface'
+import type { Machine } from './cluster.ts'
+import { formatRange, isIn, overlap, parseAddress, parseRange, type Range } from './ipv4.ts'
+
+/** The name of the range, the machine, one pod, and broadcast. */
+const RANGE_SIZE_MIN = 4
+const LOOPBACK: Range = [127 * 2 ** 24, 128 * 2 ** 24 - 1]
+
+/** Which machine has which addresses. */
+export class AddressPlan {
+  /** Of this machine's pods. */
+  readonly ownRange: Range | undefined
+  /** The other machines. */
+  readonly peers: readonly NodeId[]
+  /** Their own addresses, but for those that several have, as behind two routers. */
+  readonly peerAddresses: readonly number[]
+  /** What was left out, and why. */
+  readonly faults: readonly string[]
+  /** In order. */
+  readonly #ranges: readonly { readonly range: Range; readonly node: NodeId }[]
+
+  constructor(self: NodeId, clusterRange: Range, machines: readonly Machine[]) {
+    const faults: string[] = []
+    const ranges = new Map<NodeId, Range>()
+    const owners = new Map<number, NodeId | undefined>()
+    // The same on all machines, in whatever order they were told.
+    const ordered = machines.toSorted((one, other) => (one.node < other.node ? -1 : 1))
+    for (const { node, podRange, addresses = [] } of ordered) {
+      const range = parseRange(podRange)
+      const fault = range ? faultOf(range, clusterRange, ranges) : 'is no range of IPv4'
+      if (!range || fault !== undefined || ranges.has(node)) {
+        faults.push(`the pod range ${podRange} of ${node} ${fault ?? 'is its second'}`)
+        continue
+      }
+      ranges.set(node, range)
+      for (const address of new Set(addresses.map(parseAddress))) {
+        if (address === undefined || isIn(clusterRange, address) || isIn(LOOPBACK, address))
+          continue
+        owners.set(address, owners.has(address) ? undefined : node)
+      }
+    }
+    const single = [...owners].flatMap(([address, node]) => (node ? [{ address, node }] : []))
+    this.ownRange = ranges.get(self)
+    this.peers = [...ranges.keys()].filter((node) => node !== self)
+    this.peerAddresses = single.filter(({ node }) => node !== self).map(({ address }) => address)
+    this.faults = faults
+    this.#ranges = [
+      ...[...ranges].map(([node, range]) => ({ node, range })),
+      ...single.map(({ address, node }) => ({ node, range: [address, address] as const })),
+    ].sort((one, other) => one.range[0] - other.range[0])
+  }
+
+  ownerOf(address: number): NodeId | undefined {
+    for (let [low, high] = [0, this.#ranges.length]; low < high;) {
+      const middle = (low + high) >> 1
+      const entry = this.#ranges[middle]
+      if (!entry || address < entry.range[0]) high = middle
+      else if (address > entry.range[1]) low = middle + 1
+      else return entry.node
+    }
+    return undefined
+  }
+}
+
+function faultOf(range: Range, all: Range, taken: ReadonlyMap<NodeId, Range>): string | undefined {
+  if (!range.every((end) => isIn(all, end))) return `is not within ${formatRange(all)}`
+  if (range[1] - range[0] + 1 < RANGE_SIZE_MIN) return 'has no room for a pod'
+  const [rival] = [...taken].find(([, other]) => overlap(range, other)) ?? []
+  return rival && `overlaps that of ${rival}`
+}
+
+/** What a machine is called in the network of pods. */
+export const gatewayOf = ([first]: Range): number => first + 1
+
+/** The next in turn: other machines may take a moment to learn that an address has a new pod. */
+export function nextAddress(
+  range: Range,
+  taken: ReadonlySet<number>,
+  latest: number,
+): number | undefined {
+  const first = gatewayOf(range) + 1
+  const count = range[1] - first
+  const start = isIn(range, latest) ? Math.max(0, latest + 1 - first) : 0
+  for (let step = 0; step < count; step++) {
+    const address = first + ((start + step) % count)
+    if (!taken.has(address)) return address
+  }
+  return undefined
+}

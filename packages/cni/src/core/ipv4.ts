@@ -1,0 +1,54 @@
+/** Addresses as numbers, and ranges of them. */
+
+export type Range = readonly [first: number, last: number]
+
+export const EVERYWHERE: Range = [0, 2 ** 32 - 1]
+
+export function parseAddress(text: string): number | undefined {
+  const parts = /^(\d{1,3})\.(\d{1,3})\.(\d{1,3})\.(\d{1,3})$/.exec(text)?.slice(1).map(Number)
+  return parts?.every((part) => part < 256) ? parts.reduce((sum, n) => sum * 256 + n) : undefined
+}
+
+export const formatAddress = (address: number): string =>
+  [24, 16, 8, 0].map((shift) => (address >>> shift) & 255).join('.')
+
+/** Of `10.42.0.0/16`. Bits beyond the prefix do not count. */
+export function parseRange(text: string): Range | undefined {
+  const [, host = '', bits] = /^(.*)\/(\d|[12]\d|3[0-2])$/.exec(text) ?? []
+  const address = parseAddress(host)
+  if (address === undefined) return undefined
+  const size = 2 ** (32 - Number(bits))
+  const first = address - (address % size)
+  return [first, first + size - 1]
+}
+
+/** Of what {@link parseRange} gave. */
+export const formatRange = ([first, last]: Range): string =>
+  `${formatAddress(first)}/${Math.clz32(last - first)}`
+
+export const isIn = ([first, last]: Range, address: number): boolean =>
+  first <= address && address <= last
+
+export const overlap = (one: Range, other: Range): boolean =>
+  one[0] <= other[1] && other[0] <= one[1]
+
+/** The same addresses in the fewest ranges, in order. */
+export function merge(ranges: readonly Range[]): Range[] {
+  const merged: [number, number][] = []
+  for (const [first, last] of ranges.toSorted((one, other) => one[0] - other[0])) {
+    const before = merged.at(-1)
+    if (before && first <= before[1] + 1) before[1] = Math.max(before[1], last)
+    else merged.push([first, last])
+  }
+  return merged
+}
+
+export function without(range: Range, holes: readonly Range[]): Range[] {
+  const left: Range[] = []
+  let from = range[0]
+  for (const [first, last] of merge(holes.filter((hole) => overlap(hole, range)))) {
+    if (from < first) left.push([from, first - 1])
+    from = last + 1
+  }
+  return from <= range[1] ? [...left, [from, range[1]]] : left
+}

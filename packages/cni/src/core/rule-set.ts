@@ -1,0 +1,116 @@
+/** The table of nftables, as nft(8) reads it. Nothing but numbers goes into it from outside. */
+import { CABLE_PREFIX, NETWORK_NAME } from '../constants.ts'
+import { type Attachment, cableOf } from './attachment.ts'
+import { formatAddress, formatRange, type Range } from './ipv4.ts'
+import type { Allowance, Isolation } from './policies.ts'
+
+const TABLE = `table inet ${NETWORK_NAME}`
+const TUNNEL = `"${NETWORK_NAME}"`
+const CABLES = `"${CABLE_PREFIX}*"`
+const FROM_OUTSIDE = `iifname != ${CABLES} iifname != { "lo", ${TUNNEL} }`
+
+/** Whether it is there or not. */
+export const NO_RULES: string = `${TABLE}\ndelete ${TABLE}\n`
+
+const block = (head: string, lines: readonly string[]): string =>
+  `${head} {\n${lines.map((line) => `${line}\n`).join('')}}`
+const hooked = (name: string, hook: string, lines: readonly string[]): string =>
+  block(`chain ${name}`, [`type ${hook};`, ...lines])
+const elements = (all: readonly string[]): string[] =>
+  all.length === 0 ? [] : [`elements = { ${all.join(', ')} }`]
+const span = ([first, last]: Range, format: (end: number) => string): string =>
+  first === last ? format(first) : `${format(first)}-${format(last)}`
+
+/** One transaction, which replaces the table. */
+export function renderRules(
+  clusterRange: Range,
+  attachments: readonly Attachment[],
+  isolations: readonly Isolation[],
+): string {
+  const cluster = formatRange(clusterRange)
+  const cables = attachments.map((one) => `"${cableOf(one)}" . ${formatAddress(one.address)}`)
+  return `${NO_RULES}${block(TABLE, [
+    block('set cables', ['type ifname . ipv4_addr', ...elements(cables)]),
+    // Policies go by addresses: nobody may use another's.
+    hooked('sources', 'filter hook prerouting priority -300', [
+      'iifname . ip saddr @cables accept',
+      `iifname ${CABLES} drop`,
+      `${FROM_OUTSIDE} ip saddr ${cluster} drop`,
+    ]),
+    ...policyParts(isolations),
+    // Services have been resolved by now, and no source is masked yet.
+    hooked('forwarding', 'filter hook forward priority 0', [
+      `ip saddr ${cluster} tcp flags & syn == syn tcp option maxseg size set rt mtu`,
+      'ct state established,related accept',
+      `${FROM_OUTSIDE} ip daddr ${cluster} ct status & dnat == 0 drop`,
+      // It would not be masked.
+      `ip saddr ${cluster} ct state invalid drop`,
+      'ip saddr vmap @egress',
+      'ip daddr vmap @ingress',
+    ]),
+    ...natParts(cluster, attachments),
+  ])}\n`
+}
+
+function policyParts(isolations: readonly Isolation[]): string[] {
+  const sets = new Map<string, string>()
+  const ruleOf = (end: string, { ranges, to }: Allowance): string => {
+    const list = ranges.map((range) => span(range, formatAddress)).join(', ')
+    if (!sets.has(list)) sets.set(list, `peers${sets.size}`)
+    const ports = to ? ` meta l4proto ${to.protocol} th dport ${span(to.ports, String)}` : ''
+    return `ip ${end} @${sets.get(list)}${ports} return`
+  }
+  const parts = (['egress', 'ingress'] as const).flatMap((direction) => {
+    const end = direction === 'egress' ? 'daddr' : 'saddr'
+    const isolated = isolations.filter((one) => one[direction] !== undefined)
+    const chains = isolated.map((one) =>
+      block(`chain ${direction}${one.address}`, [
+        `ip ${end} ${formatAddress(one.address)} return`, // itself, by a service
+        ...(one[direction] ?? []).map((allowance) => ruleOf(end, allowance)),
+        'drop',
+      ]),
+    )
+    const jumps = isolated.map(({ address: at }) => `${formatAddress(at)} : jump ${direction}${at}`)
+    return [...chains, block(`map ${direction}`, ['type ipv4_addr : verdict', ...elements(jumps)])]
+  })
+  const setOf = ([list, name]: [string, string]): string =>
+    block(`set ${name}`, ['type ipv4_addr', 'flags interval', ...elements([list])])
+  return [...[...sets].map(setOf), ...parts]
+}
+
+function natParts(cluster: string, attachments: readonly Attachment[]): string[] {
+  const published = attachments.filter(({ hostPorts }) => hostPorts.length > 0)
+  const masking = hooked('masking', 'nat hook postrouting priority 110', [
+    `ip saddr ${cluster} ip daddr != ${cluster} oifname != ${TUNNEL} masquerade`,
+    // The other machine takes only sources that it knows to be here.
+    `ip saddr != ${cluster} oifname ${TUNNEL} masquerade`,
+    ...published
+      .map(({ address }) => formatAddress(address))
+      .map((pod) => `ip saddr ${pod} ip daddr ${pod} masquerade`),
+  ])
+  if (published.length === 0) return [masking]
+  // The latest first: the sandbox before it may not have been deleted yet.
+  const ports = published.toReversed().flatMap(({ address, hostPorts }) =>
+    hostPorts.map(({ protocol, hostAddress, hostPort, podPort }) => {
+      const at = hostAddress === 0 ? '!= 127.0.0.0/8' : formatAddress(hostAddress)
+      const to = `${formatAddress(address)}:${podPort}`
+      return `ip daddr ${at} meta l4proto ${protocol} th dport ${hostPort} dnat ip to ${to}`
+    }),
+  )
+  const toPorts = ['fib daddr type local jump ports']
+  return [
+    masking,
+    block('chain ports', ports),
+    hooked('arriving', 'nat hook prerouting priority -100', toPorts),
+    hooked('own', 'nat hook output priority -100', toPorts),
+  ]
+}
+
+/** The smallest tables that need an option of the kernel, each after those that it rests on. */
+export const KERNEL_PROBES: readonly (readonly [option: string, rules: string])[] = Object.entries({
+  NF_TABLES_INET: hooked('probe', 'filter hook forward priority 0', []),
+  NFT_CT: hooked('probe', 'filter hook forward priority 0', ['ct state new']),
+  NFT_NAT: hooked('probe', 'nat hook prerouting priority 0', ['dnat ip to 192.0.2.1']),
+  NFT_MASQ: hooked('probe', 'nat hook postrouting priority 0', ['masquerade']),
+  NFT_FIB_INET: hooked('probe', 'filter hook prerouting priority 0', ['fib daddr type local']),
+}).map(([option, chain]) => [`CONFIG_${option}`, `${block(`${TABLE}-probe`, [chain])}\n`])

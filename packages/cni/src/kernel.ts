@@ -1,0 +1,150 @@
+/** Interfaces, routes and rules of this machine. All of it but the tunnel outlives the process. */
+import { readFile, writeFile } from 'node:fs/promises'
+import { CABLE_PREFIX, MTU, NETWORK_NAME } from './constants.ts'
+import { type AddressPlan, gatewayOf } from './core/address-plan.ts'
+import { type Attachment, cableOf } from './core/attachment.ts'
+import { formatAddress, formatRange, type Range } from './core/ipv4.ts'
+import { KERNEL_PROBES, NO_RULES } from './core/rule-set.ts'
+import { CniSystemError, messageOf } from './errors.ts'
+import { run } from './programs.ts'
+import type { ShimRequest } from './wire.ts'
+
+/** Of every tunnel and every cable's end here: nobody has to ask for it, or to change a frame. */
+const MAC = '02:6d:79:63:65:6c'
+/** Marks our routes; free in iproute2's rt_protos. */
+const PROTOCOL = 109
+/** The table of routes from pods to other machines' own addresses, and the place of its rule. */
+const TABLE = 28_025
+const FORWARDING = '/proc/sys/net/ipv4/ip_forward'
+
+type Sandbox = Pick<ShimRequest, 'sandbox' | 'device'>
+
+const batch = (lines: readonly string[]): Promise<string> =>
+  run('ip', ['-batch', '-'], `${lines.join('\n')}\n`)
+const batchIn = (sandbox: string, lines: readonly string[]): Promise<string> =>
+  run('nsenter', [`--net=${sandbox}`, 'ip', '-batch', '-'], `${lines.join('\n')}\n`)
+
+/** Older versions of `ip` print an empty object for each that they leave out. */
+async function list<Entry>(words: string): Promise<Partial<Entry>[]> {
+  return JSON.parse((await run('ip', ['-json', '-N', ...words.split(' ')])) || '[]') as Entry[]
+}
+
+/** Rejects with what this machine lacks for pods. */
+export async function checkKernel(): Promise<void> {
+  await run('nft', ['--version'])
+  await run('nsenter', ['--version'])
+  const probe = `${CABLE_PREFIX}-probe`
+  await removeCable(probe)
+  await batch([`link add ${probe} type veth peer name ${probe}2`, `link del ${probe}`]).catch(
+    lacking('CONFIG_VETH'),
+  )
+  await list('-4 rule list').catch(lacking('CONFIG_IP_MULTIPLE_TABLES'))
+}
+
+const lacking =
+  (option: string) =>
+  (cause: unknown): never => {
+    const message = messageOf(cause)
+    const why = /not permitted/.test(message) ? 'pods need root' : `the kernel lacks ${option}`
+    throw new CniSystemError(`${why} (${message})`, { cause })
+  }
+
+/** All of them, or none and those from before stay. */
+export async function applyRules(rules: string): Promise<void> {
+  try {
+    await run('nft', ['-f', '-'], rules)
+  } catch (error) {
+    for (const [option, probe] of KERNEL_PROBES)
+      await run('nft', ['--check', '-f', '-'], probe).catch(lacking(option))
+    throw error
+  }
+}
+
+export async function applyRoutes(clusterRange: Range, plan: AddressPlan): Promise<void> {
+  if ((await readFile(FORWARDING, 'utf8')).trim() !== '1') await writeFile(FORWARDING, '1')
+  const cluster = formatRange(clusterRange)
+  const gateway = plan.ownRange && formatAddress(gatewayOf(plan.ownRange))
+  const machines = plan.peerAddresses.map(formatAddress)
+  const [tunnel] = await list<{ addr_info: { local: string }[] }>(
+    `-4 addr list dev ${NETWORK_NAME}`,
+  )
+  const routes = await list<{ dst: string; table: string }>(
+    `-4 route list table all proto ${PROTOCOL}`,
+  )
+  const gone = routes.filter(
+    ({ dst = '', table }) => table === `${TABLE}` && !machines.includes(dst),
+  )
+  const lead = (to: string, more: string): string[] => [
+    // Without the tunnel, packets would leave by the default route, in the clear.
+    `route replace blackhole ${to} proto ${PROTOCOL} metric 2 ${more}`,
+    `route replace ${to} dev ${NETWORK_NAME} proto ${PROTOCOL} metric 1 ${more}`,
+  ]
+  await batch([
+    `link set ${NETWORK_NAME} address ${MAC} arp off up`,
+    ...(tunnel?.addr_info?.some(({ local }) => local !== gateway)
+      ? [`addr flush dev ${NETWORK_NAME}`]
+      : []),
+    ...(gateway ? [`addr replace ${gateway}/32 dev ${NETWORK_NAME}`] : []),
+    ...lead(cluster, ''),
+    ...gone.map(({ dst }) => `route flush exact ${dst} table ${TABLE}`),
+    ...machines.flatMap((address) => lead(address, `table ${TABLE}`)),
+    ...((await hasRule()) ? [] : [`rule add from ${cluster} table ${TABLE} priority ${TABLE}`]),
+  ])
+}
+
+const hasRule = async (): Promise<boolean> =>
+  (await list<{ table: string }>('-4 rule list')).some(({ table }) => table === `${TABLE}`)
+
+export async function listCables(): Promise<string[]> {
+  const links = await list<{ ifname: string }>('-brief link list')
+  return links.map(({ ifname = '' }) => ifname).filter((name) => name.startsWith(CABLE_PREFIX))
+}
+
+export async function addCable(
+  attachment: Attachment,
+  { sandbox, device }: Sandbox,
+  gateway: string,
+): Promise<void> {
+  const [cable, address] = [cableOf(attachment), formatAddress(attachment.address)]
+  const pair = `link add ${cable} address ${MAC} mtu ${MTU} up type veth peer name ${device} mtu ${MTU}`
+  await run('ip', [...pair.split(' '), 'netns', sandbox])
+  await batchIn(sandbox, [
+    'link set lo up',
+    `link set dev ${device} up`,
+    `addr add ${address}/32 dev ${device}`,
+    `neigh add ${gateway} lladdr ${MAC} dev ${device} nud permanent`,
+    `route add default via ${gateway} dev ${device} onlink`,
+  ])
+  await batch([`route replace ${address} dev ${cable}`])
+}
+
+/** Whether both ends have what {@link addCable} gave them. */
+export async function isPlugged(attachment: Attachment, at: Sandbox): Promise<boolean> {
+  const address = formatAddress(attachment.address)
+  const routes = await list<{ dev: string }>(`-4 route list exact ${address}`)
+  return (
+    routes.some(({ dev }) => dev === cableOf(attachment)) &&
+    (await batchIn(at.sandbox, [`addr list dev ${at.device} up`])).includes(` ${address}/32 `)
+  )
+}
+
+export async function raiseLoopback({ sandbox }: Sandbox): Promise<void> {
+  await batchIn(sandbox, ['link set lo up'])
+}
+
+/** Also one that has gone with its sandbox. */
+export async function removeCable(cable: string): Promise<void> {
+  await batch([`link del ${cable}`]).catch(async (error: unknown) => {
+    if ((await listCables()).includes(cable)) throw error
+  })
+}
+
+/** Forwarding stays on: others may count on it by now. */
+export async function removeAll(): Promise<void> {
+  for (const cable of await listCables()) await removeCable(cable)
+  await batch([
+    `route flush table all proto ${PROTOCOL}`,
+    ...((await hasRule()) ? [`rule del table ${TABLE}`] : []),
+  ])
+  await applyRules(NO_RULES)
+}

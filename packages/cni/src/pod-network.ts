@@ -1,0 +1,251 @@
+import { join, resolve } from 'node:path'
+import { lockFolder, openPrivateFolder } from '@mycelium/disk'
+import type { NodeId } from '@mycelium/interface'
+import { AsyncDisposableStack } from '@mycelium/interface/disposal'
+import { Serial } from '@mycelium/interface/serial'
+import { REPAIR_MS, RETRY_MS } from './constants.ts'
+import { AddressPlan, gatewayOf, nextAddress } from './core/address-plan.ts'
+import { type Attachment, cableOf } from './core/attachment.ts'
+import type { Cluster } from './core/cluster.ts'
+import { formatAddress, formatRange, parseRange, type Range } from './core/ipv4.ts'
+import { isolate } from './core/policies.ts'
+import { renderRules } from './core/rule-set.ts'
+import { CniSystemError, messageOf, Refusal } from './errors.ts'
+import { type Kept, NOTHING_KEPT, readKept, removeKept, writeKept } from './kept.ts'
+import * as kernel from './kernel.ts'
+import type {
+  PodNetwork,
+  PodNetworkDeps,
+  PodNetworkInit,
+  PodNetworkStatus,
+} from './pod-network-types.ts'
+import { install, type RuntimeFolders, uninstall } from './runtime-files.ts'
+import { serveShim } from './shim-server.ts'
+import { Tunnel } from './tunnel.ts'
+import type { Plugged, ShimRequest } from './wire.ts'
+
+/** Of the path of a unix socket. */
+const SOCKET_BYTES_MAX = 107
+const UNTOLD = 'it has not heard from Kubernetes yet'
+
+/** All that changes this machine happens one after the other. */
+export class KernelPodNetwork implements PodNetwork {
+  readonly #deps: PodNetworkDeps
+  readonly #self: NodeId
+  readonly #clusterRange: Range
+  readonly #folder: string
+  readonly #socket: string
+  readonly #runtime: RuntimeFolders
+  readonly #tunnel: Tunnel
+  readonly #serial = new Serial()
+  readonly #running = new AsyncDisposableStack()
+  #phase: 'new' | 'running' | 'stopped' = 'new'
+  #kept = NOTHING_KEPT
+  #cluster: Cluster | undefined
+  /** Each is set while the kernel is believed to have it. */
+  #applied: { plan?: AddressPlan; rules?: string; isInstalled?: true } = {}
+  #waiting: Promise<void> | undefined
+  #cancelRepair: (() => void) | undefined
+  #trouble: string | undefined = UNTOLD
+
+  constructor(deps: PodNetworkDeps, init: PodNetworkInit) {
+    const { pluginFolder = '/opt/cni/bin', configFolder = '/etc/cni/net.d' } = init
+    const clusterRange = parseRange(init.clusterRange)
+    if (!clusterRange)
+      throw new RangeError(`clusterRange must be like 10.42.0.0/16, got ${init.clusterRange}`)
+    this.#deps = deps
+    this.#self = init.self
+    this.#clusterRange = clusterRange
+    this.#folder = resolve(init.folder)
+    this.#socket = join(this.#folder, 'shim')
+    if (Buffer.byteLength(this.#socket) > SOCKET_BYTES_MAX)
+      throw new RangeError(`folder is too long for a socket in it, got ${init.folder}`)
+    this.#runtime = { pluginFolder, configFolder }
+    this.#tunnel = new Tunnel(deps, init.self)
+  }
+
+  async start(): Promise<void> {
+    try {
+      await this.#serial.run(() => (this.#phase === 'new' ? this.#begin() : undefined))
+    } catch (error) {
+      await this.stop()
+      throw error
+    }
+  }
+
+  update(cluster: Cluster): Promise<void> {
+    this.#cluster = cluster
+    return this.#soon()
+  }
+
+  status(): PodNetworkStatus {
+    const { machines } = this.#tunnel
+    return { trouble: this.#trouble, pods: this.#kept.attachments.length, machines }
+  }
+
+  stop(): Promise<void> {
+    return this.#serial.run(async () => {
+      this.#phase = 'stopped'
+      this.#trouble = 'it is stopped'
+      this.#cancelRepair?.()
+      await this.#tunnel.stop()
+      await this.#running[Symbol.asyncDispose]()
+    })
+  }
+
+  async remove(): Promise<void> {
+    await this.stop()
+    await using _ = await this.#lock()
+    await uninstall(this.#runtime)
+    await kernel.removeAll()
+    await removeKept(this.#folder)
+    this.#kept = NOTHING_KEPT
+  }
+
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.stop()
+  }
+
+  async #lock(): Promise<AsyncDisposable> {
+    const unlock = await lockFolder(await openPrivateFolder(this.#folder), 'mycelium-cni')
+    if (!unlock) throw new CniSystemError(`another network of pods runs in ${this.#folder}`)
+    return { [Symbol.asyncDispose]: unlock }
+  }
+
+  async #begin(): Promise<void> {
+    this.#running.use(await this.#lock())
+    this.#kept = await readKept(this.#folder)
+    await kernel.checkKernel()
+    await this.#forgetGone()
+    await this.#route()
+    const handle = (request: ShimRequest): Promise<Plugged | undefined> =>
+      this.#serial.run(() => this.#answer(request))
+    this.#running.use(await serveShim(this.#socket, handle))
+    this.#phase = 'running'
+    await this.#follow()
+  }
+
+  /** Calls that come while one waits are served with it. */
+  #soon(): Promise<void> {
+    return (this.#waiting ??= this.#serial.run(() => {
+      this.#waiting = undefined
+      return this.#phase === 'running' ? this.#follow() : undefined
+    }))
+  }
+
+  #repair(): void {
+    void this.#serial.run(async () => {
+      this.#cancelRepair?.()
+      this.#cancelRepair = undefined
+      this.#applied = {}
+      if (this.#phase === 'running') await this.#follow()
+    })
+  }
+
+  async #follow(): Promise<void> {
+    const { clock, logger } = this.#deps
+    let trouble: string | undefined
+    try {
+      if (!this.#applied.plan) await this.#forgetGone()
+      await this.#filter()
+      const plan = await this.#route()
+      if (this.#cluster && plan.ownRange && !this.#applied.isInstalled) {
+        await install(this.#runtime, this.#socket)
+        this.#applied.isInstalled = true
+      }
+      const lack = plan.ownRange ? undefined : 'this machine has no pod range yet'
+      trouble = this.#cluster ? (plan.faults[0] ?? lack) : UNTOLD
+      this.#cancelRepair ??= clock.schedule(clock.now() + REPAIR_MS, () => this.#repair())
+    } catch (error) {
+      trouble = messageOf(error)
+      if (trouble !== this.#trouble) logger?.log('warn', 'cni:trouble', { trouble })
+      this.#cancelRepair?.()
+      this.#cancelRepair = clock.schedule(clock.now() + RETRY_MS, () => this.#repair())
+    }
+    this.#trouble = trouble
+  }
+
+  /** Until the cluster is known, the rules of the run before stay. */
+  async #filter(): Promise<void> {
+    if (!this.#cluster) return
+    const { attachments } = this.#kept
+    const rules = renderRules(this.#clusterRange, attachments, isolate(this.#cluster, attachments))
+    if (rules !== this.#applied.rules) await kernel.applyRules(rules)
+    this.#applied.rules = rules
+  }
+
+  async #route(): Promise<AddressPlan> {
+    const { machines } = this.#cluster ?? this.#kept
+    const isNews = JSON.stringify(machines) !== JSON.stringify(this.#kept.machines)
+    if (this.#applied.plan && !isNews) return this.#applied.plan
+    const plan = new AddressPlan(this.#self, this.#clusterRange, machines)
+    this.#tunnel.open(() => this.#repair())
+    await kernel.applyRoutes(this.#clusterRange, plan)
+    this.#tunnel.follow(plan)
+    if (isNews) await this.#keep({ machines })
+    return (this.#applied.plan = plan)
+  }
+
+  async #keep(change: Partial<Kept>): Promise<void> {
+    const kept = { ...this.#kept, ...change }
+    await writeKept(this.#folder, kept)
+    this.#kept = kept
+  }
+
+  /** A sandbox that has ended without a DEL, as by a reboot, has taken its cable along. */
+  async #forgetGone(): Promise<void> {
+    const cables = await kernel.listCables()
+    const attachments = this.#kept.attachments.filter((one) => cables.includes(cableOf(one)))
+    if (attachments.length < this.#kept.attachments.length) await this.#keep({ attachments })
+  }
+
+  async #answer(request: ShimRequest): Promise<Plugged | undefined> {
+    if (this.#phase !== 'running') throw new Refusal('later', 'the network of pods is stopped')
+    if (request.isLoopback) {
+      if (request.command !== 'ADD') return undefined
+      await kernel.raiseLoopback(request)
+      return { address: '127.0.0.1/8' }
+    }
+    const id = `${request.container}/${request.device}`
+    const known = this.#kept.attachments.find((one) => one.id === id)
+    switch (request.command) {
+      case 'ADD':
+        if (known) await this.#detach(known) // a crash has cut the first try short
+        return await this.#attach(id, request)
+      case 'DEL':
+        if (known) await this.#detach(known)
+        return undefined
+      case 'CHECK':
+        if (known && (await kernel.isPlugged(known, request))) return undefined
+        throw new Refusal('container', `${id} is not in the network`)
+    }
+  }
+
+  async #attach(id: string, request: ShimRequest): Promise<Plugged> {
+    const range = this.#applied.isInstalled && this.#applied.plan?.ownRange
+    if (!range) throw new Refusal('later', `the network takes no pods: ${this.#trouble ?? UNTOLD}`)
+    const { attachments, latest } = this.#kept
+    const address = nextAddress(range, new Set(attachments.map((one) => one.address)), latest)
+    if (address === undefined)
+      throw new Refusal('later', `all addresses of ${formatRange(range)} are in use`)
+    const { namespace, name, hostPorts } = request
+    const attachment = { id, address, namespace, name, hostPorts }
+    const gateway = formatAddress(gatewayOf(range))
+    // In this order: no crash gives an address twice, and no packet comes before its policy.
+    await this.#keep({ attachments: [...attachments, attachment], latest: address })
+    try {
+      await this.#filter()
+      await kernel.addCable(attachment, request, gateway)
+    } catch (error) {
+      await this.#detach(attachment)
+      throw error
+    }
+    return { address: `${formatAddress(address)}/32`, gateway }
+  }
+
+  async #detach(attachment: Attachment): Promise<void> {
+    await kernel.removeCable(cableOf(attachment))
+    await this.#keep({ attachments: this.#kept.attachments.filter((one) => one !== attachment) })
+    await this.#follow()
+  }
+}

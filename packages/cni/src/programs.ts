@@ -1,0 +1,31 @@
+import { execFile } from 'node:child_process'
+import { CniSystemError } from './errors.ts'
+
+/** Of Debian and Ubuntu. */
+const PACKAGES = { ip: 'iproute2', nft: 'nftables', nsenter: 'util-linux' } as const
+const RUN_MS_MAX = 60_000
+const OUTPUT_BYTES_MAX = 16 * 2 ** 20
+
+/** @returns what it has printed */
+export function run(
+  name: keyof typeof PACKAGES,
+  args: readonly string[],
+  input = '',
+): Promise<string> {
+  const env = { PATH: `${process.env['PATH'] ?? '/usr/bin:/bin'}:/usr/sbin:/sbin`, LC_ALL: 'C' }
+  const limits = { timeout: RUN_MS_MAX, maxBuffer: OUTPUT_BYTES_MAX }
+  return new Promise((resolve, reject) => {
+    const { stdin } = execFile(name, args, { env, ...limits }, (cause, printed, said) => {
+      if (!cause) return resolve(printed)
+      const why =
+        cause.code === 'ENOENT'
+          ? `is missing. To do: install it (apt install ${PACKAGES[name]})`
+          : `failed: ${(said || cause.message)
+              .trim()
+              .replaceAll(/[\s^]+/g, ' ')
+              .slice(0, 300)}`
+      reject(new CniSystemError(`${name} ${why}`, { cause }))
+    })
+    stdin?.on('error', () => {}).end(input) // its exit tells why it did not read
+  })
+}

@@ -1,0 +1,113 @@
+/**
+ * Between the shim and the daemon. A request is five variables of the CNI specification, each ended
+ * by a zero byte, then the configuration. An answer is `0` or `1`, then what the shim prints.
+ */
+import { type HostPort, isPort, protocolOf } from './core/attachment.ts'
+import { parseAddress } from './core/ipv4.ts'
+import { messageOf, Refusal } from './errors.ts'
+
+/** As shim.c tells them. containerd asks for the loopback in the oldest. */
+const VERSIONS = ['0.3.1', '0.4.0', '1.0.0']
+const CODE_OTHER = 100
+
+export interface ShimRequest {
+  readonly command: 'ADD' | 'DEL' | 'CHECK'
+  readonly version: string
+  /** The shim was called in the place of the stock plugin of that name. */
+  readonly isLoopback: boolean
+  readonly container: string
+  /** The path of its network namespace; DEL may have none. */
+  readonly sandbox: string
+  readonly device: string
+  readonly namespace: string
+  readonly name: string
+  readonly hostPorts: readonly HostPort[]
+}
+
+/** An interface of a sandbox. */
+export interface Plugged {
+  /** With the length of its prefix. */
+  readonly address: string
+  readonly gateway?: string
+}
+
+interface Config {
+  readonly cniVersion?: unknown
+  readonly type?: unknown
+  readonly runtimeConfig?: { readonly portMappings?: unknown } | null
+}
+
+/** @throws {Refusal} */
+export function decodeRequest(text: string): ShimRequest {
+  const [command, container = '', sandbox = '', device = '', args = '', json = ''] =
+    text.split('\0')
+  const wrong = (name: string, value = ''): Refusal =>
+    new Refusal('variable', `CNI_${name} cannot be ${JSON.stringify(value)}`)
+  if (command !== 'ADD' && command !== 'DEL' && command !== 'CHECK') throw wrong('COMMAND', command)
+  if (!/^[a-z\d][\w.-]{0,255}$/i.test(container)) throw wrong('CONTAINERID', container)
+  if (!/^\w[\w.-]{0,14}$/.test(device)) throw wrong('IFNAME', device)
+  if (command !== 'DEL' && !sandbox.startsWith('/')) throw wrong('NETNS', sandbox)
+  const { cniVersion, type, runtimeConfig } = parseConfig(json)
+  const version = VERSIONS.find((one) => one === cniVersion)
+  if (version === undefined)
+    throw new Refusal('version', `cniVersion must be one of ${VERSIONS.join(', ')}`)
+  const argument = (key: string): string =>
+    args
+      .split(';')
+      .find((pair) => pair.startsWith(`${key}=`))
+      ?.slice(key.length + 1) ?? ''
+  return {
+    command,
+    version,
+    isLoopback: type === 'loopback',
+    container,
+    sandbox,
+    device,
+    namespace: argument('K8S_POD_NAMESPACE'),
+    name: argument('K8S_POD_NAME'),
+    hostPorts:
+      command === 'ADD' ? [runtimeConfig?.portMappings ?? []].flat().flatMap(hostPortsOf) : [],
+  }
+}
+
+function parseConfig(json: string): Config {
+  try {
+    return (JSON.parse(json) ?? {}) as Config
+  } catch (error) {
+    throw new Refusal('json', `the configuration is no JSON: ${messageOf(error)}`)
+  }
+}
+
+/** Go reads keys in any case, and containerd writes them with a capital. */
+function hostPortsOf(mapping: unknown): HostPort[] {
+  const fields = new Map<string, unknown>(
+    Object.entries(mapping ?? {}).map(([key, value]) => [key.toLowerCase(), value]),
+  )
+  const textOf = (key: string, usual: string): string => {
+    const value = fields.get(key)
+    return typeof value === 'string' && value !== '' ? value : usual
+  }
+  const [hostPort, podPort] = [fields.get('hostport'), fields.get('containerport')]
+  const host = textOf('hostip', '0.0.0.0')
+  if (host.includes(':')) return [] // the half for IPv6
+  const [protocol, hostAddress] = [protocolOf(textOf('protocol', 'tcp')), parseAddress(host)]
+  if (!protocol || hostAddress === undefined || !isPort(hostPort) || !isPort(podPort))
+    throw new Refusal('config', `${JSON.stringify(mapping)} is no port mapping`)
+  return [{ protocol, hostAddress, hostPort, podPort }]
+}
+
+export function encodeSuccess(request: ShimRequest, plugged: Plugged | undefined): string {
+  if (!plugged) return '0'
+  const { version, device, sandbox } = request
+  return `0${JSON.stringify({
+    cniVersion: version,
+    interfaces: [{ name: device, sandbox }],
+    ips: [{ ...(version.startsWith('0.') && { version: '4' }), ...plugged, interface: 0 }],
+    routes: plugged.gateway === undefined ? [] : [{ dst: '0.0.0.0/0', gw: plugged.gateway }],
+  })}`
+}
+
+export function encodeFailure(error: unknown, cniVersion = '1.0.0'): string {
+  const code = error instanceof Refusal ? error.cniCode : CODE_OTHER
+  return `1${JSON.stringify({ cniVersion, code, msg: messageOf(error) })}`
+}

@@ -1,0 +1,62 @@
+/** A machine, a pod or the outside, in a network namespace of its own: does what the test asks. */
+import { once } from 'node:events'
+import { createHash, randomBytes } from 'node:crypto'
+import { connect, createServer } from 'node:net'
+import { text } from 'node:stream/consumers'
+import type { BulkChannelProvider, NodeId } from '@mycelium/interface'
+import type { Cluster, PodNetwork, PodNetworkInit } from '../../src/index.ts'
+
+let network: PodNetwork
+let channels: BulkChannelProvider
+
+const verbs = {
+  async start(init: PodNetworkInit, links: string) {
+    const { createUnixChannels } = await import('@mycelium/rhizomorph')
+    const { createPodNetwork } = await import('../../src/index.ts')
+    const unix = createUnixChannels({}, { local: init.self, folder: links })
+    await unix.start()
+    channels = unix
+    network = createPodNetwork({ channels }, init)
+    await network.start()
+  },
+  update: (cluster: Cluster) => network.update(cluster),
+  status: async () => network.status(),
+  remove: () => network.remove(),
+
+  /** Tells each caller its address, and the hash of what it has sent. */
+  async listen(port: number) {
+    const server = createServer({ allowHalfOpen: true }, (socket) => {
+      const hash = createHash('sha256')
+      socket.on('error', () => {}).on('data', (part: Buffer) => hash.update(part))
+      socket.on('end', () => socket.end(`${socket.remoteAddress} ${hash.digest('hex')}`))
+    })
+    await once(server.listen(port, '0.0.0.0'), 'listening')
+  },
+
+  /** @returns as whom the other end has seen this one, or `nobody` */
+  async call(host: string, port: number, how: { ms?: number; bytes?: number; from?: string } = {}) {
+    const sent = randomBytes(how.bytes ?? 1)
+    const signal = AbortSignal.timeout(how.ms ?? 30_000)
+    const socket = connect({ host, port, signal, ...(how.from && { localAddress: how.from }) })
+    const [seen, hash] = (await text(socket.end(sent)).catch(() => '')).split(' ')
+    return hash === createHash('sha256').update(sent).digest('hex') ? seen : 'nobody'
+  },
+
+  /** Sends messages as a machine would. Resolves when the other end has ended the channel. */
+  async tell(node: NodeId, messages: readonly Uint8Array[]) {
+    const channel = await channels.open(node, 'pods/1')
+    for (const message of messages) await channel.send(message).catch(() => {})
+    await Array.fromAsync(channel.receive()).catch(() => {})
+  },
+}
+
+export type Verbs = typeof verbs
+
+process.on('message', ({ id, verb, args }: { id: number; verb: keyof Verbs; args: unknown[] }) => {
+  ;(verbs[verb] as (...given: unknown[]) => Promise<unknown>)(...args).then(
+    (result) => process.send?.({ id, result }),
+    (error: Error) => process.send?.({ id, error: error.message }),
+  )
+})
+process.on('disconnect', () => process.exit())
+process.send?.({ id: 0 })

@@ -1,0 +1,167 @@
+/** Machines and pods as processes, each in a network namespace that goes with it. */
+import { type ChildProcess, execFile, spawn, spawnSync } from 'node:child_process'
+import { once } from 'node:events'
+import { mkdtempSync, rmSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { text } from 'node:stream/consumers'
+import { fileURLToPath } from 'node:url'
+import { promisify } from 'node:util'
+import type { NodeId } from '@mycelium/interface'
+import type { Machine as MachineFacts } from '../src/index.ts'
+import type { Verbs } from './programs/host.ts'
+
+const PROGRAM = fileURLToPath(new URL('programs/host.ts', import.meta.url))
+const mayRun = spawnSync('unshare', ['--net', 'nft', 'list', 'ruleset']).status === 0
+/** For the name of a test; empty: it can run. */
+export const NOT_TRIED: string = mayRun ? '' : ' (not tried: needs root and nftables)'
+
+interface Reply {
+  readonly id: number
+  readonly result?: unknown
+  readonly error?: string
+}
+
+export class Host {
+  readonly #child: ChildProcess
+  readonly #asked = new Map<number, PromiseWithResolvers<unknown>>([[0, Promise.withResolvers()]])
+  readonly ready: unknown = this.#asked.get(0)?.promise
+  readonly sandbox: string
+
+  /** @param sandbox - to join, instead of a new one */
+  constructor(sandbox?: string, env: object = {}) {
+    const line = [process.execPath, '--conditions=@mycelium/source', PROGRAM]
+    const [command, option] = sandbox ? ['nsenter', `--net=${sandbox}`] : ['unshare', '--net']
+    this.#child = spawn(command, [option, ...line], {
+      stdio: ['ignore', 'inherit', 'inherit', 'ipc'],
+      serialization: 'advanced',
+      env: { ...process.env, ...env },
+    })
+    this.sandbox = `/proc/${this.#child.pid}/ns/net`
+    this.#child.on('message', ({ id, result, error }: Reply) => {
+      if (error === undefined) this.#asked.get(id)?.resolve(result)
+      else this.#asked.get(id)?.reject(new Error(error))
+    })
+  }
+
+  async ask<Verb extends keyof Verbs>(
+    verb: Verb,
+    ...args: Parameters<Verbs[Verb]>
+  ): Promise<Awaited<ReturnType<Verbs[Verb]>>> {
+    await this.ready
+    const [id, asked] = [this.#asked.size, Promise.withResolvers<unknown>()]
+    this.#asked.set(id, asked)
+    this.#child.send({ id, verb, args })
+    return (await asked.promise) as Awaited<ReturnType<Verbs[Verb]>>
+  }
+
+  /** Runs each line, split at its spaces, in its namespace. @returns what the last has printed */
+  async run(...lines: string[]): Promise<string> {
+    await this.ready // until then the path leads to the namespace of the test
+    let stdout = ''
+    for (const line of lines)
+      ({ stdout } = await promisify(execFile)('nsenter', [
+        `--net=${this.sandbox}`,
+        ...line.split(' '),
+      ]))
+    return stdout
+  }
+
+  async end(how?: 'kill'): Promise<void> {
+    if ((this.#child.exitCode ?? this.#child.signalCode) !== null) return
+    if (how) this.#child.kill('SIGKILL')
+    else this.#child.disconnect()
+    await once(this.#child, 'exit')
+  }
+}
+
+export interface Pod {
+  readonly name: string
+  readonly host: Host
+  readonly address: string
+}
+
+export interface ShimAnswer {
+  readonly exitCode: number | null
+  readonly code?: number
+  readonly msg?: string
+  readonly ips?: readonly { readonly address: string }[]
+}
+
+export class Machine {
+  readonly #site: Site
+  readonly facts: MachineFacts
+  readonly pluginFolder: string
+  readonly configFolder: string
+  readonly folder: string
+  /** Keeps its namespace while no daemon runs. */
+  readonly host: Host
+  daemon!: Host
+
+  constructor(site: Site, name: string, podRange: string, addresses: string[] = []) {
+    this.#site = site
+    this.facts = { node: name as NodeId, podRange, addresses }
+    this.folder = join(site.folder, name)
+    this.pluginFolder = `${this.folder}-bin`
+    this.configFolder = `${this.folder}-net.d`
+    this.host = site.host()
+  }
+
+  async start(env?: object): Promise<void> {
+    await this.host.run('ip link set lo up')
+    this.daemon = this.#site.host(this.host.sandbox, env)
+    const { folder, pluginFolder, configFolder, facts } = this
+    const init = { folder, pluginFolder, configFolder, clusterRange: '10.42.0.0/16' }
+    await this.daemon.ask('start', { ...init, self: facts.node }, join(this.#site.folder, 'links'))
+  }
+
+  /** As a runtime calls a plugin. */
+  async shim(variables: Record<string, string>, config: object | string = {}): Promise<ShimAnswer> {
+    const all = typeof config === 'string' ? {} : config
+    const whole = { cniVersion: '1.0.0', name: 'mycelium', type: 'mycelium', ...all }
+    const child = spawn(join(this.pluginFolder, whole.type), {
+      env: { CNI_CONTAINERID: 'one', CNI_IFNAME: 'eth0', ...variables },
+    })
+    child.stdin
+      .on('error', () => {})
+      .end(typeof config === 'string' ? config : JSON.stringify(whole))
+    const [printed] = await Promise.all([text(child.stdout), once(child, 'exit')])
+    return { exitCode: child.exitCode, ...(JSON.parse(printed || '{}') as object) }
+  }
+
+  call(
+    command: string,
+    { name, host }: Omit<Pod, 'address'>,
+    config?: object,
+  ): Promise<ShimAnswer> {
+    const args = `IgnoreUnknown=1;K8S_POD_NAMESPACE=shop;K8S_POD_NAME=${name}`
+    const variables = { CNI_CONTAINERID: name, CNI_NETNS: host.sandbox, CNI_ARGS: args }
+    return this.shim({ CNI_COMMAND: command, ...variables }, config)
+  }
+
+  /** It listens on ports 80 and 81. */
+  async addPod(name: string, config?: object): Promise<Pod> {
+    const host = this.#site.host()
+    await Promise.all([host.ask('listen', 80), host.ask('listen', 81)])
+    const { ips, msg } = await this.call('ADD', { name, host }, config)
+    const address = ips?.[0]?.address.replace('/32', '')
+    if (address === undefined) throw new Error(msg)
+    return { name, host, address }
+  }
+}
+
+export class Site implements AsyncDisposable {
+  readonly folder: string = mkdtempSync(join(tmpdir(), 'cni-'))
+  readonly #hosts: Host[] = []
+
+  host(sandbox?: string, env?: object): Host {
+    const host = new Host(sandbox, env)
+    this.#hosts.push(host)
+    return host
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    await Promise.all(this.#hosts.map((host) => host.end()))
+    rmSync(this.folder, { recursive: true })
+  }
+}
