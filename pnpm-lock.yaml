@@ -289,6 +289,12 @@ importers:
         specifier: 4.6.7
         version: 4.6.7
 
+  packages/etcd:
+    dependencies:
+      '@mycelium/interface':
+        specifier: workspace:^
+        version: link:../interface
+
   packages/fabric:
     dependencies:
       '@libp2p/circuit-relay-v2':
@@ -359,6 +365,12 @@ importers:
       fast-check:
         specifier: 4.10.2
         version: 4.10.2
+
+  packages/grpc:
+    dependencies:
+      '@mycelium/interface':
+        specifier: workspace:^
+        version: link:../interface
 
   packages/identity:
     dependencies:
