@@ -143,6 +143,12 @@ importers:
 
   packages/csi:
     dependencies:
+      '@mycelium/disk':
+        specifier: workspace:^
+        version: link:../disk
+      '@mycelium/grpc':
+        specifier: workspace:^
+        version: link:../grpc
       '@mycelium/interface':
         specifier: workspace:^
         version: link:../interface

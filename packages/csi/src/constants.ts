@@ -25,3 +25,16 @@ export const DRIVER_OBJECTS: readonly {
     allowVolumeExpansion: true,
   },
 ]
+
+/** On each PersistentVolume that the driver has made: it stays until its data is gone. */
+export const FINALIZER: string = `${DRIVER}/volume`
+
+/** Smaller claims get this much: ext4 needs room for its journal. */
+export const VOLUME_BYTES_MIN: number = 16 * 2 ** 20
+
+/** Calls that wait for one volume: a kubelet has 110 pods, and repeats each every two minutes. */
+export const WAITING_MAX = 1_024
+
+/** After a failure of the provisioner: at first, then twice as long up to the other. */
+export const RETRY_MS = 1_000
+export const RETRY_MS_MAX = 60_000

@@ -2,6 +2,7 @@ import { cniComponent } from '@mycelium/cni/component'
 import type { Component } from '@mycelium/component'
 import { projectsComponent } from '@mycelium/compose/component'
 import { consensusComponent } from '@mycelium/consensus/component'
+import { csiComponent } from '@mycelium/csi/component'
 import { drillsComponent } from '@mycelium/drills'
 import { endpointsComponent } from '@mycelium/endpoints/component'
 import { linksComponent } from '@mycelium/rhizomorph/component'
@@ -20,6 +21,7 @@ export const COMPONENTS: readonly Component[] = [
   tasksComponent,
   volumesComponent,
   cniComponent,
+  csiComponent,
   ...vmComponents,
   projectsComponent,
   drillsComponent,

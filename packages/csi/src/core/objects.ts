@@ -35,8 +35,6 @@ export interface PersistentVolumeClaim {
   }
   readonly status?: {
     readonly phase?: string
-    readonly capacity?: { readonly storage?: string }
-    readonly allocatedResources?: { readonly storage?: string }
   }
 }
 

@@ -1,0 +1,107 @@
+import { once } from 'node:events'
+import { chmod, mkdir, rm } from 'node:fs/promises'
+import { createServer, type Socket } from 'node:net'
+import { dirname, resolve } from 'node:path'
+import { openPrivateFolder } from '@mycelium/disk'
+import { type Methods, serveGrpc, unary } from '@mycelium/grpc'
+import { AsyncDisposableStack } from '@mycelium/interface/disposal'
+import { Serial } from '@mycelium/interface/serial'
+import { DRIVER } from './constants.ts'
+import type { KubeletInit, NodePlugin } from './driver-types.ts'
+import { Nothing, Registered, Registration } from './messages.ts'
+import { Mounts, type MountsInit } from './mounts.ts'
+import { nodeService } from './node-service.ts'
+
+export interface NodePluginInit extends KubeletInit, MountsInit {}
+
+/** Of the path of a unix socket. */
+const SOCKET_BYTES_MAX = 107
+
+export class KubeletPlugin implements NodePlugin {
+  readonly #init: NodePluginInit
+  readonly #mounts: Mounts
+  readonly #endpoint: string
+  /** The kubelet calls every socket that appears in its folder. */
+  readonly #registration: string
+  readonly #serial = new Serial()
+  #servers: AsyncDisposableStack | undefined
+  #trouble: string | undefined = 'it is stopped'
+
+  constructor(init: NodePluginInit) {
+    const { kubeletFolder = '/var/lib/kubelet' } = init
+    this.#init = init
+    this.#mounts = new Mounts(init)
+    this.#endpoint = resolve(kubeletFolder, 'plugins/mycelium/csi.sock')
+    this.#registration = resolve(kubeletFolder, 'plugins_registry/mycelium.sock')
+    if (Buffer.byteLength(this.#registration) > SOCKET_BYTES_MAX)
+      throw new RangeError(`kubeletFolder is too long for a socket in it, got ${kubeletFolder}`)
+  }
+
+  start(): Promise<void> {
+    return this.#serial.run(async () => {
+      if (this.#servers) return
+      await using servers = new AsyncDisposableStack()
+      await openPrivateFolder(this.#init.folder)
+      this.#trouble = 'no kubelet has asked for it yet'
+      servers.use(await listen(this.#endpoint, nodeService(this.#mounts, this.#init.nodeName)))
+      servers.use(await listen(this.#registration, this.#registrar()))
+      this.#servers = servers.move()
+    })
+  }
+
+  status(): { readonly trouble: string | undefined } {
+    return { trouble: this.#trouble }
+  }
+
+  stop(): Promise<void> {
+    return this.#serial.run(async () => {
+      await this.#servers?.disposeAsync()
+      this.#servers = undefined
+      this.#trouble = 'it is stopped'
+    })
+  }
+
+  async releaseAll(): Promise<void> {
+    const names = await this.#mounts.list()
+    const releases = names.map((name) => this.#mounts.release(name, { force: true }))
+    await Promise.allSettled(releases)
+    await Promise.all(releases)
+  }
+
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.stop()
+  }
+
+  #registrar(): Methods {
+    const service = '/pluginregistration.Registration'
+    const info = { type: 'CSIPlugin', name: DRIVER, endpoint: this.#endpoint }
+    return {
+      [`${service}/GetInfo`]: unary(Nothing, Registration, () => ({
+        ...info,
+        supported_versions: ['1.0.0'],
+      })),
+      [`${service}/NotifyRegistrationStatus`]: unary(Registered, Nothing, (said) => {
+        this.#trouble = said.plugin_registered ? undefined : `the kubelet refuses it: ${said.error}`
+        return {}
+      }),
+    }
+  }
+}
+
+async function listen(path: string, methods: Methods): Promise<AsyncDisposable> {
+  const callers = new Set<Socket>()
+  const server = createServer((socket) => {
+    callers.add(socket.on('close', () => callers.delete(socket)))
+    serveGrpc(socket, methods)
+  })
+  await mkdir(dirname(path), { recursive: true, mode: 0o700 })
+  await rm(path, { force: true })
+  await once(server.listen(path), 'listening')
+  await chmod(path, 0o600)
+  return {
+    async [Symbol.asyncDispose]() {
+      for (const socket of callers) socket.destroy()
+      await server[Symbol.asyncDispose]()
+    },
+  }
+}

@@ -1,0 +1,121 @@
+import type { Clock, Logger } from '@mycelium/interface'
+import { Serial } from '@mycelium/interface/serial'
+import { pause } from '@mycelium/interface/system'
+import { DRIVER, RETRY_MS, RETRY_MS_MAX } from './constants.ts'
+import type { StorageObjects } from './core/objects.ts'
+import { planTasks, type Step, type Task } from './core/plan-tasks.ts'
+import type { Provisioner } from './driver-types.ts'
+import type { KubernetesApi } from './kubernetes-api.ts'
+import type { VolumeStore } from './volume-store.ts'
+
+export interface ProvisionerDeps {
+  readonly api: KubernetesApi
+  readonly volumes: VolumeStore
+  readonly clock: Clock
+  readonly logger?: Logger
+}
+
+/** Volumes that are worked on at once: one may wait a minute for a machine that is away. */
+const LANES = 4
+/** The API takes no longer `message` of an Event. */
+const MESSAGE_CHARACTERS_MAX = 1_024
+
+export class TaskProvisioner implements Provisioner {
+  readonly #deps: ProvisionerDeps
+  readonly #end = new AbortController()
+  readonly #lanes = Array.from({ length: LANES }, () => new Serial())
+  /** By their JSON. One that is done stays while it is planned, and so is not done again. */
+  readonly #planned = new Map<string, AbortController>()
+
+  constructor(deps: ProvisionerDeps) {
+    this.#deps = deps
+  }
+
+  update(objects: StorageObjects): void {
+    const tasks = new Map(planTasks(objects).map((task) => [JSON.stringify(task), task]))
+    for (const [key, wanted] of this.#planned) {
+      if (tasks.delete(key)) continue
+      wanted.abort()
+      this.#planned.delete(key)
+    }
+    for (const [key, task] of tasks) {
+      const wanted = new AbortController()
+      this.#planned.set(key, wanted)
+      void this.#insist(task, AbortSignal.any([wanted.signal, this.#end.signal]))
+    }
+  }
+
+  async stop(): Promise<void> {
+    this.#end.abort()
+    await Promise.all(this.#lanes.map((lane) => lane.run(() => {})))
+  }
+
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.stop()
+  }
+
+  /** A try that has begun goes on when its task is no longer wanted: it leaves nothing half done. */
+  async #insist(task: Task, unwanted: AbortSignal): Promise<void> {
+    const { clock } = this.#deps
+    const lane = this.#lanes[Buffer.from(task.volume).reduce((sum, byte) => sum + byte, 0) % LANES]
+    let told: string | undefined
+    for (let ms = RETRY_MS; !unwanted.aborted; ms = Math.min(2 * ms, RETRY_MS_MAX)) {
+      try {
+        return await lane?.run(async () => {
+          for (const step of unwanted.aborted ? [] : task.steps) await this.#take(step, task.volume)
+        })
+      } catch (error) {
+        const message = error instanceof Error ? error.message : String(error)
+        if (message !== told && !unwanted.aborted && (await this.#warn(task, message)))
+          told = message
+      }
+      await pause(ms, unwanted, clock)
+    }
+  }
+
+  async #take(step: Step, volume: string): Promise<unknown> {
+    const { api, volumes } = this.#deps
+    const options = { signal: this.#end.signal }
+    options.signal.throwIfAborted()
+    switch (step.type) {
+      case 'refuse':
+        throw new Error(step.why)
+      case 'make':
+        return await volumes.make(volume, step.wish, options)
+      case 'allow':
+        return await volumes.allow(volume, step.nodes, options)
+      case 'grow':
+        return await volumes.grow(volume, step.sizeBytes, options)
+      case 'erase':
+        return await volumes.erase(volume, options)
+      case 'create':
+      case 'patch':
+        return await api[step.type](step.path, step.body, options)
+      case 'delete':
+        return await api.delete(step.path, options)
+    }
+  }
+
+  /** @returns whether Kubernetes has taken the Event */
+  async #warn({ about, reason, volume }: Task, message: string): Promise<boolean> {
+    const { api, clock, logger } = this.#deps
+    logger?.log('warn', 'csi:failed', { volume, reason, message })
+    const at = new Date(clock.unixMs()).toISOString()
+    const event = {
+      metadata: { generateName: `${volume}-` },
+      involvedObject: about,
+      type: 'Warning',
+      reason,
+      message: message.slice(0, MESSAGE_CHARACTERS_MAX),
+      source: { component: DRIVER },
+      count: 1,
+      firstTimestamp: at,
+      lastTimestamp: at,
+    }
+    const path = `/api/v1/namespaces/${about.namespace ?? 'default'}/events`
+    return await api.create(path, event, { signal: this.#end.signal }).then(
+      () => true,
+      () => false,
+    )
+  }
+}
