@@ -143,6 +143,12 @@ importers:
 
   packages/csi:
     dependencies:
+      '@mycelium/disk':
+        specifier: workspace:^
+        version: link:../disk
+      '@mycelium/grpc':
+        specifier: workspace:^
+        version: link:../grpc
       '@mycelium/interface':
         specifier: workspace:^
         version: link:../interface
@@ -512,6 +518,9 @@ importers:
       '@multiformats/multiaddr':
         specifier: 13.0.3
         version: 13.0.3
+      '@mycelium/cni':
+        specifier: workspace:^
+        version: link:../cni
       '@mycelium/component':
         specifier: workspace:^
         version: link:../component
@@ -521,6 +530,9 @@ importers:
       '@mycelium/consensus':
         specifier: workspace:^
         version: link:../consensus
+      '@mycelium/csi':
+        specifier: workspace:^
+        version: link:../csi
       '@mycelium/disk':
         specifier: workspace:^
         version: link:../disk

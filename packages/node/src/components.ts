@@ -1,6 +1,8 @@
+import { cniComponent } from '@mycelium/cni/component'
 import type { Component } from '@mycelium/component'
 import { projectsComponent } from '@mycelium/compose/component'
 import { consensusComponent } from '@mycelium/consensus/component'
+import { csiComponent } from '@mycelium/csi/component'
 import { drillsComponent } from '@mycelium/drills'
 import { endpointsComponent } from '@mycelium/endpoints/component'
 import { etcdComponent } from '@mycelium/etcd/component'
@@ -20,6 +22,8 @@ export const COMPONENTS: readonly Component[] = [
   tasksComponent,
   volumesComponent,
   etcdComponent,
+  cniComponent,
+  csiComponent,
   ...vmComponents,
   projectsComponent,
   drillsComponent,
