@@ -20,7 +20,7 @@ const DNS_NAME = 0x82
 const IP_ADDRESS = 0x87
 const KEY_ID_BYTES = 20
 const SERIAL_BYTES = 16
-const COMMON_NAME_BYTES_MAX = 64
+const NAME_BYTES_MAX = 64
 /** RFC 5280, section 4.1.2.5: earlier years have two digits. */
 const GENERALIZED_FROM_YEAR = 2050
 
@@ -30,6 +30,8 @@ const ED25519 = Buffer.from('300506032b6570', 'hex')
 const ECDSA_SHA256 = Buffer.from('300a06082a8648ce3d040302', 'hex')
 /** OID 2.5.4.3, commonName. */
 const COMMON_NAME = Buffer.from('0603550403', 'hex')
+/** OID 2.5.4.10, organizationName. */
+const ORGANIZATION = Buffer.from('060355040a', 'hex')
 /** The extension basicConstraints (RFC 5280, section 4.2.1.9): critical, cA, no CA below it. */
 const IS_AUTHORITY = Buffer.from('30120603551d130101ff040830060101ff020100', 'hex')
 /** keyUsage (4.2.1.3): critical, keyCertSign. extKeyUsage (4.2.1.12): serverAuth, clientAuth. */
@@ -43,6 +45,8 @@ const EXTENSIONS = { subjectKeyIdentifier: 14, subjectAltName: 17, authorityKeyI
 
 export interface CertificateInit {
   readonly subject: string
+  /** Of the subject, which Kubernetes takes for its group. */
+  readonly organization?: string
   readonly issuer: string
   /** Of the subject. */
   readonly publicKey: KeyObject
@@ -79,7 +83,7 @@ export function buildCertificate(init: CertificateInit): string {
     validity === undefined
       ? endless()
       : der(SEQUENCE, timeOf(validity.from), timeOf(validity.until)),
-    distinguishedName(subject),
+    distinguishedName(subject, init.organization),
     publicKey.export({ type: 'spki', format: 'der' }),
     ...(extensions.length > 0 ? [der(CONTEXT_3, der(SEQUENCE, ...extensions))] : []),
   )
@@ -122,14 +126,17 @@ function generalName(host: string): Buffer {
   return der(IP_ADDRESS, Buffer.from(head + tail.padStart(32 - head.length, '0'), 'hex'))
 }
 
-function distinguishedName(commonName: string): Buffer {
-  const bytes = Buffer.from(commonName)
-  if (bytes.byteLength < 1 || bytes.byteLength > COMMON_NAME_BYTES_MAX) {
-    throw new RangeError(
-      `name must have 1..${COMMON_NAME_BYTES_MAX} bytes, got ${bytes.byteLength}`,
-    )
+function distinguishedName(commonName: string, organization?: string): Buffer {
+  const before = organization === undefined ? [] : [attribute(ORGANIZATION, organization)]
+  return der(SEQUENCE, ...before, attribute(COMMON_NAME, commonName))
+}
+
+function attribute(type: Buffer, name: string): Buffer {
+  const bytes = Buffer.from(name)
+  if (bytes.byteLength < 1 || bytes.byteLength > NAME_BYTES_MAX) {
+    throw new RangeError(`name must have 1..${NAME_BYTES_MAX} bytes, got ${bytes.byteLength}`)
   }
-  return der(SEQUENCE, der(SET, der(SEQUENCE, COMMON_NAME, der(UTF8_STRING, bytes))))
+  return der(SET, der(SEQUENCE, type, der(UTF8_STRING, bytes)))
 }
 
 /** Section 4.1.2.5: the last value means that there is no end. No clock is needed. */
