@@ -29,8 +29,10 @@ export interface InstanceServerDeps {
 }
 
 export interface InstanceServerInit {
-  /** The services by name; nothing else on this machine can be reached. */
+  /** The services by name. Beside those of `targetOf`, nothing on this machine can be reached. */
   readonly services: Readonly<Record<string, ServiceTarget>>
+  /** For services that come and go: asked for each stream whose name `services` has not. */
+  readonly targetOf?: (service: string) => ServiceTarget | undefined
   /** Which members may use which service. @default all, all */
   readonly mayUse?: (node: NodeId, service: string) => boolean
   /** Begins the purpose of each channel; the name of the service follows. @default 'endpoint/' */
@@ -68,7 +70,7 @@ const CONNECT_MS_DEFAULT = 5_000
 
 class ChannelInstances implements InstanceServer {
   readonly #deps: InstanceServerDeps
-  readonly #targets: ReadonlyMap<string, ServiceTarget>
+  readonly #targetOf: (service: string) => ServiceTarget | undefined
   readonly #mayUse: (node: NodeId, service: string) => boolean
   readonly #prefix: string
   readonly #channelsMax: number
@@ -79,8 +81,9 @@ class ChannelInstances implements InstanceServer {
 
   constructor(deps: InstanceServerDeps, init: InstanceServerInit) {
     this.#deps = deps
-    this.#targets = new Map(Object.entries(init.services))
-    for (const name of this.#targets.keys()) checkService(name)
+    const targets = new Map(Object.entries(init.services))
+    for (const name of targets.keys()) checkService(name)
+    this.#targetOf = (service) => targets.get(service) ?? init.targetOf?.(service)
     this.#mayUse = init.mayUse ?? ((): boolean => true)
     this.#prefix = init.purposePrefix ?? PURPOSE_PREFIX_DEFAULT
     this.#channelsMax = init.channelsMax ?? CHANNELS_MAX_DEFAULT
@@ -147,7 +150,7 @@ class ChannelInstances implements InstanceServer {
       stream.resetCode = code
       stream.destroy()
     }
-    const target = this.#targets.get(service)
+    const target = this.#targetOf(service)
     if (target === undefined) return refuse('unknown-service')
     if (!this.#mayUse(connection.channel.remote, service)) return refuse('not-allowed')
     const socket = connect({ ...target, allowHalfOpen: true, noDelay: true })

@@ -282,11 +282,15 @@ describe('the serving end', () => {
     const target = { host: HOST, port: service.port }
     await using serving = serveInstances(
       { channels: network.provider(server), clock },
-      { services: { open: target, closed: target }, mayUse: (_, name) => name === 'open' },
+      {
+        services: { open: target, closed: target },
+        targetOf: (name) => (name === 'found' ? target : undefined),
+        mayUse: (_, name) => name !== 'closed',
+      },
     )
     await serving.start()
     const outcomes: string[] = []
-    for (const name of ['open', 'closed', 'other', 'toString']) {
+    for (const name of ['open', 'found', 'closed', 'other', 'toString']) {
       await using endpoint = createEndpoint(
         {
           channels: network.provider(client),
@@ -307,6 +311,7 @@ describe('the serving end', () => {
     }
     expect(outcomes).toEqual([
       'open: one',
+      'found: one',
       'closed: server refuses a stream: this node may not use the service',
       'other: server refuses a stream: it does not offer the service',
       'toString: server refuses a stream: it does not offer the service',
