@@ -25,7 +25,14 @@ export type {
 export type { BootOrder } from './core/boot-turn.ts'
 export { KERNEL_ARGUMENTS_BYTES_MAX } from './core/qemu-command.ts'
 export { writeImage } from './disk/write-image.ts'
-export type { SocketPlace } from './guard.ts'
+export { createDeadlineRegion, spawnGuarded } from './guard.ts'
+export type {
+  DeadlinePage,
+  GuardedExit,
+  GuardedInit,
+  GuardedProcess,
+  SocketPlace,
+} from './guard.ts'
 export type {
   DiskInit,
   GuestHardware,
