@@ -150,7 +150,7 @@ async function findVm(
 }
 
 /** As `memory 256 MiB, not 512 MiB`. */
-function differencesOf(existing: Vm, wanted: NewVm): string[] {
+export function differencesOf(existing: Vm, wanted: NewVm): string[] {
   const pacing = ({ pacing: said }: Pick<Vm, 'pacing'>): string => JSON.stringify(said ?? {})
   const yesOrNo = (isSo = false): string => (isSo ? 'yes' : 'no')
   const disk = existing.volume?.mebibytes ?? 0
