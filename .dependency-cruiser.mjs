@@ -11,7 +11,7 @@ const layers = [
   ['etcd', 'cni', 'csi'],
   ['endophyte'],
   ['vms'],
-  ['compose'],
+  ['compose', 'kubernetes'],
   ['drills'],
   ['node'],
 ]

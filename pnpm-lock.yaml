@@ -472,6 +472,55 @@ importers:
         specifier: ^1.0.5
         version: 1.0.5
 
+  packages/kubernetes:
+    dependencies:
+      '@mycelium/interface':
+        specifier: workspace:^
+        version: link:../interface
+    devDependencies:
+      '@mycelium/cni':
+        specifier: workspace:^
+        version: link:../cni
+      '@mycelium/component':
+        specifier: workspace:^
+        version: link:../component
+      '@mycelium/csi':
+        specifier: workspace:^
+        version: link:../csi
+      '@mycelium/disk':
+        specifier: workspace:^
+        version: link:../disk
+      '@mycelium/endophyte':
+        specifier: workspace:^
+        version: link:../endophyte
+      '@mycelium/endpoints':
+        specifier: workspace:^
+        version: link:../endpoints
+      '@mycelium/etcd':
+        specifier: workspace:^
+        version: link:../etcd
+      '@mycelium/identity':
+        specifier: workspace:^
+        version: link:../identity
+      '@mycelium/lease':
+        specifier: workspace:^
+        version: link:../lease
+      '@mycelium/rhizomorph':
+        specifier: workspace:^
+        version: link:../rhizomorph
+      '@mycelium/spores':
+        specifier: workspace:^
+        version: link:../spores
+      '@mycelium/vms':
+        specifier: workspace:^
+        version: link:../vms
+      commander:
+        specifier: 15.1.0
+        version: 15.1.0
+      zod:
+        specifier: 4.6.7
+        version: 4.6.7
+
   packages/lease:
     dependencies:
       '@mycelium/disk':
@@ -560,6 +609,9 @@ importers:
       '@mycelium/interface':
         specifier: workspace:^
         version: link:../interface
+      '@mycelium/kubernetes':
+        specifier: workspace:^
+        version: link:../kubernetes
       '@mycelium/ram':
         specifier: workspace:^
         version: link:../ram

@@ -30,6 +30,7 @@ const libraries = [
   'endophyte',
   'vms',
   'compose',
+  'kubernetes',
   'drills',
 ].filter((name) => existsSync(`packages/${name}/src/index.ts`))
 

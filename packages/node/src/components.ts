@@ -6,6 +6,7 @@ import { csiComponent } from '@mycelium/csi/component'
 import { drillsComponent } from '@mycelium/drills'
 import { endpointsComponent } from '@mycelium/endpoints/component'
 import { etcdComponent } from '@mycelium/etcd/component'
+import { kubernetesComponent } from '@mycelium/kubernetes/component'
 import { linksComponent } from '@mycelium/rhizomorph/component'
 import { placesComponent, stateComponent } from '@mycelium/spores/component'
 import { volumesComponent } from '@mycelium/storage/component'
@@ -26,5 +27,6 @@ export const COMPONENTS: readonly Component[] = [
   csiComponent,
   ...vmComponents,
   projectsComponent,
+  kubernetesComponent,
   drillsComponent,
 ]

@@ -1,0 +1,79 @@
+import { createEndpoint } from '@mycelium/endpoints'
+import type { NodeId } from '@mycelium/interface'
+import { pause } from '@mycelium/interface/system'
+import { createKubernetesClient, type KubernetesClient } from '../client.ts'
+import { API_PORT } from '../constants.ts'
+import { planK3s } from '../core/k3s.ts'
+import { API_URL, type Setup } from '../core/setup.ts'
+import { planStock } from '../core/stock.ts'
+import type { Ticket } from './desk.ts'
+import { findPrograms, maySpare } from './host.ts'
+import { API_CHANNELS, type Side, type SideDeps, TOKEN_SECONDS } from './side.ts'
+
+/** How late it hears of servers that come and go. */
+const LOOK_MS = 500
+
+/** A machine that runs pods, and reaches the API of any server through the links. */
+export class Agent implements Side {
+  readonly #deps: SideDeps
+  #token = ''
+
+  constructor(deps: SideDeps) {
+    this.#deps = deps
+  }
+
+  async open(signal: AbortSignal): Promise<AsyncDisposable> {
+    const { context, roster, duties } = this.#deps
+    const endpoint = await duties.insist('the way to the API', signal, async () => {
+      const listen = { host: '127.0.0.1', port: API_PORT }
+      const made = createEndpoint(context, { ...API_CHANNELS, listen })
+      await made.start()
+      return made
+    })
+    const timer = setInterval(() => {
+      const reached = new Set<string>(context.fabric.peers.map(({ peer }) => peer))
+      const servers = roster.machines.filter(({ role }) => role === 'server')
+      endpoint.setInstances(
+        servers.flatMap(({ node }) => (reached.has(node) ? { node: node as NodeId } : [])),
+      )
+    }, LOOK_MS)
+    return {
+      [Symbol.asyncDispose]: async () => {
+        clearInterval(timer)
+        await endpoint.stop()
+      },
+    }
+  }
+
+  async plan(signal: AbortSignal): Promise<Setup> {
+    const { machine, context } = this.#deps
+    const { folder } = context
+    const paths = findPrograms(machine.role, machine.binaries)
+    const { ca, keys, agentToken = '' } = await this.#ticket(signal)
+    return keys
+      ? planStock({ machine, folder, paths, ca, keys, maySpare: maySpare() })
+      : planK3s({ machine, folder, k3s: paths['k3s'] ?? '', agentToken })
+  }
+
+  async connect(signal: AbortSignal): Promise<KubernetesClient> {
+    const { ca } = await this.#ticket(signal)
+    return createKubernetesClient({ server: API_URL, ca, token: () => this.#token })
+  }
+
+  async serve(_: KubernetesClient, signal: AbortSignal): Promise<void> {
+    for (;;) {
+      await pause((TOKEN_SECONDS * 1_000) / 24, signal)
+      await this.#ticket(signal)
+    }
+  }
+
+  async #ticket(signal: AbortSignal): Promise<Ticket> {
+    const { desk, duties } = this.#deps
+    return await duties.insist('asking a server', signal, async () => {
+      const { ticket } = await desk.ask({ type: 'ticket' }, signal)
+      if (ticket === undefined) throw new Error('it gave no credentials')
+      this.#token = ticket.token
+      return ticket
+    })
+  }
+}

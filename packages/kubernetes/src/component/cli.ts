@@ -1,0 +1,107 @@
+import { resolve } from 'node:path'
+import { clientOf, EXIT_OK, type OptionsOf, type ResultOf } from '@mycelium/component'
+import {
+  type AddCommand,
+  addDefaultCommand,
+  addNodeOptions,
+  integer,
+  internalOf,
+  type NodeOptions,
+  pathsOf,
+  renderTable,
+  serveUntilEnd,
+} from '@mycelium/component/cli'
+import type { Command } from 'commander'
+import { type Commands, KUBERNETES_COMMANDS, type Status } from './commands.ts'
+
+interface Options extends NodeOptions {
+  readonly name?: string
+  readonly agent?: boolean
+  readonly binaries?: string
+  readonly erase?: boolean
+  readonly server?: string
+}
+
+const STATES = {
+  disabled: 'Kubernetes is not enabled on this machine: mycelium kubernetes enable',
+  starting: 'Kubernetes starts on this machine. See how far it is: mycelium kubernetes status',
+  running: 'Kubernetes runs on this machine.',
+  fenced: 'This machine is fenced: it runs no pods until the network gives it its lease again.',
+}
+
+/** Adds `mycelium kubernetes`, and the role of the process that watches over its programs. */
+export const addKubernetes: AddCommand = (program, act) => {
+  const group = program.command('kubernetes').description('Kubernetes on these machines.')
+  const add = <Name extends keyof Commands>(
+    name: Name,
+    command: Command,
+    inputOf: (options: Options) => OptionsOf<Commands[Name]>,
+    lines: (result: ResultOf<Commands[Name]>, typed: (text: string) => string) => readonly string[],
+  ): void => {
+    addNodeOptions(command.description(KUBERNETES_COMMANDS[name].summary)).action(
+      act(async (options: Options, context) => {
+        const init = { paths: pathsOf(options), signal: context.signal }
+        const result = await clientOf(KUBERNETES_COMMANDS)(name, inputOf(options), init)
+        context.result(`mycelium.${name}/1`, result, () => lines(result, context.typed))
+        return EXIT_OK
+      }),
+    )
+  }
+  add(
+    'kubernetes.enable',
+    group
+      .command('enable')
+      .option('--name <name>', 'of its Node; by default the name of the host')
+      .option('--agent', 'no control plane, though this is a full node')
+      .option('--binaries <folder>', 'the stock programs in it, instead of K3s'),
+    ({ name, agent, binaries }) => ({
+      name,
+      isAgent: agent,
+      binaries: binaries === undefined ? undefined : resolve(binaries),
+    }),
+    linesOf,
+  )
+  add('kubernetes.status', addDefaultCommand(group, 'status'), () => ({}), linesOf)
+  add(
+    'kubernetes.disable',
+    group.command('disable').option('--erase', 'on the last machine: delete all objects too'),
+    ({ erase }) => ({ isErasing: erase }),
+    linesOf,
+  )
+  add(
+    'kubernetes.kubeconfig',
+    group.command('kubeconfig').option('--server <url>', 'how kubectl reaches this machine'),
+    ({ server }) => ({ server }),
+    ({ kubeconfig }) => kubeconfig.trimEnd().split('\n'),
+  )
+  addWarden(program, act)
+}
+
+const addWarden: AddCommand = (program, act) => {
+  internalOf(program)
+    .command('kubernetes-warden')
+    .exitOverride()
+    .requiredOption('--folder <path>')
+    .requiredOption('--until <ms>', 'since the boot', integer(1, Number.MAX_SAFE_INTEGER))
+    .action(
+      act(async (init: { readonly folder: string; readonly until: number }) => {
+        const ended = serveUntilEnd({ isDetached: true })
+        await (await import('./warden.ts')).runWarden(init, ended)
+        return EXIT_OK
+      }),
+    )
+}
+
+function linesOf(status: Status, typed: (text: string) => string): string[] {
+  const { state, troubles, machines, programs, logs } = status
+  const rows = machines.map(({ name, role, address, node, isSelf, isReached }) => {
+    return [name, role, address, isSelf ? 'this one' : isReached ? 'reached' : 'away', node]
+  })
+  const own = programs.map(({ name, isRunning }) => (isRunning ? name : `${name} (not running)`))
+  return [
+    typed(STATES[state]),
+    ...troubles.map((trouble) => `trouble: ${trouble}`),
+    ...(own.length > 0 ? [`programs: ${own.join(', ')}`, `logs: ${logs}`] : []),
+    ...(rows.length > 0 ? renderTable(['NAME', 'ROLE', 'ADDRESS', 'LINK', 'NODE'], rows) : []),
+  ]
+}

@@ -1,0 +1,96 @@
+import {
+  type CommandSpecs,
+  type InputOf,
+  nodeId,
+  nothing,
+  type ResultOf,
+} from '@mycelium/component'
+import * as z from 'zod'
+
+/** In the folder of the component, while this machine is one of the cluster. */
+export const ENABLED_FILE = 'machine.json'
+
+/** A certificate has it after `system:node:`, in 64 bytes. */
+export const machineName = z.lazy(() =>
+  z
+    .string()
+    .regex(/^[a-z0-9]([a-z0-9-]{0,50}[a-z0-9])?$/, 'must be 1 to 52 of a-z, 0-9 and, within, -'),
+)
+export const role = z.lazy(() => z.enum(['server', 'agent']))
+export const distribution = z.lazy(() => z.enum(['k3s', 'stock']))
+
+const status = z.lazy(() =>
+  z.object({
+    /** Of this machine. `fenced`: it has no lease, and runs no pods. */
+    state: z.enum(['disabled', 'starting', 'running', 'fenced']),
+    /** What does not work, for people. */
+    troubles: z.array(z.string()),
+    distribution: distribution.optional(),
+    machines: z.array(
+      z.object({
+        name: z.string(),
+        node: nodeId,
+        role,
+        address: z.string(),
+        isSelf: z.boolean(),
+        isReached: z.boolean(),
+      }),
+    ),
+    programs: z.array(z.object({ name: z.string(), isRunning: z.boolean(), ends: z.int() })),
+    /** The folder of what these print. */
+    logs: z.string(),
+  }),
+)
+
+/** What a node can be asked about Kubernetes. */
+export const KUBERNETES_COMMANDS = {
+  'kubernetes.enable': {
+    summary: "Makes this machine one of the network's Kubernetes cluster.",
+    authority: 'admin',
+    where: 'daemon',
+    isAudited: true,
+    auditedFields: ['name', 'isAgent', 'binaries'],
+    silenceMs: 90_000,
+    input: z.lazy(() =>
+      z.object({
+        name: machineName.optional(),
+        isAgent: z.boolean().default(false),
+        binaries: z.string().startsWith('/', 'must be an absolute path').max(4_096).optional(),
+      }),
+    ),
+    output: status,
+  },
+  'kubernetes.status': {
+    summary: 'Tells how Kubernetes is on this machine, and which others run it.',
+    authority: 'read',
+    where: 'daemon',
+    input: nothing,
+    output: status,
+  },
+  'kubernetes.disable': {
+    summary: 'Ends the pods of this machine, and takes it out of the cluster.',
+    authority: 'admin',
+    where: 'daemon',
+    isAudited: true,
+    auditedFields: ['isErasing'],
+    silenceMs: 180_000,
+    input: z.lazy(() => z.object({ isErasing: z.boolean().default(false) })),
+    output: status,
+  },
+  'kubernetes.kubeconfig': {
+    summary: 'Gives the configuration of kubectl for an administrator of the cluster.',
+    authority: 'admin',
+    where: 'daemon',
+    isAudited: true,
+    input: z.lazy(() =>
+      z.object({
+        server: z.url({ protocol: /^https$/, error: 'must be as https://HOST:6443' }).optional(),
+      }),
+    ),
+    output: z.lazy(() => z.object({ kubeconfig: z.string() })),
+  },
+} as const satisfies CommandSpecs
+
+export type Commands = typeof KUBERNETES_COMMANDS
+export type Input<Name extends keyof Commands> = InputOf<Commands[Name]>
+export type Status = ResultOf<Commands['kubernetes.status']>

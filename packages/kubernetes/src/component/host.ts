@@ -1,0 +1,142 @@
+/** What Kubernetes needs of the machine, and what it leaves on it. */
+import { execFile } from 'node:child_process'
+import { once } from 'node:events'
+import { accessSync, constants, existsSync, readFileSync } from 'node:fs'
+import { rm } from 'node:fs/promises'
+import { createServer } from 'node:net'
+import { hostname, networkInterfaces } from 'node:os'
+import { join } from 'node:path'
+import { promisify } from 'node:util'
+import { NotReadyError, UsageError } from '@mycelium/component'
+import { API_PORT, POD_RANGE, SERVICE_RANGE } from '../constants.ts'
+import { K3S_CONFIG, K3S_SERVER_FOLDER } from '../core/k3s.ts'
+import { isBelow, type Mount, mountOf, readMounts } from '../core/mounts.ts'
+import type { Role } from '../core/roster.ts'
+import { RUNTIME_FOLDER, stockProgramsOf } from '../core/stock.ts'
+import { machineName } from './commands.ts'
+
+const KUBELET_FOLDER = '/var/lib/kubelet'
+const KUBELET_PORT = 10_250
+const CAP_SYS_RESOURCE = 24n
+/** By program: its package in Debian. */
+const TOOLS = { unshare: 'util-linux', nsenter: 'util-linux', ip: 'iproute2', nft: 'nftables' }
+const RUNTIME = { containerd: 'containerd', runc: 'runc' }
+
+const GET_K3S =
+  'put the program k3s into /usr/local/bin (https://docs.k3s.io/installation; with its ' +
+  'installer, set INSTALL_K3S_SKIP_ENABLE=true), or name a folder of stock programs with --binaries'
+
+export function searchPath(binaries: string | undefined): string[] {
+  const own = (process.env['PATH'] ?? '').split(':').filter((folder) => folder.startsWith('/'))
+  return [...(binaries ? [binaries] : []), ...own, '/usr/local/bin', '/usr/sbin', '/sbin']
+}
+
+function mayAccess(path: string, mode: number): boolean {
+  try {
+    accessSync(path, mode)
+    return true
+  } catch {
+    return false
+  }
+}
+
+/**
+ * The paths of all that a machine runs, by name.
+ *
+ * @throws {NotReadyError} one is missing
+ */
+export function findPrograms(role: Role, binaries: string | undefined): Record<string, string> {
+  const packages: Record<string, string> = { ...TOOLS, ...(binaries && RUNTIME) }
+  const own = binaries === undefined ? ['k3s'] : stockProgramsOf(role)
+  const paths: Record<string, string> = {}
+  for (const name of [...own.filter((one) => !(one in packages)), ...Object.keys(packages)]) {
+    const debian = packages[name]
+    const folders = binaries === undefined || debian ? searchPath(binaries) : [binaries]
+    const path = folders.map((one) => join(one, name)).find((one) => mayAccess(one, constants.X_OK))
+    if (path !== undefined) paths[name] = path
+    else if (debian) throw new NotReadyError(`${name} is missing`, { fix: `apt install ${debian}` })
+    else if (binaries === undefined) throw new NotReadyError('K3s is missing', { fix: GET_K3S })
+    else throw new NotReadyError(`${binaries} has no program ${name}`)
+  }
+  return paths
+}
+
+/** @throws {NotReadyError} Kubernetes could not run here, or would harm what does */
+export async function checkHost(binaries: string | undefined): Promise<void> {
+  if (process.geteuid?.() !== 0) {
+    throw new NotReadyError('Kubernetes needs root', { fix: 'run the daemon as root' })
+  }
+  if (statusField('NoNewPrivs') === '1' || !mayAccess('/var/lib', constants.W_OK)) {
+    throw new NotReadyError('the daemon runs in a sandbox, in which no pod could', {
+      fix: 'open its unit, as the page on Kubernetes of the documentation shows',
+    })
+  }
+  for (const path of ['/run', KUBELET_FOLDER]) {
+    const mount = mountOf(mounts(), path)
+    if (mount?.isShared) continue
+    throw new NotReadyError(`pods would not see what is mounted in ${path}`, {
+      fix: `mount --make-rshared ${mount?.path ?? '/'}`,
+    })
+  }
+  for (const range of [POD_RANGE, SERVICE_RANGE]) {
+    const own = ownAddresses().find((address) => address.startsWith(range.replace('0.0/16', '')))
+    if (own) throw new NotReadyError(`Kubernetes takes ${range}, in which this machine has ${own}`)
+  }
+  for (const port of [API_PORT, KUBELET_PORT]) await checkPort(port)
+  if (binaries === undefined && existsSync(K3S_SERVER_FOLDER) && !existsSync(K3S_CONFIG)) {
+    throw new NotReadyError(`${K3S_SERVER_FOLDER} is of another cluster`, { fix: 'move it away' })
+  }
+}
+
+async function checkPort(port: number): Promise<void> {
+  const server = createServer()
+  await once(server.listen(port), 'listening').catch((cause: unknown) => {
+    const fix = 'stop the Kubernetes that runs here, as by systemctl disable --now k3s'
+    throw new NotReadyError(`port ${port} is in use`, { fix, cause })
+  })
+  await once(server.close(), 'close')
+}
+
+/** @throws {UsageError} that of the host is none for a Node */
+export function nameOfHost(): string {
+  const [name = ''] = hostname().toLowerCase().split('.')
+  if (machineName.safeParse(name).success) return name
+  throw new UsageError(`${hostname()} is no name for a Node: choose one with --name`)
+}
+
+/** Addresses and names by which people may reach this machine. */
+export function ownHosts(): string[] {
+  const names = [hostname().toLowerCase(), 'localhost'].filter((one) => /^[a-z0-9.-]+$/.test(one))
+  return [...new Set(['127.0.0.1', ...ownAddresses(), ...names])]
+}
+
+function ownAddresses(): string[] {
+  return Object.values(networkInterfaces())
+    .flatMap((entries) => entries ?? [])
+    .flatMap(({ family, address }) => (family === 'IPv4' ? address : []))
+}
+
+/** Whether processes may be spared when memory lacks. */
+export function maySpare(): boolean {
+  return ((BigInt(`0x${statusField('CapEff') ?? 0}`) >> CAP_SYS_RESOURCE) & 1n) === 1n
+}
+
+function statusField(name: string): string | undefined {
+  const status = readFileSync('/proc/self/status', 'utf8')
+  return new RegExp(`^${name}:\\s*(\\w+)`, 'm').exec(status)?.[1]
+}
+
+const mounts = (): Mount[] => readMounts(readFileSync('/proc/self/mountinfo', 'utf8'))
+
+/** Once its pods are gone. Nothing is removed before all is unmounted: it may be a volume. */
+export async function clearHost(folder: string, binaries: string | undefined): Promise<void> {
+  const own =
+    binaries === undefined ? ['/run/k3s', K3S_SERVER_FOLDER, K3S_CONFIG] : [RUNTIME_FOLDER]
+  const folders = [...own, join(KUBELET_FOLDER, 'pods'), folder]
+  const find = (): Mount | undefined =>
+    mounts().findLast(({ path }) => folders.some((one) => isBelow(path, one)))
+  for (let mount = find(); mount; mount = find()) {
+    await promisify(execFile)('umount', ['--lazy', '--no-canonicalize', mount.path])
+  }
+  for (const path of folders) await rm(path, { recursive: true, force: true })
+}

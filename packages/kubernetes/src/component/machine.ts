@@ -1,0 +1,187 @@
+import { setMaxListeners } from 'node:events'
+import type { PodNetwork } from '@mycelium/cni'
+import type { Offer } from '@mycelium/component'
+import type { NodePlugin } from '@mycelium/csi'
+import type { FencingLease } from '@mycelium/interface'
+import { AsyncDisposableStack } from '@mycelium/interface/disposal'
+import { pause } from '@mycelium/interface/system'
+import { POD_RANGE } from '../constants.ts'
+import { leasesOf } from '../core/fence.ts'
+import { cniFoldersOf } from '../core/stock.ts'
+import { messageOf } from '../errors.ts'
+import { Agent } from './agent.ts'
+import type { Status } from './commands.ts'
+import { Duties } from './duties.ts'
+import { bareCluster, feedNetwork, publishSpores } from './feeds.ts'
+import { Server } from './server.ts'
+import type { SideDeps } from './side.ts'
+import { WardenLink } from './warden-link.ts'
+
+/**
+ * Of the machine's lease. Longer: pods of a dead machine run elsewhere later. Shorter: they end
+ * sooner when the daemon or the majority is away, which they outlive by 12 to 19 s.
+ */
+const TTL_MS = 20_000
+/** For the kernel to end all pods, once the guard has killed the first process. */
+const STOP_MS = 1_000
+const ORDER_MS = 250
+const RETRY_MS_MIN = 500
+/** Above the lease's time: the pods of a machine that cannot start are moved meanwhile. */
+const RETRY_MS_MAX = 32_000
+
+interface Parts {
+  readonly network: PodNetwork
+  readonly plugin: NodePlugin
+}
+
+/** Kubernetes on this machine. Its programs run while it holds its lease, and only then. */
+export class RunningMachine {
+  readonly side: Server | Agent
+  state: Status['state'] = 'starting'
+  offers: readonly Offer[] = []
+  readonly #deps: SideDeps
+  readonly #stopped = new AbortController()
+  readonly #running: Promise<void>
+  #parts: Parts | undefined
+  #warden: WardenLink | undefined
+  #failure: string | undefined
+  #isLeaving = false
+
+  constructor(deps: Omit<SideDeps, 'duties'>) {
+    this.#deps = { ...deps, duties: new Duties(deps.context.logger) }
+    this.side = deps.machine.role === 'server' ? new Server(this.#deps) : new Agent(this.#deps)
+    this.#running = this.#run(this.#stopped.signal).catch((error: unknown) => {
+      if (!this.#stopped.signal.aborted) this.#failure = messageOf(error)
+    })
+  }
+
+  get programs(): Status['programs'] {
+    const all = this.#warden?.programs ?? []
+    return all.map(({ name, isRunning, ends }) => ({ name, isRunning, ends }))
+  }
+
+  get troubles(): string[] {
+    const { network, plugin } = (this.state === 'running' && this.#parts) || {}
+    return [
+      this.#failure,
+      ...this.#deps.duties.troubles,
+      ...(this.#warden?.programs ?? []).map(
+        ({ name, lastWords }) => lastWords && `${name} has ended: ${lastWords}`,
+      ),
+      network?.status().trouble,
+      plugin?.status().trouble,
+    ].flatMap((trouble) => trouble || [])
+  }
+
+  /** The programs go on until the lease runs out, or the next daemon takes them over. */
+  async stop(): Promise<void> {
+    this.#stopped.abort(new Error('Kubernetes stops on this machine'))
+    await this.#running
+  }
+
+  /** Ends the programs and the pods, and gives up what they had. */
+  async remove(): Promise<void> {
+    this.#isLeaving = true
+    await this.stop()
+    using warden = await WardenLink.find(this.#deps.context.folder)
+    await warden?.end()
+    await this.#parts?.plugin.releaseAll()
+    await this.#parts?.network.remove()
+  }
+
+  async #run(signal: AbortSignal): Promise<void> {
+    const { context, machine, duties } = this.#deps
+    await using ends = new AsyncDisposableStack()
+    ends.use(await this.side.open(signal))
+    const runtime = {
+      clusterRange: POD_RANGE,
+      ...(machine.binaries && cniFoldersOf(context.folder)),
+    }
+    const open = () => context.cni.open(runtime)
+    const network = ends.use(await duties.insist('the network of pods', signal, open))
+    const serve = () => context.csi.serve({ nodeName: machine.name })
+    const plugin = ends.use(await duties.insist('the driver of volumes', signal, serve))
+    this.#parts = { network, plugin }
+    for (let ms = RETRY_MS_MIN; !signal.aborted; await pause(ms, signal)) {
+      try {
+        await this.#runUnderLease(this.#parts, signal)
+        ms = RETRY_MS_MIN
+      } catch (error) {
+        if (signal.aborted) return
+        this.#failure = messageOf(error)
+        context.logger.log('warn', 'Kubernetes does not start', { error: this.#failure })
+        ms = Math.min(2 * ms, RETRY_MS_MAX)
+      }
+    }
+  }
+
+  /** Resolves when the programs have ended; rejects if they could not start. */
+  async #runUnderLease(parts: Parts, stopped: AbortSignal): Promise<void> {
+    const { context } = this.#deps
+    await using lease = await this.#takeLease(stopped)
+    const until = (): number => Math.floor(lease.validUntil - STOP_MS)
+    const leased = AbortSignal.any([stopped, lease.lost])
+    this.state = 'starting'
+    using warden =
+      (await WardenLink.find(context.folder)) ?? (await this.#start(parts, until, leased))
+    this.#warden = warden
+    this.#failure = undefined
+    const order = (): void => warden.order({ until: until(), isApiReady: this.state === 'running' })
+    const timer = setInterval(order, ORDER_MS)
+    const signal = AbortSignal.any([leased, warden.gone])
+    setMaxListeners(0, signal)
+    try {
+      order()
+      await this.#serve(parts, signal)
+    } catch (error) {
+      if (!signal.aborted) throw error
+    } finally {
+      clearInterval(timer)
+      this.#warden = undefined
+    }
+    if (this.#isLeaving) {
+      await warden.end()
+      await lease.release() // its pods move at once
+    }
+    if (stopped.aborted) return
+    this.state = 'fenced'
+    context.logger.log('warn', 'this machine is fenced: its pods have ended')
+    await warden.end()
+    await parts.plugin.releaseAll()
+  }
+
+  async #takeLease(signal: AbortSignal): Promise<FencingLease> {
+    const { context, machine, duties } = this.#deps
+    const init = { ttlMs: TTL_MS, record: new Uint8Array(), wait: false }
+    const [one = '', other = ''] = leasesOf(machine.node)
+    const take = (name: string) => context.leases.acquire(name, init, { signal })
+    return await duties.insist("the machine's lease", signal, () =>
+      context.askState(() => take(one).catch(() => take(other))),
+    )
+  }
+
+  async #start(parts: Parts, until: () => number, signal: AbortSignal): Promise<WardenLink> {
+    const { context, machine, roster } = this.#deps
+    await parts.plugin.releaseAll()
+    const setup = await this.side.plan(signal)
+    // No pod runs, so no policy is lifted; and the programs need the machine's address.
+    const { machines = [] } = (await roster.read({ signal })) ?? {}
+    await parts.network.update(bareCluster(machines))
+    const { trouble } = parts.network.status()
+    if (trouble !== undefined) throw new Error(`the network of pods: ${trouble}`)
+    const place = { folder: context.folder, binaries: machine.binaries }
+    return await WardenLink.start(place, setup, until, signal)
+  }
+
+  async #serve({ network }: Parts, signal: AbortSignal): Promise<void> {
+    using client = await this.side.connect(signal)
+    const offer = (offers: readonly Offer[]): void => void (this.offers = offers)
+    await Promise.allSettled([
+      this.side.serve(client, signal),
+      publishSpores(this.#deps, client, offer, signal),
+      feedNetwork(this.#deps, { client, network }, signal).then(() => {
+        if (!signal.aborted) this.state = 'running'
+      }),
+    ])
+  }
+}

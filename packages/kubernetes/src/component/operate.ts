@@ -1,0 +1,82 @@
+/** The operator: all that one server at a time does for the whole cluster. */
+import type { PersistentVolume, PersistentVolumeClaim, StorageClass } from '@mycelium/csi'
+import { publicKeyOf } from '@mycelium/identity'
+import type { NodeId } from '@mycelium/interface'
+import { pause, within } from '@mycelium/interface/system'
+import type { KubernetesClient } from '../client.ts'
+import type { Resource } from '../core/objects.ts'
+import { tendEndomycetes } from '../operator/endomycetes.ts'
+import { fenceMachines } from '../operator/fencing.ts'
+import { followLogged } from '../operator/reconciler.ts'
+import { coalesce } from './coalesce.ts'
+import { tendEndophytes } from './endophytes.ts'
+import type { SideDeps } from './side.ts'
+
+const LEASE = 'kubernetes/operator'
+/** Shorter than a machine's, so that another server has it when that runs out. */
+const TTL_MS = 10_000
+const RELEASE_MS_MAX = 1_000
+
+/** Whenever this server gets the lease. Rejects when `signal` aborts. */
+export async function operate(
+  deps: SideDeps,
+  client: KubernetesClient,
+  signal: AbortSignal,
+): Promise<never> {
+  for (;;) await takeTurn(deps, client, signal)
+}
+
+async function takeTurn(deps: SideDeps, client: KubernetesClient, end: AbortSignal): Promise<void> {
+  const { context, duties, roster } = deps
+  const { leases, logger } = context
+  const init = { ttlMs: TTL_MS, record: new Uint8Array() }
+  await using lease = await duties.insist("the operator's lease", end, () =>
+    leases.acquire(LEASE, init, { signal: end }),
+  )
+  logger.log('info', 'this server is the operator of Kubernetes')
+  const signal = AbortSignal.any([end, lease.lost])
+  const isListed = async (node: string, name: string): Promise<boolean> => {
+    if (context.membership.state?.isNodeRevoked(publicKeyOf(node))) {
+      await deps.desk.strike(node, signal)
+    }
+    const { machines = [] } = (await roster.read({ signal })) ?? {}
+    return machines.some((one) => one.node === node && one.name === name)
+  }
+  await Promise.allSettled([
+    fenceMachines({ client, logger, leases, isListed }, signal),
+    tendEndomycetes({ client, logger }, { signal }),
+    tendEndophytes({ client, logger, call: context.call }, signal),
+    provision(deps, client, signal),
+  ])
+  if (lease.lost.aborted) return
+  // Otherwise it runs out.
+  await within(RELEASE_MS_MAX, lease.lost, (signal) => lease.release({ signal })).catch(() => {})
+}
+
+async function provision(
+  { context, duties, roster }: SideDeps,
+  client: KubernetesClient,
+  signal: AbortSignal,
+): Promise<void> {
+  const deps = { client, logger: context.logger }
+  await using provisioner = await duties.insist('volumes', signal, () =>
+    context.csi.provision(client),
+  )
+  const update = coalesce(signal, () => {
+    if (!classes.isWhole || !claims.isWhole || !volumes.isWhole || !roster.known) return
+    provisioner.update({
+      machines: roster.machines.map(({ node }) => node as NodeId),
+      classes: [...classes.items.values()],
+      claims: [...claims.items.values()],
+      volumes: [...volumes.items.values()],
+    })
+  })
+  const follow = <Item extends Resource>(path: string) =>
+    followLogged<Item>(deps, path, signal, update)
+  const classes = follow<StorageClass>('/apis/storage.k8s.io/v1/storageclasses')
+  const claims = follow<PersistentVolumeClaim>('/api/v1/persistentvolumeclaims')
+  const volumes = follow<PersistentVolume>('/api/v1/persistentvolumes')
+  for (const { whole } of [classes, claims, volumes]) void whole.then(update)
+  roster.changes.addEventListener('change', update, { signal })
+  await pause(Infinity, signal)
+}

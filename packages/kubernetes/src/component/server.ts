@@ -1,0 +1,151 @@
+import { readFile } from 'node:fs/promises'
+import { join } from 'node:path'
+import { DRIVER_OBJECTS } from '@mycelium/csi'
+import { serveInstances } from '@mycelium/endpoints'
+import { AsyncDisposableStack } from '@mycelium/interface/disposal'
+import { createKubernetesClient, type KubernetesClient } from '../client.ts'
+import { ADMISSION_PORT, API_PORT } from '../constants.ts'
+import { DEFINITIONS } from '../core/definitions.ts'
+import { K3S_SERVER_FOLDER, planK3s } from '../core/k3s.ts'
+import { collectionOf, pathOf } from '../core/objects.ts'
+import { READER_ACCOUNT, READER_OBJECTS } from '../core/reader.ts'
+import { addressOf, type Machine } from '../core/roster.ts'
+import { API_URL, type KeyPair, type Setup } from '../core/setup.ts'
+import { planStock } from '../core/stock.ts'
+import { messageOf } from '../errors.ts'
+import { admissionConfiguration, serveAdmission } from '../operator/admission.ts'
+import type { Ticket } from './desk.ts'
+import { findPrograms, maySpare, ownHosts } from './host.ts'
+import { operate } from './operate.ts'
+import {
+  certify,
+  certifyAdministrator,
+  certifyControl,
+  certifyMachine,
+  createSecrets,
+  type Secrets,
+} from './secrets.ts'
+import { API_CHANNELS, type Side, type SideDeps, TOKEN_SECONDS } from './side.ts'
+
+/** A machine with a control plane, on the state of its own node. */
+export class Server implements Side {
+  readonly #deps: SideDeps
+  #secrets: Secrets | undefined
+  /** While the API answers. */
+  #api: { readonly client: KubernetesClient; readonly ca: string } | undefined
+
+  constructor(deps: SideDeps) {
+    this.#deps = deps
+  }
+
+  async open(signal: AbortSignal): Promise<AsyncDisposable> {
+    const { context, desk, duties } = this.#deps
+    const store = context.kubernetesStore
+    await using ends = new AsyncDisposableStack()
+    ends.use(desk.open((machine, signal) => this.#issue(machine, signal)))
+    await duties.insist('the datastore', signal, () => store.serve({ signal }))
+    ends.defer(() => store.close())
+    return ends.move()
+  }
+
+  async plan(signal: AbortSignal): Promise<Setup> {
+    const { machine, context } = this.#deps
+    const { folder } = context
+    const paths = findPrograms(machine.role, machine.binaries)
+    const secrets = await this.#insistOnSecrets(signal)
+    const datastore = await context.kubernetesStore.serve({ signal })
+    const hosts = [...new Set([addressOf(machine), ...ownHosts()])]
+    if (machine.binaries === undefined) {
+      const { token, agentToken } = secrets
+      const server = { token, datastore, hosts }
+      return planK3s({ machine, folder, k3s: paths['k3s'] ?? '', agentToken, server })
+    }
+    const keys = { ca: secrets.authority.cert, keys: certifyMachine(secrets, machine) }
+    const server = { ...certifyControl(secrets, hosts), datastore }
+    return planStock({ machine, folder, paths, ...keys, maySpare: maySpare(), server })
+  }
+
+  /** Rejects while K3s has not made them. */
+  async administrator(signal: AbortSignal): Promise<KeyPair & { readonly ca: string }> {
+    if (this.#deps.machine.binaries !== undefined) {
+      const secrets = await this.#readSecrets(signal)
+      return { ca: secrets.authority.cert, ...certifyAdministrator(secrets) }
+    }
+    const read = (name: string) => readFile(join(K3S_SERVER_FOLDER, 'tls', name), 'utf8')
+    const [cert, key] = [await read('client-admin.crt'), await read('client-admin.key')]
+    return { ca: await read('server-ca.crt'), cert, key }
+  }
+
+  async connect(signal: AbortSignal): Promise<KubernetesClient> {
+    return await this.#deps.duties.insist('the API server', signal, async () => {
+      const keys = await this.administrator(signal)
+      const client = createKubernetesClient({ server: API_URL, ...keys })
+      try {
+        await client.request('GET', '/readyz', { signal }).catch(briefly)
+        await this.#install(client, signal)
+      } catch (error) {
+        client[Symbol.dispose]()
+        throw error
+      }
+      this.#api = { client, ca: keys.ca }
+      return client
+    })
+  }
+
+  async serve(client: KubernetesClient, signal: AbortSignal): Promise<void> {
+    const { context, roster, duties } = this.#deps
+    await using ends = new AsyncDisposableStack()
+    ends.defer(() => void (this.#api = undefined))
+    const { purposePrefix, service } = API_CHANNELS
+    const services = { [service]: { host: '127.0.0.1', port: API_PORT } }
+    const mayUse = (node: string): boolean => roster.machines.some((one) => one.node === node)
+    await ends.use(serveInstances(context, { purposePrefix, services, mayUse })).start()
+    const keys = certify(await this.#insistOnSecrets(signal), 'admission', { hosts: ['127.0.0.1'] })
+    const admit = () => serveAdmission({ port: ADMISSION_PORT, ...keys })
+    const admitting = duties.insist('admission', signal, admit).catch(() => undefined)
+    ends.defer(async () => await (await admitting)?.[Symbol.asyncDispose]())
+    await operate(this.#deps, client, signal)
+  }
+
+  async #install(client: KubernetesClient, signal: AbortSignal): Promise<void> {
+    const { authority } = await this.#readSecrets(signal)
+    const admission = admissionConfiguration(ADMISSION_PORT, authority.cert)
+    for (const object of [...READER_OBJECTS, ...DEFINITIONS, admission]) {
+      await client.apply(object, { signal })
+    }
+    // What an administrator has changed of them stays.
+    for (const one of DRIVER_OBJECTS) await client.create(collectionOf(one), one, { signal })
+  }
+
+  async #issue(machine: Machine, signal: AbortSignal): Promise<Ticket> {
+    if (this.#api === undefined) throw new Error('its API server does not answer yet')
+    const { client, ca } = this.#api
+    const secrets = await this.#readSecrets(signal)
+    const { status } = await client.request<{ status: { token: string } }>(
+      'POST',
+      `${pathOf(READER_ACCOUNT)}/token`,
+      { signal, body: { spec: { expirationSeconds: TOKEN_SECONDS } } },
+    )
+    return this.#deps.machine.binaries === undefined
+      ? { ca, token: status.token, agentToken: secrets.agentToken }
+      : { ca, token: status.token, keys: certifyMachine(secrets, machine) }
+  }
+
+  #insistOnSecrets(signal: AbortSignal): Promise<Secrets> {
+    return this.#deps.duties.insist('the secrets', signal, () => this.#readSecrets(signal))
+  }
+
+  /** The first server to ask makes them. */
+  async #readSecrets(signal: AbortSignal): Promise<Secrets> {
+    if (this.#secrets) return this.#secrets
+    const made = Buffer.from(JSON.stringify(createSecrets()))
+    const kept = await this.#deps.context.kubernetesStore.secretOnce('cluster', made, { signal })
+    return (this.#secrets = JSON.parse(Buffer.from(kept).toString()) as Secrets)
+  }
+}
+
+/** A server that is not ready lists some forty checks, and marks those that fail. */
+function briefly(cause: unknown): never {
+  const failed = messageOf(cause).match(/(?<=^\[-\])\S+/gm)
+  throw failed ? new Error(`it waits for ${failed.join(', ')}`, { cause }) : cause
+}

@@ -1,0 +1,38 @@
+/** The condition `Ready` of a custom resource. */
+import type { KubernetesObject } from './objects.ts'
+
+export interface Verdict {
+  /** `Available` alone means ready. */
+  readonly reason: string
+  readonly message: string
+}
+
+interface Condition extends Verdict {
+  readonly type: string
+  readonly status: string
+  readonly lastTransitionTime: string
+}
+
+export interface Judged extends KubernetesObject {
+  readonly status?: {
+    readonly observedGeneration?: number
+    readonly conditions?: readonly Condition[]
+  }
+}
+
+/** The status to write; nothing where it says so already. */
+export function statusAfter(
+  { metadata, status: before }: Judged,
+  { reason, message }: Verdict,
+  unixMs: number,
+): Judged['status'] {
+  const { generation: observedGeneration = 0 } = metadata
+  const was = before?.conditions?.find(({ type }) => type === 'Ready')
+  const isSaid = was?.reason === reason && was.message === message
+  if (isSaid && before?.observedGeneration === observedGeneration) return undefined
+  const status = reason === 'Available' ? 'True' : 'False'
+  const now = new Date(unixMs).toISOString().replace(/\.\d+/, '')
+  const lastTransitionTime = was?.status === status ? was.lastTransitionTime : now
+  const conditions = [{ type: 'Ready', status, reason, message, lastTransitionTime }]
+  return { observedGeneration, conditions }
+}

@@ -1,0 +1,63 @@
+/** A stock K3s. Each key of its configuration is the flag of that name (`k3s server --help`). */
+import { POD_RANGE, SERVICE_RANGE } from '../constants.ts'
+import { addressOf, type Machine } from './roster.ts'
+import { API_URL, type DatastoreFiles, jsonOf, nodeLabelOf, type Setup } from './setup.ts'
+
+/** Read after the administrator's `config.yaml`; a key with `+` adds to a list of that. */
+export const K3S_CONFIG = '/etc/rancher/k3s/config.yaml.d/50-mycelium.yaml'
+/** K3s keeps its certificates here, and gets them from the datastore on further servers. */
+export const K3S_SERVER_FOLDER = '/var/lib/rancher/k3s/server'
+
+export interface K3sInit {
+  readonly machine: Machine
+  /** The program. */
+  readonly k3s: string
+  readonly folder: string
+  /** It admits agents, and no servers. */
+  readonly agentToken: string
+  readonly server?: {
+    readonly token: string
+    readonly datastore: DatastoreFiles
+    /** By which people reach the machine. */
+    readonly hosts: readonly string[]
+  }
+}
+
+export function planK3s({ machine, k3s, folder, agentToken, server }: K3sInit): Setup {
+  const [tokenFile, agentTokenFile] = [`${folder}/token`, `${folder}/agent-token`]
+  const own = {
+    'node-name': machine.name,
+    'node-ip': addressOf(machine),
+    'node-label+': [nodeLabelOf(machine)],
+  }
+  const config = server
+    ? {
+        ...own,
+        'token-file': tokenFile,
+        'agent-token-file': agentTokenFile,
+        'datastore-endpoint': server.datastore.url,
+        'datastore-cafile': server.datastore.caFile,
+        'datastore-certfile': server.datastore.certFile,
+        'datastore-keyfile': server.datastore.keyFile,
+        'tls-san+': server.hosts,
+        'secrets-encryption': true,
+        'cluster-cidr': POD_RANGE,
+        'service-cidr': SERVICE_RANGE,
+        'flannel-backend': 'none',
+        'disable-network-policy': true,
+        'disable-cloud-controller': true,
+        // Servers reach kubelets and pods through the links, and need no tunnels of K3s.
+        'egress-selector-mode': 'disabled',
+        'disable+': ['traefik', 'servicelb', 'local-storage', 'metrics-server'],
+        'kube-controller-manager-arg+': ['allocate-node-cidrs=false'],
+      }
+    : { ...own, server: API_URL, 'token-file': agentTokenFile }
+  return {
+    files: {
+      [K3S_CONFIG]: jsonOf(config),
+      [agentTokenFile]: agentToken,
+      ...(server && { [tokenFile]: server.token }),
+    },
+    programs: [{ name: 'k3s', command: k3s, args: [machine.role] }],
+  }
+}

@@ -1,0 +1,73 @@
+/** Which members are machines of the cluster. */
+import { MACHINES_MAX, POD_RANGE } from '../constants.ts'
+
+export type Role = 'server' | 'agent'
+/** `stock`: the programs of Kubernetes itself. */
+export type Distribution = 'k3s' | 'stock'
+
+export interface Machine {
+  readonly node: string
+  /** Of its Node. */
+  readonly name: string
+  readonly role: Role
+  /** 1 to 254: its part of the pods' range. */
+  readonly index: number
+}
+
+export interface Roster {
+  /** They keep different things in the state, so a cluster stays with one. */
+  readonly distribution: Distribution
+  readonly machines: readonly Machine[]
+}
+
+export interface Applicant extends Omit<Machine, 'index'> {
+  readonly distribution: Distribution
+}
+
+/** Begins the addresses of a machine and its pods, as `10.42.7.`. */
+export function prefixOf({ index }: Pick<Machine, 'index'>): string {
+  return POD_RANGE.replace(/0\.0\/16$/, `${index}.`)
+}
+
+/** Its own among the pods': all others reach it there through the links, whatever lies between. */
+export function addressOf(machine: Pick<Machine, 'index'>): string {
+  return `${prefixOf(machine)}1`
+}
+
+/** The roster with it, or why it cannot have it. One that is there keeps its addresses. */
+export function withMachine(roster: Roster | undefined, applicant: Applicant): Roster | string {
+  const { distribution, node, name, role } = applicant
+  if (roster && roster.distribution !== distribution) {
+    return roster.distribution === 'k3s'
+      ? 'this cluster runs on K3s: leave --binaries out'
+      : 'this cluster runs on stock programs: name their folder with --binaries'
+  }
+  const { machines = [] } = roster ?? {}
+  const others = machines.filter((one) => one.node !== node)
+  if (others.some((one) => one.name === name)) {
+    return `another machine has the name ${name}: choose one with --name`
+  }
+  const taken = new Set(others.map(({ index }) => index))
+  let index = machines.find((one) => one.node === node)?.index ?? 1
+  while (taken.has(index)) index++
+  if (index > MACHINES_MAX) return `the cluster has ${MACHINES_MAX} machines, and takes no more`
+  return { ...roster, distribution, machines: [...others, { node, name, role, index }] }
+}
+
+export function withoutMachine(roster: Roster, node: string): Roster {
+  return { ...roster, machines: roster.machines.filter((one) => one.node !== node) }
+}
+
+/** Why it cannot go now. */
+export function refusalToLeave(
+  { machines }: Roster,
+  node: string,
+  isErasing: boolean,
+): string | undefined {
+  const others = machines.filter((one) => one.node !== node)
+  const names = others.map(({ name }) => name).join(', ')
+  if (others.length === 0) return undefined
+  if (isErasing) return `only the last machine erases the cluster: disable ${names} first`
+  if (others.some(({ role }) => role === 'server')) return undefined
+  return `this is the last server: disable ${names} first`
+}

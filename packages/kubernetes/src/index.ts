@@ -1,0 +1,17 @@
+/**
+ * A small client of Kubernetes' API, and the operator of `EndomyceteService`.
+ *
+ * @packageDocumentation
+ */
+export {
+  type ClientInit,
+  createKubernetesClient,
+  type KubernetesClient,
+  type RequestOptions,
+} from './client.ts'
+export { DEFINITIONS } from './core/definitions.ts'
+export type { KubernetesObject, Metadata, Resource } from './core/objects.ts'
+export { KubernetesRefusedError, KubernetesUnreachableError } from './errors.ts'
+export { follow, type Followed, type FollowInit } from './follow.ts'
+export { tendEndomycetes } from './operator/endomycetes.ts'
+export type { OperatorDeps } from './operator/reconciler.ts'

@@ -1,0 +1,101 @@
+import type { FencingLease, FencingLeases } from '@mycelium/interface'
+import { pause } from '@mycelium/interface/system'
+import { NODE_LABEL } from '../constants.ts'
+import { type BoundPod, isToMove, leasesOf, type Node, taintsAfter } from '../core/fence.ts'
+import { pathOf } from '../core/objects.ts'
+import { messageOf } from '../errors.ts'
+import { followLogged, type OperatorDeps } from './reconciler.ts'
+
+const LOOK_MS = 1_000
+/** If the operator dies while it fences a machine, that waits so long for its return. */
+const HOLD_MS = 10_000
+
+export interface FencingDeps extends OperatorDeps {
+  readonly leases: FencingLeases
+  /** Whether this member still belongs to the cluster, under that name. */
+  readonly isListed: (node: string, name: string) => Promise<boolean>
+}
+
+/**
+ * Moves the pods of each machine whose lease has run out, and takes machines back that have one
+ * again, until `signal` aborts. Never rejects.
+ */
+export async function fenceMachines(deps: FencingDeps, signal: AbortSignal): Promise<void> {
+  const nodes = followLogged<Node>(deps, `/api/v1/nodes?labelSelector=${NODE_LABEL}`, signal)
+  const note = (error: unknown): void =>
+    deps.logger.log('debug', 'a machine is looked at again', { error: messageOf(error) })
+  for (await nodes.whole; !signal.aborted; await pause(LOOK_MS, signal)) {
+    await Promise.all([...nodes.items.values()].map((one) => tend(deps, one, signal).catch(note)))
+  }
+}
+
+async function tend(deps: FencingDeps, machine: Node, signal: AbortSignal): Promise<void> {
+  const { leases, client, logger } = deps
+  const { name, labels, uid } = machine.metadata
+  const node = labels?.[NODE_LABEL] ?? ''
+  for (const lease of leasesOf(node)) {
+    if ((await leases.read(lease, { signal })).holder !== node) continue
+    if (await taint(deps, machine, false, signal)) logger.log('info', 'machine is back', { name })
+    return
+  }
+  const isListed = await deps.isListed(node, name)
+  const isDone = !taintsAfter(machine, true) && (await podsToMove(deps, name, signal)).length === 0
+  if (isListed && isDone) return
+  await whileStopped(leases, node, signal, async (signal) => {
+    if (await taint(deps, machine, true, signal)) logger.log('warn', 'machine is fenced', { name })
+    for (const { metadata } of await podsToMove(deps, name, signal)) {
+      // A request that comes late finds the pod changed by a kubelet that has started it again.
+      const preconditions = { uid: metadata.uid, resourceVersion: metadata.resourceVersion }
+      const body = { gracePeriodSeconds: 0, preconditions }
+      const path = pathOf({ apiVersion: 'v1', kind: 'Pod', metadata })
+      await client.delete(path, { signal, body }).catch(() => {}) // the next look has it
+    }
+    if (!isListed)
+      await client.delete(pathOfNode(machine), { signal, body: { preconditions: { uid } } })
+  })
+}
+
+/** Meanwhile the machine runs no pod, and cannot begin to. Rejects if it holds a lease. */
+async function whileStopped(
+  leases: FencingLeases,
+  node: string,
+  signal: AbortSignal,
+  work: (signal: AbortSignal) => Promise<void>,
+): Promise<void> {
+  const held: FencingLease[] = []
+  try {
+    const init = { ttlMs: HOLD_MS, record: new Uint8Array(), wait: false }
+    for (const name of leasesOf(node)) held.push(await leases.acquire(name, init, { signal }))
+    await work(AbortSignal.any([signal, ...held.map(({ lost }) => lost)]))
+  } finally {
+    await Promise.allSettled(held.map((lease) => lease.release({ signal })))
+    for (const lease of held) await lease[Symbol.asyncDispose]()
+  }
+}
+
+/** @returns whether that was a change */
+async function taint(
+  { client }: FencingDeps,
+  machine: Node,
+  isFenced: boolean,
+  signal: AbortSignal,
+): Promise<boolean> {
+  const taints = taintsAfter(machine, isFenced)
+  if (taints === undefined) return false
+  const metadata = { resourceVersion: machine.metadata.resourceVersion }
+  await client.patch(pathOfNode(machine), { metadata, spec: { taints } }, { signal })
+  return true
+}
+
+async function podsToMove(
+  { client }: FencingDeps,
+  name: string,
+  signal: AbortSignal,
+): Promise<BoundPod[]> {
+  const path = `/api/v1/pods?fieldSelector=${encodeURIComponent(`spec.nodeName=${name}`)}`
+  const { items } = await client.request<{ items: BoundPod[] }>('GET', path, { signal })
+  return items.filter(isToMove)
+}
+
+const pathOfNode = ({ metadata }: Node): string =>
+  pathOf({ apiVersion: 'v1', kind: 'Node', metadata })

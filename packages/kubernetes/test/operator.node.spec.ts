@@ -1,0 +1,209 @@
+import { readFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { fileURLToPath } from 'node:url'
+import type { NodeId } from '@mycelium/interface'
+import { AsyncDisposableStack } from '@mycelium/interface/disposal'
+import { createLeaseClient, createLeaseServer } from '@mycelium/lease'
+import { afterAll, beforeAll, describe, expect, it } from 'vitest'
+import { NO_STOCK_PROGRAMS } from '../../../scripts/stock-programs.ts'
+import { certify } from '../src/component/secrets.ts'
+import { NODE_LABEL, SPORE_LABEL } from '../src/constants.ts'
+import type { Judged } from '../src/core/conditions.ts'
+import { leasesOf, type Node } from '../src/core/fence.ts'
+import { collectionOf, pathOf } from '../src/core/objects.ts'
+import { READER_ACCOUNT, READER_OBJECTS } from '../src/core/reader.ts'
+import {
+  createKubernetesClient,
+  DEFINITIONS,
+  type KubernetesObject,
+  type Resource,
+  tendEndomycetes,
+} from '../src/index.ts'
+import { admissionConfiguration, serveAdmission } from '../src/operator/admission.ts'
+import { fenceMachines } from '../src/operator/fencing.ts'
+import { eventually, startApiServer } from './api-server.ts'
+
+const at = (path: string): string => fileURLToPath(new URL(path, import.meta.url))
+const logger = { log: () => {} }
+const SETS = '/apis/apps/v1/namespaces/default/statefulsets'
+const SERVICES = '/api/v1/namespaces/default/services'
+
+const objectOf = (apiVersion: string, kind: string, name: string, spec?: object) => {
+  return { apiVersion, kind, metadata: { name, namespace: 'default' }, spec }
+}
+const endomycete = (name: string, spec?: object) =>
+  objectOf('mycelium.network/v1', 'EndomyceteService', name, spec)
+
+describe.skipIf(NO_STOCK_PROGRAMS)(`with a real API server${NO_STOCK_PROGRAMS}`, () => {
+  const ends = new AsyncDisposableStack()
+  const stopped = new AbortController()
+  let api: Awaited<ReturnType<typeof startApiServer>>
+
+  const ready = async (object: KubernetesObject) =>
+    (await api.client.find<Judged>(pathOf(object)))?.status?.conditions?.[0]
+  const becomes = (object: KubernetesObject, condition: object) =>
+    eventually(async () => expect(await ready(object)).toMatchObject(condition))
+  const namesIn = async (path: string): Promise<string[]> => {
+    const { items } = await api.client.request<{ items: Resource[] }>('GET', path)
+    return items.map(({ metadata }) => metadata.name)
+  }
+
+  beforeAll(async () => {
+    api = await startApiServer(ends)
+    const { client, secrets } = api
+    const keys = certify(secrets, 'admission', { hosts: ['127.0.0.1'] })
+    const { port } = ends.use(await serveAdmission({ port: 0, ...keys }))
+    const admission = admissionConfiguration(port, secrets.authority.cert)
+    for (const object of [admission, ...DEFINITIONS, ...READER_OBJECTS]) await client.apply(object)
+    const tending = tendEndomycetes({ client, logger }, stopped)
+    ends.defer(() => tending)
+    await api.kubectl('wait', '--for=condition=Established', 'crd', '--all', '--timeout=90s')
+  })
+  afterAll(async () => {
+    stopped.abort()
+    await ends.disposeAsync()
+  })
+
+  it('kubectl applies the examples of the founding documents as they stand, twice', async () => {
+    const vms = ['game-server-vm', 'legacy-app-vm'].map((vm) => `../../vms/test/vectors/${vm}.yaml`)
+    const files = ['vectors', ...vms].map((path) => `--filename=${at(path)}`)
+    expect((await api.kubectl('apply', ...files)).match(/ created\n/g)).toHaveLength(5)
+    await api.kubectl('apply', ...files)
+    await api.kubectl('replace', `--filename=${at('vectors/blockchain-node-set.yaml')}`)
+    await becomes(endomycete('distributed-db'), {
+      status: 'False',
+      reason: 'NoImage',
+      message: expect.stringContaining('shard-nodes, coordinator-nodes'),
+    })
+    await eventually(async () =>
+      expect(await api.client.find(`${SERVICES}/blockchain-node-spore`)).toMatchObject({
+        metadata: { labels: { [SPORE_LABEL]: 'true' } },
+        spec: { selector: { 'mycelium.network/statefulset': 'blockchain-node' } },
+      }),
+    )
+  })
+
+  it('a workload without the annotation gets no defaults', async () => {
+    const spec = { template: { spec: { containers: [{ name: 'a', image: 'a' }] } } }
+    await expect(
+      api.client.create(SETS, objectOf('apps/v1', 'StatefulSet', 'bare', spec)),
+    ).rejects.toMatchObject({ code: 'ERR_KUBERNETES_REFUSED', status: 422 })
+  })
+
+  it('an endomycete becomes workloads, is ready with them, and follows its changes', async () => {
+    const { client } = api
+    const serviceSpore = { enabled: true, discoveryPorts: [70], healthEndpoint: '/health' }
+    const deployments = [
+      { name: 'a', replicas: 2, placement: 'one-per-node' },
+      { name: 'b', replicas: 0, placement: 'distributed' },
+      { name: 'c', replicas: 0, placement: 'anti-affinity', image: 'other' },
+    ]
+    const shop = endomycete('shop', { image: 'app', serviceSpore, deployments })
+    await client.apply(shop)
+    await becomes(shop, { reason: 'Progressing', message: '0 of 2 pods are ready' })
+    const main = { image: 'app', readinessProbe: { httpGet: { path: '/health', port: 70 } } }
+    const apart = { requiredDuringSchedulingIgnoredDuringExecution: [{}] }
+    expect(await client.find(`${SETS}/shop-a`)).toMatchObject({
+      metadata: { ownerReferences: [{ kind: 'EndomyceteService', name: 'shop' }] },
+      spec: { template: { spec: { containers: [main], affinity: { podAntiAffinity: apart } } } },
+    })
+    for (const { name, replicas } of deployments) {
+      const counts = { replicas, readyReplicas: replicas, updatedReplicas: replicas }
+      const status = { observedGeneration: 1, ...counts }
+      await client.patch(`${SETS}/shop-${name}/status`, { status })
+    }
+    await becomes(shop, { status: 'True', message: '2 of 2 pods are ready' })
+
+    await client.delete(`${SERVICES}/shop-a`)
+    await eventually(async () => expect(await namesIn(SERVICES)).toContain('shop-a'))
+    const distributionStrategy = { type: 'standard-kubernetes' }
+    await client.patch(pathOf(shop), {
+      spec: { distributionStrategy, deployments: [{ name: 'a' }] },
+    })
+    await eventually(async () => {
+      const ofShop = '?labelSelector=mycelium.network/service%3Dshop'
+      expect(await namesIn(SETS + ofShop)).toEqual([])
+      expect(await namesIn(`/apis/apps/v1/deployments${ofShop}`)).toEqual(['shop-a'])
+      expect(await namesIn(SERVICES)).not.toContain('shop-b')
+    })
+  })
+
+  it("it takes no object that is another's, and says what the server refuses", async () => {
+    const theirs = objectOf('v1', 'Service', 'taken-a', { ports: [{ port: 1 }] })
+    const before = await api.client.apply(theirs)
+    const taken = endomycete('taken', { image: 'app', deployments: [{ name: 'a' }] })
+    const template = { spec: { containers: [{ command: 'no list' }] } }
+    const wrong = endomycete('wrong', { image: 'app', deployments: [{ name: 'a', template }] })
+    for (const object of [taken, wrong]) await api.client.apply(object)
+    await becomes(taken, { message: 'there is another Service with the name taken-a' })
+    await becomes(wrong, { reason: 'Refused', message: expect.stringContaining('command') })
+    expect(await api.client.find(pathOf(theirs))).toEqual(before)
+  })
+
+  it('an agent reads pods and no secrets, which the datastore has encrypted', async () => {
+    const { client, server, secrets, folder } = api
+    const secret = { ...objectOf('v1', 'Secret', 'hidden'), stringData: { word: 'unheard-of' } }
+    const shown = { ...objectOf('v1', 'ConfigMap', 'shown'), data: { word: 'common-talk' } }
+    for (const object of [secret, shown, shown]) await client.create(collectionOf(object), object)
+    const log = join(folder, 'default.etcd/member/wal/0000000000000000-0000000000000000.wal')
+    await eventually(() => expect(readFileSync(log).includes('common-talk')).toBe(true))
+    expect(readFileSync(log).includes('unheard-of')).toBe(false)
+    const { status } = await client.request<{ status: { token: string } }>(
+      'POST',
+      `${pathOf(READER_ACCOUNT)}/token`,
+      { body: { spec: {} } },
+    )
+    const ca = secrets.authority.cert
+    using reader = createKubernetesClient({ server, ca, token: () => status.token })
+    expect(await reader.find('/api/v1/pods')).toMatchObject({ kind: 'PodList' })
+    await expect(reader.find('/api/v1/secrets')).rejects.toMatchObject({ status: 403 })
+  })
+
+  it('pods of a machine are moved when it holds neither lease, and not before', async () => {
+    const { client } = api
+    const server = ends.use(createLeaseServer({}, { folder: join(api.folder, 'leases') }))
+    await server.start()
+    const leasesFor = (self: string) =>
+      ends.use(createLeaseClient({}, { self: self as NodeId, socketPath: server.socketPath }))
+    const hold = async (node: string, which: number) => {
+      const leases = leasesFor(node)
+      await leases.ready()
+      const init = { ttlMs: 60_000, record: new Uint8Array() }
+      return await leases.acquire(leasesOf(node)[which] ?? '', init)
+    }
+    const [alive] = [await hold('alive', 1), await hold('witness', 0)]
+    for (const name of ['alive', 'dead', 'gone', 'witness']) {
+      await client.apply({
+        apiVersion: 'v1',
+        kind: 'Node',
+        metadata: { name, labels: { [NODE_LABEL]: name } },
+      })
+      const spec = { nodeName: name, containers: [{ name: 'a', image: 'a' }] }
+      await client.apply(objectOf('v1', 'Pod', name, spec))
+      const tolerations = [{ operator: 'Exists' }]
+      if (name === 'dead')
+        await client.apply(objectOf('v1', 'Pod', 'tough', { ...spec, tolerations }))
+    }
+    const fenced = async (): Promise<string[]> => {
+      const { items } = await client.request<{ items: Node[] }>('GET', '/api/v1/nodes')
+      const isFenced = ({ spec }: Node) => spec?.taints?.some(({ value }) => value === 'fenced')
+      return items.filter(isFenced).map(({ metadata }) => metadata.name)
+    }
+    const stands = (pods: string[], nodes: string[]) =>
+      eventually(async () =>
+        expect([await namesIn('/api/v1/pods'), await fenced()]).toEqual([pods, nodes]),
+      )
+    const isListed = async (node: string) => node !== 'gone'
+    const end = new AbortController()
+    const fencing = fenceMachines(
+      { client, logger, leases: leasesFor('self'), isListed },
+      end.signal,
+    )
+    ends.defer(() => (end.abort(), fencing))
+    await stands(['alive', 'tough', 'witness'], ['dead'])
+    expect(await namesIn('/api/v1/nodes')).toEqual(['alive', 'dead', 'witness'])
+    await hold('dead', 0)
+    await alive.release()
+    await stands(['tough', 'witness'], ['alive'])
+  })
+})
