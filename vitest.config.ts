@@ -12,7 +12,8 @@ const SYSTEM = 'packages/*/test/**/*.node.spec.ts'
 const COMMANDS = 'packages/*/test/**/*.e2e.spec.ts'
 
 /** Those of them that keep two processors busy, have leases of a second, or weigh a process. */
-const ALONE_NAMES = 'demo,demo-end,faults,house,loaded,memory-drill,pair,survive-disk,volume-drill'
+const ALONE_NAMES =
+  'demo,demo-end,faults,house,kubernetes,loaded,memory-drill,pair,survive-disk,volume-drill'
 const ALONE = `packages/*/test/{${ALONE_NAMES}}.e2e.spec.ts`
 
 const SEEDS = 'scripts/property-seed-setup.ts'

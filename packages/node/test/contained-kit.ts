@@ -15,12 +15,19 @@ const why = process.geteuid?.() === 0 ? whyNotContained() : 'it needs root'
 export const NOT_CONTAINED = why && ` (not tried: ${why})`
 
 /** Runs one of `programs/` as the first process of a PID namespace, and expects its success. */
-export async function runContained(name: string, signal: AbortSignal): Promise<string> {
+export async function runContained(
+  name: string,
+  signal: AbortSignal,
+  ...args: readonly string[]
+): Promise<string> {
   const program = fileURLToPath(new URL(`programs/${name}.ts`, import.meta.url))
   await using place = new Place()
   chmodSync(place.folder, 0o711) // QEMU runs as another user
   const line = [process.execPath, '--conditions=@mycelium/source', program, BUNDLE, place.folder]
-  const child = spawn('unshare', [...CONTAINER, ...line], { signal, killSignal: 'SIGKILL' })
+  const child = spawn('unshare', [...CONTAINER, ...line, ...args], {
+    signal,
+    killSignal: 'SIGKILL',
+  })
   const [said, complaint] = await Promise.all([
     text(child.stdout),
     text(child.stderr),

@@ -1,0 +1,166 @@
+/** Three machines with stock Kubernetes, control planes on two, as a person sets them up. */
+import assert from 'node:assert/strict'
+import { writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { setTimeout } from 'node:timers/promises'
+import { clientOf } from '@mycelium/component'
+import { createWire, DrillNode, Formation } from '@mycelium/drills/testing'
+import { KUBERNETES_COMMANDS } from '@mycelium/kubernetes/component'
+import { STOCK_PROGRAMS } from '../../../scripts/stock-programs.ts'
+import { makeImages } from './kubernetes-images.ts'
+import { KubernetesMachine } from './kubernetes-machine.ts'
+
+/** Three times the minute that is the aim for the slowest step. */
+const STEP_MS_MAX = 180_000
+const LOOK_MS = 500
+const CTR = [
+  'ctr',
+  '--address',
+  '/run/mycelium-containerd/containerd.sock',
+  '--namespace',
+  'k8s.io',
+]
+
+export const NODE_NAME = { name: 'NODE', valueFrom: { fieldRef: { fieldPath: 'spec.nodeName' } } }
+
+type Three = readonly [KubernetesMachine, KubernetesMachine, KubernetesMachine]
+
+export class Cluster {
+  readonly folder: string
+  readonly machines: Three
+  /** A fourth member, without Kubernetes: the gateway of VMs. */
+  readonly outsider: DrillNode
+  readonly runOutside: readonly string[]
+  /** The server that kubectl is typed on. */
+  typedOn: KubernetesMachine
+  readonly #signal: AbortSignal
+  readonly #startedAt = performance.now()
+
+  static async create(folder: string, signal: AbortSignal): Promise<Cluster> {
+    return new Cluster((await createWire(4, signal)).places, folder, signal)
+  }
+
+  private constructor(
+    [one, two, three, four]: Awaited<ReturnType<typeof createWire>>['places'],
+    folder: string,
+    signal: AbortSignal,
+  ) {
+    assert(one && two && three && four?.signalAll, 'there are no network namespaces')
+    const make = (name: string, place: typeof one) =>
+      new KubernetesMachine(name, place, folder, signal)
+    this.machines = [make('one', one), make('two', two), make('three', three)]
+    const args = ['--no-vms', '--gateway', '10.77.0.1/24']
+    this.outsider = new DrillNode({ name: 'outsider', place: four, folder, signal, args })
+    this.runOutside = four.prefix
+    this.typedOn = this.machines[0]
+    this.folder = folder
+    this.#signal = signal
+  }
+
+  /** Forms it, uses it, takes it down, and ends this process: with 1 if anything failed. */
+  async runAndExit(use: () => Promise<void>): Promise<never> {
+    try {
+      await this.#form()
+      await use()
+    } catch (error) {
+      await this.#describe()
+      console.error(error)
+      process.exitCode = 1
+    }
+    await this.#takeDown()
+    process.exit()
+  }
+
+  async #form(): Promise<void> {
+    const { machines } = this
+    for (const machine of machines) await machine.boot()
+    const nodes = machines.map(({ node }) => node)
+    const progress = (line: string): void => this.say(line)
+    await new Formation({ signal: this.#signal, progress }, { nodes, slack: 3 }).form()
+    const { token } = await this.typedOn.node.command('token.create', { nodeType: 'rhizomorph' })
+    await this.outsider.join(token)
+    this.outsider.up()
+    const images = makeImages(this.folder)
+    const since = performance.now()
+    for (const { name, node, binaries } of machines) {
+      const role = name === 'three' ? ['--agent'] : []
+      await node.type(['kubernetes', 'enable', '--binaries', binaries, ...role])
+    }
+    const kubeconfig = await this.typedOn.node.type(['kubernetes', 'kubeconfig'])
+    writeFileSync(join(this.folder, 'kubeconfig'), kubeconfig, { mode: 0o600 })
+    for (const machine of machines) {
+      await this.until(`Kubernetes runs on ${machine.name}`, () => this.mustRun(machine), since)
+      await this.until('', () => machine.run([...CTR, 'images', 'import', images]))
+    }
+    const areReady = () => this.kubectl('wait --for=condition=Ready node/one node/two node/three')
+    await this.until('all Nodes are ready', areReady, since)
+  }
+
+  status({ node }: KubernetesMachine) {
+    const init = { paths: { socket: node.socket }, signal: this.#signal }
+    return clientOf(KUBERNETES_COMMANDS)('kubernetes.status', {}, init)
+  }
+
+  async mustRun(machine: KubernetesMachine): Promise<void> {
+    const { state, troubles } = await this.status(machine)
+    assert.equal(state, 'running', troubles.join('; '))
+  }
+
+  /** @param more - words with spaces in them */
+  kubectl(words: string, ...more: readonly string[]): Promise<string> {
+    return this.typedOn.run([...this.#kubectl(), ...words.split(' '), ...more])
+  }
+
+  async apply(...items: readonly object[]): Promise<void> {
+    const list = JSON.stringify({ apiVersion: 'v1', kind: 'List', items })
+    await this.typedOn.run([...this.#kubectl(), 'apply', '--server-side', '-f', '-'], list)
+  }
+
+  /** Looks until `look` does not throw, and says how long that took `since`. */
+  async until<Result>(
+    what: string,
+    look: () => Promise<Result> | Result,
+    since = performance.now(),
+  ): Promise<Result> {
+    for (; ; await setTimeout(LOOK_MS)) {
+      try {
+        const result = await look()
+        if (what) this.say(`${what}: after ${((performance.now() - since) / 1e3).toFixed(1)} s`)
+        return result
+      } catch (cause) {
+        const isLate = this.#signal.aborted || performance.now() - since > STEP_MS_MAX
+        if (isLate) throw new Error(`waited in vain: ${what}`, { cause })
+      }
+    }
+  }
+
+  say(line: string): void {
+    console.log(
+      `${((performance.now() - this.#startedAt) / 1e3).toFixed(0).padStart(4)} s  ${line}`,
+    )
+  }
+
+  async #describe(): Promise<void> {
+    const looks = [
+      ...this.machines.map(async (machine) => JSON.stringify(await this.status(machine))),
+      this.kubectl('get nodes,pods,pvc,endomycete -o wide'),
+      this.kubectl('get events --field-selector type=Warning'),
+    ]
+    for (const look of looks.map((one) => one.catch(String))) console.log(await look)
+  }
+
+  async #takeDown(): Promise<void> {
+    for (const { node } of this.machines) await node.failMachine()
+    await this.outsider.failMachine()
+    for (let tries = 0; tries < 40; tries++) {
+      if (this.machines.filter((machine) => !machine.removeCgroups()).length === 0) return
+      await setTimeout(LOOK_MS)
+    }
+    throw new Error('processes of pods have outlived their machines')
+  }
+
+  #kubectl(): string[] {
+    const own = ['kubeconfig', 'cache-dir'].map((name) => `--${name}=${join(this.folder, name)}`)
+    return [join(STOCK_PROGRAMS, 'kubectl'), ...own, '--request-timeout=30s']
+  }
+}

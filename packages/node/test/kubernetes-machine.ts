@@ -1,0 +1,139 @@
+/** A machine for Kubernetes, in namespaces: it changes nothing of the real one but its cgroups. */
+import assert from 'node:assert/strict'
+import { execFile, spawn } from 'node:child_process'
+import { once } from 'node:events'
+import * as fs from 'node:fs'
+import { basename, join } from 'node:path'
+import { promisify } from 'node:util'
+import { type createWire, DrillNode } from '@mycelium/drills/testing'
+import { STOCK_PROGRAMS } from '../../../scripts/stock-programs.ts'
+
+type Place = Awaited<ReturnType<typeof createWire>>['places'][number]
+
+const CGROUPS = '/sys/fs/cgroup'
+
+/** A boot: a name, an empty /run, and its own /var/lib and /var/log. Names are asked of nobody. */
+const BOOT = `hostname "$1"
+mount -t tmpfs tmpfs /run
+mount --bind "$2/lib" /var/lib
+mount --bind "$2/log" /var/log
+resolver=$(readlink -m /etc/resolv.conf)
+case $resolver in /run/*) mkdir -p "\${resolver%/*}" && touch "$resolver" ;; esac
+mount --bind "$2/resolv.conf" "$resolver"
+mount --make-rshared /
+echo
+exec cat`
+
+/** A kubelet sets these of the kernel unless it finds them so: it finds files of ours. */
+const SYSCTLS = {
+  'vm/overcommit_memory': 1,
+  'vm/panic_on_oom': 0,
+  'kernel/panic': 10,
+  'kernel/panic_on_oops': 1,
+  'kernel/keys/root_maxkeys': 1_000_000,
+  'kernel/keys/root_maxbytes': 25_000_000,
+}
+const KUBELET = `#!/bin/sh
+set -e
+here=\${0%/*}
+for name in ${Object.keys(SYSCTLS).join(' ')}; do
+  mount --bind "$here/sysctl/\${name##*/}" "/proc/sys/$name"
+done
+exec "$here/real-kubelet" "$@" --cgroup-root="/$(cat "$here/cgroup")" \\
+  --eviction-hard='memory.available<100Mi' --image-gc-high-threshold=100
+`
+
+export class KubernetesMachine {
+  readonly name: string
+  readonly node: DrillNode
+  /** For `--binaries`. */
+  readonly binaries: string
+  readonly #place: Place
+  readonly #folder: string
+  readonly #cgroups: readonly string[]
+  readonly #signal: AbortSignal
+  #prefix: readonly string[] = []
+
+  constructor(name: string, place: Place, folder: string, signal: AbortSignal) {
+    this.name = name
+    this.#place = place
+    this.#signal = signal
+    this.#folder = join(folder, `${name}-machine`)
+    this.binaries = join(this.#folder, 'bin')
+    const prefix = (): readonly string[] => this.#prefix
+    const booted = {
+      ...place,
+      get prefix() {
+        return prefix()
+      },
+    }
+    this.node = new DrillNode({ name, place: booted, folder, signal })
+    const cgroup = `${basename(folder)}-${name}`
+    this.#cgroups = makeCgroups(cgroup)
+    const put = (path: string, text: string): void => {
+      fs.writeFileSync(join(this.#folder, path), text, { mode: 0o755 })
+    }
+    for (const path of ['lib', 'log', 'bin/sysctl']) {
+      fs.mkdirSync(join(this.#folder, path), { recursive: true })
+    }
+    put('resolv.conf', 'nameserver 127.0.0.1\n')
+    put('bin/cgroup', cgroup)
+    put('bin/kubelet', KUBELET)
+    for (const [path, value] of Object.entries(SYSCTLS)) {
+      put(`bin/sysctl/${basename(path)}`, `${value}\n`)
+    }
+    for (const program of fs.readdirSync(STOCK_PROGRAMS)) {
+      const link = join(this.binaries, program.replace('kubelet', 'real-kubelet'))
+      fs.symlinkSync(join(STOCK_PROGRAMS, program), link)
+    }
+  }
+
+  /** Its mounts last until `node.failMachine()`. The daemon is not started. */
+  async boot(): Promise<void> {
+    const [program = '', ...args] = this.#place.prefix
+    const line = ['unshare', '--mount', '--uts', 'sh', '-ec', BOOT, 'sh', this.name, this.#folder]
+    const holder = spawn(program, [...args, ...line], { stdio: ['pipe', 'pipe', 'inherit'] })
+    await Promise.race([once(holder.stdout, 'data'), once(holder, 'exit')])
+    assert.equal(holder.exitCode, null, `${this.name} does not boot`)
+    this.#prefix = [program, ...args, 'nsenter', `--target=${holder.pid}`, '--mount', '--uts', '--']
+  }
+
+  /** @returns what it prints */
+  async run(line: readonly string[], input = ''): Promise<string> {
+    const [program = '', ...args] = [...this.#prefix, ...line]
+    const options = { signal: this.#signal, maxBuffer: 2 ** 26, timeout: 120_000 }
+    const running = promisify(execFile)(program, args, options)
+    running.child.stdin?.on('error', () => {}).end(input)
+    return (await running).stdout
+  }
+
+  /** @returns whether they are gone; processes that were killed may still be in them */
+  removeCgroups(): boolean {
+    const remove = (path: string): void => {
+      for (const entry of fs.readdirSync(path, { withFileTypes: true })) {
+        if (entry.isDirectory()) remove(join(path, entry.name))
+      }
+      fs.rmdirSync(path)
+    }
+    try {
+      for (const path of this.#cgroups) if (fs.existsSync(path)) remove(path)
+      return true
+    } catch {
+      return false
+    }
+  }
+}
+
+/** A kubelet wants its root in each hierarchy, of which cgroup v2 has one. */
+function makeCgroups(name: string): string[] {
+  const roots = [CGROUPS, ...fs.readdirSync(CGROUPS).map((one) => join(CGROUPS, one))].filter(
+    (path) => fs.existsSync(join(path, 'cgroup.procs')),
+  )
+  return (roots[0] === CGROUPS ? [CGROUPS] : roots).map((root) => {
+    fs.mkdirSync(join(root, name), { recursive: true })
+    for (const file of root.endsWith('/cpuset') ? ['cpuset.cpus', 'cpuset.mems'] : []) {
+      fs.writeFileSync(join(root, name, file), fs.readFileSync(join(root, file)))
+    }
+    return join(root, name)
+  })
+}

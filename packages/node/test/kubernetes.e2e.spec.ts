@@ -1,0 +1,23 @@
+import { makeImage } from '@mycelium/vms'
+import { it } from 'vitest'
+import { NO_STOCK_PROGRAMS } from '../../../scripts/stock-programs.ts'
+import { missingTools } from '../../../scripts/system.ts'
+import { NOT_CONTAINED, runContained } from './contained-kit.ts'
+
+/** `npm run kubernetes-services` sets it. */
+const { KUBERNETES_SERVICES: SERVICES = '10' } = process.env
+
+const missing = missingTools(
+  ['containerd', 'ctr', 'runc', 'busybox', 'nft', 'nbdfuse'],
+  'containerd runc busybox-static nftables libnbd-bin',
+)
+const NOT_TRIED = NOT_CONTAINED || NO_STOCK_PROGRAMS || (missing ? ` (not tried: ${missing})` : '')
+
+it.skipIf(NOT_TRIED)(
+  `Kubernetes outlives a machine that loses its power, and one that is cut off${NOT_TRIED}`,
+  { timeout: 900_000 },
+  async ({ signal }) => {
+    await makeImage('redis', { signal })
+    console.log(await runContained('kubernetes', signal, SERVICES))
+  },
+)
