@@ -269,6 +269,15 @@ importers:
       etcd3:
         specifier: 1.1.2
         version: 1.1.2
+      fast-check:
+        specifier: 4.10.2
+        version: 4.10.2
+      long:
+        specifier: 5.3.2
+        version: 5.3.2
+      protobufjs:
+        specifier: 7.6.6
+        version: 7.6.6
       zod:
         specifier: 4.6.7
         version: 4.6.7
@@ -356,6 +365,9 @@ importers:
       fast-check:
         specifier: 4.10.2
         version: 4.10.2
+      long:
+        specifier: 5.3.2
+        version: 5.3.2
       protobufjs:
         specifier: 7.6.6
         version: 7.6.6
@@ -498,6 +510,9 @@ importers:
       '@mycelium/fabric':
         specifier: workspace:^
         version: link:../fabric
+      '@mycelium/grpc':
+        specifier: workspace:^
+        version: link:../grpc
       '@mycelium/identity':
         specifier: workspace:^
         version: link:../identity

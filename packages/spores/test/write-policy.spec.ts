@@ -195,6 +195,12 @@ describe('a delete', () => {
   })
 })
 
+it('key spaces are changed only by nodes that may keep the state', () => {
+  const change = { type: 'space', bytes: Uint8Array.of() } as const
+  expect(policy.refusal(OWNER.id, change)).toBeUndefined()
+  expect(policy.refusal(AUTHORITY.id, change)).toMatch(/only nodes that may keep/)
+})
+
 describe('a transaction', () => {
   const good: Mutation = { type: 'put', key: 'kv/a', value: Uint8Array.of() }
   const bad: Mutation = { type: 'put', key: 'leases/a', value: Uint8Array.of() }

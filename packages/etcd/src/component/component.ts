@@ -8,7 +8,10 @@ export const etcdComponent: Component = defineComponent({
   name: 'etcd',
   needs: ['state'],
   isWantedAtStart: ({ etcdListen }) => etcdListen !== '',
-  settings: { shape: ETCD_SHAPE },
+  settings: {
+    shape: ETCD_SHAPE,
+    flags: { etcdListen: ['--etcd-listen <address>', 'serve the etcd API there, as 0.0.0.0:2379'] },
+  },
   commands: ETCD_COMMANDS,
   cli: addEtcd,
   load: async () => (await import('./running.ts')).createEtcd,

@@ -19,10 +19,12 @@ interface Place {
  * synced to the log before it counts.
  *
  * @param folder - exists; gets their data
+ * @param more - arguments of a member, which override its others
  */
 export async function createEtcdContender(
   { path, name }: EtcdProgram,
   folder: string,
+  more: (index: number, clientUrl: string) => readonly string[] = () => [],
 ): Promise<Contender> {
   const ports = await freePorts(2 * MEMBERS)
   const url = (index: number): string => `http://127.0.0.1:${ports[index]}`
@@ -38,6 +40,7 @@ export async function createEtcdContender(
       ...['--listen-peer-urls', url(MEMBERS + index)],
       ...['--initial-advertise-peer-urls', url(MEMBERS + index)],
       ...['--initial-cluster', cluster, '--logger', 'zap', '--log-level', 'error'],
+      ...more(index, url(index)),
     ],
   }))
   return new EtcdContender(name, places)

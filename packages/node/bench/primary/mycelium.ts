@@ -26,6 +26,7 @@ const execFileAsync = promisify(execFile)
 interface Place {
   readonly folder: string
   readonly port: number
+  readonly args: readonly string[]
 }
 
 /**
@@ -34,12 +35,20 @@ interface Place {
  * own.
  *
  * @param folder - exists; gets the data of all
+ * @param more - further arguments of a member's `up`
  */
-export async function createMyceliumContender(folder: string): Promise<Contender> {
+export async function createMyceliumContender(
+  folder: string,
+  more: (index: number) => readonly string[] = () => [],
+): Promise<Contender> {
   if (!existsSync(bin)) throw new Error(`${bin} is missing: npm run build`)
   const { version } = JSON.parse(readFileSync(manifest, 'utf8')) as { readonly version: string }
   const ports = await freePorts(MEMBERS)
-  const places = ports.map((port, index) => ({ port, folder: join(folder, `member${index}`) }))
+  const places = ports.map((port, index) => ({
+    port,
+    folder: join(folder, `member${index}`),
+    args: more(index),
+  }))
   return new MyceliumContender(`mycelium ${version}`, places, join(folder, 'client'))
 }
 
@@ -134,8 +143,8 @@ class MyceliumContender implements Contender {
   }
 }
 
-function launch({ folder, port }: Place): MemberProcess {
-  const args = ['up', '--listen', `/ip4/127.0.0.1/tcp/${port}`, ...placesOf(folder)]
+function launch({ folder, port, args: more }: Place): MemberProcess {
+  const args = ['up', '--listen', `/ip4/127.0.0.1/tcp/${port}`, ...placesOf(folder), ...more]
   return new MemberProcess([process.execPath, bin, ...args], `${folder}.log`)
 }
 

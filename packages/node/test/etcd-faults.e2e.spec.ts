@@ -1,0 +1,17 @@
+import { execFile } from 'node:child_process'
+import { join } from 'node:path'
+import { promisify } from 'node:util'
+import { expect, it } from 'vitest'
+
+const isRoot = process.geteuid?.() === 0
+
+it.skipIf(!isRoot)(
+  `the etcd API is linearizable while leaders are cut off and killed${isRoot ? '' : ' (needs root)'}`,
+  { timeout: 300_000 },
+  async () => {
+    const program = join(import.meta.dirname, 'programs/etcd-faults.ts')
+    const args = ['--conditions=@mycelium/source', program, '2']
+    const { stdout } = await promisify(execFile)(process.execPath, args)
+    expect(stdout).toMatch(/is cut off.*\n.*is killed.*\nlinearizable: \d{3,} calls/)
+  },
+)
