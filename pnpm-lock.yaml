@@ -316,6 +316,15 @@ importers:
       etcd3:
         specifier: 1.1.2
         version: 1.1.2
+      fast-check:
+        specifier: 4.10.2
+        version: 4.10.2
+      long:
+        specifier: 5.3.2
+        version: 5.3.2
+      protobufjs:
+        specifier: 7.6.6
+        version: 7.6.6
       zod:
         specifier: 4.6.7
         version: 4.6.7
@@ -403,6 +412,9 @@ importers:
       fast-check:
         specifier: 4.10.2
         version: 4.10.2
+      long:
+        specifier: 5.3.2
+        version: 5.3.2
       protobufjs:
         specifier: 7.6.6
         version: 7.6.6
@@ -600,6 +612,9 @@ importers:
       '@mycelium/fabric':
         specifier: workspace:^
         version: link:../fabric
+      '@mycelium/grpc':
+        specifier: workspace:^
+        version: link:../grpc
       '@mycelium/identity':
         specifier: workspace:^
         version: link:../identity
