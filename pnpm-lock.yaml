@@ -45,9 +45,6 @@ importers:
       '@mycelium/component':
         specifier: workspace:^
         version: link:../component
-      '@mycelium/identity':
-        specifier: workspace:^
-        version: link:../identity
       '@mycelium/rhizomorph':
         specifier: workspace:^
         version: link:../rhizomorph
@@ -159,9 +156,6 @@ importers:
       '@mycelium/storage':
         specifier: workspace:^
         version: link:../storage
-      fast-check:
-        specifier: 4.10.2
-        version: 4.10.2
 
   packages/disk:
     dependencies:
@@ -519,6 +513,9 @@ importers:
       '@mycelium/fabric':
         specifier: workspace:^
         version: link:../fabric
+      '@mycelium/grpc':
+        specifier: workspace:^
+        version: link:../grpc
       '@mycelium/identity':
         specifier: workspace:^
         version: link:../identity

@@ -1,0 +1,58 @@
+import type { NodeId } from '@mycelium/interface'
+import { expect, it } from 'vitest'
+import { AddressPlan } from '../../src/core/address-plan.ts'
+import { formatAddress, parseAddress, parseRange } from '../../src/core/ipv4.ts'
+
+function planOf(
+  ...machines: [node: string, podRange: string, ...addresses: string[]][]
+): AddressPlan {
+  const all = machines.map(([node, podRange, ...addresses]) => ({
+    node: node as NodeId,
+    podRange,
+    addresses,
+  }))
+  return new AddressPlan('ann' as NodeId, parseRange('10.42.0.0/16')!, all)
+}
+
+it('an address leads to one machine, or to none', () => {
+  const plan = planOf(
+    ['cat', '10.42.2.0/23', '192.168.0.2', '10.42.0.9', '127.0.0.1', 'fd00::1'],
+    ['ann', '10.42.0.0/24', '192.168.0.2', '192.0.2.1'],
+    ['bob', '10.42.1.0/24', '192.0.2.2', '192.0.2.2'],
+  )
+  const owners = {
+    '10.42.0.9': 'ann',
+    '10.42.1.0': 'bob',
+    '10.42.3.255': 'cat',
+    '10.42.4.0': undefined,
+    '192.0.2.1': 'ann',
+    '192.0.2.2': 'bob',
+    '192.168.0.2': undefined,
+    '127.0.0.1': undefined,
+  }
+  for (const [address, owner] of Object.entries(owners))
+    expect(plan.ownerOf(parseAddress(address)!), address).toBe(owner)
+  expect([plan.peers, plan.peerAddresses.map(formatAddress)]).toEqual([
+    ['bob', 'cat'],
+    ['192.0.2.2'],
+  ])
+})
+
+it('a machine whose range cannot be is left out, and named', () => {
+  const plan = planOf(
+    ['bob', '10.42.0.128/25'],
+    ['ann', '10.42.0.0/24'],
+    ['ann', '10.42.9.0/24'],
+    ['cat', '10.0.0.0/8'],
+    ['dan', 'fd00::/64'],
+    ['eve', '10.42.5.0/31'],
+  )
+  expect(plan.peers).toEqual([])
+  expect(plan.faults).toEqual([
+    'the pod range 10.42.9.0/24 of ann is its second',
+    'the pod range 10.42.0.128/25 of bob overlaps that of ann',
+    'the pod range 10.0.0.0/8 of cat is not within 10.42.0.0/16',
+    'the pod range fd00::/64 of dan is no range of IPv4',
+    'the pod range 10.42.5.0/31 of eve has no room for a pod',
+  ])
+})

@@ -1,0 +1,74 @@
+import { expect, it, onTestFinished, vi } from 'vitest'
+import { RETRY_MS, RETRY_MS_MAX } from '../src/constants.ts'
+import { createProvisioner } from '../src/index.ts'
+import { CLAIM, NONE } from './objects.ts'
+
+/** Time passes only when the test says so. */
+function setUp(make: () => Promise<void>) {
+  vi.useFakeTimers()
+  onTestFinished(() => void vi.useRealTimers())
+  const calls: string[] = []
+  const note = (what: string) => async (): Promise<void> => void calls.push(what)
+  const api = {
+    create: async (path: string, { message = '' }: { message?: string }) =>
+      calls.push(`${path} ${message}`.trim()),
+    patch: note('patch'),
+    delete: note('delete'),
+  }
+  const volumes = {
+    make: () => note('make')().then(make),
+    allow: note('allow'),
+    grow: note('grow'),
+    erase: note('erase'),
+  }
+  const provisioner = createProvisioner({ api, volumes })
+  const after = async (ms: number): Promise<string[]> => {
+    await vi.advanceTimersByTimeAsync(ms)
+    return calls.splice(0)
+  }
+  return { provisioner, after }
+}
+
+const WANTED = { ...NONE, claims: [CLAIM] }
+
+it('what fails is told once, and tried again ever more slowly until it is done', async () => {
+  let isFull = true
+  const { provisioner, after } = setUp(async () =>
+    isFull ? Promise.reject(new Error('no room')) : undefined,
+  )
+  provisioner.update(WANTED)
+  expect(await after(0)).toEqual(['make', '/api/v1/namespaces/shop/events no room'])
+  provisioner.update(WANTED)
+  expect(await after(3.5 * RETRY_MS)).toEqual(['make', 'make'])
+  await after(10 * RETRY_MS_MAX)
+  isFull = false
+  expect(await after(RETRY_MS_MAX)).toEqual(['make', 'allow', '/api/v1/persistentvolumes'])
+  provisioner.update(WANTED)
+  expect(await after(RETRY_MS_MAX)).toEqual([])
+})
+
+it('a volume whose claim goes meanwhile still gets its PersistentVolume, and so its end', async () => {
+  const made = Promise.withResolvers<void>()
+  const { provisioner, after } = setUp(() => made.promise)
+  provisioner.update(WANTED)
+  await after(0)
+  provisioner.update(NONE)
+  made.resolve()
+  expect(await after(0)).toEqual(['allow', '/api/v1/persistentvolumes'])
+})
+
+it('nothing is tried for a claim that is gone, or after the stop', async () => {
+  const { provisioner, after } = setUp(() => Promise.reject(new Error('no room')))
+  provisioner.update(WANTED)
+  await after(0)
+  provisioner.update(NONE)
+  expect(await after(RETRY_MS_MAX)).toEqual([])
+  provisioner.update({
+    ...NONE,
+    claims: [{ ...CLAIM, spec: { ...CLAIM.spec, volumeMode: 'Block' } }],
+  })
+  expect(await after(0)).toEqual([expect.stringContaining('events volumeMode must be')])
+  await provisioner[Symbol.asyncDispose]()
+  provisioner.update(WANTED)
+  expect(await after(RETRY_MS_MAX)).toEqual([])
+})

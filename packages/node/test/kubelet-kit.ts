@@ -1,0 +1,114 @@
+/** Calls a plugin as a kubelet does, with the numbers of csi.proto and of `pluginregistration`. */
+import { once } from 'node:events'
+import { connect, type IncomingHttpHeaders } from 'node:http2'
+import { createConnection } from 'node:net'
+import { buffer } from 'node:stream/consumers'
+import { bool, int64, message, type Message, string } from '@mycelium/grpc'
+
+const Empty = message({})
+const capability = message({
+  mount: [2, message({ type: [1, string], flags: [2, string, 'repeated'] })],
+  access: [3, message({ mode: [1, int64] })],
+})
+const Stage = message({ id: [1, string], staging: [3, string], capability: [4, capability] })
+const Publish = message({
+  id: [1, string],
+  staging: [3, string],
+  target: [4, string],
+  capability: [5, capability],
+  readonly: [6, bool],
+})
+const At = message({
+  id: [1, string],
+  path: [2, string],
+  range: [3, message({ bytes: [1, int64] })],
+})
+const Usage = message({ usage: [1, message({ total: [2, int64], unit: [4, int64] }), 'repeated'] })
+const Info = message({ type: [1, string], name: [2, string], endpoint: [3, string] })
+
+/** Rejects with the number of the status, and its message. */
+async function call(socket: string, path: string, request: Buffer): Promise<Buffer> {
+  const session = connect('http://localhost', { createConnection: () => createConnection(socket) })
+  try {
+    await once(session, 'connect')
+    const stream = session.request({ ':method': 'POST', ':path': path })
+    const said: IncomingHttpHeaders = {}
+    for (const event of ['response', 'trailers'])
+      stream.on(event, (more) => Object.assign(said, more))
+    const head = Buffer.alloc(5)
+    head.writeUInt32BE(request.length, 1)
+    const response = await buffer(stream.end(Buffer.concat([head, request])))
+    if (said['grpc-status'] === '0') return response.subarray(head.length)
+    throw new Error(`${String(said['grpc-status'])}: ${decodeURI(String(said['grpc-message']))}`)
+  } finally {
+    session.close()
+  }
+}
+
+export class Kubelet {
+  readonly #folder: string
+  readonly #id: string
+  readonly staging: string
+  #endpoint = ''
+
+  /** @param id - of the one volume that it knows */
+  constructor(folder: string, id: string) {
+    this.#folder = folder
+    this.#id = id
+    this.staging = `${folder}/plugins/${id}/global mount`
+  }
+
+  /** Where a pod has the volume. */
+  of(pod: string): string {
+    return `${this.#folder}/pods/${pod}`
+  }
+
+  async register(): Promise<string> {
+    const ask = (method: string, request: Buffer): Promise<Buffer> =>
+      call(
+        `${this.#folder}/plugins_registry/mycelium.sock`,
+        `/pluginregistration.Registration/${method}`,
+        request,
+      )
+    const { type, name, endpoint } = Info.decode(await ask('GetInfo', Empty.encode({})))
+    this.#endpoint = endpoint
+    const node = Info.decode(await this.#node('GetInfo', Empty, {})).type
+    await ask('NotifyRegistrationStatus', message({ is: [1, bool] }).encode({ is: true }))
+    return `${type} ${name} ${node}`
+  }
+
+  async stage({ id = this.#id, flags = ['noatime'], mode = 1 } = {}): Promise<void> {
+    const capability = { mount: { type: 'ext4', flags }, access: { mode } }
+    await this.#node('StageVolume', Stage, { id, staging: this.staging, capability })
+  }
+
+  async publish(pod: string, readonly = false): Promise<void> {
+    const where = { id: this.#id, staging: this.staging, target: this.of(pod) }
+    await this.#node('PublishVolume', Publish, { ...where, capability: { mount: {} }, readonly })
+  }
+
+  async unpublish(pod: string): Promise<void> {
+    await this.#node('UnpublishVolume', At, { id: this.#id, path: this.of(pod) })
+  }
+
+  async unstage(): Promise<void> {
+    await this.#node('UnstageVolume', At, { id: this.#id, path: this.staging })
+  }
+
+  async expand(bytes: number): Promise<void> {
+    await this.#node('ExpandVolume', At, { id: this.#id, path: this.staging, range: { bytes } })
+  }
+
+  async totalBytes(pod: string): Promise<number> {
+    const stats = await this.#node('GetVolumeStats', At, { id: this.#id, path: this.of(pod) })
+    return Usage.decode(stats).usage.find(({ unit }) => unit === 1)?.total ?? 0
+  }
+
+  #node<Request>(
+    method: string,
+    kind: Message<unknown, Request>,
+    request: Request,
+  ): Promise<Buffer> {
+    return call(this.#endpoint, `/csi.v1.Node/Node${method}`, kind.encode(request))
+  }
+}

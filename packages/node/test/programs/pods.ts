@@ -1,0 +1,250 @@
+/**
+ * usage: pods.ts BUNDLE FOLDER, as the first process of a PID namespace
+ *
+ * Two daemons give pods a network and a volume: a full node, and a lesser one behind a router.
+ */
+import assert from 'node:assert/strict'
+import { execFile, execFileSync, spawn } from 'node:child_process'
+import { once } from 'node:events'
+import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs'
+import { readFile, writeFile } from 'node:fs/promises'
+import { join } from 'node:path'
+import { promisify } from 'node:util'
+import type { PodNetworkStatus } from '@mycelium/cni'
+import { askCommand } from '@mycelium/component'
+import { DRIVER, type PersistentVolume } from '@mycelium/csi'
+import { createWire, DrillNode, Formation } from '@mycelium/drills/testing'
+import { Kubelet } from '../kubelet-kit.ts'
+import type { Write } from './pods-component.ts'
+
+const [bundle = '', folder = ''] = process.argv.slice(2)
+process.argv[1] = bundle
+const signal = AbortSignal.timeout(200_000)
+const MIB = 2 ** 20
+const say = (what: string): void => console.log(`${Math.round(performance.now())} ms: ${what}`)
+
+execFileSync('mount', ['-t', 'tmpfs', 'none', '/run']) // mounts keep their files there
+mkdirSync(join(folder, 'no-config'))
+const components = [join(import.meta.dirname, 'pods-component.ts')]
+writeFileSync(join(folder, 'no-config/config.yaml'), JSON.stringify({ components, vms: false }))
+
+const [open, router, home, ...pods] = (await createWire(5, signal)).places
+assert(open && router && home?.signalAll, 'there are no network namespaces')
+type Place = typeof open
+const sandboxOf = ({ prefix }: Place): string => prefix[1]?.replace('--net=', '') ?? ''
+const wordsAt = (place: Place, ...words: string[]): string[] => [
+  `--net=${sandboxOf(place)}`,
+  ...words,
+]
+function runAt(place: Place, ...lines: string[]): void {
+  for (const line of lines) execFileSync('nsenter', wordsAt(place, ...line.split(' ')))
+}
+for (const place of [home, ...pods]) runAt(place, 'ip link del eth0')
+runAt(
+  router,
+  `ip link add lan up type veth peer name eth0 netns ${sandboxOf(home)}`,
+  'ip addr add 192.168.0.1/24 dev lan',
+  'sysctl -w net.ipv4.ip_forward=1',
+  'nft add table nat ; add chain nat out { type nat hook postrouting priority 100 ; masquerade ; }',
+)
+runAt(
+  home,
+  'ip addr add 192.168.0.2/24 dev eth0',
+  'ip link set eth0 up',
+  'ip route add default via 192.168.0.1',
+)
+
+const behind = { ...home, address: '192.168.0.2', listen: '/ip4/192.168.0.2/tcp/7946' }
+const ann = new DrillNode({ name: 'ann', place: open, folder, signal })
+const bob = new DrillNode({ name: 'bob', place: behind, folder, signal })
+const formation = new Formation({ signal, progress: say }, { nodes: [ann, bob], slack: 1 })
+const [atAnn, atBob] = ['ann', 'bob'].map(
+  (name) => new Kubelet(join(folder, name, 'kubelet'), 'pvc-1'),
+)
+assert(atAnn && atBob)
+
+async function ask<Result>({ socket }: DrillNode, verb: string, given?: unknown): Promise<Result> {
+  const answer = await askCommand(socket, 'pods.do', { verb, given }, { signal, silenceMs: 60_000 })
+  return (answer as { result: Result }).result
+}
+
+/** Until it resolves. */
+const until = (what: string, work: () => Promise<unknown>): Promise<number> =>
+  formation.wait(() => work().then(() => undefined, String), what)
+
+const untilJoined = (): Promise<number> =>
+  until('the links of pods', async () => {
+    for (const node of [ann, bob]) {
+      const { network } = await ask<{ network: PodNetworkStatus }>(node, 'status')
+      assert(network.machines[0]?.isReached, `${node.name}: ${JSON.stringify(network)}`)
+    }
+  })
+
+const SERVER =
+  "net.createServer((it) => it.end(it.remoteAddress)).listen(80, '0.0.0.0', () => console.log())"
+async function addPod(node: DrillNode, place: Place): Promise<void> {
+  const env = {
+    CNI_COMMAND: 'ADD',
+    CNI_CONTAINERID: 'pod',
+    CNI_IFNAME: 'eth0',
+    CNI_NETNS: sandboxOf(place),
+  }
+  execFileSync(join(folder, node.name, 'bin/mycelium'), { env, input: '{"cniVersion":"1.0.0"}' })
+  await once(spawn('nsenter', wordsAt(place, process.execPath, '-e', SERVER)).stdout, 'data')
+}
+
+/** As whom that address sees this place. */
+async function seenAt(place: Place, address: string): Promise<string> {
+  const words = wordsAt(place, 'bash', '-c', 'cat < "/dev/tcp/$0/80"', address)
+  return (await promisify(execFile)('nsenter', words, { signal })).stdout
+}
+
+async function joinPods(): Promise<() => Promise<void>> {
+  const machines = [ann, bob].map(({ id, address }, index) => ({
+    node: id,
+    podRange: `10.42.${index}.0/24`,
+    addresses: [address],
+  }))
+  const [first, second] = pods
+  assert(open && first && second)
+  for (const [node, pod] of [
+    [ann, first],
+    [bob, second],
+  ] as const) {
+    await until('the daemon', () =>
+      ask(node, 'cluster', { machines, policies: [], pods: [], namespaces: [] }),
+    )
+    await addPod(node, pod)
+  }
+  return async () => {
+    await untilJoined()
+    assert.equal(await seenAt(first, '10.42.1.2'), '10.42.0.2')
+    assert.equal(await seenAt(second, '10.42.0.2'), '10.42.1.2')
+    assert.equal(await seenAt(open, '10.42.1.2'), '10.42.0.1')
+  }
+}
+
+/** Shows the provisioner a claim and a volume, and waits for so many writes. */
+async function provision(
+  claim: object | undefined,
+  volume: object | undefined,
+  count: number,
+): Promise<Write[]> {
+  const classes = [
+    {
+      metadata: { name: 'safe' },
+      provisioner: DRIVER,
+      parameters: { copies: '1', encrypt: 'true' },
+    },
+  ]
+  const [claims, volumes] = [claim, volume].map((one) => (one ? [one] : []))
+  await ask(ann, 'objects', { machines: [ann.id, bob.id], classes, claims, volumes })
+  const writes: Write[] = []
+  await until('the provisioner', async () => {
+    writes.push(
+      ...(await ask<Write[]>(ann, 'writes')).filter(
+        (one) => !one.path.endsWith('events') || say(JSON.stringify(one)),
+      ),
+    )
+    assert.equal(writes.length, count)
+  })
+  return writes
+}
+
+const claimOf = (storage: string, volumeName?: string): object => ({
+  metadata: {
+    name: 'data',
+    namespace: 'shop',
+    uid: '1',
+    annotations: { 'volume.kubernetes.io/storage-provisioner': DRIVER },
+  },
+  spec: { storageClassName: 'safe', volumeName, resources: { requests: { storage } } },
+  status: { phase: volumeName ? 'Bound' : 'Pending' },
+})
+
+const append = (kubelet: Kubelet, text: string): Promise<void> =>
+  writeFile(`${kubelet.of('db')}/log`, text, { flag: 'a', flush: true })
+const read = (kubelet: Kubelet, pod = 'db'): Promise<string> =>
+  readFile(`${kubelet.of(pod)}/log`, 'utf8')
+
+async function useVolume(
+  atAnn: Kubelet,
+  atBob: Kubelet,
+  checkPods: () => Promise<void>,
+): Promise<void> {
+  const [made] = await provision(claimOf('16Mi'), undefined, 1)
+  const volume = made?.body as PersistentVolume
+  const { allow, isEncrypted } = await ann.command('volume.show', { name: 'pvc-1' })
+  assert.deepEqual({ allow, isEncrypted }, { allow: [bob.id], isEncrypted: true })
+  for (const kubelet of [atAnn, atBob])
+    assert.equal(await kubelet.register(), `CSIPlugin ${DRIVER} worker`)
+  assert.deepEqual((await ask<{ plugin: object }>(bob, 'status')).plugin, {})
+  await assert.rejects(atAnn.stage({ id: '../pvc-1' }), /^Error: 3: no volume can be named/)
+  await assert.rejects(atAnn.stage({ mode: 5 }), /^Error: 3: .*one machine at a time/)
+  await assert.rejects(atAnn.stage({ id: 'none' }), /^Error: 5: /)
+  say('a claim has a volume')
+
+  await Promise.all([atBob.stage(), atBob.stage()])
+  await Promise.all([atBob.publish('db'), atBob.publish('db'), atBob.publish('reader', true)])
+  assert.equal(
+    readFileSync('/proc/mounts', 'utf8').match(/pods\/db ext4 rw,nosuid,nodev,noatime/g)?.length,
+    1,
+  )
+  await append(atBob, 'one')
+  assert.equal(await read(atBob, 'reader'), 'one')
+  await assert.rejects(writeFile(`${atBob.of('reader')}/log`, ''), /EROFS/)
+  await assert.rejects(
+    atAnn.stage(),
+    new RegExp(`^Error: 9: volume pvc-1 is in use on ${bob.id}.$`),
+  )
+  say('one machine has it, and the other does not get it')
+
+  await bob.stopDaemon()
+  const writing = append(atBob, ' two')
+  bob.up()
+  await Promise.all([writing, checkPods()])
+  await atBob.stage()
+  await atBob.unpublish('reader')
+  assert(!existsSync(atBob.of('reader')))
+  say('mount and pods have outlived their daemon')
+
+  await provision(claimOf('64Mi', 'pvc-1'), volume, 2)
+  await assert.rejects(atBob.expand(64 * MIB), /^Error: 9: .*starts anew/)
+  await bob.killDaemon()
+  await atAnn.stage()
+  await Promise.all([atAnn.publish('db'), atAnn.expand(64 * MIB)])
+  assert((await atAnn.totalBytes('db')) > 48 * MIB)
+  await append(atAnn, ' three')
+  say('the other has taken it from a dead daemon, and has grown it')
+
+  bob.up()
+  await assert.rejects(append(atBob, ' stale'), /EIO|EROFS/)
+  await checkPods()
+  for (let times = 0; times < 2; times++) await atAnn.unpublish('db').then(() => atAnn.unstage())
+  await atBob.publish('db')
+  assert.equal(await read(atBob), 'one two three')
+  say('the mount that was left behind has written nothing, and is made anew')
+
+  await ask(bob, 'release')
+  await assert.rejects(atAnn.stage({ flags: ['no-such-option'] }), /^Error: 14: mount/)
+  assert.doesNotMatch(readFileSync('/proc/mounts', 'utf8'), /kubelet|mycelium-mounts/)
+  await provision(undefined, { ...volume, status: { phase: 'Released' } }, 2)
+  assert.deepEqual(await ann.command('volume.list', {}), { volumes: [] })
+  say('it is gone with its claim')
+}
+
+try {
+  await formation.gather([bob])
+  const checkPods = await joinPods()
+  await checkPods()
+  say('pods reach each other through a router')
+  // Volumes ask their holder, and only pods open their channel from whichever end can.
+  runAt(open, `ip route add 192.168.0.0/24 via ${router.address}`)
+  await useVolume(atAnn, atBob, checkPods)
+} finally {
+  // Loop devices are the machine's, and would outlive this namespace.
+  for (const node of [ann, bob])
+    await node.type(['volume', 'unmount', 'pvc-1', '--force']).catch(say)
+  await Promise.all([bob.stopDaemon(), ann.stopDaemon()])
+}
+process.exit()
