@@ -150,6 +150,7 @@ export class Cluster {
   }
 
   async #takeDown(): Promise<void> {
+    await Promise.all(this.machines.map(({ node }) => node.stopDaemon()))
     for (const { node } of this.machines) await node.failMachine()
     await this.outsider.failMachine()
     for (let tries = 0; tries < 40; tries++) {

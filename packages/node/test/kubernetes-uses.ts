@@ -42,13 +42,15 @@ export async function applyExamples(cluster: Cluster): Promise<void> {
   const at = (path: string) => `--filename=${fileURLToPath(new URL(path, import.meta.url))}`
   const vms = ['game-server-vm', 'legacy-app-vm'].map((vm) => `vms/test/vectors/${vm}.yaml`)
   const files = ['kubernetes/test/vectors', ...vms].map((path) => at(`../../${path}`))
-  await cluster.kubectl('apply', ...files)
+  // Their pods would ask a registry for their images.
+  await cluster.kubectl('create namespace examples')
+  await cluster.kubectl('create quota none --hard=pods=0 -n examples')
+  await cluster.kubectl('apply -n examples', ...files)
   await cluster.until('the examples are accepted, and say what they lack', async () => {
-    const reasons = await cluster.kubectl('get mycelium -o', 'jsonpath={..reason}')
-    const lacks = reasons.split(' ').filter((reason) => !/Available|Progressing/.test(reason))
-    assert.deepEqual(lacks.sort(), ['NoImage', 'NoImage', 'Unschedulable', 'Unschedulable'])
+    const reasons = await cluster.kubectl('get mycelium -n examples -o', 'jsonpath={..reason}')
+    assert.equal(reasons.split(' ').sort().join(' '), 'NoImage NoImage Unschedulable Unschedulable')
   })
-  await cluster.kubectl('delete --wait=false', ...files)
+  await cluster.kubectl('delete --wait=false -n examples', ...files)
 }
 
 export async function keepSecret(cluster: Cluster): Promise<void> {
@@ -149,6 +151,7 @@ export async function useVm(cluster: Cluster): Promise<void> {
 export async function disable(cluster: Cluster): Promise<void> {
   const [one, two, three] = cluster.machines
   await assert.rejects(one.node.type(['kubernetes', 'disable', '--erase']), /only the last machine/)
+  await assert.rejects(three.node.command('leave', {}), /the machine three of Kubernetes/)
   await three.node.type(['kubernetes', 'disable'])
   await cluster.until('a disabled machine is no Node', async () =>
     assert.equal(await cluster.kubectl('get nodes -o jsonpath={..metadata.name}'), 'one two'),

@@ -28,7 +28,7 @@ const GET_K3S =
 
 export function searchPath(binaries: string | undefined): string[] {
   const own = (process.env['PATH'] ?? '').split(':').filter((folder) => folder.startsWith('/'))
-  return [...(binaries ? [binaries] : []), ...own, '/usr/local/bin', '/usr/sbin', '/sbin']
+  return [...(binaries ? [binaries] : []), ...own, '/usr/sbin', '/sbin']
 }
 
 function mayAccess(path: string, mode: number): boolean {

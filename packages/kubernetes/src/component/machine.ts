@@ -19,7 +19,7 @@ import { WardenLink } from './warden-link.ts'
 
 /**
  * Of the machine's lease. Longer: pods of a dead machine run elsewhere later. Shorter: they end
- * sooner when the daemon or the majority is away, which they outlive by 12 to 19 s.
+ * sooner when the daemon or the majority is away, which they outlive by 10 s at least.
  */
 const TTL_MS = 20_000
 /** For the kernel to end all pods, once the guard has killed the first process. */
@@ -176,12 +176,16 @@ export class RunningMachine {
   async #serve({ network }: Parts, signal: AbortSignal): Promise<void> {
     using client = await this.side.connect(signal)
     const offer = (offers: readonly Offer[]): void => void (this.offers = offers)
-    await Promise.allSettled([
+    const duties = [
       this.side.serve(client, signal),
       publishSpores(this.#deps, client, offer, signal),
       feedNetwork(this.#deps, { client, network }, signal).then(() => {
         if (!signal.aborted) this.state = 'running'
       }),
-    ])
+    ]
+    const note = (error: unknown): void => {
+      if (!signal.aborted) this.#failure = messageOf(error)
+    }
+    await Promise.all(duties.map((duty) => duty.catch(note)))
   }
 }

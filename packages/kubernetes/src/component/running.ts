@@ -56,11 +56,17 @@ class KubernetesPart implements RunningComponent<Commands> {
 
   async start(): Promise<void> {
     const bytes = await readStateFile(this.#file)
-    if (bytes) this.#begin(JSON.parse(Buffer.from(bytes).toString()) as Enabled)
+    const enabled = bytes && (JSON.parse(Buffer.from(bytes).toString()) as Enabled)
+    // With a new key it is another member, which has no place in the cluster yet.
+    if (enabled?.node === this.#context.membership.node) this.#begin(enabled)
   }
 
   isBusy(): boolean {
     return this.#enabled !== undefined
+  }
+
+  async irreplaceable(): Promise<readonly string[]> {
+    return this.#enabled ? [`the machine ${this.#enabled.name} of Kubernetes`] : []
   }
 
   offers() {

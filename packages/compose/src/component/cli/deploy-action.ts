@@ -80,12 +80,12 @@ export async function deployPath(
     case 'kubernetes': {
       if (!options.plan || overrides.length > 0) {
         throw new UsageError(
-          `${file} is for Kubernetes, which does not run here. ` +
-            `To do: give it alone with --plan, which tells what fits`,
+          `${file} is for Kubernetes. To do: give it to kubectl, after mycelium kubernetes ` +
+            `enable; or give it alone with --plan, which tells what else fits`,
         )
       }
       const next = (flags: string): string =>
-        `Kubernetes does not run here. Write it as a Compose file, then: mycelium deploy ${flags}`
+        `Give it to kubectl. Or write it as a Compose file, then: mycelium deploy ${flags}`
       return advise({ kind: 'kubernetes', ...readKubernetes(text, file), next }, options, context)
     }
     case undefined:
