@@ -6,15 +6,14 @@ import { EtcdConnection } from './etcd-connection.ts'
 
 const TEXT = 'x'.repeat(1_024)
 const MAPS = '/api/v1/namespaces/default/configmaps'
-const LINE_END = 0x0a
 
 /** Each call rejects unless it has changed something. */
 export interface Objects extends Disposable {
   create(number: number): Promise<void>
   update(number: number): Promise<void>
   delete(number: number): Promise<void>
-  /** Of all objects, from now on. Resolves when it has begun. */
-  watch(tell: (count: number) => void): Promise<ClientHttp2Stream>
+  /** Of all objects, from now on. Resolves when it has begun. An API server has its own cache. */
+  readonly watch?: (tell: (count: number) => void) => Promise<ClientHttp2Stream>
 }
 
 export function keysAt(url: string, credentials: Credentials): Objects {
@@ -44,30 +43,20 @@ export function keysAt(url: string, credentials: Credentials): Objects {
 
 export function configMapsAt(url: string, credentials: Credentials): Objects {
   const session = connect(url, credentials).on('error', () => {}) // its calls fail
-  let [newest, round] = [0, 0]
+  let round = 0
   const ask = async (method: string, path: string, number?: number): Promise<void> => {
     const stream = session.request({ ':method': method, ':path': path }, { endStream: false })
     const map = { metadata: { name: `map-${number}` }, data: { text: TEXT, round: `${round++}` } }
     const answer = (await json(stream.end(number === undefined ? '' : JSON.stringify(map)))) as {
       readonly status?: string
       readonly message?: string
-      readonly metadata?: { readonly resourceVersion?: string }
     }
     if (answer.status === 'Failure') throw new Error(answer.message)
-    newest = Math.max(newest, Number(answer.metadata?.resourceVersion ?? 0))
   }
   return {
     create: (number) => ask('POST', MAPS, number),
     update: (number) => ask('PUT', `${MAPS}/map-${number}`, number),
     delete: (number) => ask('DELETE', `${MAPS}/map-${number}`),
-    watch: (tell) =>
-      new Promise((resolve, reject) => {
-        const stream = session.request({ ':path': `${MAPS}?watch=1&resourceVersion=${newest}` })
-        stream.on('response', () => resolve(stream)).on('error', reject)
-        stream.on('data', (chunk: Buffer) => {
-          for (let at = 0; (at = chunk.indexOf(LINE_END, at) + 1) > 0;) tell(1)
-        })
-      }),
     [Symbol.dispose]: () => session.destroy(),
   }
 }
@@ -91,24 +80,29 @@ export async function load(objects: Objects, count: number): Promise<Record<stri
   const creates = await all((number) => objects.create(number))
   const updates = await all(update)
   const alone = await all(update, 1, count / 10)
-  const events = await watched(objects, count / 2, () => all(update, CALLERS, count / 2))
+  const { watch } = objects
+  const events = watch && (await watched(watch, count / 2, () => all(update, CALLERS, count / 2)))
   const deletes = await all((number) => objects.delete(number))
   return {
     creates,
     updates,
     deletes,
-    [`events to ${WATCHES} watches`]: events,
+    ...(events && { [`events to ${WATCHES} watches`]: events }),
     'updates of 1 caller': alone,
   }
 }
 
-async function watched(objects: Objects, count: number, change: () => Promise<unknown>) {
+async function watched(
+  watch: Required<Objects>['watch'],
+  count: number,
+  change: () => Promise<unknown>,
+) {
   const seen = Promise.withResolvers<void>()
   let missing = WATCHES * count
   const tell = (events: number): void => {
     if ((missing -= events) <= 0) seen.resolve()
   }
-  const streams = await Promise.all(Array.from({ length: WATCHES }, () => objects.watch(tell)))
+  const streams = await Promise.all(Array.from({ length: WATCHES }, () => watch(tell)))
   const late = setTimeout(
     () => seen.reject(new Error(`${missing} events are missing`)),
     EVENTS_MS_MAX,
