@@ -165,6 +165,8 @@ export interface RaftMember<Result> extends Startable, TypedEvents<RaftMemberEve
   /** As leader: hands over to this voter, within an election timeout or not at all. Otherwise the
    * leader is asked to. */
   transferLeadership(to: RaftId): void
+  /** While an entry is applied: this node waits for it, and is told at once. */
+  tellCommit?(node: NodeId): void
   /** Stands for election now. Those who hear a leader refuse. */
   campaign(): void
   /** Follows every entry from now on. Returns what ends that. */

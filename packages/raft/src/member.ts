@@ -449,6 +449,11 @@ class Member<Result> extends TypedTarget<RaftMemberEvents> implements RaftMember
     this.#act((driver, now) => driver.transferLeadership(to, now))
   }
 
+  tellCommit(node: NodeId): void {
+    const { voters = [], learners = [] } = this.#driver?.membership ?? {}
+    for (const id of [...voters, ...learners]) if (nodeOf(id) === node) this.#driver?.tellCommit(id)
+  }
+
   campaign(): void {
     this.#act((driver, now) => driver.campaign(now))
   }

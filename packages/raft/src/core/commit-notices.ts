@@ -51,6 +51,12 @@ export class CommitNotices {
     return []
   }
 
+  /** It waits for what is held: that is due now. */
+  hurry(to: RaftId): void {
+    const follower = this.#followers.get(to)
+    if (follower?.held !== undefined) follower.noticedAt = undefined
+  }
+
   /** Those that have waited in vain. */
   take(now: MonotonicMs): readonly Message[] {
     const due: Message[] = []

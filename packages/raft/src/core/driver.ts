@@ -229,6 +229,11 @@ export class RaftDriver<Result> {
     else this.#reads.ask(settle)
   }
 
+  /** The next flush holds no commit index back from it. */
+  tellCommit(to: RaftId): void {
+    this.#notices.hurry(to)
+  }
+
   transferLeadership(to: RaftId, now: MonotonicMs): void {
     this.advanceTo(now)
     this.#node.transferLeadership(to)

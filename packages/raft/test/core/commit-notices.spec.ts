@@ -59,3 +59,10 @@ it('a leader that stops tells it first', () => {
   bench.driver.writeCommit()
   expect(appendsOf(bench)).toEqual(['0 entries, commit 4'])
 })
+
+it('a follower that waits for it is told at once', () => {
+  const bench = leaderInRow()
+  bench.driver.tellCommit('b')
+  bench.turn()
+  expect(appendsOf(bench)).toEqual(['0 entries, commit 4'])
+})
