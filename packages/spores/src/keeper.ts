@@ -111,7 +111,10 @@ export class Keeper implements LocalServer, AsyncDisposable {
       { state, policy, members: this.#members, spaces },
       {
         propose: (command, bytes, settle) => {
+          // Who changes a key space waits until it has applied that itself.
+          const isAwaited = command.type === 'client' && command.operation.type === 'space'
           this.raft.submit(bytes ?? encodeCommand(command), (outcome) => {
+            if (isAwaited) this.raft.tellCommit?.(command.node)
             if (outcome.kind === 'applied' && outcome.result !== undefined) {
               settle({ kind: 'applied', result: outcome.result })
             } else settle({ kind: outcome.kind === 'dropped' ? 'dropped' : 'unknown' })

@@ -1,16 +1,8 @@
 /** Key spaces as a keeper offers them: changed through the leader, read from its own copy. */
-import {
-  type Clock,
-  KeyValueOutcomeUnknownError,
-  KeyValueTooLargeError,
-  KeyValueUnavailableError,
-  type NodeId,
-  type Random,
-} from '@mycelium/interface'
+import { type Clock, KeyValueUnavailableError, type NodeId, type Random } from '@mycelium/interface'
 import type { GroupClient } from './client/primary-client.ts'
-import { CALL_TIMEOUT_MS, SEARCH_EVERY_MS, SPACE_CHANGE_BYTES_MAX } from './constants.ts'
+import { CALL_TIMEOUT_MS, SEARCH_EVERY_MS } from './constants.ts'
 import type { PrimaryAnswer, PrimaryRequest } from './core/model.ts'
-import { encodeSpaceChange } from './core/spaces/change-codec.ts'
 import type {
   SpaceChange,
   SpaceOutcome,
@@ -21,6 +13,7 @@ import type {
 import { Space } from './core/spaces/space.ts'
 import { isWriting, transact } from './core/spaces/transact.ts'
 import type { Keeper } from './keeper.ts'
+import { SpaceChanges } from './space-changes.ts'
 
 export interface SpaceReadOptions {
   /** As this node has it, also without a majority, once it has caught up. @default false */
@@ -72,14 +65,14 @@ export interface KeySpacesDeps {
 export class KeySpaces implements SpacesObserver {
   readonly #deps: KeySpacesDeps
   readonly #empty = new Space()
-  readonly #waiting = new Map<number, (outcome: SpaceOutcome) => void>()
+  readonly #changes: SpaceChanges
   readonly #listeners = new Map<string, Set<SpaceListener>>()
-  #lastTicket: number | undefined
   #caughtUp: Keeper | undefined
   #opening: Promise<void> | undefined
 
   constructor(deps: KeySpacesDeps) {
     this.#deps = deps
+    this.#changes = new SpaceChanges(deps)
   }
 
   space(name: string): KeySpace {
@@ -120,11 +113,11 @@ export class KeySpaces implements SpacesObserver {
   // ---- what the state tells
 
   isAwaited(ticket: number): boolean {
-    return this.#waiting.has(ticket)
+    return this.#changes.has(ticket)
   }
 
   applied(space: string, ticket: number, outcome: SpaceOutcome): void {
-    this.#waiting.get(ticket)?.(outcome)
+    this.#changes.applied(ticket, outcome)
     for (const listener of this.#listeners.get(space) ?? []) listener.changed()
   }
 
@@ -167,32 +160,10 @@ export class KeySpaces implements SpacesObserver {
   }
 
   async #change(space: string, change: SpaceChange): Promise<SpaceOutcome> {
-    const { clock, random, client } = this.#deps
-    // Those of other nodes and of earlier lives begin elsewhere among 2^52.
-    this.#lastTicket ??= random.below(2 ** 26) * 2 ** 26 + random.below(2 ** 26)
-    const ticket = ++this.#lastTicket
-    const bytes = encodeSpaceChange({ space, ticket, change })
-    if (bytes.length > SPACE_CHANGE_BYTES_MAX) {
-      throw new KeyValueTooLargeError('transaction', bytes.length, SPACE_CHANGE_BYTES_MAX)
-    }
     if (!this.#isOpen) {
       await (this.#opening ??= this.#open().finally(() => (this.#opening = undefined)))
     }
-    const { promise, resolve, reject } = Promise.withResolvers<SpaceOutcome>()
-    let cancel: (() => void) | undefined
-    this.#waiting.set(ticket, resolve)
-    client.execute({ type: 'space', bytes }, bytes.length, {}).then(() => {
-      if (!this.#waiting.has(ticket)) return
-      cancel = clock.schedule(clock.now() + CALL_TIMEOUT_MS, () => {
-        reject(new KeyValueOutcomeUnknownError('this node has not seen what came of it'))
-      })
-    }, reject)
-    try {
-      return await promise
-    } finally {
-      this.#waiting.delete(ticket)
-      cancel?.()
-    }
+    return await this.#changes.add(space, change)
   }
 
   async #open(): Promise<void> {

@@ -20,7 +20,7 @@ export type Operation =
   | { readonly type: 'transact'; readonly transaction: Transaction }
   | { readonly type: 'grant'; readonly ttlMs: number }
   | { readonly type: 'revoke'; readonly leaseId: LeaseId }
-  /** A change of a key space. What came of it, its node sees when it applies it. */
+  /** Changes of key spaces. What came of them, their node sees when it applies them. */
   | { readonly type: 'space'; readonly bytes: Uint8Array }
 
 /** One entry of the log. */

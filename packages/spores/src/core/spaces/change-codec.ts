@@ -32,9 +32,17 @@ export function readSigned(reader: ByteReader): bigint {
   return BigInt.asIntN(64, reader.bigint())
 }
 
-/** Of any length. @throws {RangeError} something else is out of its bounds */
-export function encodeSpaceChange({ space, ticket, change }: AddressedChange): Uint8Array {
-  const writer = new ByteWriter()
+/**
+ * Of any length. An operation holds one or more, one after the other.
+ *
+ * @param writer - is cleared; the result is a view of it
+ * @throws {RangeError} something else is out of its bounds
+ */
+export function encodeSpaceChange(
+  { space, ticket, change }: AddressedChange,
+  writer: ByteWriter = new ByteWriter(),
+): Uint8Array {
+  writer.clear()
   writer.text(space, SPACE_NAME_BOUNDS)
   writer.number(ticket)
   writer.number(CHANGES.indexOf(change.type))
@@ -53,9 +61,13 @@ export function encodeSpaceChange({ space, ticket, change }: AddressedChange): U
 }
 
 /** Values are views. */
-export function readSpaceChange(reader: ByteReader): AddressedChange {
-  const [space, ticket] = [reader.text(SPACE_NAME_BOUNDS), reader.number()]
-  return { space, ticket, change: readChange(reader) }
+export function readSpaceChanges(reader: ByteReader, bytes: number): AddressedChange[] {
+  const changes: AddressedChange[] = []
+  while (reader.at < bytes) {
+    const [space, ticket] = [reader.text(SPACE_NAME_BOUNDS), reader.number()]
+    changes.push({ space, ticket, change: readChange(reader) })
+  }
+  return changes
 }
 
 function readChange(reader: ByteReader): SpaceChange {

@@ -9,7 +9,7 @@ import {
 import { SporesWireError } from '../../errors.ts'
 import { decodeAll } from '../../wire.ts'
 import { compareKeys } from '../key-order.ts'
-import { readSpaceChange } from './change-codec.ts'
+import { type AddressedChange, readSpaceChanges } from './change-codec.ts'
 import type { SpaceChange, SpaceOutcome, SpacesObserver } from './model.ts'
 import { deletionOf, Space, type SpaceImage } from './space.ts'
 import { resultOf, transact } from './transact.ts'
@@ -71,14 +71,17 @@ export class Spaces {
 
   /** @param bytes - of `encodeSpaceChange`; others change nothing, at every member */
   apply(bytes: Uint8Array): void {
-    let decoded: ReturnType<typeof readSpaceChange>
+    let changes: readonly AddressedChange[]
     try {
-      decoded = decodeAll(bytes, bytes.length, readSpaceChange)
+      changes = decodeAll(bytes, bytes.length, (reader) => readSpaceChanges(reader, bytes.length))
     } catch (error) {
       if (error instanceof SporesWireError) return
       throw error
     }
-    const { space: name, ticket, change } = decoded
+    for (const change of changes) this.#applyOne(change)
+  }
+
+  #applyOne({ space: name, ticket, change }: AddressedChange): void {
     if (!this.#spaces.has(name) && this.#spaces.size < SPACES_MAX) {
       this.#spaces.set(name, new Space())
     }
