@@ -23,13 +23,22 @@ import { createEtcdContender } from './primary/etcd.ts'
 import { createMyceliumContender } from './primary/mycelium.ts'
 import { memoryMegabytes } from './primary/process-figures.ts'
 
-const BLOCKS = 3
-const KEYS = 4_000
-const CONFIG_MAPS = 800
+const ROUNDS = 5
+const KEYS = 1_500
+const CONFIG_MAPS = 300
 
 const AUTHORITY = createAuthority()
 const SERVER = certifyServer(AUTHORITY, ['127.0.0.1'])
 const CLIENT = certifyClient(AUTHORITY, 'bench')
+
+interface Side {
+  readonly contender: Contender
+  readonly folder: string
+  /** Of a member that does not lead. */
+  readonly url: string
+  readonly credentials: Credentials
+  readonly figures: Map<string, number[]>
+}
 
 /** @param ports - where its members are to serve with TLS */
 type Start = (
@@ -54,65 +63,73 @@ const startEtcd: Start = async (folder, ports) => {
   return { contender, admit: () => Promise.resolve(CLIENT) }
 }
 
+/** Both run all the time and take short turns, so that a busy machine is as busy for both. */
 export async function bench(): Promise<readonly object[]> {
   execFileSync(process.execPath, [join(root, 'scripts/stock-programs.ts')], { stdio: [0, 2, 2] })
-  const peerName = findEtcd().name
-  const [ours, peers]: [Map<string, number>[], Map<string, number>[]] = [[], []]
-  for (let block = 1; block <= BLOCKS; block++) {
-    console.error(`block ${block} of ${BLOCKS}`)
-    ours.push(await measure(startOurs))
-    peers.push(await measure(startEtcd))
-  }
-  return [...(ours[0]?.keys() ?? [])].map((name) => {
-    const of = (blocks: typeof ours): number[] => blocks.map((block) => block.get(name) ?? NaN)
-    return {
-      ...{ name, unit: name.startsWith('memory') ? 'MB' : 'per s', samples: BLOCKS },
-      ...{ ours: median(of(ours)), oursSpread: spread(of(ours)) },
-      ...{ peerName, peer: median(of(peers)) },
+  await using ends = new AsyncDisposableStack()
+  const [ours, peer] = [await startSide(startOurs, ends), await startSide(startEtcd, ends)]
+  const run = async (
+    how: string,
+    open: (side: Side) => Objects | Promise<Objects>,
+    count: number,
+  ) => {
+    console.error(how)
+    const turns = []
+    for (const side of [ours, peer]) turns.push({ side, objects: ends.use(await open(side)) })
+    // First without counting: code is compiled, and files are grown.
+    for (let round = -1; round < ROUNDS; round++) {
+      for (const { side, objects } of turns) {
+        const rates = Object.entries(await load(objects, round < 0 ? 2 * count : count))
+        if (round >= 0) for (const [what, rate] of rates) note(side, `${what}, ${how}`, rate)
+      }
     }
-  })
+  }
+  await run('directly', ({ url, credentials }) => keysAt(url, credentials), KEYS)
+  await run('through kube-apiserver', (side) => configMapsOf(side, ends), CONFIG_MAPS)
+  for (const side of [ours, peer]) weigh(side, 'after all')
+  return [...ours.figures].map(([name, values]) => ({
+    ...{ name, unit: name.startsWith('memory') ? 'MB' : 'per s', samples: values.length },
+    ...{ ours: median(values), oursSpread: spread(values) },
+    ...{ peerName: peer.contender.name, peer: median(peer.figures.get(name) ?? []) },
+  }))
 }
 
-async function measure(start: Start): Promise<Map<string, number>> {
-  await using ends = new AsyncDisposableStack()
+async function startSide(start: Start, ends: AsyncDisposableStack): Promise<Side> {
   const folder = mkdtempSync(join(tmpdir(), 'mycelium-bench-'))
   ends.defer(() => rmSync(folder, { recursive: true }))
-  const [apiPort, ...ports] = await freePorts(4)
+  const ports = await freePorts(3)
   const { contender, admit } = await start(folder, ports)
   ends.defer(() => contender.stop())
   await contender.start()
   const credentials = await admit()
   const leader = await contender.leader()
   const url = `https://127.0.0.1:${ports[contender.members().findIndex((one) => one !== leader)]}`
-  const figures = new Map<string, number>()
-  const weigh = (when: string): void => {
-    figures.set(`memory of a member ${when}`, median(memoryMegabytes(contender.members()).resident))
-  }
-  const run = async (how: string, open: () => Objects, count: number): Promise<void> => {
-    using objects = open()
-    await load(objects, count / 2) // code is compiled, and files are grown
-    for (const [what, rate] of Object.entries(await load(objects, count))) {
-      figures.set(`${what}, ${how}`, rate)
-    }
-  }
-  weigh('at its start')
-  await run('directly', () => keysAt(url, credentials), KEYS)
-  const server = startApiServer(folder, { url, credentials, port: apiPort ?? 0 })
-  ends.defer(() => server.kill())
-  const openMaps = (): Objects => configMapsAt(`https://127.0.0.1:${apiPort}`, CLIENT)
-  await server.untilReady(async () => {
-    using maps = openMaps()
-    await maps.create(-1)
-  })
-  await run('through kube-apiserver', openMaps, CONFIG_MAPS)
-  weigh('after all')
-  return figures
+  const side = { contender, folder, url, credentials, figures: new Map<string, number[]>() }
+  weigh(side, 'at its start')
+  return side
 }
 
-function startApiServer(
-  folder: string,
-  { url, credentials, port }: { url: string; credentials: Credentials; port: number },
-): MemberProcess {
+function note({ figures }: Side, name: string, ...values: readonly number[]): void {
+  figures.set(name, [...(figures.get(name) ?? []), ...values])
+}
+
+function weigh(side: Side, when: string): void {
+  note(side, `memory of a member ${when}`, ...memoryMegabytes(side.contender.members()).resident)
+}
+
+async function configMapsOf(side: Side, ends: AsyncDisposableStack): Promise<Objects> {
+  const [port = 0] = await freePorts(1)
+  const server = startApiServer(side, port)
+  ends.defer(() => server.kill())
+  const open = (): Objects => configMapsAt(`https://127.0.0.1:${port}`, CLIENT)
+  await server.untilReady(async () => {
+    using maps = open()
+    await maps.create(-1)
+  })
+  return open()
+}
+
+function startApiServer({ folder, url, credentials }: Side, port: number): MemberProcess {
   const etcd = write(join(folder, 'etcd-client'), credentials)
   const own = write(join(folder, 'api-server'), SERVER)
   const signer = join(folder, 'signer')
