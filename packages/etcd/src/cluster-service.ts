@@ -1,4 +1,4 @@
-/** What clients ask about the cluster before they use it. Its members are the network's business. */
+/** What clients ask about the cluster before they use it. None changes its members. */
 import { GrpcError, type Methods, unary } from '@mycelium/grpc'
 import { ETCD_VERSION } from './constants.ts'
 import { AlarmRequest, HeaderOnly, MembersResponse, Nothing, StatusResponse } from './messages.ts'

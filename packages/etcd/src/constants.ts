@@ -1,7 +1,7 @@
-/** What it says of itself. From 3.5.13 on Kubernetes asks for progress, and reads from its cache. */
+/** What it says of itself. From 3.5.13 on Kubernetes asks for progress, and reads its cache. */
 export const ETCD_VERSION = '3.5.21'
 
-/** Of one request on its way. As in etcd it is more than a change may be: that gets etcd's error. */
+/** Of one request on its way. As in etcd it is more than a change may be. */
 export const REQUEST_BYTES_MAX: number = 2 * 2 ** 20
 
 /** Compares, or operations of one branch, as etcd's `--max-txn-ops`. */

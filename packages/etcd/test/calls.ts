@@ -238,7 +238,9 @@ const RECIPES: readonly Call[] = [
     'etcd3 stm',
     async ({ client }) => {
       const add = () =>
-        client.stm().transact(async (tx) => tx.put('sum').value((await tx.get('sum').number()) + 1))
+        client
+          .stm()
+          .transact(async (tx) => tx.put('sum').value(Number(await tx.get('sum').string()) + 1))
       await client.put('sum').value(0)
       await Promise.all([add(), add(), add()])
       return await client.get('sum').exec()

@@ -96,7 +96,7 @@ it('a client is admitted once for all nodes, and shut out of all', async () => {
   expect(existsSync(fresh)).toBe(false)
 })
 
-it('Kubernetes has keys and secrets that nobody else reaches, at an address that stays', async () => {
+it('Kubernetes has keys and secrets of its own, at an address that stays', async () => {
   await using garden = new Garden()
   garden.put('etc/config.yaml', `components: [${STORE}]`)
   await must('init', '--name', 'garden', ...garden.at('one'))
@@ -132,7 +132,7 @@ it('Kubernetes has keys and secrets that nobody else reaches, at an address that
   await expect(connect(url, own).get('/registry/a')).rejects.toThrow()
 })
 
-it('says why it does not serve: a wrong address, a port in use, a node without the state', async () => {
+it('says why it does not serve: a wrong address, a port in use, a light node', async () => {
   await using garden = new Garden()
   await must('init', '--name', 'garden', ...garden.at('one'))
   const { stderr } = await mycelium('up', '--etcd-listen', '2379', ...garden.at('one'))

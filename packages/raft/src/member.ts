@@ -450,8 +450,7 @@ class Member<Result> extends TypedTarget<RaftMemberEvents> implements RaftMember
   }
 
   tellCommit(node: NodeId): void {
-    const { voters = [], learners = [] } = this.#driver?.membership ?? {}
-    for (const id of [...voters, ...learners]) if (nodeOf(id) === node) this.#driver?.tellCommit(id)
+    this.#driver?.notices.hurry((id) => nodeOf(id) === node)
   }
 
   campaign(): void {

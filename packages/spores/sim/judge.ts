@@ -246,7 +246,8 @@ function describeResult(result: CommandResult | undefined): string {
     case 'granted':
       return `granted ${one.leaseId}`
     case 'revoked':
-      return 'revoked'
+    case 'applied':
+      return one.type
     case 'refused':
       return `refused: ${one.why.code}`
   }

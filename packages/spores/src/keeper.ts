@@ -19,7 +19,13 @@ import {
 import type { LeaseTransport, LocalServer } from './client/ports.ts'
 import { PLAN_EVERY_MS } from './constants.ts'
 import { type GroupStatus, MembersDesk, nodeOf } from './core/members-desk.ts'
-import type { CommandResult, MembersView, PrimaryAnswer, PrimaryRequest } from './core/model.ts'
+import type {
+  Command,
+  CommandResult,
+  MembersView,
+  PrimaryAnswer,
+  PrimaryRequest,
+} from './core/model.ts'
 import { type AskedRequest, PrimaryServer, type WritePolicy } from './core/primary-server.ts'
 import { PrimaryState, type PrimaryStateInit } from './core/primary-state.ts'
 import { SpacesDesk, type SpacesDeskPorts } from './core/spaces/spaces-desk.ts'
@@ -92,7 +98,7 @@ export class Keeper implements LocalServer, AsyncDisposable {
     const { state, thirds } = this
     const status = (): GroupStatus => this.#status()
     const spaces = this.#createSpacesDesk()
-    const admits = (node: NodeId, now: number): boolean => spaces.admits(node, now)
+    const admits = spaces.admits.bind(spaces)
     this.#members = new MembersDesk(
       { group, state, thirds, status, admits, items: (prefix) => itemsOf(state, prefix) },
       {
@@ -111,10 +117,8 @@ export class Keeper implements LocalServer, AsyncDisposable {
       { state, policy, members: this.#members, spaces },
       {
         propose: (command, bytes, settle) => {
-          // Who changes a key space waits until it has applied that itself.
-          const isAwaited = command.type === 'client' && command.operation.type === 'space'
           this.raft.submit(bytes ?? encodeCommand(command), (outcome) => {
-            if (isAwaited) this.raft.tellCommit?.(command.node)
+            this.#tellWhoWaits(command)
             if (outcome.kind === 'applied' && outcome.result !== undefined) {
               settle({ kind: 'applied', result: outcome.result })
             } else settle({ kind: outcome.kind === 'dropped' ? 'dropped' : 'unknown' })
@@ -153,6 +157,12 @@ export class Keeper implements LocalServer, AsyncDisposable {
         gone: (node, now) => server.gone(node, now),
       },
     })
+  }
+
+  /** Who changes a key space waits until it has applied that itself. */
+  #tellWhoWaits(command: Command): void {
+    if (command.type === 'client' && command.operation.type === 'space')
+      this.raft.tellCommit?.(command.node)
   }
 
   #createSpacesDesk(): SpacesDesk {

@@ -23,6 +23,7 @@ import {
   openDiskLog,
   ReadDroppedError,
 } from '@mycelium/raft'
+import { reasonOf } from './client/failures.ts'
 import { GroupClient } from './client/primary-client.ts'
 import type { LeaseTransport } from './client/ports.ts'
 import { createPrimaryLeases, type PrimaryLeases } from './client/primary-leases.ts'
@@ -486,9 +487,4 @@ class NodePrimary implements Primary {
       throw new KeyValueUnavailableError('no majority confirms it', { cause: error })
     }
   }
-}
-
-function reasonOf(answer: PrimaryAnswer): string {
-  if (answer.type !== 'failed') return `an answer to something else: ${answer.type}`
-  return 'reason' in answer.why ? answer.why.reason : answer.why.code
 }

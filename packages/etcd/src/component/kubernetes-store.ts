@@ -12,7 +12,7 @@ import type { Datastore, KubernetesStore } from './for-kubernetes.ts'
 import { Secrets } from './secrets.ts'
 
 const HOST = '127.0.0.1'
-/** Below those that Linux gives to connections and Kubernetes to services: none takes it meanwhile. */
+/** Below those that Linux gives to connections, and Kubernetes to services: it stays free. */
 const PORTS = { first: 20_000, count: 10_000 } as const
 const PORT_TRIES_MAX = 32
 const EVERYTHING = { key: '', end: '' } as const

@@ -51,10 +51,11 @@ export class CommitNotices {
     return []
   }
 
-  /** It waits for what is held: that is due now. */
-  hurry(to: RaftId): void {
-    const follower = this.#followers.get(to)
-    if (follower?.held !== undefined) follower.noticedAt = undefined
+  /** What is held for these is due now. */
+  hurry(waits: (id: RaftId) => boolean): void {
+    for (const [id, follower] of this.#followers) {
+      if (follower.held !== undefined && waits(id)) follower.noticedAt = undefined
+    }
   }
 
   /** Those that have waited in vain. */

@@ -82,7 +82,7 @@ export class RaftDriver<Result> {
   readonly #tickMs: MonotonicMs
   readonly #applyCountMax: number
   readonly #outgoing: Outgoing
-  readonly #notices = new CommitNotices()
+  readonly notices: CommitNotices = new CommitNotices()
   readonly #proposals: ProposalQueue<Result>
   readonly #reads: ReadRounds
   readonly #policy: SnapshotPolicy
@@ -182,7 +182,7 @@ export class RaftDriver<Result> {
   /** When something is due that no input brings. */
   get nextDeadline(): MonotonicMs {
     const tickAt = this.#startMs + (this.#ticks + 1) * this.#tickMs
-    return Math.min(tickAt, this.#failover.at ?? Infinity, this.#notices.at)
+    return Math.min(tickAt, this.#failover.at ?? Infinity, this.notices.at)
   }
 
   /** Time that passed counts before anything else, also when the process was frozen. */
@@ -227,11 +227,6 @@ export class RaftDriver<Result> {
   readIndex(settle: (outcome: ReadOutcome) => void): void {
     if (this.#isEnded) settle('dropped')
     else this.#reads.ask(settle)
-  }
-
-  /** The next flush holds no commit index back from it. */
-  tellCommit(to: RaftId): void {
-    this.#notices.hurry(to)
   }
 
   transferLeadership(to: RaftId, now: MonotonicMs): void {
@@ -282,7 +277,7 @@ export class RaftDriver<Result> {
    */
   writeCommit(): void {
     if (this.#isEnded) return
-    for (const notice of this.#notices.takeAll()) this.#ports.send(notice.to, [notice])
+    for (const notice of this.notices.takeAll()) this.#ports.send(notice.to, [notice])
     const hardState = this.#unwritten
     if (hardState === undefined) return
     this.#unwritten = undefined
@@ -307,10 +302,10 @@ export class RaftDriver<Result> {
     this.#proposals.handIn()
     this.#pump()
     for (const [to, all] of this.#outgoing.take()) {
-      const messages = this.#notices.pass(to, all, this.#now)
+      const messages = this.notices.pass(to, all, this.#now)
       if (messages.length > 0) this.#ports.send(to, messages)
     }
-    for (const notice of this.#notices.take(this.#now)) this.#ports.send(notice.to, [notice])
+    for (const notice of this.notices.take(this.#now)) this.#ports.send(notice.to, [notice])
     // What was asked when everything was applied already.
     this.#reads.applied(this.#applied.index)
     if (this.#isLeftOut()) this.#reads.drop()

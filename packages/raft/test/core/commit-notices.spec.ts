@@ -62,7 +62,7 @@ it('a leader that stops tells it first', () => {
 
 it('a follower that waits for it is told at once', () => {
   const bench = leaderInRow()
-  bench.driver.tellCommit('b')
+  bench.driver.notices.hurry((id) => id === 'b')
   bench.turn()
   expect(appendsOf(bench)).toEqual(['0 entries, commit 4'])
 })

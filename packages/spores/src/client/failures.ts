@@ -11,7 +11,7 @@ import {
   type Revision,
 } from '@mycelium/interface'
 import { REVISION_BYTES_MAX } from '../constants.ts'
-import type { OperationRefusal, PrimaryFailure } from '../core/model.ts'
+import type { OperationRefusal, PrimaryAnswer, PrimaryFailure } from '../core/model.ts'
 
 /** @param revision - that the request named; 0n: none */
 export function failureError(why: PrimaryFailure, revision: Revision): Error {
@@ -50,4 +50,10 @@ export function refusalError(why: OperationRefusal): Error {
     case 'session-lost':
       return new KeyValueOutcomeUnknownError('the session is forgotten')
   }
+}
+
+/** Why it is not the answer that was hoped for. */
+export function reasonOf(answer: PrimaryAnswer): string {
+  if (answer.type !== 'failed') return `an answer to something else: ${answer.type}`
+  return 'reason' in answer.why ? answer.why.reason : answer.why.code
 }

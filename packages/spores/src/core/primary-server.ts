@@ -22,10 +22,10 @@ import type {
   MembersView,
   Operation,
   PrimaryAnswer,
-  PrimaryFailure,
   PrimaryRequest,
 } from './model.ts'
 import { commandBytesOf } from '../wire.ts'
+import { type CommandOutcome, failed, FAILURES, isWritten, NO_KEEPER } from './outcomes.ts'
 import { Pollers } from './pollers.ts'
 import type { SpacesDesk } from './spaces/spaces-desk.ts'
 import { TtlClocks } from './ttl-clocks.ts'
@@ -73,12 +73,6 @@ export interface MembersPort {
   /** At the leader. What is written down about a node, or why nothing is. */
   change(change: MembersChange): { readonly operation: Operation } | { readonly refused: string }
 }
-
-/** What became of a command. `dropped`: surely of no effect. `unknown`: leadership was lost. */
-export type CommandOutcome =
-  | { readonly kind: 'applied'; readonly result: CommandResult }
-  | { readonly kind: 'dropped' }
-  | { readonly kind: 'unknown' }
 
 export interface ServerPorts extends Pick<LeaseDeskPorts, 'reply'> {
   /**
@@ -491,21 +485,4 @@ export class PrimaryServer {
     this.#waiting.delete(key)
     this.#ports.answer(key, waiting.answers as readonly PrimaryAnswer[])
   }
-}
-
-function failed(why: PrimaryFailure): PrimaryAnswer {
-  return { type: 'failed', why }
-}
-
-const NO_KEEPER = failed({ code: 'denied', reason: 'nodes of this type keep no state' })
-
-const FAILURES = {
-  dropped: { code: 'busy' },
-  unknown: { code: 'unknown' },
-} as const satisfies Record<string, PrimaryFailure>
-
-function isWritten(outcome: CommandOutcome): boolean {
-  if (outcome.kind !== 'applied' || outcome.result.type !== 'result') return false
-  const { result } = outcome.result
-  return result.type === 'transacted' && result.succeeded
 }

@@ -118,7 +118,10 @@ export class ScriptedMembers implements AsyncDisposable {
       case 'attach':
         return { type: 'attached', group: 'g' }
       case 'change-members':
+      case 'spaces':
         return { type: 'done' }
+      case 'space-lease':
+        return { type: 'space-lease' }
     }
   }
 

@@ -8,7 +8,8 @@ import type {
   PrimaryAnswer,
   PrimaryRequest,
 } from '../../src/core/model.ts'
-import { type CommandOutcome, PrimaryServer } from '../../src/core/primary-server.ts'
+import type { CommandOutcome } from '../../src/core/outcomes.ts'
+import { PrimaryServer } from '../../src/core/primary-server.ts'
 import { Kit } from './state-kit.ts'
 
 export const [SELF, OTHER, CLIENT] = ['self', 'other', 'client'] as NodeId[] as [
