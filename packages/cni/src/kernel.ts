@@ -3,7 +3,7 @@ import { readFile, writeFile } from 'node:fs/promises'
 import { CABLE_PREFIX, MTU, NETWORK_NAME } from './constants.ts'
 import { type AddressPlan, gatewayOf } from './core/address-plan.ts'
 import { type Attachment, cableOf } from './core/attachment.ts'
-import { formatAddress, formatRange, type Range } from './core/ipv4.ts'
+import { formatAddress, formatRange, isIn, parseAddress, type Range } from './core/ipv4.ts'
 import { KERNEL_PROBES, NO_RULES } from './core/rule-set.ts'
 import { CniSystemError, messageOf } from './errors.ts'
 import { run } from './programs.ts'
@@ -19,6 +19,11 @@ const FORWARDING = '/proc/sys/net/ipv4/ip_forward'
 
 type Sandbox = Pick<ShimRequest, 'sandbox' | 'device'>
 
+interface Interface {
+  readonly ifname: string
+  readonly addr_info: readonly { readonly local: string }[]
+}
+
 const batch = (lines: readonly string[]): Promise<string> =>
   run('ip', ['-batch', '-'], `${lines.join('\n')}\n`)
 const batchIn = (sandbox: string, lines: readonly string[]): Promise<string> =>
@@ -30,7 +35,13 @@ async function list<Entry>(words: string): Promise<Partial<Entry>[]> {
 }
 
 /** Rejects with what this machine lacks for pods. */
-export async function checkKernel(): Promise<void> {
+export async function checkMachine(clusterRange: Range): Promise<void> {
+  for (const { ifname, addr_info: addresses = [] } of await list<Interface>('-4 addr list')) {
+    const clash = addresses.find(({ local }) => isIn(clusterRange, parseAddress(local) ?? -1))
+    if (!clash || ifname === NETWORK_NAME) continue
+    const why = `${ifname} has the address ${clash.local}, and ${formatRange(clusterRange)} is for pods`
+    throw new CniSystemError(`${why}. To do: give that network another range`)
+  }
   await run('nft', ['--version'])
   await run('nsenter', ['--version'])
   const probe = `${CABLE_PREFIX}-probe`
@@ -65,9 +76,7 @@ export async function applyRoutes(clusterRange: Range, plan: AddressPlan): Promi
   const cluster = formatRange(clusterRange)
   const gateway = plan.ownRange && formatAddress(gatewayOf(plan.ownRange))
   const machines = plan.peerAddresses.map(formatAddress)
-  const [tunnel] = await list<{ addr_info: { local: string }[] }>(
-    `-4 addr list dev ${NETWORK_NAME}`,
-  )
+  const [tunnel] = await list<Interface>(`-4 addr list dev ${NETWORK_NAME}`)
   const routes = await list<{ dst: string; table: string }>(
     `-4 route list table all proto ${PROTOCOL}`,
   )

@@ -115,7 +115,7 @@ export class KernelPodNetwork implements PodNetwork {
   async #begin(): Promise<void> {
     this.#running.use(await this.#lock())
     this.#kept = await readKept(this.#folder)
-    await kernel.checkKernel()
+    await kernel.checkMachine(this.#clusterRange)
     await this.#forgetGone()
     await this.#route()
     const handle = (request: ShimRequest): Promise<Plugged | undefined> =>

@@ -55,7 +55,8 @@ runAt(
 )
 
 const behind = { ...home, address: '192.168.0.2', listen: '/ip4/192.168.0.2/tcp/7946' }
-const ann = new DrillNode({ name: 'ann', place: open, folder, signal })
+const args = ['--listen', open.other?.listen ?? '']
+const ann = new DrillNode({ name: 'ann', place: open, folder, signal, args })
 const bob = new DrillNode({ name: 'bob', place: behind, folder, signal })
 const formation = new Formation({ signal, progress: say }, { nodes: [ann, bob], slack: 1 })
 const [atAnn, atBob] = ['ann', 'bob'].map(
@@ -238,6 +239,12 @@ try {
   const checkPods = await joinPods()
   await checkPods()
   say('pods reach each other through a router')
+  for (const path of [open, open.other]) {
+    await path?.setHeard?.(false)
+    await checkPods()
+    await path?.setHeard?.(true)
+  }
+  say('and over either of two paths')
   // Volumes ask their holder, and only pods open their channel from whichever end can.
   runAt(open, `ip route add 192.168.0.0/24 via ${router.address}`)
   await useVolume(atAnn, atBob, checkPods)
