@@ -39,7 +39,7 @@ export async function checkMachine(clusterRange: Range): Promise<void> {
   for (const { ifname, addr_info: addresses = [] } of await list<Interface>('-4 addr list')) {
     const clash = addresses.find(({ local }) => isIn(clusterRange, parseAddress(local) ?? -1))
     if (!clash || ifname === NETWORK_NAME) continue
-    const why = `${ifname} has the address ${clash.local}, and ${formatRange(clusterRange)} is for pods`
+    const why = `${ifname} has ${clash.local}, and ${formatRange(clusterRange)} is for pods`
     throw new CniSystemError(`${why}. To do: give that network another range`)
   }
   await run('nft', ['--version'])
@@ -115,8 +115,8 @@ export async function addCable(
   gateway: string,
 ): Promise<void> {
   const [cable, address] = [cableOf(attachment), formatAddress(attachment.address)]
-  const pair = `link add ${cable} address ${MAC} mtu ${MTU} up type veth peer name ${device} mtu ${MTU}`
-  await run('ip', [...pair.split(' '), 'netns', sandbox])
+  const pair = `link add ${cable} address ${MAC} mtu ${MTU} up type veth peer mtu ${MTU}`
+  await run('ip', [...pair.split(' '), 'name', device, 'netns', sandbox])
   await batchIn(sandbox, [
     'link set lo up',
     `link set dev ${device} up`,

@@ -44,6 +44,6 @@ export interface PodNetwork extends AsyncDisposable {
   status(): PodNetworkStatus
   /** Pods keep their addresses, their policies and their way out, but reach no other machine. */
   stop(): Promise<void>
-  /** Stops, and takes from this machine all that the network has made: for when its pods are gone. */
+  /** Stops, and removes all that it has made on this machine: for when its pods are gone. */
   remove(): Promise<void>
 }

@@ -243,7 +243,7 @@ describe.skipIf(NOT_TRIED !== '')(`two machines that only links join${NOT_TRIED}
   it('a machine is not cut off from a network that it has in the range of pods', async () => {
     await bob.daemon.end()
     await bob.host.run('ip addr add 10.42.200.1/24 dev eth0')
-    await expect(bob.start()).rejects.toThrow('eth0 has the address 10.42.200.1')
+    await expect(bob.start()).rejects.toThrow('eth0 has 10.42.200.1')
     await bob.host.run('ip addr del 10.42.200.1/24 dev eth0')
   })
 

@@ -1,4 +1,4 @@
-/** What a kubelet calls. It repeats each call until it succeeds, also after either has restarted. */
+/** What a kubelet calls. It repeats each call until it succeeds, also after a restart. */
 import { statfs } from 'node:fs/promises'
 import { GrpcError, type Methods, type ReadOf, unary } from '@mycelium/grpc'
 import { Serial } from '@mycelium/interface/serial'

@@ -54,7 +54,7 @@ export class TaskProvisioner implements Provisioner {
     return this.stop()
   }
 
-  /** A try that has begun goes on when its task is no longer wanted: it leaves nothing half done. */
+  /** A try that has begun goes on when its task is no longer wanted, lest it stay half done. */
   async #insist(task: Task, unwanted: AbortSignal): Promise<void> {
     const { clock } = this.#deps
     const lane = this.#lanes[Buffer.from(task.volume).reduce((sum, byte) => sum + byte, 0) % LANES]

@@ -47,7 +47,7 @@ it('what fails is told once, and tried again ever more slowly until it is done',
   expect(await after(RETRY_MS_MAX)).toEqual([])
 })
 
-it('a volume whose claim goes meanwhile still gets its PersistentVolume, and so its end', async () => {
+it('a volume whose claim goes meanwhile still gets its PersistentVolume', async () => {
   const made = Promise.withResolvers<void>()
   const { provisioner, after } = setUp(() => made.promise)
   provisioner.update(WANTED)

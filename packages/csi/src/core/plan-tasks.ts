@@ -1,4 +1,4 @@
-/** What is to be done so that volumes are as claims ask. Each task may be done any number of times. */
+/** What is to be done so that volumes are as claims ask. Each task may be repeated. */
 import type { NodeId } from '@mycelium/interface'
 import { DRIVER, FINALIZER } from '../constants.ts'
 import type {
@@ -127,7 +127,7 @@ function expansion(claim: PersistentVolumeClaim, volume: PersistentVolume | unde
   return [{ volume: handle, steps, about, reason: 'VolumeResizeFailed' }]
 }
 
-/** A volume that a person has named in a PersistentVolume is neither opened to others nor erased. */
+/** The volume of a PersistentVolume that a person wrote is neither opened to others nor erased. */
 function upkeep(volume: PersistentVolume, nodes: readonly NodeId[]): Task[] {
   const { name, annotations, finalizers = [], deletionTimestamp, resourceVersion } = volume.metadata
   const handle = handleOf(volume)

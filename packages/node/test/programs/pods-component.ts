@@ -1,4 +1,4 @@
-/** Stands where Kubernetes does: tells `cni` and `csi` what the test says, and keeps their writes. */
+/** In the place of Kubernetes: tells `cni` and `csi` what the test says, and keeps their writes. */
 import { join } from 'node:path'
 import type { Cluster } from '@mycelium/cni'
 import type { CniOfNode } from '@mycelium/cni/component'
