@@ -11,6 +11,7 @@ import type { KubeletInit, NodePlugin } from './driver-types.ts'
 import { Nothing, Registered, Registration } from './messages.ts'
 import { Mounts, type MountsInit } from './mounts.ts'
 import { nodeService } from './node-service.ts'
+import { Turns } from './turns.ts'
 
 export interface NodePluginInit extends KubeletInit, MountsInit {}
 
@@ -24,6 +25,7 @@ export class KubeletPlugin implements NodePlugin {
   /** The kubelet calls every socket that appears in its folder. */
   readonly #registration: string
   readonly #serial = new Serial()
+  readonly #turns = new Turns()
   #servers: AsyncDisposableStack | undefined
   #trouble: string | undefined = 'it is stopped'
 
@@ -43,7 +45,9 @@ export class KubeletPlugin implements NodePlugin {
       await using servers = new AsyncDisposableStack()
       await openPrivateFolder(this.#init.folder)
       this.#trouble = 'no kubelet has asked for it yet'
-      servers.use(await listen(this.#endpoint, nodeService(this.#mounts, this.#init.nodeName)))
+      servers.use(
+        await listen(this.#endpoint, nodeService(this.#mounts, this.#turns, this.#init.nodeName)),
+      )
       servers.use(await listen(this.#registration, this.#registrar()))
       this.#servers = servers.move()
     })
@@ -62,8 +66,13 @@ export class KubeletPlugin implements NodePlugin {
   }
 
   async releaseAll(): Promise<void> {
-    const names = await this.#mounts.list()
-    const releases = names.map((name) => this.#mounts.release(name, { force: true }))
+    const release = (name: string): Promise<void> => this.#mounts.release(name, { force: true })
+    const { busy } = this.#turns
+    const releases = [...new Set([...busy, ...(await this.#mounts.list())])].map(async (name) => {
+      // The call under way may wait for the volume until that is cut off, or may yet mount it.
+      if (busy.includes(name)) await release(name).catch(() => {})
+      await this.#turns.take(name, () => release(name))
+    })
     await Promise.allSettled(releases)
     await Promise.all(releases)
   }

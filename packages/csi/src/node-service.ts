@@ -1,10 +1,10 @@
 /** What a kubelet calls. It repeats each call until it succeeds, also after a restart. */
 import { statfs } from 'node:fs/promises'
 import { GrpcError, type Methods, type ReadOf, unary } from '@mycelium/grpc'
-import { Serial } from '@mycelium/interface/serial'
-import { DRIVER, WAITING_MAX } from './constants.ts'
+import { DRIVER } from './constants.ts'
 import * as csi from './messages.ts'
 import { deviceAt, type Mounts, sizeOf, type Staging } from './mounts.ts'
+import type { Turns } from './turns.ts'
 
 const invalid = (why: string): GrpcError => new GrpcError('INVALID_ARGUMENT', why)
 
@@ -50,31 +50,14 @@ async function expand(request: ReadOf<typeof csi.Expand>): Promise<ReadOf<typeof
   throw new GrpcError('FAILED_PRECONDITION', 'the file system grows when its pod starts anew')
 }
 
-/** Calls about one volume take turns. One whose caller has given up by then is dropped. */
-function createTurns(): (
-  name: string,
-  signal: AbortSignal,
-  work: () => Promise<void>,
-) => Promise<object> {
-  const queues = new Map<string, { readonly serial: Serial; waiting: number }>()
-  return async (name, signal, work) => {
+export function nodeService(mounts: Mounts, turns: Turns, nodeName: string): Methods {
+  /** A call whose caller has given up by then is dropped. */
+  const inTurn = async (name: string, signal: AbortSignal, work: () => Promise<void>) => {
     if (!/^[a-z\d][a-z\d-]*$/.test(name))
       throw invalid(`no volume can be named ${JSON.stringify(name)}`)
-    const queue = queues.get(name) ?? { serial: new Serial(), waiting: 0 }
-    if (queue.waiting >= WAITING_MAX) throw new GrpcError('ABORTED', `volume ${name} is busy`)
-    queues.set(name, queue)
-    queue.waiting++
-    try {
-      await queue.serial.run(() => (signal.aborted ? undefined : work()))
-      return {}
-    } finally {
-      if (--queue.waiting === 0) queues.delete(name)
-    }
+    await turns.take(name, () => (signal.aborted ? undefined : work()))
+    return {}
   }
-}
-
-export function nodeService(mounts: Mounts, nodeName: string): Methods {
-  const inTurn = createTurns()
   const { Nothing, VolumeAt } = csi
   return {
     '/csi.v1.Identity/GetPluginInfo': unary(Nothing, csi.PluginInfo, () => ({

@@ -2,7 +2,7 @@
 import { once } from 'node:events'
 import { createHash, randomBytes } from 'node:crypto'
 import { connect, createServer } from 'node:net'
-import { text } from 'node:stream/consumers'
+import { buffer, text } from 'node:stream/consumers'
 import type { BulkChannelProvider, NodeId } from '@mycelium/interface'
 import type { Cluster, PodNetwork, PodNetworkInit } from '../../src/index.ts'
 
@@ -46,7 +46,7 @@ const verbs = {
   async tell(node: NodeId, messages: readonly Uint8Array[]) {
     const channel = await channels.open(node, 'pods/1')
     for (const message of messages) await channel.send(message).catch(() => {})
-    await Array.fromAsync(channel.receive()).catch(() => {})
+    await buffer(channel.source).catch(() => {})
   },
 }
 

@@ -7,7 +7,7 @@ import assert from 'node:assert/strict'
 import { execFile, execFileSync, spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs'
-import { readFile, writeFile } from 'node:fs/promises'
+import { access, readFile, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { promisify } from 'node:util'
 import type { PodNetworkStatus } from '@mycelium/cni'
@@ -226,7 +226,11 @@ async function useVolume(
   assert.equal(await read(atBob), 'one two three')
   say('the mount that was left behind has written nothing, and is made anew')
 
-  await ask(bob, 'release')
+  await atBob.unpublish('db')
+  await atBob.unstage()
+  const staging = atBob.stage()
+  await until('the staging', () => access(join(folder, 'bob/components/csi/pvc-1')))
+  await Promise.all([ask(bob, 'release'), staging.catch(() => {})])
   await assert.rejects(atAnn.stage({ flags: ['no-such-option'] }), /^Error: 14: mount/)
   assert.doesNotMatch(readFileSync('/proc/mounts', 'utf8'), /kubelet|mycelium-mounts/)
   await provision(undefined, { ...volume, status: { phase: 'Released' } }, 2)
