@@ -7,7 +7,7 @@ import assert from 'node:assert/strict'
 import { execFile, execFileSync, spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs'
-import { readFile, writeFile } from 'node:fs/promises'
+import { access, readFile, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { promisify } from 'node:util'
 import type { PodNetworkStatus } from '@mycelium/cni'
@@ -55,7 +55,8 @@ runAt(
 )
 
 const behind = { ...home, address: '192.168.0.2', listen: '/ip4/192.168.0.2/tcp/7946' }
-const ann = new DrillNode({ name: 'ann', place: open, folder, signal })
+const args = ['--listen', open.other?.listen ?? '']
+const ann = new DrillNode({ name: 'ann', place: open, folder, signal, args })
 const bob = new DrillNode({ name: 'bob', place: behind, folder, signal })
 const formation = new Formation({ signal, progress: say }, { nodes: [ann, bob], slack: 1 })
 const [atAnn, atBob] = ['ann', 'bob'].map(
@@ -225,7 +226,11 @@ async function useVolume(
   assert.equal(await read(atBob), 'one two three')
   say('the mount that was left behind has written nothing, and is made anew')
 
-  await ask(bob, 'release')
+  await atBob.unpublish('db')
+  await atBob.unstage()
+  const staging = atBob.stage()
+  await until('the staging', () => access(join(folder, 'bob/components/csi/pvc-1')))
+  await Promise.all([ask(bob, 'release'), staging.catch(() => {})])
   await assert.rejects(atAnn.stage({ flags: ['no-such-option'] }), /^Error: 14: mount/)
   assert.doesNotMatch(readFileSync('/proc/mounts', 'utf8'), /kubelet|mycelium-mounts/)
   await provision(undefined, { ...volume, status: { phase: 'Released' } }, 2)
@@ -238,6 +243,12 @@ try {
   const checkPods = await joinPods()
   await checkPods()
   say('pods reach each other through a router')
+  for (const path of [open, open.other]) {
+    await path?.setHeard?.(false)
+    await checkPods()
+    await path?.setHeard?.(true)
+  }
+  say('and over either of two paths')
   // Volumes ask their holder, and only pods open their channel from whichever end can.
   runAt(open, `ip route add 192.168.0.0/24 via ${router.address}`)
   await useVolume(atAnn, atBob, checkPods)
