@@ -18,5 +18,5 @@ export const API_PORT = 6_443
 /** Loopback of each server. K3s has 6444. */
 export const ADMISSION_PORT = 6_446
 
-/** Of an answer, or one event of a watch. A list is read in pages, an object has 1.5 MiB at most. */
+/** Of an answer, or one event of a watch: a page of the largest objects that there are. */
 export const ANSWER_BYTES_MAX: number = 256 * 2 ** 20

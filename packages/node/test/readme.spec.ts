@@ -218,8 +218,7 @@ it('the pages have every key of the configuration, with its default', () => {
 
 /** Of these all need a daemon but the one that needs none. */
 const GROUPS =
-  /^(bench|decisions|endpoint|house|kubernetes|links|log|kv|members|place|vm|volume|image|lease)\..*/
-  /^(bench|decisions|endpoint|etcd|house|links|log|kv|members|place|vm|volume|image|lease)\..*/
+  /^(bench|decisions|endpoint|etcd|house|kubernetes|links|log|kv|members|place|vm|volume|image|lease)\..*/
 
 const TYPED: Readonly<Record<string, string>> = {
   'project.failover': 'drill failover NAME',

@@ -1,4 +1,4 @@
-/** Between a daemon and its warden: lines of JSON. Each side ignores fields that it does not know. */
+/** Between a daemon and its warden: lines of JSON. Each ignores fields that it does not know. */
 import type { Socket } from 'node:net'
 import { join } from 'node:path'
 import { createInterface } from 'node:readline'

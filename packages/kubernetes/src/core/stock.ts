@@ -49,7 +49,7 @@ export interface StockInit {
   readonly paths: Readonly<Record<string, string>>
   readonly ca: string
   readonly keys: MachineKeys
-  /** Without CAP_SYS_RESOURCE, as in some containers, no process may be spared when memory lacks. */
+  /** Without CAP_SYS_RESOURCE, as in some containers, nothing may be spared when memory lacks. */
   readonly maySpare: boolean
   readonly server?: ControlPlane
 }
