@@ -493,9 +493,6 @@ importers:
       '@mycelium/csi':
         specifier: workspace:^
         version: link:../csi
-      '@mycelium/disk':
-        specifier: workspace:^
-        version: link:../disk
       '@mycelium/endophyte':
         specifier: workspace:^
         version: link:../endophyte

@@ -217,8 +217,10 @@ it('the pages have every key of the configuration, with its default', () => {
 })
 
 /** Of these all need a daemon but the one that needs none. */
-const GROUPS =
-  /^(bench|decisions|endpoint|etcd|house|kubernetes|links|log|kv|members|place|vm|volume|image|lease)\..*/
+const GROUPS = new RegExp(
+  '^(bench|decisions|endpoint|etcd|house|kubernetes|links|' +
+    'log|kv|members|place|vm|volume|image|lease)[.].*',
+)
 
 const TYPED: Readonly<Record<string, string>> = {
   'project.failover': 'drill failover NAME',
