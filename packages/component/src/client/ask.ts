@@ -6,7 +6,7 @@ import { NoAnswerError, NotReadyError, NotRunningError, SilentError } from '../e
 import { type Failure, RemoteError } from './remote-error.ts'
 
 /** Of an answer: a backup of the whole state and its past in Base64, at most. */
-const ANSWER_BYTES_MAX = 256 * 1_048_576
+const ANSWER_BYTES_MAX = 384 * 1_048_576
 
 /** Longer than the 10 s that the state takes for a request, so that its own words come first. */
 export const SILENCE_MS_MAX = 15_000

@@ -29,7 +29,7 @@ import { addGet } from './kv-get.ts'
 /** A value, with what is around it, must fit into a request to the admin socket. */
 export const VALUE_BYTES_MAX = 700_000
 
-/** Several times what a state and its history take; in base64 it still is one string. */
+/** What a snapshot of the state may take; in base64 it still is one string. */
 export const BACKUP_BYTES_MAX: number = 256 * 2 ** 20
 
 interface PutOptions extends NodeOptions {
