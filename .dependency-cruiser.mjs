@@ -1,16 +1,17 @@
 /** Layers, lowest first. A package may import only from layers strictly below its own. */
 const layers = [
   ['interface'],
-  ['disk', 'simulator'],
+  ['disk', 'grpc', 'simulator'],
   ['identity', 'raft', 'lease', 'images', 'places', 'volume'],
   ['fabric'],
   ['component'],
   ['rhizomorph', 'consensus'],
   ['ram', 'spores', 'tasks', 'endpoints', 'gateway', 'nbd'],
   ['storage'],
+  ['etcd', 'cni', 'csi'],
   ['endophyte'],
   ['vms'],
-  ['compose'],
+  ['compose', 'kubernetes'],
   ['drills'],
   ['node'],
 ]

@@ -5,6 +5,7 @@ import { defineConfig, type Options } from 'tsup'
 const libraries = [
   'interface',
   'disk',
+  'grpc',
   'simulator',
   'identity',
   'raft',
@@ -21,11 +22,15 @@ const libraries = [
   'tasks',
   'endpoints',
   'gateway',
+  'cni',
+  'csi',
   'nbd',
   'storage',
+  'etcd',
   'endophyte',
   'vms',
   'compose',
+  'kubernetes',
   'drills',
 ].filter((name) => existsSync(`packages/${name}/src/index.ts`))
 

@@ -1,8 +1,12 @@
+import { cniComponent } from '@mycelium/cni/component'
 import type { Component } from '@mycelium/component'
 import { projectsComponent } from '@mycelium/compose/component'
 import { consensusComponent } from '@mycelium/consensus/component'
+import { csiComponent } from '@mycelium/csi/component'
 import { drillsComponent } from '@mycelium/drills'
 import { endpointsComponent } from '@mycelium/endpoints/component'
+import { etcdComponent } from '@mycelium/etcd/component'
+import { kubernetesComponent } from '@mycelium/kubernetes/component'
 import { linksComponent } from '@mycelium/rhizomorph/component'
 import { placesComponent, stateComponent } from '@mycelium/spores/component'
 import { volumesComponent } from '@mycelium/storage/component'
@@ -18,7 +22,11 @@ export const COMPONENTS: readonly Component[] = [
   endpointsComponent,
   tasksComponent,
   volumesComponent,
+  etcdComponent,
+  cniComponent,
+  csiComponent,
   ...vmComponents,
   projectsComponent,
+  kubernetesComponent,
   drillsComponent,
 ]

@@ -449,6 +449,10 @@ class Member<Result> extends TypedTarget<RaftMemberEvents> implements RaftMember
     this.#act((driver, now) => driver.transferLeadership(to, now))
   }
 
+  tellCommit(node: NodeId): void {
+    this.#driver?.notices.hurry((id) => nodeOf(id) === node)
+  }
+
   campaign(): void {
     this.#act((driver, now) => driver.campaign(now))
   }

@@ -51,6 +51,13 @@ export class CommitNotices {
     return []
   }
 
+  /** What is held for these is due now. */
+  hurry(waits: (id: RaftId) => boolean): void {
+    for (const [id, follower] of this.#followers) {
+      if (follower.held !== undefined && waits(id)) follower.noticedAt = undefined
+    }
+  }
+
   /** Those that have waited in vain. */
   take(now: MonotonicMs): readonly Message[] {
     const due: Message[] = []
