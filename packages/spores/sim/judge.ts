@@ -188,6 +188,7 @@ export class Judge {
       case 'server':
         return this.#server(group, command, result)
       case 'open-session':
+      case 'open-spaces':
       case 'compact':
         return
     }

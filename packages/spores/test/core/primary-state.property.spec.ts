@@ -75,6 +75,8 @@ class Pair {
           this.#model.revoke(operation.leaseId)
           return { type: 'revoked' }
         }
+        case 'space':
+          return { type: 'refused', why: { code: 'full' } }
       }
     } catch (error) {
       if (error instanceof KeyValueLeaseNotFoundError) {

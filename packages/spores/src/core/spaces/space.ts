@@ -168,7 +168,7 @@ export class Space implements SpaceView {
   }
 }
 
-export function standing<Item extends SpaceItem>(item: Item | undefined): Item | undefined {
+function standing<Item extends SpaceItem>(item: Item | undefined): Item | undefined {
   return item !== undefined && item.version > 0 ? item : undefined
 }
 
