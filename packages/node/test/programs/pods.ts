@@ -4,7 +4,7 @@
  * Two daemons give pods a network and a volume: a full node, and a lesser one behind a router.
  */
 import assert from 'node:assert/strict'
-import { execFile, execFileSync, spawn } from 'node:child_process'
+import { execFile, execFileSync, spawn, spawnSync } from 'node:child_process'
 import { once } from 'node:events'
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { access, readFile, writeFile } from 'node:fs/promises'
@@ -254,8 +254,10 @@ try {
   await useVolume(atAnn, atBob, checkPods)
 } finally {
   // Loop devices are the machine's, and would outlive this namespace.
-  for (const node of [ann, bob])
-    await node.type(['volume', 'unmount', 'pvc-1', '--force']).catch(say)
+  for (const { name } of [ann, bob]) {
+    const words = ['volume', 'unmount', 'pvc-1', '--force', '--data-dir', join(folder, name)]
+    spawnSync(process.execPath, [bundle, ...words], { timeout: 30_000 })
+  }
   await Promise.all([bob.stopDaemon(), ann.stopDaemon()])
 }
 process.exit()
