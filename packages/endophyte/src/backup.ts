@@ -63,6 +63,8 @@ export class BackupVm {
   /** When the active was first missed. */
   #missedAt: MonotonicMs | undefined
   #isTakingOver = false
+  /** It has missed the active, and found that it may not take over. */
+  #isRefused = false
   /** The newest that was heard of the lease. */
   #known: LeaseView | undefined
   /** The lease of the active whose channel was attached last. */
@@ -199,6 +201,9 @@ export class BackupVm {
       name: formatName(version.name),
       ...(mismatchPages !== undefined && { mismatchPages }),
     })
+    if (!this.#isRefused) return
+    this.#returned()
+    this.#missed('its last epoch has come since')
   }
 
   /** Never acknowledged, a guest that cannot go on here has no backup in this one. */
@@ -246,6 +251,7 @@ export class BackupVm {
 
   #returned(): void {
     this.#missedAt = undefined
+    this.#isRefused = false
     this.#contending?.abort()
     this.#contending = undefined
   }
@@ -283,6 +289,8 @@ export class BackupVm {
         if (problem !== undefined) {
           if (await this.#changes(view, signal)) continue
           if (signal.aborted) return
+          if (this.#whyNot(record) === undefined) continue
+          this.#isRefused = true
           this.#deps.emit('refused-takeover', { text: problem.message, code: problem.code })
           return
         }

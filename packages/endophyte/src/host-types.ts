@@ -64,8 +64,8 @@ export interface EpochReport {
   readonly name: string
   /** CLOCK_BOOTTIME at which the guest was asked to stand still. */
   readonly startedAt: MonotonicMs
-  /** From then until it was captured and ran again; if it had to stand longer for backups that do
-   * not keep up, without that. */
+  /** From then until it was captured and known to run again, which may be a little later than it
+   * ran; if it had to stand longer for backups that do not keep up, without that. */
   readonly pauseMs: number
   readonly dirtyPages: number
   /** Of them, found only after the device state was saved. */

@@ -1,4 +1,5 @@
 /** A VM whose output waits while nobody else holds its guest: `unprotected: 'hold'`. */
+import { connect } from 'node:net'
 import { describe, expect, it } from 'vitest'
 import { makeRoleWorld, type RoleNode, type RoleWorld } from './role-kit.ts'
 
@@ -114,4 +115,21 @@ describe('a guest whose output is held', () => {
     await next.host.startActive({ fromDisk: true })
     await isHeld(world, next)
   })
+})
+
+it('a backup that had to refuse takes over when the epoch that it lacked comes', async () => {
+  const world = await makeHoldingWorld()
+  world.config = { ...world.config, ttlMs: 60_000 } // no renewal tells the active of its loss
+  const { active, backup: before } = await world.pair()
+  await before.host.stop()
+  await before.disconnect()
+  await isHeld(world, active)
+  const blocked = active.block()
+  const backup = await world.backup('b')
+  await blocked.isReached
+  connect(world.server.socketPath).end(active.machine.lastWord).resume()
+  await backup.until('its refusal', () => backup.told('refused-takeover').length > 0)
+  blocked.end()
+  await backup.until('the takeover', () => backup.told('takeover').length > 0)
+  expect(backup.machine.errors).toBe(0)
 })
