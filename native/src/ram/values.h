@@ -18,9 +18,9 @@ namespace mycelium {
 Napi::Uint8Array ReadBytes(const Napi::Value& value, const char* name);
 // A bigint in 0 .. 2^64 - 1.
 uint64_t ReadU64(const Napi::Value& value, const char* name);
-// { lz4, chunkBytesMax }
 // Undefined also where there are no options.
 Napi::Value OptionOf(const Napi::Value& options, const char* name);
+// { lz4, chunkBytesMax }
 EncodeOptions ReadEncodeOptions(const Napi::Value& value);
 // One bit per page: exactly as many bytes as `pages` needs, no bit beyond.
 PageBitmap ReadPages(const Napi::Value& value, size_t pages, const char* name);

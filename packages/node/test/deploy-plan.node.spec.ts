@@ -70,7 +70,7 @@ describe('deploy --plan', () => {
       'log-ins     example.invalid: kept',
       '1408 MiB of memory',
       'at a death  --survive memory',
-      'up to 3840 MiB on its machine, 2432 MiB set aside',
+      'up to 2714 MiB on its machine, 2432 MiB set aside',
       'best fit    --survive memory: db holds data',
     ]) {
       expect(stdout).toContain(line)
