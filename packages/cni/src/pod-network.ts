@@ -224,6 +224,7 @@ export class KernelPodNetwork implements PodNetwork {
   async #attach(id: string, request: ShimRequest): Promise<Plugged> {
     const range = this.#applied.isInstalled && this.#applied.plan?.ownRange
     if (!range) throw new Refusal('later', `the network takes no pods: ${this.#trouble ?? UNTOLD}`)
+    if (this.#cluster?.isPartial) throw new Refusal('later', 'the policies are not known yet')
     const { attachments, latest } = this.#kept
     const address = nextAddress(range, new Set(attachments.map((one) => one.address)), latest)
     if (address === undefined)

@@ -67,6 +67,12 @@ describe.skipIf(NOT_TRIED !== '')(`two machines that only links join${NOT_TRIED}
     expect(readdirSync(ann.configFolder)).toEqual(['05-mycelium.conflist'])
   })
 
+  it('no pod starts while the policies are not known', async () => {
+    await tell({ isPartial: true })
+    await expect(ann.addPod('early')).rejects.toThrow('the policies are not known yet')
+    await tell()
+  })
+
   it('pods reach each other, on any machine, under their own addresses', async () => {
     const portMappings = [{ HostPort: 8080, ContainerPort: 80, Protocol: 'tcp', HostIP: '' }]
     web = await ann.addPod('web', { runtimeConfig: { portMappings } })

@@ -19,8 +19,9 @@ export interface NodePlugin extends AsyncDisposable {
   /**
    * Takes down every volume that is staged here, without waiting for what cannot be written, and
    * frees it for other machines: for when the pods were ended behind the kubelet's back.
+   * `isOrderly`: what can still be written is written first.
    */
-  releaseAll(): Promise<void>
+  releaseAll(options?: { readonly isOrderly?: boolean }): Promise<void>
 }
 
 /** Makes, grows and deletes volumes as claims ask. Disposing of it is `stop`. */

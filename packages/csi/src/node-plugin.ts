@@ -65,13 +65,17 @@ export class KubeletPlugin implements NodePlugin {
     })
   }
 
-  async releaseAll(): Promise<void> {
+  async releaseAll({ isOrderly = false } = {}): Promise<void> {
     const release = (name: string): Promise<void> => this.#mounts.release(name, { force: true })
     const { busy } = this.#turns
     const releases = [...new Set([...busy, ...(await this.#mounts.list())])].map(async (name) => {
       // The call under way may wait for the volume until that is cut off, or may yet mount it.
       if (busy.includes(name)) await release(name).catch(() => {})
-      await this.#turns.take(name, () => release(name))
+      await this.#turns.take(name, () =>
+        isOrderly
+          ? this.#mounts.release(name, { force: false }).catch(() => release(name))
+          : release(name),
+      )
     })
     await Promise.allSettled(releases)
     await Promise.all(releases)

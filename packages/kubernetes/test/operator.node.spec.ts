@@ -1,4 +1,6 @@
+import { once } from 'node:events'
 import { readFileSync } from 'node:fs'
+import { type AddressInfo, createServer } from 'node:net'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import type { NodeId } from '@mycelium/interface'
@@ -20,6 +22,7 @@ import {
   tendEndomycetes,
 } from '../src/index.ts'
 import { admissionConfiguration, serveAdmission } from '../src/operator/admission.ts'
+import { untilDown, untilReady } from '../src/operator/api-watch.ts'
 import { fenceMachines } from '../src/operator/fencing.ts'
 import { eventually, startApiServer } from './api-server.ts'
 
@@ -172,11 +175,11 @@ describe.skipIf(NO_STOCK_PROGRAMS)(`with a real API server${NO_STOCK_PROGRAMS}`,
       return await leases.acquire(leasesOf(node)[which] ?? '', init)
     }
     const [alive] = [await hold('alive', 1), await hold('witness', 0)]
-    for (const name of ['alive', 'dead', 'gone', 'witness']) {
+    for (const name of ['alive', 'dead', 'gone', 'old-name', 'witness']) {
       await client.apply({
         apiVersion: 'v1',
         kind: 'Node',
-        metadata: { name, labels: { [NODE_LABEL]: name } },
+        metadata: { name, labels: { [NODE_LABEL]: name.replace('old-name', 'witness') } },
       })
       const spec = { nodeName: name, containers: [{ name: 'a', image: 'a' }] }
       await client.apply(objectOf('v1', 'Pod', name, spec))
@@ -193,7 +196,7 @@ describe.skipIf(NO_STOCK_PROGRAMS)(`with a real API server${NO_STOCK_PROGRAMS}`,
       eventually(async () =>
         expect([await namesIn('/api/v1/pods'), await fenced()]).toEqual([pods, nodes]),
       )
-    const isListed = async (node: string) => node !== 'gone'
+    const isListed = async (node: string, name: string) => node !== 'gone' && node === name
     const end = new AbortController()
     const fencing = fenceMachines(
       { client, logger, leases: leasesFor('self'), isListed },
@@ -205,5 +208,20 @@ describe.skipIf(NO_STOCK_PROGRAMS)(`with a real API server${NO_STOCK_PROGRAMS}`,
     await hold('dead', 0)
     await alive.release()
     await stands(['tough', 'witness'], ['alive'])
+  })
+
+  it('an API server counts as down only when it does not answer', async () => {
+    const end = new AbortController()
+    ends.defer(() => end.abort())
+    let isDown = false
+    void untilDown(api.client, 30_000, end.signal).then(() => (isDown = true))
+    await untilReady(api.client, 30_000, end.signal)
+    const deaf = createServer().listen(0, '127.0.0.1').unref()
+    await once(deaf, 'listening')
+    const { port } = deaf.address() as AddressInfo
+    using client = createKubernetesClient({ server: `https://127.0.0.1:${port}`, ca: '' })
+    await untilDown(client, 500, end.signal)
+    deaf.close()
+    expect(isDown).toBe(false)
   })
 })

@@ -88,7 +88,7 @@ export class KubernetesMachine {
     }
   }
 
-  /** Its mounts last until `node.failMachine()`. The daemon is not started. */
+  /** Its mounts last until {@link losePower}. The daemon is not started. */
   async boot(): Promise<void> {
     const [program = '', ...args] = this.#place.prefix
     const line = ['unshare', '--mount', '--uts', 'sh', '-ec', BOOT, 'sh', this.name, this.#folder]
@@ -96,6 +96,16 @@ export class KubernetesMachine {
     await Promise.race([once(holder.stdout, 'data'), once(holder, 'exit')])
     assert.equal(holder.exitCode, null, `${this.name} does not boot`)
     this.#prefix = [program, ...args, 'nsenter', `--target=${holder.pid}`, '--mount', '--uts', '--']
+  }
+
+  /** Loop devices belong to the real machine: one that is detached in use goes with its mount. */
+  async losePower(): Promise<void> {
+    const mounts = (await this.run(['cat', '/proc/self/mounts'])).split('\n')
+    const staged = mounts.filter((line) => /^\/dev\/loop\d+ \/var\/lib\/kubelet\//.test(line))
+    for (const device of new Set(staged.map((line) => line.split(' ')[0] ?? ''))) {
+      await this.run(['losetup', '--detach', device])
+    }
+    await this.node.failMachine()
   }
 
   /** @returns what it prints */

@@ -89,4 +89,6 @@ export interface Cluster {
   /** These two are not read while there is no policy. */
   readonly pods: readonly Pod[]
   readonly namespaces: readonly Namespace[]
+  /** Its policies are not known yet: machines reach each other, and new pods wait. */
+  readonly isPartial?: boolean
 }

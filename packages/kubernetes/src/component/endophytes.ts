@@ -79,8 +79,9 @@ class Endophyte {
     if (!found) {
       const { lacks } = await this.#call('vm.plan', wanted)
       if (lacks.length > 0) return verdict('Unschedulable', ...lacks)
-      await this.#setFinalizer(true)
     }
+    // Also where `kubectl replace` has taken it away.
+    await this.#setFinalizer(true)
     const vm =
       found ?? (await this.#call('vm.create', { ...wanted, belongsTo: this.#belongsTo })).vm
     const changes = differencesOf(vm, wanted).join(', ')

@@ -43,6 +43,8 @@ export class RunningMachine {
   readonly #stopped = new AbortController()
   readonly #running: Promise<void>
   #parts: Parts | undefined
+  /** There before the other parts, which may never be. */
+  #plugin: NodePlugin | undefined
   #warden: WardenLink | undefined
   #failure: string | undefined
   #isLeaving = false
@@ -85,23 +87,31 @@ export class RunningMachine {
     await this.stop()
     using warden = await WardenLink.find(this.#deps.context.folder)
     await warden?.end()
-    await this.#parts?.plugin.releaseAll()
+    await this.#plugin?.releaseAll({ isOrderly: true })
     await this.#parts?.network.remove()
   }
 
   async #run(signal: AbortSignal): Promise<void> {
     const { context, machine, duties } = this.#deps
     await using ends = new AsyncDisposableStack()
-    ends.use(await this.side.open(signal))
-    const runtime = {
-      clusterRange: POD_RANGE,
-      ...(machine.binaries && cniFoldersOf(context.folder)),
-    }
-    const open = () => context.cni.open(runtime)
-    const network = ends.use(await duties.insist('the network of pods', signal, open))
     const serve = () => context.csi.serve({ nodeName: machine.name })
     const plugin = ends.use(await duties.insist('the driver of volumes', signal, serve))
-    this.#parts = { network, plugin }
+    this.#plugin = plugin
+    const opened = new AbortController()
+    const freeing = this.#freeVolumes(plugin, opened.signal)
+    try {
+      ends.use(await this.side.open(signal))
+      const runtime = {
+        clusterRange: POD_RANGE,
+        ...(machine.binaries && cniFoldersOf(context.folder)),
+      }
+      const open = () => context.cni.open(runtime)
+      const network = ends.use(await duties.insist('the network of pods', signal, open))
+      this.#parts = { network, plugin }
+    } finally {
+      opened.abort()
+      await freeing
+    }
     for (let ms = RETRY_MS_MIN; !signal.aborted; await pause(ms, signal)) {
       try {
         await this.#runUnderLease(this.#parts, signal)
@@ -113,6 +123,14 @@ export class RunningMachine {
         ms = Math.min(2 * ms, RETRY_MS_MAX)
       }
     }
+  }
+
+  /** While the machine cannot start its pods end, and their successors need the volumes. */
+  async #freeVolumes(plugin: NodePlugin, opened: AbortSignal): Promise<void> {
+    const { context, duties } = this.#deps
+    using warden = await WardenLink.find(context.folder)
+    if (warden) await pause(Infinity, AbortSignal.any([warden.gone, opened]))
+    await duties.insist('freeing volumes', opened, () => plugin.releaseAll()).catch(() => {})
   }
 
   /** Resolves when the programs have ended; rejects if they could not start. */
@@ -166,7 +184,7 @@ export class RunningMachine {
     const setup = await this.side.plan(signal)
     // No pod runs, so no policy is lifted; and the programs need the machine's address.
     const { machines = [] } = (await roster.read({ signal })) ?? {}
-    await parts.network.update(bareCluster(machines))
+    await parts.network.update({ ...bareCluster(machines), isPartial: true })
     const { trouble } = parts.network.status()
     if (trouble !== undefined) throw new Error(`the network of pods: ${trouble}`)
     const place = { folder: context.folder, binaries: machine.binaries }

@@ -6,6 +6,7 @@ import { pause, within } from '@mycelium/interface/system'
 import type { KubernetesClient } from '../client.ts'
 import type { Resource } from '../core/objects.ts'
 import { tendEndomycetes } from '../operator/endomycetes.ts'
+import { untilDown, untilReady } from '../operator/api-watch.ts'
 import { fenceMachines } from '../operator/fencing.ts'
 import { followLogged } from '../operator/reconciler.ts'
 import { coalesce } from './coalesce.ts'
@@ -16,6 +17,9 @@ const LEASE = 'kubernetes/operator'
 /** Shorter than a machine's, so that another server has it when that runs out. */
 const TTL_MS = 10_000
 const RELEASE_MS_MAX = 1_000
+/** A server whose own API server is down for so long leaves the work to another. */
+const DOWN_MS = 10_000
+const REVOKED_LOOK_MS = 2_000
 
 /** Whenever this server gets the lease. Rejects when `signal` aborts. */
 export async function operate(
@@ -30,19 +34,20 @@ async function takeTurn(deps: SideDeps, client: KubernetesClient, end: AbortSign
   const { context, duties, roster } = deps
   const { leases, logger } = context
   const init = { ttlMs: TTL_MS, record: new Uint8Array() }
+  await untilReady(client, DOWN_MS, end)
   await using lease = await duties.insist("the operator's lease", end, () =>
     leases.acquire(LEASE, init, { signal: end }),
   )
   logger.log('info', 'this server is the operator of Kubernetes')
-  const signal = AbortSignal.any([end, lease.lost])
+  const down = new AbortController()
+  const signal = AbortSignal.any([end, lease.lost, down.signal])
   const isListed = async (node: string, name: string): Promise<boolean> => {
-    if (context.membership.state?.isNodeRevoked(publicKeyOf(node))) {
-      await deps.desk.strike(node, signal)
-    }
     const { machines = [] } = (await roster.read({ signal })) ?? {}
     return machines.some((one) => one.node === node && one.name === name)
   }
   await Promise.allSettled([
+    untilDown(client, DOWN_MS, signal).then(() => down.abort(new Error('its API server is down'))),
+    strikeRevoked(deps, signal),
     fenceMachines({ client, logger, leases, isListed }, signal),
     tendEndomycetes({ client, logger }, { signal }),
     tendEndophytes({ client, logger, call: context.call }, signal),
@@ -51,6 +56,16 @@ async function takeTurn(deps: SideDeps, client: KubernetesClient, end: AbortSign
   if (lease.lost.aborted) return
   // Otherwise it runs out.
   await within(RELEASE_MS_MAX, lease.lost, (signal) => lease.release({ signal })).catch(() => {})
+}
+
+/** Also those that have no Node. */
+async function strikeRevoked({ context, desk, roster }: SideDeps, signal: AbortSignal) {
+  for (; !signal.aborted; await pause(REVOKED_LOOK_MS, signal)) {
+    for (const { node } of roster.machines) {
+      if (!context.membership.state?.isNodeRevoked(publicKeyOf(node))) continue
+      await desk.strike(node, signal).catch(() => {}) // the next look has it
+    }
+  }
 }
 
 async function provision(

@@ -25,34 +25,60 @@ export async function fenceMachines(deps: FencingDeps, signal: AbortSignal): Pro
   const note = (error: unknown): void =>
     deps.logger.log('debug', 'a machine is looked at again', { error: messageOf(error) })
   for (await nodes.whole; !signal.aborted; await pause(LOOK_MS, signal)) {
-    await Promise.all([...nodes.items.values()].map((one) => tend(deps, one, signal).catch(note)))
+    const members = Map.groupBy(nodes.items.values(), memberOf)
+    const tending = [...members.values()].flatMap((own) =>
+      own.map((one) => tend(deps, one, own.length > 1, signal).catch(note)),
+    )
+    await Promise.all(tending)
   }
 }
 
-async function tend(deps: FencingDeps, machine: Node, signal: AbortSignal): Promise<void> {
-  const { leases, client, logger } = deps
-  const { name, labels, uid } = machine.metadata
-  const node = labels?.[NODE_LABEL] ?? ''
+const memberOf = ({ metadata }: Node): string => metadata.labels?.[NODE_LABEL] ?? ''
+
+/** @param hasTwin - its member has another Node, so its lease may be for that */
+async function tend(
+  deps: FencingDeps,
+  machine: Node,
+  hasTwin: boolean,
+  signal: AbortSignal,
+): Promise<void> {
+  const { leases, logger } = deps
+  const { name } = machine.metadata
+  const node = memberOf(machine)
   for (const lease of leasesOf(node)) {
     if ((await leases.read(lease, { signal })).holder !== node) continue
-    if (await taint(deps, machine, false, signal)) logger.log('info', 'machine is back', { name })
+    // It has ended its pods before it took another name.
+    if (hasTwin && !(await deps.isListed(node, name))) await clear(deps, machine, false, signal)
+    else if (await taint(deps, machine, false, signal)) {
+      logger.log('info', 'machine is back', { name })
+    }
     return
   }
   const isListed = await deps.isListed(node, name)
   const isDone = !taintsAfter(machine, true) && (await podsToMove(deps, name, signal)).length === 0
   if (isListed && isDone) return
-  await whileStopped(leases, node, signal, async (signal) => {
-    if (await taint(deps, machine, true, signal)) logger.log('warn', 'machine is fenced', { name })
-    for (const { metadata } of await podsToMove(deps, name, signal)) {
-      // A request that comes late finds the pod changed by a kubelet that has started it again.
-      const preconditions = { uid: metadata.uid, resourceVersion: metadata.resourceVersion }
-      const body = { gracePeriodSeconds: 0, preconditions }
-      const path = pathOf({ apiVersion: 'v1', kind: 'Pod', metadata })
-      await client.delete(path, { signal, body }).catch(() => {}) // the next look has it
-    }
-    if (!isListed)
-      await client.delete(pathOfNode(machine), { signal, body: { preconditions: { uid } } })
-  })
+  await whileStopped(leases, node, signal, (signal) => clear(deps, machine, isListed, signal))
+}
+
+/** Of a Node on which no pod runs. */
+async function clear(
+  deps: FencingDeps,
+  machine: Node,
+  isListed: boolean,
+  signal: AbortSignal,
+): Promise<void> {
+  const { client, logger } = deps
+  const { name, uid } = machine.metadata
+  if (await taint(deps, machine, true, signal)) logger.log('warn', 'machine is fenced', { name })
+  for (const { metadata } of await podsToMove(deps, name, signal)) {
+    // A request that comes late finds the pod changed by a kubelet that has started it again.
+    const preconditions = { uid: metadata.uid, resourceVersion: metadata.resourceVersion }
+    const body = { gracePeriodSeconds: 0, preconditions }
+    const path = pathOf({ apiVersion: 'v1', kind: 'Pod', metadata })
+    await client.delete(path, { signal, body }).catch(() => {}) // the next look has it
+  }
+  if (isListed) return
+  await client.delete(pathOfNode(machine), { signal, body: { preconditions: { uid } } })
 }
 
 /** Meanwhile the machine runs no pod, and cannot begin to. Rejects if it holds a lease. */

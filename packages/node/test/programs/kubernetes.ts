@@ -85,6 +85,10 @@ async function waitForHomes(homes: string, since?: number): Promise<void> {
     wait('plain', `a pod runs on ${home}`),
     wait('keeper', `a pod with a volume runs on ${home}`),
   ])
+  await checkFiles()
+}
+
+async function checkFiles(): Promise<void> {
   const noted = signsOf('keeper')
   const files = await until('', () => kubectl('exec keeper-0 -- sh -c', 'cat /data/*-*'))
   const there = new Set(files.split('\n'))
@@ -110,7 +114,7 @@ async function losePower(): Promise<void> {
   await kubectl('cordon one') // or its pods would wait for it
   cluster.typedOn = two
   const since = performance.now()
-  await one.node.failMachine()
+  await one.losePower()
   cluster.say('one, with the first control plane, has lost its power')
   await until('the API takes writes through two', () => kubectl('create configmap after'), since)
   await until('one is fenced', async () => assert.match(await taintsOf(one), /fenced/), since)
@@ -142,6 +146,24 @@ async function cutOff(): Promise<void> {
   cluster.say('no pod of two has run beside its successor')
 }
 
+/** Before its lease has run out: its pods start again where they were, or on another machine. */
+async function returnAtOnce(): Promise<void> {
+  cluster.typedOn = two
+  const since = performance.now()
+  await one.losePower()
+  const { length } = signsOf('keeper')
+  await one.boot()
+  one.node.up()
+  await until(
+    'one has lost its power again, and is back at once',
+    () => cluster.mustRun(one),
+    since,
+  )
+  await until('the pod with a volume lives', () => assert(signsOf('keeper').length > length), since)
+  await checkFiles()
+  assert.match(homesOf('keeper'), /^one two one(?: two| three)?$/)
+}
+
 async function dropVolume(): Promise<void> {
   await until('the volume has grown with its claim', async () => {
     const df = await kubectl('exec keeper-0 -- stat -fc', '%b %S', '/data')
@@ -169,6 +191,7 @@ await cluster.runAndExit(async () => {
   await kubectl('patch pvc/data-keeper-0 --patch', JSON.stringify(larger))
   await losePower()
   await cutOff()
+  await returnAtOnce()
   const onThree = 'get pods --field-selector spec.nodeName=three -o jsonpath={..restartCount}'
   assert.equal(await kubectl(onThree), '0', 'the pod of three has outlived all this')
   await dropVolume()
