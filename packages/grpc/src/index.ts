@@ -3,7 +3,8 @@
  *
  * @packageDocumentation
  */
-export { GrpcError, type Status } from './errors.ts'
+export type { Reader, Writer } from './bytes.ts'
+export { GrpcError, type Status, STATUSES } from './errors.ts'
 export { bigInt64, bool, bytes, byteString, enumeration, int64, string } from './kinds.ts'
 export type { Kind, Scalar } from './kinds.ts'
 export { later, message } from './message.ts'

@@ -10,7 +10,7 @@ export {
   type RequestOptions,
 } from './client.ts'
 export { DEFINITIONS } from './core/definitions.ts'
-export type { KubernetesObject, Metadata, Resource } from './core/objects.ts'
+export type { KubernetesObject, Metadata, OwnerReference, Resource } from './core/objects.ts'
 export { KubernetesRefusedError, KubernetesUnreachableError } from './errors.ts'
 export { follow, type Followed, type FollowInit } from './follow.ts'
 export { tendEndomycetes } from './operator/endomycetes.ts'

@@ -46,6 +46,7 @@ export interface PrimaryStateInit {
    * Must not throw, and not change anything here. A snapshot that is restored tells nothing.
    */
   readonly revised?: (batch: ChangeBatch) => void
+  /** @hidden */
   readonly spaces?: SpacesInit
 }
 
@@ -217,7 +218,7 @@ export class PrimaryState {
     return BigInt(this.#generation) * EPOCHS_PER_GENERATION
   }
 
-  /** Absent: they were never opened. */
+  /** Absent: they were never opened. @hidden */
   get spaces(): Spaces | undefined {
     return this.#spaces
   }
