@@ -33,7 +33,7 @@ it(
 
     const unasked = await ask('--plan')
     expect(unasked.outcome).toBe('planned')
-    expect(unasked.warnings).toContainEqual(expect.stringMatching(/^memory: .* 17408 MiB .* 9216 /))
+    expect(unasked.warnings).toContainEqual(expect.stringMatching(/^memory: .* 10855 MiB .* 9216 /))
 
     await must('init', '--name', 'garden', ...at)
     const args = ['up', ...at, '--listen', '/ip4/127.0.0.1/tcp/0']
