@@ -24,13 +24,10 @@ export const TESTS: readonly Tests[] = [
   { name: 'npm test: searches', projects: ['searches'], isMeasured: false, isPatient: true },
 ]
 
-/** Beside the checks: they mostly wait. Only their processes are measured. */
-export const TESTS_BESIDE: Tests = {
-  name: 'npm test: commands',
-  projects: ['commands', 'light-commands'],
-  isMeasured: false,
-  isPatient: false,
-}
+/** Beside the checks, one after the other: they mostly wait. Only their processes are measured. */
+export const TESTS_BESIDE: readonly Tests[] = ['commands', 'light-commands'].map((project) => {
+  return { name: `npm test: ${project}`, projects: [project], isMeasured: false, isPatient: false }
+})
 
 /** They only compute, and begin one after the other when the first of {@link TESTS} has ended. */
 export const EARLY: readonly string[] = [
@@ -54,5 +51,5 @@ export const AFTER: Readonly<Record<string, string>> = {
   'check:tarball': 'check:arm64',
   'check:prebuilds': 'check:arm64',
   'check:publint': 'check:arm64',
-  'check:coverage': TESTS_BESIDE.name,
+  'check:coverage': 'npm test: light-commands',
 }

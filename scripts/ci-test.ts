@@ -243,8 +243,8 @@ describe('scripts/ci.ts', () => {
   test('passes, with the reasons of what was skipped before the last line', () => {
     const tap = "console.log('ok 1 - a\\nok 2 - b # SKIP no KVM\\n# say: 92 %\\n1..2')"
     const { code, stdout, lastLine } = runCi({ test: vitest, tap })
-    assert.deepEqual({ code, lastLine }, { code: 0, lastLine: '5 passed, 0 failed, 1 skipped' })
-    assert.match(stdout, /^skipped: check:tap: b: no KVM\n5 passed/m)
+    assert.deepEqual({ code, lastLine }, { code: 0, lastLine: '6 passed, 0 failed, 1 skipped' })
+    assert.match(stdout, /^skipped: check:tap: b: no KVM\n6 passed/m)
     assert.match(stdout, /^ok +\d+\.\d s {2}check:tap: 1 passed\n +92 %$/m)
   })
 
@@ -264,7 +264,7 @@ describe('scripts/ci.ts', () => {
     test(`fails when ${what}`, () => {
       const { code, lastLine } = runCi(programs)
       assert.equal(code, 1)
-      const failed = what.startsWith('vitest') ? TESTS.length + 1 : 1
+      const failed = what.startsWith('vitest') ? TESTS.length + TESTS_BESIDE.length : 1
       assert.match(lastLine ?? '', new RegExp(`^\\d passed, ${failed} failed$`))
     })
   }
@@ -274,7 +274,7 @@ describe('scripts/ci.ts', () => {
     const { stdout } = runCi({ test: vitest, tap, silent: 'process.exit(0)' }, 'false')
     const names = ['tool', 'tap: a', 'silent: TAP with 0 of unknown tests']
     const last = names.map((name) => `failed: check:${name}\n`).join('')
-    assert.ok(stdout.endsWith(`\n${last}4 passed, 3 failed\n`), stdout)
+    assert.ok(stdout.endsWith(`\n${last}5 passed, 3 failed\n`), stdout)
   })
 
   test('fails when only the tests beside the checks fail', () => {
@@ -286,7 +286,7 @@ describe('scripts/ci.ts', () => {
   test('a report of an earlier run is not taken for one of this run', () => {
     const checkout = createCheckout({ test: '' })
     mkdirSync(join(checkout, 'coverage'))
-    for (const { projects } of [...TESTS, TESTS_BESIDE]) {
+    for (const { projects } of [...TESTS, ...TESTS_BESIDE]) {
       writeFileSync(join(checkout, `coverage/vitest-${projects.join('-')}.json`), passing)
     }
     const { status: code } = spawnSync(process.execPath, [join(checkout, 'scripts/ci.ts')])
@@ -316,7 +316,7 @@ describe('the order of the checks', () => {
       // Long enough for the others to end before it.
       arm64: `${MEETING}await until('never', 20)\nsay(true, 'arm64')\nwriteFileSync('arm64', '')`,
     })
-    assert.deepEqual({ code, lastLine }, { code: 0, lastLine: '6 passed, 0 failed' })
+    assert.deepEqual({ code, lastLine }, { code: 0, lastLine: '7 passed, 0 failed' })
   })
 
   test('tests that mostly wait run beside the checks; coverage waits for their end', () => {
@@ -332,7 +332,7 @@ describe('the order of the checks', () => {
       quick: `${MEETING}writeFileSync('quick', '')\nsay(true, 'quick')`,
       coverage: `${MEETING}say(existsSync('commands'), 'coverage')`,
     })
-    assert.deepEqual({ code, lastLine }, { code: 0, lastLine: '6 passed, 0 failed' })
+    assert.deepEqual({ code, lastLine }, { code: 0, lastLine: '7 passed, 0 failed' })
   })
 
   test('checks and searches leave the processors to tests whose processes wait', () => {
@@ -347,6 +347,7 @@ describe('the order of the checks', () => {
     const [own, patient] = [getPriority(), Math.min(19, getPriority() + 10)]
     assert.deepEqual(readFileSync(where, 'utf8').trim().split('\n').sort(), [
       `--project=commands ${own}`,
+      `--project=light-commands ${own}`,
       `--project=searches ${patient}`,
       `--project=unit ${own}`,
       `check ${patient}`,
@@ -355,12 +356,14 @@ describe('the order of the checks', () => {
 })
 
 describe('the list of tests and checks', () => {
+  const LAST_BESIDE = TESTS_BESIDE.at(-1)?.name
+
   test('no test is forgotten', () => {
     const projects = (config.test?.projects ?? []).map((project) => {
       return typeof project === 'object' && 'test' in project ? project.test?.name : project
     })
     assert.deepEqual(
-      [...TESTS, TESTS_BESIDE].flatMap((tests) => tests.projects).sort(),
+      [...TESTS, ...TESTS_BESIDE].flatMap((tests) => tests.projects).sort(),
       projects.sort(),
     )
   })
@@ -370,13 +373,13 @@ describe('the list of tests and checks', () => {
     const { scripts } = JSON.parse(manifest) as { readonly scripts: Readonly<object> }
     const named = [...FIRST, ...HASTY, ...Object.entries(AFTER).flat()]
     assert.deepEqual(
-      named.filter((name) => !(name in scripts) && name !== TESTS_BESIDE.name),
+      named.filter((name) => !(name in scripts) && name !== LAST_BESIDE),
       [],
     )
   })
 
   test('has each begin after those that it waits for', () => {
-    const early = [TESTS_BESIDE.name, ...EARLY, ...FIRST]
+    const early = [LAST_BESIDE, ...EARLY, ...FIRST]
     for (const awaited of Object.values(AFTER)) assert.ok(early.includes(awaited), awaited)
     for (const waiting of Object.keys(AFTER)) assert.ok(!early.includes(waiting), waiting)
   })
