@@ -41,6 +41,13 @@ export interface PodNetwork extends AsyncDisposable {
    * Resolves when that is in force, or `status` says why not. Never rejects.
    */
   update(cluster: Cluster): Promise<void>
+  /**
+   * From now on only machines and pods reach these TCP ports of this machine. In force with the
+   * first `update`, and resolves as that does.
+   *
+   * @throws {RangeError} one is no port
+   */
+  closePorts(ports: readonly number[]): Promise<void>
   status(): PodNetworkStatus
   /** Pods keep their addresses, their policies and their way out, but reach no other machine. */
   stop(): Promise<void>

@@ -42,6 +42,7 @@ export class KernelPodNetwork implements PodNetwork {
   #phase: 'new' | 'running' | 'stopped' = 'new'
   #kept = NOTHING_KEPT
   #cluster: Cluster | undefined
+  #closedPorts: readonly number[] = []
   /** Each is set while the kernel is believed to have it. */
   #applied: { plan?: AddressPlan; rules?: string; isInstalled?: true } = {}
   #waiting: Promise<void> | undefined
@@ -75,6 +76,13 @@ export class KernelPodNetwork implements PodNetwork {
 
   update(cluster: Cluster): Promise<void> {
     this.#cluster = cluster
+    return this.#soon()
+  }
+
+  closePorts(ports: readonly number[]): Promise<void> {
+    if (!ports.every((port) => Number.isInteger(port) && port > 0 && port < 2 ** 16))
+      throw new RangeError(`ports must be 1 to 65535, got ${ports.join()}`)
+    this.#closedPorts = [...ports]
     return this.#soon()
   }
 
@@ -169,7 +177,10 @@ export class KernelPodNetwork implements PodNetwork {
   async #filter(): Promise<void> {
     if (!this.#cluster) return
     const { attachments } = this.#kept
-    const rules = renderRules(this.#clusterRange, attachments, isolate(this.#cluster, attachments))
+    const { gateways } = new AddressPlan(this.#self, this.#clusterRange, this.#cluster.machines)
+    const isolations = isolate(this.#cluster, attachments)
+    const closed = { ports: this.#closedPorts, gateways }
+    const rules = renderRules(this.#clusterRange, attachments, isolations, closed)
     if (rules !== this.#applied.rules) await kernel.applyRules(rules)
     this.#applied.rules = rules
   }

@@ -79,31 +79,51 @@ export class Tunnel {
   }
 
   #send(bytes: Uint8Array): void {
-    const owners = Array.from(framesIn(bytes), (frame) => this.#ownerAt(frame, AT.target))
-    for (const node of new Set(owners)) {
-      const peer = node && this.#peers.get(node)
-      if (!peer) continue
-      let index = 0
-      const batch = selectFrames({ bytes, count: owners.length }, () => owners[index++] === node)
-      if (batch) peer.send(batch.bytes)
+    const plan = this.#plan
+    if (!plan) return
+    const ownerOf = (frame: Uint8Array) => plan.ownerOf(addressAt(frame, AT.target))
+    for (const [node, frames] of sortOut(bytes, ownerOf)) {
+      const direct = this.#peers.get(node)
+      const peer = direct?.isReached === false ? (this.#findHub(plan) ?? direct) : direct
+      peer?.send(frames)
     }
   }
 
-  /** A machine speaks for its own addresses alone, and is led nowhere beyond this one. */
-  #take(from: NodeId, bytes: Uint8Array): void {
-    const batch = selectFrames(
-      readBatch(bytes),
-      (frame) =>
-        this.#ownerAt(frame, AT.source) === from && this.#ownerAt(frame, AT.target) === this.#self,
-    )
-    if (batch) this.#tap?.send(batch.bytes)
+  #findHub({ hubs }: AddressPlan): Peer | undefined {
+    return hubs.map((node) => this.#peers.get(node)).find((peer) => peer?.isReached)
   }
 
-  #ownerAt(frame: Uint8Array, at: number): NodeId | undefined {
-    if (frame.length < HEADS_BYTES || frame[AT.type] !== 8 || frame[AT.type + 1] !== 0)
-      return undefined
-    let address = 0
-    for (let index = at; index < at + 4; index++) address = address * 256 + (frame[index] ?? 0)
-    return this.#plan?.ownerOf(address)
+  #take(from: NodeId, bytes: Uint8Array): void {
+    const nextOf = (frame: Uint8Array): NodeId | undefined =>
+      this.#plan?.nextOf(from, addressAt(frame, AT.source), addressAt(frame, AT.target))
+    for (const [node, frames] of sortOut(readBatch(bytes).bytes, nextOf)) {
+      if (node === this.#self) this.#tap?.send(frames)
+      else this.#peers.get(node)?.send(frames)
+    }
   }
+}
+
+/** A batch for each machine. Frames that are not IPv4, or for nobody, are left out. */
+function* sortOut(
+  bytes: Uint8Array,
+  machineOf: (frame: Uint8Array) => NodeId | undefined,
+): Generator<readonly [NodeId, Uint8Array]> {
+  const nodes = Array.from(framesIn(bytes), (frame) =>
+    isIpv4(frame) ? machineOf(frame) : undefined,
+  )
+  for (const node of new Set(nodes)) {
+    if (node === undefined) continue
+    let index = 0
+    const batch = selectFrames({ bytes, count: nodes.length }, () => nodes[index++] === node)
+    if (batch) yield [node, batch.bytes]
+  }
+}
+
+const isIpv4 = (frame: Uint8Array): boolean =>
+  frame.length >= HEADS_BYTES && frame[AT.type] === 8 && frame[AT.type + 1] === 0
+
+function addressAt(frame: Uint8Array, at: number): number {
+  let address = 0
+  for (let index = at; index < at + 4; index++) address = address * 256 + (frame[index] ?? 0)
+  return address
 }

@@ -51,6 +51,7 @@ describe.skipIf(NOT_TRIED !== '')(`two machines that only links join${NOT_TRIED}
         'sysctl -w net.ipv4.conf.all.rp_filter=1',
       )
       await outside.run(`ip addr add 192.168.${net}.1/24 dev to${net}`, `ip link set to${net} up`)
+      await machine.host.ask('listen', 22)
       await Promise.all([machine.start(), machine.host.ask('listen', 6443)])
     })
     await Promise.all([...wired, outside.ask('listen', 80)])
@@ -102,6 +103,21 @@ describe.skipIf(NOT_TRIED !== '')(`two machines that only links join${NOT_TRIED}
       expect(await host.ask('call', '192.168.0.2', 8080)).not.toBe('nobody')
     await outside.run('ip route add 10.42.0.0/16 via 192.168.0.2')
     expect(await outside.ask('call', web.address, 80, BRIEFLY)).toBe('nobody')
+  })
+
+  it('the outside reaches no closed port, not by way of a service either', async () => {
+    await ann.host.run(
+      'nft add table ip api',
+      'nft add chain ip api early { type nat hook prerouting priority dstnat ; }',
+      'nft add rule ip api early ip daddr 10.43.0.1 dnat to 10.42.1.1',
+    )
+    await outside.run('ip route add 10.43.0.1 via 192.168.0.2')
+    for (const address of ['192.168.0.2', '10.42.0.1', '10.43.0.1']) {
+      expect(await outside.ask('call', address, 22)).not.toBe('nobody')
+      expect(await outside.ask('call', address, 6443, BRIEFLY)).toBe('nobody')
+      for (const host of [ann.host, web.host].slice(address === '10.43.0.1' ? 1 : 0))
+        expect(await host.ask('call', address, 6443)).not.toBe('nobody')
+    }
   })
 
   it('a service is resolved before policies judge it', async () => {

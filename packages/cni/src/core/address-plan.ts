@@ -14,8 +14,14 @@ export class AddressPlan {
   readonly peers: readonly NodeId[]
   /** Their own addresses, but for those that several have, as behind two routers. */
   readonly peerAddresses: readonly number[]
+  /** Those of them that pass packets on, in the same order on all machines. */
+  readonly hubs: readonly NodeId[]
+  /** The first address of each machine's range. */
+  readonly gateways: readonly number[]
   /** What was left out, and why. */
   readonly faults: readonly string[]
+  readonly #self: NodeId
+  readonly #isHub: boolean
   /** In order. */
   readonly #ranges: readonly { readonly range: Range; readonly node: NodeId }[]
 
@@ -43,7 +49,12 @@ export class AddressPlan {
     this.ownRange = ranges.get(self)
     this.peers = [...ranges.keys()].filter((node) => node !== self)
     this.peerAddresses = single.filter(({ node }) => node !== self).map(({ address }) => address)
+    const hubs = new Set(machines.filter(({ isHub }) => isHub).map(({ node }) => node))
+    this.hubs = this.peers.filter((node) => hubs.has(node))
+    this.gateways = [...ranges.values()].map(gatewayOf)
     this.faults = faults
+    this.#self = self
+    this.#isHub = hubs.has(self)
     this.#ranges = [
       ...[...ranges].map(([node, range]) => ({ node, range })),
       ...single.map(({ address, node }) => ({ node, range: [address, address] as const })),
@@ -59,6 +70,18 @@ export class AddressPlan {
       else return entry.node
     }
     return undefined
+  }
+
+  /**
+   * Which machine gets a packet that has come `from` another; nothing: it is dropped. Only a hub
+   * speaks for others, and no packet passes two hubs.
+   */
+  nextOf(from: NodeId, source: number, target: number): NodeId | undefined {
+    const [sender, receiver] = [this.ownerOf(source), this.ownerOf(target)]
+    if (sender === undefined || sender === this.#self || receiver === from) return undefined
+    if (receiver === this.#self)
+      return sender === from || this.hubs.includes(from) ? receiver : undefined
+    return this.#isHub && sender === from ? receiver : undefined
   }
 }
 

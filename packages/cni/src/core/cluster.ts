@@ -9,6 +9,11 @@ export interface Machine {
   readonly podRange: string
   /** Its own, as `InternalIP`. Pods of other machines reach them through the links too. */
   readonly addresses?: readonly string[] | undefined
+  /**
+   * Passes packets on between machines that do not reach each other. It can read those, and is
+   * believed when it says whose they are.
+   */
+  readonly isHub?: boolean | undefined
 }
 
 export type Labels = Readonly<Record<string, string>>

@@ -21,11 +21,19 @@ const elements = (all: readonly string[]): string[] =>
 const span = ([first, last]: Range, format: (end: number) => string): string =>
   first === last ? format(first) : `${format(first)}-${format(last)}`
 
+/** TCP ports that the outside does not reach. */
+export interface Closed {
+  readonly ports: readonly number[]
+  /** Of all machines: a service may lead through this one to another's port. */
+  readonly gateways: readonly number[]
+}
+
 /** One transaction, which replaces the table. */
 export function renderRules(
   clusterRange: Range,
   attachments: readonly Attachment[],
   isolations: readonly Isolation[],
+  closed: Closed,
 ): string {
   const cluster = formatRange(clusterRange)
   const cables = attachments.map((one) => `"${cableOf(one)}" . ${formatAddress(one.address)}`)
@@ -48,8 +56,19 @@ export function renderRules(
       'ip saddr vmap @egress',
       'ip daddr vmap @ingress',
     ]),
+    ...closedParts(closed),
     ...natParts(cluster, attachments),
   ])}\n`
+}
+
+function closedParts({ ports, gateways }: Closed): string[] {
+  if (ports.length === 0) return []
+  const toPorts = `${FROM_OUTSIDE} tcp dport { ${ports.join(', ')} }`
+  return [
+    block('set gateways', ['type ipv4_addr', ...elements(gateways.map(formatAddress))]),
+    hooked('closed', 'filter hook input priority 0', [`${toPorts} drop`]),
+    hooked('beyond', 'filter hook forward priority 0', [`${toPorts} ip daddr @gateways drop`]),
+  ]
 }
 
 function policyParts(isolations: readonly Isolation[]): string[] {

@@ -56,3 +56,30 @@ it('a machine whose range cannot be is left out, and named', () => {
     'the pod range 10.42.5.0/31 of eve has no room for a pod',
   ])
 })
+
+it('only a hub passes packets on, or speaks for others', () => {
+  const machines = ['ann', 'bob', 'hub', 'top'].map((node, index) => {
+    return { node: node as NodeId, podRange: `10.42.${index}.0/24`, isHub: index > 1 }
+  })
+  const addressOf = (name: string): number =>
+    parseAddress(`10.42.${machines.findIndex(({ node }) => node === name) & 255}.2`)!
+  const nextOf = (line: string) => {
+    const [self = '', from = '', source = '', target = ''] = line.split(/\W+/)
+    const plan = new AddressPlan(self as NodeId, parseRange('10.42.0.0/16')!, machines)
+    return plan.nextOf(from as NodeId, addressOf(source), addressOf(target))
+  }
+  // At whom, from whom: whose packet, for whom.
+  const ways = {
+    'ann, bob: bob, ann': 'ann',
+    'hub, bob: bob, ann': 'ann',
+    'ann, hub: bob, ann': 'ann',
+    'ann, bob: hub, ann': undefined,
+    'ann, bob: bob, hub': undefined,
+    'ann, hub: ann, ann': undefined,
+    'ann, hub: nobody, ann': undefined,
+    'hub, bob: top, ann': undefined,
+    'hub, top: bob, ann': undefined,
+    'hub, bob: bob, bob': undefined,
+  }
+  expect(Object.fromEntries(Object.keys(ways).map((way) => [way, nextOf(way)]))).toEqual(ways)
+})

@@ -135,7 +135,8 @@ it.skipIf(NOT_TRIED)(`the kernel takes all these rules, and the probes${NOT_TRIE
   const rules = RULES.map(([, rule]) => rule)
   const isolation = isolationOf([{ ingress: rules, egress: rules }])
   const hostPorts = [{ protocol: 'sctp', hostAddress: 1, hostPort: 2, podPort: 3 }] as const
-  const table = renderRules(parseRange('10.0.0.0/8')!, [{ ...db, hostPorts }], [isolation])
+  const closed = { ports: [4, 5], gateways: [] }
+  const table = renderRules(parseRange('10.0.0.0/8')!, [{ ...db, hostPorts }], [isolation], closed)
   for (const input of [table, ...KERNEL_PROBES.map(([, probe]) => probe)]) {
     const ran = spawnSync('unshare', ['--net', 'nft', '-f', '-'], { input, encoding: 'utf8' })
     expect([ran.status, ran.stderr]).toEqual([0, ''])

@@ -17,6 +17,7 @@ const verbs = {
     await unix.start()
     channels = unix
     network = createPodNetwork({ channels }, init)
+    await network.closePorts([6443])
     await network.start()
   },
   update: (cluster: Cluster) => network.update(cluster),

@@ -1,7 +1,7 @@
 /**
  * usage: pods.ts BUNDLE FOLDER, as the first process of a PID namespace
  *
- * Two daemons give pods a network and a volume: a full node, and a lesser one behind a router.
+ * Daemons give pods a network and a volume: a full node, and two lesser ones behind two routers.
  */
 import assert from 'node:assert/strict'
 import { execFile, execFileSync, spawn, spawnSync } from 'node:child_process'
@@ -28,9 +28,10 @@ mkdirSync(join(folder, 'no-config'))
 const components = [join(import.meta.dirname, 'pods-component.ts')]
 writeFileSync(join(folder, 'no-config/config.yaml'), JSON.stringify({ components, vms: false }))
 
-const [open, router, home, ...pods] = (await createWire(5, signal)).places
-assert(open && router && home?.signalAll, 'there are no network namespaces')
-type Place = typeof open
+const { places } = await createWire(8, signal)
+const [open, router, home, farRouter, farHome, ...pods] = places
+assert(open && router && home && farRouter && farHome?.signalAll, 'there are no network namespaces')
+type Place = (typeof places)[number]
 const sandboxOf = ({ prefix }: Place): string => prefix[1]?.replace('--net=', '') ?? ''
 const wordsAt = (place: Place, ...words: string[]): string[] => [
   `--net=${sandboxOf(place)}`,
@@ -39,26 +40,36 @@ const wordsAt = (place: Place, ...words: string[]): string[] => [
 function runAt(place: Place, ...lines: string[]): void {
   for (const line of lines) execFileSync('nsenter', wordsAt(place, ...line.split(' ')))
 }
-for (const place of [home, ...pods]) runAt(place, 'ip link del eth0')
-runAt(
-  router,
-  `ip link add lan up type veth peer name eth0 netns ${sandboxOf(home)}`,
-  'ip addr add 192.168.0.1/24 dev lan',
-  'sysctl -w net.ipv4.ip_forward=1',
-  'nft add table nat ; add chain nat out { type nat hook postrouting priority 100 ; masquerade ; }',
-)
-runAt(
-  home,
-  'ip addr add 192.168.0.2/24 dev eth0',
-  'ip link set eth0 up',
-  'ip route add default via 192.168.0.1',
-)
+for (const place of [home, farHome, ...pods]) runAt(place, 'ip link del eth0')
 
-const behind = { ...home, address: '192.168.0.2', listen: '/ip4/192.168.0.2/tcp/7946' }
+function placeBehind(router: Place, home: Place, net: string): Place {
+  runAt(
+    router,
+    `ip link add lan up type veth peer name eth0 netns ${sandboxOf(home)}`,
+    `ip addr add ${net}.1/24 dev lan`,
+    'sysctl -w net.ipv4.ip_forward=1',
+    'nft add table nat',
+    'nft add chain nat out { type nat hook postrouting priority 100 ; masquerade ; }',
+  )
+  runAt(
+    home,
+    `ip addr add ${net}.2/24 dev eth0`,
+    'ip link set eth0 up',
+    `ip route add default via ${net}.1`,
+  )
+  return { ...home, address: `${net}.2`, listen: `/ip4/${net}.2/tcp/7946` }
+}
+
 const args = ['--listen', open.other?.listen ?? '']
+const [near, far] = [
+  placeBehind(router, home, '192.168.0'),
+  placeBehind(farRouter, farHome, '192.168.1'),
+]
 const ann = new DrillNode({ name: 'ann', place: open, folder, signal, args })
-const bob = new DrillNode({ name: 'bob', place: behind, folder, signal })
-const formation = new Formation({ signal, progress: say }, { nodes: [ann, bob], slack: 1 })
+const bob = new DrillNode({ name: 'bob', place: near, folder, signal })
+const cat = new DrillNode({ name: 'cat', place: far, folder, signal })
+const nodes = [ann, bob, cat]
+const formation = new Formation({ signal, progress: say }, { nodes, slack: 1 })
 const [atAnn, atBob] = ['ann', 'bob'].map(
   (name) => new Kubelet(join(folder, name, 'kubelet'), 'pvc-1'),
 )
@@ -75,9 +86,10 @@ const until = (what: string, work: () => Promise<unknown>): Promise<number> =>
 
 const untilJoined = (): Promise<number> =>
   until('the links of pods', async () => {
-    for (const node of [ann, bob]) {
+    for (const node of nodes) {
       const { network } = await ask<{ network: PodNetworkStatus }>(node, 'status')
-      assert(network.machines[0]?.isReached, `${node.name}: ${JSON.stringify(network)}`)
+      const reached = network.machines.filter(({ isReached }) => isReached)
+      assert.equal(reached.length, node === ann ? 2 : 1, `${node.name}: ${JSON.stringify(network)}`)
     }
   })
 
@@ -101,16 +113,18 @@ async function seenAt(place: Place, address: string): Promise<string> {
 }
 
 async function joinPods(): Promise<() => Promise<void>> {
-  const machines = [ann, bob].map(({ id, address }, index) => ({
+  const machines = nodes.map(({ id, address }, index) => ({
     node: id,
     podRange: `10.42.${index}.0/24`,
     addresses: [address],
+    isHub: id === ann.id,
   }))
-  const [first, second] = pods
-  assert(open && first && second)
+  const [first, second, third] = pods
+  assert(open && first && second && third)
   for (const [node, pod] of [
     [ann, first],
     [bob, second],
+    [cat, third],
   ] as const) {
     await until('the daemon', () =>
       ask(node, 'cluster', { machines, policies: [], pods: [], namespaces: [] }),
@@ -122,6 +136,8 @@ async function joinPods(): Promise<() => Promise<void>> {
     assert.equal(await seenAt(first, '10.42.1.2'), '10.42.0.2')
     assert.equal(await seenAt(second, '10.42.0.2'), '10.42.1.2')
     assert.equal(await seenAt(open, '10.42.1.2'), '10.42.0.1')
+    assert.equal(await seenAt(second, '10.42.2.2'), '10.42.1.2')
+    assert.equal(await seenAt(third, '10.42.1.2'), '10.42.2.2')
   }
 }
 
@@ -239,10 +255,10 @@ async function useVolume(
 }
 
 try {
-  await formation.gather([bob])
+  await formation.gather([bob, cat])
   const checkPods = await joinPods()
   await checkPods()
-  say('pods reach each other through a router')
+  say('pods reach each other through routers')
   for (const path of [open, open.other]) {
     await path?.setHeard?.(false)
     await checkPods()
@@ -258,6 +274,6 @@ try {
     const words = ['volume', 'unmount', 'pvc-1', '--force', '--data-dir', join(folder, name)]
     spawnSync(process.execPath, [bundle, ...words], { timeout: 30_000 })
   }
-  await Promise.all([bob.stopDaemon(), ann.stopDaemon()])
+  await Promise.all(nodes.map((node) => node.stopDaemon()))
 }
 process.exit()
