@@ -7,7 +7,7 @@
  * Ours counts two ways: `join`, a backup that comes to an active that replicates already (after
  * each failover, and whenever a backup returns), and `start`, which adds what an active does once:
  * to open its tracker and to hash the memory. QEMU keeps nothing between two migrations. The floor
- * is `channel`: as many bytes over the channel alone, neither read from a guest nor written to one.
+ * is `channel`: as many bytes over the channel into the backup's memory, not encoded or checked.
  */
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
@@ -157,15 +157,16 @@ async function measureOurs({ host, waiting, source, folder }: Setting): Promise<
   }
 }
 
-async function measureChannel({ host, waiting, folder }: Setting, bytes: number): Promise<Sample> {
+async function measureChannel(setting: Setting, bytes: number): Promise<Sample> {
+  const { host, waiting, source, folder } = setting
   const id = 'backup' as NodeId
   const deps = { clock: createBoottimeClock(), random: createSystemRandom() }
   await using backup = await startBackup({ host, guest: waiting, folder, id })
   await using channels = createUnixChannels(deps, { local: 'active' as NodeId, folder })
-  const chunk = new Uint8Array(CHUNK_BYTES_MAX).fill(1)
   return await measure(backup.cpuSeconds, async () => {
     await using channel = await channels.open(id, BARE_PURPOSE)
-    for (let sent = 0; sent < bytes; sent += chunk.length) {
+    for (let sent = 0; sent < bytes; sent += CHUNK_BYTES_MAX) {
+      const chunk = source.region.buffer.subarray(sent, sent + CHUNK_BYTES_MAX)
       await channel.send(chunk, { onReleased: () => {} })
     }
     await channel.flush()

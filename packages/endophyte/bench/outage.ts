@@ -4,44 +4,75 @@
  * may have missed, as plain output commit does: the client's TCP has to send it again. And the same
  * guest is booted elsewhere at once, and the client connects anew, to a server that has forgotten
  * everything. One request at a time, over connections of the kernel.
+ *
+ * The floor of that wait, and of a planned move, is QEMU alone: the guest goes on in another one
+ * that has its memory already, and no translated code.
  */
 import { median, spread } from '../../../scripts/statistics.ts'
-import { makeNetworkKit, type NetworkKit, whyNoTap } from '../test/network/network-kit.ts'
+import type { Child } from '../test/network/child.ts'
+import {
+  makeNetworkKit,
+  type NetworkClient,
+  startBare,
+  startClient,
+  whyNoTap,
+} from '../test/network/network-kit.ts'
+import type { BareMove } from './kit/bare-moves.ts'
 
-const INTERVAL_MS = 50
 /** Of each kind. */
-const KILLS = 10
+const ROUNDS = 10
 const BOOTS = 3
-/** Answers before a kill, so that the guest is warm, and after it. */
-const ANSWERS = 50
+/** Answers before a kill or move, so that the guest is warm, and after it. */
+const ANSWERS = 200
 
-interface Waits {
-  readonly repeated: number[]
-  readonly forgotten: number[]
+type Kind = 'repeated' | 'forgotten' | 'moved' | 'bareWait' | 'bareStood'
+
+async function longestWait(client: NetworkClient): Promise<number> {
+  const { gapMs, problems } = await client.goOn(ANSWERS)
+  if (problems.length > 0) throw new Error(problems.join('; '))
+  return gapMs
 }
 
-async function measureKills(kit: NetworkKit): Promise<Waits> {
-  const waits: Waits = { repeated: [], forgotten: [] }
-  let active = kit.startHost('host-0', 'active')
+async function measureOurs(times: Record<Kind, number[]>): Promise<void> {
+  await using kit = await makeNetworkKit(undefined)
+  let active = kit.startHost('host', 'active')
   await active.serves()
   const client = kit.startClient(1)
-  for (let kill = 1; kill <= 2 * KILLS; kill++) {
-    const isForgetful = kill % 2 === 0
-    const backup = kit.startHost(`host-${kill}`, 'backup', isForgetful)
-    await backup.first('ready')
-    await active.protectedBy(backup)
-    await client.goOn(ANSWERS)
-    await active.kill()
-    const { gapMs, problems } = await client.goOn(ANSWERS)
-    if (problems.length > 0) throw new Error(problems.join('; '))
-    waits[isForgetful ? 'forgotten' : 'repeated'].push(gapMs)
-    active = backup
+  for (let round = 0; round < ROUNDS; round++) {
+    for (const kind of ['repeated', 'forgotten', 'moved'] as const) {
+      const backup = kit.startHost(`${kind}-${round}`, 'backup', kind === 'forgotten')
+      await backup.first('ready')
+      await active.protectedBy(backup)
+      await longestWait(client)
+      const stoodMs = kind === 'moved' ? await active.handOver(backup) : void (await active.kill())
+      const waitMs = await longestWait(client)
+      times[kind].push(stoodMs ?? waitMs)
+      active = backup
+    }
   }
-  return waits
+}
+
+async function ask(bare: Child<BareMove>): Promise<BareMove> {
+  const before = bare.told.length
+  bare.process.send('next')
+  return await bare.until('answer', (told) => told[before])
+}
+
+async function measureFloor(times: Record<Kind, number[]>): Promise<void> {
+  await using bare = startBare<BareMove>(new URL('kit/bare-moves.ts', import.meta.url))
+  await bare.until('service', ([ready]) => ready)
+  await using client = startClient(bare, 'redis', 1)
+  for (let round = 0; round < ROUNDS; round++) {
+    await longestWait(client)
+    const { stoodMs = NaN } = await ask(bare)
+    times.bareStood.push(stoodMs)
+    times.bareWait.push(await longestWait(client))
+    await ask(bare)
+  }
 }
 
 async function measureBoot(): Promise<number> {
-  await using kit = await makeNetworkKit(INTERVAL_MS)
+  await using kit = await makeNetworkKit(undefined)
   const startedAt = performance.now()
   await kit.startHost('host', 'active').serves()
   await kit.startClient(1).goOn(1)
@@ -51,19 +82,21 @@ async function measureBoot(): Promise<number> {
 export async function bench(): Promise<readonly object[]> {
   const why = whyNoTap()
   if (why !== '') throw new Error(`no network for guests here: ${why}`)
-  await using kit = await makeNetworkKit(INTERVAL_MS)
-  const { repeated, forgotten } = await measureKills(kit)
+  const times = { repeated: [], forgotten: [], moved: [], bareWait: [], bareStood: [] }
+  await measureOurs(times)
+  await measureFloor(times)
   const boots: number[] = []
   for (let boot = 0; boot < BOOTS; boot++) boots.push(await measureBoot())
-  const ours = {
-    name: 'longest wait of a client when the host is killed',
-    unit: 'ms',
-    samples: KILLS,
-    ours: median(repeated),
-    oursSpread: spread(repeated),
+  const figure = (name: string, ours: number[], peerName: string, peer: number[]): object => {
+    const own = { samples: ROUNDS, ours: median(ours), oursSpread: spread(ours) }
+    return { name, unit: 'ms', ...own, peerName, peer: median(peer) }
   }
+  const killed = 'longest wait of a client when the host is killed'
+  const floor = 'floor: another QEMU goes on over the same memory'
   return [
-    { ...ours, peerName: 'its TCP has to send again', peer: median(forgotten) },
-    { ...ours, peerName: 'the guest boots again, the client connects anew', peer: median(boots) },
+    figure(killed, times.repeated, floor, times.bareWait),
+    figure(killed, times.repeated, 'its TCP has to send again', times.forgotten),
+    figure(killed, times.repeated, 'the guest boots again, the client connects anew', boots),
+    figure('a moved guest stands still', times.moved, floor, times.bareStood),
   ]
 }

@@ -32,7 +32,8 @@ interface Setting {
   readonly blocks: number
 }
 
-const USUAL: Setting = { name: 'epochs as needed, 1 backup', backups: 1, blocks: 9 }
+/** Many blocks: a shared machine's speed changes by more than what a guest that computes loses. */
+const USUAL: Setting = { name: 'epochs as needed, 1 backup', backups: 1, blocks: 25 }
 const SETTINGS: readonly Setting[] = [
   USUAL,
   { name: 'epochs as needed, 3 backups', backups: 3, blocks: 2 },

@@ -5,6 +5,7 @@
 import { fork } from 'node:child_process'
 import { createHash } from 'node:crypto'
 import { once } from 'node:events'
+import { writeSync } from 'node:fs'
 import { fileURLToPath } from 'node:url'
 import type { NodeId } from '@mycelium/interface'
 import { createBackup, createBoottimeClock, type Region } from '@mycelium/ram'
@@ -22,7 +23,7 @@ interface BackupInit {
   readonly id: NodeId
 }
 
-/** What comes over such a channel is thrown away. */
+/** What comes over such a channel is written into the image, one piece behind the other. */
 export const BARE_PURPOSE = 'bench/bare'
 
 type Question = 'cpu' | 'hash'
@@ -94,7 +95,13 @@ async function serve({ host, guest, folder, id }: BackupInit): Promise<void> {
   try {
     for await (const channel of channels.accept('bench', { signal: accepting.signal })) {
       if (channel.purpose !== BARE_PURPOSE) await backup.attach(channel)
-      else for await (const { bytes } of channel.receive()) channel.recycle(bytes)
+      else {
+        let at = 0
+        for await (const { bytes } of channel.receive()) {
+          at += writeSync(region.fd, bytes, 0, bytes.length, at)
+          channel.recycle(bytes)
+        }
+      }
     }
   } catch (error) {
     if (!accepting.signal.aborted) throw error

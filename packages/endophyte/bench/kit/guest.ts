@@ -7,6 +7,7 @@ import {
   prepareGuestImage,
 } from '@mycelium/images'
 import { createRegion, type Region } from '@mycelium/ram'
+import type { QemuMachine } from '../../src/core/qemu-command.ts'
 import { cpuModelOf } from '../../src/core/qemu-probe.ts'
 import { createDeadlineRegion, spawnGuarded } from '../../src/guard.ts'
 import { probeAccelerator, probeQemu, type QemuProbe } from '../../src/qemu/probe.ts'
@@ -32,6 +33,9 @@ export interface GuestInit {
   readonly isSandboxed?: boolean
 }
 
+type QemuSetting = Pick<GuestInit, 'role' | 'isSandboxed'> &
+  Pick<QemuMachine, 'kernelArguments' | 'networkCard'>
+
 export interface Guest extends AsyncDisposable {
   readonly qemu: Qemu
   /** Its RAM. */
@@ -46,9 +50,23 @@ export async function prepareGuestHost(): Promise<GuestHost> {
 
 /** Started, paused or waiting. */
 export async function startGuest(host: GuestHost, init: GuestInit): Promise<Guest> {
-  const { memoryBytes, role, load, isSandboxed = true } = init
+  const region = createRegion({ bytes: init.memoryBytes, name: 'bench-guest' })
+  const kernelArguments = guestKernelArguments(host.qemu.architecture, init.load)
+  const qemu = await startQemu(host, region, { ...init, kernelArguments })
+  return {
+    qemu,
+    region,
+    async [Symbol.asyncDispose]() {
+      await qemu.stop()
+      region.close()
+    },
+  }
+}
+
+/** The same over memory that is there. */
+export async function startQemu(host: GuestHost, region: Region, init: QemuSetting): Promise<Qemu> {
+  const { role, kernelArguments, networkCard, isSandboxed = true } = init
   const { architecture, binary, machineType } = host.qemu
-  const region = createRegion({ bytes: memoryBytes, name: 'bench-guest' })
   const page = createDeadlineRegion()
   const qemu = createQemu(
     { spawner: createGuardSpawner(page, isSandboxed) },
@@ -63,23 +81,17 @@ export async function startGuest(host: GuestHost, init: GuestInit): Promise<Gues
         accelerator: host.accelerator,
         machineType,
         cpuModel: cpuModelOf(architecture, host.accelerator),
-        memoryBytes,
+        memoryBytes: region.buffer.byteLength,
         vcpus: 1,
-        kernelArguments: guestKernelArguments(architecture, load),
+        kernelArguments,
+        ...(networkCard && { networkCard }),
         deviceArguments: [],
       },
     },
   )
+  void qemu.exited.then(() => page.close())
   await qemu.start()
-  return {
-    qemu,
-    region,
-    async [Symbol.asyncDispose]() {
-      await qemu.stop()
-      region.close()
-      page.close()
-    },
-  }
+  return qemu
 }
 
 /** Lets the guest run until it has filled its memory and `ticks` have passed. */

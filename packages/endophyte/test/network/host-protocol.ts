@@ -18,12 +18,16 @@ export interface NetworkHostConfig {
   readonly isForgetful: boolean
 }
 
+/** Its new peers, or the one that is to have the guest. */
+export type NetworkHostCommand = readonly string[] | string
+
 /** Times are CLOCK_BOOTTIME in milliseconds. */
 export type NetworkHostEvent =
   | { readonly type: 'ready' }
   | { readonly type: 'said' | 'ended'; readonly text: string }
   | { readonly type: 'printed'; readonly lines: readonly string[] }
   | { readonly type: 'machine'; readonly pid: number }
+  | { readonly type: 'moved'; readonly stoodMs: number }
   | { readonly type: 'in-sync'; readonly members: readonly string[] }
   | {
       readonly type: 'takeover'

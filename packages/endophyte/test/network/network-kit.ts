@@ -97,6 +97,12 @@ export class NetworkHost extends Child<NetworkHostEvent> {
     })
   }
 
+  /** @returns how long the guest ran nowhere */
+  async handOver(to: NetworkHost): Promise<number> {
+    this.process.send(to.id)
+    return (await to.first('moved')).stoodMs
+  }
+
   /** As a power failure: the process and its QEMU, at once. */
   async kill(): Promise<void> {
     const { pid } = await this.first('machine')
@@ -151,7 +157,7 @@ export async function makeNetworkKit(
   stack.use(leases)
   const { socketPath: leaseSocket } = leases
   const channelFolder = join(folder, 'channels')
-  const { port, ready, client } = SERVICES[service]
+  const { port, ready } = SERVICES[service]
   const { diskPath, ...machine } = await prepareMachine(service, leaseSocket)
   const machineOf = (id: string): GuardedMachineInit => {
     if (diskPath === undefined) return machine
@@ -166,7 +172,7 @@ export async function makeNetworkKit(
   ])
   stack.use(gateway)
   await gateway.until('start', ([ready]) => ready)
-  const enter = ['nsenter', '-t', `${gateway.process.pid}`, '-U', '-n', '--preserve-credentials']
+  const enter = enterOf(gateway)
   const interval = {
     ...(intervalMs !== undefined && { intervalMs }),
     ...(outputIntervalMs !== undefined && { outputIntervalMs }),
@@ -179,16 +185,34 @@ export async function makeNetworkKit(
       const config = { ...common, self, role, isForgetful, machine: machineOf(self) }
       return stack.use(new NetworkHost(config, ready))
     },
-    startClient: (argument) => {
-      const address = [GUEST_ADDRESS, `${port}`, `${argument}`]
-      return stack.use(new NetworkClient('client', [...enter, ...node(client), ...address]))
-    },
+    startClient: (argument) => stack.use(startClient(gateway, service, argument)),
     startProgram: <Told>(program: URL) => {
       const line = [...enter, ...nodeAt(program), GUEST_ADDRESS, `${port}`]
       return stack.use(new Child<Told>('program', line))
     },
     [Symbol.asyncDispose]: () => stack.disposeAsync(),
   }
+}
+
+const enterOf = ({ process: { pid } }: Child<unknown>): readonly string[] => {
+  return ['nsenter', '-t', `${pid}`, '-U', '-n', '--preserve-credentials']
+}
+
+/** In the namespace of `beside`. */
+export function startClient(
+  beside: Child<unknown>,
+  service: Service,
+  argument: number,
+): NetworkClient {
+  const { port, client } = SERVICES[service]
+  const address = [GUEST_ADDRESS, `${port}`, `${argument}`]
+  return new NetworkClient('client', [...enterOf(beside), ...node(client), ...address])
+}
+
+/** A program that runs the guest with Redis by itself, in a namespace of its own. */
+export function startBare<Told>(program: URL): Child<Told> {
+  const guest = [GUEST_ADDRESS, GUEST_MAC, SERVICES.redis.ready]
+  return new Child<Told>('bare', [...UNSHARE, ...nodeAt(program), ...guest])
 }
 
 async function prepareMachine(

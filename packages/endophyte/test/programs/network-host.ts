@@ -6,7 +6,11 @@ import { createLeaseClient } from '@mycelium/lease'
 import { createBoottimeClock } from '@mycelium/ram'
 import { createUnixChannels } from '@mycelium/rhizomorph'
 import { createEndophyteHost } from '../../src/index.ts'
-import type { NetworkHostConfig, NetworkHostEvent } from '../network/host-protocol.ts'
+import type {
+  NetworkHostCommand,
+  NetworkHostConfig,
+  NetworkHostEvent,
+} from '../network/host-protocol.ts'
 
 /** What the gateway gives again comes right after the takeover, and clients send nothing new. */
 const REPETITION_MS = 30
@@ -52,8 +56,14 @@ host.addEventListener('in-sync', ({ detail }) => tell({ type: 'in-sync', members
 host.addEventListener('takeover', ({ detail: { missedAt, grantedAt, loadedAt } }) => {
   tell({ type: 'takeover', missedAt, grantedAt, loadedAt, at: clock.now() })
 })
+host.addEventListener('moved', ({ detail }) =>
+  tell({ type: 'moved', stoodMs: detail.blackoutMs ?? NaN }),
+)
 void host.ended.then((reason) => tell({ type: 'ended', text: reason?.message ?? 'stopped' }))
-process.on('message', (next: readonly string[]) => host.setPeers(next as NodeId[]))
+process.on('message', (command: NetworkHostCommand) => {
+  if (typeof command === 'string') void host.handOver(command as NodeId)
+  else host.setPeers(command as NodeId[])
+})
 process.on('disconnect', () => process.exit())
 if (config.role === 'backup') await host.startBackup()
 else await host.startActive({ fromDisk: config.role === 'survivor' })
