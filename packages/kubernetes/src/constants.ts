@@ -15,6 +15,7 @@ export const MACHINES_MAX = 254
 
 /** On a server the API listens here; on an agent it leads to a server, from loopback. */
 export const API_PORT = 6_443
+export const KUBELET_PORT = 10_250
 /** Loopback of each server. K3s has 6444. */
 export const ADMISSION_PORT = 6_446
 

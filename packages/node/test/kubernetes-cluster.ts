@@ -4,7 +4,7 @@ import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { setTimeout } from 'node:timers/promises'
 import { clientOf } from '@mycelium/component'
-import { createWire, DrillNode, Formation } from '@mycelium/drills/testing'
+import { createWire, Formation } from '@mycelium/drills/testing'
 import { KUBERNETES_COMMANDS } from '@mycelium/kubernetes/component'
 import { STOCK_PROGRAMS } from '../../../scripts/stock-programs.ts'
 import { makeImages } from './kubernetes-images.ts'
@@ -28,9 +28,8 @@ type Three = readonly [KubernetesMachine, KubernetesMachine, KubernetesMachine]
 export class Cluster {
   readonly folder: string
   readonly machines: Three
-  /** A fourth member, without Kubernetes: the gateway of VMs. */
-  readonly outsider: DrillNode
-  readonly runOutside: readonly string[]
+  /** A rhizomorph, at first without Kubernetes: the gateway of VMs. */
+  readonly outsider: KubernetesMachine
   /** The server that kubectl is typed on. */
   typedOn: KubernetesMachine
   readonly #signal: AbortSignal
@@ -50,8 +49,7 @@ export class Cluster {
       new KubernetesMachine(name, place, folder, signal)
     this.machines = [make('one', one), make('two', two), make('three', three)]
     const args = ['--no-vms', '--gateway', '10.77.0.1/24']
-    this.outsider = new DrillNode({ name: 'outsider', place: four, folder, signal, args })
-    this.runOutside = four.prefix
+    this.outsider = new KubernetesMachine('outsider', four, folder, signal, args)
     this.typedOn = this.machines[0]
     this.folder = folder
     this.#signal = signal
@@ -73,13 +71,13 @@ export class Cluster {
 
   async #form(): Promise<void> {
     const { machines } = this
-    for (const machine of machines) await machine.boot()
+    for (const machine of [...machines, this.outsider]) await machine.boot()
     const nodes = machines.map(({ node }) => node)
     const progress = (line: string): void => this.say(line)
     await new Formation({ signal: this.#signal, progress }, { nodes, slack: 3 }).form()
     const { token } = await this.typedOn.node.command('token.create', { nodeType: 'rhizomorph' })
-    await this.outsider.join(token)
-    this.outsider.up()
+    await this.outsider.node.join(token)
+    this.outsider.node.up()
     const images = makeImages(this.folder)
     const since = performance.now()
     for (const { name, node, binaries } of machines) {
@@ -150,11 +148,11 @@ export class Cluster {
   }
 
   async #takeDown(): Promise<void> {
-    await Promise.all(this.machines.map(({ node }) => node.stopDaemon()))
-    for (const { node } of this.machines) await node.failMachine()
-    await this.outsider.failMachine()
+    const all = [...this.machines, this.outsider]
+    await Promise.all(all.map(({ node }) => node.stopDaemon()))
+    for (const { node } of all) await node.failMachine()
     for (let tries = 0; tries < 40; tries++) {
-      if (this.machines.filter((machine) => !machine.removeCgroups()).length === 0) return
+      if (all.filter((machine) => !machine.removeCgroups()).length === 0) return
       await setTimeout(LOOK_MS)
     }
     throw new Error('processes of pods have outlived their machines')

@@ -29,6 +29,8 @@ it.for([
   ['enable --name a --binaries BIN', 3, /bin has no program kube-controller-manager/],
   ['enable --name a --binaries BIN --agent', 3, /bin has no program kube-proxy/],
   ['enable --name My_PC', 2, /name.*must be 1 to 52 of a-z/],
+  ['enable --name a --agent --expose', 4, /only a server has an API to expose/],
+  ['admit my-pc', 2, /node/],
   ['kubeconfig', 3, /only a server of the cluster/],
   ['kubeconfig --server http://a', 2, /must be as https:/],
 ] as const)('%s is refused with its cause', async ([line, exitCode, cause]) => {

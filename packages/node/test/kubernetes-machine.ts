@@ -54,7 +54,14 @@ export class KubernetesMachine {
   readonly #signal: AbortSignal
   #prefix: readonly string[] = []
 
-  constructor(name: string, place: Place, folder: string, signal: AbortSignal) {
+  /** @param args - of its daemon */
+  constructor(
+    name: string,
+    place: Place,
+    folder: string,
+    signal: AbortSignal,
+    args: string[] = [],
+  ) {
     this.name = name
     this.#place = place
     this.#signal = signal
@@ -67,7 +74,7 @@ export class KubernetesMachine {
         return prefix()
       },
     }
-    this.node = new DrillNode({ name, place: booted, folder, signal })
+    this.node = new DrillNode({ name, place: booted, folder, signal, args })
     const cgroup = `${basename(folder)}-${name}`
     this.#cgroups = makeCgroups(cgroup)
     const put = (path: string, text: string): void => {

@@ -1,6 +1,6 @@
 /** What people do with a cluster while nothing fails. */
 import assert from 'node:assert/strict'
-import { execFileSync, spawnSync } from 'node:child_process'
+import { spawnSync } from 'node:child_process'
 import { existsSync } from 'node:fs'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
@@ -93,7 +93,7 @@ export async function checkPolicy(cluster: Cluster): Promise<void> {
 
 /** Each leads to the three pods of `web`. */
 export async function useServices(cluster: Cluster, count: number): Promise<void> {
-  const { outsider } = cluster
+  const { node: outsider } = cluster.outsider
   const names = Array.from({ length: count }, (_, index) => `service-${index}`)
   const spec = { selector: OF_WEB, ports: [{ port: 80, targetPort: 8080 }] }
   const labels = { 'mycelium.network/service-spore': 'true' }
@@ -122,11 +122,10 @@ export async function useServices(cluster: Cluster, count: number): Promise<void
   const areUsed = async () => assert(!(await fetch(cluster, 'plain-0', names)).includes('none'))
   await cluster.until('a pod has used each by its name', areUsed, since)
   const { address } = await open(names.at(-1) ?? '')
-  const [program = '', ...args] = [...cluster.runOutside, 'busybox', 'wget', '-qO-']
-  const ask = (): string => execFileSync(program, [...args, `http://${address}/`]).toString()
+  const ask = () => cluster.outsider.run(['busybox', 'wget', '-qO-', `http://${address}/`])
   const seen = new Set<string>()
-  await cluster.until('that member reaches the pods of all machines', () =>
-    assert.equal(seen.add(ask()).size, 3),
+  await cluster.until('that member reaches the pods of all machines', async () =>
+    assert.equal(seen.add(await ask()).size, 3),
   )
   const looks = await Promise.all(cluster.machines.map(({ node }) => node.look()))
   const mebibytes = looks.map((status) => Math.round((status?.rssBytes ?? 0) / 2 ** 20))
@@ -141,7 +140,7 @@ export async function useVm(cluster: Cluster): Promise<void> {
   const isReady = () => cluster.kubectl('wait --for=condition=Ready endophyte/cache')
   await cluster.until('the VM of an EndophyteVM runs', isReady)
   const states = async () =>
-    (await cluster.outsider.command('vm.list', {})).vms.map(({ state }) => state)
+    (await cluster.outsider.node.command('vm.list', {})).vms.map(({ state }) => state)
   assert.deepEqual(await states(), ['running'])
   await cluster.kubectl('delete endophyte/cache --timeout=100s')
   assert.deepEqual(await states(), [])

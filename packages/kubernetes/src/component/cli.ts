@@ -17,6 +17,7 @@ import { type Commands, KUBERNETES_COMMANDS, type Status } from './commands.ts'
 interface Options extends NodeOptions {
   readonly name?: string
   readonly agent?: boolean
+  readonly expose?: boolean
   readonly binaries?: string
   readonly erase?: boolean
   readonly server?: string
@@ -35,13 +36,17 @@ export const addKubernetes: AddCommand = (program, act) => {
   const add = <Name extends keyof Commands>(
     name: Name,
     command: Command,
-    inputOf: (options: Options) => OptionsOf<Commands[Name]>,
+    inputOf: (options: Options, words: readonly string[]) => OptionsOf<Commands[Name]>,
     lines: (result: ResultOf<Commands[Name]>, typed: (text: string) => string) => readonly string[],
   ): void => {
     addNodeOptions(command.description(KUBERNETES_COMMANDS[name].summary)).action(
       act(async (options: Options, context) => {
         const init = { paths: pathsOf(options), signal: context.signal }
-        const result = await clientOf(KUBERNETES_COMMANDS)(name, inputOf(options), init)
+        const result = await clientOf(KUBERNETES_COMMANDS)(
+          name,
+          inputOf(options, command.args),
+          init,
+        )
         context.result(`mycelium.${name}/1`, result, () => lines(result, context.typed))
         return EXIT_OK
       }),
@@ -53,12 +58,20 @@ export const addKubernetes: AddCommand = (program, act) => {
       .command('enable')
       .option('--name <name>', 'of its Node; by default the name of the host')
       .option('--agent', 'no control plane, though this is a full node')
+      .option('--expose', 'other computers may reach the API of this server, at port 6443')
       .option('--binaries <folder>', 'the stock programs in it, instead of K3s'),
-    ({ name, agent, binaries }) => ({
+    ({ name, agent, expose, binaries }) => ({
       name,
       isAgent: agent,
+      isExposed: expose,
       binaries: binaries === undefined ? undefined : resolve(binaries),
     }),
+    linesOf,
+  )
+  add(
+    'kubernetes.admit',
+    group.command('admit').argument('<node>', 'its id, as mycelium nodes shows it'),
+    (_, [node = '']) => ({ node }),
     linesOf,
   )
   add('kubernetes.status', addDefaultCommand(group, 'status'), () => ({}), linesOf)
@@ -93,7 +106,7 @@ const addWarden: AddCommand = (program, act) => {
 }
 
 function linesOf(status: Status, typed: (text: string) => string): string[] {
-  const { state, troubles, machines, programs, logs } = status
+  const { state, troubles, machines, admissions, programs, logs } = status
   const rows = machines.map(({ name, role, address, node, isSelf, isReached }) => {
     return [name, role, address, isSelf ? 'this one' : isReached ? 'reached' : 'away', node]
   })
@@ -103,5 +116,8 @@ function linesOf(status: Status, typed: (text: string) => string): string[] {
     ...troubles.map((trouble) => `trouble: ${trouble}`),
     ...(own.length > 0 ? [`programs: ${own.join(', ')}`, `logs: ${logs}`] : []),
     ...(rows.length > 0 ? renderTable(['NAME', 'ROLE', 'ADDRESS', 'LINK', 'NODE'], rows) : []),
+    ...admissions.map(
+      ({ node, until }) => `admitted until ${new Date(until).toISOString()}: ${node}`,
+    ),
   ]
 }

@@ -36,6 +36,8 @@ const status = z.lazy(() =>
         isReached: z.boolean(),
       }),
     ),
+    /** Members that may become agents, and until when in milliseconds since 1970. */
+    admissions: z.array(z.object({ node: nodeId, until: z.number() })),
     programs: z.array(z.object({ name: z.string(), isRunning: z.boolean(), ends: z.int() })),
     /** The folder of what these print. */
     logs: z.string(),
@@ -49,15 +51,25 @@ export const KUBERNETES_COMMANDS = {
     authority: 'admin',
     where: 'daemon',
     isAudited: true,
-    auditedFields: ['name', 'isAgent', 'binaries'],
+    auditedFields: ['name', 'isAgent', 'isExposed', 'binaries'],
     silenceMs: 90_000,
     input: z.lazy(() =>
       z.object({
         name: machineName.optional(),
         isAgent: z.boolean().default(false),
+        isExposed: z.boolean().default(false),
         binaries: z.string().startsWith('/', 'must be an absolute path').max(4_096).optional(),
       }),
     ),
+    output: status,
+  },
+  'kubernetes.admit': {
+    summary: 'Lets a member that is no full node become an agent, within a day.',
+    authority: 'admin',
+    where: 'daemon',
+    isAudited: true,
+    auditedFields: ['node'],
+    input: z.lazy(() => z.object({ node: nodeId })),
     output: status,
   },
   'kubernetes.status': {

@@ -11,4 +11,6 @@ export type Context = NodeContext & Links & PrimaryState & EtcdOfNode & CniOfNod
 export interface Enabled extends Machine {
   /** The folder of the stock programs; absent: K3s. */
   readonly binaries?: string | undefined
+  /** Of a server: all that reach the machine reach its API. */
+  readonly isExposed?: boolean | undefined
 }

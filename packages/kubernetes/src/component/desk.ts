@@ -3,7 +3,15 @@ import { ConflictError, NotReadyError } from '@mycelium/component'
 import type { NodeId } from '@mycelium/interface'
 import { within } from '@mycelium/interface/system'
 import * as z from 'zod'
-import { type Applicant, type Machine, withMachine, withoutMachine } from '../core/roster.ts'
+import {
+  type Applicant,
+  type Machine,
+  type Roster,
+  withAdmission,
+  withAdmitted,
+  withMachine,
+  withoutMachine,
+} from '../core/roster.ts'
 import { messageOf } from '../errors.ts'
 import { distribution, machineName } from './commands.ts'
 import type { Context } from './context.ts'
@@ -91,8 +99,13 @@ export class Desk {
 
   /** On a full node. @returns the index of the machine */
   async enter(applicant: Applicant, signal: AbortSignal): Promise<number> {
-    const { machines } = await this.#roster.change((now) => withMachine(now, applicant), { signal })
-    return machines.find(({ node }) => node === applicant.node)?.index ?? 0
+    return await this.#list(applicant.node, (now) => withMachine(now, applicant), signal)
+  }
+
+  /** On a full node. */
+  async admit(node: string, signal: AbortSignal): Promise<void> {
+    this.#checkType(node)
+    await this.#roster.change((now) => withAdmission(now, node, Date.now()), { signal })
   }
 
   /** On a full node. */
@@ -100,14 +113,27 @@ export class Desk {
     await this.#roster.change((now) => now && withoutMachine(now, node), { signal })
   }
 
+  async #list(
+    node: string,
+    by: (now: Roster | undefined) => Roster | string,
+    signal: AbortSignal,
+  ): Promise<number> {
+    const { machines } = await this.#roster.change(by, { signal })
+    return machines.find((one) => one.node === node)?.index ?? 0
+  }
+
+  #checkType(node: string): void {
+    const { nodeType } = this.#context.members().find((one) => one.node === node) ?? {}
+    if (nodeType === undefined) throw new ConflictError(`${node} is no member: see mycelium nodes`)
+    if (nodeType === 'hypha') throw new ConflictError('a node of the type hypha runs no pods')
+  }
+
   async #answer(node: NodeId, asked: Question, issue: Issue, signal: AbortSignal): Promise<Answer> {
     switch (asked.type) {
       case 'join': {
-        const { nodeType } = this.#context.members().find((one) => one.node === node) ?? {}
-        if (nodeType === undefined || nodeType === 'hypha') {
-          throw new ConflictError('a node of the type hypha runs no pods')
-        }
-        return { index: await this.enter({ ...asked, node, role: 'agent' }, signal) }
+        this.#checkType(node)
+        const admitted = (now?: Roster) => withAdmitted(now, { ...asked, node }, Date.now())
+        return { index: await this.#list(node, admitted, signal) }
       }
       case 'leave':
         await this.strike(node, signal)

@@ -20,7 +20,8 @@ const SPORE_CHANNELS_MAX = 4_096
 /** Before the API answers: the ranges alone, by which machines reach each other. */
 export function bareCluster(machines: readonly Machine[]): Cluster {
   const ranges = machines.map((one) => {
-    return { node: one.node as NodeId, podRange: `${prefixOf(one)}0/24` }
+    const isHub = one.role === 'server' // it has all keys of the cluster anyway
+    return { node: one.node as NodeId, podRange: `${prefixOf(one)}0/24`, isHub }
   })
   return { machines: ranges, policies: [], pods: [], namespaces: [] }
 }

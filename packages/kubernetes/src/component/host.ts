@@ -8,7 +8,7 @@ import { hostname, networkInterfaces } from 'node:os'
 import { join } from 'node:path'
 import { promisify } from 'node:util'
 import { NotReadyError, UsageError } from '@mycelium/component'
-import { API_PORT, POD_RANGE, SERVICE_RANGE } from '../constants.ts'
+import { API_PORT, KUBELET_PORT, POD_RANGE, SERVICE_RANGE } from '../constants.ts'
 import { K3S_CONFIG, K3S_SERVER_FOLDER } from '../core/k3s.ts'
 import { isBelow, type Mount, mountOf, readMounts } from '../core/mounts.ts'
 import type { Role } from '../core/roster.ts'
@@ -16,7 +16,6 @@ import { RUNTIME_FOLDER, stockProgramsOf } from '../core/stock.ts'
 import { machineName } from './commands.ts'
 
 const KUBELET_FOLDER = '/var/lib/kubelet'
-const KUBELET_PORT = 10_250
 const CAP_SYS_RESOURCE = 24n
 /** By program: its package in Debian. */
 const TOOLS = { unshare: 'util-linux', nsenter: 'util-linux', ip: 'iproute2', nft: 'nftables' }

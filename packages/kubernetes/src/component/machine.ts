@@ -5,7 +5,7 @@ import type { NodePlugin } from '@mycelium/csi'
 import type { FencingLease } from '@mycelium/interface'
 import { AsyncDisposableStack } from '@mycelium/interface/disposal'
 import { pause } from '@mycelium/interface/system'
-import { POD_RANGE } from '../constants.ts'
+import { API_PORT, KUBELET_PORT, POD_RANGE } from '../constants.ts'
 import { leasesOf } from '../core/fence.ts'
 import { cniFoldersOf } from '../core/stock.ts'
 import { messageOf } from '../errors.ts'
@@ -48,9 +48,11 @@ export class RunningMachine {
   #warden: WardenLink | undefined
   #failure: string | undefined
   #isLeaving = false
+  #isExposed: boolean
 
   constructor(deps: Omit<SideDeps, 'duties'>) {
     this.#deps = { ...deps, duties: new Duties(deps.context.logger) }
+    this.#isExposed = deps.machine.isExposed ?? false
     this.side = deps.machine.role === 'server' ? new Server(this.#deps) : new Agent(this.#deps)
     this.#running = this.#run(this.#stopped.signal).catch((error: unknown) => {
       if (!this.#stopped.signal.aborted) this.#failure = messageOf(error)
@@ -73,6 +75,12 @@ export class RunningMachine {
       network?.status().trouble,
       plugin?.status().trouble,
     ].flatMap((trouble) => trouble || [])
+  }
+
+  /** Kubernetes revokes no certificate. So only the links lead to it, which end with a member. */
+  async expose(isExposed: boolean): Promise<void> {
+    this.#isExposed = isExposed
+    await this.#parts?.network.closePorts(isExposed ? [KUBELET_PORT] : [KUBELET_PORT, API_PORT])
   }
 
   /** The programs go on until the lease runs out, or the next daemon takes them over. */
@@ -108,6 +116,7 @@ export class RunningMachine {
       const open = () => context.cni.open(runtime)
       const network = ends.use(await duties.insist('the network of pods', signal, open))
       this.#parts = { network, plugin }
+      await this.expose(this.#isExposed)
     } finally {
       opened.abort()
       await freeing

@@ -15,6 +15,7 @@ const ATTEMPTS_MAX = 64
 const schema = z.looseObject({
   distribution,
   machines: z.array(z.looseObject({ node: nodeId, name: z.string(), role, index: z.int() })),
+  admissions: z.array(z.looseObject({ node: nodeId, until: z.number() })).optional(),
 })
 
 /** The roster in the shared state, as a full node has signed it. */

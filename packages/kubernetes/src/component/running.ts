@@ -10,7 +10,7 @@ import {
 import { renderYaml } from '@mycelium/component/yaml'
 import { Serial } from '@mycelium/interface/serial'
 import { within } from '@mycelium/interface/system'
-import { addressOf, refusalToLeave, type Roster } from '../core/roster.ts'
+import { addressOf, admissionsAt, refusalToLeave, type Roster } from '../core/roster.ts'
 import { API_URL, jsonOf, kubeconfigOf } from '../core/setup.ts'
 import { type Commands, ENABLED_FILE, type Input, type Status } from './commands.ts'
 import type { Context, Enabled } from './context.ts'
@@ -23,6 +23,7 @@ import { wardenPaths } from './warden-wire.ts'
 
 /** A machine that is cut off tells how it is all the same. */
 const ROSTER_MS_MAX = 1_000
+const LOOPBACK = new Set(['127.0.0.1', 'localhost'])
 
 export function createKubernetes(context: Context): RunningComponent<Commands> {
   return new KubernetesPart(context)
@@ -32,6 +33,8 @@ class KubernetesPart implements RunningComponent<Commands> {
   readonly handlers: Handlers<Commands> = {
     'kubernetes.enable': (input, { signal = this.#stopped.signal }) =>
       this.#change(signal, () => this.#enable(input, signal)),
+    'kubernetes.admit': ({ node }, { signal = this.#stopped.signal }) =>
+      this.#change(signal, () => this.#admit(node, signal)),
     'kubernetes.disable': (input, { signal = this.#stopped.signal }) =>
       this.#change(signal, () => this.#disable(input, signal)),
     'kubernetes.status': (_, { signal = this.#stopped.signal }) => this.#status(signal),
@@ -92,25 +95,35 @@ class KubernetesPart implements RunningComponent<Commands> {
 
   async #enable(input: Input<'kubernetes.enable'>, signal: AbortSignal): Promise<void> {
     const { node } = this.#context.membership
-    const { binaries, name = this.#enabled?.name ?? nameOfHost() } = input
+    const { binaries, isExposed, name = this.#enabled?.name ?? nameOfHost() } = input
     const role = this.#isFullNode() && !input.isAgent ? 'server' : 'agent'
+    if (isExposed && role === 'agent') throw new ConflictError('only a server has an API to expose')
     if (this.#enabled) {
       const was = this.#enabled
-      if (was.name === name && was.role === role && was.binaries === binaries) return
-      const how = `as the ${was.role} ${was.name}, on ${was.binaries ?? 'K3s'}`
-      throw new ConflictError(`it is enabled ${how}: mycelium kubernetes disable first`)
+      if (was.name !== name || was.role !== role || was.binaries !== binaries) {
+        const how = `as the ${was.role} ${was.name}, on ${was.binaries ?? 'K3s'}`
+        throw new ConflictError(`it is enabled ${how}: mycelium kubernetes disable first`)
+      }
+      await writeStateFile(this.#file, jsonOf({ ...was, isExposed }))
+      this.#enabled = { ...was, isExposed }
+      await this.#machine?.expose(isExposed)
+      return
     }
     findPrograms(role, binaries)
     await checkHost(binaries)
     const distribution = binaries === undefined ? 'k3s' : 'stock'
-    const { index = 0 } =
-      role === 'server'
-        ? { index: await this.#desk.enter({ node, name, role, distribution }, signal) }
-        : await this.#desk.ask({ type: 'join', name, distribution }, signal)
-    const enabled = { node, name, role, index, binaries } as const
+    const { index = 0 } = this.#isFullNode()
+      ? { index: await this.#desk.enter({ node, name, role, distribution }, signal) }
+      : await this.#desk.ask({ type: 'join', name, distribution }, signal)
+    const enabled = { node, name, role, index, binaries, isExposed } as const
     await writeStateFile(this.#file, jsonOf(enabled))
     this.#stopped.signal.throwIfAborted()
     this.#begin(enabled)
+  }
+
+  async #admit(node: string, signal: AbortSignal): Promise<void> {
+    if (!this.#isFullNode()) throw new ConflictError('only a full node admits')
+    await this.#desk.admit(node, signal)
   }
 
   /** Whatever cuts it short, it can be repeated. */
@@ -142,6 +155,11 @@ class KubernetesPart implements RunningComponent<Commands> {
         fix: 'type this on one; mycelium kubernetes status lists them',
       })
     }
+    if (!this.#enabled?.isExposed && !LOOPBACK.has(new URL(server).hostname)) {
+      throw new NotReadyError('other computers do not reach the API of this server', {
+        fix: 'repeat its mycelium kubernetes enable with --expose',
+      })
+    }
     const keys = await side.administrator(signal).catch((cause: NodeJS.ErrnoException) => {
       if (cause.code !== 'ENOENT') throw cause
       throw new NotReadyError('K3s has not made its keys yet', { fix: 'try again', cause })
@@ -162,7 +180,8 @@ class KubernetesPart implements RunningComponent<Commands> {
     })
     const { state = 'disabled', troubles = [], programs = [] } = this.#machine ?? {}
     const { logs } = wardenPaths(folder)
-    return { state, troubles, distribution: roster?.distribution, machines, programs, logs }
+    const [distribution, admissions] = [roster?.distribution, admissionsAt(roster, Date.now())]
+    return { state, troubles, distribution, machines, admissions, programs, logs }
   }
 
   #isFullNode(): boolean {

@@ -18,7 +18,19 @@ export interface Roster {
   /** They keep different things in the state, so a cluster stays with one. */
   readonly distribution: Distribution
   readonly machines: readonly Machine[]
+  readonly admissions?: readonly Admission[] | undefined
 }
+
+/** Lets a member that is no full node become an agent, once. */
+export interface Admission {
+  readonly node: string
+  /** In milliseconds since 1970. */
+  readonly until: number
+}
+
+/** Time to walk over to the machine and install its programs. */
+export const ADMISSION_MS = 86_400_000
+const NO_SERVER = 'the cluster has no server: mycelium kubernetes enable on a full node first'
 
 export interface Applicant extends Omit<Machine, 'index'> {
   readonly distribution: Distribution
@@ -44,6 +56,7 @@ export function withMachine(roster: Roster | undefined, applicant: Applicant): R
   }
   const { machines = [] } = roster ?? {}
   const others = machines.filter((one) => one.node !== node)
+  if (role === 'agent' && !others.some((one) => one.role === 'server')) return NO_SERVER
   if (others.some((one) => one.name === name)) {
     return `another machine has the name ${name}: choose one with --name`
   }
@@ -51,7 +64,37 @@ export function withMachine(roster: Roster | undefined, applicant: Applicant): R
   let index = machines.find((one) => one.node === node)?.index ?? 1
   while (taken.has(index)) index++
   if (index > MACHINES_MAX) return `the cluster has ${MACHINES_MAX} machines, and takes no more`
-  return { ...roster, distribution, machines: [...others, { node, name, role, index }] }
+  const admissions = roster?.admissions?.filter((one) => one.node !== node)
+  return { ...roster, distribution, admissions, machines: [...others, { node, name, role, index }] }
+}
+
+/** The same for one that asks to be an agent. It may ask again while it is listed. */
+export function withAdmitted(
+  roster: Roster | undefined,
+  applicant: Omit<Applicant, 'role'>,
+  now: number,
+): Roster | string {
+  const known = [...(roster?.machines ?? []), ...admissionsAt(roster, now)]
+  return known.some(({ node }) => node === applicant.node)
+    ? withMachine(roster, { ...applicant, role: 'agent' })
+    : `a full node must admit this machine first: mycelium kubernetes admit ${applicant.node}`
+}
+
+/** One that is a machine already needs none, and would keep it beyond its leaving. */
+export function withAdmission(
+  roster: Roster | undefined,
+  node: string,
+  now: number,
+): Roster | string {
+  if (!roster?.machines.some(({ role }) => role === 'server')) return NO_SERVER
+  if (roster.machines.some((one) => one.node === node)) return roster
+  const others = admissionsAt(roster, now).filter((one) => one.node !== node)
+  if (others.length >= MACHINES_MAX) return `${MACHINES_MAX} members are admitted already`
+  return { ...roster, admissions: [...others, { node, until: now + ADMISSION_MS }] }
+}
+
+export function admissionsAt(roster: Roster | undefined, now: number): Admission[] {
+  return roster?.admissions?.filter(({ until }) => until > now) ?? []
 }
 
 export function withoutMachine(roster: Roster, node: string): Roster {

@@ -2,15 +2,18 @@ import { expect, it } from 'vitest'
 import { MACHINES_MAX } from '../../src/constants.ts'
 import {
   addressOf,
+  ADMISSION_MS,
   type Applicant,
   refusalToLeave,
   type Roster,
+  withAdmission,
+  withAdmitted,
   withMachine,
   withoutMachine,
 } from '../../src/core/roster.ts'
 
 const applicant = (name: string, more: Partial<Applicant> = {}): Applicant => {
-  return { node: `id-${name}`, name, role: 'agent', distribution: 'k3s', ...more }
+  return { node: `id-${name}`, name, role: 'server', distribution: 'k3s', ...more }
 }
 const rosterOf = (...all: Applicant[]): Roster =>
   all.reduce<Roster>((roster, one) => withMachine(roster, one) as Roster, {
@@ -35,9 +38,32 @@ it('refuses a name that is taken, another distribution, and one machine too many
 })
 
 it('the last server leaves last, and only the last machine erases', () => {
-  const roster = rosterOf(applicant('s', { role: 'server' }), applicant('a'))
+  const roster = rosterOf(applicant('s'), applicant('a', { role: 'agent' }))
   expect(refusalToLeave(roster, 'id-s', false)).toMatch(/last server: disable a first/)
   expect(refusalToLeave(roster, 'id-a', false)).toBeUndefined()
   expect(refusalToLeave(roster, 'id-a', true)).toMatch(/disable s first/)
   expect(refusalToLeave(withoutMachine(roster, 'id-a'), 'id-s', true)).toBeUndefined()
+})
+
+it('an agent needs a server', () => {
+  expect(withMachine(undefined, applicant('a', { role: 'agent' }))).toMatch(/has no server/)
+  expect(withAdmission(rosterOf(), 'id-a', 0)).toMatch(/has no server/)
+})
+
+it('an admission is for one member, for a day, and for once', () => {
+  const admitted = withAdmission(rosterOf(applicant('s')), 'id-a', 5) as Roster
+  expect(withAdmitted(admitted, applicant('b'), 5)).toMatch(/kubernetes admit id-b$/)
+  expect(withAdmitted(admitted, applicant('a'), 5 + ADMISSION_MS)).toMatch(/must admit/)
+  const joined = withAdmitted(admitted, applicant('a'), 4 + ADMISSION_MS) as Roster
+  expect(joined.machines.map(({ role }) => role)).toEqual(['server', 'agent'])
+  expect(withAdmitted(joined, applicant('a'), Infinity)).toEqual(joined)
+  const left = withoutMachine(withAdmission(joined, 'id-a', 5) as Roster, 'id-a')
+  expect(withAdmitted(left, applicant('a'), 5)).toMatch(/must admit/)
+})
+
+it('admissions are bounded, and old ones make room', () => {
+  let roster = rosterOf(applicant('s'))
+  for (let n = 0; n < MACHINES_MAX; n++) roster = withAdmission(roster, `id-${n}`, 0) as Roster
+  expect(withAdmission(roster, 'more', 0)).toMatch(/254 members are admitted/)
+  expect(withAdmission(roster, 'more', ADMISSION_MS)).toHaveProperty('admissions.length', 1)
 })

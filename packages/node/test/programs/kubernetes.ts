@@ -7,6 +7,7 @@
 import assert from 'node:assert/strict'
 import { existsSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
+import { admitAndRevoke, exposeApi } from '../kubernetes-access.ts'
 import { Cluster, NODE_NAME } from '../kubernetes-cluster.ts'
 import { IMAGE } from '../kubernetes-images.ts'
 import type { KubernetesMachine } from '../kubernetes-machine.ts'
@@ -186,6 +187,7 @@ await cluster.runAndExit(async () => {
   await uses.useServices(cluster, Number(services))
   await uses.useVm(cluster)
   await restartDaemon(three)
+  await exposeApi(cluster)
   await uses.checkPolicy(cluster)
   const larger = { spec: { resources: { requests: { storage: '128Mi' } } } }
   await kubectl('patch pvc/data-keeper-0 --patch', JSON.stringify(larger))
@@ -194,6 +196,6 @@ await cluster.runAndExit(async () => {
   await returnAtOnce()
   const onThree = 'get pods --field-selector spec.nodeName=three -o jsonpath={..restartCount}'
   assert.equal(await kubectl(onThree), '0', 'the pod of three has outlived all this')
-  await dropVolume()
+  await Promise.all([dropVolume(), admitAndRevoke(cluster)])
   await uses.disable(cluster)
 })

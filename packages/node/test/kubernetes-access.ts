@@ -1,0 +1,54 @@
+/** Who gets into a cluster, and who is kept out. */
+import assert from 'node:assert/strict'
+import type { Cluster } from './kubernetes-cluster.ts'
+import type { KubernetesMachine } from './kubernetes-machine.ts'
+
+const API_PORT = 6_443
+
+/** A port that is open answers within a millisecond. */
+function reaches(from: KubernetesMachine, address: string): Promise<boolean> {
+  const line = ['timeout', '2', 'bash', '-c', ': < "/dev/tcp/$0/$1"', address, `${API_PORT}`]
+  return from.run(line).then(
+    () => true,
+    () => false,
+  )
+}
+
+/** Ends with the port closed again. */
+export async function exposeApi(cluster: Cluster): Promise<void> {
+  const [{ outsider }, [one]] = [cluster, cluster.machines]
+  const { address } = one.node
+  const enable = ['kubernetes', 'enable', '--binaries', one.binaries]
+  const kubeconfig = ['kubernetes', 'kubeconfig', '--server', `https://${address}:${API_PORT}`]
+  assert(!(await reaches(outsider, address)))
+  await assert.rejects(one.node.type(kubeconfig), /--expose/)
+  await one.node.type([...enable, '--expose'])
+  assert(await reaches(outsider, address))
+  assert((await one.node.type(kubeconfig)).includes(address))
+  await one.node.type(enable)
+  assert(!(await reaches(outsider, address)))
+  cluster.say('a member without Kubernetes reaches the API only while it is exposed')
+}
+
+/** The rhizomorph is admitted, becomes an agent, and is revoked. */
+export async function admitAndRevoke(cluster: Cluster): Promise<void> {
+  const [{ outsider }, [one, two]] = [cluster, cluster.machines]
+  const { id } = outsider.node
+  const enable = ['kubernetes', 'enable', '--binaries', outsider.binaries]
+  const admit = ['kubernetes', 'admit', id]
+  await assert.rejects(outsider.node.type(enable), new RegExp(`kubernetes admit ${id}`))
+  await assert.rejects(outsider.node.type(admit), /only a full node admits/)
+  assert.match(await two.node.type(admit), new RegExp(`admitted until .*: ${id}`))
+  await outsider.node.type(enable)
+  await cluster.until('an admitted rhizomorph is a Node', async () => {
+    await cluster.kubectl('wait --for=condition=Ready node/outsider')
+    assert(await reaches(outsider, '10.42.1.1'))
+  })
+  assert.deepEqual((await cluster.status(one)).admissions, [])
+  await one.node.type(['revoke', id])
+  await cluster.until('revoked, it is none, and reaches no API', async () => {
+    assert.doesNotMatch(await cluster.kubectl('get nodes -o name'), /outsider/)
+    const ways = ['10.42.1.1', '10.42.2.1', one.node.address, two.node.address]
+    assert(!(await Promise.all(ways.map((to) => reaches(outsider, to)))).includes(true))
+  })
+}
