@@ -35,6 +35,8 @@ export interface InstanceServerInit {
   readonly targetOf?: (service: string) => ServiceTarget | undefined
   /** Which members may use which service. @default all, all */
   readonly mayUse?: (node: NodeId, service: string) => boolean
+  /** At each `change` of it, channels that `mayUse` now refuses end. @default they go on */
+  readonly rights?: EventTarget
   /** Begins the purpose of each channel; the name of the service follows. @default 'endpoint/' */
   readonly purposePrefix?: string
   /** Channels at a time, of all members; more are aborted. @default 256 */
@@ -72,6 +74,7 @@ class ChannelInstances implements InstanceServer {
   readonly #deps: InstanceServerDeps
   readonly #targetOf: (service: string) => ServiceTarget | undefined
   readonly #mayUse: (node: NodeId, service: string) => boolean
+  readonly #rights: EventTarget | undefined
   readonly #prefix: string
   readonly #channelsMax: number
   readonly #connectMs: number
@@ -85,6 +88,7 @@ class ChannelInstances implements InstanceServer {
     for (const name of targets.keys()) checkService(name)
     this.#targetOf = (service) => targets.get(service) ?? init.targetOf?.(service)
     this.#mayUse = init.mayUse ?? ((): boolean => true)
+    this.#rights = init.rights
     this.#prefix = init.purposePrefix ?? PURPOSE_PREFIX_DEFAULT
     this.#channelsMax = init.channelsMax ?? CHANNELS_MAX_DEFAULT
     this.#connectMs = init.connectMs ?? CONNECT_MS_DEFAULT
@@ -105,6 +109,7 @@ class ChannelInstances implements InstanceServer {
     // Listens before it returns: `accept` is called at once.
     const accepted = this.#deps.channels.accept(this.#prefix, { signal: this.#stopping.signal })
     this.#accepting ??= this.#acceptAll(accepted)
+    this.#rights?.addEventListener('change', () => this.#endRefused(), this.#stopping)
   }
 
   async stop(): Promise<void> {
@@ -126,6 +131,14 @@ class ChannelInstances implements InstanceServer {
       for await (const channel of accepted) this.#take(channel)
     } catch (error) {
       if (!this.#stopping.signal.aborted) this.#log('endpoint-accept-failed', { error })
+    }
+  }
+
+  #endRefused(): void {
+    for (const connection of this.#connections) {
+      const { remote, purpose } = connection.channel
+      if (this.#mayUse(remote, purpose.slice(this.#prefix.length))) continue
+      connection.abort(new Error('this member may no longer use the service'))
     }
   }
 

@@ -1,5 +1,4 @@
 import { createServer } from 'node:http'
-import type { Socket } from 'node:net'
 import { mkdtemp, rm, stat, writeFile } from 'node:fs/promises'
 import { connect } from 'node:net'
 import { tmpdir } from 'node:os'
@@ -8,40 +7,8 @@ import { text } from 'node:stream/consumers'
 import type { NodeId } from '@mycelium/interface'
 import { JumpingClock } from '@mycelium/rhizomorph/testing'
 import { describe, expect, it } from 'vitest'
-import { createEndpoint, serveInstances, type Endpoint } from '../src/index.ts'
-import { MemoryNetwork } from './memory-channels.ts'
-import {
-  connectTo,
-  HOST,
-  listening,
-  listenTcp,
-  type Service,
-  until,
-  World,
-} from './endpoint-kit.ts'
-
-/** Says its name at once, then echoes. */
-const echo = async (name: string): Promise<Service> =>
-  await listenTcp((socket) => {
-    socket.write(name)
-    socket.pipe(socket)
-  })
-/** The name of the instance behind a new connection, and the connection. */
-async function reach(endpoint: Endpoint): Promise<{ name: string; socket: Socket }> {
-  const socket = await connectTo(endpoint)
-  const name = await new Promise<string>((resolve, reject) => {
-    socket.once('data', (chunk: Buffer) => resolve(chunk.toString()))
-    const close = (): void => reject(new Error('closed'))
-    if (socket.closed) close()
-    else socket.once('close', close)
-  })
-  return { name, socket }
-}
-const isReset = async (socket: Socket): Promise<boolean> => {
-  socket.resume()
-  await until(() => socket.closed)
-  return (socket.errored as NodeJS.ErrnoException | null)?.code === 'ECONNRESET'
-}
+import { connectTo, HOST, listening, until, World } from './endpoint-kit.ts'
+import { echo, isReset, reach } from './echo-kit.ts'
 
 async function twoInstances(world: World): Promise<[NodeId, NodeId]> {
   return [
@@ -270,71 +237,6 @@ describe('no instance', () => {
       clock.jump(1_001)
     }
     expect(await isReset(socket)).toBe(true)
-  })
-})
-
-describe('the serving end', () => {
-  it('connects to nothing but what was named, for whom it was allowed', async () => {
-    const network = new MemoryNetwork()
-    const clock = new JumpingClock()
-    const [server, client] = ['server', 'client'] as NodeId[] as [NodeId, NodeId]
-    await using service = await echo('one')
-    const target = { host: HOST, port: service.port }
-    await using serving = serveInstances(
-      { channels: network.provider(server), clock },
-      {
-        services: { open: target, closed: target },
-        targetOf: (name) => (name === 'found' ? target : undefined),
-        mayUse: (_, name) => name !== 'closed',
-      },
-    )
-    await serving.start()
-    const outcomes: string[] = []
-    for (const name of ['open', 'found', 'closed', 'other', 'toString']) {
-      await using endpoint = createEndpoint(
-        {
-          channels: network.provider(client),
-          clock,
-          logger: {
-            log: (_level, _event, fields) => {
-              outcomes.push(`${name}: ${(fields as { error: Error }).error.message}`)
-            },
-          },
-        },
-        { service: name, listen: { host: HOST, port: 0 }, instances: [{ node: server }] },
-      )
-      await endpoint.start()
-      await reach(endpoint).then(
-        (reached) => outcomes.push(`${name}: ${reached.name}`),
-        () => {},
-      )
-    }
-    expect(outcomes).toEqual([
-      'open: one',
-      'found: one',
-      'closed: server refuses a stream: this node may not use the service',
-      'other: server refuses a stream: it does not offer the service',
-      'toString: server refuses a stream: it does not offer the service',
-    ])
-  })
-
-  it('takes a bounded number of channels', async () => {
-    const network = new MemoryNetwork()
-    const node = 'server' as NodeId
-    await using serving = serveInstances(
-      { channels: network.provider(node), clock: new JumpingClock() },
-      { services: {}, channelsMax: 1 },
-    )
-    await serving.start()
-    const opener = network.provider('client' as NodeId)
-    await opener.open(node, 'endpoint/a')
-    await until(() => serving.channelCount === 1)
-    const second = await opener.open(node, 'endpoint/b')
-    await until(() => second.state === 'closed')
-    expect(serving.channelCount).toBe(1)
-    await serving.stop()
-    expect(serving.channelCount).toBe(0)
-    await expect(serving.start()).rejects.toMatchObject({ code: 'ERR_ENDPOINTS_CLOSED' })
   })
 })
 
