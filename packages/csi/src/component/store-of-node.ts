@@ -19,7 +19,8 @@ export function storeOf({ call, membership, members }: NodeContext): VolumeStore
     },
     async allow(name, nodes, options) {
       const full = membership.status().network?.authorities ?? []
-      const { allow: before } = await show(name, options)
+      const shown = show(name, options)
+      const { allow: before = [] } = (await (nodes.length ? shown : shown.catch(unlessGone))) ?? {}
       // A machine that has left the network may stay in Kubernetes for long.
       const known = members().map(({ node }) => node)
       const allow = nodes.filter((node) => known.includes(node) && !full.includes(node))

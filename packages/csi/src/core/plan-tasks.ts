@@ -142,6 +142,8 @@ function upkeep(volume: PersistentVolume, nodes: readonly NodeId[]): Task[] {
   const ending = (steps: Step[]): Task[] => [{ ...task, steps, reason: 'VolumeFailedDelete' }]
   if (phase === 'Released' && volume.spec?.persistentVolumeReclaimPolicy === 'Delete')
     return ending([{ type: 'erase' }, ...letGo, { type: 'delete', path }])
-  if (deletionTimestamp !== undefined && phase !== 'Bound') return ending(letGo)
+  // Nobody will take the volume from machines that leave later.
+  if (deletionTimestamp !== undefined && phase !== 'Bound')
+    return ending([{ type: 'allow', nodes: [] }, ...letGo])
   return [{ ...task, steps: [{ type: 'allow', nodes }], reason: 'VolumeAccessFailed' }]
 }

@@ -94,7 +94,7 @@ it.each([
   ['Released', 'Delete', { finalizers: [] }, 'erase delete'],
   ['Released', 'Delete', { annotations: {} }, ''],
   ['Released', 'Retain', {}, 'allow'],
-  ['Released', 'Retain', { deletionTimestamp: 'now' }, 'patch'],
+  ['Released', 'Retain', { deletionTimestamp: 'now' }, 'allow patch'],
   ['Bound', 'Delete', { deletionTimestamp: 'now' }, 'allow'],
 ])('a volume that is %s, with %s and %j: %s', (phase, policy, metadata, types) => {
   const spec = { ...VOLUME.spec, persistentVolumeReclaimPolicy: policy }
