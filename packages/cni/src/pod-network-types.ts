@@ -1,5 +1,5 @@
 import type { BulkChannelProvider, Clock, Logger, NodeId } from '@mycelium/interface'
-import type { Cluster } from './core/cluster.ts'
+import type { Cluster, Machine } from './core/cluster.ts'
 
 export interface PodNetworkDeps {
   readonly channels: BulkChannelProvider
@@ -41,9 +41,11 @@ export interface PodNetwork extends AsyncDisposable {
    * Resolves when that is in force, or `status` says why not. Never rejects.
    */
   update(cluster: Cluster): Promise<void>
+  /** The same for the machines alone: for when policies cannot be known. */
+  setMachines(machines: readonly Machine[]): Promise<void>
   /**
-   * From now on only machines and pods reach these TCP ports of this machine. In force with the
-   * first `update`, and resolves as that does.
+   * From now on only machines and pods reach these TCP ports of this machine. Before the first
+   * call, those of the run before stay closed. Resolves as `update` does.
    *
    * @throws {RangeError} one is no port
    */

@@ -6,10 +6,10 @@ import { Serial } from '@mycelium/interface/serial'
 import { REPAIR_MS, RETRY_MS } from './constants.ts'
 import { AddressPlan, gatewayOf, nextAddress } from './core/address-plan.ts'
 import { type Attachment, cableOf } from './core/attachment.ts'
-import type { Cluster } from './core/cluster.ts'
+import type { Cluster, Machine } from './core/cluster.ts'
 import { formatAddress, formatRange, parseRange, type Range } from './core/ipv4.ts'
 import { isolate } from './core/policies.ts'
-import { renderRules } from './core/rule-set.ts'
+import { renderClosing, renderRules } from './core/rule-set.ts'
 import { CniSystemError, messageOf, Refusal } from './errors.ts'
 import { type Kept, NOTHING_KEPT, readKept, removeKept, writeKept } from './kept.ts'
 import * as kernel from './kernel.ts'
@@ -42,9 +42,10 @@ export class KernelPodNetwork implements PodNetwork {
   #phase: 'new' | 'running' | 'stopped' = 'new'
   #kept = NOTHING_KEPT
   #cluster: Cluster | undefined
-  #closedPorts: readonly number[] = []
+  #machines: readonly Machine[] | undefined
+  #closedPorts: readonly number[] | undefined
   /** Each is set while the kernel is believed to have it. */
-  #applied: { plan?: AddressPlan; rules?: string; isInstalled?: true } = {}
+  #applied: { plan?: AddressPlan; rules?: string; closing?: string; isInstalled?: true } = {}
   #waiting: Promise<void> | undefined
   #cancelRepair: (() => void) | undefined
   #trouble: string | undefined = UNTOLD
@@ -76,6 +77,11 @@ export class KernelPodNetwork implements PodNetwork {
 
   update(cluster: Cluster): Promise<void> {
     this.#cluster = cluster
+    return this.setMachines(cluster.machines)
+  }
+
+  setMachines(machines: readonly Machine[]): Promise<void> {
+    this.#machines = machines
     return this.#soon()
   }
 
@@ -157,6 +163,7 @@ export class KernelPodNetwork implements PodNetwork {
       if (!this.#applied.plan) await this.#forgetGone()
       await this.#filter()
       const plan = await this.#route()
+      await this.#close(plan)
       if (this.#cluster && plan.ownRange && !this.#applied.isInstalled) {
         await install(this.#runtime, this.#socket)
         this.#applied.isInstalled = true
@@ -177,16 +184,20 @@ export class KernelPodNetwork implements PodNetwork {
   async #filter(): Promise<void> {
     if (!this.#cluster) return
     const { attachments } = this.#kept
-    const { gateways } = new AddressPlan(this.#self, this.#clusterRange, this.#cluster.machines)
-    const isolations = isolate(this.#cluster, attachments)
-    const closed = { ports: this.#closedPorts, gateways }
-    const rules = renderRules(this.#clusterRange, attachments, isolations, closed)
+    const rules = renderRules(this.#clusterRange, attachments, isolate(this.#cluster, attachments))
     if (rules !== this.#applied.rules) await kernel.applyRules(rules)
     this.#applied.rules = rules
   }
 
+  async #close({ gateways }: AddressPlan): Promise<void> {
+    if (!this.#closedPorts) return
+    const closing = renderClosing(this.#closedPorts, gateways)
+    if (closing !== this.#applied.closing) await kernel.applyRules(closing)
+    this.#applied.closing = closing
+  }
+
   async #route(): Promise<AddressPlan> {
-    const { machines } = this.#cluster ?? this.#kept
+    const machines = this.#machines ?? this.#kept.machines
     const isNews = JSON.stringify(machines) !== JSON.stringify(this.#kept.machines)
     if (this.#applied.plan && !isNews) return this.#applied.plan
     const plan = new AddressPlan(this.#self, this.#clusterRange, machines)

@@ -79,27 +79,26 @@ export class Tunnel {
   }
 
   #send(bytes: Uint8Array): void {
-    const plan = this.#plan
-    if (!plan) return
-    const ownerOf = (frame: Uint8Array) => plan.ownerOf(addressAt(frame, AT.target))
-    for (const [node, frames] of sortOut(bytes, ownerOf)) {
-      const direct = this.#peers.get(node)
-      const peer = direct?.isReached === false ? (this.#findHub(plan) ?? direct) : direct
-      peer?.send(frames)
-    }
+    const ownerOf = (frame: Uint8Array) => this.#plan?.ownerOf(addressAt(frame, AT.target))
+    for (const [node, frames] of sortOut(bytes, ownerOf)) this.#wayTo(node)?.send(frames)
   }
 
-  #findHub({ hubs }: AddressPlan): Peer | undefined {
-    return hubs.map((node) => this.#peers.get(node)).find((peer) => peer?.isReached)
-  }
-
+  /** A hub that has a packet from a hub asks no third: none goes round for ever. */
   #take(from: NodeId, bytes: Uint8Array): void {
     const nextOf = (frame: Uint8Array): NodeId | undefined =>
       this.#plan?.nextOf(from, addressAt(frame, AT.source), addressAt(frame, AT.target))
     for (const [node, frames] of sortOut(readBatch(bytes).bytes, nextOf)) {
       if (node === this.#self) this.#tap?.send(frames)
-      else this.#peers.get(node)?.send(frames)
+      else if (this.#plan?.hubs.includes(from)) this.#peers.get(node)?.send(frames)
+      else this.#wayTo(node)?.send(frames)
     }
+  }
+
+  #wayTo(node: NodeId): Peer | undefined {
+    const direct = this.#peers.get(node)
+    if (direct?.isReached !== false) return direct
+    const hubs = this.#plan?.hubs.map((hub) => this.#peers.get(hub))
+    return hubs?.find((hub) => hub?.isReached) ?? direct
   }
 }
 

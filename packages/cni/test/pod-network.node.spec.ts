@@ -193,6 +193,11 @@ describe.skipIf(NOT_TRIED !== '')(`two machines that only links join${NOT_TRIED}
     expect(await cache.host.ask('call', db.address, 80, BRIEFLY)).toBe('nobody')
     expect(await bob.daemon.ask('status')).toMatchObject({ pods: 1 })
     await expect(bob.addPod('early')).rejects.toThrow('not heard from Kubernetes')
+    await bob.daemon.ask('setMachines', [bob.facts])
+    expect(await web.host.ask('call', db.address, 80, BRIEFLY)).toBe('nobody')
+    await bob.daemon.ask('setMachines', [ann.facts, bob.facts])
+    expect(await web.host.ask('call', db.address, 80)).toBe(web.address)
+    expect(await cache.host.ask('call', db.address, 80, BRIEFLY)).toBe('nobody')
     await tell()
     expect(await bob.call('CHECK', db)).toEqual({ exitCode: 0 })
   })
@@ -246,6 +251,8 @@ describe.skipIf(NOT_TRIED !== '')(`two machines that only links join${NOT_TRIED}
     await bob.host.run('nft flush ruleset', 'ip link del mycelium-pods')
     expect(await web.host.ask('call', db.address, 80)).toBe(web.address)
     expect(await db.host.ask('call', OUTSIDE, 80)).toBe('192.168.1.2')
+    await bob.daemon.ask('setMachines', [ann.facts, bob.facts]) // waits for the rest of the repair
+    expect(await outside.ask('call', '192.168.1.2', 6443, BRIEFLY)).toBe('nobody')
   })
 
   it('a machine that has left the cluster is neither reached nor heard', async () => {

@@ -72,16 +72,12 @@ export class AddressPlan {
     return undefined
   }
 
-  /**
-   * Which machine gets a packet that has come `from` another; nothing: it is dropped. Only a hub
-   * speaks for others, and no packet passes two hubs.
-   */
+  /** Whom a packet is for that has come `from` another machine; nothing: it is dropped. */
   nextOf(from: NodeId, source: number, target: number): NodeId | undefined {
     const [sender, receiver] = [this.ownerOf(source), this.ownerOf(target)]
     if (sender === undefined || sender === this.#self || receiver === from) return undefined
-    if (receiver === this.#self)
-      return sender === from || this.hubs.includes(from) ? receiver : undefined
-    return this.#isHub && sender === from ? receiver : undefined
+    const isBelieved = sender === from || this.hubs.includes(from)
+    return isBelieved && (receiver === this.#self || this.#isHub) ? receiver : undefined
   }
 }
 

@@ -5,12 +5,14 @@ import { formatAddress, formatRange, type Range } from './ipv4.ts'
 import type { Allowance, Isolation } from './policies.ts'
 
 const TABLE = `table inet ${NETWORK_NAME}`
+const CLOSING = `${TABLE}-closed`
 const TUNNEL = `"${NETWORK_NAME}"`
 const CABLES = `"${CABLE_PREFIX}*"`
 const FROM_OUTSIDE = `iifname != ${CABLES} iifname != { "lo", ${TUNNEL} }`
 
 /** Whether it is there or not. */
-export const NO_RULES: string = `${TABLE}\ndelete ${TABLE}\n`
+const deleting = (table: string): string => `${table}\ndelete ${table}\n`
+export const NO_RULES: string = deleting(TABLE) + deleting(CLOSING)
 
 const block = (head: string, lines: readonly string[]): string =>
   `${head} {\n${lines.map((line) => `${line}\n`).join('')}}`
@@ -21,23 +23,15 @@ const elements = (all: readonly string[]): string[] =>
 const span = ([first, last]: Range, format: (end: number) => string): string =>
   first === last ? format(first) : `${format(first)}-${format(last)}`
 
-/** TCP ports that the outside does not reach. */
-export interface Closed {
-  readonly ports: readonly number[]
-  /** Of all machines: a service may lead through this one to another's port. */
-  readonly gateways: readonly number[]
-}
-
 /** One transaction, which replaces the table. */
 export function renderRules(
   clusterRange: Range,
   attachments: readonly Attachment[],
   isolations: readonly Isolation[],
-  closed: Closed,
 ): string {
   const cluster = formatRange(clusterRange)
   const cables = attachments.map((one) => `"${cableOf(one)}" . ${formatAddress(one.address)}`)
-  return `${NO_RULES}${block(TABLE, [
+  return `${deleting(TABLE)}${block(TABLE, [
     block('set cables', ['type ifname . ipv4_addr', ...elements(cables)]),
     // Policies go by addresses: nobody may use another's.
     hooked('sources', 'filter hook prerouting priority -300', [
@@ -56,19 +50,23 @@ export function renderRules(
       'ip saddr vmap @egress',
       'ip daddr vmap @ingress',
     ]),
-    ...closedParts(closed),
     ...natParts(cluster, attachments),
   ])}\n`
 }
 
-function closedParts({ ports, gateways }: Closed): string[] {
-  if (ports.length === 0) return []
+/**
+ * The same for the table that keeps the outside from TCP ports, whether policies are known or not.
+ *
+ * @param gateways - of all machines: a service may lead through this one to another's port
+ */
+export function renderClosing(ports: readonly number[], gateways: readonly number[]): string {
+  if (ports.length === 0) return deleting(CLOSING)
   const toPorts = `${FROM_OUTSIDE} tcp dport { ${ports.join(', ')} }`
-  return [
+  return `${deleting(CLOSING)}${block(CLOSING, [
     block('set gateways', ['type ipv4_addr', ...elements(gateways.map(formatAddress))]),
-    hooked('closed', 'filter hook input priority 0', [`${toPorts} drop`]),
+    hooked('own', 'filter hook input priority 0', [`${toPorts} drop`]),
     hooked('beyond', 'filter hook forward priority 0', [`${toPorts} ip daddr @gateways drop`]),
-  ]
+  ])}\n`
 }
 
 function policyParts(isolations: readonly Isolation[]): string[] {

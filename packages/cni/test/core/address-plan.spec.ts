@@ -73,12 +73,13 @@ it('only a hub passes packets on, or speaks for others', () => {
     'ann, bob: bob, ann': 'ann',
     'hub, bob: bob, ann': 'ann',
     'ann, hub: bob, ann': 'ann',
+    'hub, top: bob, ann': 'ann',
+    'ann, top: hub, bob': undefined,
     'ann, bob: hub, ann': undefined,
     'ann, bob: bob, hub': undefined,
     'ann, hub: ann, ann': undefined,
     'ann, hub: nobody, ann': undefined,
     'hub, bob: top, ann': undefined,
-    'hub, top: bob, ann': undefined,
     'hub, bob: bob, bob': undefined,
   }
   expect(Object.fromEntries(Object.keys(ways).map((way) => [way, nextOf(way)]))).toEqual(ways)

@@ -4,7 +4,7 @@ import { expect, it } from 'vitest'
 import type { NetworkPolicy, Pod, PolicyRule } from '../../src/core/cluster.ts'
 import { formatAddress, parseAddress, parseRange } from '../../src/core/ipv4.ts'
 import { type Allowance, isolate, type Isolation } from '../../src/core/policies.ts'
-import { KERNEL_PROBES, renderRules } from '../../src/core/rule-set.ts'
+import { KERNEL_PROBES, renderClosing, renderRules } from '../../src/core/rule-set.ts'
 import { NOT_TRIED } from '../site-kit.ts'
 
 type Spec = NonNullable<NetworkPolicy['spec']>
@@ -135,9 +135,12 @@ it.skipIf(NOT_TRIED)(`the kernel takes all these rules, and the probes${NOT_TRIE
   const rules = RULES.map(([, rule]) => rule)
   const isolation = isolationOf([{ ingress: rules, egress: rules }])
   const hostPorts = [{ protocol: 'sctp', hostAddress: 1, hostPort: 2, podPort: 3 }] as const
-  const closed = { ports: [4, 5], gateways: [] }
-  const table = renderRules(parseRange('10.0.0.0/8')!, [{ ...db, hostPorts }], [isolation], closed)
-  for (const input of [table, ...KERNEL_PROBES.map(([, probe]) => probe)]) {
+  const table = renderRules(parseRange('10.0.0.0/8')!, [{ ...db, hostPorts }], [isolation])
+  for (const input of [
+    table,
+    renderClosing([4, 5], []),
+    ...KERNEL_PROBES.map(([, probe]) => probe),
+  ]) {
     const ran = spawnSync('unshare', ['--net', 'nft', '-f', '-'], { input, encoding: 'utf8' })
     expect([ran.status, ran.stderr]).toEqual([0, ''])
   }

@@ -3,11 +3,17 @@ import { once } from 'node:events'
 import { createHash, randomBytes } from 'node:crypto'
 import { connect, createServer } from 'node:net'
 import { buffer, text } from 'node:stream/consumers'
-import type { BulkChannelProvider, NodeId } from '@mycelium/interface'
+import type { BulkChannel, BulkChannelProvider, NodeId } from '@mycelium/interface'
 import type { Cluster, PodNetwork, PodNetworkInit } from '../../src/index.ts'
 
 let network: PodNetwork
 let channels: BulkChannelProvider
+let cut: readonly NodeId[] = []
+const opened: BulkChannel[] = []
+
+function endCut(): void {
+  for (const one of opened) if (cut.includes(one.remote)) one.abort(new Error('there is no way'))
+}
 
 const verbs = {
   async start(init: PodNetworkInit, links: string) {
@@ -15,12 +21,26 @@ const verbs = {
     const { createPodNetwork } = await import('../../src/index.ts')
     const unix = createUnixChannels({}, { local: init.self, folder: links })
     await unix.start()
+    const open = unix.open.bind(unix)
+    unix.open = async (node, ...rest) => {
+      if (cut.includes(node)) throw new Error('there is no way')
+      const channel = await open(node, ...rest)
+      opened.push(channel)
+      endCut()
+      return channel
+    }
     channels = unix
     network = createPodNetwork({ channels }, init)
     await network.closePorts([6443])
     await network.start()
   },
   update: (cluster: Cluster) => network.update(cluster),
+  setMachines: (machines: Cluster['machines']) => network.setMachines(machines),
+  /** It opens no channel to these, as if a router were in the way. */
+  async cut(nodes: readonly NodeId[]) {
+    cut = nodes
+    endCut()
+  },
   status: async () => network.status(),
   remove: () => network.remove(),
 
