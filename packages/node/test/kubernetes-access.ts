@@ -4,10 +4,11 @@ import type { Cluster } from './kubernetes-cluster.ts'
 import type { KubernetesMachine } from './kubernetes-machine.ts'
 
 const API_PORT = 6_443
+const KUBELET_PORT = 10_250
 
 /** A port that is open answers within a millisecond. */
-function reaches(from: KubernetesMachine, address: string): Promise<boolean> {
-  const line = ['timeout', '2', 'bash', '-c', ': < "/dev/tcp/$0/$1"', address, `${API_PORT}`]
+function reaches(from: KubernetesMachine, address: string, port = API_PORT): Promise<boolean> {
+  const line = ['timeout', '2', 'bash', '-c', ': < "/dev/tcp/$0/$1"', address, `${port}`]
   return from.run(line).then(
     () => true,
     () => false,
@@ -24,6 +25,11 @@ export async function exposeApi(cluster: Cluster): Promise<void> {
   await assert.rejects(one.node.type(kubeconfig), /--expose/)
   await one.node.type([...enable, '--expose'])
   assert(await reaches(outsider, address))
+  await outsider.run(['ip', 'route', 'add', '10.42.1.1', 'via', address])
+  assert(await reaches(outsider, '10.42.1.1'))
+  assert(await reaches(one, '10.42.1.1', KUBELET_PORT))
+  assert(!(await reaches(outsider, '10.42.1.1', KUBELET_PORT)))
+  await outsider.run(['ip', 'route', 'del', '10.42.1.1'])
   assert((await one.node.type(kubeconfig)).includes(address))
   await one.node.type(enable)
   assert(!(await reaches(outsider, address)))
@@ -45,8 +51,14 @@ export async function admitAndRevoke(cluster: Cluster): Promise<void> {
     assert(await reaches(outsider, '10.42.1.1'))
   })
   assert.deepEqual((await cluster.status(one)).admissions, [])
+  const allowed = async (): Promise<readonly string[]> => {
+    const [{ name = '' } = {}] = (await one.node.command('volume.list', {})).volumes
+    return (await one.node.command('volume.show', { name })).allow
+  }
+  await cluster.until('it may mount volumes', async () => assert.deepEqual(await allowed(), [id]))
   await one.node.type(['revoke', id])
-  await cluster.until('revoked, it is none, and reaches no API', async () => {
+  await cluster.until('revoked, it is none, and reaches no API and no volume', async () => {
+    assert.deepEqual(await allowed(), [])
     assert.doesNotMatch(await cluster.kubectl('get nodes -o name'), /outsider/)
     const ways = ['10.42.1.1', '10.42.2.1', one.node.address, two.node.address]
     assert(!(await Promise.all(ways.map((to) => reaches(outsider, to)))).includes(true))

@@ -26,6 +26,15 @@ export function bareCluster(machines: readonly Machine[]): Cluster {
   return { machines: ranges, policies: [], pods: [], namespaces: [] }
 }
 
+/** Also while no API answers: a server is a hub all the same, and who has left is no peer. */
+export function feedMachines({ roster }: SideDeps, network: PodNetwork, signal: AbortSignal): void {
+  const tell = (): void => {
+    if (roster.known) void network.setMachines(bareCluster(roster.machines).machines)
+  }
+  roster.changes.addEventListener('change', tell, { signal })
+  tell()
+}
+
 /** Tells the network of machines and policies until `signal` aborts. Resolves when it knows all. */
 export async function feedNetwork(
   { context: { logger }, roster }: SideDeps,

@@ -9,7 +9,7 @@ import { join } from 'node:path'
 import { promisify } from 'node:util'
 import { NotReadyError, UsageError } from '@mycelium/component'
 import { API_PORT, KUBELET_PORT, POD_RANGE, SERVICE_RANGE } from '../constants.ts'
-import { K3S_CONFIG, K3S_SERVER_FOLDER } from '../core/k3s.ts'
+import { K3S_CONFIG, K3S_KUBECONFIG, K3S_SERVER_FOLDER } from '../core/k3s.ts'
 import { isBelow, type Mount, mountOf, readMounts } from '../core/mounts.ts'
 import type { Role } from '../core/roster.ts'
 import { RUNTIME_FOLDER, stockProgramsOf } from '../core/stock.ts'
@@ -130,7 +130,9 @@ const mounts = (): Mount[] => readMounts(readFileSync('/proc/self/mountinfo', 'u
 /** Once its pods are gone. Nothing is removed before all is unmounted: it may be a volume. */
 export async function clearHost(folder: string, binaries: string | undefined): Promise<void> {
   const own =
-    binaries === undefined ? ['/run/k3s', K3S_SERVER_FOLDER, K3S_CONFIG] : [RUNTIME_FOLDER]
+    binaries === undefined
+      ? ['/run/k3s', K3S_SERVER_FOLDER, K3S_CONFIG, K3S_KUBECONFIG]
+      : [RUNTIME_FOLDER]
   const folders = [...own, join(KUBELET_FOLDER, 'pods'), folder]
   const find = (): Mount | undefined =>
     mounts().findLast(({ path }) => folders.some((one) => isBelow(path, one)))

@@ -12,7 +12,7 @@ import { messageOf } from '../errors.ts'
 import { Agent } from './agent.ts'
 import type { Status } from './commands.ts'
 import { Duties } from './duties.ts'
-import { bareCluster, feedNetwork, publishSpores } from './feeds.ts'
+import { bareCluster, feedMachines, feedNetwork, publishSpores } from './feeds.ts'
 import { Server } from './server.ts'
 import type { SideDeps } from './side.ts'
 import { WardenLink } from './warden-link.ts'
@@ -117,6 +117,7 @@ export class RunningMachine {
       const network = ends.use(await duties.insist('the network of pods', signal, open))
       this.#parts = { network, plugin }
       await this.expose(this.#isExposed)
+      feedMachines(this.#deps, network, signal)
     } finally {
       opened.abort()
       await freeing

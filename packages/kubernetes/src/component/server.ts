@@ -99,7 +99,8 @@ export class Server implements Side {
     const { purposePrefix, service } = API_CHANNELS
     const services = { [service]: { host: '127.0.0.1', port: API_PORT } }
     const mayUse = (node: string): boolean => roster.machines.some((one) => one.node === node)
-    await ends.use(serveInstances(context, { purposePrefix, services, mayUse })).start()
+    const init = { purposePrefix, services, mayUse, rights: roster.changes }
+    await ends.use(serveInstances(context, init)).start()
     const keys = certify(await this.#insistOnSecrets(signal), 'admission', { hosts: ['127.0.0.1'] })
     const admit = () => serveAdmission({ port: ADMISSION_PORT, ...keys })
     const admitting = duties.insist('admission', signal, admit).catch(() => undefined)

@@ -7,6 +7,8 @@ import { API_URL, type DatastoreFiles, jsonOf, nodeLabelOf, type Setup } from '.
 export const K3S_CONFIG = '/etc/rancher/k3s/config.yaml.d/50-mycelium.yaml'
 /** K3s keeps its certificates here, and gets them from the datastore on further servers. */
 export const K3S_SERVER_FOLDER = '/var/lib/rancher/k3s/server'
+/** A server writes it, with the keys of the administrator. */
+export const K3S_KUBECONFIG = '/etc/rancher/k3s/k3s.yaml'
 
 export interface K3sInit {
   readonly machine: Machine
@@ -39,6 +41,8 @@ export function planK3s({ machine, k3s, folder, agentToken, server }: K3sInit): 
         'datastore-cafile': server.datastore.caFile,
         'datastore-certfile': server.datastore.certFile,
         'datastore-keyfile': server.datastore.keyFile,
+        // Or it would be an external address of the administrator's, whose port is closed.
+        'advertise-address': addressOf(machine),
         'tls-san+': server.hosts,
         'secrets-encryption': true,
         'cluster-cidr': POD_RANGE,

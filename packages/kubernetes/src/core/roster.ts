@@ -74,10 +74,14 @@ export function withAdmitted(
   applicant: Omit<Applicant, 'role'>,
   now: number,
 ): Roster | string {
-  const known = [...(roster?.machines ?? []), ...admissionsAt(roster, now)]
-  return known.some(({ node }) => node === applicant.node)
-    ? withMachine(roster, { ...applicant, role: 'agent' })
-    : `a full node must admit this machine first: mycelium kubernetes admit ${applicant.node}`
+  const { node, name } = applicant
+  const listed = roster?.machines.find((one) => one.node === node)
+  if (listed === undefined && !admissionsAt(roster, now).some((one) => one.node === node)) {
+    return `a full node must admit this machine first: mycelium kubernetes admit ${node}`
+  }
+  // It would get the keys of each name that it takes.
+  if (listed && listed.name !== name) return `this machine has joined as ${listed.name}: use --name`
+  return withMachine(roster, { ...applicant, role: 'agent' })
 }
 
 /** One that is a machine already needs none, and would keep it beyond its leaving. */

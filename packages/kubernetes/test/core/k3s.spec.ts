@@ -3,10 +3,10 @@ import { K3S_CONFIG, type K3sInit, planK3s } from '../../src/core/k3s.ts'
 
 /** As the documentation of K3s has them, on its pages of `k3s agent` and `k3s server`. */
 const AGENT_FLAGS = ['node-ip', 'node-label', 'node-name', 'server', 'token-file']
-const SERVER_FLAGS = `agent-token-file cluster-cidr datastore-cafile datastore-certfile
-  datastore-endpoint datastore-keyfile disable disable-cloud-controller disable-network-policy
-  egress-selector-mode flannel-backend kube-controller-manager-arg secrets-encryption service-cidr
-  tls-san`.split(/\s+/)
+const SERVER_FLAGS = `advertise-address agent-token-file cluster-cidr datastore-cafile
+  datastore-certfile datastore-endpoint datastore-keyfile disable disable-cloud-controller
+  disable-network-policy egress-selector-mode flannel-backend kube-controller-manager-arg
+  secrets-encryption service-cidr tls-san`.split(/\s+/)
 
 function plan(server?: K3sInit['server']) {
   const machine = { node: 'id', name: 'a', index: 7, role: server ? 'server' : 'agent' } as const

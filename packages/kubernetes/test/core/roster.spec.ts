@@ -57,6 +57,7 @@ it('an admission is for one member, for a day, and for once', () => {
   const joined = withAdmitted(admitted, applicant('a'), 4 + ADMISSION_MS) as Roster
   expect(joined.machines.map(({ role }) => role)).toEqual(['server', 'agent'])
   expect(withAdmitted(joined, applicant('a'), Infinity)).toEqual(joined)
+  expect(withAdmitted(joined, applicant('a', { name: 'db' }), 5)).toMatch(/has joined as a/)
   const left = withoutMachine(withAdmission(joined, 'id-a', 5) as Roster, 'id-a')
   expect(withAdmitted(left, applicant('a'), 5)).toMatch(/must admit/)
 })

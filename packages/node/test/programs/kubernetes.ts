@@ -196,6 +196,7 @@ await cluster.runAndExit(async () => {
   await returnAtOnce()
   const onThree = 'get pods --field-selector spec.nodeName=three -o jsonpath={..restartCount}'
   assert.equal(await kubectl(onThree), '0', 'the pod of three has outlived all this')
-  await Promise.all([dropVolume(), admitAndRevoke(cluster)])
+  await admitAndRevoke(cluster)
+  await dropVolume()
   await uses.disable(cluster)
 })
