@@ -9,7 +9,6 @@
  * that has its memory already, and no translated code.
  */
 import { median, spread } from '../../../scripts/statistics.ts'
-import type { Child } from '../test/network/child.ts'
 import {
   makeNetworkKit,
   type NetworkClient,
@@ -17,7 +16,7 @@ import {
   startClient,
   whyNoTap,
 } from '../test/network/network-kit.ts'
-import type { BareMove } from './kit/bare-moves.ts'
+import type { BareCommand, BareReport } from './kit/bare-guest.ts'
 
 /** Of each kind. */
 const ROUNDS = 10
@@ -52,22 +51,16 @@ async function measureOurs(times: Record<Kind, number[]>): Promise<void> {
   }
 }
 
-async function ask(bare: Child<BareMove>): Promise<BareMove> {
-  const before = bare.told.length
-  bare.process.send('next')
-  return await bare.until('answer', (told) => told[before])
-}
-
 async function measureFloor(times: Record<Kind, number[]>): Promise<void> {
-  await using bare = startBare<BareMove>(new URL('kit/bare-moves.ts', import.meta.url))
+  await using bare = startBare<BareReport>(new URL('kit/bare-guest.ts', import.meta.url))
   await bare.until('service', ([ready]) => ready)
   await using client = startClient(bare, 'redis', 1)
   for (let round = 0; round < ROUNDS; round++) {
+    await bare.ask({ type: 'prepare' } satisfies BareCommand)
     await longestWait(client)
-    const { stoodMs = NaN } = await ask(bare)
+    const { stoodMs = NaN } = await bare.ask({ type: 'move' } satisfies BareCommand)
     times.bareStood.push(stoodMs)
     times.bareWait.push(await longestWait(client))
-    await ask(bare)
   }
 }
 

@@ -9,17 +9,27 @@
 import { setTimeout as delay } from 'node:timers/promises'
 import { median, spread } from '../../../scripts/statistics.ts'
 import type { Child } from '../test/network/child.ts'
-import { makeNetworkKit, type NetworkHost, whyNoTap } from '../test/network/network-kit.ts'
+import {
+  makeNetworkKit,
+  type NetworkHost,
+  startBare,
+  startProgram,
+  whyNoTap,
+} from '../test/network/network-kit.ts'
 import { cpuSecondsOf } from '../../../scripts/processor-time.ts'
+import type { BareCommand, BareReport } from './kit/bare-guest.ts'
 import { boot, prepareGuestHost, startGuest } from './kit/guest.ts'
 import type { LoadCommand, LoadReport } from './kit/redis-load.ts'
 
+const LOAD = new URL('kit/redis-load.ts', import.meta.url)
 const LOAD_MS = 1_000
 /** Clients that each wait for their answer. */
 const CLIENTS = 50
 /** Of a guest that only computes: about half a second between two answers. */
 const SILENT_ROUNDS = 50
 const PAUSES = 300
+/** Between the epochs of a guest whose output nobody waits for, on a LAN. */
+const EPOCH_MS = 50
 const MEMORY_GIB = 0.25
 
 const PEER_NAME = 'the same guest without a backup'
@@ -54,12 +64,8 @@ async function measureBlock(
   client: Child<LoadReport>,
   hosts: readonly NetworkHost[],
 ): Promise<Block> {
-  const load = async (clients: number, rounds = 1): Promise<LoadReport> => {
-    const before = client.told.length
-    const command: LoadCommand = { clients, ms: LOAD_MS, rounds }
-    client.process.send(command)
-    return await client.until('report', (told) => told[before])
-  }
+  const load = (clients: number, rounds = 1): Promise<LoadReport> =>
+    client.ask({ clients, ms: LOAD_MS, rounds } satisfies LoadCommand)
   // Without QEMU: that is the guest.
   const cpuSeconds = (): number =>
     hosts.reduce((sum, { process }) => sum + cpuSecondsOf(process.pid ?? 0), 0)
@@ -78,7 +84,7 @@ async function measure({ backups, intervalMs, blocks }: Setting) {
   await active.serves()
   const others = Array.from({ length: backups }, (_, at) => kit.startHost(`backup-${at}`, 'backup'))
   for (const backup of others) await backup.first('ready')
-  const client = kit.startProgram<LoadReport>(new URL('kit/redis-load.ts', import.meta.url))
+  const client = kit.startProgram<LoadReport>(LOAD)
   const [ours, peer]: [Block[], Block[]] = [[], []]
   for (let block = 0; block < blocks; block++) {
     await active.protectedBy()
@@ -123,6 +129,27 @@ async function floorsOf(peer: readonly Block[]): Promise<readonly object[]> {
   ]
 }
 
+/** Pauses also cost a guest what the processor and the emulator have cached. */
+async function floorOfComputing(): Promise<object> {
+  await using bare = startBare<BareReport>(new URL('kit/bare-guest.ts', import.meta.url))
+  await bare.until('service', ([ready]) => ready)
+  await using client = startProgram<LoadReport>(bare, 'redis', LOAD)
+  const compute = async (): Promise<number> =>
+    (await client.ask({ clients: 0, ms: LOAD_MS } satisfies LoadCommand)).perSecond
+  const [paused, peer]: [number[], number[]] = [[], []]
+  for (let block = 0; block < USUAL.blocks; block++) {
+    peer.push(await compute())
+    const pauses: BareCommand = { type: 'pause', everyMs: EPOCH_MS, ms: LOAD_MS }
+    const [rounds] = await Promise.all([compute(), bare.ask(pauses)])
+    paused.push(rounds)
+  }
+  return {
+    name: `floor, by QEMU's pause alone, each ${EPOCH_MS} ms: a loop that computes`,
+    ...{ unit: '1/s', samples: USUAL.blocks, ours: median(paused), oursSpread: spread(paused) },
+    ...{ peerName: 'the same guest without pauses', peer: median(peer) },
+  }
+}
+
 export async function bench(): Promise<readonly object[]> {
   const why = whyNoTap()
   if (why !== '') throw new Error(`no network for guests here: ${why}`)
@@ -145,7 +172,7 @@ export async function bench(): Promise<readonly object[]> {
     add('a loop that computes, and answers after each round', '1/s', ({ rounds }) => rounds)
     add('a loop that only computes', '1/s', ({ silentRounds }) => silentRounds)
     add('processor time per GiB of guest', 's/s', ({ cpus }) => cpus / MEMORY_GIB)
-    if (setting === USUAL) figures.push(...(await floorsOf(peer)))
+    if (setting === USUAL) figures.push(...(await floorsOf(peer)), await floorOfComputing())
   }
   return figures
 }

@@ -51,6 +51,13 @@ export class Child<Told> implements AsyncDisposable {
     }
   }
 
+  /** Sends it a command, and waits for what it tells next. */
+  async ask(command: object): Promise<Told> {
+    const before = this.told.length
+    this.process.send(command)
+    return await this.until(`answer to ${JSON.stringify(command)}`, (told) => told[before])
+  }
+
   async [Symbol.asyncDispose](): Promise<void> {
     if (this.process.connected) this.process.disconnect()
     const timer = setTimeout(() => this.process.kill('SIGKILL'), END_MS_MAX)

@@ -114,18 +114,12 @@ export class NetworkHost extends Child<NetworkHostEvent> {
 export class NetworkClient extends Child<ClientReport> {
   /** What it has seen since the last report, when `count` more keys are acknowledged. */
   async goOn(count: number): Promise<ClientReport> {
-    return await this.#ask({ type: 'go on', count })
+    return await this.ask({ type: 'go on', count } satisfies ClientCommand)
   }
 
   /** Compares all that was acknowledged with what is there; the last thing that it does. */
   async readAll(): Promise<ClientReport> {
-    return await this.#ask({ type: 'read all' })
-  }
-
-  async #ask(command: ClientCommand): Promise<ClientReport> {
-    const before = this.told.length
-    this.process.send(command)
-    return await this.until(command.type, (told) => told[before])
+    return await this.ask({ type: 'read all' } satisfies ClientCommand)
   }
 }
 
@@ -157,7 +151,7 @@ export async function makeNetworkKit(
   stack.use(leases)
   const { socketPath: leaseSocket } = leases
   const channelFolder = join(folder, 'channels')
-  const { port, ready } = SERVICES[service]
+  const { ready } = SERVICES[service]
   const { diskPath, ...machine } = await prepareMachine(service, leaseSocket)
   const machineOf = (id: string): GuardedMachineInit => {
     if (diskPath === undefined) return machine
@@ -172,7 +166,6 @@ export async function makeNetworkKit(
   ])
   stack.use(gateway)
   await gateway.until('start', ([ready]) => ready)
-  const enter = enterOf(gateway)
   const interval = {
     ...(intervalMs !== undefined && { intervalMs }),
     ...(outputIntervalMs !== undefined && { outputIntervalMs }),
@@ -180,16 +173,13 @@ export async function makeNetworkKit(
   const common = { vm: VM, leaseSocket, channelFolder, ...interval }
   return {
     host: GUEST_ADDRESS,
-    prefix: enter,
+    prefix: enterOf(gateway),
     startHost: (self, role, isForgetful = false) => {
       const config = { ...common, self, role, isForgetful, machine: machineOf(self) }
       return stack.use(new NetworkHost(config, ready))
     },
     startClient: (argument) => stack.use(startClient(gateway, service, argument)),
-    startProgram: <Told>(program: URL) => {
-      const line = [...enter, ...nodeAt(program), GUEST_ADDRESS, `${port}`]
-      return stack.use(new Child<Told>('program', line))
-    },
+    startProgram: <Told>(program: URL) => stack.use(startProgram<Told>(gateway, service, program)),
     [Symbol.asyncDispose]: () => stack.disposeAsync(),
   }
 }
@@ -207,6 +197,16 @@ export function startClient(
   const { port, client } = SERVICES[service]
   const address = [GUEST_ADDRESS, `${port}`, `${argument}`]
   return new NetworkClient('client', [...enterOf(beside), ...node(client), ...address])
+}
+
+/** The same for another program, with the guest's address and port. */
+export function startProgram<Told>(
+  beside: Child<unknown>,
+  service: Service,
+  program: URL,
+): Child<Told> {
+  const address = [GUEST_ADDRESS, `${SERVICES[service].port}`]
+  return new Child<Told>('program', [...enterOf(beside), ...nodeAt(program), ...address])
 }
 
 /** A program that runs the guest with Redis by itself, in a namespace of its own. */

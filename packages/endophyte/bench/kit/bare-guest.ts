@@ -1,11 +1,11 @@
 /**
  * Redis in a QEMU whose card is wired to a TAP interface, in the network namespace in which this
- * was started. At one message the guest goes on in another QEMU, over the same memory: no page is
- * copied, no lease is asked for, and no output waits. At the next, a new QEMU is made to wait.
+ * was started. No page is tracked or copied, no lease is asked for, and no output waits: what is
+ * left is what QEMU takes.
  *
- * usage: bare-moves.ts GUEST_ADDRESS MAC READY_LINE
+ * usage: bare-guest.ts GUEST_ADDRESS MAC READY_LINE
  */
-import { once } from 'node:events'
+import { setTimeout as delay } from 'node:timers/promises'
 import { openTap } from '@mycelium/gateway'
 import { networkKernelArguments, prepareRedisGuest } from '@mycelium/images'
 import { createRegion } from '@mycelium/ram'
@@ -14,8 +14,17 @@ import type { Qemu } from '../../src/qemu/qemu-types.ts'
 import { probeQemu } from '../../src/qemu/probe.ts'
 import { startQemu } from './guest.ts'
 
-/** Of one move, or nothing: it is ready for one. */
-export interface BareMove {
+export type BareCommand =
+  /** Another QEMU is made to wait, over the same memory, and the one before ends. */
+  | { readonly type: 'prepare' }
+  /** The guest goes on in that. */
+  | { readonly type: 'move' }
+  /** Stops it, saves its devices and continues it, again and again for `ms`. */
+  | { readonly type: 'pause'; readonly everyMs: number; readonly ms: number }
+
+/** When the guest serves, and when a command is done. */
+export interface BareReport {
+  /** Of a move. */
   readonly stoodMs?: number
 }
 
@@ -26,7 +35,7 @@ const network = networkKernelArguments({ address: `${address}/24` })
 const kernelArguments = `${image.kernelArguments} nokaslr ${network}`
 const region = createRegion({ bytes: 256 * 2 ** 20, name: 'bench-guest' })
 const tap = openTap({ name: 'tap0', address: address.replace(/\d+$/, '1/24') })
-const tell = (move: BareMove): void => void process.send?.(move)
+const tell = (report: BareReport): void => void process.send?.(report)
 
 async function start(role: 'run' | 'wait'): Promise<Qemu> {
   const qemu = await startQemu(host, region, { role, kernelArguments, networkCard: { mac } })
@@ -35,7 +44,7 @@ async function start(role: 'run' | 'wait'): Promise<Qemu> {
 }
 
 let running = await start('run')
-let waiting = await start('wait')
+let other: Qemu | undefined
 /** What comes while the guest runs nowhere. */
 let held: Uint8Array[] | undefined
 tap.receive(
@@ -44,23 +53,39 @@ tap.receive(
 )
 const head = await running.saveHead()
 running.addEventListener('console', ({ detail }) => detail.line.includes(ready) && tell({}))
-process.on('disconnect', () => process.exit())
-await running.cont()
-for (;;) {
-  await once(process, 'message')
+
+async function move(next: Qemu): Promise<number> {
   held = []
   const { stopped, state } = running.stopAndSaveState()
   await stopped
   const stoppedAt = performance.now()
-  await waiting.loadAndContinue(joinStream(head, await state))
+  await next.loadAndContinue(joinStream(head, await state))
   const stoodMs = performance.now() - stoppedAt
-  const left = running
-  running = waiting
+  ;[running, other] = [next, running]
   for (const frames of held) running.deliver(frames)
   held = undefined
-  tell({ stoodMs })
-  await once(process, 'message') // the client has its answer
-  await left.stop()
-  waiting = await start('wait')
-  tell({})
+  return stoodMs
 }
+
+async function perform(command: BareCommand): Promise<BareReport> {
+  switch (command.type) {
+    case 'prepare':
+      await other?.stop()
+      other = await start('wait')
+      return {}
+    case 'move':
+      if (other === undefined) throw new Error('no QEMU waits')
+      return { stoodMs: await move(other) }
+    case 'pause':
+      for (const until = performance.now() + command.ms; performance.now() < until;) {
+        const due = delay(command.everyMs)
+        await running.stopAndSaveState().state
+        await Promise.all([running.cont(), due])
+      }
+      return {}
+  }
+}
+
+process.on('message', (command: BareCommand) => void perform(command).then(tell))
+process.on('disconnect', () => process.exit())
+await running.cont()
