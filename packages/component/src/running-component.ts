@@ -45,6 +45,13 @@ export interface ComponentStatus {
   readonly fields: object
   /** A few words for the message of a node that is ready. */
   readonly summary?: string
+  /** What a person should put right. `status` and `doctor` show them, and the node stays ready. */
+  readonly warnings?: readonly {
+    readonly name: string
+    readonly message: string
+    /** What to do. */
+    readonly fix: string
+  }[]
 }
 
 /** What a node itself asks of the network. */

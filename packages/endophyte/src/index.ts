@@ -88,10 +88,8 @@ export {
   type AcceleratorProbe,
   type AcceleratorProbeInit,
   probeAccelerator,
-  probeQemu,
-  type QemuProbe,
-  type QemuProbeInit,
-} from './qemu/probe.ts'
+} from './probe-accelerator.ts'
+export { probeQemu, type QemuProbe, type QemuProbeInit } from './qemu/probe.ts'
 export { probeTiers, type TierProbe, type TierProbeInit } from './probe-tiers.ts'
 export {
   DiskError,

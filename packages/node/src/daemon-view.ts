@@ -109,7 +109,7 @@ export class DaemonView {
     const { state } = bootstrap
     const failing = this.checks().find(({ ok }) => !ok)
     const statuses = components.statuses()
-    const warnings = this.#here.warnings.all
+    const warnings = [...this.#here.warnings.all, ...statuses.flatMap((one) => one.warnings ?? [])]
     return {
       node,
       version: this.#node.init.version,

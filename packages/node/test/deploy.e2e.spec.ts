@@ -15,7 +15,7 @@ interface Deployed {
   readonly outcome: string
   readonly warnings: readonly string[]
   readonly plan?: { readonly hosts: readonly string[] }
-  readonly vm?: { readonly state: string }
+  readonly vm?: { readonly state: string; readonly accelerator: string }
 }
 
 it(
@@ -58,7 +58,17 @@ it(
     expect(large.stderr).toMatch(/a guest with 1048576 MiB needs \d+ MiB .*; there are \d+ MiB on /)
 
     const vm = { memoryMebibytes: 128, image: 'redis', pacing: { bufferBytes: 2 ** 30 } }
-    expect(await ask(...small)).toMatchObject({ outcome: 'created', vm })
+    const planned = await ask(...small, '--plan')
+    const created = await ask(...small)
+    expect(created).toMatchObject({ outcome: 'created', vm })
+    // Plan, result and status all warn of emulation, or none does.
+    const isEmulated = created.vm?.accelerator === 'tcg'
+    for (const { warnings } of [planned, created]) {
+      expect(warnings.some((line) => /is emulated.* To do: /.test(line))).toBe(isEmulated)
+    }
+    expect(/^warning +VMs .* emulated.*\n +-> ./m.test(await must('status', ...at))).toBe(
+      isEmulated,
+    )
     expect(await ask(...small)).toMatchObject({ outcome: 'unchanged', vm })
     await vi.waitUntil(async () => (await ask(...small)).vm?.state === 'running', PATIENCE)
     const other = await mycelium(...deploy, '--image', 'redis')

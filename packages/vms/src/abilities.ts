@@ -2,6 +2,7 @@
 import type { HostAbilities } from '@mycelium/endophyte'
 import type { ServiceDetails } from '@mycelium/spores'
 import * as z from 'zod'
+import { DETAIL_CHARS_MAX } from './constants.ts'
 import { hardwareName, machineArchitecture } from './hardware.ts'
 
 /** Versions of definitions that this one reads. Released nodes that say nothing read the first. */
@@ -22,14 +23,20 @@ const hosting = z.object({
   /** Absent: it emulates. */
   kvmMaker: z.tuple([hardwareName]).exactOptional(),
   kvmFeatures: names.default([]),
+  /** Why it has no KVM, and what to do. */
+  emulation: z.tuple([z.string(), z.string()]).exactOptional(),
 })
 
-export function detailsOf({ architecture, machineTypes, kvm }: HostAbilities): ServiceDetails {
+export function detailsOf(abilities: HostAbilities): ServiceDetails {
+  const { architecture, machineTypes, kvm, emulation } = abilities
   return {
     ...READS_DEFINITIONS,
     architecture: [architecture],
     machineTypes,
     ...(kvm && { kvmMaker: [kvm.maker], kvmFeatures: kvm.features }),
+    ...(emulation && {
+      emulation: [emulation.reason, emulation.fix].map((text) => text.slice(0, DETAIL_CHARS_MAX)),
+    }),
   }
 }
 
@@ -37,10 +44,11 @@ export function detailsOf({ architecture, machineTypes, kvm }: HostAbilities): S
 export function abilitiesIn(details: ServiceDetails | undefined): HostAbilities | undefined {
   const { data } = hosting.safeParse(details)
   if (data === undefined || !knowsNewVms(details)) return undefined
-  const { architecture, machineTypes, kvmMaker, kvmFeatures: features } = data
+  const { architecture, machineTypes, kvmMaker, kvmFeatures: features, emulation } = data
   return {
     architecture: architecture[0],
     machineTypes,
     ...(kvmMaker && { kvm: { maker: kvmMaker[0], features } }),
+    ...(emulation && { emulation: { reason: emulation[0], fix: emulation[1] } }),
   }
 }

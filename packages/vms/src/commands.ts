@@ -120,6 +120,8 @@ const vm = z.lazy(() =>
     cpus: z.int().optional(),
     /** Nodes that host VMs, and cannot go on with this one. */
     unable: unable.optional(),
+    /** Why it runs more slowly than it could, and what to do. Absent: nothing. */
+    warnings: z.array(z.string()).optional(),
     pacing: vmPacing.exactOptional(),
     /** Absent: `memory`. */
     survive: survival.optional(),
@@ -195,6 +197,8 @@ export const VM_COMMANDS = {
         lacks: z.array(z.string()),
         /** Nodes that host VMs, and cannot have this one. Absent as in `vm.list`. */
         unable: unable.optional(),
+        /** As those of a VM. */
+        warnings: z.array(z.string()).optional(),
         /** As it was asked for. A node of the first release ignores that, and leaves this out. */
         survive: survival.optional(),
       }),

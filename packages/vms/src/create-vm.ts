@@ -10,6 +10,7 @@ import { checkPrivate, hostOf, macOf, type VmDefinition } from './definition.ts'
 import { unableOf } from './describe-vm.ts'
 import { planPlatform, type PlatformPlan } from './fit-hosts.ts'
 import { checkKernelArguments } from './host-setup.ts'
+import { hostWarnings } from './host-warnings.ts'
 import type { FoundImage } from './images/images-part.ts'
 import { portsOf } from './images/made-images.ts'
 import { checkHolding, definitionOf, describeNow, vmStart } from './vm-commands.ts'
@@ -110,7 +111,10 @@ export async function vmPlan(
   const hosts = [...(plan?.hosts ?? [])]
   if (input.network) await networkFor(vms, input, options).catch(note)
   const unable = unableOf({ ...input, hosts }, plan?.candidates ?? [])
-  return { hosts, lacks, unable, ...(input.survive && { survive: input.survive }) }
+  const keepsAccelerator = input.accelerator !== undefined
+  const warned =
+    plan && hostWarnings({ ...plan.platform, keepsAccelerator, hosts }, plan.candidates)
+  return { hosts, lacks, unable, ...warned, ...(input.survive && { survive: input.survive }) }
 }
 
 /** What the files of a guest leave its program, at least, where nobody knows what it needs. */

@@ -5,6 +5,8 @@ import type { CommandResult } from './commands.ts'
 import { type HostCandidate, whyNotNew } from './core/plan-vm-hosts.ts'
 import { type GuestSize, memoryFor } from './core/vm-memory.ts'
 import { hostOf, type VmDefinition, volumeNameOf } from './definition.ts'
+import type { KnownHost } from './fit-hosts.ts'
+import { hostWarnings } from './host-warnings.ts'
 import { stateOf, type VmState, type VmView } from './vm-view.ts'
 import type { VmsPart } from './vms-part.ts'
 import { spareCopies, diskMessage, type DiskView } from './volume/describe-disk.ts'
@@ -31,7 +33,7 @@ export function describeVm(
   }: Pick<VmsPart, 'keeperCount' | 'gateway'> & Partial<Pick<VmsPart, 'pair' | 'gateways'>>,
   definition: VmDefinition,
   now: VmView,
-  candidates: readonly HostCandidate[],
+  candidates: readonly KnownHost[],
   disk?: DiskView,
 ): CommandResult<'vm.create'>['vm'] {
   const { name, image, memoryMebibytes, cpus, backups, unprotected } = definition
@@ -65,6 +67,7 @@ export function describeVm(
     memoryMebibytes,
     cpus,
     unable: unableOf(definition, candidates),
+    ...hostWarnings(definition, candidates),
     ...(pacing && { pacing }),
     ...(survive && { survive }),
     ...(volume && {

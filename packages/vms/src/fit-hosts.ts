@@ -26,7 +26,7 @@ export type GuestNeeds = Pick<VmDefinition, 'version' | 'accelerator' | 'hardwar
 export interface PlatformPlan {
   readonly platform: GuestPlatform
   readonly hosts: readonly NodeId[]
-  readonly candidates: readonly HostCandidate[]
+  readonly candidates: readonly KnownHost[]
 }
 
 const TOO_OLD = 'its mycelium is too old for this VM: update it'
@@ -41,7 +41,7 @@ export function judgeHosts(
   hosts: readonly KnownHost[],
   needs: GuestNeeds,
   active?: NodeId,
-): readonly HostCandidate[] {
+): readonly KnownHost[] {
   const platform = platformOf(needs, hosts.find(({ node }) => node === active)?.abilities)
   return hosts.map((host) => {
     const unfit = whyNot(host, needs, platform)

@@ -1,15 +1,34 @@
-import { stat } from 'node:fs/promises'
-import type { ConfigOf, NodeContext, Offer, RunningComponent } from '@mycelium/component'
+import { constants } from 'node:fs'
+import { access, stat } from 'node:fs/promises'
+import { isDeepStrictEqual } from 'node:util'
+import type {
+  ComponentStatus,
+  ConfigOf,
+  NodeContext,
+  Offer,
+  RunningComponent,
+} from '@mycelium/component'
 import { pause } from '@mycelium/interface/system'
-import { type HostAbilities, probeAccelerator, probeQemu } from '@mycelium/endophyte'
+import {
+  type HostAbilities,
+  probeAccelerator,
+  probeQemu,
+  type QemuProbe,
+} from '@mycelium/endophyte'
+import type { GuestImage } from '@mycelium/images'
 import { detailsOf } from './abilities.ts'
 import { VMS_SERVICE } from './constants.ts'
+import { ProbeSchedule } from './core/probe-schedule.ts'
 import { Making } from './images/making.ts'
 import { Refusals } from './refusals.ts'
 import type { VmsShape } from './settings.ts'
 
-/** How late others hear that QEMU was installed, updated or removed. */
-const LOOK_MS = 5_000
+/** How late a change of QEMU or of the KVM device is noticed. */
+const POLL_INTERVAL_MS = 5_000
+
+/** What to do about a missing or broken KVM, where no command helps. */
+const ENABLE_KVM =
+  'enable virtualisation in the firmware, or nested virtualisation if this machine is a VM'
 
 /** For whoever hears of what is fetched for it. */
 const TEST_GUEST = 'a test guest'
@@ -29,11 +48,12 @@ export function createHosting(context: NodeContext, { vms }: ConfigOf<VmsShape>)
     provides: { hosting } satisfies HostingOfNode,
     isBusy: () => vms,
     offers: () => hosting.offers,
+    status: () => hosting.status,
     [Symbol.asyncDispose]: () => hosting[Symbol.asyncDispose](),
   }
 }
 
-/** Finds out what this machine can give guests, and again when its QEMU is another one. */
+/** Finds out what this machine can give guests, and again when QEMU or KVM may have changed. */
 export class Hosting implements AsyncDisposable {
   /** Of QEMU as it is. */
   readonly refusals: Refusals
@@ -41,15 +61,18 @@ export class Hosting implements AsyncDisposable {
   readonly making: Making
   readonly #deps: HostingDeps
   readonly #stopped = new AbortController()
-  #looking: Promise<void> = Promise.resolve()
-  /** Of QEMU as it was asked. */
-  #identity = ''
+  readonly #kvmDevice: string
+  readonly #schedule = new ProbeSchedule()
+  #polling: Promise<void> = Promise.resolve()
+  /** The QEMU that was found last, and the identity that its file had. */
+  #qemu: { readonly probe: QemuProbe; readonly identity: string } | undefined
   /** Whether this machine hosts VMs. */
   isKnown = true
   /** Nothing: it hosts none. */
   abilities: HostAbilities | undefined
 
-  constructor(deps: HostingDeps) {
+  constructor(deps: HostingDeps, kvmDevice = '/dev/kvm') {
+    this.#kvmDevice = kvmDevice
     this.#deps = deps
     this.refusals = new Refusals(deps.clock)
     this.failures = new Refusals(deps.clock, 'failed')
@@ -59,7 +82,7 @@ export class Hosting implements AsyncDisposable {
   /** Until then it hosts none. */
   start(): void {
     this.isKnown = false
-    this.#looking = this.#look()
+    this.#polling = this.#poll()
   }
 
   get offers(): readonly Offer[] {
@@ -68,55 +91,105 @@ export class Hosting implements AsyncDisposable {
     return [{ service: VMS_SERVICE, details: { ...detailsOf(this.abilities), ...reasons } }]
   }
 
+  get status(): ComponentStatus {
+    const { emulation } = this.abilities ?? {}
+    if (emulation === undefined) return { fields: {} }
+    const message = `VMs on this node are emulated, which is much slower: ${emulation.reason}`
+    return { fields: {}, warnings: [{ name: 'KVM', message, fix: emulation.fix }] }
+  }
+
   async [Symbol.asyncDispose](): Promise<void> {
     this.#stopped.abort(new Error('the node stops'))
-    await this.#looking
+    await this.#polling
   }
 
-  async #look(): Promise<void> {
+  async #poll(): Promise<void> {
     const { signal } = this.#stopped
-    let program = ''
+    const { clock, logger } = this.#deps
     while (!signal.aborted) {
-      // Where there is none, looking for it costs nothing.
-      if (program === '' || (await identify(program)) !== this.#identity) {
-        program = await this.#probe()
-        this.#identity = await identify(program)
-        this.isKnown = true
+      try {
+        await this.#probeIfDue()
+      } catch (error) {
+        if (!signal.aborted && (this.abilities !== undefined || !this.isKnown))
+          logger.log('info', 'no VMs are hosted here', { why: String(error) })
+        this.abilities = undefined
+        this.#qemu = undefined
+        this.#schedule.reset()
       }
-      await pause(LOOK_MS, signal, this.#deps.clock)
+      this.isKnown = true
+      await pause(POLL_INTERVAL_MS, signal, clock)
     }
   }
 
-  /** Resolves with the path of QEMU; empty: there is none that serves. */
-  async #probe(): Promise<string> {
-    const { signal } = this.#stopped
-    const { logger } = this.#deps
+  /** Rejects if there is no usable QEMU. */
+  async #probeIfDue(): Promise<void> {
+    const { clock, logger } = this.#deps
+    const qemu = await this.#findQemu()
+    // It is read first, so that a change during the probe leads to another probe.
+    const device = await identifyDevice(this.#kvmDevice)
+    const identity = `${qemu.identity} ${device}`
+    if (!this.#schedule.isDue(identity, clock.now())) return
+    const { abilities, reason } = await this.#probe(qemu.probe)
+    const isEmulated = abilities.kvm === undefined
+    const hasFailed = isEmulated && device !== undefined
+    this.#schedule.record(identity, { hasFailed, now: clock.now() })
+    if (isDeepStrictEqual(abilities, this.abilities)) return
+    if (!isDeepStrictEqual(abilities.kvm, this.abilities?.kvm)) this.refusals.clear()
+    this.abilities = abilities
+    logger.log('info', 'VMs are hosted here', { isEmulated, reason })
+  }
+
+  async #findQemu(): Promise<{ readonly probe: QemuProbe; readonly identity: string }> {
+    const known = this.#qemu
+    if (known && (await identifyProgram(known.probe.binary)) === known.identity) return known
     this.refusals.clear()
-    try {
-      const qemu = await probeQemu({ signal })
-      const image = async () => {
-        const { prepareGuestImage } = await import('./images/guest-makers.ts')
-        return await this.making.prepare(TEST_GUEST, (init) =>
-          prepareGuestImage({ ...init, signal }),
-        )
-      }
-      const { processor, reason } = await probeAccelerator({ qemu, image, signal })
-      const { architecture, machineTypes } = qemu
-      this.abilities = { architecture, machineTypes, ...(processor && { kvm: processor }) }
-      logger.log('info', 'VMs are hosted here', { isEmulated: processor === undefined, reason })
-      return qemu.binary
-    } catch (error) {
-      const why = String(error)
-      if (this.abilities !== undefined || !this.isKnown)
-        logger.log('info', 'no VMs are hosted here', { why })
-      this.abilities = undefined
-      return ''
-    }
+    const probe = await probeQemu({ signal: this.#stopped.signal })
+    this.#qemu = { probe, identity: await identifyProgram(probe.binary) }
+    return this.#qemu
+  }
+
+  async #probe(qemu: QemuProbe): Promise<{ abilities: HostAbilities; reason: string }> {
+    const {
+      processor,
+      reason,
+      fix = ENABLE_KVM,
+    } = await probeAccelerator({
+      qemu,
+      image: () => this.#prepareGuest(),
+      kvmDevice: this.#kvmDevice,
+      signal: this.#stopped.signal,
+    })
+    const { architecture, machineTypes } = qemu
+    const accelerator = processor ? { kvm: processor } : { emulation: { reason, fix } }
+    return { abilities: { architecture, machineTypes, ...accelerator }, reason }
+  }
+
+  async #prepareGuest(): Promise<GuestImage> {
+    const { signal } = this.#stopped
+    const { prepareGuestImage } = await import('./images/guest-makers.ts')
+    return await this.making.prepare(TEST_GUEST, (init) => prepareGuestImage({ ...init, signal }))
   }
 }
 
-/** Another after an update. */
-async function identify(path: string): Promise<string> {
+/** A text that changes when the program is updated. */
+async function identifyProgram(path: string): Promise<string> {
   const { ino, mtimeMs } = await stat(path).catch(() => ({ ino: 0, mtimeMs: 0 }))
   return `${ino} ${mtimeMs}`
+}
+
+/**
+ * A text that changes with the device's permissions; undefined if there is no device. It has no
+ * change time, because logind rewrites the device's ACL at each login.
+ */
+async function identifyDevice(path: string): Promise<string | undefined> {
+  try {
+    const { ino, mode, uid, gid } = await stat(path)
+    const isOpen = await access(path, constants.R_OK | constants.W_OK).then(
+      () => true,
+      () => false,
+    )
+    return `${ino} ${mode} ${uid} ${gid} ${isOpen}`
+  } catch {
+    return undefined
+  }
 }

@@ -4,7 +4,7 @@ import type { Clock, NodeId } from '@mycelium/interface'
 import type { PrimaryState } from '@mycelium/spores/component'
 import { abilitiesIn } from './abilities.ts'
 import { VMS_SERVICE } from './constants.ts'
-import { type HostCandidate, planVmHosts } from './core/plan-vm-hosts.ts'
+import { planVmHosts } from './core/plan-vm-hosts.ts'
 import type { VmDefinition } from './definition.ts'
 import { judgeHosts, type KnownHost } from './fit-hosts.ts'
 import { type Holders, hostCandidates, readHolders } from './host-candidates.ts'
@@ -46,7 +46,7 @@ export class Placement {
   }
 
   /** Nodes that host VMs, with what others than this one leave them, and why one cannot have it. */
-  async candidates(definition: VmDefinition): Promise<readonly HostCandidate[]> {
+  async candidates(definition: VmDefinition): Promise<readonly KnownHost[]> {
     const { name, hardware } = definition
     const active = hardware ? undefined : await this.#deps.activeOf(name)
     const offers = this.#deps.offersOf(VMS_SERVICE)

@@ -1,5 +1,6 @@
 import type { Clock, MonotonicMs } from '@mycelium/interface'
 import type { ServiceDetails } from '@mycelium/spores'
+import { DETAIL_CHARS_MAX } from './constants.ts'
 import type { VmDefinition } from './definition.ts'
 
 /**
@@ -13,8 +14,6 @@ const VALID_MS: Readonly<Record<Kind, number>> = { refused: 60 * 60_000, failed:
 const UNCHANGED_MS = 10_000
 /** Of VMs that are named to others, the newest. */
 const NAMED_MAX = 16
-/** Of a text in the registry: with a longer one it drops all that this node tells. */
-const CHARS_MAX = 512
 
 interface Refusal {
   readonly why: string
@@ -63,7 +62,9 @@ export class Refusals {
   get details(): ServiceDetails {
     const valid = [...this.#all].filter(([, refusal]) => this.#isValid(refusal))
     if (valid.length === 0) return {}
-    return { [this.#kind]: valid.map(([key, { why }]) => `${key} ${why}`.slice(0, CHARS_MAX)) }
+    return {
+      [this.#kind]: valid.map(([key, { why }]) => `${key} ${why}`.slice(0, DETAIL_CHARS_MAX)),
+    }
   }
 
   #isValid(refusal: Refusal | undefined): boolean {

@@ -26,7 +26,7 @@ test.each([
 
 test('a host that does not start is named with why, for as long as it is missed', () => {
   const candidates = [b, c].map((node) => {
-    return { node, vms: 0, rivals: 0, isGateway: false, failure: 'no room' }
+    return { node, vms: 0, rivals: 0, isGateway: false, cores: 2, failure: 'no room' }
   })
   const messageWith = (inSync: readonly NodeId[]): string => {
     const now = runs({ state: 'running', inSync })
@@ -39,7 +39,7 @@ test('a host that does not start is named with why, for as long as it is missed'
 
 test('what node would help is told, whatever waits for it, and why others cannot', () => {
   const now = runs({ state: 'running', inSync: [], isWaiting: true })
-  const candidate = { vms: 0, rivals: 0, isGateway: false }
+  const candidate = { vms: 0, rivals: 0, isGateway: false, cores: 2 }
   const candidates = [
     { ...candidate, node: a, unfit: 'it was updated since' },
     { ...candidate, node: b, unfit: 'it is an ARM machine' },

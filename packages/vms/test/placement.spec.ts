@@ -49,8 +49,9 @@ async function planNew(ranks: Record<string, Standing['rank']>, backups: number)
 
 it('a new VM goes to the trusted, then the unproven, and says why not to the barred', async () => {
   const unable = [{ node: 'a', why: 'it is barred: see mycelium trust a' }]
-  expect(await planNew(RANKS, 0)).toEqual({ hosts: ['c'], lacks: [], unable })
-  expect(await planNew(RANKS, 2)).toEqual({ hosts: ['c', 'b'], lacks: [], unable })
+  const rest = { lacks: [], unable, warnings: [expect.stringMatching(/^the guest is emulated/)] }
+  expect(await planNew(RANKS, 0)).toEqual({ hosts: ['c'], ...rest })
+  expect(await planNew(RANKS, 2)).toEqual({ hosts: ['c', 'b'], ...rest })
   expect((await planNew({ a: 'barred' }, 0)).lacks).toEqual([
     'no node can run it (a: it is barred: see mycelium trust a)',
   ])

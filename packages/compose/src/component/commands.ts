@@ -118,6 +118,8 @@ export const PROJECT_COMMANDS = {
         settings,
         hosts: z.array(nodeId),
         lacks: lines,
+        /** Why its guest runs more slowly than it could, and what to do. */
+        warnings: lines.optional(),
         changes: lines,
       }),
     ),

@@ -253,9 +253,11 @@ function checkPageSize({ pageBytes }: DoctorFacts): DoctorCheck {
 
 /** A clock that a node warns of is not called ok beside that. */
 function checkClockAndNode(facts: DoctorFacts): DoctorCheck[] {
-  const warned = (facts.node?.warnings ?? []).map(({ name, message: detail, fix }): DoctorCheck => {
-    return { name, status: 'warn', detail, fix }
-  })
+  const { accelerator, node } = facts
+  const warned = (node?.warnings ?? [])
+    // The check of KVM has said that already, unless the node runs as another user.
+    .filter(({ message }) => !accelerator || !message.endsWith(accelerator.reason))
+    .map(({ name, message: detail, fix }): DoctorCheck => ({ name, status: 'warn', detail, fix }))
   const clock = checkClock(facts)
   const isOverruled = clock.status === 'ok' && warned.some(({ name }) => name === clock.name)
   return isOverruled ? warned : [clock, ...warned]

@@ -149,3 +149,15 @@ test('the clock is ok only if the node that runs has nothing against it', () => 
   ])
   expect(ok).toBe(true)
 })
+
+test("the node's warning of KVM is shown only if it has another reason than the check", () => {
+  const node = {
+    members: [],
+    warnings: [{ name: 'KVM', message: 'emulated: closed', fix: 'open' }],
+  }
+  const linesFor = (reason: string): number =>
+    examine({ ...good, accelerator: { name: 'tcg', reason }, node }).checks.filter(
+      ({ name }) => name === 'KVM',
+    ).length
+  expect([linesFor('closed'), linesFor('absent')]).toEqual([1, 2])
+})

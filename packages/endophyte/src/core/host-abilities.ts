@@ -20,6 +20,8 @@ export interface HostAbilities {
   readonly machineTypes: readonly string[]
   /** Absent: it emulates. */
   readonly kvm?: HostProcessor
+  /** Why it has no KVM and what to do, for people. Absent: it has KVM, or does not tell. */
+  readonly emulation?: { readonly reason: string; readonly fix: string }
 }
 
 /** What runs a guest, alike on all of its hosts. */
@@ -89,7 +91,7 @@ export function platformsOn(
     .map((maker) => processors.filter((one) => one.maker === maker))
     .toSorted((one, other) => other.length - one.length)
   return [
-    ...groups.map((group) => accelerated(architecture, group)),
+    ...groups.map((group) => acceleratedPlatform(architecture, group)),
     emulatedPlatform(architecture),
   ]
 }
@@ -100,8 +102,12 @@ function machineOf(architecture: QemuArchitecture): Omit<GuestHardware, 'cpuMode
   return { architecture, machineType, hasAcpi: architecture === 'x86_64' }
 }
 
-/** @param processors - at least one, all of one maker */
-function accelerated(
+/**
+ * The machine of a new guest under KVM, with the features that all `processors` have.
+ *
+ * @param processors - at least one, all of one maker
+ */
+export function acceleratedPlatform(
   architecture: QemuArchitecture,
   processors: readonly HostProcessor[],
 ): GuestPlatform {

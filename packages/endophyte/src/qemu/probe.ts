@@ -1,19 +1,12 @@
 import { execFile } from 'node:child_process'
 import { constants } from 'node:fs'
-import { access, readFile, stat } from 'node:fs/promises'
+import { access } from 'node:fs/promises'
 import { delimiter, join } from 'node:path'
 import { promisify } from 'node:util'
-import {
-  type GuestImage,
-  guestKernelArguments,
-  hostArchitecture,
-  isGuestReady,
-} from '@mycelium/images'
+import { hostArchitecture } from '@mycelium/images'
 import type { AbortOptions } from '@mycelium/interface'
-import { type HostProcessor, readProcessor } from '../core/host-abilities.ts'
-import type { QemuAccelerator, QemuArchitecture, QemuMachine } from '../core/qemu-command.ts'
+import type { QemuAccelerator, QemuArchitecture } from '../core/qemu-command.ts'
 import {
-  cpuModelOf,
   formatVersion,
   isOlder,
   machineTypeOf,
@@ -28,8 +21,6 @@ import {
 } from '../core/qemu-probe.ts'
 import { NoQemuError, QemuFeatureError, QemuStartError, QemuVersionError } from '../errors.ts'
 import { connectQmp, type QmpClient } from '../qmp/client.ts'
-import { openNamelessFile } from './nameless-file.ts'
-import { createQemu } from './qemu.ts'
 import { createProbeSpawner, type QemuSpawner } from './spawner.ts'
 
 export interface QemuProbeInit extends AbortOptions {
@@ -83,130 +74,6 @@ export async function probeQemu(init: QemuProbeInit = {}): Promise<QemuProbe> {
   return { architecture, binary, version, machineType, machineTypes }
 }
 
-export interface AcceleratorProbe {
-  readonly accelerator: QemuAccelerator
-  /** What guests see of this machine's; absent: theirs is emulated. */
-  readonly processor?: HostProcessor
-  /** Why, for people. */
-  readonly reason: string
-  /** What would give this user KVM, as a command; absent where none does. */
-  readonly fix?: string
-}
-
-export interface AcceleratorProbeInit extends AbortOptions {
-  readonly qemu: QemuProbe
-  /** What is booted; made only where there is a KVM to try. A few instructions would prove little:
-   * a KVM was seen that ran firmware and boot loader but no kernel. */
-  readonly image: GuestImage | (() => Promise<GuestImage>)
-  /** @default one whose program ends with this process */
-  readonly spawner?: QemuSpawner
-  /** @default '/dev/kvm' */
-  readonly kvmDevice?: string
-}
-
-/** A guest with KVM is ready after 1 s; with KVM inside KVM after a few. In milliseconds. */
-const KVM_PROBE_LIMIT_MS = 8_000
-const KVM_PROBE_MEMORY_BYTES = 128 * 1_048_576
-
-/**
- * `kvm` if the demo guest really boots with it, otherwise `tcg`, which runs everywhere but slower.
- * Takes 8 s at most. The caller keeps the result. Rejects only on abort.
- */
-export async function probeAccelerator(init: AcceleratorProbeInit): Promise<AcceleratorProbe> {
-  const { qemu, kvmDevice = '/dev/kvm', signal } = init
-  const tcg = (reason: string): AcceleratorProbe => ({ accelerator: 'tcg', reason })
-  signal?.throwIfAborted()
-  if (qemu.architecture !== hostArchitecture()) return tcg('the guest has another architecture')
-  try {
-    await access(kvmDevice, constants.R_OK | constants.W_OK)
-  } catch (error) {
-    if ((error as NodeJS.ErrnoException).code !== 'EACCES') {
-      return tcg(`${kvmDevice} does not exist: no hardware virtualisation here`)
-    }
-    const fix = await accessFix(kvmDevice)
-    return { ...tcg(`${kvmDevice} may not be opened by this user`), fix }
-  }
-  try {
-    const processor = await findProcessor(init)
-    const image = typeof init.image === 'function' ? await init.image() : init.image
-    await bootWithKvm(init, image)
-    return { accelerator: 'kvm', processor, reason: 'a guest boots with it' }
-  } catch (error) {
-    signal?.throwIfAborted()
-    const words = error instanceof QemuStartError ? firstLine(error.output) : ''
-    const why = words !== '' ? words : error instanceof Error ? error.message : String(error)
-    return tcg(`${kvmDevice} exists but does not run a guest: ${why}`)
-  }
-}
-
-/** What lets this user open a device: its group, where that may, as on Debian and Ubuntu. */
-export async function accessFix(device: string, groupFile = '/etc/group'): Promise<string> {
-  const { mode, gid } = await stat(device)
-  const groups = await readFile(groupFile, 'utf8').catch(() => '')
-  const [, name] = new RegExp(`^([^:]+):[^:]*:${gid}:`, 'm').exec(groups) ?? []
-  const isForGroup = (mode & 0o060) === 0o060 && gid !== 0
-  if (!isForGroup || name === undefined) return `sudo chown $USER ${device}`
-  return `sudo usermod -aG ${name} $USER, then log in again`
-}
-
-/** Of arm64: maker, part and revision, which a guest's kernel adapts itself to. */
-const ARM_PROCESSOR = '/sys/devices/system/cpu/cpu0/regs/identification/midr_el1'
-
-/** Rejects if guests would lack what those on other hosts have. */
-async function findProcessor({ qemu, signal }: AcceleratorProbeInit): Promise<HostProcessor> {
-  if (qemu.architecture === 'aarch64') {
-    return { maker: (await readFile(ARM_PROCESSOR, 'utf8')).trim(), features: [] }
-  }
-  const options = signal ? { signal } : {}
-  const { model } = await converse(qemu.binary, 'kvm', options, async (qmp) => {
-    return await qmp.execute('query-cpu-model-expansion', { type: 'full', model: { name: 'host' } })
-  })
-  return readProcessor(model.props ?? {})
-}
-
-async function bootWithKvm(init: AcceleratorProbeInit, image: GuestImage): Promise<void> {
-  const limit = AbortSignal.timeout(KVM_PROBE_LIMIT_MS)
-  const signal = init.signal ? AbortSignal.any([init.signal, limit]) : limit
-  const { architecture, binary, machineType } = init.qemu
-  const machine: QemuMachine = {
-    architecture,
-    accelerator: 'kvm',
-    machineType,
-    cpuModel: cpuModelOf(architecture, 'kvm'),
-    memoryBytes: KVM_PROBE_MEMORY_BYTES,
-    vcpus: 1,
-    deviceArguments: [],
-    kernelArguments: guestKernelArguments(architecture, { memoryMebibytes: 1 }),
-  }
-  await using memory = await openNamelessFile(machine.memoryBytes)
-  await using qemu = createQemu(
-    { spawner: init.spawner ?? createProbeSpawner() },
-    {
-      binary,
-      machine,
-      role: 'run',
-      memoryFd: memory.fd,
-      ...image,
-    },
-  )
-  await new Promise<void>((resolve, reject) => {
-    signal.addEventListener('abort', () => {
-      reject(new Error(`it printed nothing in ${KVM_PROBE_LIMIT_MS / 1_000} s`))
-    })
-    qemu.addEventListener('console', ({ detail }) => {
-      if (isGuestReady(detail.line)) resolve()
-    })
-    qemu
-      .start({ signal })
-      .then(async () => {
-        await qemu.cont()
-        await qemu.exited
-        throw new Error('QEMU ended')
-      })
-      .catch(reject)
-  })
-}
-
 /** @returns what `--version` prints */
 async function askVersion(binary: string, { signal }: AbortOptions): Promise<string> {
   try {
@@ -236,11 +103,11 @@ async function ask(binary: string, options: AbortOptions): Promise<QemuAnswers> 
   })
 }
 
-/** With a QEMU that has no machine. */
-async function converse<Answer>(
+/** Sends QMP commands to a QEMU that has no machine, and ends it afterwards. */
+export async function converse<Answer>(
   binary: string,
   accelerator: QemuAccelerator,
-  options: AbortOptions,
+  options: AbortOptions & { readonly spawner?: QemuSpawner },
   use: (qmp: QmpClient) => Promise<Answer>,
 ): Promise<Answer> {
   const limit = AbortSignal.timeout(ASK_LIMIT_MS)
@@ -260,7 +127,7 @@ async function converse<Answer>(
     '-mon',
     'chardev=qmp,mode=control',
   ]
-  const process = await createProbeSpawner().spawn(
+  const process = await (options.spawner ?? createProbeSpawner()).spawn(
     binary,
     args,
     ['ignore', 'ignore', 'ignore', 'socket'],
@@ -294,14 +161,4 @@ async function findProgram(name: string, searchPath: string): Promise<string | u
       return path
   }
   return undefined
-}
-
-/** Without the name of the program in front. */
-function firstLine(text: string): string {
-  return (
-    text
-      .trim()
-      .split('\n', 1)[0]
-      ?.replace(/^\S+: /, '') ?? ''
-  )
 }

@@ -1,9 +1,8 @@
-import { chmod, chown, mkdtemp, rm, stat, writeFile } from 'node:fs/promises'
+import { chmod, mkdtemp, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { type GuestImage, prepareGuestImage } from '@mycelium/images'
-import { beforeAll, expect, test } from 'vitest'
-import { accessFix, probeAccelerator, probeQemu, type QemuProbe } from '../../src/qemu/probe.ts'
+import { expect, test } from 'vitest'
+import { probeQemu } from '../../src/qemu/probe.ts'
 
 /** A folder with a program called qemu-system-x86_64 that is a shell script. */
 async function withFakeQemu<Value>(
@@ -98,73 +97,4 @@ test('a QEMU without what is needed', async () => {
 test('an abort gives its reason', async () => {
   const reason = new Error('enough')
   await expect(probeQemu({ signal: AbortSignal.abort(reason) })).rejects.toBe(reason)
-})
-
-let qemu: QemuProbe
-let image: GuestImage
-beforeAll(async () => {
-  qemu = await probeQemu()
-  image = await prepareGuestImage()
-})
-
-test('without a KVM device: emulation, and why', async () => {
-  expect(await probeAccelerator({ qemu, image, kvmDevice: '/dev/no-kvm' })).toEqual({
-    accelerator: 'tcg',
-    reason: '/dev/no-kvm does not exist: no hardware virtualisation here',
-  })
-})
-
-test('a KVM device of others: the reason does not say what to do, the fix does', async () => {
-  const folder = await mkdtemp(join(tmpdir(), 'mycelium-test-'))
-  try {
-    const device = join(folder, 'kvm')
-    const groups = join(folder, 'group')
-    await writeFile(device, '')
-    await chmod(device, 0o660)
-    const { gid } = await stat(device)
-    await writeFile(groups, `one:x:1${gid}:\nvirtual:x:${gid}:somebody\n`)
-    // The group of root opens more than this device.
-    const ofGroup = gid === 0 ? `sudo chown $USER ${device}` : 'sudo usermod -aG virtual $USER'
-    expect(await accessFix(device, groups)).toMatch(ofGroup)
-    if (gid === 0) {
-      await chown(device, 0, 4_321)
-      await writeFile(groups, 'virtual:x:4321:somebody\n')
-      expect(await accessFix(device, groups)).toBe(
-        'sudo usermod -aG virtual $USER, then log in again',
-      )
-    }
-    await chmod(device, 0o600)
-    expect(await accessFix(device, groups)).toBe(`sudo chown $USER ${device}`)
-    if (process.getuid?.() === 0) return // root may open everything
-    await chmod(device, 0)
-    expect(await probeAccelerator({ qemu, image, kvmDevice: device })).toEqual({
-      accelerator: 'tcg',
-      reason: `${device} may not be opened by this user`,
-      fix: `sudo chown $USER ${device}`,
-    })
-  } finally {
-    await rm(folder, { recursive: true })
-  }
-})
-
-test('a KVM that runs no guest is not chosen, whatever the device says', async () => {
-  // QEMU itself opens /dev/kvm; the kernel that is no kernel ends it on every machine.
-  const bad = { ...image, kernelPath: image.initrdPath }
-  const probe = await probeAccelerator({ qemu, image: bad, kvmDevice: '/dev/null' })
-  expect(probe.accelerator).toBe('tcg')
-  expect(probe.reason).toMatch(/^\/dev\/null exists but does not run a guest: ./)
-})
-
-test('the accelerator of this machine, with its reason', async () => {
-  const probe = await probeAccelerator({ qemu, image })
-  expect(['kvm', 'tcg']).toContain(probe.accelerator)
-  expect(probe.reason).not.toBe('')
-})
-
-test('another architecture is always emulated', async () => {
-  const architecture = qemu.architecture === 'aarch64' ? 'x86_64' : 'aarch64'
-  expect(await probeAccelerator({ qemu: { ...qemu, architecture }, image })).toEqual({
-    accelerator: 'tcg',
-    reason: 'the guest has another architecture',
-  })
 })

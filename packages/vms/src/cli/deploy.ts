@@ -12,7 +12,7 @@ import { imageName } from '../images/commands.ts'
 import { memoryFor } from '../core/vm-memory.ts'
 import { isMadeHere } from '../images/made-images.ts'
 import { type Deployment, planDeployment } from './manifest.ts'
-import { createVm, describeNewVm } from './new-vm.ts'
+import { createVm, describeNewVm, warningLine } from './new-vm.ts'
 import { renderVms, type Vm } from './vm.ts'
 
 interface DeployOptions extends NodeOptions {
@@ -52,8 +52,9 @@ export async function deployManifest(
   const lines = isAwaited
     ? await describeNewVm(made, options, context)
     : renderVms([made], context.typed)
-  context.result('mycelium.deploy/1', { outcome, vm: made, warnings }, () => [
-    ...warnings.map(warningLine),
+  const all = [...warnings, ...(made.warnings ?? [])]
+  context.result('mycelium.deploy/1', { outcome, vm: made, warnings: all }, () => [
+    ...all.map(warningLine),
     ...(existing ? [`${vm.name} is there already, as the manifest says`] : []),
     ...lines,
   ])
@@ -88,9 +89,10 @@ async function showPlan(
     return { hosts: [], lacks: unknownWithoutNode(vm) }
   })
   const { name, image, memoryMebibytes, backups, pacing, survive } = vm
-  const { hosts, lacks, unable = [] }: Found = found
+  const { hosts, lacks, unable = [], warnings: ofHosts = [] }: Found = found
   const all = [
     ...warnings,
+    ...ofHosts,
     ...lacks,
     ...unable.map(({ node, why }) => `${node} cannot have it: ${why}`),
   ]
@@ -117,6 +119,7 @@ interface Found {
   readonly hosts: readonly string[]
   readonly lacks: readonly string[]
   readonly unable?: CommandResult<'vm.plan'>['unable']
+  readonly warnings?: readonly string[] | undefined
 }
 
 async function lacksOf(vm: NewVm, options: DeployOptions, context: CommandContext): Promise<Found> {
@@ -169,5 +172,3 @@ export function differencesOf(existing: Vm, wanted: NewVm): string[] {
     is === shouldBe ? [] : [`${what} ${is}, not ${shouldBe}`],
   )
 }
-
-const warningLine = (warning: string): string => `warning: ${warning}`

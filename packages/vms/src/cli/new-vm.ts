@@ -1,6 +1,6 @@
 import { setTimeout } from 'node:timers/promises'
 import { NotReadyError } from '@mycelium/component'
-import { type CommandContext, type NodeOptions, pathsOf } from '@mycelium/component/cli'
+import { type CommandContext, inOneLine, type NodeOptions, pathsOf } from '@mycelium/component/cli'
 import { carryOut, type CommandOptions, type CommandResult } from '../commands.ts'
 import { newVmLines } from '../core/vm-lines.ts'
 
@@ -81,3 +81,5 @@ export async function describeNewVm(
       return newVmLines(found).map((line) => typed(line))
   }
 }
+
+export const warningLine = (warning: string): string => inOneLine(`warning: ${warning}`)

@@ -22,7 +22,7 @@ import {
   vmName,
   vmPorts,
 } from '../commands.ts'
-import { createVm, describeNewVm } from './new-vm.ts'
+import { createVm, describeNewVm, warningLine } from './new-vm.ts'
 
 /** While its backups do not keep up. */
 const BEST_EFFORT = { emergencyPause: false, outputCommit: 'best-effort' } as const
@@ -104,6 +104,7 @@ export function addCreate(vm: Command, act: Act): void {
       const name = checkArgument(create.args[0] ?? '', vmName)
       const { input, options } = readCreateOptions(name, given)
       const made = await createVm(input, options, context)
+      for (const warning of made.warnings ?? []) context.note(warningLine(warning))
       await noteSharing(made, input.apartFrom ?? [], options, context)
       const lines = context.isForPeople ? await describeNewVm(made, options, context) : []
       context.result('mycelium.vm.create/1', { vm: made }, () => lines)

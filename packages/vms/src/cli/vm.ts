@@ -21,6 +21,7 @@ import {
   type CommandResult,
   vmName,
 } from '../commands.ts'
+import { warningLine } from './new-vm.ts'
 import { addCreate } from './vm-create.ts'
 
 interface ProtectOptions extends NodeOptions {
@@ -223,6 +224,7 @@ function renderVm(
     ...renderVms([vm], typed),
     ...renderVolume(vm).map((line) => typed(line)),
     ...renderUnable(vm),
+    ...(vm.warnings ? ['', ...vm.warnings.map(warningLine)] : []),
     ...(vm.unreachable === undefined ? [] : ['', `not reached from here: ${vm.unreachable}`]),
     ...(here ? ['', `here: ${here.role}, ${here.text}`, ...renderPace(here)] : []),
     ...(takeover ? [`taken over at epoch ${takeover.epoch}`] : []),

@@ -66,6 +66,7 @@ export async function planAndDeploy(
   const warnings = [
     ...findings.map(findingLine),
     ...judgeSize(workloads, settings),
+    ...(found?.warnings ?? []),
     ...(isOutgrown
       ? [`its guest keeps its size; a new one would get ${selection.memoryMebibytes} MiB`]
       : []),

@@ -1,0 +1,187 @@
+/** Finds out whether VMs can use KVM here, by booting a guest exactly as a VM is booted. */
+import { constants } from 'node:fs'
+import { access, readFile, stat } from 'node:fs/promises'
+import {
+  type GuestImage,
+  guestKernelArguments,
+  hostArchitecture,
+  isGuestReady,
+} from '@mycelium/images'
+import type { AbortOptions } from '@mycelium/interface'
+import { isBootOverdue, runQueueMsIn } from './core/boot-limit.ts'
+import { acceleratedPlatform, type HostProcessor, readProcessor } from './core/host-abilities.ts'
+import { QemuStartError } from './errors.ts'
+import { createGuardedMachine } from './guarded-machine.ts'
+import type { Machine } from './machine.ts'
+import type { QemuAccelerator } from './core/qemu-command.ts'
+import { converse, type QemuProbe } from './qemu/probe.ts'
+import type { QemuSpawner } from './qemu/spawner.ts'
+
+export interface AcceleratorProbe {
+  readonly accelerator: QemuAccelerator
+  /** What guests see of this machine's; absent: theirs is emulated. */
+  readonly processor?: HostProcessor
+  /** Why, for people. */
+  readonly reason: string
+  /** What would give this user KVM, as a command; absent where none does. */
+  readonly fix?: string
+}
+
+export interface AcceleratorProbeInit extends AbortOptions {
+  readonly qemu: QemuProbe
+  /** What is booted; made only where there is a KVM to try. A few instructions would prove little:
+   * a KVM was seen that ran firmware and boot loader but no kernel. */
+  readonly image: GuestImage | (() => Promise<GuestImage>)
+  /**
+   * Starts the QEMU that is asked about the CPU. The guest always starts under the guard.
+   *
+   * @default one whose program ends with this process
+   */
+  readonly spawner?: QemuSpawner
+  /** @default '/dev/kvm' */
+  readonly kvmDevice?: string
+}
+
+const GUEST_MEMORY_BYTES = 128 * 1_048_576
+/** How often the boot is compared with its time limit. */
+const POLL_INTERVAL_MS = 250
+
+/**
+ * `kvm` if the demo guest really boots with it, otherwise `tcg`, which runs everywhere but slower.
+ * The guest has the user, guard, machine type and CPU of a new VM on this host. It gets 8 s, not
+ * counting the time that it waits for a CPU, and a minute at most. The caller keeps the result.
+ * Rejects only on abort.
+ */
+export async function probeAccelerator(init: AcceleratorProbeInit): Promise<AcceleratorProbe> {
+  const { qemu, kvmDevice = '/dev/kvm', signal } = init
+  const tcg = (reason: string): AcceleratorProbe => ({ accelerator: 'tcg', reason })
+  signal?.throwIfAborted()
+  if (qemu.architecture !== hostArchitecture()) return tcg('the guest has another architecture')
+  try {
+    await access(kvmDevice, constants.R_OK | constants.W_OK)
+  } catch (error) {
+    if ((error as NodeJS.ErrnoException).code !== 'EACCES') {
+      return tcg(`${kvmDevice} does not exist: no hardware virtualisation here`)
+    }
+    const fix = await accessFix(kvmDevice)
+    return { ...tcg(`${kvmDevice} may not be opened by this user`), fix }
+  }
+  try {
+    const processor = await findProcessor(init)
+    const image = typeof init.image === 'function' ? await init.image() : init.image
+    await bootWithKvm(init, image, processor)
+    return { accelerator: 'kvm', processor, reason: 'a guest boots with it' }
+  } catch (error) {
+    signal?.throwIfAborted()
+    return { accelerator: 'tcg', ...explainFailure(error, kvmDevice) }
+  }
+}
+
+/** Explains why no guest booted although this process may open the device. */
+export function explainFailure(
+  error: unknown,
+  device: string,
+): Pick<AcceleratorProbe, 'reason' | 'fix'> {
+  const output = error instanceof QemuStartError ? firstLine(error.output) : ''
+  // Only the QEMU of root runs as another user than the process that starts it.
+  if (output.includes('KVM kernel module: Permission denied')) {
+    return {
+      reason: `${device} may not be opened by QEMU, which runs as nobody with the device's group`,
+      fix: `sudo groupadd -fr kvm && sudo chgrp kvm ${device} && sudo chmod 660 ${device}`,
+    }
+  }
+  const why = output !== '' ? output : error instanceof Error ? error.message : String(error)
+  return { reason: `${device} exists but does not run a guest: ${why}` }
+}
+
+/** What lets this user open a device: its group, where that may, as on Debian and Ubuntu. */
+export async function accessFix(device: string, groupFile = '/etc/group'): Promise<string> {
+  const { mode, gid } = await stat(device)
+  const groups = await readFile(groupFile, 'utf8').catch(() => '')
+  const [, name] = new RegExp(`^([^:]+):[^:]*:${gid}:`, 'm').exec(groups) ?? []
+  const isForGroup = (mode & 0o060) === 0o060 && gid !== 0
+  if (!isForGroup || name === undefined) return `sudo chown $USER ${device}`
+  return `sudo usermod -aG ${name} $USER, then log in again`
+}
+
+/** Of arm64: maker, part and revision, which a guest's kernel adapts itself to. */
+const ARM_PROCESSOR = '/sys/devices/system/cpu/cpu0/regs/identification/midr_el1'
+
+/** Rejects if guests would lack what those on other hosts have. */
+async function findProcessor(init: AcceleratorProbeInit): Promise<HostProcessor> {
+  const { qemu } = init
+  if (qemu.architecture === 'aarch64') {
+    return { maker: (await readFile(ARM_PROCESSOR, 'utf8')).trim(), features: [] }
+  }
+  const { model } = await converse(qemu.binary, 'kvm', init, async (qmp) => {
+    return await qmp.execute('query-cpu-model-expansion', { type: 'full', model: { name: 'host' } })
+  })
+  return readProcessor(model.props ?? {})
+}
+
+async function bootWithKvm(
+  { qemu, signal }: AcceleratorProbeInit,
+  guest: GuestImage,
+  processor: HostProcessor,
+): Promise<void> {
+  const { architecture } = qemu
+  await using machine = createGuardedMachine(
+    {
+      ...acceleratedPlatform(architecture, [processor]),
+      qemu,
+      guest,
+      memoryBytes: GUEST_MEMORY_BYTES,
+      kernelArguments: guestKernelArguments(architecture, { memoryMebibytes: 1 }),
+    },
+    'run',
+  )
+  await boot(machine, signal)
+}
+
+/** Starts the machine and resolves when its guest is ready. The caller disposes of the machine. */
+async function boot(machine: Machine, signal?: AbortSignal): Promise<void> {
+  signal?.throwIfAborted()
+  const { promise, resolve, reject } = Promise.withResolvers<void>()
+  const onAbort = (): void => reject(signal?.reason)
+  const startedAt = performance.now()
+  let runningSince: number | undefined
+  const poll = async (): Promise<void> => {
+    const runQueueMs = runningSince === undefined ? 0 : await readRunQueueMs(machine)
+    const now = performance.now()
+    const elapsedMs = now - startedAt
+    if (!isBootOverdue({ elapsedMs, runningMs: now - (runningSince ?? now), runQueueMs })) return
+    reject(new Error(`it did not boot in ${Math.floor(elapsedMs / 1_000)} s`))
+  }
+  const timer = setInterval(() => void poll().catch(reject), POLL_INTERVAL_MS)
+  signal?.addEventListener('abort', onAbort)
+  machine.addEventListener('console', ({ detail }) => {
+    if (detail.lines.some(isGuestReady)) resolve()
+  })
+  machine
+    .start()
+    .then(async () => {
+      machine.addEventListener('exited', ({ detail }) => {
+        reject(new Error(`QEMU ended: ${detail.reason}`))
+      })
+      await machine.cont()
+      runningSince = performance.now()
+    })
+    .catch(reject)
+  try {
+    await promise
+  } finally {
+    clearInterval(timer)
+    signal?.removeEventListener('abort', onAbort)
+  }
+}
+
+async function readRunQueueMs({ pid, vcpuThreads: [thread] }: Machine): Promise<number> {
+  const path = `/proc/${pid}/task/${thread}/schedstat`
+  return runQueueMsIn(await readFile(path, 'latin1').catch(() => ''))
+}
+
+/** Without the name of the program in front. */
+function firstLine(text: string): string {
+  const [line = ''] = text.trim().split('\n', 1)
+  return line.replace(/^\S+: /, '')
+}

@@ -1,0 +1,18 @@
+import { expect, test } from 'vitest'
+import { isBootOverdue, runQueueMsIn } from '../../src/core/boot-limit.ts'
+
+test.each([
+  ['has run for almost 8 s', 8_100, 7_999, 0, false],
+  ['has run for 8 s', 8_100, 8_000, 0, true],
+  ['has mostly waited for a CPU', 30_100, 30_000, 25_000, false],
+  ['was started late by a slow QEMU', 20_000, 1_000, 0, false],
+  ['has waited for a CPU for a minute', 60_000, 59_000, 58_000, true],
+  ['never ran in a minute', 60_000, 0, 0, true],
+])('a guest that %s', (_, elapsedMs, runningMs, runQueueMs, isOverdue) => {
+  expect(isBootOverdue({ elapsedMs, runningMs, runQueueMs })).toBe(isOverdue)
+})
+
+test('the wait for a CPU is the second field of schedstat, and 0 without that file', () => {
+  expect(runQueueMsIn('900000000 2500000000 77\n')).toBe(2_500)
+  expect(runQueueMsIn('')).toBe(0)
+})
