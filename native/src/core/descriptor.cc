@@ -95,9 +95,10 @@ UniqueFd ReceiveFromShim(const ProcessWatch& process, int socket, FaultScope sco
   }
   if (!uffd.valid()) throw SystemFailure(EPROTO, "recvmsg", "the shim sent no descriptor");
   if (message.user_mode != 0 && scope == FaultScope::kKernelToo) {
-    throw SystemFailure(EPERM, "userfaultfd",
-                        "the program of the shim needs CAP_SYS_PTRACE or "
-                        "vm.unprivileged_userfaultfd=1 for writes by the kernel");
+    throw SystemFailure(
+        EPERM, "userfaultfd",
+        "the program of the shim needs CAP_SYS_PTRACE, "
+        "vm.unprivileged_userfaultfd=1 or /dev/userfaultfd for writes by the kernel");
   }
   return uffd;
 }
@@ -106,9 +107,19 @@ UniqueFd ReceiveFromShim(const ProcessWatch& process, int socket, FaultScope sco
 
 UniqueFd DescriptorOf(const ProcessWatch& process, const TrackerOptions& options,
                       FaultScope scope) {
-  return options.method == DescriptorMethod::kShim
-             ? ReceiveFromShim(process, options.shim_socket, scope)
-             : InjectUserfaultfd(process, scope);
+  if (options.method == DescriptorMethod::kShim) {
+    return ReceiveFromShim(process, options.shim_socket, scope);
+  }
+  try {
+    return InjectUserfaultfd(process, scope);
+  } catch (const SystemFailure& refusal) {
+    if (refusal.code().value() != EPERM || options.shim_socket < 0) throw;
+    try {
+      return ReceiveFromShim(process, options.shim_socket, scope);
+    } catch (const SystemFailure&) {
+      throw refusal;  // it says what would make the usual way work
+    }
+  }
 }
 
 }  // namespace mycelium

@@ -1,5 +1,4 @@
 // Chooses the best tier that serves here.
-#include <array>
 #include <cerrno>
 #include <stdexcept>
 #include <string>
@@ -10,12 +9,9 @@
 namespace mycelium {
 namespace {
 
-constexpr std::array kBestFirst = {TrackerTier::kAsync, TrackerTier::kSync, TrackerTier::kHash,
-                                   TrackerTier::kShadow};
-
 std::unique_ptr<DirtyTracker> TryTier(TrackerTier tier, const TrackerTarget& target,
                                       const TrackerFactory& make) {
-  SelfTest(tier, make);
+  if (tier != TrackerTier::kLog) SelfTest(tier, make);
   return make(tier, target);
 }
 
@@ -47,12 +43,14 @@ const char* TierName(TrackerTier tier) {
       return "async";
     case TrackerTier::kSync:
       return "sync";
+    case TrackerTier::kLog:
+      return "log";
     case TrackerTier::kHash:
       return "hash";
     case TrackerTier::kShadow:
       return "shadow";
   }
-  throw std::invalid_argument("tier must be one of the four");
+  throw std::invalid_argument("tier must be a TrackerTier");
 }
 
 std::unique_ptr<DirtyTracker> MakeTierTracker(TrackerTier tier, const TrackerTarget& target) {
@@ -61,12 +59,14 @@ std::unique_ptr<DirtyTracker> MakeTierTracker(TrackerTier tier, const TrackerTar
       return MakeAsyncTracker(target);
     case TrackerTier::kSync:
       return MakeSyncTracker(target);
+    case TrackerTier::kLog:
+      return MakeLogTracker(target);
     case TrackerTier::kHash:
       return MakeHashTracker(target);
     case TrackerTier::kShadow:
       return MakeShadowTracker(target);
   }
-  throw std::invalid_argument("tier must be one of the four");
+  throw std::invalid_argument("tier must be a TrackerTier");
 }
 
 TrackerReport MakeTracker(const std::shared_ptr<Memory>& memory, const TrackerOptions& options) {
@@ -80,7 +80,8 @@ TrackerReport ChooseTracker(const std::shared_ptr<Memory>& memory, const Tracker
   if (options.pid != 0) target.process = std::make_shared<ProcessWatch>(options.pid);
   if (options.tier) return {TryTier(*options.tier, target, make), {}};
   TrackerReport report;
-  for (const TrackerTier tier : kBestFirst) {
+  for (const TrackerTier tier : kTrackerTiers) {
+    if (tier == TrackerTier::kLog && options.log_socket < 0) continue;
     try {
       report.tracker = TryTier(tier, target, make);
       return report;

@@ -89,9 +89,8 @@ class Trial {
   // Tiers that compare contents see the one page of ours that changed, the others the whole
   // machine page.
   void Expect(size_t host_page) {
-    const bool by_content = tier_ == TrackerTier::kHash || tier_ == TrackerTier::kShadow;
     const size_t first = host_page * host_page_ / kPageBytes;
-    expected_.SetRange(first, first + (by_content ? 1 : host_page_ / kPageBytes));
+    expected_.SetRange(first, first + (ComparesContent(tier_) ? 1 : host_page_ / kPageBytes));
   }
 
   TrackerTier tier_;

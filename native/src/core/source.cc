@@ -34,10 +34,6 @@ Source::Source(std::shared_ptr<Memory> memory, std::shared_ptr<DirtyTracker> tra
       found_(memory_->pages()),
       populated_(memory_->pages()) {}
 
-bool Source::compares() const {
-  return tracker_->tier() == TrackerTier::kHash || tracker_->tier() == TrackerTier::kShadow;
-}
-
 void Source::Require(const PageBitmap& pages) const {
   if (!seeded_) throw NotSeededError();
   if (pages.pages() != this->pages()) {
@@ -251,7 +247,7 @@ void Source::Hold(const PageBitmap& pages) {
 const uint8_t* Source::Recall(size_t page, uint8_t* room) {
   if (const uint8_t* const copy = copies_.Find(page)) return copy;
   if (held_.has_value() && held_->Has(page)) return held_->Data(held_->SlotOf(page));
-  if (!compares()) return Page(page);
+  if (!ComparesContent(tier())) return Page(page);
   std::memcpy(room, Page(page), kPageBytes);
   if (HashPage(room, page) != hashes_[page]) found_.Set(page);
   return room;

@@ -90,8 +90,7 @@ class Source {
   size_t pages() const { return memory_->pages(); }
   size_t staged_pages() const { return staging_.count(); }
   size_t copied_pages() const { return copies_.count(); }
-  // A scan reads all of the memory.
-  bool compares() const;
+  TrackerTier tier() const { return tracker_->tier(); }
   // One hash per page of the shadow.
   std::span<const uint64_t> hashes() const { return hashes_; }
   // Pages of the shadow that are not zero.

@@ -3,6 +3,7 @@
 
 #include <sys/types.h>
 
+#include <array>
 #include <memory>
 #include <optional>
 #include <string>
@@ -16,9 +17,20 @@ namespace mycelium {
 enum class TrackerTier {
   kAsync,   // A: userfaultfd WP_ASYNC + PAGEMAP_SCAN
   kSync,    // B: synchronous userfaultfd-wp with a handler thread
+  kLog,     // the writer's own log of dirty pages
   kHash,    // C: a hash of each page
   kShadow,  // D: comparison with a copy
 };
+
+// Best first.
+inline constexpr std::array kTrackerTiers = {TrackerTier::kAsync, TrackerTier::kSync,
+                                             TrackerTier::kLog, TrackerTier::kHash,
+                                             TrackerTier::kShadow};
+
+// True for the tiers that read all memory at each scan, and do not see a write that was undone.
+constexpr bool ComparesContent(TrackerTier tier) {
+  return tier == TrackerTier::kHash || tier == TrackerTier::kShadow;
+}
 
 class DirtyTracker {
  public:
@@ -45,7 +57,13 @@ struct TrackerOptions {
   // through its own (largest) mapping of the same file.
   pid_t pid = 0;
   DescriptorMethod method = DescriptorMethod::kInject;
-  int shim_socket = -1;  // kShim: a connected unix socket on which the shim sends its descriptor
+  // A connected unix socket on which the shim sends its descriptor. kShim needs it, and kInject
+  // falls back to it where the injection is not permitted.
+  int shim_socket = -1;
+  // A connected unix socket on which the writer serves its dirty log. Without it kLog is not tried.
+  int log_socket = -1;
+  // The writer runs a guest in this memory by KVM, whose page tables a scan must leave alone.
+  bool uses_kvm = false;
 };
 
 struct TrackerRejection {
@@ -60,7 +78,8 @@ struct TrackerReport {
 
 // Makes a tracker. Each tier must first prove itself on a small memory of its own (for another
 // process: in this process, by the same kernel interface, with a write from user mode and one by
-// the kernel). Throws std::system_error if a forced tier cannot serve; kShadow always can.
+// the kernel); kLog is tested by its writer. Throws std::system_error if a forced tier cannot
+// serve; kShadow always can.
 TrackerReport MakeTracker(const std::shared_ptr<Memory>& memory, const TrackerOptions& options);
 
 }  // namespace mycelium

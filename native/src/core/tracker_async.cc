@@ -47,12 +47,19 @@ class AsyncTracker final : public DirtyTracker {
   }
 
  private:
-  // Gets and protects again in one step. Exactly these masks: they take the kernel's fast path,
+  // Finds written pages and protects them again. Exactly these masks take the kernel's fast path,
   // which also reports entries of the page table that are not populated.
+  //
+  // A scan that protects in the same step invalidates its whole range for KVM, which then takes a
+  // fault for every page that the guest merely reads. So under KVM the scan only reads, and each
+  // run is protected by a call of its own. A page stays "written" until then, and the caller
+  // copies it afterwards, so no write is lost. Runs must not be joined across a gap: a write to the
+  // gap between the two steps would be.
   uint64_t ScanOnce(uint64_t from, uint64_t end, PageBitmap& out) {
+    const bool protects_runs = target_.options.uses_kvm;
     kernel::PagemapScanArg scan{};
     scan.size = sizeof(scan);
-    scan.flags = kernel::kScanWpMatching | kernel::kScanCheckWpAsync;
+    scan.flags = kernel::kScanCheckWpAsync | (protects_runs ? 0 : kernel::kScanWpMatching);
     scan.start = from;
     scan.end = end;
     scan.vec = reinterpret_cast<uint64_t>(regions_.data());
@@ -70,6 +77,9 @@ class AsyncTracker final : public DirtyTracker {
       const kernel::PageRegion& region = regions_[static_cast<size_t>(index)];
       // Regions are whole machine pages, which may be several of ours.
       out.SetRange((region.start - start_) / kPageBytes, (region.end - start_) / kPageBytes);
+      if (protects_runs) {
+        SetWriteProtection(uffd_.get(), region.start, region.end - region.start, true);
+      }
     }
     if (scan.walk_end <= from) throw SystemFailure(EIO, "ioctl", "PAGEMAP_SCAN does not advance");
     return scan.walk_end;

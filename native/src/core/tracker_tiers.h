@@ -1,4 +1,4 @@
-// The four tiers, each on its own. MakeTracker chooses between them.
+// The tiers, each on its own. MakeTracker chooses between them.
 #pragma once
 
 #include <functional>
@@ -21,6 +21,7 @@ struct TrackerTarget {
 // Each throws std::system_error, saying why, if it cannot serve.
 std::unique_ptr<DirtyTracker> MakeAsyncTracker(const TrackerTarget& target);
 std::unique_ptr<DirtyTracker> MakeSyncTracker(const TrackerTarget& target);
+std::unique_ptr<DirtyTracker> MakeLogTracker(const TrackerTarget& target);
 std::unique_ptr<DirtyTracker> MakeHashTracker(const TrackerTarget& target);
 std::unique_ptr<DirtyTracker> MakeShadowTracker(const TrackerTarget& target);
 

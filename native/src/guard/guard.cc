@@ -1,7 +1,7 @@
 // mycelium-guard: runs one program (QEMU) and makes sure that it does not outlive its lease.
 //
-//   mycelium-guard --deadline-fd N --host-pid P [--uid U --gid G] [--keep-fd N]...
-//                  [--ready-fd N] [--release-path PATH] -- PROGRAM ARG...
+//   mycelium-guard --deadline-fd N --host-pid P [--uid U --gid G [--group G]]
+//                  [--keep-fd N]... [--ready-fd N] [--release-path PATH] -- PROGRAM ARG...
 //
 // One byte comes over --ready-fd when the program runs; then it is closed.
 //
@@ -75,6 +75,9 @@ struct Options {
   bool has_user = false;
   uid_t uid = 0;
   gid_t gid = 0;
+  /// The one supplementary group that the program keeps, if `group_count` is 1.
+  gid_t group = 0;
+  std::size_t group_count = 0;
   const char* release_path = nullptr;
   int kept[kKeptMax];
   int kept_count = 0;
@@ -120,6 +123,9 @@ Options ParseArguments(char** arguments) {
     } else if (strcmp(name, "--gid") == 0) {
       options.gid = ParseNumber(value, name);
       has_gid = true;
+    } else if (strcmp(name, "--group") == 0) {
+      options.group = ParseNumber(value, name);
+      options.group_count = 1;
     } else if (strcmp(name, "--ready-fd") == 0) {
       options.ready_fd = static_cast<int>(ParseNumber(value, name));
     } else if (strcmp(name, "--release-path") == 0) {
@@ -134,11 +140,12 @@ Options ParseArguments(char** arguments) {
   }
   options.has_user = has_uid;
   if (has_uid != has_gid) Fail(kExitUsage, "--uid and --gid go together", 0);
+  if (options.group_count != 0 && !has_uid) Fail(kExitUsage, "--group needs --uid", 0);
   if (options.program == nullptr || options.program[0] == nullptr || options.deadline_fd < 0 ||
       options.host <= 0) {
     Fail(kExitUsage,
-         "usage: mycelium-guard --deadline-fd N --host-pid P [--uid U --gid G] [--keep-fd N]... "
-         "[--ready-fd N] [--release-path PATH] -- PROGRAM ARG...",
+         "usage: mycelium-guard --deadline-fd N --host-pid P [--uid U --gid G [--group G]] "
+         "[--keep-fd N]... [--ready-fd N] [--release-path PATH] -- PROGRAM ARG...",
          0);
   }
   return options;
@@ -197,9 +204,9 @@ class KillTimer {
   sigprocmask(SIG_SETMASK, &none, nullptr);
   signal(SIGPIPE, SIG_DFL);
   const bool is_user_set =
-      !options.has_user ||
-      (setgroups(0, nullptr) == 0 && setresgid(options.gid, options.gid, options.gid) == 0 &&
-       setresuid(options.uid, options.uid, options.uid) == 0);
+      !options.has_user || (setgroups(options.group_count, &options.group) == 0 &&
+                            setresgid(options.gid, options.gid, options.gid) == 0 &&
+                            setresuid(options.uid, options.uid, options.uid) == 0);
   // After the change of user, which clears it. If the guard died before this line, no signal comes.
   const bool dies_with_guard = is_user_set && prctl(PR_SET_PDEATHSIG, SIGKILL) == 0;
   if (dies_with_guard && getppid() != guard) _exit(kExitNotStarted);

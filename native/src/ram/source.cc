@@ -16,6 +16,14 @@ namespace {
 // 2 GiB, which the kernel looks through in a millisecond.
 constexpr size_t kSmallScanPagesMax = size_t{1} << 19;
 
+// True if a scan may run on the event loop. The tier `log` never may: its writer can be waiting for
+// this very loop, as QEMU does for its disk.
+bool ScansQuickly(const Source& source) {
+  const bool by_kernel =
+      source.tier() == TrackerTier::kAsync || source.tier() == TrackerTier::kSync;
+  return by_kernel && source.pages() <= kSmallScanPagesMax;
+}
+
 Napi::Value RootToJs(Napi::Env env, uint64_t root) { return Napi::BigInt::New(env, root); }
 
 CopyBound ReadCopyBound(const Napi::Value& options) {
@@ -84,7 +92,7 @@ Napi::Value SourceObject::Seed(const Napi::CallbackInfo& info) {
 }
 
 Napi::Value SourceObject::Capture(const Napi::CallbackInfo& info) {
-  if (MayBlock() && !state_->core->compares() && state_->core->pages() <= kSmallScanPagesMax) {
+  if (MayBlock() && ScansQuickly(*state_->core)) {
     std::optional<size_t> found;
     try {
       found = state_->core->Find();

@@ -21,9 +21,6 @@ namespace {
 
 constexpr napi_type_tag kTrackerTag = {0x6d7963656c69756d, 0x72616d2e74726b31};
 
-constexpr std::array kTiers = {TrackerTier::kAsync, TrackerTier::kSync, TrackerTier::kHash,
-                               TrackerTier::kShadow};
-
 [[noreturn]] void ThrowChoice(const Napi::Value& value, const char* name, const char* choices) {
   throw Napi::TypeError::New(value.Env(), std::string(name) + " must be " + choices + ", got " +
                                               value.ToString().Utf8Value());
@@ -36,10 +33,10 @@ std::string ReadString(const Napi::Value& value) {
 std::optional<TrackerTier> ReadTier(const Napi::Value& value) {
   if (value.IsUndefined()) return std::nullopt;
   const std::string name = ReadString(value);
-  for (const TrackerTier tier : kTiers) {
+  for (const TrackerTier tier : kTrackerTiers) {
     if (name == TierName(tier)) return tier;
   }
-  ThrowChoice(value, "options.tier", "'async', 'sync', 'hash' or 'shadow'");
+  ThrowChoice(value, "options.tier", "'async', 'sync', 'log', 'hash' or 'shadow'");
 }
 
 DescriptorMethod ReadMethod(const Napi::Value& value) {
@@ -62,6 +59,9 @@ TrackerOptions ReadOptions(const Napi::Value& value) {
   if (!socket.IsUndefined()) {
     options.shim_socket = ReadDescriptor(socket, "options.shimSocketFd");
   }
+  const Napi::Value log = object.Get("logSocketFd");
+  if (!log.IsUndefined()) options.log_socket = ReadDescriptor(log, "options.logSocketFd");
+  options.uses_kvm = object.Get("usesKvm").ToBoolean();
   if (options.method == DescriptorMethod::kShim && (pid.IsUndefined() || socket.IsUndefined())) {
     throw Napi::TypeError::New(value.Env(),
                                "options.pid and options.shimSocketFd must be given with the shim");
@@ -69,20 +69,28 @@ TrackerOptions ReadOptions(const Napi::Value& value) {
   return options;
 }
 
+// The work on the pool has descriptors of its own: the caller may close a socket at any moment.
+UniqueFd Duplicate(int fd, const char* name) {
+  if (fd < 0) return UniqueFd();
+  UniqueFd own(fcntl(fd, F_DUPFD_CLOEXEC, 0));
+  if (!own.valid()) ThrowErrno("fcntl", name);
+  return own;
+}
+
 Napi::Value OpenTracker(const Napi::CallbackInfo& info) {
   const Napi::Env env = info.Env();
   std::shared_ptr<Memory> memory = MemoryObject::Require(info[0], "memory").core();
   TrackerOptions options = ReadOptions(info[1]);
-  // Its own descriptor: the caller may close the socket at any moment.
-  auto socket = std::make_shared<UniqueFd>();
-  if (options.shim_socket >= 0) {
-    socket->reset(fcntl(options.shim_socket, F_DUPFD_CLOEXEC, 0));
-    if (!socket->valid()) OrThrowJs(env, [] { ThrowErrno("fcntl", "options.shimSocketFd"); });
-    options.shim_socket = socket->get();
-  }
+  auto sockets = std::make_shared<std::array<UniqueFd, 2>>();
+  OrThrowJs(env, [&] {
+    (*sockets)[0] = Duplicate(options.shim_socket, "options.shimSocketFd");
+    (*sockets)[1] = Duplicate(options.log_socket, "options.logSocketFd");
+  });
+  options.shim_socket = (*sockets)[0].get();
+  options.log_socket = (*sockets)[1].get();
   return RunOnPool(
       env, {},
-      [memory = std::move(memory), options, socket = std::move(socket)] {
+      [memory = std::move(memory), options, sockets = std::move(sockets)] {
         return TrackerMade{MakeTracker(memory, options), memory};
       },
       [](Napi::Env env, TrackerMade made) -> Napi::Value {

@@ -2,6 +2,10 @@
  * own address space and sends it over the unix socket that MYCELIUM_UFFD_SOCKET names. The program
  * starts all the same if anything fails; whoever waits at the socket learns why, or times out.
  *
+ * A program without privileges gets a userfaultfd that also holds up writes by the kernel, if it
+ * inherits /dev/userfaultfd as the descriptor that MYCELIUM_UFFD_DEVICE names. The shim closes both
+ * before main(), so the program itself has neither.
+ *
  * It serves the first program that loads it: start the program directly, not through a shell.
  * It takes itself out of the environment, so that children of the program do not load it. */
 #ifndef _GNU_SOURCE
@@ -13,29 +17,15 @@
 #include <fcntl.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/ioctl.h>
 #include <sys/socket.h>
 #include <sys/syscall.h>
-#include <sys/un.h>
 #include <unistd.h>
 
-#define USER_MODE_ONLY 1 /* UFFD_USER_MODE_ONLY; headers before Linux 5.11 lack it */
+#include "connect.h"
 
-static int connect_to(const char *path) {
-  struct sockaddr_un address;
-  memset(&address, 0, sizeof(address));
-  address.sun_family = AF_UNIX;
-  if (strlen(path) >= sizeof(address.sun_path)) return -1;
-  strcpy(address.sun_path, path);
-  int fd = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0);
-  if (fd < 0) return -1;
-  int connected;
-  do {
-    connected = connect(fd, (struct sockaddr *)&address, sizeof(address));
-  } while (connected != 0 && errno == EINTR);
-  if (connected == 0) return fd;
-  close(fd);
-  return -1;
-}
+#define USER_MODE_ONLY 1           /* UFFD_USER_MODE_ONLY; headers before Linux 5.11 lack it */
+#define NEW_BY_DEVICE _IO(0xAA, 0) /* USERFAULTFD_IOC_NEW, since Linux 6.1 */
 
 static void send_descriptor(int socket_fd, int uffd, struct mycelium_uffd_message *message) {
   union {
@@ -62,13 +52,25 @@ static void send_descriptor(int socket_fd, int uffd, struct mycelium_uffd_messag
   }
 }
 
+/* Returns a userfaultfd from the inherited device, or -1. */
+static int open_by_device(void) {
+  const char *number = getenv("MYCELIUM_UFFD_DEVICE");
+  if (number == NULL) return -1;
+  const int device = atoi(number);
+  const int uffd = ioctl(device, NEW_BY_DEVICE, O_CLOEXEC | O_NONBLOCK);
+  close(device);
+  unsetenv("MYCELIUM_UFFD_DEVICE");
+  return uffd;
+}
+
 __attribute__((constructor)) static void mycelium_uffd_shim(void) {
   const char *path = getenv("MYCELIUM_UFFD_SOCKET");
   if (path == NULL) return;
   struct mycelium_uffd_message message = {MYCELIUM_UFFD_MAGIC, MYCELIUM_UFFD_VERSION, getpid(), 0,
                                           0};
   /* With the privilege synchronous tracking works too; without it, the asynchronous one does. */
-  int uffd = (int)syscall(SYS_userfaultfd, O_CLOEXEC | O_NONBLOCK);
+  int uffd = open_by_device();
+  if (uffd < 0) uffd = (int)syscall(SYS_userfaultfd, O_CLOEXEC | O_NONBLOCK);
   if (uffd < 0) {
     message.user_mode = 1;
     uffd = (int)syscall(SYS_userfaultfd, O_CLOEXEC | O_NONBLOCK | USER_MODE_ONLY);

@@ -7,7 +7,7 @@ import type {
   NodeId,
   VmPort,
 } from '@mycelium/interface'
-import type { BackupStatus, RamPrimary, TrackerInfo } from '@mycelium/ram'
+import { type BackupStatus, createPrimary, type RamPrimary, type TrackerInfo } from '@mycelium/ram'
 import { readBootId } from '@mycelium/storage'
 import { GUARD_LEAD_MS, RELEASE_MS_MAX } from './constants.ts'
 import { decodeVmRecord, type VmDeparture } from './core/vm-record.ts'
@@ -27,7 +27,6 @@ import type { Machine } from './machine.ts'
 import { OutputCommit } from './output-commit.ts'
 import { PeerDialer } from './peer-dialer.ts'
 import { plugIn } from './plug-in.ts'
-import { startPrimary } from './start-primary.ts'
 import { StatusLines } from './status-lines.ts'
 
 export interface ActiveDeps {
@@ -162,15 +161,18 @@ export class ActiveVm {
   async #startPrimary(): Promise<RamPrimary> {
     const { machine, clock, lease } = this.#deps
     const { vm, tier, compression } = this.#config
+    const { region, writer } = machine
     const init = {
       name: `vm/${vm}`,
       fencing: lease.epoch,
       mayBlock: true,
+      ...(writer && { writer }),
       ...(tier && { tier }),
       ...(compression && { compression }),
     }
     const { signal } = this.#stopping
-    const primary = await startPrimary(machine, clock, init, { signal })
+    const primary = createPrimary({ region, clock }, init)
+    await primary.start({ signal })
     if (!signal.aborted) return primary
     await primary.stop()
     throw signal.reason
@@ -179,7 +181,7 @@ export class ActiveVm {
   /** Others than the best make each epoch longer. */
   #tellTracker({ tier, rejected }: TrackerInfo): void {
     if (rejected.length === 0) return
-    const process = `process ${this.#deps.machine.writerPid}`
+    const process = `process ${this.#deps.machine.pid}`
     const reasons = Map.groupBy(rejected, ({ reason }) => reason.replaceAll(process, 'QEMU'))
     const why = [...reasons].map(
       ([reason, ones]) => `not by ${ones.map((one) => one.tier).join(', ')}: ${reason}`,

@@ -5,6 +5,7 @@ import {
   encodeDeviceState,
   encodeStateDifference,
 } from './core/state-difference.ts'
+import { comparesContent } from './core/tiers.ts'
 import { QemuPausedError } from './errors.ts'
 import type { EpochReport } from './host-types.ts'
 import type { Machine } from './machine.ts'
@@ -86,10 +87,12 @@ export class EpochTaker {
       return undefined
     }
     const capture = await primary.beginEpoch()
+    // A tier that reads all memory scans once, when the devices have written their last.
+    const scansOnce = comparesContent(primary.tracker.tier)
+    const mayBeMany =
+      this.#pages > PAUSE_PAGES_MAX || clock.now() - this.#startedAt > PAUSE_GAP_MS_MAX
     // Many dirty pages are copied while the guest runs: it then stands still for few.
-    if (this.#pages > PAUSE_PAGES_MAX || clock.now() - this.#startedAt > PAUSE_GAP_MS_MAX) {
-      await capture.precopy()
-    }
+    if (mayBeMany && !scansOnce) await capture.precopy()
     // What was waited for may have taken long.
     if (!this.#deps.mayTake()) {
       capture.abandon()
@@ -110,9 +113,10 @@ export class EpochTaker {
       return undefined
     }
     const stoppedAt = clock.now()
+    if (scansOnce) await state
     await capture.capture()
     const tail = await state
-    const tailPages = await capture.captureTail()
+    const tailPages = scansOnce ? 0 : await capture.captureTail()
     if (isHashed) await capture.hash()
     if (resumptions !== this.#resumptions) {
       // The guest ran while it was copied: this is no image of one moment.

@@ -79,8 +79,8 @@ export interface GuardedInit {
    * @default ['ignore', 'inherit', 'inherit']
    */
   readonly stdio?: readonly Exclude<StdioOptions, string>[number][]
-  /** The program runs as this user, without supplementary groups. Needs root. */
-  readonly user?: { readonly uid: number; readonly gid: number }
+  /** The program runs as this user, with no supplementary group but `group`. Needs root. */
+  readonly user?: { readonly uid: number; readonly gid: number; readonly group?: number }
   /** The lease server's socket, for {@link GuardedProcess.setReleaseMessage}. */
   readonly releasePath?: string
   /** @default the one that ships with this package */
@@ -168,6 +168,7 @@ export async function spawnGuarded(init: GuardedInit): Promise<GuardedProcess> {
   const args = ['--deadline-fd', `${deadlineFd}`, '--ready-fd', `${readyFd}`]
   args.push('--host-pid', `${process.pid}`)
   if (init.user !== undefined) args.push('--uid', `${init.user.uid}`, '--gid', `${init.user.gid}`)
+  if (init.user?.group !== undefined) args.push('--group', `${init.user.group}`)
   if (init.releasePath !== undefined) args.push('--release-path', init.releasePath)
   for (const [fd, entry] of stdio.entries()) {
     if (fd > 2 && entry !== 'ignore') args.push('--keep-fd', `${fd}`)

@@ -25,7 +25,8 @@ import { Preload } from './preload.ts'
 import type { QemuProbe } from './qemu/probe.ts'
 import { createQemu } from './qemu/qemu.ts'
 import type { Qemu } from './qemu/qemu-types.ts'
-import type { QemuExit, QemuProcess, QemuSpawner, QemuUser } from './qemu/spawner.ts'
+import type { QemuExit, QemuProcess, QemuSpawner } from './qemu/spawner.ts'
+import { qemuUser } from './qemu/user.ts'
 import { sweepVcpuQuotas, VcpuQuota } from './vcpu-quota.ts'
 import { VcpuWatch } from './vcpu-watch.ts'
 
@@ -66,9 +67,6 @@ interface ExportedDisk {
   readonly socketFd: number
   readonly exportName: string
 }
-
-/** Debian's nobody and nogroup, Ubuntu's too: owns no file. */
-const NOBODY: QemuUser = { uid: 65_534, gid: 65_534 }
 
 /**
  * A machine of QEMU under a guard.
@@ -159,9 +157,10 @@ class GuardedMachine extends TypedTarget<MachineEvents> implements LoneMachine {
     this.#page = createDeadlineRegion()
     const disk = role !== 'try' && init.disk ? new GuestDisk(init.disk) : undefined
     this.disk = disk
-    const user = process.getuid?.() === 0 ? NOBODY : undefined
+    const user = qemuUser(accelerator)
+    const isTracked = role !== 'try' && !exported
     this.#qemu = createQemu(
-      { spawner: this.#createSpawner({ isTracked: role !== 'try' && !exported }) },
+      { spawner: this.#createSpawner(() => (isTracked ? Preload.open(qemu.version) : undefined)) },
       {
         binary: qemu.binary,
         role,
@@ -192,16 +191,12 @@ class GuardedMachine extends TypedTarget<MachineEvents> implements LoneMachine {
     return this.#qemu.pid
   }
 
-  get writerPid(): number {
-    return this.pid
+  get writer(): Machine['writer'] {
+    return { pid: this.pid, usesKvm: this.accelerator === 'kvm', ...this.#preload?.sockets }
   }
 
   get vcpuThreads(): readonly number[] {
     return this.#qemu.vcpuThreads
-  }
-
-  get shimSocketFd(): number | undefined {
-    return this.#preload?.socketFd
   }
 
   async start(): Promise<void> {
@@ -351,11 +346,11 @@ class GuardedMachine extends TypedTarget<MachineEvents> implements LoneMachine {
   }
 
   /** QEMU's real parent is the guard, which dies with this process and takes QEMU with it. */
-  #createSpawner({ isTracked }: { readonly isTracked: boolean }): QemuSpawner {
+  #createSpawner(openPreload: () => Preload | undefined): QemuSpawner {
     return {
       spawn: async (command, args, descriptors, { user } = {}): Promise<QemuProcess> => {
         const { fd, buffer } = this.#page
-        const preload = isTracked ? Preload.open() : undefined
+        const preload = openPreload()
         this.#preload = preload
         const first = descriptors.length
         const guarded = await spawnGuarded({
@@ -367,7 +362,7 @@ class GuardedMachine extends TypedTarget<MachineEvents> implements LoneMachine {
             ...descriptors.map((one) => (one === 'socket' ? 'pipe' : one)),
             ...(preload?.descriptors ?? []),
           ],
-          ...(preload && { env: { ...process.env, ...preload.environment([first, first + 1]) } }),
+          ...(preload && { env: { ...process.env, ...preload.environment(first) } }),
           ...(user && { user }),
           ...(this.#releasePath !== undefined && { releasePath: this.#releasePath }),
         })

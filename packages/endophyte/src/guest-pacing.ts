@@ -11,6 +11,7 @@ import {
 import { BUSY_PAUSES, CONVERGE_MS, INTENSITY_STEP, LOOK_MS, LOOKS_PART_MAX } from './constants.ts'
 import { Convergence } from './core/convergence.ts'
 import { Quiet } from './core/quiet.ts'
+import { comparesContent } from './core/tiers.ts'
 import type { EndophyteEvents, VmConfig } from './host-types.ts'
 import type { Brake } from './machine.ts'
 import type { OutputCommit } from './output-commit.ts'
@@ -64,6 +65,8 @@ export class GuestPacing {
   #isStanding = false
   #standsUntil: MonotonicMs = -Infinity
   #ranSince: MonotonicMs
+  /** How long the last checkpoint paused the guest. */
+  #pauseMs = 0
   /** People were told that backups do not keep up. */
   #isBehind = false
   /** Before the guest is moved. */
@@ -127,6 +130,7 @@ export class GuestPacing {
   /** After an epoch the guest goes on, unless it was told to stand. */
   resumed(startedAt: MonotonicMs, pauseMs: number): void {
     this.#ranSince = this.#deps.clock.now()
+    this.#pauseMs = pauseMs
     this.#pacer.step({ type: 'checkpoint', startedAt, pauseMs }, this.#ranSince)
   }
 
@@ -149,7 +153,9 @@ export class GuestPacing {
   /** Watches how much waits, while an epoch is on its way: until `signal` aborts. */
   async watch(primary: RamPrimary, signal: AbortSignal): Promise<void> {
     const { clock } = this.#deps
-    let lookMs = LOOK_MS
+    // Where a scan reads all memory, it takes about as long as the last pause.
+    const scanMs = comparesContent(primary.tracker.tier) ? this.#pauseMs : 0
+    let lookMs = Math.max(LOOK_MS, scanMs / LOOKS_PART_MAX)
     for (;;) {
       const standsMs = this.#isStanding ? this.#standsUntil - clock.now() : Infinity
       await sleep(clock, standsMs > 0 ? Math.min(lookMs, standsMs) : lookMs, signal)

@@ -4,7 +4,7 @@
  */
 import type { EventSource } from '@mycelium/interface'
 import type { HeldLease } from '@mycelium/lease'
-import type { Region } from '@mycelium/ram'
+import type { RamPrimaryInit, Region } from '@mycelium/ram'
 import type { GuestDisk } from './disk/guest-disk.ts'
 import type { SocketPlace } from './guard.ts'
 
@@ -49,11 +49,8 @@ export interface Machine extends EventSource<MachineEvents>, Brake, AsyncDisposa
   readonly region: Region
   /** QEMU's process. */
   readonly pid: number
-  /** The process that writes to the RAM through a mapping of its own; none: this one. */
-  readonly writerPid: number | undefined
-  /** A connection on which that process has sent, or will send, a userfaultfd of its memory, once;
-   * none: it does not. */
-  readonly shimSocketFd: number | undefined
+  /** The process that writes to the RAM, and the ways to track it. Undefined: this process. */
+  readonly writer: RamPrimaryInit['writer']
   /** Its threads that run the guest; none before {@link start}, or without QEMU. */
   readonly vcpuThreads: readonly number[]
   /** `kvm` or `tcg`. */

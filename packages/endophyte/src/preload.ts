@@ -1,84 +1,130 @@
 import { closeSync, constants, openSync } from 'node:fs'
 import type { Socket } from 'node:net'
 import { shimPath } from '@mycelium/ram'
+import type { QemuVersion } from './core/qemu-probe.ts'
 import { keepFound } from './kept-file.ts'
 import { NamelessSocket } from './qemu/nameless-socket.ts'
 
 const keptShim = keepFound(shimPath)
 
 /**
- * What a program is given so that it hands out the tracking of its memory by itself, for hosts that
- * may not trace it: a library to load first, and a socket on which that sends a userfaultfd.
+ * The newest major version of QEMU whose dirty log the shim is known to read correctly. Before you
+ * raise it, compare `native/src/shim/qemu_dirty_log.c` with the source of that QEMU.
+ */
+export const DIRTY_LOG_QEMU_MAJOR_MAX = 10
+
+/**
+ * Loads the shim into a QEMU, which then helps to track its own memory: it sends a userfaultfd on
+ * one socket, and serves its dirty log on another.
  *
- * Both are descriptors of the program, so that it needs no access to any folder, and nothing is
- * left in one if this process is killed.
+ * QEMU inherits the library and the sockets as descriptors, so that it needs no access to any
+ * directory, and nothing is left in one if this process is killed.
  */
 export class Preload {
   readonly #library: number
-  readonly #socket: NamelessSocket
-  #connection: Socket | undefined
+  readonly #userfault: ShimSocket
+  readonly #log: ShimSocket | undefined
+  /** /dev/userfaultfd, which lets the shim make the kind of userfaultfd that `sync` needs. */
+  readonly #device: number | undefined
   #isHandedOn = false
 
-  /** Nothing if the system refuses any of it: the program then runs without. */
-  static open(): Preload | undefined {
+  /** Returns undefined if the system refuses any of it. QEMU then runs without the shim. */
+  static open(version: QemuVersion): Preload | undefined {
     try {
-      return new Preload()
+      return new Preload(version)
     } catch {
       return undefined
     }
   }
 
-  private constructor() {
+  private constructor({ major }: QemuVersion) {
+    let userfault: ShimSocket | undefined
     this.#library = openSync(keptShim(), constants.O_RDONLY)
     try {
-      this.#socket = new NamelessSocket((connection) => {
-        // It sends one message, which stays in the socket: it is for the tracker to receive.
-        if (this.#connection) return connection.destroy()
-        connection.on('error', () => {}) // the program is gone, which others notice
-        connection.unref()
-        this.#connection = connection
-      })
+      this.#userfault = userfault = new ShimSocket()
+      this.#log = major <= DIRTY_LOG_QEMU_MAJOR_MAX ? new ShimSocket() : undefined
     } catch (error) {
+      userfault?.close()
       closeSync(this.#library)
       throw error
     }
+    this.#device = openUserfaultDevice()
   }
 
-  /** For the program, in this order. */
-  get descriptors(): readonly [library: number, socket: number] {
-    return [this.#library, this.#socket.fd]
+  /** The descriptors that QEMU must inherit, in this order. */
+  get descriptors(): readonly number[] {
+    const all = [this.#library, this.#userfault.listener.fd, this.#log?.listener.fd, this.#device]
+    return all.filter((fd) => fd !== undefined)
   }
 
-  /** For the program's environment, where its descriptors have these numbers. */
-  environment([library, socket]: readonly [library: number, socket: number]): NodeJS.ProcessEnv {
+  /** QEMU's environment, if its numbers for {@link descriptors} begin with `first`. */
+  environment(first: number): NodeJS.ProcessEnv {
+    const number = (fd: number): number => first + this.descriptors.indexOf(fd)
+    const path = (fd: number): string => `/proc/self/fd/${number(fd)}`
     const others = process.env['LD_PRELOAD']
     return {
-      LD_PRELOAD: [`/proc/self/fd/${library}`, ...(others ? [others] : [])].join(':'),
-      MYCELIUM_UFFD_SOCKET: `/proc/self/fd/${socket}`,
+      LD_PRELOAD: [path(this.#library), ...(others ? [others] : [])].join(':'),
+      MYCELIUM_UFFD_SOCKET: path(this.#userfault.listener.fd),
+      ...(this.#log && { MYCELIUM_DIRTY_LOG_SOCKET: path(this.#log.listener.fd) }),
+      ...(this.#device !== undefined && { MYCELIUM_UFFD_DEVICE: `${number(this.#device)}` }),
     }
   }
 
-  /** Of the connection on which the library sent, or will have sent, its one message. */
-  get socketFd(): number | undefined {
+  /** The connections that the shim has made, for the tracker. */
+  get sockets(): { readonly shimSocketFd?: number; readonly logSocketFd?: number } {
+    const [shimSocketFd, logSocketFd] = [this.#userfault.connectionFd, this.#log?.connectionFd]
+    return {
+      ...(shimSocketFd !== undefined && { shimSocketFd }),
+      ...(logSocketFd !== undefined && { logSocketFd }),
+    }
+  }
+
+  /** Closes this process's copies of the descriptors, once QEMU has them. Idempotent. */
+  handedOn(): void {
+    if (this.#isHandedOn) return
+    this.#isHandedOn = true
+    closeSync(this.#library)
+    if (this.#device !== undefined) closeSync(this.#device)
+    this.#userfault.listener.handedOn()
+    this.#log?.listener.handedOn()
+  }
+
+  /** Idempotent. */
+  close(): void {
+    this.handedOn()
+    this.#userfault.close()
+    this.#log?.close()
+  }
+}
+
+/** A socket that takes one connection of the shim, and leaves reading from it to the tracker. */
+class ShimSocket {
+  #connection: Socket | undefined
+  readonly listener = new NamelessSocket((connection) => {
+    if (this.#connection) return connection.destroy()
+    connection.on('error', () => {}) // QEMU is gone, which others notice
+    connection.unref()
+    this.#connection = connection
+  })
+
+  get connectionFd(): number | undefined {
     // Node has no public way to it.
     const handle = (this.#connection as { readonly _handle?: { readonly fd: number } } | undefined)
       ?._handle
     return handle?.fd
   }
 
-  /** The program has them: closes ours. Idempotent. */
-  handedOn(): void {
-    if (this.#isHandedOn) return
-    this.#isHandedOn = true
-    closeSync(this.#library)
-    this.#socket.handedOn()
-  }
-
-  /** Idempotent. */
   close(): void {
-    this.handedOn()
-    this.#socket[Symbol.dispose]()
+    this.listener[Symbol.dispose]()
     this.#connection?.destroy()
     this.#connection = undefined
+  }
+}
+
+function openUserfaultDevice(): number | undefined {
+  try {
+    return openSync('/dev/userfaultfd', constants.O_RDWR)
+  } catch {
+    return undefined // it is root's alone, and new in Linux 6.1
   }
 }

@@ -24,9 +24,8 @@ const placeOnDisk = (page: number): number => page * (DISK_BYTES / PAGES)
 export class MemoryMachine extends TypedTarget<MachineEvents> implements Machine {
   readonly region: Region
   readonly pid = process.pid
-  readonly writerPid = undefined
+  readonly writer = undefined
   readonly vcpuThreads = []
-  readonly shimSocketFd = undefined
   readonly accelerator = 'none'
   readonly machineType = undefined
   readonly disk: GuestDisk | undefined

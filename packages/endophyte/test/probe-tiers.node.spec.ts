@@ -3,7 +3,7 @@ import { expect, test } from 'vitest'
 import { probeTiers } from '../src/probe-tiers.ts'
 import { probeQemu } from '../src/qemu/probe.ts'
 
-const TIERS = ['async', 'sync', 'hash', 'shadow']
+const TIERS = ['async', 'sync', 'log', 'hash', 'shadow']
 
 test('a tier that works on a QEMU for guests, and one that does not, with its reason', async () => {
   const { works, rejected } = await probeTiers({

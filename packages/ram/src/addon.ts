@@ -56,7 +56,7 @@ export interface NativeMemory {
   close(): void
 }
 
-export type TrackerTierName = 'async' | 'sync' | 'hash' | 'shadow'
+export type TrackerTierName = 'async' | 'sync' | 'log' | 'hash' | 'shadow'
 
 export interface NativeTrackerOptions {
   readonly tier?: TrackerTierName
@@ -64,6 +64,9 @@ export interface NativeTrackerOptions {
   readonly method?: 'inject' | 'shim'
   /** A connected unix socket on which the shim sends its descriptor. */
   readonly shimSocketFd?: number
+  /** A connected unix socket on which the writer serves its dirty log. */
+  readonly logSocketFd?: number
+  readonly usesKvm?: boolean
 }
 
 export interface NativeTracker {

@@ -83,11 +83,7 @@ export class PageSource {
     try {
       const memory = nativeOf(this.#region)
       const { tier, writer, mayBlock, copiedPart } = this.#config
-      tracker = await this.#addon.openTracker(memory, {
-        ...(tier && { tier }),
-        ...(writer && { pid: writer.pid, method: writer.method ?? 'inject' }),
-        ...(writer?.shimSocketFd !== undefined && { shimSocketFd: writer.shimSocketFd }),
-      })
+      tracker = await this.#addon.openTracker(memory, { ...writer, ...(tier && { tier }) })
       source = this.#addon.createSource(memory, tracker, {
         mayBlock,
         ...(copiedPart !== undefined && { copiedPart }),

@@ -12,7 +12,7 @@ export interface PrimaryConfig {
   readonly mayBlock: boolean
 }
 
-const TIERS: readonly (string | undefined)[] = ['async', 'sync', 'hash', 'shadow', undefined]
+const TIERS: readonly (string | undefined)[] = ['async', 'sync', 'log', 'hash', 'shadow', undefined]
 const COMPRESSIONS: readonly string[] = ['none', 'lz4', 'zstd']
 const METHODS: readonly (string | undefined)[] = ['inject', 'shim', undefined]
 /** It has 64 bits on the wire. */

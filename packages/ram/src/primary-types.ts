@@ -35,8 +35,20 @@ export interface RamPrimaryInit {
     readonly pid: number
     /** @default 'inject' */
     readonly method?: 'inject' | 'shim'
-    /** For `shim`: a connected unix socket on which the shim sends its descriptor. */
+    /**
+     * A connected unix socket on which the shim sends its descriptor. `shim` needs it, and `inject`
+     * falls back to it where the injection is not permitted.
+     */
     readonly shimSocketFd?: number
+    /** A connected unix socket on which the writer serves its dirty log, for the tier `log`. */
+    readonly logSocketFd?: number
+    /**
+     * The writer runs a guest in the region by KVM. The tier `async` then protects only the pages
+     * that were written, so that KVM keeps its page tables for all others.
+     *
+     * @default false
+     */
+    readonly usesKvm?: boolean
   }
   /** `zstd` compresses whole chunks (for slow links), `lz4` single pages. @default 'none' */
   readonly compression?: Compression

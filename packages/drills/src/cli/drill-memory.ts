@@ -25,7 +25,7 @@ export function addMemoryDrill(drill: Command, act: Act): void {
       new Option(
         '--tier <name>',
         'how dirty pages are found (default: the best that works); doctor says which work here',
-      ).choices(['async', 'sync', 'hash', 'shadow']),
+      ).choices(['async', 'sync', 'log', 'hash', 'shadow']),
     )
     .addOption(
       new Option('--corrupt <tick>', 'when the guest damages a page of its own')

@@ -15,6 +15,8 @@ export type QemuDescriptor = 'ignore' | 'socket' | number
 export interface QemuUser {
   readonly uid: number
   readonly gid: number
+  /** A supplementary group. Only the guard can give one. @default none */
+  readonly group?: number
 }
 
 export interface QemuSpawnOptions extends AbortOptions {

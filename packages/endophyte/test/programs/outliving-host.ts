@@ -39,4 +39,4 @@ const state = await active.stopAndSaveState().state
 await using backup = machines.create('wait')
 await backup.start()
 await backup.load(head, state)
-process.stdout.write(backup.shimSocketFd === undefined ? 'no shim' : 'loaded')
+process.stdout.write(backup.writer?.shimSocketFd === undefined ? 'no shim' : 'loaded')
