@@ -32,6 +32,17 @@ describe('a VM that boots anew', () => {
     expect(plan(X86, [host('a', INTEL), host('b', INTEL)])).toEqual(['tcg', 'ab'])
   })
 
+  it('keeps its CPU when its hosts offer more features by now', () => {
+    const before = planPlatform([host('a', INTEL)], wishes, request)?.platform
+    const updated = { ...X86, kvm: { maker: 'GenuineIntel', features: ['avx', 'pcid'] } }
+    const again = planPlatform(
+      [host('a', updated)],
+      { ...wishes, ...(before && { before }) },
+      request,
+    )
+    expect(again?.platform.hardware.cpuFeatures).toEqual(['avx'])
+  })
+
   it('finds what a machine that came later can give it too', () => {
     const older = { ...X86, kvm: { maker: 'GenuineIntel', features: [] } }
     expect(plan(INTEL, [host('a', INTEL), host('b', older)])).toEqual(['kvm', 'ab'])

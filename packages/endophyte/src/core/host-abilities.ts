@@ -2,6 +2,7 @@
  * What hosts can give guests, and which of them can go on with one: a guest that has booted goes on
  * only where it finds the same machine and the same processor.
  */
+import { offeredFeatures } from './cpu-features.ts'
 import type { GuestHardware, QemuAccelerator, QemuArchitecture } from './qemu-command.ts'
 import { machineTypeOf, QEMU_VERSION_MIN } from './qemu-probe.ts'
 
@@ -30,15 +31,6 @@ export interface GuestPlatform {
   readonly hardware: GuestHardware
 }
 
-/**
- * What programs ask for beyond x86-64-v2, by QEMU's names: AVX, for databases, and the rest of
- * x86-64-v3. A guest gets those that all of its possible hosts have.
- */
-const OFFERED_FEATURES: readonly string[] = [
-  ...['xsave', 'avx', 'f16c', 'fma', 'movbe', 'abm', 'bmi1', 'bmi2', 'avx2'],
-  ...['aes', 'pclmulqdq'],
-]
-
 /** Of x86-64-v2, which every host gives its guests. */
 const NEEDED_FEATURES = ['cx16', 'lahf-lm', 'popcnt', 'pni', 'sse4.1', 'sse4.2', 'ssse3']
 
@@ -54,7 +46,7 @@ export function readProcessor(properties: Readonly<Record<string, unknown>>): Ho
   if (lacks.length > 0 || typeof vendor !== 'string') {
     throw new Error(`it shows guests no ${lacks.join(', ') || 'maker'}`)
   }
-  return { maker: vendor, features: OFFERED_FEATURES.filter((name) => properties[name] === true) }
+  return { maker: vendor, features: offeredFeatures(vendor, (name) => properties[name] === true) }
 }
 
 /** The first that have all of x86-64-v2, which KVM gives on all processors since 2011. */
@@ -122,12 +114,17 @@ export function acceleratedPlatform(
 const MACHINES = { x86_64: 'an x86 machine', aarch64: 'an ARM machine' } as const
 const MAKERS: Readonly<Record<string, string>> = { GenuineIntel: 'Intel', AuthenticAMD: 'AMD' }
 
+/** A description names this many features, and counts the rest. */
+const FEATURES_NAMED_MAX = 11
+
 /** What machine can give guests this, for people. */
 export function describePlatform({ accelerator, hardware }: GuestPlatform): string {
   const { architecture, cpuMaker = '', cpuFeatures = [] } = hardware
   const machine = MACHINES[architecture]
   if (accelerator === 'tcg') return machine
-  const features = cpuFeatures.length > 0 ? ` that has ${cpuFeatures.join(', ')}` : ''
+  const named = cpuFeatures.slice(0, FEATURES_NAMED_MAX).join(', ')
+  const more = cpuFeatures.length - FEATURES_NAMED_MAX
+  const features = named === '' ? '' : ` that has ${named}${more > 0 ? ` and ${more} more` : ''}`
   return `${machine} with KVM on a processor of ${MAKERS[cpuMaker] ?? cpuMaker}${features},`
 }
 
