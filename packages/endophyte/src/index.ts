@@ -35,6 +35,7 @@ export type {
 } from './guard.ts'
 export type {
   DiskInit,
+  GicVersion,
   GuestHardware,
   LocalDisk,
   NetworkCardInit,
@@ -51,7 +52,9 @@ export {
   type HostProcessor,
   platformsOn,
   whyUnfit,
+  withGicVersions,
 } from './core/host-abilities.ts'
+export { type ArmGuest, type ArmTraits, gicVersionsFor, whyCannotLoad } from './core/arm-hosts.ts'
 export type { UnprotectedPolicy } from './core/protection.ts'
 export {
   decodeVmRecord,

@@ -9,11 +9,17 @@ import {
 } from '@mycelium/images'
 import type { AbortOptions } from '@mycelium/interface'
 import { isBootOverdue, runQueueMsIn } from './core/boot-limit.ts'
-import { acceleratedPlatform, type HostProcessor, readProcessor } from './core/host-abilities.ts'
+import {
+  acceleratedPlatform,
+  type HostProcessor,
+  readProcessor,
+  withGicVersions,
+} from './core/host-abilities.ts'
 import { QemuStartError } from './errors.ts'
 import { createGuardedMachine } from './guarded-machine.ts'
 import type { Machine } from './machine.ts'
 import type { QemuAccelerator } from './core/qemu-command.ts'
+import { readArmProcessor, registersIn } from './probe-arm.ts'
 import { converse, type QemuProbe } from './qemu/probe.ts'
 import type { QemuSpawner } from './qemu/spawner.ts'
 
@@ -67,9 +73,9 @@ export async function probeAccelerator(init: AcceleratorProbeInit): Promise<Acce
     return { ...tcg(`${kvmDevice} may not be opened by this user`), fix }
   }
   try {
-    const processor = await findProcessor(init)
+    const found = await findProcessor(init)
     const image = typeof init.image === 'function' ? await init.image() : init.image
-    await bootWithKvm(init, image, processor)
+    const processor = await bootWithKvm(init, image, found)
     return { accelerator: 'kvm', processor, reason: 'a guest boots with it' }
   } catch (error) {
     signal?.throwIfAborted()
@@ -104,30 +110,32 @@ export async function accessFix(device: string, groupFile = '/etc/group'): Promi
   return `sudo usermod -aG ${name} $USER, then log in again`
 }
 
-/** Of arm64: maker, part and revision, which a guest's kernel adapts itself to. */
-const ARM_PROCESSOR = '/sys/devices/system/cpu/cpu0/regs/identification/midr_el1'
-
 /** Rejects if guests would lack what those on other hosts have. */
 async function findProcessor(init: AcceleratorProbeInit): Promise<HostProcessor> {
-  const { qemu } = init
-  if (qemu.architecture === 'aarch64') {
-    return { maker: (await readFile(ARM_PROCESSOR, 'utf8')).trim(), features: [] }
-  }
-  const { model } = await converse(qemu.binary, 'kvm', init, async (qmp) => {
+  const { architecture, binary } = init.qemu
+  if (architecture === 'aarch64') return await converse(binary, 'kvm', init, readArmProcessor)
+  const { model } = await converse(binary, 'kvm', init, async (qmp) => {
     return await qmp.execute('query-cpu-model-expansion', { type: 'full', model: { name: 'host' } })
   })
   return readProcessor(model.props ?? {})
 }
 
+/** Resolves with `processor` and what only a running guest shows of it. */
 async function bootWithKvm(
   { qemu, signal }: AcceleratorProbeInit,
   guest: GuestImage,
   processor: HostProcessor,
-): Promise<void> {
-  const { architecture } = qemu
+): Promise<HostProcessor> {
+  const { architecture, machineTypes } = qemu
+  const common = acceleratedPlatform(architecture, [processor])
+  const [platform = common] = withGicVersions(
+    common,
+    [{ architecture, machineTypes, kvm: processor }],
+    1,
+  )
   await using machine = createGuardedMachine(
     {
-      ...acceleratedPlatform(architecture, [processor]),
+      ...platform,
       qemu,
       guest,
       memoryBytes: GUEST_MEMORY_BYTES,
@@ -136,6 +144,9 @@ async function bootWithKvm(
     'run',
   )
   await boot(machine, signal)
+  if (processor.arm === undefined) return processor
+  const state = await machine.stopAndSaveState().state
+  return { ...processor, arm: { ...processor.arm, ...registersIn(state) } }
 }
 
 /** Starts the machine and resolves when its guest is ready. The caller disposes of the machine. */

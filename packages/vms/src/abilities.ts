@@ -1,21 +1,30 @@
 /** What nodes tell each other of themselves where they offer to host VMs, or to lead to them. */
-import type { HostAbilities } from '@mycelium/endophyte'
+import type { ArmTraits, HostAbilities } from '@mycelium/endophyte'
 import type { ServiceDetails } from '@mycelium/spores'
 import * as z from 'zod'
 import { DETAIL_CHARS_MAX } from './constants.ts'
 import { hardwareName, machineArchitecture } from './hardware.ts'
 
 /** Versions of definitions that this one reads. Released nodes that say nothing read the first. */
-const DEFINITIONS = ['1', '2', '3', '4']
+const DEFINITIONS = ['1', '2', '3', '4', '5']
 
 export const READS_DEFINITIONS: ServiceDetails = { definitions: DEFINITIONS }
 
 /** Whether a node hears of VMs as they are made now. */
 export function knowsNewVms(details: ServiceDetails | undefined): boolean {
-  return details?.['definitions']?.includes('2') === true
+  return readsVersion(details, 2)
+}
+
+/** Whether a node says that it reads definitions of this version. */
+export function readsVersion(details: ServiceDetails | undefined, version: number): boolean {
+  return details?.['definitions']?.includes(`${version}`) === true
 }
 
 const names = z.array(hardwareName)
+const numeral = z
+  .string()
+  .regex(/^\d{1,9}$/)
+  .transform(Number)
 
 const hosting = z.object({
   architecture: z.tuple([machineArchitecture]),
@@ -23,6 +32,10 @@ const hosting = z.object({
   /** Absent: it emulates. */
   kvmMaker: z.tuple([hardwareName]).exactOptional(),
   kvmFeatures: names.default([]),
+  /** These three are the {@link ArmTraits}. */
+  kvmGics: z.array(z.enum(['2', '3']).transform((text) => (text === '2' ? 2 : 3))).exactOptional(),
+  kvmCores: names.default([]),
+  kvmRegisters: z.tuple([numeral, z.string()]).exactOptional(),
   /** Why it has no KVM, and what to do. */
   emulation: z.tuple([z.string(), z.string()]).exactOptional(),
 })
@@ -34,9 +47,18 @@ export function detailsOf(abilities: HostAbilities): ServiceDetails {
     architecture: [architecture],
     machineTypes,
     ...(kvm && { kvmMaker: [kvm.maker], kvmFeatures: kvm.features }),
+    ...(kvm?.arm && armDetailsOf(kvm.arm)),
     ...(emulation && {
       emulation: [emulation.reason, emulation.fix].map((text) => text.slice(0, DETAIL_CHARS_MAX)),
     }),
+  }
+}
+
+function armDetailsOf({ gicVersions, coreKinds, registers }: ArmTraits): ServiceDetails {
+  return {
+    kvmGics: gicVersions.map(String),
+    kvmCores: coreKinds,
+    ...(registers && { kvmRegisters: [`${registers.count}`, registers.digest] }),
   }
 }
 
@@ -45,10 +67,13 @@ export function abilitiesIn(details: ServiceDetails | undefined): HostAbilities 
   const { data } = hosting.safeParse(details)
   if (data === undefined || !knowsNewVms(details)) return undefined
   const { architecture, machineTypes, kvmMaker, kvmFeatures: features, emulation } = data
+  const { kvmGics: gicVersions, kvmCores: coreKinds, kvmRegisters } = data
+  const registers = kvmRegisters && { count: kvmRegisters[0], digest: kvmRegisters[1] }
+  const arm = gicVersions && { gicVersions, coreKinds, ...(registers && { registers }) }
   return {
     architecture: architecture[0],
     machineTypes,
-    ...(kvmMaker && { kvm: { maker: kvmMaker[0], features } }),
+    ...(kvmMaker && { kvm: { maker: kvmMaker[0], features, ...(arm && { arm }) } }),
     ...(emulation && { emulation: { reason: emulation[0], fix: emulation[1] } }),
   }
 }

@@ -3,7 +3,7 @@ import { ConflictError, NotReadyError, UsageError } from '@mycelium/component'
 import type { AbortOptions } from '@mycelium/interface'
 import type { CommandInput, CommandResult } from './commands.ts'
 import { describeLack, hasRoom } from './core/plan-vm-hosts.ts'
-import { checkPrivate, type VmDefinition } from './definition.ts'
+import { checkPrivate, isAppliance, type VmDefinition } from './definition.ts'
 import { definitionOf, describeNow, startAgain, stoppedOn } from './vm-commands.ts'
 import type { VmsPart } from './vms-part.ts'
 
@@ -18,7 +18,7 @@ export async function vmChange(
   const { name, ports, memoryMebibytes, cpus, renewSystem } = input
   const before = await definitionOf(vms, name)
   // Hosts of the others may be of a version that would go on with what it was.
-  if (before.version < 4) throw new UsageError(`${name} cannot be changed: make another VM`)
+  if (!isAppliance(before)) throw new UsageError(`${name} cannot be changed: make another VM`)
   checkPrivate(before, ports ?? [])
   if (renewSystem && !before.hasSystemDisk) throw new UsageError(`${name} has no system disk`)
   const system = renewSystem

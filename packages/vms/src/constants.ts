@@ -5,3 +5,6 @@ export const VMS_SERVICE = 'mycelium-vms'
 
 /** Of a text in an offer: with a longer one the registry drops all that the node tells. */
 export const DETAIL_CHARS_MAX = 512
+
+/** Under this name the registry has the nodes that lead to VMs. */
+export const GATEWAY_SERVICE = 'mycelium-gateway'

@@ -6,7 +6,7 @@ import type { AbortOptions, NodeId } from '@mycelium/interface'
 import type { CommandInput, CommandResult } from './commands.ts'
 import { describeLack, whyNotNew } from './core/plan-vm-hosts.ts'
 import { planVmNetwork, type VmNetworkPlan } from './core/plan-vm-network.ts'
-import { checkPrivate, hostOf, macOf, type VmDefinition } from './definition.ts'
+import { checkPrivate, hostOf, macOf, versionOf, type VmDefinition } from './definition.ts'
 import { unableOf } from './describe-vm.ts'
 import { planPlatform, type PlatformPlan } from './fit-hosts.ts'
 import { checkKernelArguments } from './host-setup.ts'
@@ -37,15 +37,15 @@ export async function vmCreate(
   // Only now: while an image is made, another VM may take an address.
   const way = input.network ? await networkFor(vms, input, { ...options, opens: true }) : undefined
   const { view } = await vms.leases.view(name)
+  const kind = { ...planSurvival(input, diskBytes), ...applianceOf(input), ...platform }
   const definition: VmDefinition = {
-    ...planSurvival(input, diskBytes),
-    ...applianceOf(input),
+    ...kind,
+    version: versionOf(kind),
     ...(way?.opensGateways && { opensGateways: true }),
     name,
     id: randomBytes(8).toString('hex'),
     image,
     memoryMebibytes,
-    ...platform,
     ...(input.accelerator && { keepsAccelerator: true }),
     cpus,
     restart: input.restart,
@@ -75,14 +75,13 @@ export async function vmCreate(
 
 function applianceOf(input: CommandInput<'vm.create'>): Partial<VmDefinition> {
   const { systemDisk, belongsTo, bootFiles, privatePorts, shutdownSeconds } = input
-  const fields = {
+  return {
     ...(systemDisk && { hasSystemDisk: true }),
     ...(belongsTo && { belongsTo }),
     ...(bootFiles && { bootFiles }),
     ...(privatePorts && { privatePorts }),
     ...(shutdownSeconds && { shutdownSeconds }),
   }
-  return Object.keys(fields).length > 0 ? { ...fields, version: 4 } : {}
 }
 
 /** What `vm.create` would refuse, all of it, without making anything. */
@@ -113,7 +112,7 @@ export async function vmPlan(
   const unable = unableOf({ ...input, hosts }, plan?.candidates ?? [])
   const keepsAccelerator = input.accelerator !== undefined
   const warned =
-    plan && hostWarnings({ ...plan.platform, keepsAccelerator, hosts }, plan.candidates)
+    plan && hostWarnings({ ...input, ...plan.platform, keepsAccelerator, hosts }, plan.candidates)
   return { hosts, lacks, unable, ...warned, ...(input.survive && { survive: input.survive }) }
 }
 
@@ -150,7 +149,8 @@ async function platformFor(
     })
   }
   const request = { hosts: [], backups, memoryMebibytes, survive, lost: new Set<NodeId>() }
-  const wishes = { architecture: hostArchitecture(), accelerator, cpus }
+  const namesGic = vms.placement.isReadByAll(5)
+  const wishes = { architecture: hostArchitecture(), accelerator, cpus, namesGic }
   const plan = planPlatform(known, wishes, request)
   const fit = plan?.candidates.filter((one) => whyNotNew(one) === undefined) ?? []
   if (plan === undefined || fit.length === 0) {

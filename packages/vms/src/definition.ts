@@ -30,10 +30,11 @@ const node = z
 const definition = z.object({
   /**
    * 1: its guest finds whatever is the newest that its host has, and one processor. 3: it has
-   * `survive`. 4: it has a system disk, or what `appliance.ts` names.
+   * `survive`. 4: it has a system disk, or what `appliance.ts` names. 5: its hardware has
+   * `gicVersion`, which earlier versions would drop; it may have all that 3 and 4 have.
    * Daemons leave those alone whose version they do not know.
    */
-  version: z.literal([1, 2, 3, 4]),
+  version: z.literal([1, 2, 3, 4, 5]),
   name: vmName,
   /** Another VM that has this name one day has another. */
   id: z.string().regex(/^[0-9a-f]{16}$/),
@@ -116,9 +117,24 @@ export type VmDefinition = z.output<typeof definition>
 const checked = definition.refine(
   ({ version, hardware, survive, volume }) =>
     (version === 1) === (hardware === undefined) &&
-    (version === 4 || (version === 3) === (survive !== undefined)) &&
+    (version === 5) === (hardware?.gicVersion !== undefined) &&
+    (version >= 4 || (version === 3) === (survive !== undefined)) &&
     (survive !== undefined) === (volume !== undefined),
 )
+
+/** Whether a VM has something that came with version 4, as those have that components run. */
+export function isAppliance(vm: Partial<VmDefinition>): boolean {
+  const { hasSystemDisk, belongsTo, bootFiles, privatePorts, shutdownSeconds } = vm
+  const fields = [hasSystemDisk, belongsTo, bootFiles, privatePorts, shutdownSeconds]
+  return vm.version === 4 || fields.some((field) => field !== undefined)
+}
+
+/** The lowest version that holds all of a VM with `hardware`, so that the most nodes read it. */
+export function versionOf(vm: Partial<VmDefinition>): VmDefinition['version'] {
+  if (vm.hardware?.gicVersion !== undefined) return 5
+  if (isAppliance(vm)) return 4
+  return vm.survive === undefined ? 2 : 3
+}
 
 export function encodeDefinition(value: VmDefinition): Uint8Array {
   return new TextEncoder().encode(JSON.stringify(value))

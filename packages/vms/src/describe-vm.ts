@@ -4,7 +4,7 @@ import type { NodeId } from '@mycelium/interface'
 import type { CommandResult } from './commands.ts'
 import { type HostCandidate, whyNotNew } from './core/plan-vm-hosts.ts'
 import { type GuestSize, memoryFor } from './core/vm-memory.ts'
-import { hostOf, type VmDefinition, volumeNameOf } from './definition.ts'
+import { hostOf, isAppliance, type VmDefinition, volumeNameOf } from './definition.ts'
 import type { KnownHost } from './fit-hosts.ts'
 import { hostWarnings } from './host-warnings.ts'
 import { stateOf, type VmState, type VmView } from './vm-view.ts'
@@ -97,13 +97,14 @@ export function describeVm(
 }
 
 function describeAppliance(
-  { version, image, belongsTo, privatePorts, gateways }: VmDefinition,
+  vm: VmDefinition,
   offers: VmsPart['gateways'],
 ): Partial<CommandResult<'vm.create'>['vm']> {
+  const { image, belongsTo, privatePorts, gateways } = vm
   const lacking = offers.find(({ node, lacksPasst }) => lacksPasst && gateways.includes(node))
   const fix = 'sudo apt-get install passt there, and start its daemon again'
   return {
-    ...(version === 4 && { imageDigest: image.digest }),
+    ...(isAppliance(vm) && { imageDigest: image.digest }),
     ...(belongsTo && { belongsTo }),
     ...(privatePorts &&
       lacking && { noWayOut: `its gateway ${lacking.node} has no way out for it. To do: ${fix}` }),

@@ -14,6 +14,7 @@ export const guestHardware = z.object({
   cpuMaker: hardwareName.exactOptional(),
   cpuFeatures: z.array(hardwareName).max(64).readonly().exactOptional(),
   hasAcpi: z.boolean().exactOptional(),
+  gicVersion: z.literal([2, 3]).exactOptional(),
 }) satisfies z.ZodType<GuestHardware>
 
 /** Processors of a guest. */

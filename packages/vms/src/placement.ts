@@ -2,11 +2,11 @@ import type { KnownOffer, Trust } from '@mycelium/component'
 import type { Fabric } from '@mycelium/fabric'
 import type { Clock, NodeId } from '@mycelium/interface'
 import type { PrimaryState } from '@mycelium/spores/component'
-import { abilitiesIn } from './abilities.ts'
-import { VMS_SERVICE } from './constants.ts'
+import { abilitiesIn, readsVersion } from './abilities.ts'
+import { GATEWAY_SERVICE, VMS_SERVICE } from './constants.ts'
 import { planVmHosts } from './core/plan-vm-hosts.ts'
 import type { VmDefinition } from './definition.ts'
-import { judgeHosts, type KnownHost } from './fit-hosts.ts'
+import { dependsOnActive, judgeHosts, type KnownHost } from './fit-hosts.ts'
 import { type Holders, hostCandidates, readHolders } from './host-candidates.ts'
 import { refusalIn } from './refusals.ts'
 
@@ -47,8 +47,9 @@ export class Placement {
 
   /** Nodes that host VMs, with what others than this one leave them, and why one cannot have it. */
   async candidates(definition: VmDefinition): Promise<readonly KnownHost[]> {
-    const { name, hardware } = definition
-    const active = hardware ? undefined : await this.#deps.activeOf(name)
+    const active = dependsOnActive(definition)
+      ? await this.#deps.activeOf(definition.name)
+      : undefined
     const offers = this.#deps.offersOf(VMS_SERVICE)
     return judgeHosts(await this.hosts(definition), definition, active).map((candidate) => {
       // It seemed fit, and has found out that it is not.
@@ -74,6 +75,13 @@ export class Placement {
       },
     )
     return hosts.map((host) => ({ ...host, rank: trust.standingOf(host.node).rank }))
+  }
+
+  /** Whether all hosts and gateways that are reached read definitions of this version. */
+  isReadByAll(version: VmDefinition['version']): boolean {
+    return [VMS_SERVICE, GATEWAY_SERVICE]
+      .flatMap((service) => this.#deps.offersOf(service))
+      .every(({ details }) => readsVersion(details, version))
   }
 
   /** Those that cannot go on with it, whoever runs it. */

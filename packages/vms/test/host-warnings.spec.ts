@@ -16,7 +16,12 @@ function warningsOn(
   const known = Object.entries(hosts).map(([node, abilities]) => {
     return { node: node as NodeId, abilities, cores: 2, vms: 0, rivals: 0, isGateway: false }
   })
-  const placed = { accelerator: 'tcg' as const, hosts: known.map(({ node }) => node) }
+  const placed = {
+    accelerator: 'tcg' as const,
+    cpus: 1,
+    memoryMebibytes: 256,
+    hosts: known.map(({ node }) => node),
+  }
   return hostWarnings({ ...placed, ...vm }, known).warnings
 }
 

@@ -2,6 +2,7 @@
  * What hosts can give guests, and which of them can go on with one: a guest that has booted goes on
  * only where it finds the same machine and the same processor.
  */
+import { type ArmTraits, gicVersionsFor } from './arm-hosts.ts'
 import { offeredFeatures } from './cpu-features.ts'
 import type { GuestHardware, QemuAccelerator, QemuArchitecture } from './qemu-command.ts'
 import { machineTypeOf, QEMU_VERSION_MIN } from './qemu-probe.ts'
@@ -12,6 +13,8 @@ export interface HostProcessor {
   readonly maker: string
   /** Of those that guests may be given. */
   readonly features: readonly string[]
+  /** Absent: it is no arm64 CPU, or its node is too old to tell. */
+  readonly arm?: ArmTraits
 }
 
 /** What a machine can give guests of its own architecture. */
@@ -111,6 +114,22 @@ export function acceleratedPlatform(
   return { accelerator: 'kvm', hardware }
 }
 
+/**
+ * A platform once for each GIC version that some host has, the best first. Only KVM on arm64 needs
+ * that: emulation chooses alike on all hosts. Other platforms are returned as they are.
+ */
+export function withGicVersions(
+  platform: GuestPlatform,
+  hosts: readonly HostAbilities[],
+  cpus: number,
+): readonly GuestPlatform[] {
+  const { accelerator, hardware } = platform
+  const named = gicVersionsFor(cpus)
+    .map((gicVersion) => ({ accelerator, hardware: { ...hardware, gicVersion } }))
+    .filter((one) => accelerator === 'kvm' && hosts.some((host) => !whyUnfit(host, one)))
+  return named.length > 0 ? named : [platform]
+}
+
 const MACHINES = { x86_64: 'an x86 machine', aarch64: 'an ARM machine' } as const
 const MAKERS: Readonly<Record<string, string>> = { GenuineIntel: 'Intel', AuthenticAMD: 'AMD' }
 
@@ -133,7 +152,7 @@ export function whyUnfit(
   { architecture, machineTypes, kvm }: HostAbilities,
   { accelerator, hardware }: GuestPlatform,
 ): string | undefined {
-  const { machineType, cpuMaker = '', cpuFeatures = [] } = hardware
+  const { machineType, cpuMaker = '', cpuFeatures = [], gicVersion } = hardware
   if (architecture !== hardware.architecture) {
     return `it is ${MACHINES[architecture]}, and the VM runs on ${MACHINES[hardware.architecture]}`
   }
@@ -143,6 +162,11 @@ export function whyUnfit(
   if (kvm.maker !== cpuMaker) {
     const [own, other] = [kvm.maker, cpuMaker].map((maker) => MAKERS[maker] ?? maker)
     return `its processor is of ${own}, and the VM has one of ${other}`
+  }
+  if (gicVersion !== undefined && !kvm.arm?.gicVersions.includes(gicVersion)) {
+    return kvm.arm
+      ? `its KVM has no GICv${gicVersion}, the interrupt controller of the VM`
+      : 'it does not tell its GIC versions: update its mycelium'
   }
   const lacks = cpuFeatures.filter((one) => !kvm.features.includes(one))
   return lacks.length > 0 ? `its processor lacks ${lacks.join(', ')}` : undefined

@@ -5,6 +5,8 @@
 
 export type QemuArchitecture = 'x86_64' | 'aarch64'
 export type QemuAccelerator = 'kvm' | 'tcg'
+/** Of arm64's Generic Interrupt Controller. */
+export type GicVersion = 2 | 3
 
 /** What a guest finds when it boots, and goes on finding on whatever host it runs. */
 export interface GuestHardware {
@@ -24,6 +26,12 @@ export interface GuestHardware {
    * @default true
    */
   readonly hasAcpi?: boolean
+  /**
+   * The interrupt controller on arm64.
+   *
+   * @default QEMU's choice: 2 for up to 8 vCPUs, unless the host's KVM has only 3
+   */
+  readonly gicVersion?: GicVersion
 }
 
 /** The machine as the guest sees it. Equal on all hosts of one VM. */
@@ -145,7 +153,8 @@ export function buildQemuArguments(machine: QemuMachine, role: QemuRole): string
     // none.
     '-machine',
     `${machine.machineType},memory-backend=mem,suppress-vmdesc=on` +
-      (machine.hasAcpi === false ? ',acpi=off' : ''),
+      (machine.hasAcpi === false ? ',acpi=off' : '') +
+      (machine.gicVersion === undefined ? '' : `,gic-version=${machine.gicVersion}`),
     '-accel',
     machine.accelerator,
     '-cpu',
@@ -260,7 +269,10 @@ function checkMachine(machine: QemuMachine): void {
   if (!Number.isSafeInteger(vcpus) || vcpus < 1 || vcpus > VCPUS_MAX) {
     throw new RangeError(`vcpus must be 1 to ${VCPUS_MAX}, got ${vcpus}`)
   }
-  const { cpuMaker = cpuModel, cpuFeatures = [] } = machine
+  const { cpuMaker = cpuModel, cpuFeatures = [], gicVersion = 2 } = machine
+  if (![2, 3].includes(gicVersion)) {
+    throw new RangeError(`gicVersion must be 2 or 3, got ${gicVersion}`)
+  }
   const names = Object.entries({ machineType, cpuModel, cpuMaker })
   for (const feature of cpuFeatures) names.push(['cpuFeatures', feature])
   for (const [name, value] of names) {

@@ -89,6 +89,11 @@ export interface QmpCommands {
     { readonly type: 'static' | 'full'; readonly model: { readonly name: string } },
     { readonly model: { readonly props?: Readonly<Record<string, unknown>> } }
   >
+  /** Only on arm64. `kernel`: KVM can give guests this version. */
+  readonly 'query-gic-capabilities': QmpCommand<
+    undefined,
+    readonly { readonly version: number; readonly kernel: boolean }[]
+  >
   readonly 'query-cpus-fast': QmpCommand<
     undefined,
     readonly {

@@ -154,3 +154,11 @@ test('kernel arguments: at the bound and past it, one line', () => {
     )
   }
 })
+
+test('the GIC version is given only where the hardware names one', () => {
+  const machineOf = (more: object): string | undefined =>
+    buildQemuArguments({ ...machine, ...more }, 'run').find((one) => one.includes('vmdesc'))
+  expect(machineOf({})).not.toContain('gic')
+  expect(machineOf({ gicVersion: 3 })).toMatch(/,gic-version=3$/)
+  expect(() => machineOf({ gicVersion: '3,its=off' })).toThrow(/^gicVersion must be 2 or 3/)
+})

@@ -15,6 +15,7 @@ import {
 } from '@mycelium/gateway'
 import type { BulkChannelProvider, Clock, Logger, NodeId } from '@mycelium/interface'
 import { knowsNewVms, READS_DEFINITIONS } from '../abilities.ts'
+import { GATEWAY_SERVICE } from '../constants.ts'
 import type { CommandResult } from '../commands.ts'
 import {
   formatIpv4,
@@ -29,8 +30,6 @@ import { hostOf, usedBy, type VmDefinition } from '../definition.ts'
 import { STREAM } from '../house/relays.ts'
 import { checkApart, openWay } from './way.ts'
 
-/** Under this name the registry has the nodes that lead to VMs. */
-const GATEWAY_SERVICE = 'mycelium-gateway'
 /** How the registry has the network that one leads to. */
 const ENDPOINT = /^\/ip4\/([\d.]+)\/ipcidr\/(\d{1,2})$/
 

@@ -1,4 +1,4 @@
-import type { VmDefinition } from '../definition.ts'
+import { versionOf, type VmDefinition } from '../definition.ts'
 import { planPlatform, sharedPlatform } from '../fit-hosts.ts'
 import type { VmsPart } from '../vms-part.ts'
 import { isUsable } from '../volume/describe-disk.ts'
@@ -15,13 +15,15 @@ export async function planBoot(vms: VmsPart, vm: VmDefinition): Promise<Partial<
     accelerator: keepsAccelerator ? accelerator : undefined,
     cpus,
     before: { accelerator, hardware },
+    namesGic: hardware.gicVersion !== undefined,
   }
   const known = await vms.placement.hosts(vm)
   // Hosts replace each other. Where none is left, others can boot it if they reach its volume.
   const hasHost = known.some(({ node }) => vm.hosts.includes(node))
   const isMoved = !hasHost && isUsable(await vms.volumes.show(vm))
   const plan = planPlatform(known, wishes, { ...vm, lost: new Set(isMoved ? vm.hosts : []) })
-  return { ...plan?.platform, hosts: [...(plan ?? vm).hosts] }
+  const version = versionOf({ ...vm, ...plan?.platform })
+  return { ...plan?.platform, version, hosts: [...(plan ?? vm).hosts] }
 }
 
 /**
