@@ -38,16 +38,21 @@ const hosting = z.object({
   kvmRegisters: z.tuple([numeral, z.string()]).exactOptional(),
   /** Why it has no KVM, and what to do. */
   emulation: z.tuple([z.string(), z.string()]).exactOptional(),
+  tier: z.tuple([z.string()]).exactOptional(),
+  hashMsPerGibibyte: z.tuple([numeral]).exactOptional(),
 })
 
 export function detailsOf(abilities: HostAbilities): ServiceDetails {
-  const { architecture, machineTypes, kvm, emulation } = abilities
+  const { architecture, machineTypes, kvm, emulation, tracking } = abilities
+  const hashMs = tracking?.hashMsPerGibibyte
   return {
     ...READS_DEFINITIONS,
     architecture: [architecture],
     machineTypes,
     ...(kvm && { kvmMaker: [kvm.maker], kvmFeatures: kvm.features }),
     ...(kvm?.arm && armDetailsOf(kvm.arm)),
+    ...(tracking && { tier: [tracking.tier] }),
+    ...(hashMs !== undefined && { hashMsPerGibibyte: [`${Math.ceil(hashMs)}`] }),
     ...(emulation && {
       emulation: [emulation.reason, emulation.fix].map((text) => text.slice(0, DETAIL_CHARS_MAX)),
     }),
@@ -70,10 +75,12 @@ export function abilitiesIn(details: ServiceDetails | undefined): HostAbilities 
   const { kvmGics: gicVersions, kvmCores: coreKinds, kvmRegisters } = data
   const registers = kvmRegisters && { count: kvmRegisters[0], digest: kvmRegisters[1] }
   const arm = gicVersions && { gicVersions, coreKinds, ...(registers && { registers }) }
+  const hashCost = data.hashMsPerGibibyte && { hashMsPerGibibyte: data.hashMsPerGibibyte[0] }
   return {
     architecture: architecture[0],
     machineTypes,
     ...(kvmMaker && { kvm: { maker: kvmMaker[0], features, ...(arm && { arm }) } }),
     ...(emulation && { emulation: { reason: emulation[0], fix: emulation[1] } }),
+    ...(data.tier && { tracking: { tier: data.tier[0], ...hashCost } }),
   }
 }

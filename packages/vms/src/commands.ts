@@ -199,6 +199,8 @@ export const VM_COMMANDS = {
         unable: unable.optional(),
         /** As those of a VM. */
         warnings: z.array(z.string()).optional(),
+        /** The longest pause of a checkpoint with `survive: memory`, if a host has only `hash`. */
+        hashPauseMs: z.int().optional(),
         /** As it was asked for. A node of the first release ignores that, and leaves this out. */
         survive: survival.optional(),
       }),

@@ -10,7 +10,7 @@ import { checkPrivate, hostOf, macOf, versionOf, type VmDefinition } from './def
 import { unableOf } from './describe-vm.ts'
 import { planPlatform, type PlatformPlan } from './fit-hosts.ts'
 import { checkKernelArguments } from './host-setup.ts'
-import { hostWarnings } from './host-warnings.ts'
+import { hashCostOf, hostWarnings } from './host-warnings.ts'
 import type { FoundImage } from './images/images-part.ts'
 import { portsOf } from './images/made-images.ts'
 import { checkHolding, definitionOf, describeNow, vmStart } from './vm-commands.ts'
@@ -110,10 +110,23 @@ export async function vmPlan(
   const hosts = [...(plan?.hosts ?? [])]
   if (input.network) await networkFor(vms, input, options).catch(note)
   const unable = unableOf({ ...input, hosts }, plan?.candidates ?? [])
+  return {
+    hosts,
+    lacks,
+    unable,
+    ...(plan && costsOf(input, plan)),
+    ...(input.survive && { survive: input.survive }),
+  }
+}
+
+function costsOf(
+  input: CommandInput<'vm.plan'>,
+  { platform, hosts, candidates }: PlatformPlan,
+): Pick<CommandResult<'vm.plan'>, 'warnings' | 'hashPauseMs'> {
   const keepsAccelerator = input.accelerator !== undefined
-  const warned =
-    plan && hostWarnings({ ...input, ...plan.platform, keepsAccelerator, hosts }, plan.candidates)
-  return { hosts, lacks, unable, ...warned, ...(input.survive && { survive: input.survive }) }
+  const vm = { ...input, ...platform, keepsAccelerator, hosts: [...hosts] }
+  const cost = hashCostOf(vm, candidates)
+  return { ...hostWarnings(vm, candidates), ...(cost && { hashPauseMs: cost.pauseMs }) }
 }
 
 /** What the files of a guest leave its program, at least, where nobody knows what it needs. */

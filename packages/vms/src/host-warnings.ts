@@ -5,16 +5,55 @@ import type { VmDefinition } from './definition.ts'
 import { type KnownHost, planPlatform } from './fit-hosts.ts'
 
 /** A VM that exists or is planned. */
-type PlacedVm = Pick<VmDefinition, 'accelerator' | 'keepsAccelerator' | 'hosts' | 'cpus'> &
+type PlacedVm = Pick<
+  VmDefinition,
+  'accelerator' | 'keepsAccelerator' | 'hosts' | 'cpus' | 'backups'
+> &
   GuestSize
 
 const EMULATED = 'the guest is emulated, which is much slower'
 
 /** The field `warnings` of a VM or a plan. It is absent if there are none. */
 export function hostWarnings(vm: PlacedVm, known: readonly KnownHost[]): { warnings?: string[] } {
-  const hosts = vm.hosts.flatMap((node) => known.find((one) => one.node === node) ?? [])
-  const warnings = vm.accelerator === 'tcg' && !vm.keepsAccelerator ? whyEmulated(vm, hosts) : []
+  const isFallback = vm.accelerator === 'tcg' && !vm.keepsAccelerator
+  const warnings = [
+    ...(isFallback ? whyEmulated(vm, hostsOf(vm, known)) : []),
+    ...whyPaused(vm, known),
+  ]
   return warnings.length > 0 ? { warnings } : {}
+}
+
+/**
+ * What the tier `hash` costs a VM whose memory is copied: the pause of one checkpoint with all its
+ * memory in use, on the slowest of the hosts that have only that tier. A standby counts too, since
+ * it runs the VM after a takeover. Nothing: no host hashes, or the VM has no standby.
+ */
+export function hashCostOf(
+  vm: PlacedVm,
+  known: readonly KnownHost[],
+): { readonly nodes: readonly NodeId[]; readonly pauseMs: number } | undefined {
+  const hashing = hostsOf(vm, known).flatMap(({ node, abilities }) => {
+    const { tier, hashMsPerGibibyte } = abilities?.tracking ?? {}
+    return tier === 'hash' && hashMsPerGibibyte !== undefined ? { node, hashMsPerGibibyte } : []
+  })
+  if (hashing.length === 0 || vm.backups === 0) return undefined
+  const slowest = Math.max(...hashing.map((one) => one.hashMsPerGibibyte))
+  const pauseMs = Math.ceil((slowest * vm.memoryMebibytes) / 1_024)
+  return { nodes: hashing.map(({ node }) => node), pauseMs }
+}
+
+function hostsOf({ hosts }: PlacedVm, known: readonly KnownHost[]): readonly KnownHost[] {
+  return hosts.flatMap((node) => known.find((one) => one.node === node) ?? [])
+}
+
+function whyPaused(vm: PlacedVm, known: readonly KnownHost[]): string[] {
+  const cost = (vm.survive ?? 'memory') === 'memory' ? hashCostOf(vm, known) : undefined
+  if (cost === undefined) return []
+  return [
+    `each checkpoint pauses the guest for up to ${cost.pauseMs} ms, and each answer waits for ` +
+      `one. On ${cost.nodes.join(', ')} changed pages are found only by hashing all ` +
+      `${vm.memoryMebibytes} MiB. To do: run mycelium doctor there, or choose --survive disk`,
+  ]
 }
 
 function whyEmulated(vm: PlacedVm, hosts: readonly KnownHost[]): string[] {

@@ -13,6 +13,7 @@ import {
   type HostAbilities,
   probeAccelerator,
   probeQemu,
+  probeTiers,
   type QemuProbe,
 } from '@mycelium/endophyte'
 import type { GuestImage } from '@mycelium/images'
@@ -66,6 +67,8 @@ export class Hosting implements AsyncDisposable {
   #polling: Promise<void> = Promise.resolve()
   /** The QEMU that was found last, and the identity that its file had. */
   #qemu: { readonly probe: QemuProbe; readonly identity: string } | undefined
+  /** That of QEMU and the KVM device when the tiers were probed. */
+  #trackingIdentity = ''
   /** Whether this machine hosts VMs. */
   isKnown = true
   /** Nothing: it hosts none. */
@@ -129,14 +132,20 @@ export class Hosting implements AsyncDisposable {
     const device = await identifyDevice(this.#kvmDevice)
     const identity = `${qemu.identity} ${device}`
     if (!this.#schedule.isDue(identity, clock.now())) return
-    const { abilities, reason } = await this.#probe(qemu.probe)
+    const { abilities: accelerated, reason } = await this.#probeKvm(qemu.probe)
+    const tracking = await this.#findTracking(qemu.probe, identity)
+    const abilities = { ...accelerated, ...(tracking && { tracking }) }
     const isEmulated = abilities.kvm === undefined
-    const hasFailed = isEmulated && device !== undefined
+    const hasFailed = (isEmulated && device !== undefined) || tracking === undefined
     this.#schedule.record(identity, { hasFailed, now: clock.now() })
     if (isDeepStrictEqual(abilities, this.abilities)) return
     if (!isDeepStrictEqual(abilities.kvm, this.abilities?.kvm)) this.refusals.clear()
     this.abilities = abilities
-    logger.log('info', 'VMs are hosted here', { isEmulated, reason })
+    logger.log('info', 'VMs are hosted here', {
+      isEmulated,
+      reason,
+      tier: tracking?.tier ?? 'unknown',
+    })
   }
 
   async #findQemu(): Promise<{ readonly probe: QemuProbe; readonly identity: string }> {
@@ -148,7 +157,7 @@ export class Hosting implements AsyncDisposable {
     return this.#qemu
   }
 
-  async #probe(qemu: QemuProbe): Promise<{ abilities: HostAbilities; reason: string }> {
+  async #probeKvm(qemu: QemuProbe): Promise<{ abilities: HostAbilities; reason: string }> {
     const {
       processor,
       reason,
@@ -162,6 +171,28 @@ export class Hosting implements AsyncDisposable {
     const { architecture, machineTypes } = qemu
     const accelerator = processor ? { kvm: processor } : { emulation: { reason, fix } }
     return { abilities: { architecture, machineTypes, ...accelerator }, reason }
+  }
+
+  /** A repeat after a failure of KVM keeps the result: each new figure would be a write. */
+  async #findTracking(qemu: QemuProbe, identity: string): Promise<HostAbilities['tracking']> {
+    const known = this.abilities?.tracking
+    if (known && identity === this.#trackingIdentity) return known
+    this.#trackingIdentity = identity
+    const { signal } = this.#stopped
+    try {
+      // Where the kernel has the best tier, no test guest has to be made to find that out.
+      if ((await probeTiers({ signal })).works[0] === 'async') return { tier: 'async' }
+      const guests = { qemu, guest: await this.#prepareGuest() }
+      const {
+        works: [tier],
+        hashMsPerGibibyte,
+      } = await probeTiers({ guests, signal })
+      return tier && { tier, ...(hashMsPerGibibyte !== undefined && { hashMsPerGibibyte }) }
+    } catch (error) {
+      signal.throwIfAborted()
+      this.#deps.logger.log('debug', 'page tracking was not probed', { why: String(error) })
+      return undefined
+    }
   }
 
   async #prepareGuest(): Promise<GuestImage> {

@@ -19,6 +19,7 @@ function warningsOn(
   const placed = {
     accelerator: 'tcg' as const,
     cpus: 1,
+    backups: 1,
     memoryMebibytes: 256,
     hosts: known.map(({ node }) => node),
   }
@@ -47,4 +48,24 @@ it('neither KVM nor emulation that was asked for is a warning', () => {
 it('a long reason is cut to what the registry carries', () => {
   const details = detailsOf({ ...X86, emulation: { reason: 'x'.repeat(513), fix: 'open it' } })
   expect(abilitiesIn(details)?.emulation?.reason).toHaveLength(512)
+})
+
+const hashing = (hashMsPerGibibyte: number): HostAbilities => ({
+  ...INTEL,
+  tracking: { tier: 'hash', hashMsPerGibibyte },
+})
+
+it("hosts that hash are named with the pause for this guest's memory on the slowest", () => {
+  const hosts = { a: { ...INTEL, tracking: { tier: 'log' } }, b: hashing(80), c: hashing(200) }
+  const vm = { accelerator: 'kvm', memoryMebibytes: 2_048 } as const
+  expect(warningsOn(hosts, vm)).toEqual([
+    expect.stringMatching(/ up to 400 ms.* On b, c .* all 2048 MiB.* --survive disk$/),
+  ])
+  expect(warningsOn(hosts, { ...vm, hosts: ['a' as NodeId] })).toBeUndefined()
+  expect(warningsOn(hosts, { ...vm, survive: 'disk' })).toBeUndefined()
+  expect(warningsOn(hosts, { ...vm, backups: 0 })).toBeUndefined()
+})
+
+it('the tier and its cost reach other nodes, in whole milliseconds', () => {
+  expect(abilitiesIn(detailsOf(hashing(80.2)))).toEqual(hashing(81))
 })

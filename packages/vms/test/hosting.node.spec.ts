@@ -1,7 +1,8 @@
 import { chmod, mkdtemp, rm, stat, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { probeQemu } from '@mycelium/endophyte'
+import { probeQemu, probeTiers } from '@mycelium/endophyte'
+import { prepareGuestImage } from '@mycelium/images'
 import { createVirtualClock } from '@mycelium/simulator'
 import { expect, it, onTestFinished, vi } from 'vitest'
 import { abilitiesIn } from '../src/abilities.ts'
@@ -67,4 +68,11 @@ it('KVM is probed when its device appears or changes, and again after a failure'
   expect(await triesAfter(5_000)).toBe(3)
   // The same failure is logged once.
   expect(logged.filter((line) => line === 'VMs are hosted here')).toHaveLength(2)
+})
+
+it('a host tells its best tier', async () => {
+  const { hosting } = await startHost()
+  const guests = { qemu: await probeQemu(), guest: await prepareGuestImage() }
+  const { works } = await probeTiers({ guests })
+  expect(abilitiesIn(hosting.offers[0]?.details)?.tracking?.tier).toBe(works[0])
 })

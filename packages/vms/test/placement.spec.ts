@@ -1,5 +1,6 @@
 /** From what the network thinks of its nodes to the hosts of a VM, by each way. */
 import type { Standing } from '@mycelium/component'
+import type { HostAbilities } from '@mycelium/endophyte'
 import { hostArchitecture } from '@mycelium/images'
 import type { NodeId } from '@mycelium/interface'
 import { createVirtualClock } from '@mycelium/simulator'
@@ -16,7 +17,7 @@ import { someVm } from './some-vm.ts'
 /** A new VM is of the architecture of this machine. */
 const own = { architecture: hostArchitecture(), machineTypes: ['pc-q35-7.2', 'virt-7.2'] }
 
-function nodesOf(ranks: Record<string, Standing['rank']>, abilities = own): VmsPart {
+function nodesOf(ranks: Record<string, Standing['rank']>, abilities: HostAbilities = own): VmsPart {
   const placement = new Placement({
     clock: createVirtualClock(),
     trust: { standingOf: (node: NodeId) => ({ rank: ranks[node] }) },
@@ -69,4 +70,20 @@ it('a barred node keeps what it has, and no VM is moved to it', async () => {
   await expect(vmMigrate(vms, { name: 'db', to: 'a' }, {})).rejects.toThrow(
     'db cannot run on a: it is barred',
   )
+})
+
+it('a plan tells what hashing would cost the guest, whatever it is to survive', async () => {
+  const vms = nodesOf(RANKS, { ...own, tracking: { tier: 'hash', hashMsPerGibibyte: 100 } })
+  const wish = {
+    name: 'db',
+    image: 'redis',
+    network: false,
+    memoryMebibytes: 512,
+    accelerator: 'tcg',
+  }
+  const plan = (survive: string) =>
+    vmPlan(vms, VM_COMMANDS['vm.plan'].input.parse({ ...wish, survive }), {})
+  const warnings = [expect.stringContaining('up to 50 ms')]
+  expect(await plan('memory')).toMatchObject({ hashPauseMs: 50, warnings })
+  expect(await plan('disk')).toMatchObject({ hashPauseMs: 50 })
 })

@@ -120,6 +120,8 @@ export const PROJECT_COMMANDS = {
         lacks: lines,
         /** Why its guest runs more slowly than it could, and what to do. */
         warnings: lines.optional(),
+        /** As in `vm.plan`. Absent for a project that has its guest already. */
+        hashPauseMs: z.int().optional(),
         changes: lines,
       }),
     ),

@@ -44,9 +44,10 @@ export async function plan(
     lacks,
     changes,
     warnings,
+    hashPauseMs,
   } = await survey(context, input, call)
   const isNew = vm === undefined || record.stage === 'new'
-  const known = { isNew, settings, hosts, lacks, changes, ...(warnings && { warnings }) }
+  const known = { isNew, settings, hosts, lacks, changes, warnings, hashPauseMs }
   if (isNew || lacks.length > 0) return known
   if (vm.state === 'running') {
     try {
@@ -72,13 +73,13 @@ export async function survey(context: Context, input: Deployment, call: Call): P
   const vm = isGuestOf(record, named) ? named : undefined
   const settings = { ...(vm ? settingsOf(vm, record) : defaults), ...wishes }
   const ports = surveyPorts(input, record, await context.call('house.list', {}, call))
-  const { hosts, lacks, warnings } = vm
-    ? { ...vm, lacks: unchangeable(settingsOf(vm, record), input) }
+  const { hosts, lacks, warnings, hashPauseMs } = vm
+    ? { ...vm, hashPauseMs: undefined, lacks: unchangeable(settingsOf(vm, record), input) }
     : await context.call('vm.plan', newVmOf(record, settings), call)
   if (named !== vm) lacks.push(`there is a VM ${name} already: give the project another --name`)
   if (record.stage === 'removing') lacks.push(halfRemoved(record))
   const changes = vm ? changesOf(vm, settings, ports) : []
-  return { ...ports, record, vm, settings, hosts, lacks, changes, warnings }
+  return { ...ports, record, vm, settings, hosts, lacks, changes, warnings, hashPauseMs }
 }
 
 export function sourceOf({ name, source }: Deployment, host: string): ProjectSource {

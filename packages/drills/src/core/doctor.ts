@@ -13,6 +13,7 @@ export interface DoctorFacts {
   readonly tiers: Finding<{
     readonly works: readonly string[]
     readonly rejected: readonly { readonly tier: string; readonly reason: string }[]
+    readonly hashMsPerGibibyte?: number
   }>
   /** /proc/sys/kernel/yama/ptrace_scope; undefined: the kernel has no Yama. */
   readonly ptraceScope: number | undefined
@@ -106,36 +107,45 @@ export function renderReport(report: DoctorReport): string[] {
   return [...lines, report.ok ? 'the demo can run here' : 'the demo cannot run here']
 }
 
-function checkKernel({ kernelRelease, architecture }: DoctorFacts): DoctorCheck {
+function checkKernel({ kernelRelease, architecture, tiers }: DoctorFacts): DoctorCheck {
   const name = 'kernel'
   const [major = 0, minor = 0] = kernelRelease.split('.').map((part) => Number.parseInt(part, 10))
   const detail = `Linux ${kernelRelease}, ${architecture}`
   if (!['x86_64', 'aarch64'].includes(architecture)) {
     return { name, status: 'fail', detail, fix: 'use a 64-bit x86 or ARM machine' }
   }
+  if ('problem' in tiers || hasFastTier(tiers.value.works)) return { name, status: 'ok', detail }
   // userfaultfd WP_ASYNC and PAGEMAP_SCAN came with 6.7, on arm64 write protection with 6.10.
   const minorNeeded = architecture === 'aarch64' ? 10 : 7
-  if (major > 6 || (major === 6 && minor >= minorNeeded)) return { name, status: 'ok', detail }
-  return {
-    name,
-    status: 'warn',
-    detail,
-    fix:
-      `Linux 6.${minorNeeded} or newer finds changed pages many times faster ` +
-      '(Debian 12: linux-image-amd64 from bookworm-backports; Ubuntu 24.04 has 6.8)',
-  }
+  const isNewEnough = major > 6 || (major === 6 && minor >= minorNeeded)
+  const fix = isNewEnough
+    ? 'use a kernel that is built with userfaultfd write protection, and allow userfaultfd'
+    : `use Linux 6.${minorNeeded} or newer (Debian 13, or Debian 12 with bookworm-backports)`
+  return { name, status: 'warn', detail: `${detail}: it does not report changed pages`, fix }
+}
+
+/** Whether the best tier finds changed pages without reading all memory. */
+function hasFastTier([best = '']: readonly string[]): boolean {
+  return ['async', 'sync', 'log'].includes(best)
 }
 
 function checkTiers({ tiers }: DoctorFacts): DoctorCheck {
   const name = 'dirty pages'
   if ('problem' in tiers) return failed(name, tiers)
-  const { works, rejected } = tiers.value
+  const { works, rejected, hashMsPerGibibyte } = tiers.value
   const tested = works.length === 1 ? 'which passed its self-test' : 'each passed its self-test'
   const working = `found by --tier ${works.join(', ')}, ${tested}`
   const detail = [working, ...rejected.map((one) => `not by ${one.tier}: ${one.reason}`)].join('; ')
   // The others are for comparison: that they do not work takes nothing away.
-  if (works[0] === 'async') return { name, status: 'ok', detail }
-  return { name, status: works.length === 0 ? 'fail' : 'warn', detail, fix: 'see kernel' }
+  if (hasFastTier(works)) return { name, status: 'ok', detail }
+  const cost =
+    hashMsPerGibibyte === undefined
+      ? ''
+      : `each checkpoint pauses a guest for ${Math.ceil(hashMsPerGibibyte)} ms per GiB in use; `
+  const fix =
+    "install the distribution's QEMU 7.2 to 10, whose dirty log works on any kernel, or see " +
+    'kernel; until then choose --survive disk'
+  return { name, status: works.length === 0 ? 'fail' : 'warn', detail: `${cost}${detail}`, fix }
 }
 
 function checkPtrace({ ptraceScope, mayTraceAll }: DoctorFacts): DoctorCheck {

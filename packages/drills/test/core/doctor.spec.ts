@@ -60,15 +60,21 @@ test('a good machine: all ok, nothing to do', () => {
   ])
 })
 
+const bestTier = (tier: string): Partial<DoctorFacts> => ({
+  tiers: { value: { works: [tier], rejected: [] } },
+})
+
 test.each<[string, Partial<DoctorFacts>, CheckStatus]>([
   ['kernel', { kernelRelease: '6.7.0' }, 'ok'],
-  ['kernel', { kernelRelease: '6.6.99' }, 'warn'],
+  ['kernel', { kernelRelease: '6.1.0', ...bestTier('sync') }, 'ok'],
   ['network', { whyNoNetwork: 'unshare failed' }, 'warn'],
   ['gateway', { hasPasst: false }, 'warn'],
   ['gateway', { hasPasst: false, isRoot: true }, 'ok'],
-  ['kernel', { kernelRelease: '5.15.0-91-generic' }, 'warn'],
+  ['kernel', { kernelRelease: '5.15.0-91-generic', ...bestTier('log') }, 'ok'],
   ['kernel', { kernelRelease: '7.0.0' }, 'ok'],
-  ['kernel', { architecture: 'aarch64', kernelRelease: '6.9.0' }, 'warn'],
+  ['kernel', { architecture: 'aarch64', ...bestTier('hash') }, 'warn'],
+  ['dirty pages', bestTier('sync'), 'ok'],
+  ['dirty pages', bestTier('log'), 'ok'],
   ['kernel', { architecture: 'aarch64', kernelRelease: '6.10.0' }, 'ok'],
   ['kernel', { architecture: 'riscv64' }, 'fail'],
   ['dirty pages', { tiers: { problem: 'no addon' } }, 'fail'],
@@ -101,14 +107,15 @@ test.each<[string, Partial<DoctorFacts>, CheckStatus]>([
 test('says which tiers work, and why the others do not', () => {
   const noScan = { tier: 'async', reason: 'no PAGEMAP_SCAN' }
   const noRight = { tier: 'sync', reason: 'EPERM' }
-  const slow = { works: ['hash'], rejected: [noScan, noRight] }
+  const slow = { works: ['hash'], rejected: [noScan, noRight], hashMsPerGibibyte: 80.2 }
   expect(check('dirty pages', { tiers: { value: slow } })).toEqual({
     name: 'dirty pages',
     status: 'warn',
     detail:
+      'each checkpoint pauses a guest for 81 ms per GiB in use; ' +
       'found by --tier hash, which passed its self-test; not by async: no PAGEMAP_SCAN; ' +
       'not by sync: EPERM',
-    fix: 'see kernel',
+    fix: expect.stringMatching(/QEMU 7.2 to 10.* --survive disk$/) as string,
   })
   const best = { works: ['async', 'hash', 'shadow'], rejected: [noRight] }
   expect(check('dirty pages', { tiers: { value: best } })).toEqual({
@@ -160,4 +167,13 @@ test("the node's warning of KVM is shown only if it has another reason than the 
       ({ name }) => name === 'KVM',
     ).length
   expect([linesFor('closed'), linesFor('absent')]).toEqual([1, 2])
+})
+
+test.each([
+  ['x86_64', '6.6.99', /^use Linux 6.7 or newer/],
+  ['x86_64', '6.7.0', /built with userfaultfd/],
+  ['aarch64', '6.9.0', /^use Linux 6.10 or newer/],
+  ['aarch64', '6.12.25+rpt-rpi-2712', /built with userfaultfd/],
+])('where only hashing works, %s with Linux %s is told: %s', (architecture, kernelRelease, fix) => {
+  expect(check('kernel', { architecture, kernelRelease, ...bestTier('hash') }).fix).toMatch(fix)
 })

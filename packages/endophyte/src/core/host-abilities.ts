@@ -26,6 +26,13 @@ export interface HostAbilities {
   readonly kvm?: HostProcessor
   /** Why it has no KVM and what to do, for people. Absent: it has KVM, or does not tell. */
   readonly emulation?: { readonly reason: string; readonly fix: string }
+  /** How it finds a guest's changed pages. Absent: it does not tell. */
+  readonly tracking?: {
+    /** The best that works. */
+    readonly tier: string
+    /** For the tier `hash`: how long one scan takes, for each GiB in use. */
+    readonly hashMsPerGibibyte?: number
+  }
 }
 
 /** What runs a guest, alike on all of its hosts. */

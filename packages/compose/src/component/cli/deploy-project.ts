@@ -1,20 +1,12 @@
 /** The one way of `deploy` and `run`: read, plan, ask, deploy. */
 import { availableParallelism } from 'node:os'
 import { createInterface } from 'node:readline'
-import {
-  codeOf,
-  ConflictError,
-  EXIT_FAILED,
-  EXIT_OK,
-  NotReadyError,
-  UsageError,
-} from '@mycelium/component'
+import { ConflictError, EXIT_FAILED, EXIT_OK, NotReadyError, UsageError } from '@mycelium/component'
 import { checkArgument, type CommandContext, pathsOf } from '@mycelium/component/cli'
 import { decodeYaml } from '@mycelium/component/yaml'
 import { vmName } from '@mycelium/vms/cli'
 import { findingLine } from '../../core/read/outline.ts'
 import {
-  defaultsOf,
   type GuestSettings,
   selectModel,
   type Workload,
@@ -26,6 +18,7 @@ import { type ReadProject, readProject } from '../../read/read-project.ts'
 import { deployProject, planProject } from '../client.ts'
 import type { ProjectSettings } from '../commands.ts'
 import { projectLines } from '../project-lines.ts'
+import { planOnHosts } from './plan-on-hosts.ts'
 import { choiceLines, counted, rows, summaryLines, summaryOf, warningLine } from './deploy-lines.ts'
 import { loginFinder, namedLogin } from './deploy-logins.ts'
 import type { ProjectOptions } from './deploy-options.ts'
@@ -48,17 +41,16 @@ export async function planAndDeploy(
   const { source, findings, open } = await read(reading, options, context)
   const summary = summaryOf(source)
   const workloads = workloadsOf(source.model)
-  const selection = selectModel(workloads, {
+  const selected = selectModel(workloads, {
     ...summary,
     memory: options.memory,
     cpus: availableParallelism(),
   })
-  const deployment = { source, open, wishes: wishesOf(options), defaults: defaultsOf(selection) }
   const call = { paths: pathsOf(options), signal: context.signal, onProgress: context.progress }
-  const found = await planProject(deployment, call).catch((error: unknown) => {
-    if (!options.plan || codeOf(error) !== 'ERR_NODE_NOT_RUNNING') throw error
-    return undefined
-  })
+  const wanted = { source, open, wishes: wishesOf(options) }
+  const ask = (defaults: GuestSettings) => planProject({ ...wanted, defaults }, call)
+  const { selection, defaults, found } = await planOnHosts(selected, ask, !options.plan)
+  const deployment = { ...wanted, defaults }
   const { isNew, hosts = [], changes = [], lacks = [NO_NODE] } = found ?? {}
   const settings = { ...deployment.defaults, ...given(found?.settings ?? deployment.wishes) }
   const isOutgrown =

@@ -86,6 +86,25 @@ export function defaultsOf({ why: _, survive, ...sizes }: Selection): GuestSetti
   return { ...sizes, survive: survive === 'restart' ? 'memory' : survive }
 }
 
+/**
+ * The selection and defaults of a new project whose hosts find changed pages only by hashing.
+ *
+ * @param pauseMs - of each checkpoint, if its memory were mirrored
+ */
+export function preferDisk(
+  selection: Selection,
+  pauseMs: number,
+): { readonly selection: Selection; readonly defaults: GuestSettings } {
+  const cost =
+    `mirroring its memory would pause it for up to ${pauseMs} ms at each checkpoint, ` +
+    'because a host has to hash all of it'
+  const changed: Selection =
+    selection.survive === 'restart'
+      ? { ...selection, why: `${selection.why}; the default is --survive disk, since ${cost}` }
+      : { ...selection, survive: 'disk', why: cost }
+  return { selection: changed, defaults: { ...defaultsOf(selection), survive: 'disk' } }
+}
+
 function memoryOf(workload: Workload): number {
   const [, guess = SERVICE_MEBIBYTES] =
     HUNGRY.find(([name]) => name.test(programOf(workload))) ?? []

@@ -1,0 +1,36 @@
+/** Asks the node for a plan, and adapts the defaults of a new project to its hosts. */
+import { codeOf } from '@mycelium/component'
+import {
+  defaultsOf,
+  type GuestSettings,
+  preferDisk,
+  type Selection,
+} from '../../core/read/select-model.ts'
+import type { Result } from '../commands.ts'
+
+interface HostedPlan {
+  readonly selection: Selection
+  readonly defaults: GuestSettings
+  /** Absent: no node runs here. */
+  readonly found?: Result<'project.plan'>
+}
+
+/**
+ * The node applies defaults only to a new project, and only where no option says otherwise.
+ *
+ * @param needsNode - false: where no node runs, the plan is made without one
+ */
+export async function planOnHosts(
+  selection: Selection,
+  askNode: (defaults: GuestSettings) => Promise<Result<'project.plan'>>,
+  needsNode: boolean,
+): Promise<HostedPlan> {
+  const defaults = defaultsOf(selection)
+  const found = await askNode(defaults).catch((error: unknown) => {
+    if (needsNode || codeOf(error) !== 'ERR_NODE_NOT_RUNNING') throw error
+    return undefined
+  })
+  if (found?.hashPauseMs === undefined) return { selection, defaults, ...(found && { found }) }
+  const preferred = preferDisk(selection, found.hashPauseMs)
+  return { ...preferred, found: await askNode(preferred.defaults) }
+}

@@ -1,0 +1,26 @@
+import { expect, it } from 'vitest'
+import { planOnHosts } from '../../../src/component/cli/plan-on-hosts.ts'
+import { selectModel, workloadsOf } from '../../../src/core/read/select-model.ts'
+
+/** Plans one service on a node that answers with the defaults that it was given. */
+function plan(image: string, hashPauseMs?: number): ReturnType<typeof planOnHosts> {
+  const selection = selectModel(workloadsOf({ services: { app: { image } } }), { cpus: 2 })
+  const answer = { isNew: true, hosts: [], lacks: [], changes: [], hashPauseMs }
+  return planOnHosts(selection, (settings) => Promise.resolve({ ...answer, settings }), true)
+}
+
+it('a new project mirrors its memory where no host hashes', async () => {
+  const memory = { survive: 'memory' }
+  expect(await plan('redis')).toMatchObject({ selection: memory, found: { settings: memory } })
+})
+
+it.each([
+  ['redis', 'disk'],
+  ['nginx', 'restart'],
+])('%s on a host that hashes gets --survive disk, and is told the pause', async (image, best) => {
+  expect(await plan(image, 160)).toMatchObject({
+    selection: { survive: best, why: expect.stringContaining('up to 160 ms') as string },
+    defaults: { survive: 'disk' },
+    found: { settings: { survive: 'disk' } },
+  })
+})
