@@ -52,7 +52,7 @@ function whyPaused(vm: PlacedVm, known: readonly KnownHost[]): string[] {
   return [
     `each checkpoint pauses the guest for up to ${cost.pauseMs} ms, and each answer waits for ` +
       `one. On ${cost.nodes.join(', ')} changed pages are found only by hashing all ` +
-      `${vm.memoryMebibytes} MiB. To do: run mycelium doctor there, or choose --survive disk`,
+      `${vm.memoryMebibytes} MiB. To do: see what doctor says there, or choose --survive disk`,
   ]
 }
 
@@ -63,7 +63,7 @@ function whyEmulated(vm: PlacedVm, hosts: readonly KnownHost[]): string[] {
   for (const { node, abilities } of lacking) {
     const { reason, fix } = abilities?.emulation ?? {
       reason: 'no KVM',
-      fix: 'run mycelium doctor there',
+      fix: 'see what doctor says there',
     }
     const cause = `${reason}. To do: ${fix}`
     nodesByCause.set(cause, [...(nodesByCause.get(cause) ?? []), node])

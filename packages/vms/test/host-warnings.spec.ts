@@ -30,7 +30,7 @@ it('a fallback to emulation names the hosts without KVM, with reason and remedy'
   expect(warningsOn({ a: CLOSED, b: INTEL, c: CLOSED, released: X86 })).toEqual([
     'the guest is emulated, which is much slower. On a, c: it is closed. To do: open it',
     'the guest is emulated, which is much slower. On released: no KVM. ' +
-      'To do: run mycelium doctor there',
+      'To do: see what doctor says there',
   ])
 })
 
