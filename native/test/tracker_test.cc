@@ -31,15 +31,14 @@ constexpr auto kStormTimeMax = std::chrono::seconds(60);
 struct Place {
   const char* name;
   bool remote;
+  bool uses_kvm = false;
 };
 
 constexpr Place kPlaces[] = {{"own process", false}, {"other process", true}};
+// Only the tier async scans in another way for it.
+constexpr Place kKvm = {"process with KVM", true, true};
 constexpr TrackerTier kTiers[] = {TrackerTier::kAsync, TrackerTier::kSync, TrackerTier::kHash,
                                   TrackerTier::kShadow};
-
-bool SeesContentOnly(TrackerTier tier) {
-  return tier == TrackerTier::kHash || tier == TrackerTier::kShadow;
-}
 
 size_t HostPages() { return static_cast<size_t>(sysconf(_SC_PAGESIZE)) / kPageBytes; }
 
@@ -59,6 +58,7 @@ struct Setup {
     TrackerOptions options;
     options.tier = tier;
     options.pid = writer->pid();
+    options.uses_kvm = place.uses_kvm;
     try {
       tracker = MakeTracker(memory, options).tracker;
     } catch (const SystemFailure& failure) {
@@ -82,7 +82,7 @@ struct Setup {
 
   // The pages that a write to `pages` is reported as.
   std::set<size_t> Reported(const std::set<size_t>& pages) const {
-    if (SeesContentOnly(tracker->tier())) return pages;
+    if (ComparesContent(tracker->tier())) return pages;
     std::set<size_t> runs;
     for (const size_t page : pages) {
       const size_t first = page / HostPages() * HostPages();
@@ -175,7 +175,7 @@ void ReportsPagesThatBecomeZero(TrackerTier tier, const Place& place) {
   setup.writer->WriteByUser(40, 41);  // what it was before
   CHECK_EQ(Text(setup.Scan()), Text(setup.Reported({40})));
   // Nobody writes when a page is discarded, so only who compares contents must see it.
-  if (!SeesContentOnly(tier)) return;
+  if (!ComparesContent(tier)) return;
   setup.writer->PunchHole(80 / HostPages() * HostPages());
   CHECK(setup.Scan().contains(80));
   CHECK_EQ(Text(setup.Scan()), "");
@@ -297,8 +297,23 @@ const bool kRegistered = [] {
     harness::Register(name + "other process: says that it has ended",
                       [tier] { SaysThatTheProcessHasEnded(tier, kPlaces[1]); });
   }
+  for (const auto& [what, run] : kSuite) {
+    harness::Register(std::string("tracker async, ") + kKvm.name + ": " + what,
+                      [run = run] { run(TrackerTier::kAsync, kKvm); });
+  }
   return true;
 }();
+
+TEST("tracker hash: its threads together find every page, in a memory that ends within a slice") {
+  constexpr size_t kMany = 9 * 1024 + 48;
+  Setup setup(TrackerTier::kHash, kPlaces[0], kMany);
+  setup.Settle();
+  std::set<size_t> pages = {kMany - 1};
+  for (size_t page = 0; page < kMany; page += 31) pages.insert(page);
+  for (const size_t page : pages) setup.writer->WriteByUser(page, 1'000'000);
+  CHECK_EQ(Text(setup.Scan()), Text(pages));
+  CHECK_EQ(Text(setup.Scan()), "");
+}
 
 TEST("make tracker: takes the best tier and says why better ones were refused") {
   const auto memory = Memory::Create(kPages * kPageBytes, "tracker-test");

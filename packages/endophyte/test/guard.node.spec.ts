@@ -88,6 +88,16 @@ describe('the guarded program', () => {
     assert.equal(await text(guard.stdout as Readable), '65534\n65533\n65533\n')
   })
 
+  test('keeps the one group that it is given', async (context) => {
+    if (process.getuid?.() !== 0) context.skip('only root can become another user')
+    const { guard } = await start({
+      args: ['-c', 'id -G'],
+      user: { uid: 65_534, gid: 65_533, group: 993 },
+      stdio: ['ignore', 'pipe', 'inherit'],
+    })
+    assert.equal(await text(guard.stdout as Readable), '65533 993\n')
+  })
+
   test('without a guard executable there is a coded error', async () => {
     assert.throws(() => findGuard('/no/such/folder'), {
       code: 'ERR_ENDOPHYTE_NO_GUARD',

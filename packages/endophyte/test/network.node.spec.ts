@@ -42,4 +42,22 @@ describe.skipIf(why !== '')(`a client of a guest${why && ` (not tried: ${why})`}
     expect(problems).toEqual([])
     expect(answered).toBeGreaterThanOrEqual(160)
   })
+
+  test("loses no write of QEMU's network card with the tier log", async () => {
+    await using kit = await makeNetworkKit(INTERVAL_MS, 'redis', undefined, 'log')
+    const active = kit.startHost('first', 'active')
+    await active.serves()
+    const client = kit.startClient(4)
+    const standby = kit.startHost('second', 'backup')
+    await standby.first('ready')
+    await active.protectedBy(standby)
+    expect(await client.goOn(80)).toMatchObject({ problems: [] })
+    const compared = active.told.flatMap((one) =>
+      one.type === 'compared' ? one.mismatchPages : [],
+    )
+    expect(new Set(compared)).toEqual(new Set([0]))
+    await active.kill()
+    expect(await client.goOn(40)).toMatchObject({ problems: [] })
+    expect(await client.readAll()).toMatchObject({ problems: [] })
+  })
 })

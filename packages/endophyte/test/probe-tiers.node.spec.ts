@@ -9,10 +9,16 @@ test('a tier that works on a QEMU for guests, and one that does not, with its re
   const { works, rejected } = await probeTiers({
     guests: { qemu: await probeQemu(), guest: await prepareGuestImage() },
   })
-  // Comparing needs nothing of the kernel.
-  expect(works.slice(-2)).toEqual(['hash', 'shadow'])
+  // These need nothing of the kernel.
+  expect(works.slice(-3)).toEqual(['log', 'hash', 'shadow'])
   expect([...works, ...rejected.map(({ tier }) => tier)].toSorted()).toEqual(TIERS.toSorted())
   for (const { reason } of rejected) expect(reason).toMatch(/^(?!.*process \d).+/)
+})
+
+test('a QEMU of a version whose dirty log nobody has checked is not asked for it', async () => {
+  const qemu = { ...(await probeQemu()), version: { major: 99, minor: 0, micro: 0 } }
+  const { rejected } = await probeTiers({ guests: { qemu, guest: await prepareGuestImage() } })
+  expect(rejected).toContainEqual({ tier: 'log', reason: expect.stringContaining('up to version') })
 })
 
 test('without a QEMU: on the memory of this process', async () => {

@@ -1,4 +1,5 @@
 /** What both roles say: what was acknowledged, and lines for people. */
+import { setImmediate as nextTurn } from 'node:timers/promises'
 import { describe, expect, it } from 'vitest'
 import { encodeVmRecord } from '../src/core/vm-record.ts'
 import { makeRoleWorld, type RoleNode } from './role-kit.ts'
@@ -127,4 +128,22 @@ it('a backup that reads the record right before it enters it takes over all the 
   expect(backup.told('refused-takeover')).toEqual([])
   expect(reads).toBeGreaterThan(1)
   world.checkOutput()
+})
+
+describe('an active whose tier reads all memory', () => {
+  it('scans once a checkpoint, after the devices are saved, and loses none of their writes', async () => {
+    const world = await makeRoleWorld()
+    world.config = { tier: 'hash' }
+    const { active } = await world.pair()
+    const { buffer } = active.machine.region
+    active.machine.onSave = async () => {
+      await nextTurn()
+      buffer[100] = (buffer[100]! + 1) % 256
+    }
+    active.host.setHashing(true)
+    const compared = () => active.told('epoch').filter(({ isHashed }) => isHashed)
+    await active.until('compared checkpoints', () => compared().length >= 5)
+    // A second scan would have found the devices' page.
+    for (const epoch of compared()) expect(epoch).toMatchObject({ tailPages: 0, mismatchPages: 0 })
+  })
 })

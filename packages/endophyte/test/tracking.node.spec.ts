@@ -43,11 +43,11 @@ describe.skipIf(process.getuid?.() !== 0)(
       expect({ tier, lines }).toEqual({ tier: 'async', lines: [] })
     })
 
-    it('that may not even read its page map falls back, and says so in one line', () => {
+    it('that may not even read its page map falls back to its dirty log, and says so', () => {
       const { tier, lines, mayReadPageMap } = track('sys_ptrace', 'perfmon', 'sys_admin')
-      expect({ tier, mayReadPageMap }).toEqual({ tier: 'hash', mayReadPageMap: false })
+      expect({ tier, mayReadPageMap }).toEqual({ tier: 'log', mayReadPageMap: false })
       expect(lines).toEqual([
-        expect.stringMatching(/^dirty pages are found by tier hash, not by async, sync: .*denied$/),
+        expect.stringMatching(/^dirty pages are found by tier log, not by async, sync: .*denied$/),
       ])
     })
 

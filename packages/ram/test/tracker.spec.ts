@@ -142,7 +142,10 @@ describe('native tracker', () => {
 
   it('takes the best tier that serves, and says why better ones do not', async () => {
     const tracker = await openTracker(createMemory().memory)
-    const better = TIERS.slice(0, TIERS.indexOf(tracker.tier))
+    const better = TIERS.slice(
+      0,
+      TIERS.findIndex((tier) => tier === tracker.tier),
+    )
     expect(tracker.rejected.map(({ tier }) => tier)).toEqual(better)
     for (const { reason } of tracker.rejected) expect(reason).not.toBe('')
   })

@@ -1,4 +1,5 @@
 /** What a test and the host processes that it starts say to each other. */
+import type { TrackerTierName } from '@mycelium/ram'
 import type { GuardedMachineInit } from '../../src/index.ts'
 
 /** `survivor`: the last host that is left boots the guest from its disk. */
@@ -13,6 +14,8 @@ export interface NetworkHostConfig {
   readonly intervalMs?: number
   /** Absent: as soon as it pays. */
   readonly outputIntervalMs?: number
+  /** It is forced to this tier, and has every checkpoint compared page by page. */
+  readonly verifiedTier?: TrackerTierName
   readonly machine: GuardedMachineInit
   /** What the guest may have missed it does not get again. */
   readonly isForgetful: boolean
@@ -27,6 +30,7 @@ export type NetworkHostEvent =
   | { readonly type: 'said' | 'ended'; readonly text: string }
   | { readonly type: 'printed'; readonly lines: readonly string[] }
   | { readonly type: 'machine'; readonly pid: number }
+  | { readonly type: 'compared'; readonly mismatchPages: number }
   | { readonly type: 'moved'; readonly stoodMs: number }
   | { readonly type: 'in-sync'; readonly members: readonly string[] }
   | {

@@ -141,6 +141,7 @@ export async function makeNetworkKit(
   intervalMs: number | undefined,
   service: Service = 'redis',
   outputIntervalMs?: number,
+  verifiedTier?: NetworkHostConfig['verifiedTier'],
 ): Promise<NetworkKit> {
   const stack = new AsyncDisposableStack()
   const folder = await mkdtemp(join(tmpdir(), 'mycelium-network-'))
@@ -170,7 +171,13 @@ export async function makeNetworkKit(
     ...(intervalMs !== undefined && { intervalMs }),
     ...(outputIntervalMs !== undefined && { outputIntervalMs }),
   }
-  const common = { vm: VM, leaseSocket, channelFolder, ...interval }
+  const common = {
+    vm: VM,
+    leaseSocket,
+    channelFolder,
+    ...interval,
+    ...(verifiedTier && { verifiedTier }),
+  }
   return {
     host: GUEST_ADDRESS,
     prefix: enterOf(gateway),

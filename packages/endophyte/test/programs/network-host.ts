@@ -40,15 +40,20 @@ if (config.isForgetful) {
     })
   }
 }
-const { vm, intervalMs, outputIntervalMs, machine } = config
+const { vm, intervalMs, outputIntervalMs, machine, verifiedTier } = config
 const host = createEndophyteHost(
   { leases, channels, clock, port, machine },
   {
     ...{ vm, self, peers: [], ttlMs: TTL_MS },
     ...(intervalMs !== undefined && { intervalMs }),
     ...(outputIntervalMs !== undefined && { outputIntervalMs }),
+    ...(verifiedTier && { tier: verifiedTier }),
   },
 )
+host.setHashing(verifiedTier !== undefined)
+host.addEventListener('epoch', ({ detail: { mismatchPages } }) => {
+  if (mismatchPages !== undefined) tell({ type: 'compared', mismatchPages })
+})
 host.addEventListener('status', ({ detail }) => tell({ type: 'said', text: detail.text }))
 host.addEventListener('console', ({ detail }) => tell({ type: 'printed', lines: detail.lines }))
 host.addEventListener('machine', ({ detail }) => tell({ type: 'machine', pid: detail.pid }))
