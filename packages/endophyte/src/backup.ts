@@ -7,8 +7,15 @@ import type {
   VmPort,
 } from '@mycelium/interface'
 import type { HeldLease } from '@mycelium/lease'
-import { type AppliedEpoch, createBackup, formatName, type RamBackup } from '@mycelium/ram'
+import {
+  type AppliedEpoch,
+  createBackup,
+  formatName,
+  PAGE_BYTES,
+  type RamBackup,
+} from '@mycelium/ram'
 import { RECONNECT_MS } from './constants.ts'
+import { countChangedPages, findClockCandidates } from './core/loaded-memory.ts'
 import { machineTypeIn } from './core/migration-stream.ts'
 import {
   applyStateDifference,
@@ -370,6 +377,7 @@ export class BackupVm {
       machine.bind(lease)
       const { head, tail } = this.#state ?? { head: undefined, tail: undefined }
       if (head === undefined) throw new StateError('there is no device state')
+      const compare = this.#config.verify === true ? this.#prepareComparison(tail) : undefined
       await Promise.all([
         machine.load(head, tail),
         this.#deps.port?.activate(
@@ -378,8 +386,7 @@ export class BackupVm {
         ),
       ])
       const loadedAt = clock.now()
-      const verified =
-        this.#config.verify === true ? { mismatchPages: await this.#compareLoaded() } : {}
+      const verified = compare && { mismatchPages: await compare() }
       this.#stopping.signal.throwIfAborted()
       this.#deps.emit('takeover', {
         epoch: formatName(from),
@@ -412,20 +419,14 @@ export class BackupVm {
     return version
   }
 
-  /** Pages in which the RAM differs from the last epoch applied, now that the state is loaded. */
-  async #compareLoaded(): Promise<number> {
-    const loaded = await this.#deps.machine.region.hashPages()
-    const applied = this.#hashes
-    let count = 0
-    for (let page = 0; page * 8 < loaded.length; page++) {
-      const isSame =
-        applied !== undefined &&
-        loaded
-          .subarray(page * 8, page * 8 + 8)
-          .every((byte, index) => byte === applied[page * 8 + index])
-      if (!isSame) count++
-    }
-    return count
+  /** To be called before `state` is loaded. The result counts the pages that loading changed. */
+  #prepareComparison(state: Uint8Array): () => Promise<number> {
+    const { region, accelerator } = this.#deps.machine
+    const hashes = this.#hashes
+    if (hashes === undefined) return () => Promise.resolve(region.bytes / PAGE_BYTES)
+    const checkpoint = { memory: region.buffer, hashes }
+    const clocks = accelerator === 'kvm' ? findClockCandidates(state, checkpoint) : []
+    return async () => countChangedPages(checkpoint, await region.hashPages(), clocks)
   }
 }
 

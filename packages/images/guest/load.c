@@ -14,6 +14,7 @@
  *   tick=20       milliseconds per tick
  *   seed=1        of the order in which pages are written
  *   corrupt=N     at tick N, damage one page behind the program's own back
+ *   hang=N        from tick N on, do nothing
  *   exit=HOW@N    at tick N: poweroff, reboot or panic
  * The same words (corrupt, poweroff, reboot, panic) typed on the console work at once.
  */
@@ -36,7 +37,7 @@
 enum { PAGE_BYTES = 4096, WORDS = PAGE_BYTES / 8, COMMAND_BYTES_MAX = 63 };
 
 struct parameters {
-  uint64_t mib, pages, tick_ms, seed, corrupt_tick, exit_tick;
+  uint64_t mib, pages, tick_ms, seed, corrupt_tick, hang_tick, exit_tick;
   char exit_how[16];
 };
 
@@ -133,6 +134,7 @@ static void read_parameters(void) {
     sscanf(word, "load.tick=%lu", &parameters.tick_ms);
     sscanf(word, "load.seed=%lu", &parameters.seed);
     sscanf(word, "load.corrupt=%lu", &parameters.corrupt_tick);
+    sscanf(word, "load.hang=%lu", &parameters.hang_tick);
     sscanf(word, "load.exit=%15[a-z]@%lu", parameters.exit_how, &parameters.exit_tick);
   }
   if (parameters.mib == 0) parameters.mib = 1;
@@ -241,6 +243,7 @@ int main(void) {
     work(0, tick);
     printf("tick %lu err %lu pages %lu\n", tick, errors, written);
     if (tick == parameters.corrupt_tick) obey("corrupt");
+    while (tick == parameters.hang_tick) pause();
     if (tick == parameters.exit_tick) leave(parameters.exit_how);
     read_commands();
     wait_for_tick(&next);

@@ -219,6 +219,13 @@ describe('mycelium drill memory -o json', () => {
     expect(run.progress.at(-1)).toBe(`FAILED: ${report.failures[0]}`)
   })
 
+  it('fails when the guest hangs at the end, though its checkpoints go on', async () => {
+    const run = demo(...SMALL, '--kills', '0', '--hang', '5')
+    expect(await run.end()).toBe(1)
+    const failures = ['the guest hangs: its counter stands at 5']
+    expect(JSON.parse(await run.stdout)).toMatchObject({ ok: false, failures })
+  })
+
   it('goes on without a log that cannot be written', async () => {
     const run = demo(...SMALL, '--kills', '0', '--log', '/dev/full')
     expect(await run.end()).toBe(0)

@@ -32,6 +32,7 @@ export function addMemoryDrill(drill: Command, act: Act): void {
         .argParser(integer(1))
         .hideHelp(),
     )
+    .addOption(new Option('--hang <tick>', 'when the guest hangs').argParser(integer(1)).hideHelp())
     .addOption(
       new Option('--compression <name>', 'of pages on their way')
         .choices(['none', 'lz4', 'zstd'])

@@ -26,6 +26,9 @@ export const PATIENCE_MS = 120_000
 /** Milliseconds after the grant for which the dead copy is watched. */
 const WATCH_MS = 250
 
+/** A guest hangs if its counter stands for this long, while this many checkpoints are taken. */
+const HANG = { ms: 3_000, epochs: 5 } as const
+
 export interface DemoDeps {
   readonly clock: Clock
   readonly context: CommandContext
@@ -64,7 +67,7 @@ export class Demo implements AsyncDisposable {
     this.#view = new LiveView(deps.context)
     this.#random = options.seed
     const { qemu, accelerator, guest, folder } = deps
-    const { memory, interval, load, workingSet, seed, corrupt, tier, compression } = options
+    const { memory, interval, load, workingSet, seed, corrupt, hang, tier, compression } = options
     this.#cluster = new Cluster(
       {
         folder,
@@ -83,6 +86,7 @@ export class Demo implements AsyncDisposable {
           tickMs: TICK_MS,
           seed,
           ...(corrupt !== undefined && { corruptAtTick: corrupt }),
+          ...(hang !== undefined && { hangAtTick: hang }),
         }),
         memoryBytes: memory * 2 ** 20,
         vcpus: options.cpus,
@@ -125,7 +129,10 @@ export class Demo implements AsyncDisposable {
     }
     // Of a kill that was not survived nothing runs any more.
     const isAlive = kills.length === this.#options.kills
-    if (isAlive) await this.#replicate(active, this.#options.seconds * 1000)
+    if (isAlive) {
+      await this.#replicate(active, this.#options.seconds * 1000)
+      await this.#expectCounting(active)
+    }
     this.#view.end()
     this.#guestErrors = Math.max(this.#guestErrors, active.guestErrors)
     return makeReport({
@@ -229,6 +236,18 @@ export class Demo implements AsyncDisposable {
     )
     this.#protectedMs += clock.now() - startedAt
     this.#protectedEpochs += this.#epochs.length - count
+  }
+
+  /** Checkpoints go on even if the guest hangs, so only its counter shows that it still runs. */
+  async #expectCounting(active: HostProcess): Promise<void> {
+    const { clock } = this.#deps
+    const before = { tick: active.lastTick?.tick, at: clock.now(), epochs: this.#epochs.length }
+    const hasCounted = (): boolean => active.lastTick?.tick !== before.tick
+    const isLate = (): boolean =>
+      clock.now() - before.at >= HANG.ms && this.#epochs.length - before.epochs >= HANG.epochs
+    const patience = this.#patience(HANG.epochs * this.#options.interval)
+    await active.until(() => hasCounted() || isLate(), patience, 'output of the guest')
+    if (!hasCounted()) this.#failures.push(`the guest hangs: its counter stands at ${before.tick}`)
   }
 
   async #kill(

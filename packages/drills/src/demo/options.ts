@@ -21,6 +21,8 @@ export interface DemoOptions {
   readonly log?: string
   /** Counter at which the guest damages a page of its own: a test of what finds such things. */
   readonly corrupt?: number
+  /** The counter after which the guest hangs, to test that the drill notices. */
+  readonly hang?: number
   readonly tier?: TrackerTierName
   readonly compression?: Compression
 }

@@ -13,6 +13,8 @@ export interface GuestLoad {
   readonly seed?: number
   /** The tick at which the guest damages one of its own pages. */
   readonly corruptAtTick?: number
+  /** The tick after which the guest does nothing any more. */
+  readonly hangAtTick?: number
   readonly exit?: { readonly how: 'poweroff' | 'reboot' | 'panic'; readonly atTick: number }
 }
 
@@ -27,9 +29,18 @@ export function guestKernelArguments(
     tickMs = 20,
     seed = 1,
     corruptAtTick,
+    hangAtTick,
     exit,
   } = load
-  const bounded = { memoryMebibytes, pagesPerTick, tickMs, seed, corruptAtTick, tick: exit?.atTick }
+  const bounded = {
+    memoryMebibytes,
+    pagesPerTick,
+    tickMs,
+    seed,
+    corruptAtTick,
+    hangAtTick,
+    tick: exit?.atTick,
+  }
   for (const [name, value] of Object.entries(bounded)) {
     const least = name === 'pagesPerTick' || name === 'seed' ? 0 : 1
     if (value !== undefined && !(Number.isSafeInteger(value) && value >= least)) {
@@ -48,6 +59,7 @@ export function guestKernelArguments(
     `load.tick=${tickMs}`,
     `load.seed=${seed}`,
     ...(corruptAtTick === undefined ? [] : [`load.corrupt=${corruptAtTick}`]),
+    ...(hangAtTick === undefined ? [] : [`load.hang=${hangAtTick}`]),
     ...(exit ? [`load.exit=${exit.how}@${exit.atTick}`] : []),
   ].join(' ')
 }
