@@ -178,7 +178,7 @@ class GuardedMachine extends TypedTarget<MachineEvents> implements LoneMachine {
           kernelArguments,
           ...(init.networkCard && { networkCard: init.networkCard }),
           hasDisk: init.disk !== undefined,
-          ...(exported && { diskExport: exported.exportName }),
+          ...(exported && { diskExport: exported.exportName, isMemoryPrivate: true }),
           localDisks: init.localDisks ?? [],
           deviceArguments: init.deviceArguments ?? [],
         },

@@ -1,5 +1,5 @@
 /** A real QEMU on a disk that is served from outside, refuses, goes away and comes back. */
-import { mkdtemp, rm } from 'node:fs/promises'
+import { mkdtemp, readFile, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { preparePostgresGuest } from '@mycelium/images'
@@ -71,6 +71,10 @@ test.skipIf(why !== '')(
     lose()
     await vi.waitFor(() => expect(said).toContain('starting PostgreSQL'), PATIENCE)
     expect(said).not.toContain('I/O error')
+    // Its RAM is private, and so can have huge pages: a mapping of that size with the advice `hg`.
+    const mappings = (await readFile(`/proc/${pid}/smaps`, 'utf8')).split(/^(?=[\da-f]+-)/m)
+    const ram = mappings.filter((one) => /^Size: +262144 kB/m.test(one))
+    expect(ram).toEqual([expect.stringMatching(/^\S+ rw-p [^]*^VmFlags:.* hg/m)])
     lose()
     expect(await ended).toMatchObject({ message: 'the guest boots again: writes are lost' })
     expect(asked).toEqual([undefined, 7, 7])

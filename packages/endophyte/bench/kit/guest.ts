@@ -31,9 +31,11 @@ export interface GuestInit {
   readonly load: GuestLoad
   /** As in production; QEMU's own migration is measured without. @default true */
   readonly isSandboxed?: boolean
+  /** QEMU uses memory of its own, and not the region. @default false */
+  readonly isMemoryPrivate?: boolean
 }
 
-type QemuSetting = Pick<GuestInit, 'role' | 'isSandboxed'> &
+type QemuSetting = Pick<GuestInit, 'role' | 'isSandboxed' | 'isMemoryPrivate'> &
   Pick<QemuMachine, 'kernelArguments' | 'networkCard'>
 
 export interface Guest extends AsyncDisposable {
@@ -65,7 +67,7 @@ export async function startGuest(host: GuestHost, init: GuestInit): Promise<Gues
 
 /** The same over memory that is there. */
 export async function startQemu(host: GuestHost, region: Region, init: QemuSetting): Promise<Qemu> {
-  const { role, kernelArguments, networkCard, isSandboxed = true } = init
+  const { role, kernelArguments, networkCard, isSandboxed = true, isMemoryPrivate = false } = init
   const { architecture, binary, machineType } = host.qemu
   const page = createDeadlineRegion()
   const qemu = createQemu(
@@ -82,6 +84,7 @@ export async function startQemu(host: GuestHost, region: Region, init: QemuSetti
         machineType,
         cpuModel: cpuModelOf(architecture, host.accelerator),
         memoryBytes: region.buffer.byteLength,
+        isMemoryPrivate,
         vcpus: 1,
         kernelArguments,
         ...(networkCard && { networkCard }),

@@ -31,6 +31,13 @@ export interface QemuMachine extends GuestHardware {
   readonly accelerator: QemuAccelerator
   /** A multiple of {@link MEMORY_BYTES_STEP}. */
   readonly memoryBytes: number
+  /**
+   * Its RAM is QEMU's own anonymous memory, not the file of {@link DESCRIPTOR}. Nobody can replicate
+   * that, but it gets transparent huge pages, which distributions deny to shared memory.
+   *
+   * @default false
+   */
+  readonly isMemoryPrivate?: boolean
   readonly vcpus: number
   /** The kernel's command line. */
   readonly kernelArguments: string
@@ -156,8 +163,10 @@ export function buildQemuArguments(machine: QemuMachine, role: QemuRole): string
     `${machine.vcpus}`,
     // A named file, not memory-backend-memfd: from QEMU 8.1 on x-ignore-shared skips only these.
     '-object',
-    `memory-backend-file,id=mem,size=${mebibytes},share=${share},` +
-      `mem-path=${path(DESCRIPTOR.memory)}`,
+    machine.isMemoryPrivate === true
+      ? `memory-backend-ram,id=mem,size=${mebibytes}`
+      : `memory-backend-file,id=mem,size=${mebibytes},share=${share},` +
+        `mem-path=${path(DESCRIPTOR.memory)}`,
     '-kernel',
     path(DESCRIPTOR.kernel),
     '-initrd',
