@@ -1,13 +1,13 @@
 /** Real daemons whose QEMUs differ, though nothing that they tell of them does. */
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
-import { chmodSync, renameSync } from 'node:fs'
+import { chmodSync, closeSync, openSync, renameSync, writeSync } from 'node:fs'
 import { basename } from 'node:path'
 import type { CommandResult } from '@mycelium/drills/testing'
 import { probeQemu } from '@mycelium/endophyte'
 import { expect, it, onTestFinished, vi } from 'vitest'
 import { BUNDLE } from './bundle.ts'
-import { must, Place } from './commands-kit.ts'
+import { must, mycelium, Place } from './commands-kit.ts'
 import { killAll, survivors, withEnvironment } from './process-family.ts'
 
 const PATIENCE = { timeout: 120_000, interval: 200 }
@@ -16,6 +16,13 @@ const TEST_MS_MAX = 400_000
 const ONE_MORE = '-device virtio-rng-pci'
 
 type Vm = CommandResult<'vm.show'>['vm']
+
+/** Writes to the RAM under the VGA window, which no guest uses. QEMU's descriptor 6 is its RAM. */
+function damageMemory(qemuPid: number | undefined): void {
+  const fd = openSync(`/proc/${qemuPid}/fd/6`, 'r+')
+  writeSync(fd, 'damage', 0xa_0000)
+  closeSync(fd)
+}
 
 it(
   'a machine that cannot load a guest is named, and holds no copy until its QEMU is updated',
@@ -65,6 +72,10 @@ it(
     const small = ['--image', 'redis', '--memory', '128', '--no-network', '--ttl', '30000']
     await must('vm', 'create', 'cache', ...small, ...at('one'))
     const { node: first } = await shows({ state: 'running' })
+    const verify = (node: string) => mycelium('vm', 'verify', 'cache', ...at(node))
+    await vi.waitFor(async () => {
+      expect((await verify('one')).stderr).toContain('no standby holds its memory')
+    }, PATIENCE)
     const token = place.put('token', await must('token', 'create', ...at('one')))
     await must('join', '--token-file', token, ...at('two'))
     await up('two')
@@ -78,5 +89,17 @@ it(
 
     installQemu('two', ONE_MORE)
     await shows({ unable: [], node: first, protectedBy: unable.map(({ node }) => node) })
+
+    // The standby is there now, so the same guest also serves to try `vm verify`.
+    expect(await verify('one')).toMatchObject({
+      exitCode: 0,
+      stdout: expect.stringContaining('every page is equal') as string,
+    })
+    expect((await verify('two')).stderr).toContain(`cache runs on ${first}`)
+    const standby = await must('vm', 'show', 'cache', '-o', 'json', ...at('two'))
+    damageMemory((JSON.parse(standby) as CommandResult<'vm.show'>).here?.qemuPid)
+    const damaged = await verify('one')
+    expect(damaged.stdout).toContain('pages that differ on its standbys: 1 ')
+    expect(damaged.exitCode).toBe(1)
   },
 )

@@ -10,7 +10,7 @@ import {
   type ResultOf,
 } from '@mycelium/component'
 import * as z from 'zod'
-import { vmHost, vmTakeover, vmTraffic } from './host-figures.ts'
+import { memoryComparison, vmHost, vmTakeover, vmTraffic } from './host-figures.ts'
 import { IMAGE_COMMANDS } from './images/commands.ts'
 import { applianceFields, port } from './appliance.ts'
 
@@ -24,6 +24,9 @@ export const vmName = z
  * can renew it. Shorter: a host that died with its whole machine is missed sooner.
  */
 export const VM_TTL_MS = 3_500
+
+/** How many checkpoints `vm verify` compares. Each pauses the guest for about 0.2 s per GiB. */
+export const VERIFIED_CHECKPOINTS = { usual: 3, max: 100 } as const
 
 /** Of what a VM says while no other node holds it: seen all the same, or held back. */
 export const UNPROTECTED_POLICIES = ['continue', 'hold'] as const
@@ -332,6 +335,25 @@ export const VM_COMMANDS = {
     silenceMs: 90_000,
     input: z.object({ name: vmName }),
     output: z.object({ vm }),
+  },
+  'vm.verify': {
+    summary: 'Compares the memory of a VM that runs on this node with its standbys, page by page.',
+    authority: 'operate',
+    where: 'daemon',
+    isAudited: true,
+    // Each checkpoint reads all memory twice, and those of an idle guest are seconds apart.
+    silenceMs: 3_600_000,
+    input: z.lazy(() =>
+      z.object({
+        name: vmName,
+        checkpoints: z
+          .int()
+          .min(1)
+          .max(VERIFIED_CHECKPOINTS.max)
+          .default(VERIFIED_CHECKPOINTS.usual),
+      }),
+    ),
+    output: z.lazy(() => memoryComparison.extend({ name: z.string(), tier: z.string() })),
   },
   'vm.delete': {
     summary: 'Removes a VM that is stopped.',

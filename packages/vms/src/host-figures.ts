@@ -17,6 +17,14 @@ export const vmPace = z.lazy(() =>
 /** Of a guest on a volume: its lease came, and QEMU ran, in ms of this machine's uptime. */
 export const vmBoot = z.lazy(() => z.object({ grantedAt: z.number(), runningAt: z.number() }))
 
+/** The result of comparing a guest's memory with its standbys, page by page. */
+export const memoryComparison = z.object({
+  checkpoints: z.int(),
+  /** The most pages that differed at one checkpoint, summed over the standbys. */
+  differingPagesMax: z.int(),
+})
+export type MemoryComparison = z.output<typeof memoryComparison>
+
 /** The host process of a VM on this node. Times in milliseconds, of the last checkpoint. */
 export const vmHost = z.lazy(() =>
   z.object({
@@ -26,6 +34,8 @@ export const vmHost = z.lazy(() =>
     qemuPid: z.int().optional(),
     /** Of QEMU: whether the guest runs can be seen from outside. */
     vcpuThreads: z.array(z.int()).optional(),
+    /** How it finds the guest's dirty pages, while it runs the guest. */
+    tier: z.string().optional(),
     epochMs: z.number().optional(),
     pauseMs: z.number().optional(),
     lagMs: z.number().optional(),

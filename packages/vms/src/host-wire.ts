@@ -7,7 +7,7 @@ import * as z from 'zod'
 import type { NodeId } from '@mycelium/interface'
 import { guestCpus, guestHardware } from './hardware.ts'
 import { unprotectedPolicy, vmPacing } from './commands.ts'
-import { vmBoot, vmPace } from './host-figures.ts'
+import { memoryComparison, vmBoot, vmPace } from './host-figures.ts'
 
 const node = z.string().transform((id) => id as NodeId)
 const base64 = z
@@ -24,6 +24,8 @@ const hostState = z.object({
   role: z.enum(['starting', 'backup', 'active', 'ended']),
   /** What it said last. */
   text: z.string(),
+  /** How it finds the guest's dirty pages. A host that names one understands `verify`. */
+  tier: z.string().optional(),
   epochMs: z.number().optional(),
   pauseMs: z.number().optional(),
   lagMs: z.number().optional(),
@@ -71,6 +73,8 @@ const fromHost = z.discriminatedUnion('type', [
   }),
   z.object({ type: z.literal('answered'), id: z.int(), answer: base64 }),
   z.object({ type: z.literal('refused'), id: z.int(), failure }),
+  /** The response to `verify`: the comparison, or why there is none. */
+  z.object({ type: z.literal('verified'), result: z.union([memoryComparison, z.string()]) }),
 ])
 
 const setup = z.object({
@@ -143,6 +147,8 @@ const toHost = z.discriminatedUnion('type', [
   }),
   /** It is to die if it runs the guest under this epoch of its lease and a backup has it. */
   z.object({ type: z.literal('fail'), epoch: z.string() }),
+  /** It is to compare the guest's memory with its standbys at so many checkpoints. */
+  z.object({ type: z.literal('verify'), checkpoints: z.int() }),
   /** `guest`: the VM ends, nobody takes it over. `host`: this host alone gives up its part. */
   z.object({ type: z.literal('end'), what: z.enum(['guest', 'host']) }),
 ])

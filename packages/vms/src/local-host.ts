@@ -1,6 +1,7 @@
 import { randomBytes } from 'node:crypto'
 import type { BulkChannel, NodeId } from '@mycelium/interface'
 import { ConsoleTail } from './core/console-tail.ts'
+import type { MemoryComparison } from './host-figures.ts'
 import {
   decodeFromHost,
   encodeControl,
@@ -25,6 +26,7 @@ export class LocalHost {
   readonly #deps: LocalHostDeps
   readonly #channel: BulkChannel
   readonly #questions = new Map<number, PromiseWithResolvers<Uint8Array>>()
+  #verifying: PromiseWithResolvers<MemoryComparison> | undefined
   #lastId = 0
   #surroundings = ''
   state: HostState = { role: 'starting', text: 'starting' }
@@ -50,6 +52,7 @@ export class LocalHost {
       for await (const { bytes } of this.#channel.receive()) this.#told(decodeFromHost(bytes))
     } finally {
       for (const { reject } of this.#questions.values()) reject(new Error('the host has ended'))
+      this.#verifying?.reject(new Error('its host process has ended'))
       for (const listener of this.#listeners) listener()
     }
   }
@@ -90,6 +93,18 @@ export class LocalHost {
     }
   }
 
+  /** Has the host compare the guest's memory with its standbys. Rejects with why it cannot. */
+  async verify(checkpoints: number): Promise<MemoryComparison> {
+    if (this.#verifying) throw new Error('another comparison is under way')
+    this.#verifying = Promise.withResolvers()
+    this.tell({ type: 'verify', checkpoints })
+    try {
+      return await this.#verifying.promise
+    } finally {
+      this.#verifying = undefined
+    }
+  }
+
   abort(reason: Error): void {
     this.#channel.abort(reason)
   }
@@ -109,6 +124,11 @@ export class LocalHost {
         const { code, message: text } = message.failure
         this.#questions.get(message.id)?.reject(Object.assign(new Error(text), { code }))
         return
+      }
+      case 'verified': {
+        const { result } = message
+        if (typeof result === 'string') return this.#verifying?.reject(new Error(result))
+        return this.#verifying?.resolve(result)
       }
       case 'state':
         this.state = message.state

@@ -20,6 +20,7 @@ import {
   vmStop,
 } from './vm-commands.ts'
 import type { VmsOfNode } from './vms-of-node.ts'
+import { vmVerify } from './verify-vm.ts'
 import { VmsPart, type VmsPartDeps } from './vms-part.ts'
 
 export function createVms(
@@ -69,6 +70,7 @@ export function createVms(
       'vm.protect': handler(vmProtect),
       'vm.migrate': handler(vmMigrate),
       'vm.failover': handler(vmFailover),
+      'vm.verify': handler(vmVerify),
       'vm.delete': handler(vmDelete),
     },
     provides: { vms, connectVm },

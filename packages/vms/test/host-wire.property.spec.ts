@@ -53,6 +53,9 @@ const fromHost: Rests<FromHost> = {
   ask: fc.record({ id, of: fc.constantFrom('node' as const, 'vm'), to: node, question: bytes }),
   answered: fc.record({ id, answer: bytes }),
   refused: fc.record({ id, failure }),
+  verified: fc.record({
+    result: fc.oneof(text, fc.record({ checkpoints: id, differingPagesMax: id })),
+  }),
 }
 
 const toHost: Rests<ToHost> = {
@@ -113,6 +116,7 @@ const toHost: Rests<ToHost> = {
   refusal: fc.record({ id, failure }),
   move: fc.record({ to: node, epoch: text, attempt: text }),
   fail: fc.record({ epoch: text }),
+  verify: fc.record({ checkpoints: id }),
   end: fc.record({ what: fc.constantFrom('guest' as const, 'host') }),
 }
 

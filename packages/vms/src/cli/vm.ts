@@ -22,6 +22,7 @@ import {
   vmName,
 } from '../commands.ts'
 import { addCreate } from './vm-create.ts'
+import { addVerify } from './vm-verify.ts'
 
 interface ProtectOptions extends NodeOptions {
   readonly backups: number
@@ -38,7 +39,7 @@ export type Vm = CommandResult<'vm.list'>['vms'][number]
 type Here = NonNullable<CommandResult<'vm.show'>['here']>
 type ChangeName = 'vm.start' | 'vm.stop' | 'vm.protect' | 'vm.migrate' | 'vm.failover'
 
-/** Adds `mycelium vm create|list|show|console|start|stop|protect|migrate|failover|delete`. */
+/** Adds `mycelium vm create|list|show|console|start|stop|protect|migrate|failover|delete|verify`. */
 export const addVm: AddCommand = (program, act) => {
   const vm = program
     .command('vm')
@@ -72,6 +73,7 @@ export const addVm: AddCommand = (program, act) => {
     }),
   )
   addChanges(vm, act)
+  addVerify(vm, act)
 }
 
 async function printConsole(
@@ -242,12 +244,12 @@ function renderUnable({ name, unable = [] }: Vm): readonly string[] {
   return ['', ...unable.map(({ node, why }) => `${node} cannot go on with ${name}: ${why}`)]
 }
 
-function renderPace({ pace, pauseMs, lagMs }: Here): readonly string[] {
+function renderPace({ pace, pauseMs, lagMs, tier }: Here): readonly string[] {
   if (pace === undefined || pauseMs === undefined || lagMs === undefined) return []
   const slowed = `slowed down by ${Math.round(100 * pace.intensity)} %`
   const [pause, lag] = [pauseMs, lagMs].map((ms) => `${ms.toFixed(1)} ms`)
   return [
-    `checkpoints: ${pause} pause, held after ${lag}`,
+    `checkpoints: ${pause} pause, held after ${lag}${tier ? `, tier ${tier}` : ''}`,
     `pace: ${pace.state}, ${slowed}, latency ${pace.profile}`,
   ]
 }

@@ -3,6 +3,7 @@ import { join } from 'node:path'
 import { openPrivateFolder } from '@mycelium/disk'
 import { type EndophyteHost, type EndophyteHostDeps, probeQemu } from '@mycelium/endophyte'
 import type { BulkChannelProvider, NodeId } from '@mycelium/interface'
+import type { MemoryComparison } from '../host-figures.ts'
 import type { HostSetup } from '../host-wire.ts'
 import type { HostStateTeller } from './host-state-teller.ts'
 import type { Wills } from './wills.ts'
@@ -16,6 +17,8 @@ export interface HostedGuest {
     Partial<Pick<EndophyteHost, 'setPeers'>>
   /** Another host would go on with it. */
   readonly isSurvived: () => boolean
+  /** Compares its memory with its standbys. Absent if its memory is not replicated. */
+  readonly verify?: (checkpoints: number) => Promise<MemoryComparison>
 }
 
 export interface RoleContext {

@@ -81,6 +81,7 @@ export class HostStateTeller {
   }
 
   listenToEpochs(host: EndophyteHost, clock: Clock): void {
+    host.addEventListener('tracker', ({ detail: { tier } }) => this.#change({ tier }))
     host.addEventListener('pacing', ({ detail }) => {
       if (detail.state !== (this.#state.pace?.state ?? 'normal')) {
         this.#change({ pace: paceOf(detail) })

@@ -191,6 +191,9 @@ class HostProcess implements AsyncDisposable {
       case 'fail':
         this.#fail(message.epoch)
         break
+      case 'verify':
+        void this.#verify(message.checkpoints)
+        break
       case 'end':
         if (message.what === 'guest') void this.#endGuest()
         else this.end()
@@ -248,6 +251,11 @@ class HostProcess implements AsyncDisposable {
     const isSurvived = this.#guest?.isSurvived() === true
     // Nothing is put in order: whoever takes over finds what a death leaves behind.
     if (epoch === this.#epoch && isSurvived) process.kill(process.pid, 'SIGKILL')
+  }
+
+  async #verify(checkpoints: number): Promise<void> {
+    const result = await this.#guest?.verify?.(checkpoints).catch(({ message }: Error) => message)
+    this.#tell({ type: 'verified', result: result ?? 'its memory is not replicated here' })
   }
 
   async #asked({ id, from, question }: Extract<ToHost, { readonly type: 'asked' }>): Promise<void> {

@@ -1,6 +1,7 @@
 import { createEndophyteHost, type EndophyteHostDeps, OtherMachineError } from '@mycelium/endophyte'
 import type { NodeId } from '@mycelium/interface'
 import type { GuestRole, RoleContext } from './guest-role.ts'
+import { verifyMemory } from './verify-memory.ts'
 
 /** Why a guest is not booted here: another host runs it, or holds more of it. */
 const ELSEWHERE: ReadonlySet<string> = new Set([
@@ -44,7 +45,11 @@ async function takePart(
   const holderOf = (node: NodeId): NodeId => `${node}/${vm}` as NodeId
   const options = { ...pacing, vm, self, peers: peers(), ttlMs, unprotected, holderOf }
   const host = createEndophyteHost(deps, options)
-  adopt({ host, isSurvived: () => (host.stats()?.inSync.length ?? 0) > 0 })
+  adopt({
+    host,
+    isSurvived: () => (host.stats()?.inSync.length ?? 0) > 0,
+    verify: (checkpoints) => verifyMemory(host, checkpoints),
+  })
   teller.listen(host)
   teller.listenToEpochs(host, deps.clock)
   wills.follow((heirs) => host.setHeirs(heirs))
