@@ -1,17 +1,24 @@
 #!/bin/sh
-# usage: debian-root.sh FOLDER PACKAGE,...
+# usage: debian-root.sh FOLDER PACKAGE,... [SUITE]
 #
-# Installs the least Debian 12 with these packages into FOLDER, from the server that apt has for it,
-# or else debootstrap's own. For root, in a namespace of mounts that goes with it.
+# Installs a minimal Debian with these packages into FOLDER. The suite is bookworm by default. The
+# packages come from the server that apt has for Debian, or else from mmdebstrap's own. Run it as
+# root, in a mount namespace that ends with it.
 set -eu
-suite=bookworm
-if ! command -v debootstrap >/dev/null; then
-  install='apt-get install --yes --no-install-recommends -qq debootstrap'
-  echo "missing: debootstrap; as root: $install" >&2
+suite=${3:-bookworm}
+if ! command -v mmdebstrap >/dev/null; then
+  install='apt-get install --yes --no-install-recommends -qq mmdebstrap debian-archive-keyring'
+  echo "missing: mmdebstrap; as root: $install" >&2
   $install >/dev/null 2>&1 || { apt-get update -qq && $install >/dev/null; }
 fi
 # shellcheck disable=SC2016 # expanded by apt-get
-mirror=$(apt-get indextargets --format '$(RELEASE) $(REPO_URI)' 'Origin: Debian' |
-  sed -n "s/^$suite //p" | head -n 1)
-log=$(debootstrap --variant=minbase --include="$2" "$suite" "$1" ${mirror:+"$mirror"} 2>&1) ||
+mirror=${DEBIAN_MIRROR:-$(apt-get indextargets --format '$(RELEASE) $(REPO_URI)' 'Origin: Debian' |
+  sed -n 's/^\(bookworm\|trixie\) //p' | head -n 1)}
+# If a kernel is installed, its initrd gets only the modules that find a virtio disk.
+# shellcheck disable=SC2016 # expanded by the hook's shell
+small_initrd='cd "$1" && mkdir -p etc/initramfs-tools/conf.d usr/share/initramfs-tools/modules.d &&
+  printf "%s\n" MODULES=list COMPRESS=gzip >etc/initramfs-tools/conf.d/small &&
+  printf "%s\n" virtio_pci virtio_blk ext4 crc32c_generic >usr/share/initramfs-tools/modules.d/disk'
+log=$(mmdebstrap --variant=minbase --include="$2" --dpkgopt=force-unsafe-io \
+  --essential-hook="$small_initrd" "$suite" "$1" ${mirror:+"deb $mirror $suite main"} 2>&1) ||
   { echo "$log" | tail -n 5 >&2 && exit 1; }

@@ -5,11 +5,11 @@
  *
  *     sudo npm run systemd-guest
  */
-import { execFileSync, spawn } from 'node:child_process'
+import { spawn } from 'node:child_process'
 import { copyFileSync, existsSync, mkdirSync, renameSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { createInterface } from 'node:readline'
-import { EXIT_MACHINE_LACKS, root } from './system.ts'
+import { EXIT_MACHINE_LACKS, root, runTool } from './system.ts'
 
 /** Only so that a hang ends. */
 const GUEST_TIMEOUT_MS = 60 * 60_000
@@ -41,30 +41,26 @@ if (!(await boot())) {
 }
 rmSync(disk)
 
-function run(program: string, args: readonly string[], cwd: string = root): void {
-  execFileSync(program, args, { cwd, stdio: ['ignore', 'ignore', 'inherit'] })
-}
-
 function installDebian(): void {
   console.log('# installing Debian 12 with systemd and QEMU')
   const making = `${debian}.new`
   rmSync(making, { recursive: true, force: true })
   mkdirSync(making, { recursive: true })
-  run('unshare', ['--mount', 'sh', 'scripts/debian-root.sh', making, PACKAGES])
+  runTool('unshare', ['--mount', 'sh', 'scripts/debian-root.sh', making, PACKAGES])
   renameSync(making, debian)
 }
 
 function makeDisk(): void {
   const folder = join(debian, 'opt/session')
   mkdirSync(folder, { recursive: true })
-  run('pnpm', ['pack', '--out', join(folder, 'mycelium.tgz')], join(root, 'packages/node'))
-  run('as', ['-o', join(folder, 'counter'), 'scripts/fixtures/counter.s'])
-  run('objcopy', ['-O', 'binary', '-j', '.text', join(folder, 'counter')])
+  runTool('pnpm', ['pack', '--out', join(folder, 'mycelium.tgz')], join(root, 'packages/node'))
+  runTool('as', ['-o', join(folder, 'counter'), 'scripts/fixtures/counter.s'])
+  runTool('objcopy', ['-O', 'binary', '-j', '.text', join(folder, 'counter')])
   copyFileSync(process.execPath, join(folder, 'node'))
   copyFileSync(join(root, 'scripts/fixtures/systemd-session.sh'), join(folder, 'session.sh'))
   writeFileSync(join(debian, 'etc/systemd/system/session.service'), SESSION)
   rmSync(disk, { force: true })
-  run('mkfs.ext4', ['-q', '-d', debian, disk, '4G'])
+  runTool('mkfs.ext4', ['-q', '-d', debian, disk, '4G'])
 }
 
 /** Passes the session's TAP through. @returns whether it came to its end: a fault ends it before */

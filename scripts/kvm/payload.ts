@@ -1,0 +1,75 @@
+/** The disk that the nested machine mounts at /opt: Node, the built product and the test. */
+import { copyFileSync, cpSync, mkdirSync, writeFileSync } from 'node:fs'
+import { basename, dirname, join } from 'node:path'
+import { build } from 'rolldown'
+import { prepareGuestImage } from '../../packages/images/src/index.ts'
+import { root, runTool } from '../system.ts'
+import type { Plan } from './systems.ts'
+
+const PROGRAMS = join(import.meta.dirname, 'programs')
+/** What an installed `@mycelium/node` has. */
+const PRODUCT = [
+  'package.json',
+  'dist/bin.js',
+  'dist/cli.js',
+  'prebuilds',
+  'guest',
+  'guard',
+  'shim',
+]
+
+/** Makes the disk in `directory`, and returns its path. */
+export async function makePayload(plan: Plan, directory: string): Promise<string> {
+  const files = join(directory, 'payload')
+  mkdirSync(files)
+  copyFileSync(process.execPath, join(files, 'node'))
+  for (const name of PRODUCT) {
+    cpSync(join(root, 'packages/node', name), join(files, 'mycelium', name), { recursive: true })
+  }
+  writeFileSync(join(files, 'plan.json'), JSON.stringify(plan))
+  await copyGuestCache(join(files, 'cache/mycelium'))
+  await bundleTest(join(files, 'mycelium/dist/kvm-test.js'))
+  compileStatic('qemu-without-vme.c', join(files, 'qemu-without-vme'))
+  assemblePageToucher(files)
+  makeBlockServerDisk(join(directory, 'block-server'), join(files, 'block-server.disk'))
+  const disk = join(directory, 'payload.disk')
+  runTool('mkfs.ext4', ['-q', '-d', files, disk, '1G'])
+  return disk
+}
+
+/** Makes the kernel `page-toucher` in `directory`, and returns its path. */
+export function assemblePageToucher(directory: string): string {
+  const kernel = join(directory, 'page-toucher')
+  runTool('as', ['-o', kernel, join(PROGRAMS, 'page-toucher.s')])
+  runTool('objcopy', ['-O', 'binary', '-j', '.text', kernel])
+  return kernel
+}
+
+/** The machine has no network, so it gets the guests' kernel and the test guest from this host. */
+async function copyGuestCache(cache: string): Promise<void> {
+  const { kernelPath, initrdPath } = await prepareGuestImage()
+  for (const entry of [dirname(kernelPath), dirname(initrdPath)]) {
+    cpSync(entry, join(cache, basename(entry)), { recursive: true })
+  }
+}
+
+/** Beside the product's own bundle it finds the same addons, guard and shim. */
+async function bundleTest(file: string): Promise<void> {
+  await build({
+    input: join(import.meta.dirname, 'inside/main.ts'),
+    platform: 'node',
+    resolve: { conditionNames: ['@mycelium/source', 'node', 'default'] },
+    logLevel: 'silent',
+    output: { dir: dirname(file), entryFileNames: basename(file), chunkFileNames: 'kvm-[hash].js' },
+  })
+}
+
+function compileStatic(source: string, output: string): void {
+  runTool('gcc', ['-O2', '-Wall', '-Werror', '-static', '-s', join(PROGRAMS, source), '-o', output])
+}
+
+function makeBlockServerDisk(files: string, disk: string): void {
+  mkdirSync(join(files, 'sbin'), { recursive: true })
+  compileStatic('block-server.c', join(files, 'sbin/init'))
+  runTool('mkfs.ext4', ['-q', '-b', '4096', '-d', files, disk, '32M'])
+}

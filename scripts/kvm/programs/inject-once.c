@@ -1,0 +1,32 @@
+/* A library to preload into QEMU 10.0, which works around a fault in its emulation of AMD-V.
+ *
+ * When VMRUN injects an interrupt, helper_vmrun delivers it and leaves it pending as well. If the
+ * emulated CPU then leaves its loop before anything has cleared that, the nested guest gets the
+ * interrupt a second time, with interrupts off, and sooner or later deadlocks on a spinlock. With
+ * -icount the CPU leaves its loop all the time.
+ *
+ * VMRUN ends its translation block anyway. So this library has it leave through
+ * cpu_loop_exit_noexc, which forgets what is pending. Injected exceptions never get that far:
+ * helper_vmrun does not return for them. */
+#include <stddef.h>
+
+#define OF_QEMU extern __attribute__((weak))
+
+/* Only the first field of QEMU's TCGHelperInfo: the function that translated code calls. */
+OF_QEMU struct {
+  void (*function)(void *state, int address_size, int instruction_bytes);
+} helper_info_vmrun;
+OF_QEMU void helper_vmrun(void *state, int address_size, int instruction_bytes);
+OF_QEMU void *qemu_get_cpu(int index);
+OF_QEMU void cpu_loop_exit_noexc(void *cpu);
+
+/* The machine has one CPU. */
+static void run_and_forget(void *state, int address_size, int instruction_bytes) {
+  helper_vmrun(state, address_size, instruction_bytes);
+  cpu_loop_exit_noexc(qemu_get_cpu(0));
+}
+
+/* The shell script that starts QEMU loads this library too, and has none of these symbols. */
+__attribute__((constructor)) static void replace_helper(void) {
+  if (&helper_info_vmrun != NULL) helper_info_vmrun.function = run_and_forget;
+}

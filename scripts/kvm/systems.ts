@@ -1,0 +1,54 @@
+/** The systems that the nested machine boots, and what the product must do on each. */
+import type { TrackerTierName } from '../../packages/ram/src/index.ts'
+
+export interface System {
+  /** The Debian release, with its own kernel, systemd, udev and QEMU. */
+  readonly suite: 'bookworm' | 'trixie'
+  /** False: as on Raspberry Pi OS, the system call fails with ENOSYS and there is no device. */
+  readonly hasUserfaultfd: boolean
+  /** The tiers that must work for root, best first. */
+  readonly rootTiers: readonly TrackerTierName[]
+  /** The tier that a user in the group kvm must get. */
+  readonly userTier: TrackerTierName
+}
+
+export const SYSTEMS = {
+  'debian-13': {
+    suite: 'trixie',
+    hasUserfaultfd: true,
+    rootTiers: ['async', 'sync', 'log', 'hash', 'shadow'],
+    userTier: 'async',
+  },
+  'debian-12': {
+    suite: 'bookworm',
+    hasUserfaultfd: true,
+    rootTiers: ['sync', 'log', 'hash', 'shadow'],
+    userTier: 'log',
+  },
+  'no-userfaultfd': {
+    suite: 'trixie',
+    hasUserfaultfd: false,
+    rootTiers: ['log', 'hash', 'shadow'],
+    userTier: 'log',
+  },
+} as const satisfies Readonly<Record<string, System>>
+
+export type SystemName = keyof typeof SYSTEMS
+
+/**
+ * What can be tried on a system:
+ * - `start`: as root a guest boots under KVM, with the right tiers and count of faults
+ * - `scans`: the cost of a scan for each tier
+ * - `root`, `user`: a network of daemons of that user takes a guest over and moves it
+ */
+export const PARTS = ['start', 'scans', 'root', 'user'] as const
+export type Part = (typeof PARTS)[number]
+
+/** The file in the nested machine that says what it is to do. */
+export interface Plan {
+  readonly system: SystemName
+  readonly parts: readonly Part[]
+}
+
+/** The line by which the nested machine says that it has done all of its plan. */
+export const END_LINE = '# the plan is done'

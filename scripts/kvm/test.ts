@@ -1,0 +1,93 @@
+/**
+ * Runs the built product under KVM on stock Debian systems, in a nested machine, and prints TAP.
+ *
+ *     sudo npm run test:kvm -- [--system NAME]... [--part NAME]...
+ *
+ * Without options it runs every part on every system; systems.ts lists both.
+ */
+import { mkdirSync, mkdtempSync, rmSync } from 'node:fs'
+import { join } from 'node:path'
+import { parseArgs } from 'node:util'
+import { argumentFault } from '../system.ts'
+import { describeScanCosts } from './inside/tracking.ts'
+import { boot, CACHE, installDebian } from './nested-machine.ts'
+import { assemblePageToucher, makePayload } from './payload.ts'
+import { END_LINE, PARTS, type Plan, SYSTEMS, type SystemName } from './systems.ts'
+
+const NAMES = Object.keys(SYSTEMS) as SystemName[]
+const USAGE = `usage: npm run test:kvm -- [--system ${NAMES.join('|')}]... [--part ${PARTS.join('|')}]...`
+/** The bound on one part of a plan, only so that a hang ends. */
+const PART_TIMEOUT_MS = 20 * 60_000
+
+let results = 0
+
+function report(isOk: boolean, name: string): void {
+  console.log(`${isOk ? 'ok' : 'not ok'} ${++results} - ${name}`)
+  if (!isOk) process.exitCode = 1
+}
+
+function readArguments(): { systems: readonly SystemName[]; parts: Plan['parts'] } {
+  const pick = <Name extends string>(all: readonly Name[], given: readonly string[] = all) => {
+    const unknown = given.find((name) => !all.includes(name as Name))
+    if (unknown !== undefined) throw new Error(`${unknown} is none of ${all.join(', ')}`)
+    return all.filter((name) => given.includes(name))
+  }
+  try {
+    const list = { type: 'string', multiple: true } as const
+    const { values } = parseArgs({
+      options: { system: list, part: list, help: { type: 'boolean' } },
+    })
+    if (!values.help)
+      return { systems: pick(NAMES, values.system), parts: pick(PARTS, values.part) }
+    console.log(USAGE)
+    process.exit(0)
+  } catch (error) {
+    console.error(`test:kvm: ${argumentFault(error)}`)
+    process.exit(2)
+  }
+}
+
+/** Runs `work` with a directory that is removed afterwards. */
+async function inDirectory(work: (directory: string) => Promise<void>): Promise<void> {
+  mkdirSync(CACHE, { recursive: true })
+  const directory = mkdtempSync(join(CACHE, 'run-'))
+  try {
+    await work(directory)
+  } finally {
+    rmSync(directory, { recursive: true })
+  }
+}
+
+async function runPlan(plan: Plan, directory: string): Promise<void> {
+  const debian = installDebian(SYSTEMS[plan.system].suite)
+  const payload = await makePayload(plan, directory)
+  const consoleLog = join(CACHE, `${plan.system}.console`)
+  const timeoutMs = plan.parts.length * PART_TIMEOUT_MS
+  let isDone = false
+  for await (const line of boot({ debian, payload, directory, consoleLog, timeoutMs })) {
+    const [, verdict, name] = /^(ok|not ok) - (.*)$/.exec(line) ?? []
+    if (line === END_LINE) isDone = true
+    else if (verdict !== undefined) report(verdict === 'ok', `${plan.system}: ${name}`)
+    else console.log(line.startsWith('# ') ? line : `# ${line}`)
+  }
+  if (!isDone) report(false, `${plan.system}: the machine ended early; see ${consoleLog}`)
+}
+
+const { systems, parts } = readArguments()
+if (process.getuid?.() !== 0 || process.arch !== 'x64') {
+  console.log(
+    'ok 1 - the product under KVM # SKIP needs root on x86-64: sudo npm run test:kvm\n1..1',
+  )
+} else {
+  for (const system of systems) {
+    await inDirectory((directory) => runPlan({ system, parts }, directory))
+  }
+  if (parts.includes('scans')) {
+    await inDirectory(async (directory) => {
+      console.log('# on this host, with an emulated guest, in real time:')
+      const lines = await describeScanCosts('tcg', assemblePageToucher(directory))
+      for (const line of lines) console.log(`# ${line}`)
+    })
+  }
+  console.log(`1..${results}`)
+}
