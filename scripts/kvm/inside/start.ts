@@ -30,14 +30,14 @@ export async function tryStart({ rootTiers }: System, kernel: string): Promise<v
     const counts: string[] = []
     if (rootTiers.includes('async')) {
       // The control shows that the counter sees a tracker which flushes the page tables.
-      const faults = await countFaults(machine, 'async', false)
+      const { fixed: faults } = await countFaults(machine, 'async', false)
       assert(faults >= PAGES_READ, `the control took only ${faults} faults`)
       counts.push(`async as without KVM ${faults}`)
     }
     for (const tier of rootTiers.filter((one) => one !== 'shadow')) {
-      const faults = await countFaults(machine, tier)
+      const { fixed: faults, exits } = await countFaults(machine, tier)
       assert(faults <= FAULTS_PER_PAGE_MAX * PAGES_WRITTEN, `${tier} took ${faults} faults`)
-      counts.push(`${tier} ${faults}`)
+      counts.push(`${tier} ${faults}${exits > faults ? ` in ${exits} exits` : ''}`)
     }
     const load = `${PAGES_READ} pages read and ${PAGES_WRITTEN} written`
     console.log(`say: KVM's faults per checkpoint, ${load}: ${counts.join(', ')}`)

@@ -26,9 +26,14 @@ const CHECKPOINTS = { first: 2, counted: 5 } as const
 const OTHER_PAGES_MAX = 2
 const SCANS = 3
 const TIERS: readonly TrackerTierName[] = ['async', 'sync', 'log', 'hash', 'shadow']
-/** The page faults that KVM has taken for all of its guests. */
-const FAULT_COUNTER = '/sys/kernel/debug/kvm/pf_taken'
 const ROUND_TIMEOUT_MS = 120_000
+
+export interface Faults {
+  /** The faults for which KVM made an entry in its page tables, or made one writable. */
+  readonly fixed: number
+  /** The exits that they took. A fault that waits for the tier `sync` takes two. */
+  readonly exits: number
+}
 
 const clock = createBoottimeClock()
 
@@ -101,20 +106,28 @@ export async function countFaults(
   machine: Machine,
   tier: TrackerTierName,
   usesKvm?: boolean,
-): Promise<number> {
+): Promise<Faults> {
   await using primary = await track(machine, tier, usesKvm)
-  const faults = (): number => Number(readFileSync(FAULT_COUNTER, 'utf8'))
   for (let count = 0; count < CHECKPOINTS.first; count++) {
     await runRound(machine)
     await scan(primary)
   }
-  const before = faults()
+  const before = readFaults()
   for (let count = 0; count < CHECKPOINTS.counted; count++) {
     await runRound(machine)
     const others = (await scan(primary)) - PAGES_WRITTEN
     assert(others >= 0 && others <= OTHER_PAGES_MAX, `${tier} found ${others} pages too many`)
   }
-  return (faults() - before) / CHECKPOINTS.counted
+  const after = readFaults()
+  const mean = (key: keyof Faults): number => (after[key] - before[key]) / CHECKPOINTS.counted
+  return { fixed: mean('fixed'), exits: mean('exits') }
+}
+
+/** Reads KVM's counters, which are sums over all of its guests. */
+function readFaults(): Faults {
+  const read = (name: string): number =>
+    Number(readFileSync(`/sys/kernel/debug/kvm/${name}`, 'utf8'))
+  return { fixed: read('pf_fixed'), exits: read('pf_taken') }
 }
 
 /** Returns a line for each size of memory: the median time of a scan, for each tier that works. */
