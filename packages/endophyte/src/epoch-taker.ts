@@ -5,10 +5,10 @@ import {
   encodeDeviceState,
   encodeStateDifference,
 } from './core/state-difference.ts'
-import { comparesContent } from './core/tiers.ts'
 import { QemuPausedError } from './errors.ts'
 import type { EpochReport } from './host-types.ts'
 import type { Machine } from './machine.ts'
+import { comparesContent } from './tiers.ts'
 
 /** So many pages are copied in the time in which QEMU saves its devices. */
 const PAUSE_PAGES_MAX = 1_024

@@ -11,12 +11,12 @@ import {
 import { BUSY_PAUSES, CONVERGE_MS, INTENSITY_STEP, LOOK_MS, LOOKS_PART_MAX } from './constants.ts'
 import { Convergence } from './core/convergence.ts'
 import { Quiet } from './core/quiet.ts'
-import { comparesContent } from './core/tiers.ts'
 import type { EndophyteEvents, VmConfig } from './host-types.ts'
 import type { Brake } from './machine.ts'
 import type { OutputCommit } from './output-commit.ts'
 import { sleep } from './sleep.ts'
 import type { StatusLines } from './status-lines.ts'
+import { comparesContent } from './tiers.ts'
 
 const COMPRESSIONS = { off: 'none', adaptive: 'lz4', on: 'zstd' } as const
 

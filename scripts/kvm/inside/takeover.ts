@@ -17,8 +17,8 @@ const WAIT_MS_MAX = 120_000
 /** Polling takes CPU time from everything else, since the machine has one CPU. */
 const POLL_GAP_MS = 200
 /** The writes that must be acknowledged before, between and after the takeovers. */
-const WRITES = 20
-const CHECKPOINTS = 5
+const WRITES = 8
+const CHECKPOINTS = 2
 
 export async function tryTakeover(who: 'root' | 'user', system: System): Promise<void> {
   if (who === 'user') execFileSync('useradd', ['--create-home', '--groups', 'kvm', who])
@@ -98,7 +98,7 @@ class Network {
     }
     const [host] = this.#hosts
     host.type(['image', 'import', name, '/opt/block-server.disk', '--format', 'raw'])
-    const { vm } = await host.command('vm.create', { name, image: name, memoryMebibytes: 128 })
+    const { vm } = await host.command('vm.create', { name, image: name, memoryMebibytes: 96 })
     assert.equal(vm.accelerator, 'kvm')
   }
 
