@@ -39,9 +39,10 @@ export type SystemName = keyof typeof SYSTEMS
  * What can be tried on a system:
  * - `start`: as root a guest boots under KVM, with the right tiers and count of faults
  * - `scans`: the cost of a scan for each tier
+ * - `drill`: `mycelium drill memory`, which also compares the memory after a state is loaded
  * - `root`, `user`: a network of daemons of that user takes a guest over and moves it
  */
-export const PARTS = ['start', 'scans', 'root', 'user'] as const
+export const PARTS = ['start', 'scans', 'drill', 'root', 'user'] as const
 export type Part = (typeof PARTS)[number]
 
 /** The file in the nested machine that says what it is to do. */

@@ -9,7 +9,8 @@ import {
   type CommandResult,
 } from '../../../packages/drills/src/node-client.ts'
 
-const BIN = '/opt/mycelium/dist/bin.js'
+/** The command `mycelium`. */
+export const BIN = '/opt/mycelium/dist/bin.js'
 
 export class Daemon implements Disposable {
   readonly #unit: string

@@ -21,6 +21,7 @@ const PARTS: Readonly<Record<Part, () => Promise<unknown>>> = {
       console.log('under KVM, where a millisecond is a million instructions of one CPU:')
       for (const line of await describeScanCosts('kvm', PAGE_TOUCHER)) console.log(line)
     }),
+  drill: async () => (await import('./drill.ts')).tryDrill(system),
   root: async () => (await import('./takeover.ts')).tryTakeover('root', system),
   user: async () => (await import('./takeover.ts')).tryTakeover('user', system),
 }
