@@ -1,113 +1,104 @@
 /**
- * What was stored stays: the data folders of each release open with this build, and have all that
- * was in them; TAP. Where RELEASED names a folder with the whole archives, their VM boots too.
+ * What was stored stays: the data directories of each release open with this build, and have all
+ * that was in them; TAP. Where RELEASED names a directory with the whole archives, their VM boots
+ * too.
  */
 import assert from 'node:assert/strict'
-import { type ChildProcess, execFileSync, spawn, spawnSync } from 'node:child_process'
-import { once } from 'node:events'
-import { globSync, mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs'
-import { tmpdir } from 'node:os'
+import { execFileSync } from 'node:child_process'
+import { existsSync, globSync, readdirSync, readFileSync, statSync, writeFileSync } from 'node:fs'
 import { basename, dirname, join } from 'node:path'
 import { test } from 'node:test'
-import { mycelium } from '../packages/node/test/commands-kit.ts'
+import { callEtcd, useVolume } from './released-clients.ts'
+import {
+  CURRENT_PROGRAM,
+  DIRECTORY,
+  eventually,
+  isolate,
+  isRoot,
+  type Network,
+  withNetwork,
+  WITNESS,
+} from './released-network.ts'
 import { root } from './system.ts'
 
-/** What nodes answer to a command, as far as the release said the same. */
-interface Answer {
-  /** Names of their data folders. */
+/** A command of `mycelium`, a call of the etcd API, or commands of `qemu-io` for a volume. */
+type Request =
+  | { readonly to: readonly string[]; readonly has: object }
+  | { readonly etcd: string; readonly body: object; readonly has: object }
+  | { readonly volume: string; readonly io: readonly string[] }
+
+/** A request, and the part of its response that must be as it was in the release. */
+type Answer = Request & {
+  /** The nodes that are asked, by the names of their data directories. */
   readonly of: readonly string[]
-  readonly to: readonly string[]
-  readonly has: object
-  /** The archive in this checkout is without images and disks. */
+  /** The first response counts, because the request would repair what it finds. */
+  readonly once?: true
+  /** The archive in this checkout has no images and disks. */
   readonly needsImages?: true
 }
 
-const COMMAND = [process.execPath, join(root, 'packages/node/dist/bin.js')]
-
-/** Bound on a guest's start, which is emulated where there is no KVM. */
+/** Bounds the start of a guest, which is emulated where there is no KVM. */
 const BOOT_MS_MAX = 120_000
 
-const isRoot = process.geteuid?.() === 0
+const lacks = isolate() ?? false
 
 /**
- * A network of its own: old addresses are free in it, and nobody else is reached. All in it end
- * with the first process, the hosts of VMs too, which outlive their daemon.
+ * A node drops its vote key if the key's directory is a copy, which it tells by the inode and the
+ * time of birth. An update in place keeps both, so they are set to those of the unpacked directory.
  */
-const NAMESPACE = [
-  ...(isRoot ? [] : ['--user', '--map-root-user']),
-  ...['--net', '--pid', '--fork', '--kill-child', '--mount-proc', 'sh', '-euc'],
-]
-
-/** Daemons for data folders, each on the address that it had. */
-const START = `
-  ip link set lo up
-  for data; do ip address add "192.168.91.\${data##*/}/32" dev lo; done
-  for data; do $0 up --data-dir "$data" --listen "/ip4/192.168.91.\${data##*/}/tcp/7752" & done
-  wait`
-
-const { status, error, stderr } = spawnSync('unshare', [...NAMESPACE, 'ip link set lo up'], {
-  encoding: 'utf8',
-})
-const lacks = status !== 0 && `no network of its own: ${error?.message ?? stderr.trim()}`
-
-async function ask(data: string, command: readonly string[]): Promise<object> {
-  const { stdout } = await mycelium(...command, '--data-dir', data, '-o', 'json')
-  return JSON.parse(stdout) as object
-}
-
-/** Starts a VM, and waits until a program of its disk speaks. */
-async function boot(data: string, vm: string): Promise<void> {
-  await ask(data, ['vm', 'start', vm])
-  const [node = '', ...args] = [...COMMAND, 'vm', 'console', vm, '--follow', '--data-dir', data]
-  const signal = AbortSignal.timeout(BOOT_MS_MAX)
-  const console = spawn(node, args, { stdio: ['ignore', 'pipe', 'inherit'], signal })
-  let lines = ''
-  for await (const chunk of console.stdout) {
-    lines += chunk
-    if (/^time: /m.test(lines)) break
-  }
-  console.kill()
-  assert.match(lines, /^time: /m)
-}
-
-/** Ends a group, and waits until it is gone. */
-async function end(group: ChildProcess): Promise<void> {
-  const ended = once(group, 'close')
-  process.kill(-(group.pid ?? assert.fail('it did not start')), 'SIGTERM')
-  await ended
-}
-
-/** Starts daemons for the data folders of an archive, and has them used. */
-async function withData(archive: string, use: (folder: string) => Promise<void>): Promise<void> {
-  const folder = mkdtempSync(join(tmpdir(), 'released-'))
-  execFileSync('tar', ['-C', folder, '-xzf', archive])
-  const nodes = readdirSync(folder).map((name) => join(folder, name))
-  const daemons = spawn('unshare', [...NAMESPACE, START, COMMAND.join(' '), ...nodes], {
-    env: { ...process.env, MYCELIUM_CONFIG_DIR: join(folder, 'none') },
-    stdio: ['ignore', 'ignore', 'pipe'],
-    detached: true, // a group, so that all of it can be ended
-  })
-  let log = ''
-  daemons.stderr.setEncoding('utf8').on('data', (text: string) => (log += text))
-  try {
-    for (const data of nodes) await ask(data, ['status', '--wait'])
-    await use(folder)
-  } catch (error) {
-    console.error(log)
-    throw error
-  } finally {
-    await end(daemons)
-    rmSync(folder, { recursive: true })
+function adoptVoteKeys(): void {
+  for (const origin of globSync(join(DIRECTORY, '*/components/consensus/*/votes-*.origin'))) {
+    const [node] = readFileSync(origin, 'utf8').split(' ')
+    const { ino, birthtimeNs } = statSync(origin.replace(/\.origin$/, ''), { bigint: true })
+    writeFileSync(origin, `${node} ${ino} ${birthtimeNs}`)
   }
 }
 
-async function check(folder: string, answers: readonly Answer[]): Promise<void> {
-  for (const { of, to, has } of answers) {
-    for (const node of of) {
-      const said = await ask(join(folder, node), to)
-      assert.partialDeepStrictEqual(said, has, `${to.join(' ')}: ${JSON.stringify(said)}`)
+/** A node can write alone only if it reads the records of the witness and gets its vote. */
+async function startPair(network: Network): Promise<void> {
+  await network.start('2')
+  await eventually('a write with the vote of the witness', () =>
+    network.run('2', ['kv', 'put', 'written-later', 'alone']),
+  )
+  await network.start('1')
+  await network.untilEitherMayFail()
+}
+
+/** Unpacks an archive, and starts a daemon of this build for each data directory. */
+async function open(network: Network, archive: string): Promise<void> {
+  execFileSync('tar', ['-C', DIRECTORY, '--no-same-owner', '-xzf', archive])
+  adoptVoteKeys()
+  const nodes = readdirSync(DIRECTORY).filter((name) => /^\d+$/.test(name))
+  for (const node of nodes) network.add(node, CURRENT_PROGRAM)
+  if (existsSync(WITNESS)) await startPair(network)
+  else await Promise.all(nodes.map((node) => network.start(node)))
+}
+
+async function assertResponse(network: Network, node: string, request: Request): Promise<void> {
+  if ('volume' in request) return await useVolume(node, request.volume, request.io)
+  const response =
+    'etcd' in request
+      ? await callEtcd(node, request.etcd, request.body)
+      : await network.ask(node, request.to)
+  assert.partialDeepStrictEqual(response, request.has, `it is ${JSON.stringify(response)}`)
+}
+
+async function check(network: Network, answers: readonly Answer[]): Promise<void> {
+  for (const answer of answers) {
+    for (const node of answer.of) {
+      const attempt = (): Promise<void> => assertResponse(network, node, answer)
+      const what = `the response of node ${node} to ${JSON.stringify(answer)}`
+      await (answer.once ? attempt() : eventually(what, attempt))
     }
   }
+}
+
+/** Starts a VM, and waits until a program from its disk prints to the console. */
+async function boot(network: Network, vm: string): Promise<void> {
+  await network.run('1', ['vm', 'start', vm])
+  const attempt = async (): Promise<void> =>
+    assert.match(await network.run('1', ['vm', 'console', vm]), /^time: /m)
+  await eventually(`the boot of ${vm}`, attempt, BOOT_MS_MAX)
 }
 
 const whole = process.env['RELEASED']
@@ -121,21 +112,20 @@ for (const release of globSync('released/*/answers.json', { cwd: root }).map(dir
     readFileSync(join(root, release, 'answers.json'), 'utf8'),
   ) as readonly Answer[]
   const commit = basename(release)
-  test(`data folders of ${commit} have all that was in them`, { skip: lacks }, () =>
-    withData(join(root, release, 'data-small.tar.gz'), (folder) =>
-      check(
-        folder,
-        answers.filter(({ needsImages }) => !needsImages),
-      ),
-    ),
+  const ofImages = answers.filter(({ needsImages }) => needsImages)
+  const others = answers.filter(({ needsImages }) => !needsImages)
+  test(`data directories of ${commit} have all that was in them`, { skip: lacks }, () =>
+    withNetwork(async (network) => {
+      await open(network, join(root, release, 'data-small.tar.gz'))
+      await check(network, others)
+    }),
   )
+  if (ofImages.length === 0) continue // Such a release has no larger archive.
   test(`images and disks of ${commit} too`, { skip: lacks || lacksWhole }, () =>
-    withData(join(whole ?? '', commit, 'data.tar.gz'), async (folder) => {
-      await check(
-        folder,
-        answers.filter(({ needsImages }) => needsImages),
-      )
-      await boot(join(folder, '1'), 'keeper')
+    withNetwork(async (network) => {
+      await open(network, join(whole ?? '', commit, 'data.tar.gz'))
+      await check(network, ofImages)
+      await boot(network, 'keeper')
     }),
   )
 }
