@@ -1,88 +1,157 @@
 /**
- * Updates three daemons of a release to this build, one by one, under a protected VM. Its host
- * processes must run on, be found by the new daemons, and obey them; TAP.
+ * Updates the daemons of a release to this build, one by one, under a protected VM and under a
+ * Compose project. The old host processes must run on, be found by the new daemons, and obey them.
  */
 import assert from 'node:assert/strict'
-import { type ChildProcess, execFileSync, spawn } from 'node:child_process'
-import { once } from 'node:events'
-import { chmodSync, existsSync, mkdtempSync, rmSync } from 'node:fs'
-import { tmpdir } from 'node:os'
-import { join, resolve } from 'node:path'
-import { after, test } from 'node:test'
-import { setTimeout } from 'node:timers/promises'
+import { execFileSync } from 'node:child_process'
+import { test } from 'node:test'
+import { REDIS_PORT } from '../packages/drills/src/drill/failover-options.ts'
+import { KeyWriter, type WriterEvent } from '../packages/drills/src/drill/key-writer.ts'
+import { readPage } from '../packages/drills/src/drill/project/page-reader.ts'
+import { PAGE, SHOP, WEB_PORT } from '../packages/drills/src/drill/project/shop.ts'
 import type { CommandResult } from '../packages/drills/src/testing.ts'
-import { killAll, survivors, withEnvironment } from '../packages/node/test/process-family.ts'
-import { root } from './system.ts'
+import { deployShop, exitWith, isolateWithGuests, LAN_RANGE } from './released-guests.ts'
+import { eventually, type Network, withNetwork } from './released-network.ts'
 
-const BIN = 'packages/node/dist/bin.js'
-const NODES = ['one', 'two', 'three']
-const PATIENCE_MS = 300_000
-const LOOK_MS = 500
+/** Bounds a wait for a guest, which is emulated where there is no KVM. */
+const GUEST_MS_MAX = 300_000
 
 type Shown = CommandResult<'vm.show'>
+type Report = Extract<WriterEvent, { readonly type: 'report' }>
 
 const [checkout] = process.argv.slice(2)
-const [released, current] = [resolve(checkout ?? '', BIN), join(root, BIN)]
-if (checkout === undefined || !existsSync(released)) {
-  console.error('usage: npm run released-hosts -- FOLDER, with a built checkout of a release')
-  process.exit(2)
+if (checkout === undefined) {
+  exitWith(2, 'usage: npm run released-hosts -- CHECKOUT, with a built checkout of a release')
+}
+const released = isolateWithGuests(checkout)
+
+const help = execFileSync(process.execPath, [released, 'deploy', '--help'], { encoding: 'utf8' })
+const lacksProjects = !help.includes('Compose') && 'this release has no Compose projects'
+
+/** A VM, and the nodes that all have a host process for it. */
+interface Guest {
+  readonly network: Network
+  readonly nodes: readonly string[]
+  readonly name: string
 }
 
-const folder = mkdtempSync(join(tmpdir(), 'released-hosts-'))
-chmodSync(folder, 0o711) // started by root, QEMU runs as somebody else
-const env = { ...process.env, MYCELIUM_CONFIG_DIR: folder }
-const daemons = new Map<string, ChildProcess>()
-
-function run(bin: string, node: string, line: string, input = ''): string {
-  const args = [bin, ...line.split(' '), '--data-dir', join(folder, node)]
-  return execFileSync(process.execPath, args, { env, input, encoding: 'utf8', stdio: 'pipe' })
+/** Waits until all other nodes are standbys. Returns who runs it, and all host processes. */
+async function protectedHosts({ network, nodes, name }: Guest): Promise<readonly unknown[]> {
+  const hostOf = async (node: string): Promise<unknown> => {
+    const { vm, here } = await network.ask<Shown>(node, ['vm', 'show', name])
+    assert.equal(vm.protectedBy.length, nodes.length - 1, vm.message)
+    assert.ok(here?.pid !== undefined, `node ${node} has no host process`)
+    return { active: vm.node, epoch: vm.epoch, role: here.role, pid: here.pid }
+  }
+  const hosts = (): Promise<unknown[]> => Promise.all(nodes.map(hostOf))
+  return await eventually(`the protection of ${name}`, hosts, GUEST_MS_MAX)
 }
 
-function up(bin: string, node: string): void {
-  const args = [bin, 'up', '--data-dir', join(folder, node), '--listen', '/ip4/127.0.0.1/tcp/0']
-  daemons.set(node, spawn(process.execPath, args, { env, stdio: 'ignore' }))
-  run(current, node, 'status --wait')
+/** Has the active host process fail, and waits until the VM is protected on another node. */
+async function failOver(guest: Guest): Promise<void> {
+  const { network, name } = guest
+  const active = async (): Promise<string | undefined> =>
+    (await network.ask<Shown>('1', ['vm', 'show', name])).vm.node
+  const before = await active()
+  await network.run('1', ['vm', 'failover', name])
+  await eventually('the takeover', async () => assert.notEqual(await active(), before))
+  await protectedHosts(guest)
 }
 
-async function until(node: string, isSo: (shown: Shown) => boolean): Promise<Shown> {
-  const endMs = performance.now() + PATIENCE_MS
-  for (;;) {
-    const text = run(current, node, 'vm show cache -o json')
-    const shown = JSON.parse(text) as Shown
-    if (isSo(shown)) return shown
-    assert.ok(performance.now() < endMs, text)
-    await setTimeout(LOOK_MS)
+async function untilHostsEnd({ network, nodes, name }: Guest): Promise<void> {
+  for (const node of nodes) {
+    await eventually(`the end of the host process on node ${node}`, async () => {
+      const { vm, here } = await network.ask<Shown>(node, ['vm', 'show', name])
+      assert.deepEqual([vm.state, here], ['stopped', undefined])
+    })
   }
 }
 
-const isProtected = ({ vm, here }: Shown): boolean =>
-  vm.protectedBy.length === 2 && here?.pid !== undefined
-const identityOf = ({ vm, here }: Shown): unknown[] => [vm.node, vm.epoch, here?.role, here?.pid]
+/** Uses the project from the LAN: it writes to Redis over one connection, and reads the page. */
+class ShopClient {
+  readonly #host: string
+  readonly #writer: KeyWriter
+  #onEvent: ((event: WriterEvent) => void) | undefined
 
-after(async () => {
-  const family = withEnvironment(`MYCELIUM_CONFIG_DIR=${folder}`)
-  killAll(family)
-  await survivors(family)
-  rmSync(folder, { recursive: true })
-})
+  constructor(host: string) {
+    this.#host = host
+    this.#writer = new KeyWriter({ host, port: REDIS_PORT }, (event) => this.#onEvent?.(event))
+  }
 
-test('hosts of the release run on under daemons of this build', async () => {
-  for (const node of NODES) {
-    if (node === 'one') run(released, node, 'init --name garden')
-    else run(released, node, 'join --token-file -', run(released, 'one', 'token create'))
-    up(released, node)
+  async connect(): Promise<void> {
+    await this.#writer.start(AbortSignal.timeout(GUEST_MS_MAX))
   }
-  run(released, 'one', 'vm create cache --image redis --memory 128 --no-network --backups 2')
-  for (const [node, daemon] of [...daemons]) {
-    const before = await until(node, isProtected)
-    daemon.kill('SIGTERM')
-    await once(daemon, 'exit')
-    up(current, node)
-    assert.deepEqual(identityOf(await until(node, isProtected)), identityOf(before))
+
+  /** Asserts that the connection goes on and that a new one works. Returns the longest wait. */
+  async assertServed(): Promise<number> {
+    const signal = AbortSignal.timeout(GUEST_MS_MAX)
+    const { problem, gapMs } = await new Promise<Report>((resolve, reject) => {
+      signal.addEventListener('abort', () => reject(new Error('Redis does not respond')))
+      this.#onEvent = (event) => event.type === 'report' && resolve(event)
+      this.#writer.report()
+    })
+    assert.equal(problem, undefined)
+    assert.equal((await readPage({ host: this.#host, port: WEB_PORT }, signal)).body, PAGE)
+    return gapMs
   }
-  const { vm: before } = await until('one', isProtected)
-  run(current, 'one', 'vm failover cache')
-  await until('one', (shown) => shown.vm.node !== before.node && isProtected(shown))
-  run(current, 'one', 'vm stop cache')
-  for (const node of NODES) await until(node, ({ here }) => here === undefined)
-})
+
+  /** Ends the connection, and asserts that each acknowledged write was executed exactly once. */
+  async assertNothingLost(): Promise<number> {
+    const events: WriterEvent[] = []
+    this.#onEvent = (event) => events.push(event)
+    await this.#writer.check(AbortSignal.timeout(GUEST_MS_MAX))
+    assert.partialDeepStrictEqual(events, [{ type: 'checked', missing: 0, duplicated: 0 }])
+    return events[0]?.acknowledged ?? 0
+  }
+}
+
+test('a VM of the release runs on under daemons of this build', () =>
+  withNetwork(async (network) => {
+    const guest: Guest = { network, nodes: ['1', '2', '3'], name: 'cache' }
+    await network.enroll(guest.nodes, released)
+    const options = ['--image', 'redis', '--memory', '128', '--no-network', '--backups', '2']
+    await network.run('1', ['vm', 'create', guest.name, ...options])
+    const hosts = await protectedHosts(guest)
+    for (const node of guest.nodes) {
+      await network.update(node)
+      assert.deepEqual(await protectedHosts(guest), hosts)
+    }
+    await failOver(guest)
+    await network.run('1', ['vm', 'stop', guest.name])
+    await untilHostsEnd(guest)
+  }))
+
+test('a project of the release keeps its client', { skip: lacksProjects }, (context) =>
+  withNetwork(async (network) => {
+    const guest: Guest = { network, nodes: ['1', '2'], name: SHOP }
+    await network.enroll(guest.nodes, released)
+    await network.addWitness()
+    await network.run('1', ['house', 'range', LAN_RANGE])
+    await deployShop(network, '1', 1)
+    const hosts = await protectedHosts(guest)
+    const { vms } = await network.ask<CommandResult<'house.list'>>('1', ['house', 'list'])
+    const client = new ShopClient(vms[0]?.address ?? assert.fail('the project has no address'))
+    await client.connect()
+    const assertServed = async (step: string): Promise<void> =>
+      context.diagnostic(`${step}: the client waited at most ${await client.assertServed()} ms`)
+    await assertServed('before the update')
+    for (const node of guest.nodes) {
+      await network.update(node)
+      await network.untilEitherMayFail()
+      assert.deepEqual(await protectedHosts(guest), hosts)
+      assert.match(await network.run(node, ['logs', SHOP, 'db']), /Ready to accept connections/)
+      await assertServed(`update of node ${node}`)
+    }
+    assert.deepEqual((await deployShop(network, '2', 2)).changes, ['service web: replaced'])
+    assert.deepEqual(await protectedHosts(guest), hosts)
+    await assertServed('deploy by this build')
+    // The old standby takes over and gets a standby of this build, which then takes over from it.
+    for (const step of ['takeover by an old host', 'takeover by a new host']) {
+      await failOver(guest)
+      await assertServed(step)
+    }
+    context.diagnostic(`${await client.assertNothingLost()} acknowledged writes, none lost`)
+    await network.run('1', ['stop', SHOP])
+    await untilHostsEnd(guest)
+  }),
+)
