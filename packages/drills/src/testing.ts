@@ -25,6 +25,7 @@ export type { ServiceReport } from './drill/service-report.ts'
 export type { ClientCall } from './drill/state-clients.ts'
 export type { VolumeReport } from './drill/volume-report.ts'
 export { createWire } from './drill/wire.ts'
+export { WriterProcess } from './drill/writer-process.ts'
 export {
   carryOut,
   type CommandOptions,

@@ -73,7 +73,7 @@ it('the demo without unshare(1) shows a guest alone, and says that it is not all
 
 describe.skipIf(why !== '')(name, { timeout: TIMEOUT_MS }, () => {
   it('with a Redis loses neither keys nor its client, whatever its machines die of', async () => {
-    const deaths = ['node', 'daemon', 'machine', 'loss', 'move', 'cut']
+    const deaths = ['node', 'daemon', 'plug', 'loss', 'move', 'cut']
     const kills = ['--kills', `${deaths.length}`, '--deaths', deaths.join()]
     const args = ['drill', 'failover', '--seconds', '1', ...kills]
     const hasStayed = (how: string): boolean => how === 'daemon' || how === 'loss'
@@ -116,7 +116,7 @@ describe.skipIf(why !== '')(name, { timeout: TIMEOUT_MS }, () => {
       failures: [],
       missing: 0,
       connectionSurvived: true,
-      kills: [true, false].map((ranVm) => ({ how: 'machine', ranVm })),
+      kills: [true, false].map((ranVm) => ({ how: 'plug', ranVm })),
     })
     expect({ code, files }).toEqual({ code: 0, files: [] })
   })

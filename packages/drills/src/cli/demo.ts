@@ -3,8 +3,8 @@ import { type AddCommand, type CommandContext, integer } from '@mycelium/compone
 import type { Death } from '../drill/failover-options.ts'
 import { describeFailovers, reportOf } from '../drill/failover-report.ts'
 
-/** A crash of all that keeps the VM, then of the whole machine. */
-const DEATHS: readonly Death[] = ['node', 'machine']
+/** A crash of all that keeps the VM, then a power failure of the whole machine. */
+const DEATHS: readonly Death[] = ['node', 'plug']
 
 /** The defaults of `drill memory`. */
 const GUEST_ALONE = {

@@ -98,7 +98,7 @@ export class DrillNode implements AsyncDisposable {
     this.#daemon = this.#start(args)
   }
 
-  /** As a power cut: at once, and nothing is put in order. */
+  /** Kills the daemon alone, which puts nothing in order. */
   async killDaemon(): Promise<void> {
     this.#daemon?.kill()
     await this.#daemon?.exited
@@ -116,11 +116,31 @@ export class DrillNode implements AsyncDisposable {
     this.#daemon?.freeze(isFrozen)
   }
 
-  /** Fails as a whole: nothing that runs there is spared. */
+  /** Kills every process of the machine. Its kernel lives on, and ends their connections. */
   async failMachine(): Promise<void> {
     this.#signalAll('SIGKILL')
     await this.#daemon?.exited
     this.#daemon = undefined
+  }
+
+  /**
+   * Simulates a power failure: no FIN, RST or lease release leaves the machine. Its processes are
+   * stopped first, because a witness directory needs no link, and one of them could write there
+   * when it sees another die.
+   */
+  async pullPlug(): Promise<void> {
+    this.freezeMachine(true)
+    try {
+      await this.setConnected(false)
+    } finally {
+      await this.failMachine()
+    }
+  }
+
+  /** Connects the machine again after {@link pullPlug}, and starts its daemon. */
+  async restorePower(): Promise<void> {
+    await this.setConnected(true)
+    this.up()
   }
 
   /** Stops all that runs there where it stands, or lets it go on. */

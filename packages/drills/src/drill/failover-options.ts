@@ -2,15 +2,16 @@
 export const DEATHS = {
   host: 'SIGKILL to the host process and QEMU',
   node: 'SIGKILL to the daemon, the host process and QEMU',
-  machine: 'everything on it is killed at once, as by a power failure',
+  plug: 'it loses power: its links are cut, and everything on it is killed',
   freeze: 'everything on it stands still for longer than its lease',
   daemon: 'SIGKILL to the daemon alone, without which the VM runs on',
   move: 'it is asked to give the VM away, as before its maintenance',
   failover: 'vm failover kills its host process',
   cut: 'all its links are cut, and nobody is told',
   mute: 'it hears all others, and nobody hears it',
+  machine: 'everything on it is killed, and its kernel ends the connections',
   backup: 'SIGKILL to the host process and QEMU of a backup, in the middle of its work',
-  loss: 'the machine of a backup is gone until another has taken its part',
+  loss: 'the machine of a backup loses power, and stays off until another has replaced it',
   both: 'SIGKILL to the host processes and QEMUs of the VM and of one of its backups',
 } as const
 
@@ -25,11 +26,11 @@ export const DEATHS_OF_PAIR: readonly Death[] = (Object.keys(DEATHS) as Death[])
 export const DEATHS_OF_RUNNING: readonly Death[] = ['failover', 'move']
 
 /** What takes a voter away. A machine that is only cut off still sees the drill's folder. */
-export const DEATHS_OF_TWO: readonly Death[] = ['machine', 'freeze', 'node']
+export const DEATHS_OF_TWO: readonly Death[] = ['plug', 'freeze', 'node', 'machine']
 
 /** What hits the machine that runs a VM whose disk survives. */
 export const DEATHS_OF_DISK: readonly Death[] = [
-  'machine',
+  'plug',
   'cut',
   'freeze',
   'daemon',
@@ -38,6 +39,7 @@ export const DEATHS_OF_DISK: readonly Death[] = [
   'mute',
   'move',
   'failover',
+  'machine',
 ]
 
 /** The VM of a drill: Redis and its system need no more. */

@@ -34,8 +34,11 @@ export async function inflict(
     case 'daemon':
       await victim.killDaemon()
       return start
-    case 'machine':
+    case 'plug':
     case 'loss':
+      await victim.pullPlug()
+      return () => victim.restorePower()
+    case 'machine':
       await victim.failMachine()
       return start
     case 'freeze':

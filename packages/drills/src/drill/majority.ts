@@ -76,7 +76,7 @@ class MajorityDrill {
     const { here } = await host.command('vm.show', { name: VM })
     const { qemuPid } = here ?? {}
     if (qemuPid === undefined) throw new BrokenPromiseError('nobody knows the process of the VM')
-    await Promise.all(others.map((node) => node.failMachine()))
+    await Promise.all(others.map((node) => node.pullPlug()))
     const names = others.map(({ name }) => name).join(' and ')
     this.#deps.note(`${names} die as by a power failure: nobody can renew the lease of the VM`)
     const hasEnded = (): string | undefined => (isAlive(qemuPid) ? 'it runs' : undefined)
@@ -86,7 +86,7 @@ class MajorityDrill {
   }
 
   async #regainMajority(others: readonly DrillNode[]): Promise<void> {
-    for (const node of others) node.up()
+    await Promise.all(others.map((node) => node.restorePower()))
     const ms = await this.#network.formation.waitVoters()
     this.#deps.note(`they are back, and agree with the others after ${ms} ms`)
   }

@@ -133,7 +133,7 @@ class PrimaryDrill implements AsyncDisposable {
     await this.#formation.waitVoters()
   }
 
-  /** All at once, as by a power cut; then once more, and one of them has lost its disk. */
+  /** Kills all daemons at once; then once more, and one of them has lost its disk. */
   async #restartAll(acknowledged: readonly number[]): Promise<void> {
     await Promise.all(this.#nodes.map((node) => node.killDaemon()))
     for (const node of this.#nodes) node.up()

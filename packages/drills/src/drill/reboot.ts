@@ -62,7 +62,7 @@ class RebootDrill implements AsyncDisposable {
       bootMs = (await this.#boot(vm.epoch)).commitMs
       note(`a client commits numbered rows, the first after a boot of ${bootMs} ms`)
       for (let number = 0; number < this.#init.kills; number++) {
-        const death = await this.#survive(deaths[number % deaths.length] ?? 'machine')
+        const death = await this.#survive(deaths[number % deaths.length] ?? 'plug')
         kills.push(death)
         note(describeDeath(death, bootMs))
       }

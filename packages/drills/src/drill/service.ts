@@ -153,8 +153,7 @@ class ServiceDrill implements AsyncDisposable {
   /** @returns milliseconds of the slowest request */
   async #killInstance(streams: StreamClient): Promise<number> {
     const { note } = this.#deps
-    await this.#places[1]?.setConnected?.(false)
-    await this.#first.failMachine()
+    await this.#first.pullPlug()
     note(`the machine of ${this.#first.name} dies as by a power failure`)
     let slowestMs = 0
     for (let count = 0; count < REQUESTS; count++) {

@@ -128,20 +128,27 @@ async function createDelayedSwitch(
   { delayMs, megabits, ports }: SwitchInit,
   signal: AbortSignal,
 ): Promise<Hub> {
-  const ready = Promise.withResolvers<void>()
+  const waiting: (() => void)[] = []
   const args = ['--ports', ports, '--delay-ms', delayMs, '--megabits', megabits].map(String)
   const program = { ...ownProgram(), prefix: hub.prefix }
   const child = new Child<SwitchCommand, { readonly type: 'ready' }>(
     ['delayed-switch', ...args],
-    () => ready.resolve(),
+    () => waiting.shift()?.(),
     program,
   )
   made.defer(() => child.stop())
-  void child.exited.then(() => ready.reject(new Error(`the switch ended: ${child.complaint}`)))
-  await ready.promise
+  const nextAnswer = (): Promise<void> =>
+    new Promise((resolve, reject) => {
+      waiting.push(resolve)
+      void child.exited.then(() => reject(new Error(`the switch ended: ${child.complaint}`)))
+    })
+  await nextAnswer()
   return {
     plug: (port, { pid }) => hub.ip([`link set port${port} netns ${pid} name eth0`], signal),
-    setConnected: (port, isConnected) => Promise.resolve(child.tell({ port, isConnected })),
+    setConnected: (port, isConnected) => {
+      child.tell({ port, isConnected })
+      return nextAnswer()
+    },
   }
 }
 

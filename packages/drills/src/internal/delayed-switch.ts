@@ -14,13 +14,14 @@ export interface SwitchInit extends DelayedLine {
   readonly ports: number
 }
 
-/** A switch that lives as long as its parent. Says `ready` once its interfaces are there. */
+/** A switch that lives as long as its parent. Says `ready` at first, and after each command. */
 export async function runDelayedSwitch(init: SwitchInit, signal: AbortSignal): Promise<number> {
   const ended = untilParentGone(signal)
   const taps = Array.from({ length: init.ports }, (_, port) => openTap({ name: `port${port}` }))
   const made = new DelayedSwitch({ clock: createBoottimeClock() }, init, taps)
   process.on('message', ({ port, isConnected }: SwitchCommand) => {
     made.setConnected(port, isConnected)
+    tellParent({ type: 'ready' })
   })
   tellParent({ type: 'ready' })
   await aborted(ended)

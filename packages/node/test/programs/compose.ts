@@ -47,7 +47,7 @@ function knock(prefix: readonly string[], host: string, port: number): string {
 // The power cut takes two minutes: `mycelium drill project` has it.
 const init = {
   kills: 2,
-  deaths: ['machine', 'cut'],
+  deaths: ['plug', 'cut'],
   seconds: 1,
   powerCut: false,
   slack: SLACK,

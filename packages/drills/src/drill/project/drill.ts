@@ -86,7 +86,7 @@ export class ProjectDrill {
     for (let number = 0; number < kills; number++) {
       const [round, at] = [Math.floor(number / deaths.length), number % deaths.length]
       const turn = TURNS[(round + at) % TURNS.length] ?? TURNS[0]
-      await this.#survive(deaths[at] ?? 'machine', turn, { writer, browser })
+      await this.#survive(deaths[at] ?? 'plug', turn, { writer, browser })
     }
     await this.#update({ writer, browser })
     if (this.#init.powerCut) await this.#cutAllPower(browser)
@@ -179,9 +179,9 @@ export class ProjectDrill {
 
   async #cutAllPower(browser: Browser): Promise<void> {
     const { nodes, formation } = this.#house
-    await Promise.all(nodes.map((node) => node.failMachine()))
+    await Promise.all(nodes.map((node) => node.pullPlug()))
     this.#deps.note('both machines lose power, and start again')
-    for (const node of nodes) node.up()
+    await Promise.all(nodes.map((node) => node.restorePower()))
     const rebootMs = await browser.open(PROTECTED_MS_MAX)
     this.#note(`without a command, the page is back after ${inSeconds(rebootMs)}`, { rebootMs })
     const look = async (): Promise<string | undefined> => {

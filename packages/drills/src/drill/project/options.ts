@@ -2,12 +2,13 @@ import type { Death } from '../failover-options.ts'
 
 /** What hits a machine, whatever it does for the project. */
 export const DEATHS_OF_MACHINE: readonly Death[] = [
-  'machine',
+  'plug',
   'cut',
   'freeze',
   'mute',
   'node',
   'daemon',
+  'machine',
 ]
 
 export const DEATHS_OF_PROJECT: readonly Death[] = [

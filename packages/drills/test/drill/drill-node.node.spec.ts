@@ -1,0 +1,66 @@
+import { type ChildProcessWithoutNullStreams, spawn } from 'node:child_process'
+import { once } from 'node:events'
+import { readFileSync } from 'node:fs'
+import { describe, expect, it, onTestFinished, vi } from 'vitest'
+import { whyNotContained } from '../../src/drill/contained.ts'
+import { DrillNode } from '../../src/drill/drill-node.ts'
+import { createWire, type Place } from '../../src/drill/wire.ts'
+
+const why = process.geteuid?.() === 0 ? whyNotContained() : 'it needs root'
+const PATIENCE = { timeout: 30_000 }
+/** The state of an open connection in /proc/net/tcp. */
+const ESTABLISHED = '01'
+
+const SERVER = `const server = net.createServer((peer) => peer.on('error', () => {}).write('hi'))
+  server.listen(0, '0.0.0.0', () => console.log(server.address().port))`
+const CLIENT = `net.connect(process.argv[2], process.argv[1]).on('data', () => console.log('open'))`
+
+/** Starts a script on a machine, and waits for its first line. */
+async function start(
+  { prefix }: Place,
+  ...words: readonly string[]
+): Promise<{ child: ChildProcessWithoutNullStreams; line: string }> {
+  const [program = '', ...args] = [...prefix, process.execPath, '-e', ...words]
+  const child = spawn(program, args)
+  onTestFinished(() => void child.kill('SIGKILL'))
+  const [line] = (await once(child.stdout, 'data')) as [Buffer]
+  return { child, line: line.toString().trim() }
+}
+
+/** Two machines, and a connection from the one that will fail to the other. */
+async function connectMachines(signal: AbortSignal) {
+  const wire = await createWire(2, signal)
+  onTestFinished(() => wire[Symbol.asyncDispose]())
+  const [place, other] = wire.places as [Place, Place]
+  const server = await start(other, SERVER)
+  const { child: client } = await start(place, CLIENT, other.address, server.line)
+  const isOpen = (): boolean =>
+    readFileSync(`/proc/${server.child.pid}/net/tcp`, 'utf8')
+      .split('\n')
+      .some((row) => row.trim().split(/\s+/)[3] === ESTABLISHED)
+  return { init: { name: 'victim', place, folder: '', signal }, client, isOpen }
+}
+
+describe.skipIf(why)(`the failure of a machine${why && ` (not tried: ${why})`}`, () => {
+  it('ends its connections if only its processes are killed', async ({ signal }) => {
+    const { init, isOpen } = await connectMachines(signal)
+    expect(isOpen()).toBe(true)
+    await new DrillNode(init).failMachine()
+    await vi.waitFor(() => expect(isOpen()).toBe(false), PATIENCE)
+  })
+
+  it('leaves its peers with open connections if its plug is pulled', async ({ signal }) => {
+    const { init, client, isOpen } = await connectMachines(signal)
+    await Promise.all([new DrillNode(init).pullPlug(), once(client, 'exit')])
+    expect(isOpen()).toBe(true)
+  })
+
+  it('lets no process react to the cut links, as by writing to a witness', async ({ signal }) => {
+    const { init, client } = await connectMachines(signal)
+    const stat = (): string => readFileSync(`/proc/${client.pid}/stat`, 'utf8')
+    const setConnected = (): Promise<void> =>
+      vi.waitFor(() => expect(stat()).toMatch(/\) T /), PATIENCE)
+    await new DrillNode({ ...init, place: { ...init.place, setConnected } }).pullPlug()
+    expect.hasAssertions()
+  })
+})
