@@ -224,7 +224,15 @@ describe('what this machine lacks', () => {
     assert.doesNotMatch(withNode(machine, ...wants, 'up').stderr, /without/)
     const { status, stderr } = withNode(machine, ...wants, 'up', '--dev')
     assert.equal(status, 0)
-    assert.match(stderr, /going on without: qemu-system-x86/)
+    assert.match(stderr, /going on without: qemu-system-x86 passt\n/)
+  })
+
+  test('as root passt is installed with QEMU', () => {
+    const machine = createMachine()
+    machine.program('id', 'echo 0')
+    withApt(machine, true)
+    assert.equal(withNode(machine, '--wants', 'vms', 'program.js').status, 0)
+    assert.deepEqual(calls(machine), [install.replace('x86', 'x86 passt')])
   })
 })
 

@@ -3,7 +3,7 @@ import { once } from 'node:events'
 import { chmodSync } from 'node:fs'
 import { text } from 'node:stream/consumers'
 import { fileURLToPath } from 'node:url'
-import { whyNotContained } from '@mycelium/drills/testing'
+import { hasPasst, whyNotContained } from '@mycelium/drills/testing'
 import { expect } from 'vitest'
 import { BUNDLE } from './bundle.ts'
 import { Place } from './commands-kit.ts'
@@ -13,6 +13,9 @@ const CONTAINER = ['--net', '--pid', '--fork', '--kill-child', '--mount-proc']
 const why = process.geteuid?.() === 0 ? whyNotContained() : 'it needs root'
 /** For the name of a test; empty: it can run. */
 export const NOT_CONTAINED = why && ` (not tried: ${why})`
+
+/** The same for a test whose gateway needs passt. */
+export const NO_PASST = hasPasst() ? '' : ' (not tried: passt is not installed)'
 
 /** Runs one of `programs/` as the first process of a PID namespace, and expects its success. */
 export async function runContained(

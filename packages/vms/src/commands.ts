@@ -193,6 +193,8 @@ export const VM_COMMANDS = {
         hosts: z.array(nodeId),
         /** In words, for people. */
         lacks: z.array(z.string()),
+        /** A warning: the VM can be made, but a gateway lacks passt for outgoing connections. */
+        noWayOut: z.string().optional(),
         /** Nodes that host VMs, and cannot have this one. Absent as in `vm.list`. */
         unable: unable.optional(),
         /** As it was asked for. A node of the first release ignores that, and leaves this out. */

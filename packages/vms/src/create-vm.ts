@@ -4,6 +4,7 @@ import { ConflictError, NotReadyError, UsageError } from '@mycelium/component'
 import { hostArchitecture } from '@mycelium/images'
 import type { AbortOptions, NodeId } from '@mycelium/interface'
 import type { CommandInput, CommandResult } from './commands.ts'
+import { describeMissingPasst } from './core/missing-passt.ts'
 import { describeLack, whyNotNew } from './core/plan-vm-hosts.ts'
 import { planVmNetwork, type VmNetworkPlan } from './core/plan-vm-network.ts'
 import { checkPrivate, hostOf, macOf, type VmDefinition } from './definition.ts'
@@ -108,9 +109,10 @@ export async function vmPlan(
     .catch(note)
   const plan = await platformFor(vms, input, options).catch(note)
   const hosts = [...(plan?.hosts ?? [])]
-  if (input.network) await networkFor(vms, input, options).catch(note)
+  const way = input.network ? await networkFor(vms, input, options).catch(note) : undefined
+  const { noWayOut } = way ?? {}
   const unable = unableOf({ ...input, hosts }, plan?.candidates ?? [])
-  return { hosts, lacks, unable, ...(input.survive && { survive: input.survive }) }
+  return { hosts, lacks, unable, noWayOut, ...(input.survive && { survive: input.survive }) }
 }
 
 /** What the files of a guest leave its program, at least, where nobody knows what it needs. */
@@ -142,7 +144,7 @@ async function platformFor(
   const known = await vms.findHosts({ name, apartFrom }, options)
   if (known.length === 0) {
     throw new NotReadyError('no node that is reached can host VMs', {
-      fix: 'install QEMU on some: sudo apt-get install qemu-system-x86',
+      fix: 'install QEMU on some: sudo apt-get install qemu-system-x86 passt',
     })
   }
   const request = { hosts: [], backups, memoryMebibytes, survive, lost: new Set<NodeId>() }
@@ -164,7 +166,7 @@ async function networkFor(
   vms: VmsPart,
   { address: wanted, privatePorts }: CommandInput<'vm.create'>,
   { opens = false, ...options }: AbortOptions & { readonly opens?: boolean },
-): Promise<VmNetworkPlan & { readonly opensGateways: boolean }> {
+): Promise<VmNetworkPlan & { readonly opensGateways: boolean; readonly noWayOut?: string }> {
   const leading = privatePorts && !opens ? vms.gateways : await vms.findGateways(options)
   const gateways = leading.filter(({ isOld }) => !isOld)
   if (gateways.length === 0 && privatePorts) {
@@ -188,7 +190,8 @@ async function networkFor(
     const opensGateways = gateways.some(
       ({ node, isAutomatic }) => isAutomatic && plan.gateways.includes(node),
     )
-    return { ...plan, opensGateways }
+    const missing = privatePorts && describeMissingPasst(plan.gateways, gateways)
+    return { ...plan, opensGateways, ...missing }
   }
   throw plan.isTaken ? new ConflictError(plan.problem) : new UsageError(plan.problem)
 }

@@ -2,6 +2,7 @@
 import { describePlatform, holdersIn } from '@mycelium/endophyte'
 import type { NodeId } from '@mycelium/interface'
 import type { CommandResult } from './commands.ts'
+import { describeMissingPasst } from './core/missing-passt.ts'
 import { type HostCandidate, whyNotNew } from './core/plan-vm-hosts.ts'
 import { type GuestSize, memoryFor } from './core/vm-memory.ts'
 import { hostOf, type VmDefinition, volumeNameOf } from './definition.ts'
@@ -97,13 +98,10 @@ function describeAppliance(
   { version, image, belongsTo, privatePorts, gateways }: VmDefinition,
   offers: VmsPart['gateways'],
 ): Partial<CommandResult<'vm.create'>['vm']> {
-  const lacking = offers.find(({ node, lacksPasst }) => lacksPasst && gateways.includes(node))
-  const fix = 'sudo apt-get install passt there, and start its daemon again'
   return {
     ...(version === 4 && { imageDigest: image.digest }),
     ...(belongsTo && { belongsTo }),
-    ...(privatePorts &&
-      lacking && { noWayOut: `its gateway ${lacking.node} has no way out for it. To do: ${fix}` }),
+    ...(privatePorts && describeMissingPasst(gateways, offers)),
   }
 }
 

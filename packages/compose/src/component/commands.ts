@@ -118,6 +118,8 @@ export const PROJECT_COMMANDS = {
         settings,
         hosts: z.array(nodeId),
         lacks: lines,
+        /** A warning: a gateway lacks passt, which the guest needs to reach registries. */
+        noWayOut: z.string().optional(),
         changes: lines,
       }),
     ),

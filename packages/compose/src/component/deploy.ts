@@ -2,10 +2,10 @@
 import { NotReadyError } from '@mycelium/component'
 import { type Call, contentsOf } from './call.ts'
 import type { Input, Result } from './commands.ts'
-import type { Context, Vm } from './context.ts'
+import type { Context } from './context.ts'
 import { describeSettled } from './describe.ts'
 import { insist } from './engine-access.ts'
-import { explainFailure, newVmOf } from './guest.ts'
+import { explainingFailure, newVmOf } from './guest.ts'
 import { LOCAL_HOST, sourceOf, type Survey, survey } from './plan.ts'
 import type { ProjectRecord } from './records.ts'
 
@@ -19,14 +19,14 @@ export async function deploy(
   const found = await survey(context, input, call)
   if (found.lacks.length > 0) throw new NotReadyError(found.lacks.join('; '))
   let record = await records.create(found.record, call)
-  const vm = await prepareGuest(context, { ...found, record }, call)
+  await prepareGuest(context, { ...found, record }, call)
   // Ports change when the services have, unless those must be told an address still to come.
   const host = found.host ?? (await publish(context, record, found, call))
   const open = contentsOf(call)
   const { changes, conflicts } = await insist(context, record, call, async (engine) => {
     record = await records.change(record, () => ({ stage: 'deploying' }), call)
     return await engine.apply(sourceOf(input, host), { open, onProgress, signal })
-  }).catch((error: unknown) => explainFailure(error, vm))
+  }).catch(explainingFailure(context, record, call))
   if (found.host !== undefined && !found.isPublished) await publish(context, record, found, call)
   const { lacksAddress } = found
   record = await records.change(record, () => ({ stage: 'deployed', lacksAddress }), call)
@@ -41,11 +41,12 @@ async function prepareGuest(
   context: Context,
   { record, vm, settings }: Survey,
   call: Call,
-): Promise<Vm> {
+): Promise<void> {
   const { name } = record
   if (vm === undefined) {
     call.onProgress(`making the guest of ${name}; the first on a machine takes some minutes`)
-    return (await context.call('vm.create', newVmOf(record, settings), call)).vm
+    await context.call('vm.create', newVmOf(record, settings), call)
+    return
   }
   const { memoryMebibytes, cpus, backups = vm.backups } = settings
   if (memoryMebibytes !== vm.memoryMebibytes || cpus !== vm.cpus) {
@@ -54,7 +55,6 @@ async function prepareGuest(
   }
   if (backups !== vm.backups) await context.call('vm.protect', { name, backups }, call)
   if (vm.state === 'stopped') await context.call('vm.start', { name }, call)
-  return vm
 }
 
 /** @returns what people reach it by */

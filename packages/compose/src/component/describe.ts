@@ -54,6 +54,7 @@ export async function describe(
     urls: published?.urls ?? [],
     notes: [
       ...notesOf(record, vm, conditions),
+      ...(vm?.noWayOut ? [vm.noWayOut] : []),
       ...(published?.notes ?? []),
       ...(runs && record.lacksAddress ? [noAddress(house)] : []),
     ],

@@ -79,10 +79,18 @@ function ownerOf({ name, id }: ProjectRecord): string {
   return `project ${name} ${id}`
 }
 
-/** Throws the error, with a likely cause if the guest reaches no registry. */
-export function explainFailure(error: unknown, { noWayOut }: Vm): never {
-  if (noWayOut !== undefined && error instanceof Error && codeOf(error) === 'ERR_COMPOSE_FAILED') {
-    error.message += `; ${noWayOut}`
+/** For `catch`: rejects with the error, and a likely cause if the guest reaches no registry. */
+export function explainingFailure(
+  context: Context,
+  record: ProjectRecord,
+  options: AbortOptions,
+): (error: unknown) => Promise<never> {
+  return async (error) => {
+    if (error instanceof Error && codeOf(error) === 'ERR_COMPOSE_FAILED') {
+      // The gateways of a new guest open while it boots, so only its present state tells.
+      const vm = await findGuest(context, record, options).catch(() => undefined)
+      if (vm?.noWayOut !== undefined) error.message += `; ${vm.noWayOut}`
+    }
+    throw error
   }
-  throw error
 }

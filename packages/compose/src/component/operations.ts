@@ -5,7 +5,7 @@ import type { Input, Result } from './commands.ts'
 import type { Context } from './context.ts'
 import { describeSettled } from './describe.ts'
 import { insist, withEngine } from './engine-access.ts'
-import { checkStarted, explainFailure, findGuest, guestOf } from './guest.ts'
+import { checkStarted, explainingFailure, findGuest, guestOf } from './guest.ts'
 
 type Chosen = Input<'project.start'>
 type Changed = Result<'project.start'>
@@ -63,8 +63,7 @@ export async function update(
   call: Call,
 ): Promise<Changed> {
   const record = await context.records.get(name, call)
-  const vm = await guestOf(context, record, call)
-  checkStarted(vm)
+  checkStarted(await guestOf(context, record, call))
   const changes: string[] = []
   if (only !== 'images') {
     call.onProgress('looking for a newer kernel and engine, with which the guest would restart')
@@ -79,7 +78,7 @@ export async function update(
   }
   await insist(context, record, call, async (engine) => {
     if (only !== 'system') changes.push(...(await engine.update(call)).changes)
-  }).catch((error: unknown) => explainFailure(error, vm))
+  }).catch(explainingFailure(context, record, call))
   return { project: await describeSettled(context, record, call), changes }
 }
 

@@ -42,10 +42,11 @@ export async function plan(
     settings,
     hosts,
     lacks,
+    noWayOut,
     changes,
   } = await survey(context, input, call)
   const isNew = vm === undefined || record.stage === 'new'
-  const known = { isNew, settings, hosts, lacks, changes }
+  const known = { isNew, settings, hosts, lacks, noWayOut, changes }
   if (isNew || lacks.length > 0) return known
   if (vm.state === 'running') {
     try {
@@ -71,13 +72,13 @@ export async function survey(context: Context, input: Deployment, call: Call): P
   const vm = isGuestOf(record, named) ? named : undefined
   const settings = { ...(vm ? settingsOf(vm, record) : defaults), ...wishes }
   const ports = surveyPorts(input, record, await context.call('house.list', {}, call))
-  const { hosts, lacks } = vm
-    ? { hosts: vm.hosts, lacks: unchangeable(settingsOf(vm, record), input) }
+  const { hosts, lacks, noWayOut } = vm
+    ? { hosts: vm.hosts, lacks: unchangeable(settingsOf(vm, record), input), noWayOut: vm.noWayOut }
     : await context.call('vm.plan', newVmOf(record, settings), call)
   if (named !== vm) lacks.push(`there is a VM ${name} already: give the project another --name`)
   if (record.stage === 'removing') lacks.push(halfRemoved(record))
   const changes = vm ? changesOf(vm, settings, ports) : []
-  return { ...ports, record, vm, settings, hosts, lacks, changes }
+  return { ...ports, record, vm, settings, hosts, lacks, noWayOut, changes }
 }
 
 export function sourceOf({ name, source }: Deployment, host: string): ProjectSource {

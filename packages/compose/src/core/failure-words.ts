@@ -28,7 +28,7 @@ const REMEDIES: readonly (readonly [RegExp, string])[] = [
     'The registry has no certificate that the guest trusts: bring the image as an archive',
   ],
   [
-    /dial (?:tcp|udp)|Client\.Timeout|handshake timeout/,
+    /dial (?:tcp|udp)|Client\.Timeout|handshake timeout|Get "http.*deadline exceeded/,
     'The guest does not reach the registry: check its way out, or bring the image as an archive',
   ],
   [/port is already allocated|address already in use/i, 'Give each service a port of its own'],

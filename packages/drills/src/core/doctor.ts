@@ -32,7 +32,7 @@ export interface DoctorFacts {
   readonly temporaryFolder: Finding<string>
   /** Why no network of machines can be made here; empty: it can. */
   readonly whyNoNetwork: string
-  /** passt is installed: without root it leads to VMs. */
+  /** passt is installed: projects reach the Internet by it, and without root it leads to VMs. */
   readonly hasPasst: boolean
   /** A file without a name could be made in /dev/shm. */
   readonly memoryFile: Finding<true>
@@ -218,9 +218,11 @@ function checkNetwork({ whyNoNetwork }: DoctorFacts): DoctorCheck {
 
 function checkGateway({ isRoot, hasPasst }: DoctorFacts): DoctorCheck {
   const name = 'gateway'
-  if (isRoot) return { name, status: 'ok', detail: 'can lead to VMs, by a network interface' }
-  if (hasPasst) return { name, status: 'ok', detail: 'can lead to VMs, by ports of this machine' }
-  const detail = 'cannot lead to VMs without root'
+  const way = isRoot ? 'a network interface' : 'ports of this machine'
+  if (hasPasst) return { name, status: 'ok', detail: `can lead to VMs, by ${way}` }
+  const detail = isRoot
+    ? 'passt is not installed, so projects reach no registry and no Internet'
+    : 'cannot lead to VMs without root'
   return { name, status: 'warn', detail, fix: 'sudo apt-get install passt' }
 }
 

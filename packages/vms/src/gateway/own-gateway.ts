@@ -1,5 +1,6 @@
 import { hash } from 'node:crypto'
 import { NotReadyError } from '@mycelium/component'
+import { hasPasst } from '@mycelium/gateway'
 import type { NodeId } from '@mycelium/interface'
 import { AsyncDisposableStack } from '@mycelium/interface/disposal'
 import { Serial } from '@mycelium/interface/serial'
@@ -66,7 +67,8 @@ export class OwnGateway implements AsyncDisposable {
     checkWay()
     const [network] = networksFor(all)
     if (network === undefined) throw noNetwork()
-    return { node: this.#deps.self, address: this.#addressIn(network), isAutomatic: true }
+    const address = this.#addressIn(network)
+    return { node: this.#deps.self, address, isAutomatic: true, lacksPasst: !hasPasst() }
   }
 
   /** Becomes one, unless it is. Rejects `ERR_NODE_NOT_READY` with what to do. */

@@ -27,6 +27,7 @@ import type { GatewayOffer } from '../core/plan-vm-network.ts'
 import { carriesBetween, conflictOf, routersToStandInFor } from '../core/vm-gateways.ts'
 import { hostOf, usedBy, type VmDefinition } from '../definition.ts'
 import { STREAM } from '../house/relays.ts'
+import type { OptionalPasst } from './optional-passt.ts'
 import { checkApart, openWay } from './way.ts'
 
 /** Under this name the registry has the nodes that lead to VMs. */
@@ -92,11 +93,8 @@ export class ServiceGateway implements AsyncDisposable {
   readonly #address: Ipv4Interface
   /** Where this machine has no interface in their network. */
   readonly #passt: PasstWay | undefined
-  readonly #wayOut: PasstWay | undefined
-  /** As others read {@link offer}. */
-  readonly asOffered: GatewayOffer
-  /** For the registry. */
-  readonly offer: Offer
+  readonly #wayOut: OptionalPasst | undefined
+  readonly #isAutomatic: boolean
   /** Its own among the VMs, as `10.77.0.1/24`. */
   readonly address: string
   /** The ways from the house to its VMs. */
@@ -131,21 +129,11 @@ export class ServiceGateway implements AsyncDisposable {
     if (parsed === undefined) throw new TypeError(`no address of a machine: ${address}`)
     this.#address = parsed
     checkApart(address)
-    const [host, prefixLength] = address.split('/')
-    const endpoints = [`/ip4/${host}/ipcidr/${prefixLength}`]
+    const { prefixLength } = parsed
     const isAnswer = (guest: string, frame: Uint8Array): boolean =>
       this.#firewalls.get(`${guest}/${prefixLength}`)?.isAnswer(frame) ?? true
     const { segment, passt, wayOut } = openWay(deps, { address, isAnswer })
-    const traits = [
-      ...(isAutomatic ? ['automatic'] : []),
-      ...((passt ?? wayOut) ? [] : ['no-passt']),
-    ]
-    this.offer = {
-      service: GATEWAY_SERVICE,
-      endpoints,
-      details: { ...READS_DEFINITIONS, ...(traits.length > 0 && { traits }) },
-    }
-    this.asOffered = { node: self, address: parsed, ...traitsOf(traits) }
+    this.#isAutomatic = isAutomatic ?? false
     this.#wayOut = wayOut
     this.#segment = segment
     this.#passt = passt
@@ -165,6 +153,28 @@ export class ServiceGateway implements AsyncDisposable {
       },
       { vms: [] },
     )
+  }
+
+  /** For the registry. */
+  get offer(): Offer {
+    const traits = this.#traits
+    return {
+      service: GATEWAY_SERVICE,
+      endpoints: [`/ip4/${hostOf(this.address)}/ipcidr/${this.#address.prefixLength}`],
+      details: { ...READS_DEFINITIONS, ...(traits.length > 0 && { traits }) },
+    }
+  }
+
+  /** As others read {@link offer}. */
+  get asOffered(): GatewayOffer {
+    return { node: this.#self, address: this.#address, ...traitsOf(this.#traits) }
+  }
+
+  get #traits(): string[] {
+    return [
+      ...(this.#isAutomatic ? ['automatic'] : []),
+      ...((this.#passt ?? this.#wayOut?.passt) ? [] : ['no-passt']),
+    ]
   }
 
   async start(): Promise<void> {
@@ -275,7 +285,8 @@ export class ServiceGateway implements AsyncDisposable {
     }
     this.#passt?.setGuests(served.flatMap(guestOf).map((guest) => ({ ...guest, hasLine: true })))
     const closed = served.filter(({ privatePorts }) => privatePorts).flatMap(guestOf)
-    this.#wayOut?.setGuests(closed.map((guest) => ({ ...guest, ports: [] })))
+    this.#wayOut?.poll()
+    this.#wayOut?.passt?.setGuests(closed.map((guest) => ({ ...guest, ports: [] })))
   }
 
   /** A guest sends what is for the world to the address of one gateway, which may be gone. */

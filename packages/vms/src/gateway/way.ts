@@ -12,18 +12,18 @@ import {
   type WayOutInit,
   withNames,
   withStandIn,
-  withWayOut,
 } from '@mycelium/gateway'
 import type { Clock, Logger } from '@mycelium/interface'
 import { isOverlapping, parseIpv4Interface } from '../core/ipv4.ts'
 import { hostOf, macOf } from '../definition.ts'
+import { OptionalPasst } from './optional-passt.ts'
 
 export interface Way {
   readonly segment: StandInSegment
   /** In place of an interface. */
   readonly passt?: PasstWay
   /** Beside an interface, to the world. */
-  readonly wayOut?: PasstWay
+  readonly wayOut?: OptionalPasst
 }
 
 /**
@@ -78,9 +78,8 @@ export function openWay(
   try {
     const tap = openTap({ address })
     const [{ mac } = { mac: '' }] = networkInterfaces()[tap.name] ?? []
-    if (!hasPasst()) return { segment: answering(tap, mac) }
-    const wayOut = openPasst(deps, { address, mac })
-    return { segment: answering(withWayOut(tap, wayOut, init), mac), wayOut }
+    const wayOut = new OptionalPasst(deps, tap, { ...init, mac })
+    return { segment: answering(wayOut, mac), wayOut }
   } catch (error) {
     if (!(error instanceof TapError)) throw error
     if (!hasPasst()) throw noWay(error)

@@ -69,6 +69,7 @@ export async function planAndDeploy(
     ...(isOutgrown
       ? [`its guest keeps its size; a new one would get ${selection.memoryMebibytes} MiB`]
       : []),
+    ...(found?.noWayOut ? [found.noWayOut] : []),
     ...(options.plan ? lacks : []),
   ]
   const lines = [
