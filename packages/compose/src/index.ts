@@ -40,5 +40,6 @@ export {
   type ProjectLogin,
   type ProjectPort,
   type ProjectSource,
+  type RegistrySettings,
   type WantedPassword,
 } from './core/project-source.ts'

@@ -1,3 +1,9 @@
 /** For tests: the guest's engine without a guest, and cases to run on it. */
 export { KEY_OBSERVATIONS, observeKeyCases, writeKeyCases } from './testing/key-cases.ts'
+export {
+  type LocalRegistry,
+  type LocalRegistryInit,
+  localRegistryLack,
+  startLocalRegistry,
+} from './testing/local-registry.ts'
 export { type NativeEngine, nativeEngineLack, startNativeEngine } from './testing/native-engine.ts'

@@ -104,6 +104,12 @@ describe('deploy --plan', () => {
     expect(await planOf('deploy', image)).toMatchObject({ kind: 'image', survive })
   })
 
+  it('names the registry that may use plain HTTP', async () => {
+    expect(await planOf('run', 'a.invalid/app')).toMatchObject({ registriesWithPlainHttp: [] })
+    const { stdout } = await call('run', '--plan', '--plain-http', 'a.invalid:5000/app')
+    expect(stdout).toMatch(/^plain HTTP +a.invalid:5000: others on the way/m)
+  })
+
   it('judges a Kubernetes manifest', async () => {
     expect(await planOf('deploy', place.put('k.yaml', KUBERNETES))).toMatchObject({
       survive: 'restart',
@@ -157,6 +163,14 @@ it.each<[string, string, RegExp]>([
   ['run --env-file FILE nginx', '# a\nexport A=hunter2', /:2: must be NAME=VALUE/],
   ['run --login a:hunter2@docker.io nginx', '', /must be USER@REGISTRY/],
   ['run --login a@b.invalid nginx', '', /no image of the project comes from b.invalid/],
+  ['run --plain-http nginx', '', /no registry but Docker Hub/],
+  ['run --insecure-registry index.docker.io nginx', '', /and not Docker Hub/],
+  ['run --insecure-registry http://a.invalid a.invalid/app', '', /must be HOST/],
+  [
+    'deploy --plain-http FILE',
+    'services: {a: {image: a.invalid/a}, b: {image: b.invalid/b}}',
+    /a.invalid and b.invalid.*--insecure-registry HOST/,
+  ],
   ['run -m much nginx', '', /as 512, 512m or 2g/],
 ])('%s with %j is refused before a node is asked', async (line, text, message) => {
   const file = place.put('wrong/file', text)

@@ -44,6 +44,7 @@ const source = z.lazy(() => {
     files: objects,
     archives: objects,
     logins: objects,
+    registries: objects.optional(),
   })
 })
 

@@ -24,8 +24,13 @@ const REMEDIES: readonly (readonly [RegExp, string])[] = [
     "Check the image's name and tag",
   ],
   [
-    /x509:|HTTP response to HTTPS/,
-    'The registry has no certificate that the guest trusts: bring the image as an archive',
+    /HTTP response to HTTPS/,
+    'The registry has no TLS: give --plain-http, if you trust the network on the way',
+  ],
+  [
+    /x509:/,
+    "The guest does not trust the registry's certificate: put its CA into " +
+      '/etc/docker/certs.d/REGISTRY/ca.crt, or name that file in NODE_EXTRA_CA_CERTS',
   ],
   [
     /dial (?:tcp|udp)|Client\.Timeout|handshake timeout|Get "http.*deadline exceeded/,

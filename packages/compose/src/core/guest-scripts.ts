@@ -6,6 +6,9 @@ export const OWN_FOLDER = '/srv/mycelium'
 /** Empty at each boot: here the boot and an apply tell each other that they run Compose. */
 export const TURN_FOLDER = '/run/mycelium-turn'
 
+/** Here a job that configures the engine sees the guest's own /etc and /run. */
+export const GUEST_ROOT = '/guest'
+
 /** What a boot has to know. */
 export interface Roster {
   /** Each with those that it depends on. */

@@ -6,7 +6,7 @@ export const HOST_VARIABLE = 'MYCELIUM_HOST'
 
 /**
  * All that an engine needs of a project but the contents of files: plain JSON. `model`,
- * `environment` and `logins` hold secrets.
+ * `environment`, `logins` and `registries` hold secrets.
  */
 export interface ProjectSource {
   readonly name: string
@@ -24,6 +24,8 @@ export interface ProjectSource {
   readonly files: readonly ProjectFile[]
   readonly archives: readonly ImageArchive[]
   readonly logins: readonly ProjectLogin[]
+  /** The guest keeps its earlier settings for what these leave out. @default none */
+  readonly registries?: readonly RegistrySettings[]
 }
 
 /** As `docker compose config --format json` prints it. */
@@ -126,6 +128,16 @@ export type ProjectLogin = {
   /** Host, with a port or not; `docker.io` for Docker Hub. */
   readonly registry: string
 } & ({ readonly user: string; readonly password: string } | { readonly identityToken: string })
+
+/** How the guest connects to one registry. Docker Hub takes no such settings. */
+export interface RegistrySettings {
+  /** Host, with a port or not. */
+  readonly registry: string
+  /** True allows HTTP, and HTTPS with any certificate. */
+  readonly isPlainHttp?: boolean
+  /** PEM texts by their names in Docker's `certs.d`: `*.crt`, and pairs of `*.cert` and `*.key`. */
+  readonly certificates?: Readonly<Record<string, string>>
+}
 
 /** Gives a file or archive of the source. Throws, at the end at last, if it has changed since. */
 export type OpenContent = (content: ProjectContent) => AsyncIterable<Uint8Array>

@@ -18,6 +18,7 @@ import {
 } from '../core/guest-model.ts'
 import { bootScript, composeScript, rosterOf, TURN_FOLDER, UP } from '../core/guest-scripts.ts'
 import { HOST_VARIABLE, type OpenContent, type ProjectSource } from '../core/project-source.ts'
+import { mergeRegistries, registryChanges } from '../core/registry-settings.ts'
 import { isUp, serviceChanges } from '../core/service-status.ts'
 import { ComposeFailedError } from '../errors.ts'
 import { findStale, listServices } from './containers.ts'
@@ -35,6 +36,7 @@ import {
 import { type Job, withJob } from './job.ts'
 import { type Notes, readNotes } from './notes.ts'
 import { makePassword } from './passwords.ts'
+import { configureRegistries } from './registries.ts'
 import { replaceStale, runCompose } from './run-compose.ts'
 
 /** Lines for people. */
@@ -111,6 +113,7 @@ export async function preview(api: EngineApi, source: ProjectSource): Promise<Pr
   }
   changes.push(
     ...passwordLines(source, notes),
+    ...registryChanges(notes.registries, source.registries),
     ...(await serviceLines(api, source, { ...notes, files: merge.after })),
   )
   return { changes, conflicts }
@@ -120,7 +123,9 @@ export async function apply(api: EngineApi, applying: Applying): Promise<Project
   const { source } = applying
   const seen = await readNotes(api)
   const archives = await bringImages(api, applying, seen)
-  const isKnown = Object.keys(archives).every((hash) => hash in seen.archives)
+  const isKnown =
+    Object.keys(archives).every((hash) => hash in seen.archives) &&
+    digest(mergeRegistries(seen.registries, source.registries)) === digest(seen.registries)
   if (isKnown && !isEdited(sidesOf(source, seen)) && (await isApplied(api, source, seen))) {
     return { changes: [], conflicts: [] }
   }
@@ -136,6 +141,7 @@ export async function apply(api: EngineApi, applying: Applying): Promise<Project
       passwords,
       writable,
       logins: loginsOf(source, old),
+      registries: mergeRegistries(old.registries, source.registries),
       applied: '',
     }
     const merge = await bringFiles(job, applying, begun)
@@ -147,6 +153,7 @@ export async function apply(api: EngineApi, applying: Applying): Promise<Project
     const { changes, conflicts } = mergeLines(merge)
     changes.push(
       ...passwordLines(source, old),
+      ...registryChanges(old.registries, source.registries),
       ...serviceChanges({ before, after: await listServices(api) }),
     )
     return { changes, conflicts }
@@ -171,8 +178,13 @@ async function bringImages(
       ? notes.archives[archive.sha256]!
       : await loadArchive(api, archive, open)
   }
+  let isConfigured = false
   for (const image of wantedImages(source)) {
     if (image.policy !== 'always' && (await findImage(api, image.name))) continue
+    if (!isConfigured) {
+      await configureRegistries(api, mergeRegistries(notes.registries, source.registries))
+      isConfigured = true
+    }
     await pull(api, image, { logins: loginsOf(source, notes), onProgress })
   }
   return archives
@@ -216,6 +228,7 @@ async function bringUp(job: Job, { source, onProgress }: Applying, notes: Notes)
   if (stale.length > 0) {
     const unknown = Object.fromEntries(stale.map((name) => [name, '']))
     await job.save({ notes: JSON.stringify({ ...notes, builds: { ...notes.builds, ...unknown } }) })
+    await configureRegistries(job.api, notes.registries)
     // From the draft: should it fail, a boot still finds a project that it can start.
     await runCompose(job, ['build', '--', ...stale], { ...reporting, script: 'compose.next' })
   }

@@ -3,7 +3,13 @@ import { randomUUID } from 'node:crypto'
 import type { Duplex } from 'node:stream'
 import { FrameReader, LineReader } from '../core/engine-output.ts'
 import { causeIn, failureWords } from '../core/failure-words.ts'
-import { JOB_FUNCTIONS, OWN_FOLDER, quoted, TURN_FOLDER } from '../core/guest-scripts.ts'
+import {
+  GUEST_ROOT,
+  JOB_FUNCTIONS,
+  OWN_FOLDER,
+  quoted,
+  TURN_FOLDER,
+} from '../core/guest-scripts.ts'
 import { ComposeFailedError, EngineUnreachableError } from '../errors.ts'
 import { type EngineApi, unless } from './engine-api.ts'
 
@@ -20,14 +26,16 @@ interface Outcome {
 
 /**
  * A job that `writes` kills the one before it, whose caller has died or given up: so there is one
- * writer, and no lock to go stale. A job that is left alone ends after its current command.
+ * writer, and no lock to go stale. A job that is left alone ends after its current command. One
+ * that `configures` may also change the engine's files, and send it signals.
  */
 export async function withJob<T>(
   api: EngineApi,
-  kind: 'reads' | 'writes',
+  kind: 'reads' | 'writes' | 'configures',
   work: (job: Job) => Promise<T>,
 ): Promise<T> {
   if (kind === 'writes') await remove(api, WRITER)
+  const guestPaths = kind === 'configures' ? ['/etc', '/run'] : []
   const { Id } = await api.json<{ Id: string }>('POST /containers/create', {
     query: kind === 'writes' ? { name: WRITER } : {},
     json: {
@@ -38,7 +46,9 @@ export async function withJob<T>(
         Binds: [
           '/usr:/usr:ro',
           ...['/srv', '/run/docker.sock', TURN_FOLDER].map((path) => `${path}:${path}`),
+          ...guestPaths.map((path) => `${path}:${GUEST_ROOT}${path}`),
         ],
+        ...(kind === 'configures' && { PidMode: 'host' }),
         NetworkMode: 'host',
         // It holds the engine's socket anyway, and compiling the filter is much of a start.
         SecurityOpt: ['seccomp=unconfined'],
@@ -93,10 +103,14 @@ export class Job {
     return linesOf(await this.attempt(words))
   }
 
+  /** Writes a file, with a line break at its end. The text is in no process's arguments. */
+  async write(path: string, text: string): Promise<void> {
+    linesOf(await this.#send(`cat > ${quoted(path)} <<'${this.#mark}'\n${text}\n${this.#mark}`))
+  }
+
   /** Writes `NAME.next` in our own folder, which `commit NAME` puts in its place. */
   async draft(name: string, text: string): Promise<void> {
-    const path = quoted(`${OWN_FOLDER}/${name}.next`)
-    linesOf(await this.#send(`cat > ${path} <<'${this.#mark}'\n${text}\n${this.#mark}`))
+    await this.write(`${OWN_FOLDER}/${name}.next`, text)
   }
 
   /** Replaces files of our own folder in their order, each whole, after all else is durable. */

@@ -7,6 +7,7 @@ import type { EngineApi } from './engine-api.ts'
 import { findImage, pruneImages, pull } from './images.ts'
 import { withJob } from './job.ts'
 import { readNotes, readRoster } from './notes.ts'
+import { configureRegistries } from './registries.ts'
 import { replaceStale, runCompose } from './run-compose.ts'
 
 const WORDS = { stop: ['stop'], restart: ['restart'], start: UP }
@@ -43,7 +44,8 @@ export async function update(
   onProgress: (line: string) => void,
 ): Promise<{ changes: string[] }> {
   await deployedRoster(api)
-  const { images, logins, passwords, definitions } = await readNotes(api)
+  const { images, logins, registries, passwords, definitions } = await readNotes(api)
+  await configureRegistries(api, registries)
   for (const image of images) {
     const isLocal = (await findImage(api, image.name))?.RepoDigests.length === 0
     if (isLocal || image.policy === 'never')

@@ -3,7 +3,7 @@ import type { TakenFile } from '../core/file-merge.ts'
 import type { WantedImage } from '../core/guest-model.ts'
 import { OWN_FOLDER, type Roster, rosterTextOf } from '../core/guest-scripts.ts'
 import { onlyTextOf } from '../core/pax.ts'
-import type { ProjectLogin } from '../core/project-source.ts'
+import type { ProjectLogin, RegistrySettings } from '../core/project-source.ts'
 import { type EngineApi, parseAnswer } from './engine-api.ts'
 import { TOOLS_IMAGE } from './job.ts'
 
@@ -15,6 +15,7 @@ export interface Notes {
   /** Also those that are not wanted any more: a volume may still be locked with one. */
   readonly passwords: Texts
   readonly logins: readonly ProjectLogin[]
+  readonly registries: readonly RegistrySettings[]
   readonly images: readonly WantedImage[]
   /** By an archive's hash: the ids of its images, by their names. */
   readonly archives: Readonly<Record<string, Texts>>
@@ -30,6 +31,7 @@ const NO_NOTES: Notes = {
   writable: [],
   passwords: {},
   logins: [],
+  registries: [],
   images: [],
   archives: {},
 

@@ -27,7 +27,7 @@ const BASE_IMAGE = /^[ \t]*FROM\s+(?:--\S+\s+)*(\S+)/gim
 export async function findImages(
   { stage, model, named, contents, at }: ImageSearch,
   init: ReadProjectInit,
-): Promise<Pick<ProjectSource, 'model' | 'archives' | 'logins'>> {
+): Promise<Pick<ProjectSource, 'model' | 'archives' | 'logins' | 'registries'>> {
   const archives: ImageArchive[] = []
   const archived = new Set<string>()
   for (const path of init.archives ?? []) {
@@ -57,20 +57,24 @@ export async function findImages(
   for (const { dockerfile } of named)
     if (dockerfile) recipes.push(await stage.read(join(stage.folder, dockerfile)))
   const bases = [...recipes.join('\n').matchAll(BASE_IMAGE)].map(([, image = '']) => image)
+  const references = [...new Set([...pulled, ...bases])]
+    .filter((image) => image !== 'scratch' && !archived.has(keyOf(image)))
+    .flatMap((image) => referenceOf(image) ?? [])
+  const registries = await init.findRegistries?.([
+    ...new Set(references.map(({ registry }) => registry)),
+  ])
   const logins = new Map<string, ProjectLogin>()
-  for (const image of new Set([...pulled, ...bases])) {
-    const reference = referenceOf(image)
-    if (
-      !reference ||
-      image === 'scratch' ||
-      archived.has(keyOf(image)) ||
-      logins.has(reference.registry)
-    )
-      continue
+  for (const reference of references) {
+    if (logins.has(reference.registry)) continue
     const login = await init.findLogin?.(reference)
     if (login) logins.set(reference.registry, { registry: reference.registry, ...login })
   }
-  return { model: { ...model, services }, archives, logins: [...logins.values()] }
+  return {
+    model: { ...model, services },
+    archives,
+    logins: [...logins.values()],
+    ...(registries && { registries }),
+  }
 }
 
 /** Nothing: this is no name of an image. */

@@ -1,5 +1,6 @@
 import type { ImageReference, RegistryLogin } from '@mycelium/images'
 import type { AbortOptions } from '@mycelium/interface'
+import type { RegistrySettings } from '../core/project-source.ts'
 
 export interface ReadProjectInit extends AbortOptions {
   /** A Compose file, or a folder that has one under a usual name. */
@@ -20,6 +21,8 @@ export interface ReadProjectInit extends AbortOptions {
   readonly archives?: readonly string[]
   /** Is asked for each image that the guest will pull. @default there is none */
   readonly findLogin?: (image: ImageReference) => Promise<RegistryLogin | undefined>
+  /** Is asked once, with all registries that the guest will pull from. @default no settings */
+  readonly findRegistries?: (hosts: readonly string[]) => Promise<readonly RegistrySettings[]>
   /** Of Compose files and env files, with `\n` at the ends of lines. @default UTF-8 */
   readonly decode?: (bytes: Uint8Array) => string
   /** Hears of Compose's program being fetched, which happens once. */

@@ -80,7 +80,9 @@ pivot_root . old; cd /; hash -r; busybox umount -l /old; busybox mount --make-rs
 busybox ip link set lo up
 echo 'nameserver 127.0.0.1' > /etc/resolv.conf
 rm -f /kit/docker.sock
-dockerd -H unix:///run/docker.sock -H unix:///kit/docker.sock > /run/log 2>&1 &
+cp /etc/docker/daemon.json /run
+dockerd --config-file /run/daemon.json --pidfile /run/dockerd.pid \\
+  -H unix:///run/docker.sock -H unix:///kit/docker.sock > /run/log 2>&1 &
 until grep -qs 'API listen' /run/log; do
   kill -0 $! || { tail /run/log >&2; exit 1; }
   sleep 0.1

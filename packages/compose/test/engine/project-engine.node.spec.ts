@@ -1,5 +1,4 @@
 /** Against the guest's engine, natively. Each test applies its project over that of the last. */
-import { spawnSync } from 'node:child_process'
 import { Duplex, PassThrough, Readable } from 'node:stream'
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest'
 import type {
@@ -10,14 +9,17 @@ import type {
 } from '../../src/core/project-source.ts'
 import { EngineApi, EngineConnections } from '../../src/engine/engine-api.ts'
 import { createProjectEngine, type ProjectChanges, type ProjectEngine } from '../../src/index.ts'
-import { type NativeEngine, nativeEngineLack, startNativeEngine } from '../../src/testing.ts'
+import {
+  localRegistryLack,
+  type NativeEngine,
+  nativeEngineLack,
+  startNativeEngine,
+} from '../../src/testing.ts'
 import { busyboxArchive, contentOf, execute, filesOf, open, sourceOf } from './engine-kit.ts'
 import { startRegistry } from './registry-kit.ts'
 
 const lack = nativeEngineLack()
-const noRegistry = spawnSync('docker-registry', ['--version']).error
-  ? ' (skipped without docker-registry)'
-  : ''
+const noRegistry = localRegistryLack()
 const NOTHING = { changes: [], conflicts: [] }
 let native: NativeEngine
 let engine: ProjectEngine
@@ -343,7 +345,8 @@ describe.skipIf(lack)(`a project's engine${lack}`, { timeout: 300_000 }, () => {
   })
 
   it.skipIf(noRegistry)(`pulls, updates and builds with a log-in${noRegistry}`, async () => {
-    const registry = await startRegistry(native)
+    const users = 'ada:$2b$04$abcdefghijklmnopqrstuuCYhJMbRE.2T7zAkyFOoPoWJul1rwtb2\n'
+    const { host: registry } = await startRegistry(native, { address: '127.0.0.1', users })
     const image = `${registry}/team/shop`
     const logins = [{ registry, user: 'ada', password: 'open:sesame ü' }]
     const publish = async (version: number): Promise<void> => {

@@ -37,6 +37,8 @@ const OF_PROJECTS = [
   'archive',
   'login',
   'passwordFile',
+  'plainHttp',
+  'insecureRegistry',
   'profile',
   'envFile',
 ] as const
@@ -72,7 +74,10 @@ export async function deployPath(
         context.note(warningLine(`${file} is left out: of manifests the last one counts`))
         return await deployPath(undefined, { ...options, file: overrides }, context)
       }
-      const odd = OF_PROJECTS.find((key) => options[key] !== undefined)?.replace('File', '-file')
+      const odd = OF_PROJECTS.find((key) => options[key] !== undefined)?.replace(
+        /[A-Z]/,
+        (letter) => `-${letter.toLowerCase()}`,
+      )
       if (odd)
         throw new UsageError(`--${odd} is for Compose projects, and ${file} is a VM's manifest`)
       return await deployManifest({ source: file, text }, options, context)

@@ -4,6 +4,7 @@ import { memoryFor } from '@mycelium/vms/cli'
 import type { ProjectSource } from '../../core/project-source.ts'
 import type { GuestSettings, Selection } from '../../core/read/select-model.ts'
 import { type Survival, SURVIVAL_COSTS, SURVIVALS } from '../../core/read/survival-costs.ts'
+import { plainHttpHosts } from '../../core/registry-settings.ts'
 
 type Settings = GuestSettings & { readonly backups?: number | undefined }
 
@@ -21,7 +22,10 @@ export interface Summary {
   readonly archives: readonly string[]
   readonly contentBytes: number
   readonly passwords: readonly string[]
+  /** Those for which credentials go along. */
   readonly registries: readonly string[]
+  readonly registriesWithCertificates: readonly string[]
+  readonly registriesWithPlainHttp: readonly string[]
 }
 
 const LISTED_MAX = 8
@@ -34,6 +38,7 @@ export function summaryOf({
   archives,
   passwords,
   logins,
+  registries = [],
 }: ProjectSource): Summary {
   const contents = files.filter((file) => file.kind === 'file')
   return {
@@ -50,6 +55,8 @@ export function summaryOf({
     contentBytes: [...contents, ...archives].reduce((sum, { size }) => sum + size, 0),
     passwords: passwords.map((password) => password.name),
     registries: logins.map(({ registry }) => registry),
+    registriesWithCertificates: registries.flatMap((one) => (one.certificates ? one.registry : [])),
+    registriesWithPlainHttp: plainHttpHosts(registries),
   }
 }
 
@@ -83,6 +90,12 @@ export function summaryLines(summary: Summary): string[] {
       passwords.length > 0 ? [`see them: mycelium exec ${summary.name} SERVICE env`] : [],
     ),
     ...row('log-ins', registries, 'kept in the guest'),
+    ...row('TLS', summary.registriesWithCertificates, 'certificates of this machine go along'),
+    ...row(
+      'plain HTTP',
+      summary.registriesWithPlainHttp,
+      'others on the way can read and change all of it',
+    ),
   ]
 }
 

@@ -16,6 +16,9 @@ export interface ProjectOptions extends NodeOptions {
   readonly archive?: readonly string[]
   readonly login?: string
   readonly passwordFile?: string
+  /** Undefined keeps what an earlier deploy allowed. */
+  readonly plainHttp?: boolean
+  readonly insecureRegistry?: readonly string[]
 }
 
 export function addProjectOptions(command: Command): Command {
@@ -39,7 +42,14 @@ export function addProjectOptions(command: Command): Command {
       .option('--shared', 'its ports are on the one address of the house that VMs share')
       .option('--archive <file>', 'images, as docker save writes them; may be repeated', repeated)
       .option('--login <user@registry>', 'to pull with (default: as docker login has kept it)')
-      .option('--password-file <file>', 'of that log-in (default: it is asked for)'),
+      .option('--password-file <file>', 'of that log-in (default: it is asked for)')
+      .option('--plain-http', 'pull from its registry without TLS; never from Docker Hub')
+      .option(
+        '--insecure-registry <host>',
+        'the same for one of several; may be repeated',
+        repeated,
+      )
+      .option('--no-plain-http', 'require TLS again where an earlier deploy did not'),
   )
 }
 

@@ -29,6 +29,7 @@ import { projectLines } from '../project-lines.ts'
 import { choiceLines, counted, rows, summaryLines, summaryOf, warningLine } from './deploy-lines.ts'
 import { loginFinder, namedLogin } from './deploy-logins.ts'
 import type { ProjectOptions } from './deploy-options.ts'
+import { CERTS_DIRECTORY, findRegistrySettings } from './deploy-registries.ts'
 
 export const DEPLOY_SCHEMA = 'mycelium.deploy/1'
 
@@ -143,6 +144,12 @@ async function read(
     name: options.name === undefined ? undefined : checkArgument(options.name, vmName),
     archives: options.archive ?? [],
     findLogin: loginFinder(options, context),
+    findRegistries: (hosts) =>
+      findRegistrySettings(hosts, options, {
+        directory: CERTS_DIRECTORY,
+        extraFile: process.env['NODE_EXTRA_CA_CERTS'],
+        warn: (line) => context.note(warningLine(line)),
+      }),
     decode: decodeYaml,
     onProgress: context.note,
     signal: context.signal,

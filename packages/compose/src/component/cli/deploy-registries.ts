@@ -1,0 +1,123 @@
+/** Finds how the guest may connect to a project's registries, from options and files. */
+import { X509Certificate } from 'node:crypto'
+import { readdir } from 'node:fs/promises'
+import { join } from 'node:path'
+import { rootCertificates } from 'node:tls'
+import { codeOf, UsageError } from '@mycelium/component'
+import { readBounded } from '@mycelium/component/cli'
+import type { RegistrySettings } from '../../core/project-source.ts'
+import { referenceOf } from '../../read/find-images.ts'
+import type { ProjectOptions } from './deploy-options.ts'
+
+/** Where Docker keeps certificates, in a directory for each registry. */
+export const CERTS_DIRECTORY = '/etc/docker/certs.d'
+/** Of one file. Debian's bundle of all public CAs has about 220 kB. */
+export const CERTIFICATE_BYTES_MAX = 1_048_576
+
+const DOCKER_HUB = 'docker.io'
+const CERTIFICATE = /-----BEGIN CERTIFICATE-----[^-]+-----END CERTIFICATE-----/g
+/** The name under which the guest gets the CAs of NODE_EXTRA_CA_CERTS. */
+const EXTRA_NAME = 'node-extra-ca-certs.crt'
+
+type Options = Pick<ProjectOptions, 'plainHttp' | 'insecureRegistry'>
+type Certificates = Record<string, string>
+
+export interface CertificateSearch {
+  /** Laid out as {@link CERTS_DIRECTORY}. */
+  readonly directory: string
+  /** CAs for all registries, as NODE_EXTRA_CA_CERTS names them. */
+  readonly extraFile: string | undefined
+  /** Hears of files that cannot be read. They are left out, since the pull may not need them. */
+  readonly warn: (line: string) => void
+}
+
+/**
+ * @param hosts - the registries that the project pulls from
+ * @throws {UsageError} the options do not say which registry may use plain HTTP, or mean Docker Hub
+ */
+export async function findRegistrySettings(
+  hosts: readonly string[],
+  options: Options,
+  search: CertificateSearch,
+): Promise<RegistrySettings[]> {
+  const own = hosts.filter((host) => host !== DOCKER_HUB)
+  const plain = choosePlainHttp(own, options)
+  const all = [...new Set([...own, ...plain])]
+  const extra = all.length > 0 ? await readExtraAuthorities(search) : {}
+  const found: RegistrySettings[] = []
+  for (const registry of all) {
+    const certificates = { ...extra, ...(await readCertsDirectory(registry, search)) }
+    const isPlainHttp = plain.includes(registry)
+    const settings = {
+      ...((isPlainHttp || options.plainHttp === false) && { isPlainHttp }),
+      ...(Object.keys(certificates).length > 0 && { certificates }),
+    }
+    if (Object.keys(settings).length > 0) found.push({ registry, ...settings })
+  }
+  return found
+}
+
+function choosePlainHttp(
+  own: readonly string[],
+  { plainHttp, insecureRegistry = [] }: Options,
+): readonly string[] {
+  if (insecureRegistry.length > 0) return insecureRegistry.map(parseInsecureRegistry)
+  if (!plainHttp) return []
+  if (own.length === 1) return own
+  throw new UsageError(
+    own.length === 0
+      ? '--plain-http: the project pulls from no registry but Docker Hub, which always uses TLS'
+      : `--plain-http: the project pulls from ${own.join(' and ')}. ` +
+          'To do: name the one without TLS, with --insecure-registry HOST',
+  )
+}
+
+function parseInsecureRegistry(host: string): string {
+  const registry = host.includes('/') ? undefined : referenceOf(`${host}/image`)?.registry
+  if (registry !== undefined && registry !== DOCKER_HUB) return registry
+  throw new UsageError(
+    '--insecure-registry must be HOST[:PORT] as in the names of its images, and not Docker Hub',
+  )
+}
+
+/** Takes only certificates from the file, and not the public CAs, which the guest has. */
+async function readExtraAuthorities({ extraFile, warn }: CertificateSearch): Promise<Certificates> {
+  if (!extraFile) return {}
+  try {
+    const fingerprintOf = (pem: string): string => new X509Certificate(pem).fingerprint256
+    const known = new Set(rootCertificates.map(fingerprintOf))
+    const all = (await readPem(extraFile)).match(CERTIFICATE) ?? []
+    const unknown = all.filter((pem) => !known.has(fingerprintOf(pem)))
+    return unknown.length > 0 ? { [EXTRA_NAME]: unknown.join('\n') } : {}
+  } catch (error) {
+    warn(`NODE_EXTRA_CA_CERTS is left out: ${(error as Error).message}`)
+    return {}
+  }
+}
+
+async function readCertsDirectory(
+  registry: string,
+  { directory, warn }: CertificateSearch,
+): Promise<Certificates> {
+  const path = join(directory, registry)
+  const names = await readdir(path).catch((error: unknown) => {
+    if (codeOf(error) !== 'ENOENT') warn(`${path} is left out: ${(error as Error).message}`)
+    return []
+  })
+  const certificates: Certificates = {}
+  for (const name of names.toSorted().filter((one) => /\.(?:crt|cert)$/.test(one))) {
+    // The engine refuses a client certificate without its key, so both go along or neither.
+    const files = name.endsWith('.crt') ? [name] : [name, name.replace(/cert$/, 'key')]
+    try {
+      const read = files.map(async (file) => [file, await readPem(join(path, file))] as const)
+      Object.assign(certificates, Object.fromEntries(await Promise.all(read)))
+    } catch (error) {
+      warn(`${join(path, name)} is left out: ${(error as Error).message}`)
+    }
+  }
+  return certificates
+}
+
+async function readPem(file: string): Promise<string> {
+  return String(await readBounded({ file, what: 'a certificate', bytesMax: CERTIFICATE_BYTES_MAX }))
+}

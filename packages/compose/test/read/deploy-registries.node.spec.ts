@@ -1,0 +1,79 @@
+import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { dirname, join } from 'node:path'
+import { rootCertificates } from 'node:tls'
+import { expect, it, onTestFinished } from 'vitest'
+import {
+  CERTIFICATE_BYTES_MAX,
+  findRegistrySettings,
+} from '../../src/component/cli/deploy-registries.ts'
+
+const HOME = 'registry.home.test:5000'
+/** A self-signed certificate whose key was thrown away. */
+const AUTHORITY = `-----BEGIN CERTIFICATE-----
+MIHYMIGLAhQT2eLdUcEbL0qmlXkDxEKmKFp0EjAFBgMrZXAwDzENMAsGA1UEAwwE
+dGVzdDAeFw0yNjEyMjYwODE1MjFaFw0yNzAxMjUwODE1MjFaMA8xDTALBgNVBAMM
+BHRlc3QwKjAFBgMrZXADIQALajQKdKVr++NBh/iTTwRxiKRCexg8fQyzpMjc8XnG
+tDAFBgMrZXADQQAaNcGwY3HIPsE0Bo3GLz/q3aK/dq2j079mNipcgkw3tLJM9rsn
+w7xk+E1qVdg8tKdl6NKwvtrP62S2cHewGE0F
+-----END CERTIFICATE-----`
+
+/** Searches a new directory with these files. `extra.pem` stands for NODE_EXTRA_CA_CERTS. */
+async function find(
+  hosts: readonly string[],
+  options: Parameters<typeof findRegistrySettings>[1],
+  files: Readonly<Record<string, string>> = {},
+) {
+  const directory = mkdtempSync(join(tmpdir(), 'certs-'))
+  onTestFinished(() => rmSync(directory, { recursive: true }))
+  for (const [path, text] of Object.entries(files)) {
+    mkdirSync(dirname(join(directory, path)), { recursive: true })
+    writeFileSync(join(directory, path), text)
+  }
+  const warnings: string[] = []
+  const extraFile = 'extra.pem' in files ? join(directory, 'extra.pem') : undefined
+  const search = { directory, extraFile, warn: (line: string) => void warnings.push(line) }
+  return { settings: await findRegistrySettings(hosts, options, search), warnings }
+}
+
+it('allows plain HTTP for the registries that are meant, and no others', async () => {
+  const settings = [{ registry: HOME, isPlainHttp: true }]
+  expect(await find(['docker.io', HOME], { plainHttp: true })).toMatchObject({ settings })
+  expect(await find(['ghcr.io', HOME], { insecureRegistry: [HOME] })).toMatchObject({ settings })
+  expect((await find([HOME], {})).settings).toEqual([])
+  expect((await find([HOME], { plainHttp: false })).settings).toEqual([
+    { registry: HOME, isPlainHttp: false },
+  ])
+})
+
+it("takes the certificates of the project's registries, and keys only in pairs", async () => {
+  const certificates = { 'ca.crt': 'ca', 'ann.cert': 'certificate', 'ann.key': 'key' }
+  const own = { ...certificates, 'lone.cert': 'x', 'other.key': 'x', 'notes.txt': 'x' }
+  const { settings, warnings } = await find(
+    ['docker.io', HOME],
+    {},
+    {
+      ...Object.fromEntries(Object.entries(own).map(([name, text]) => [`${HOME}/${name}`, text])),
+      'unused.test/ca.crt': 'x',
+      'docker.io/ca.crt': 'x',
+    },
+  )
+  expect(settings).toEqual([{ registry: HOME, certificates }])
+  expect(warnings).toEqual([expect.stringMatching(/lone.cert is left out: .*lone.key/)])
+})
+
+it('takes only private CAs from NODE_EXTRA_CA_CERTS', async () => {
+  const key = '-----BEGIN PRIVATE KEY-----\nAAAA\n-----END PRIVATE KEY-----'
+  const files = { 'extra.pem': [rootCertificates[0], AUTHORITY, key].join('\n') }
+  expect((await find(['docker.io', HOME], {}, files)).settings).toEqual([
+    { registry: HOME, certificates: { 'node-extra-ca-certs.crt': AUTHORITY } },
+  ])
+})
+
+it('leaves out a file that is too large, with a warning', async () => {
+  const largest = 'x'.repeat(CERTIFICATE_BYTES_MAX)
+  const files = { [`${HOME}/a.crt`]: largest, [`${HOME}/b.crt`]: `${largest}x` }
+  const { settings, warnings } = await find([HOME], {}, files)
+  expect(Object.keys(settings[0]?.certificates ?? {})).toEqual(['a.crt'])
+  expect(warnings).toEqual([expect.stringMatching(/b.crt is left out: .*at most/)])
+})
