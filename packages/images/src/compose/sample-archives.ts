@@ -10,33 +10,60 @@ import {
   nameOfContent,
   unpackPackages,
 } from '../guest/making.ts'
-import { archiveRoot, baseEntries, busyboxEntries, writeEntries } from './root-folder.ts'
+import {
+  archiveRoot,
+  baseEntries,
+  busyboxEntries,
+  folderEntry,
+  textEntry,
+  writeEntries,
+} from './root-folder.ts'
 
 export interface ContainerArchiveInit extends GuestImageInit {
-  /** @default `mycelium-busybox:1` or `mycelium-redis:1` */
+  /** @default `mycelium-KIND:1` */
   readonly tag?: string
 }
 
 /** Changes when the content of the images changes. */
 const FORMAT = 2
 
+const NGINX_CONFIG = `user nobody nogroup;
+events {}
+http {
+  access_log off;
+  server { listen 80; root /usr/share/nginx/html; }
+}
+`
+
 const SAMPLES = {
-  busybox: { packages: [], programs: [], config: { Cmd: ['sh'] } },
+  busybox: { packages: [], programs: [], entries: [], config: { Cmd: ['sh'] } },
   redis: {
     packages: ['redis-server', 'redis-tools'],
     programs: ['usr/bin/redis-server', 'usr/bin/redis-cli'],
+    entries: [],
     config: { Cmd: ['redis-server', '--protected-mode', 'no'], WorkingDir: '/data' },
+  },
+  nginx: {
+    packages: ['nginx'],
+    programs: ['usr/sbin/nginx'],
+    entries: [
+      textEntry('etc/nginx/nginx.conf', NGINX_CONFIG),
+      textEntry('usr/share/nginx/html/index.html', 'Welcome to nginx!\n'),
+      ...['var/lib/nginx', 'var/log/nginx'].map((path) => folderEntry(path)),
+    ],
+    config: { Cmd: ['nginx', '-g', 'daemon off;'], ExposedPorts: { '80/tcp': {} } },
   },
 } as const
 
 /**
  * A container image as `docker save` writes it, made of this distribution's packages: for drills
- * and tests, which ask no registry. Both kinds have BusyBox, with `sh`, `httpd`, `nc` and `wget`.
+ * and tests, which ask no public registry. All kinds have BusyBox, with `sh`, `httpd`, `nc` and
+ * `wget`.
  *
  * Rejects with `ERR_IMAGES_GUEST`, with what to do.
  */
 export async function prepareContainerArchive(
-  kind: 'busybox' | 'redis',
+  kind: 'busybox' | 'redis' | 'nginx',
   { tag = `mycelium-${kind}:1`, ...init }: ContainerArchiveInit = {},
 ): Promise<{ readonly archivePath: string; readonly tag: string }> {
   await using making = await beginMaking(init)
@@ -57,7 +84,7 @@ async function fetchRoot(
   kept: string,
   making: GuestMaking,
 ): Promise<void> {
-  const { packages, programs } = SAMPLES[kind]
+  const { packages, programs, entries } = SAMPLES[kind]
   const tree = join(kept, 'download')
   await mkdir(tree)
   const { files } = await making.apt.download(kind, tree, async ({ depends }) => {
@@ -66,7 +93,7 @@ async function fetchRoot(
   })
   await unpackPackages(files, tree, making)
   await keepPrograms({ tree, paths: programs, kept }, making)
-  await writeEntries(kept, [...baseEntries(), ...busyboxEntries()])
+  await writeEntries(kept, [...baseEntries(), ...busyboxEntries(), ...entries])
   // Debian 13 and Ubuntu 24.04 have moved /bin into /usr.
   const from = (await exists(join(tree, 'bin/busybox'))) ? 'bin' : 'usr/bin'
   await rename(join(tree, from, 'busybox'), join(kept, 'usr/bin/busybox'))
