@@ -1,4 +1,5 @@
 /** For tests of a whole node. These names may change at any time. */
+export { hasPasst } from '@mycelium/gateway'
 export { renderReport } from './core/doctor.ts'
 export { STOP_MS_MAX } from './demo/child.ts'
 export { Cluster, type ClusterInit } from './demo/cluster.ts'
@@ -25,6 +26,7 @@ export type { ServiceReport } from './drill/service-report.ts'
 export type { ClientCall } from './drill/state-clients.ts'
 export type { VolumeReport } from './drill/volume-report.ts'
 export { createWire } from './drill/wire.ts'
+export { WriterProcess } from './drill/writer-process.ts'
 export {
   carryOut,
   type CommandOptions,

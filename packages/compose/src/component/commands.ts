@@ -44,6 +44,7 @@ const source = z.lazy(() => {
     files: objects,
     archives: objects,
     logins: objects,
+    registries: objects.optional(),
   })
 })
 
@@ -122,6 +123,8 @@ export const PROJECT_COMMANDS = {
         warnings: lines.optional(),
         /** As in `vm.plan`. Absent for a project that has its guest already. */
         hashPauseMs: z.int().optional(),
+        /** A warning: a gateway lacks passt, which the guest needs to reach registries. */
+        noWayOut: z.string().optional(),
         changes: lines,
       }),
     ),

@@ -22,6 +22,7 @@ import { planOnHosts } from './plan-on-hosts.ts'
 import { choiceLines, counted, rows, summaryLines, summaryOf, warningLine } from './deploy-lines.ts'
 import { loginFinder, namedLogin } from './deploy-logins.ts'
 import type { ProjectOptions } from './deploy-options.ts'
+import { CERTS_DIRECTORY, findRegistrySettings } from './deploy-registries.ts'
 
 export const DEPLOY_SCHEMA = 'mycelium.deploy/1'
 
@@ -62,6 +63,7 @@ export async function planAndDeploy(
     ...(isOutgrown
       ? [`its guest keeps its size; a new one would get ${selection.memoryMebibytes} MiB`]
       : []),
+    ...(found?.noWayOut ? [found.noWayOut] : []),
     ...(options.plan ? lacks : []),
   ]
   const lines = [
@@ -135,6 +137,12 @@ async function read(
     name: options.name === undefined ? undefined : checkArgument(options.name, vmName),
     archives: options.archive ?? [],
     findLogin: loginFinder(options, context),
+    findRegistries: (hosts) =>
+      findRegistrySettings(hosts, options, {
+        directory: CERTS_DIRECTORY,
+        extraFile: process.env['NODE_EXTRA_CA_CERTS'],
+        warn: (line) => context.note(warningLine(line)),
+      }),
     decode: decodeYaml,
     onProgress: context.note,
     signal: context.signal,
