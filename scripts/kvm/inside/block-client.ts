@@ -24,6 +24,7 @@ export class BlockClient implements Disposable {
   #isWriting = true
   #failure: unknown
   #acknowledged = 0
+  #received = Buffer.alloc(0)
 
   constructor(host: string) {
     this.#socket = connect({ host, port: PORT, noDelay: true })
@@ -43,7 +44,9 @@ export class BlockClient implements Disposable {
   async readAll(): Promise<void> {
     this.#isWriting = false
     await this.#writing
-    for (let number = 1; number <= this.acknowledged; number++) await this.#request(0, number)
+    // All requests go at once: each response would wait for a checkpoint of its own otherwise.
+    for (let number = 1; number <= this.acknowledged; number++) this.#request(0, number)
+    for (let number = 1; number <= this.acknowledged; number++) await this.#expect(number)
   }
 
   [Symbol.dispose](): void {
@@ -54,24 +57,30 @@ export class BlockClient implements Disposable {
     await once(this.#socket, 'connect')
     while (this.#isWriting) {
       const number = this.#acknowledged + 1
-      await this.#request(number, Math.ceil(number / 2))
+      this.#request(number, Math.ceil(number / 2))
+      await this.#expect(Math.ceil(number / 2))
       this.#acknowledged = number
       await setTimeout(WRITE_GAP_MS)
     }
   }
 
-  async #request(write: number, read: number): Promise<void> {
+  #request(write: number, read: number): void {
     const request = blockOf(write)
     request.writeUInt32LE(read, 4)
     this.#socket.write(request)
-    let response = Buffer.alloc(0)
-    while (response.length < BLOCK_BYTES) {
+  }
+
+  /** Takes the next response, which must be the request that wrote block `number`. */
+  async #expect(number: number): Promise<void> {
+    while (this.#received.length < BLOCK_BYTES) {
       const next = await this.#responses.next()
       assert(!next.done, `the guest closed the connection after ${this.#acknowledged} writes`)
-      response = Buffer.concat([response, next.value])
+      this.#received = Buffer.concat([this.#received, next.value])
     }
-    const expected = blockOf(read)
-    expected.writeUInt32LE(Math.ceil(read / 2), 4)
-    assert(response.equals(expected), `block ${read} is not what was written`)
+    const response = this.#received.subarray(0, BLOCK_BYTES)
+    this.#received = this.#received.subarray(BLOCK_BYTES)
+    const expected = blockOf(number)
+    expected.writeUInt32LE(Math.ceil(number / 2), 4)
+    assert(response.equals(expected), `block ${number} is not what was written`)
   }
 }
