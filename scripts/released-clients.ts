@@ -7,7 +7,15 @@ import { join } from 'node:path'
 import { json } from 'node:stream/consumers'
 import { carryOut } from '../packages/drills/src/node-client.ts'
 import { qemuIo } from '../packages/node/test/volumes-kit.ts'
-import { addressOf, DIRECTORY, ETCD_PORT } from './released-network.ts'
+import { addressOf, DIRECTORY } from './released-network.ts'
+
+const ETCD_PORT = 2379
+
+/** Configures the nodes that write or read an archive. A scrub would be due after a week. */
+export const ARCHIVE_SETTINGS: NodeJS.ProcessEnv = {
+  MYCELIUM_ETCD_LISTEN: `0.0.0.0:${ETCD_PORT}`,
+  MYCELIUM_VOLUME_SCRUB_DAYS: '0',
+}
 
 /** Holds the files that `etcd admit` wrote. */
 export const ETCD_CLIENT: string = join(DIRECTORY, 'etcd-client')

@@ -8,7 +8,7 @@ import { execFileSync } from 'node:child_process'
 import { existsSync, globSync, readdirSync, readFileSync, statSync, writeFileSync } from 'node:fs'
 import { basename, dirname, join } from 'node:path'
 import { test } from 'node:test'
-import { callEtcd, useVolume } from './released-clients.ts'
+import { ARCHIVE_SETTINGS, callEtcd, useVolume } from './released-clients.ts'
 import {
   CURRENT_PROGRAM,
   DIRECTORY,
@@ -118,7 +118,7 @@ for (const release of globSync('released/*/answers.json', { cwd: root }).map(dir
     withNetwork(async (network) => {
       await open(network, join(root, release, 'data-small.tar.gz'))
       await check(network, others)
-    }),
+    }, ARCHIVE_SETTINGS),
   )
   if (ofImages.length === 0) continue // Such a release has no larger archive.
   test(`images and disks of ${commit} too`, { skip: lacks || lacksWhole }, () =>

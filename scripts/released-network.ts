@@ -17,7 +17,6 @@ import { root } from './system.ts'
 /** Holds the data directories, each named by the last number of its node's address. */
 export const DIRECTORY = '/run/released'
 export const WITNESS: string = join(DIRECTORY, 'witness')
-export const ETCD_PORT = 2379
 
 export const PROGRAM = 'packages/node/dist/bin.js'
 export const CURRENT_PROGRAM: string = join(root, PROGRAM)
@@ -100,11 +99,12 @@ export class Network implements AsyncDisposable {
   readonly #backing = mkdtempSync(join(tmpdir(), 'released-'))
   readonly #programs = new Map<string, string>()
   readonly #daemons = new Map<string, ChildProcess>()
-  readonly #env: NodeJS.ProcessEnv = { ...process.env, MYCELIUM_CONFIG_DIR: CONFIG_DIRECTORY }
+  readonly #env: NodeJS.ProcessEnv
   /** What all daemons have logged, each line with the name of its node. */
   log = ''
 
-  constructor() {
+  constructor(settings: NodeJS.ProcessEnv) {
+    this.#env = { ...process.env, ...settings, MYCELIUM_CONFIG_DIR: CONFIG_DIRECTORY }
     chmodSync(this.#backing, 0o711) // QEMU runs as another user.
     execFileSync('mount', ['--bind', this.#backing, DIRECTORY])
   }
@@ -145,13 +145,7 @@ export class Network implements AsyncDisposable {
   /** Starts the daemon of a node, and waits until it is ready. */
   async start(node: string): Promise<void> {
     const line = this.#lineOf(node, ['up', '--listen', `/ip4/${addressOf(node)}/tcp/7752`])
-    const env = {
-      ...this.#env,
-      MYCELIUM_ETCD_LISTEN: `${addressOf(node)}:${ETCD_PORT}`,
-      // Otherwise a scrub would be due in every archive that is older than a week.
-      MYCELIUM_VOLUME_SCRUB_DAYS: '0',
-    }
-    const daemon = spawn('nsenter', line, { env, stdio: ['ignore', 'ignore', 'pipe'] })
+    const daemon = spawn('nsenter', line, { env: this.#env, stdio: ['ignore', 'ignore', 'pipe'] })
     daemon.stderr.setEncoding('utf8').on('data', (text: string) => {
       this.log += text.replaceAll(/^(?=.)/gm, `${node}: `)
     })
@@ -177,7 +171,7 @@ export class Network implements AsyncDisposable {
   /** Runs a command on a node, and returns its output. Rejects if the command fails. */
   async run(node: string, words: readonly string[], input: string = ''): Promise<string> {
     const { error, stdout } = await this.#execute(node, words, input)
-    if (error) throw error
+    if (error) throw new Error(error.message + stdout, { cause: error })
     return stdout
   }
 
@@ -227,9 +221,16 @@ export class Network implements AsyncDisposable {
   }
 }
 
-/** Runs `use` with a new network, and prints the log of its daemons if that fails. */
-export async function withNetwork(use: (network: Network) => Promise<void>): Promise<void> {
-  await using network = new Network()
+/**
+ * Runs `use` with a new network, and prints the log of its daemons if that fails.
+ *
+ * @param settings - variables that configure all nodes
+ */
+export async function withNetwork(
+  use: (network: Network) => Promise<void>,
+  settings: NodeJS.ProcessEnv = {},
+): Promise<void> {
+  await using network = new Network(settings)
   try {
     await use(network)
   } catch (error) {

@@ -7,7 +7,7 @@ import { execFileSync } from 'node:child_process'
 import { existsSync, mkdirSync, writeFileSync } from 'node:fs'
 import { join, resolve } from 'node:path'
 import { SHOP } from '../packages/drills/src/drill/project/shop.ts'
-import { callEtcd, ETCD_CLIENT, useVolume } from './released-clients.ts'
+import { ARCHIVE_SETTINGS, callEtcd, ETCD_CLIENT, useVolume } from './released-clients.ts'
 import { deployShop, exitWith, isolateWithGuests, LAN_RANGE } from './released-guests.ts'
 import { DIRECTORY, eventually, type Network, withNetwork } from './released-network.ts'
 
@@ -117,4 +117,4 @@ await withNetwork(async (network) => {
   // Both fail at once, so that neither takes the vote of the witness.
   await Promise.all(NODES.map((node) => network.stop(node, 'SIGKILL')))
   pack(resolve(archive))
-})
+}, ARCHIVE_SETTINGS)
