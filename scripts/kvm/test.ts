@@ -15,7 +15,9 @@ import { assemblePageToucher, makePayload } from './payload.ts'
 import { END_LINE, PARTS, type Plan, SYSTEMS, type SystemName } from './systems.ts'
 
 const NAMES = Object.keys(SYSTEMS) as SystemName[]
-const USAGE = `usage: npm run test:kvm -- [--system ${NAMES.join('|')}]... [--part ${PARTS.join('|')}]...`
+const USAGE = `usage: npm run test:kvm -- [--system NAME]... [--part NAME]...
+systems: ${NAMES.join(', ')}
+parts: ${PARTS.join(', ')}`
 /** The bound on one part of a plan, only so that a hang ends. */
 const PART_TIMEOUT_MS = 20 * 60_000
 

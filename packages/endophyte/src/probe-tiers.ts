@@ -30,7 +30,7 @@ const TIERS: readonly TrackerTierName[] = ['async', 'sync', 'log', 'hash', 'shad
 /** The smallest guest; nothing of it is ever run. */
 const GUEST_BYTES = 64 * 1_048_576
 const REGION_BYTES = 1_048_576
-/** The memory on which `hash` is timed: enough for all threads of a scan, and beyond most caches. */
+/** The memory on which `hash` is timed: enough for all threads, and beyond most caches. */
 const TIMED_BYTES = 128 * 1_048_576
 const TIMED_SCANS = 3
 
@@ -69,7 +69,6 @@ async function tryEach(
   { region, writer }: Pick<Machine, 'region' | 'writer'>,
   signal: AbortSignal | undefined,
 ): Promise<TierProbe> {
-  const clock = createBoottimeClock()
   const works: TrackerTierName[] = []
   const rejected: { tier: TrackerTierName; reason: string }[] = []
   for (const tier of TIERS) {
@@ -79,8 +78,7 @@ async function tryEach(
       continue
     }
     try {
-      await using primary = createPrimary({ region, clock }, { tier, ...(writer && { writer }) })
-      await primary.start()
+      await tryTier({ region, writer }, tier)
       works.push(tier)
     } catch (error) {
       if (!(error instanceof MemoryError)) throw error
@@ -89,6 +87,15 @@ async function tryEach(
     }
   }
   return { works, rejected, ...(works[0] === 'hash' && { hashMsPerGibibyte: await timeHash() }) }
+}
+
+async function tryTier(
+  { region, writer }: Pick<Machine, 'region' | 'writer'>,
+  tier: TrackerTierName,
+): Promise<void> {
+  const clock = createBoottimeClock()
+  await using primary = createPrimary({ region, clock }, { tier, ...(writer && { writer }) })
+  await primary.start()
 }
 
 /** Returns the milliseconds per GiB of the fastest scan: the others met other work. */

@@ -131,7 +131,7 @@ it('a backup that reads the record right before it enters it takes over all the 
 })
 
 describe('an active whose tier reads all memory', () => {
-  it('scans once a checkpoint, after the devices are saved, and loses none of their writes', async () => {
+  it('scans once a checkpoint, after the devices have written their last', async () => {
     const world = await makeRoleWorld()
     world.config = { tier: 'hash' }
     const { active } = await world.pair()

@@ -3,7 +3,7 @@ import type { CommandInput, CommandResult } from './commands.ts'
 import { definitionOf } from './vm-commands.ts'
 import type { VmsPart } from './vms-part.ts'
 
-/** Handles `vm.verify`: the VM's host process on this node compares its memory with its standbys. */
+/** Handles `vm.verify`: the VM's host process here compares its memory with its standbys. */
 export async function vmVerify(
   vms: VmsPart,
   { name, checkpoints }: CommandInput<'vm.verify'>,

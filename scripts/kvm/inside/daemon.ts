@@ -44,7 +44,9 @@ export class Daemon implements Disposable {
     const unit = this.type(['install', '--systemd', '--print'])
     // Nodes of different users share this machine, and systemd would hand one cache back and forth.
     const cache = this.#unit.replace('.service', '')
-    const ownCache = `[Service]\nCacheDirectory=\nCacheDirectory=${cache}\nEnvironment=XDG_CACHE_HOME=/var/cache/${cache}\n`
+    const ownCache =
+      `[Service]\nCacheDirectory=\nCacheDirectory=${cache}\n` +
+      `Environment=XDG_CACHE_HOME=/var/cache/${cache}\n`
     execFileSync('cp', ['-a', '/opt/cache', `/var/cache/${cache}`])
     writeFileSync(join('/run/systemd/system', this.#unit), `${unit}${ownCache}`)
     execFileSync('systemctl', ['start', this.#unit])

@@ -1,4 +1,4 @@
-/** The part `drill`: the memory drill passes under KVM, which rewrites its wall clock at a takeover. */
+/** The part `drill`: the memory drill passes, though KVM rewrites its wall clock on loading. */
 import assert from 'node:assert/strict'
 import { spawnSync } from 'node:child_process'
 import type { DemoReport } from '../../../packages/drills/src/demo/report.ts'

@@ -26,7 +26,7 @@ const PARTS: Readonly<Record<Part, () => Promise<unknown>>> = {
   user: async () => (await import('./takeover.ts')).tryTakeover('user', system),
 }
 
-/** No kernel parameter does it, so systemd makes the system call fail as a kernel without it does. */
+/** No kernel parameter switches userfaultfd off, so systemd makes the system call fail. */
 function runWithoutUserfaultfd(): void {
   rmSync('/dev/userfaultfd')
   mkdirSync('/run/systemd/system/service.d')

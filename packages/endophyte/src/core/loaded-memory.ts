@@ -29,7 +29,7 @@ export interface CheckpointMemory {
 }
 
 /**
- * Finds where the wall clock may be, before the state is loaded. The state does not describe its own
+ * Finds where the wall clock may be, before the state is loaded. The state does not describe its
  * layout, so each of its 64-bit values counts that points to something like a wall clock.
  */
 export function findClockCandidates(

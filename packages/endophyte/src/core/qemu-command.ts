@@ -40,7 +40,7 @@ export interface QemuMachine extends GuestHardware {
   /** A multiple of {@link MEMORY_BYTES_STEP}. */
   readonly memoryBytes: number
   /**
-   * Its RAM is QEMU's own anonymous memory, not the file of {@link DESCRIPTOR}. Nobody can replicate
+   * Its RAM is QEMU's own anonymous memory, not the inherited memory file. Nobody can replicate
    * that, but it gets transparent huge pages, which distributions deny to shared memory.
    *
    * @default false

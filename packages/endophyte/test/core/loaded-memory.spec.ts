@@ -20,7 +20,7 @@ function writeClock(memory: Buffer, at: number, version: number): void {
   memory.writeUInt32LE(version * 1_000, at + 8)
 }
 
-/** The pages that count as changed, if the state points to a clock at `at` and loading does `load`. */
+/** Counts changed pages, if the state points to a clock at `at` and loading does `load`. */
 function changedBy(at: number, load: (memory: Buffer) => void): number {
   const memory = Buffer.alloc(PAGES * PAGE, 0x55)
   writeClock(memory, at, 2)

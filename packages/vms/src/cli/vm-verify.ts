@@ -40,7 +40,7 @@ export function addVerify(vm: Command, act: Act): void {
 
 function describe(found: CommandResult<'vm.verify'>): string {
   const { name, tier, checkpoints, differingPagesMax } = found
-  const compared = `${checkpoints === 1 ? '1 checkpoint' : `${checkpoints} checkpoints`}, tier ${tier}`
+  const compared = `${checkpoints} checkpoint${checkpoints === 1 ? '' : 's'}, tier ${tier}`
   if (differingPagesMax === 0) return `${name}: every page is equal on its standbys (${compared})`
   return (
     `${name}: pages that differ on its standbys: ${differingPagesMax} (${compared}). ` +

@@ -40,7 +40,7 @@ export type Vm = CommandResult<'vm.list'>['vms'][number]
 type Here = NonNullable<CommandResult<'vm.show'>['here']>
 type ChangeName = 'vm.start' | 'vm.stop' | 'vm.protect' | 'vm.migrate' | 'vm.failover'
 
-/** Adds `mycelium vm create|list|show|console|start|stop|protect|migrate|failover|delete|verify`. */
+/** Adds `mycelium vm` with its subcommands. */
 export const addVm: AddCommand = (program, act) => {
   const vm = program
     .command('vm')
