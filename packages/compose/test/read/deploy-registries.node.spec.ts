@@ -77,3 +77,16 @@ it('leaves out a file that is too large, with a warning', async () => {
   expect(Object.keys(settings[0]?.certificates ?? {})).toEqual(['a.crt'])
   expect(warnings).toEqual([expect.stringMatching(/b.crt is left out: .*at most/)])
 })
+
+it.each([
+  ['', 'has no certificate in PEM format'],
+  [AUTHORITY.replace('MIHYMIGL', 'AAAA'), 'a certificate in it is damaged'],
+])('says why NODE_EXTRA_CA_CERTS is of no use', async (text, why) => {
+  const found = await find([HOME], {}, { 'extra.pem': text })
+  expect(found).toEqual({ settings: [], warnings: [expect.stringContaining(why)] })
+})
+
+it('warns of an insecure registry that no image uses', async () => {
+  const { warnings } = await find([HOME], { insecureRegistry: ['registry.home.test'] })
+  expect(warnings).toEqual([expect.stringContaining(`its images come from ${HOME}`)])
+})

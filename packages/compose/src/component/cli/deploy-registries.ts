@@ -27,7 +27,7 @@ export interface CertificateSearch {
   readonly directory: string
   /** CAs for all registries, as NODE_EXTRA_CA_CERTS names them. */
   readonly extraFile: string | undefined
-  /** Hears of files that cannot be read. They are left out, since the pull may not need them. */
+  /** Hears of settings that have no effect. They are no errors: the pull may not need them. */
   readonly warn: (line: string) => void
 }
 
@@ -42,6 +42,10 @@ export async function findRegistrySettings(
 ): Promise<RegistrySettings[]> {
   const own = hosts.filter((host) => host !== DOCKER_HUB)
   const plain = choosePlainHttp(own, options)
+  for (const host of plain.filter((one) => !own.includes(one))) {
+    const used = own.length > 0 ? `; its images come from ${own.join(', ')}` : ''
+    search.warn(`--insecure-registry ${host} is the registry of no image of the project${used}`)
+  }
   const all = [...new Set([...own, ...plain])]
   const extra = all.length > 0 ? await readExtraAuthorities(search) : {}
   const found: RegistrySettings[] = []
@@ -84,14 +88,22 @@ function parseInsecureRegistry(host: string): string {
 async function readExtraAuthorities({ extraFile, warn }: CertificateSearch): Promise<Certificates> {
   if (!extraFile) return {}
   try {
-    const fingerprintOf = (pem: string): string => new X509Certificate(pem).fingerprint256
     const known = new Set(rootCertificates.map(fingerprintOf))
     const all = (await readPem(extraFile)).match(CERTIFICATE) ?? []
+    if (all.length === 0) throw new Error(`${extraFile} has no certificate in PEM format`)
     const unknown = all.filter((pem) => !known.has(fingerprintOf(pem)))
     return unknown.length > 0 ? { [EXTRA_NAME]: unknown.join('\n') } : {}
   } catch (error) {
     warn(`NODE_EXTRA_CA_CERTS is left out: ${(error as Error).message}`)
     return {}
+  }
+}
+
+function fingerprintOf(pem: string): string {
+  try {
+    return new X509Certificate(pem).fingerprint256
+  } catch (cause) {
+    throw new Error('a certificate in it is damaged', { cause })
   }
 }
 
