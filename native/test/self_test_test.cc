@@ -130,7 +130,8 @@ TEST("self-test: refuses a tracker under which writes by the kernel fail") {
 
 TEST("make tracker: goes on to the next tier with the reason, and says so if none is left") {
   const TrackerFactory broken_but_shadow = [](TrackerTier tier, const TrackerTarget& target) {
-    const Fault faults[] = {Missing(0), ReportingEverything(), BreakingWritesByTheKernel(), None()};
+    const Fault faults[] = {Missing(0), ReportingEverything(), None(), BreakingWritesByTheKernel(),
+                            None()};
     return With(faults[static_cast<size_t>(tier)])(tier, target);
   };
   const auto memory = Memory::Create(16 * HostPageBytes(), "self-test-test");
@@ -139,8 +140,10 @@ TEST("make tracker: goes on to the next tier with the reason, and says so if non
   CHECK_EQ(report.rejected.size(), size_t{3});
   const char* const reasons[] = {"'async': misses a write", "'sync': reports pages",
                                  "'hash': a write by the kernel fails with EFAULT"};
+  // The tier log is not tried, since this writer offers none.
+  const TrackerTier tiers[] = {TrackerTier::kAsync, TrackerTier::kSync, TrackerTier::kHash};
   for (size_t index = 0; index < 3; ++index) {
-    CHECK(report.rejected[index].tier == static_cast<TrackerTier>(index));
+    CHECK(report.rejected[index].tier == tiers[index]);
     CHECK(Says(report.rejected[index].reason, reasons[index]));
   }
   TrackerOptions forced;

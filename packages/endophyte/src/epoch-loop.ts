@@ -108,6 +108,7 @@ export class EpochLoop {
   /** Page hashes with each epoch, which every backup compares: slow. */
   set isHashing(isOn: boolean) {
     this.#taker.isHashing = isOn
+    this.wake()
   }
 
   /** Pacing, and the last epoch that a backup holds. */
@@ -314,7 +315,8 @@ export class EpochLoop {
     }
     while (!signal.aborted && !isIdle) {
       const isJoining = primary.backups().some(({ phase }) => phase !== 'in-sync')
-      const at = this.#pacing.nextEpochAt(isJoining || this.#leaving !== undefined)
+      const isAwaited = isJoining || this.#leaving !== undefined || this.#taker.isHashing
+      const at = this.#pacing.nextEpochAt(isAwaited)
       if (clock.now() >= at) return
       const woken = this.#woken()
       const cancel = clock.schedule(at, () => this.wake())

@@ -87,7 +87,7 @@ export class GuestPacing {
     return this.#pacer.pacing
   }
 
-  /** @param isAwaited - by a backup that joins, or for a move */
+  /** @param isAwaited - by a backup that joins, for a move, or to compare memory */
   nextEpochAt(isAwaited: boolean): MonotonicMs {
     const { isWaiting, isHeld } = this.#deps.commit
     const at = this.#pacer.checkpointAt(isWaiting)

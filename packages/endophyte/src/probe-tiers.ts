@@ -74,7 +74,7 @@ async function tryEach(
   for (const tier of TIERS) {
     signal?.throwIfAborted()
     if (tier === 'log' && writer?.logSocketFd === undefined) {
-      rejected.push({ tier, reason: NO_LOG })
+      rejected.push({ tier, reason: writer ? NO_LOG : 'it was not tried, for lack of a guest' })
       continue
     }
     try {

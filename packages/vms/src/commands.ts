@@ -349,7 +349,7 @@ export const VM_COMMANDS = {
     authority: 'operate',
     where: 'daemon',
     isAudited: true,
-    // Each checkpoint reads all memory twice, and those of an idle guest are seconds apart.
+    // At each checkpoint the host and its standbys read all of the guest's memory.
     silenceMs: 3_600_000,
     input: z.lazy(() =>
       z.object({

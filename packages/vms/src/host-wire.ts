@@ -74,7 +74,11 @@ const fromHost = z.discriminatedUnion('type', [
   z.object({ type: z.literal('answered'), id: z.int(), answer: base64 }),
   z.object({ type: z.literal('refused'), id: z.int(), failure }),
   /** The response to `verify`: the comparison, or why there is none. */
-  z.object({ type: z.literal('verified'), result: z.union([memoryComparison, z.string()]) }),
+  z.object({
+    type: z.literal('verified'),
+    id: z.int(),
+    result: z.union([memoryComparison, z.string()]),
+  }),
 ])
 
 const setup = z.object({
@@ -148,7 +152,9 @@ const toHost = z.discriminatedUnion('type', [
   /** It is to die if it runs the guest under this epoch of its lease and a backup has it. */
   z.object({ type: z.literal('fail'), epoch: z.string() }),
   /** It is to compare the guest's memory with its standbys at so many checkpoints. */
-  z.object({ type: z.literal('verify'), checkpoints: z.int() }),
+  z.object({ type: z.literal('verify'), id: z.int(), checkpoints: z.int() }),
+  /** Nobody waits for that comparison any more. */
+  z.object({ type: z.literal('cancel-verify') }),
   /** `guest`: the VM ends, nobody takes it over. `host`: this host alone gives up its part. */
   z.object({ type: z.literal('end'), what: z.enum(['guest', 'host']) }),
 ])

@@ -1,5 +1,5 @@
 import { randomBytes } from 'node:crypto'
-import type { BulkChannel, NodeId } from '@mycelium/interface'
+import type { AbortOptions, BulkChannel, NodeId } from '@mycelium/interface'
 import { ConsoleTail } from './core/console-tail.ts'
 import type { MemoryComparison } from './host-figures.ts'
 import {
@@ -26,7 +26,7 @@ export class LocalHost {
   readonly #deps: LocalHostDeps
   readonly #channel: BulkChannel
   readonly #questions = new Map<number, PromiseWithResolvers<Uint8Array>>()
-  #verifying: PromiseWithResolvers<MemoryComparison> | undefined
+  #verifying: (PromiseWithResolvers<MemoryComparison> & { readonly id: number }) | undefined
   #lastId = 0
   #surroundings = ''
   state: HostState = { role: 'starting', text: 'starting' }
@@ -94,13 +94,21 @@ export class LocalHost {
   }
 
   /** Has the host compare the guest's memory with its standbys. Rejects with why it cannot. */
-  async verify(checkpoints: number): Promise<MemoryComparison> {
+  async verify(checkpoints: number, { signal }: AbortOptions = {}): Promise<MemoryComparison> {
+    signal?.throwIfAborted()
     if (this.#verifying) throw new Error('another comparison is under way')
-    this.#verifying = Promise.withResolvers()
-    this.tell({ type: 'verify', checkpoints })
+    const verifying = { ...Promise.withResolvers<MemoryComparison>(), id: ++this.#lastId }
+    const cancel = (): void => {
+      this.tell({ type: 'cancel-verify' })
+      verifying.reject(signal?.reason)
+    }
+    this.#verifying = verifying
+    signal?.addEventListener('abort', cancel)
+    this.tell({ type: 'verify', id: verifying.id, checkpoints })
     try {
-      return await this.#verifying.promise
+      return await verifying.promise
     } finally {
+      signal?.removeEventListener('abort', cancel)
       this.#verifying = undefined
     }
   }
@@ -126,9 +134,10 @@ export class LocalHost {
         return
       }
       case 'verified': {
-        const { result } = message
-        if (typeof result === 'string') return this.#verifying?.reject(new Error(result))
-        return this.#verifying?.resolve(result)
+        const { id, result } = message
+        if (id !== this.#verifying?.id) return // it was cancelled
+        if (typeof result === 'string') return this.#verifying.reject(new Error(result))
+        return this.#verifying.resolve(result)
       }
       case 'state':
         this.state = message.state

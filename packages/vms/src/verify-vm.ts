@@ -1,4 +1,5 @@
 import { ConflictError, NotReadyError, UsageError } from '@mycelium/component'
+import type { AbortOptions } from '@mycelium/interface'
 import type { CommandInput, CommandResult } from './commands.ts'
 import { definitionOf } from './vm-commands.ts'
 import type { VmsPart } from './vms-part.ts'
@@ -7,6 +8,7 @@ import type { VmsPart } from './vms-part.ts'
 export async function vmVerify(
   vms: VmsPart,
   { name, checkpoints }: CommandInput<'vm.verify'>,
+  options: AbortOptions,
 ): Promise<CommandResult<'vm.verify'>> {
   const { survive } = await definitionOf(vms, name)
   if (survive !== undefined) {
@@ -26,8 +28,9 @@ export async function vmVerify(
     })
   }
   try {
-    return { name, tier, ...(await host.verify(checkpoints)) }
+    return { name, tier, ...(await host.verify(checkpoints, options)) }
   } catch (cause) {
+    options.signal?.throwIfAborted()
     throw new NotReadyError(`${name} was not verified: ${(cause as Error).message}`, {
       fix: `see mycelium vm show ${name}`,
     })

@@ -54,6 +54,7 @@ const fromHost: Rests<FromHost> = {
   answered: fc.record({ id, answer: bytes }),
   refused: fc.record({ id, failure }),
   verified: fc.record({
+    id,
     result: fc.oneof(text, fc.record({ checkpoints: id, differingPagesMax: id })),
   }),
 }
@@ -116,7 +117,8 @@ const toHost: Rests<ToHost> = {
   refusal: fc.record({ id, failure }),
   move: fc.record({ to: node, epoch: text, attempt: text }),
   fail: fc.record({ epoch: text }),
-  verify: fc.record({ checkpoints: id }),
+  verify: fc.record({ id, checkpoints: id }),
+  'cancel-verify': fc.constant({}),
   end: fc.record({ what: fc.constantFrom('guest' as const, 'host') }),
 }
 

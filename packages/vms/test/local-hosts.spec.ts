@@ -120,6 +120,19 @@ it('a host that comes is set up once, hears what is new, and is told to end', as
   expect(question).toMatchObject({ type: 'asked', from: OTHER, question: WHO })
   if (question.type === 'asked') await tell({ type: 'answered', id: question.id, answer: seed })
   expect([...(await asked)]).toEqual([...seed])
+  const interrupt = new AbortController()
+  const cancelled = hosts.get('db')!.verify(100, interrupt)
+  const { id: cancelledId } = (await next(messages)) as { id: number }
+  await expect(hosts.get('db')!.verify(1)).rejects.toThrow('another comparison is under way')
+  interrupt.abort(new Error('Ctrl-C'))
+  await expect(cancelled).rejects.toThrow('Ctrl-C')
+  expect(await next(messages)).toEqual({ type: 'cancel-verify' })
+  const verified = hosts.get('db')!.verify(1)
+  const { id } = (await next(messages)) as { id: number }
+  const result = { checkpoints: 1, differingPagesMax: 0 }
+  await tell({ type: 'verified', id: cancelledId, result: 'too late' })
+  await tell({ type: 'verified', id, result })
+  expect(await verified).toEqual(result)
   const order = { epoch: '7' }
   hosts.want({ ...db, failover: order }, { ...surroundings, peers: [] })
   expect(await next(messages)).toEqual({ type: 'fail', ...order })

@@ -22,7 +22,7 @@ export class BlockClient implements Disposable {
   readonly #responses: AsyncIterator<Buffer>
   readonly #writing: Promise<void>
   #isWriting = true
-  #failure: unknown
+  #failure: Error | undefined
   #acknowledged = 0
   #received = Buffer.alloc(0)
 
@@ -30,7 +30,7 @@ export class BlockClient implements Disposable {
     this.#socket = connect({ host, port: PORT, noDelay: true })
     this.#responses = this.#socket[Symbol.asyncIterator]() as AsyncIterator<Buffer>
     this.#writing = this.#write().catch((error: unknown) => {
-      this.#failure = error
+      this.#failure = error as Error
     })
   }
 

@@ -13,7 +13,7 @@ export const addDoctor: AddCommand = (program, act) => {
   addPlaceOptions(
     program
       .command('doctor')
-      .description('Says whether the demo can run on this machine, and what to do if it cannot.'),
+      .description('Checks what this machine needs to host VMs, and says what to do.'),
   ).action(act(runDoctor))
 }
 

@@ -181,7 +181,8 @@ function checkAccelerator({ accelerator }: DoctorFacts): DoctorCheck {
   }
   const {
     reason,
-    fix = 'use a machine with hardware virtualisation for speed; nothing is needed for the demo',
+    fix = 'use a machine with hardware virtualisation, enabled in its firmware or hypervisor; ' +
+      'nothing is needed for the demo',
   } = accelerator
   if (accelerator.name === 'kvm') return { name, status: 'ok', detail: reason }
   return {

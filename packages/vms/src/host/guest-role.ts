@@ -18,7 +18,7 @@ export interface HostedGuest {
   /** Another host would go on with it. */
   readonly isSurvived: () => boolean
   /** Compares its memory with its standbys. Absent if its memory is not replicated. */
-  readonly verify?: (checkpoints: number) => Promise<MemoryComparison>
+  readonly verify?: (checkpoints: number, signal: AbortSignal) => Promise<MemoryComparison>
 }
 
 export interface RoleContext {

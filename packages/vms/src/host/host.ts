@@ -102,6 +102,8 @@ class HostProcess implements AsyncDisposable {
   #epoch: string | undefined
   /** The last wish that it give the guest away. */
   #attempt: string | undefined
+  /** Ends the comparison of memory that the daemon has asked for. */
+  #verifying: AbortController | undefined
   #isEnding = false
   #transports: { readonly node: RelayedTransport; readonly vm: RelayedTransport } | undefined
 
@@ -126,6 +128,7 @@ class HostProcess implements AsyncDisposable {
         // There is no daemon now: the guest does not need one.
       }
       this.#control = undefined
+      this.#verifying?.abort()
       for (const one of Object.values(this.#transports ?? {})) one.daemonLost()
       await pause(REDIAL_MS, signal, clock)
     }
@@ -192,7 +195,10 @@ class HostProcess implements AsyncDisposable {
         this.#fail(message.epoch)
         break
       case 'verify':
-        void this.#verify(message.checkpoints)
+        void this.#verify(message)
+        break
+      case 'cancel-verify':
+        this.#verifying?.abort()
         break
       case 'end':
         if (message.what === 'guest') void this.#endGuest()
@@ -253,9 +259,13 @@ class HostProcess implements AsyncDisposable {
     if (epoch === this.#epoch && isSurvived) process.kill(process.pid, 'SIGKILL')
   }
 
-  async #verify(checkpoints: number): Promise<void> {
-    const result = await this.#guest?.verify?.(checkpoints).catch(({ message }: Error) => message)
-    this.#tell({ type: 'verified', result: result ?? 'its memory is not replicated here' })
+  async #verify({ id, checkpoints }: Extract<ToHost, { readonly type: 'verify' }>): Promise<void> {
+    this.#verifying = new AbortController()
+    const { signal } = this.#verifying
+    const comparing = this.#guest?.verify?.(checkpoints, signal)
+    const result = await comparing?.catch(({ message }: Error) => message)
+    if (signal.aborted) return
+    this.#tell({ type: 'verified', id, result: result ?? 'its memory is not replicated here' })
   }
 
   async #asked({ id, from, question }: Extract<ToHost, { readonly type: 'asked' }>): Promise<void> {

@@ -48,7 +48,7 @@ async function takePart(
   adopt({
     host,
     isSurvived: () => (host.stats()?.inSync.length ?? 0) > 0,
-    verify: (checkpoints) => verifyMemory(host, checkpoints),
+    verify: (checkpoints, signal) => verifyMemory(host, checkpoints, signal),
   })
   teller.listen(host)
   teller.listenToEpochs(host, deps.clock)
