@@ -38,7 +38,12 @@ export const EARLY: readonly string[] = [
 ]
 
 /** Of the others the longest ones begin first, so that the end does not wait for one alone. */
-export const FIRST: readonly string[] = ['check:first-command', 'check:rules', 'check:ended']
+export const FIRST: readonly string[] = [
+  'check:first-command',
+  'check:kvm',
+  'check:rules',
+  'check:ended',
+]
 
 /** Their processes wait for each other, as those of tests do: they do not stand back for these. */
 export const HASTY: readonly string[] = ['check:first-command']
