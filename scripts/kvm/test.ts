@@ -18,8 +18,8 @@ const NAMES = Object.keys(SYSTEMS) as SystemName[]
 const USAGE = `usage: npm run test:kvm -- [--system NAME]... [--part NAME]...
 systems: ${NAMES.join(', ')}
 parts: ${PARTS.join(', ')}`
-/** The bound on one part of a plan, only so that a hang ends. */
-const PART_TIMEOUT_MS = 20 * 60_000
+/** The bound on one part, only so that a hang ends. The longest takes 13 minutes of CPU time. */
+const PART_TIMEOUT_MS = 60 * 60_000
 
 let results = 0
 
