@@ -81,7 +81,11 @@ describe('a primary', () => {
       [{ fencing: 1 }, TypeError, 'fencing must be a bigint, got number'],
       [{ fencing: -1n }, RangeError, 'fencing must be 0..2^64-1, got -1'],
       [{ fencing: 2n ** 64n }, RangeError, `fencing must be 0..2^64-1, got ${2n ** 64n}`],
-      [{ tier: 'fast' }, RangeError, 'tier must be one of async, sync, hash, shadow, got fast'],
+      [
+        { tier: 'fast' },
+        RangeError,
+        'tier must be one of async, sync, log, hash, shadow, got fast',
+      ],
       [{ compression: 'gzip' }, RangeError, 'compression must be one of none, lz4, zstd, got gzip'],
       [{ name: 5 }, TypeError, 'name must be a string, got number'],
       [{ writer: { pid: 0 } }, RangeError, 'writer.pid must be the number of a process, got 0'],
