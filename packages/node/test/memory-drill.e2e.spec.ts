@@ -321,9 +321,9 @@ describe.skipIf(process.getuid?.() !== 0)('without permission to trace QEMU [nee
     const lacking = ['sys_ptrace', 'perfmon', 'sys_admin']
     const run = demoUnder(without(...lacking), [...SMALL, '--kills', '0'])
     expect(await run.end(), run.progress.join('\n')).toBe(0)
-    expect(JSON.parse(await run.stdout)).toMatchObject({ ok: true, tracker: 'hash' })
+    expect(JSON.parse(await run.stdout)).toMatchObject({ ok: true, tracker: 'log' })
     expect(told(run)).toEqual([
-      expect.stringMatching(/^node-1: dirty pages are found by tier hash, not by async, sync: .+/),
+      expect.stringMatching(/^node-1: dirty pages are found by tier log, not by async, sync: .+/),
     ])
   })
 })

@@ -9,13 +9,7 @@ import type {
   RunningComponent,
 } from '@mycelium/component'
 import { pause } from '@mycelium/interface/system'
-import {
-  type HostAbilities,
-  probeAccelerator,
-  probeQemu,
-  probeTiers,
-  type QemuProbe,
-} from '@mycelium/endophyte'
+import { type HostAbilities, probeQemu, type QemuProbe } from '@mycelium/endophyte'
 import type { GuestImage } from '@mycelium/images'
 import { detailsOf } from './abilities.ts'
 import { VMS_SERVICE } from './constants.ts'
@@ -158,6 +152,7 @@ export class Hosting implements AsyncDisposable {
   }
 
   async #probeKvm(qemu: QemuProbe): Promise<{ abilities: HostAbilities; reason: string }> {
+    const { probeAccelerator } = await import('./guest-probes.ts')
     const {
       processor,
       reason,
@@ -180,6 +175,7 @@ export class Hosting implements AsyncDisposable {
     this.#trackingIdentity = identity
     const { signal } = this.#stopped
     try {
+      const { probeTiers } = await import('./guest-probes.ts')
       // Where the kernel has the best tier, no test guest has to be made to find that out.
       if ((await probeTiers({ signal })).works[0] === 'async') return { tier: 'async' }
       const guests = { qemu, guest: await this.#prepareGuest() }
