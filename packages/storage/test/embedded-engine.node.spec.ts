@@ -113,7 +113,10 @@ test('a copy whose flush failed is out until its machine has started anew', asyn
   network.disks.get(B)!.isFlushFailing = true
   await volume.write(0, data, { fua: true })
   await network.until('in-sync failed')
-  expect(readFileSync(network.fileOf(B, 'copy.json'), 'utf8')).toContain('"failedBoot":"boot0"')
+  // Other requests are refused as soon as the flush has failed, so the record may be first.
+  await expect
+    .poll(() => readFileSync(network.fileOf(B, 'copy.json'), 'utf8'), { timeout: 30_000 })
+    .toContain('"failedBoot":"boot0"')
   network.disks.get(B)!.isFlushFailing = false
   await network.losePower([B])
   await network.until(BOTH)
