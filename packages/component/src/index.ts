@@ -93,7 +93,13 @@ export {
 } from './paths.ts'
 export { PortError } from './port-error.ts'
 export { firstOf, type RemedyOf, withRemedy } from './remedy.ts'
-export type { Check, ComponentStatus, Management, RunningComponent } from './running-component.ts'
+export type {
+  Check,
+  ComponentStatus,
+  Fault,
+  Management,
+  RunningComponent,
+} from './running-component.ts'
 export { Secret } from './secret.ts'
 export {
   type ConfigOf,

@@ -11,6 +11,16 @@ export interface Check {
   readonly message: string
 }
 
+/** Something that is wrong on one machine, found by a check of the thing itself. */
+export interface Fault {
+  /** The kind of fault, such as `disk-hung`. */
+  readonly name: string
+  /** The cause. It is shown after the id of the node, so it does not say "this machine". */
+  readonly message: string
+  /** What to do. */
+  readonly fix: string
+}
+
 /**
  * A component in a daemon. It is asked for checks, metrics and status while it starts too, and is
  * disposed of also if it never started, or its start failed.
@@ -28,6 +38,8 @@ export interface RunningComponent<
   /** What the network may lose if this node leaves or gets another id, as `the key of X`. */
   irreplaceable?(): Promise<readonly string[]>
   checks?(): readonly Check[]
+  /** `status` shows them on every member. It is called once a second and must not wait. */
+  faults?(): readonly Fault[]
   metrics?(): readonly Metric[]
   /** What other nodes find in their {@link Directory}. Asked for twice a second. */
   offers?(): readonly Offer[]
