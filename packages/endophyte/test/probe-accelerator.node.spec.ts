@@ -44,8 +44,17 @@ test('a KVM device of others: the reason does not say what to do, the fix does',
     }
     await chmod(device, 0o600)
     expect(await accessFix(device, groups)).toBe(`sudo chown $USER ${device}`)
-    if (process.getuid?.() === 0) return // root may open everything
-    await chmod(device, 0)
+  } finally {
+    await rm(folder, { recursive: true })
+  }
+})
+
+test('a KVM device that may not be opened is the reason for emulation', async ({ skip }) => {
+  skip(process.getuid?.() === 0, 'root may open every file')
+  const folder = await mkdtemp(join(tmpdir(), 'mycelium-test-'))
+  try {
+    const device = join(folder, 'kvm')
+    await writeFile(device, '', { mode: 0 })
     expect(await probeAccelerator({ qemu, image, kvmDevice: device })).toEqual({
       accelerator: 'tcg',
       reason: `${device} may not be opened by this user`,

@@ -8,7 +8,10 @@ describe('until', () => {
     const missing = ['two', 'one']
     const look = () => Promise.resolve(missing.pop())
     const init = { signal: never, timeoutMs: 60_000, what: 'counting' }
-    expect(await until(look, init)).toBeGreaterThanOrEqual(0)
+    const startedAt = performance.now()
+    const ms = await until(look, init)
+    expect(ms).toBeGreaterThan(0)
+    expect(ms).toBeLessThanOrEqual(Math.ceil(performance.now() - startedAt))
     expect(missing).toEqual([])
   })
 

@@ -146,11 +146,11 @@ test('lists older than the server: private lists too', async () => {
   expect(image.kernelPackage).toBe('linux-image-2-x')
 })
 
-test('a guest of another architecture: its lists, and a cross compiler', async () => {
+test('a guest of another architecture: its lists, and a cross compiler', async ({ skip }) => {
+  skip(process.arch !== 'x64', 'the compiler of an arm64 machine is the right one')
   const searchPath = await fakeTools()
   await tool('aarch64-linux-gnu-gcc', COMPILER)
   await tool('cc', 'exit 1')
-  if (process.arch !== 'x64') return // the compiler of this machine would be the right one
   await prepareGuestImage({ architecture: 'aarch64', cacheFolder, searchPath })
   const calls = await log()
   expect(calls.find((line) => line.endsWith(' update'))).toContain('-o APT::Architecture=arm64')

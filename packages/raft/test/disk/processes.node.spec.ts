@@ -17,7 +17,7 @@ const KILLS = 3
 
 test('a process that is killed loses nothing that was called back', async () => {
   using folder = makeFolder()
-  let [saved, torn] = [1, 0]
+  let saved = 1
   for (let life = 1; life <= KILLS; life++) {
     const args = [folder.path, String(life * 7_919)]
     const { lines, complaint } = await runUntilKilled('log-writer.ts', args, 20 + life * 30)
@@ -27,7 +27,6 @@ test('a process that is killed loses nothing that was called back', async () => 
     for (const line of lines) if (line.startsWith('saved ')) saved = Number(line.slice(6))
     await using log = await openDiskLog({ folder: folder.path, segmentBytes: SEGMENT_BYTES })
     const { storage } = log
-    torn += log.stats().tornBytes
     expect(storage.lastIndex).toBeGreaterThanOrEqual(durable)
     expect(storage.snapshot()?.id.index).toBeGreaterThanOrEqual(saved)
     // Entries that were written by the process are of a length that only it knows.
@@ -40,7 +39,6 @@ test('a process that is killed loses nothing that was called back', async () => 
     expect(data?.every((byte) => byte === data[0])).toBe(saved > 1)
   }
   expect(saved).toBeGreaterThan(1)
-  expect(torn).toBeGreaterThanOrEqual(0)
 })
 
 test('while one process has a log open, no other can open it', async () => {
