@@ -1,13 +1,13 @@
 /**
  * The gate on coverage; TAP. Reads what `vitest run --coverage` left in coverage/, adds what the
  * processes that tests started wrote beside it (`NODE_V8_COVERAGE`: see child-coverage-setup.ts),
- * and prints the share of lines of TypeScript that ran.
+ * and prints the share of each package's lines of TypeScript that ran.
  *
  * Searches (see vitest.config.ts) run without: what only they reach counts as not run.
  *
- * Both sides are converted by the same algorithm. The lines that count are vitest's: it also knows
- * the files that nothing ran. A process that was killed with SIGKILL leaves nothing, or the
- * beginning of a report if it was just writing it: such reports are left out and counted.
+ * The lines that count are vitest's: it also knows the files that nothing ran. A process that was
+ * killed with SIGKILL leaves nothing, or the beginning of a report if it was just writing it: such
+ * reports are left out and counted.
  */
 import type { Profiler } from 'node:inspector'
 import { existsSync, globSync, readFileSync } from 'node:fs'
@@ -17,9 +17,10 @@ import { fileURLToPath } from 'node:url'
 import { mergeScriptCovs } from '@bcoe/v8-coverage'
 import astV8ToIstanbul from 'ast-v8-to-istanbul'
 import { parseAstAsync } from 'vitest/node'
+import { linesRunIn } from './bundle-coverage.ts'
 import { root } from './system.ts'
 
-/** Of lines, in percent. */
+/** Of the lines of each package, in percent. */
 const GATE = 90
 /** Files with less are listed, so that a failed gate says where to look. */
 const LISTED_BELOW = 80
@@ -45,18 +46,18 @@ function add(coverage: Coverage, isComplete: boolean): void {
   }
 }
 
-/** Of the sources that run without a build, and of bundles with a source map. */
+/** Of a source that runs without a build. */
 async function readSource(file: string) {
-  const text = readFileSync(file, 'utf8')
   // Types become blanks of the same length: all offsets stay right.
-  const code = file.endsWith('.ts') ? stripTypeScriptTypes(text) : text
-  const map = `${file}.map`
-  const sourceMap = existsSync(map) ? { sourceMap: readMap(map) } : {}
-  return { code, ast: await parseAstAsync(code), ...sourceMap }
+  const code = stripTypeScriptTypes(readFileSync(file, 'utf8'))
+  return { code, ast: await parseAstAsync(code) }
 }
 
-function readMap(file: string): NonNullable<Parameters<typeof astV8ToIstanbul>[0]['sourceMap']> {
-  return JSON.parse(readFileSync(file, 'utf8')) as never
+function addBundle(file: string, coverage: Profiler.ScriptCoverage): void {
+  for (const [source, line] of linesRunIn(file, coverage)) {
+    const ofFile = lines.get(source)
+    if (ofFile?.get(line) === 0) ofFile.set(line, 1)
+  }
 }
 
 const isOurs = (file: string): boolean =>
@@ -91,8 +92,10 @@ async function addChildren(): Promise<{ readonly whole: number; readonly torn: n
   }
   for (const [url, coverage] of merged) {
     const file = fileURLToPath(url)
-    if (!existsSync(file)) continue
-    add((await astV8ToIstanbul({ ...(await readSource(file)), coverage })) as Coverage, false)
+    if (existsSync(`${file}.map`)) addBundle(file, coverage)
+    else if (file.endsWith('.ts') && existsSync(file)) {
+      add((await astV8ToIstanbul({ ...(await readSource(file)), coverage })) as Coverage, false)
+    }
   }
   return { whole: reports.length - torn, torn }
 }
@@ -113,7 +116,6 @@ add(JSON.parse(readFileSync(report, 'utf8')) as Coverage, true)
 const alone = percent(share([...lines.values()].flatMap((ofFile) => [...ofFile.values()])))
 const children = await addChildren()
 const total = share([...lines.values()].flatMap((ofFile) => [...ofFile.values()]))
-const isEnough = percent(total) >= GATE
 const reached = percent(total).toFixed(1)
 
 for (const [file, ofFile] of [...lines].sort(([a], [b]) => (a < b ? -1 : 1))) {
@@ -123,9 +125,17 @@ for (const [file, ofFile] of [...lines].sort(([a], [b]) => (a < b ? -1 : 1))) {
   console.log(`# ${percent(ofThis).toFixed(0).padStart(3)} % ${relative(root, file)}: ${missed}`)
 }
 console.log(
-  `# say: ${reached} % of ${total.all} lines of TypeScript ran (gate ${GATE} %; ` +
+  `# say: ${reached} % of ${total.all} lines of TypeScript ran (` +
+    `gate ${GATE} % for each package; ` +
     `${alone.toFixed(1)} % without the ${children.whole} child processes; ` +
     `${children.torn} were killed while they wrote their report)`,
 )
-console.log(`${isEnough ? 'ok' : 'not ok'} 1 - at least ${GATE} % of lines ran\n1..1`)
-process.exitCode = isEnough ? 0 : 1
+const packages = Map.groupBy([...lines], ([file]) => relative(root, file).split('/')[1])
+for (const [at, [name, files]] of [...packages].entries()) {
+  const ran = percent(share(files.flatMap(([, ofFile]) => [...ofFile.values()])))
+  console.log(
+    `${ran >= GATE ? 'ok' : 'not ok'} ${at + 1} - ${name}: ${ran.toFixed(1)} % of lines ran`,
+  )
+  if (ran < GATE) process.exitCode = 1
+}
+console.log(`1..${packages.size}`)

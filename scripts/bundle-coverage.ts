@@ -1,0 +1,37 @@
+/**
+ * The lines of the sources that ran in a part of the bundle. Minifying joins and reorders
+ * statements, so the bundle's statements are not those of the sources. Its words still map to them.
+ */
+import type { Profiler } from 'node:inspector'
+import { readFileSync } from 'node:fs'
+import { SourceMap, type SourceMapPayload, type SourceMapping } from 'node:module'
+import { dirname, resolve } from 'node:path'
+
+/** Yields a source's path and a line, counted from 1, for each word of `file` that ran. */
+export function* linesRunIn(
+  file: string,
+  { functions }: Profiler.ScriptCoverage,
+): Iterable<readonly [source: string, line: number]> {
+  const code = readFileSync(file, 'utf8')
+  const map = new SourceMap(JSON.parse(readFileSync(`${file}.map`, 'utf8')) as SourceMapPayload)
+  const hasRun = new Uint8Array(code.length)
+  // Ranges nest, and the innermost one counts.
+  const ranges = functions
+    .flatMap((one) => one.ranges)
+    .sort((one, other) => one.startOffset - other.startOffset || other.endOffset - one.endOffset)
+  for (const { startOffset, endOffset, count } of ranges) {
+    hasRun.fill(Math.min(count, 1), startOffset, endOffset)
+  }
+  let offset = 0
+  for (const [line, text] of code.split('\n').entries()) {
+    for (const { index: column } of text.matchAll(/[\w$#]+/g)) {
+      if (!hasRun[offset + column]) continue
+      const entry: Partial<SourceMapping> = map.findEntry(line, column)
+      const { originalSource, originalLine = 0, generatedColumn } = entry
+      // The bundler's own code has no source.
+      if (originalSource === undefined || generatedColumn !== column) continue
+      yield [resolve(dirname(file), originalSource), originalLine + 1]
+    }
+    offset += text.length + 1
+  }
+}
