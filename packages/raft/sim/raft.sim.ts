@@ -31,6 +31,7 @@ function chooseOptions(random: World['random']): NodeOptions {
   const reads: RaftInit['reads'] = random.below(5) < 3 ? 'safe' : 'lease'
   return {
     isAsync: coin(),
+    leaderAppliesUnstable: random.fork('unstable').below(2) === 0,
     reads,
     preVote: coin(),
     checkQuorum: reads === 'lease' || random.below(3) === 0,

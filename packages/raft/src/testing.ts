@@ -362,6 +362,7 @@ const NUMBERS = {
 } as const
 const SWITCHES: Readonly<Record<string, Omit<RaftInit, 'storage'>>> = {
   async: { isAsync: true },
+  'applies-unstable': { leaderAppliesUnstable: true },
   lease: { reads: 'lease' },
   'no-pre-vote': { preVote: false },
   'no-check-quorum': { checkQuorum: false },

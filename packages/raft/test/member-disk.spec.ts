@@ -43,6 +43,34 @@ describe('a disk', () => {
     expect(leader.member.state.role).toBe('leader')
   })
 
+  it('of a leader that hangs holds up nothing with leaderAppliesUnstable', async () => {
+    const group = await started({ nodes: 3, init: { leaderAppliesUnstable: true } })
+    const leader = await group.leader()
+    await leader.member.propose(bytes('x'))
+    leader.disk.delayMs = Infinity
+    expect(await leader.member.propose(bytes('y'))).toBe(2)
+    await leader.member.readIndex()
+    for (const { disk } of group.others(leader)) disk.delayMs = Infinity
+    leader.member.submit(bytes('z'), () => {})
+    await group.clock.advance(5_000)
+    expect(leader.machine.texts).toEqual(['x', 'y'])
+  })
+
+  it('of a follower that hangs for minutes catches up afterwards', async () => {
+    const group = await started({ nodes: 3 })
+    const leader = await group.leader()
+    const [follower] = group.others(leader)
+    follower!.disk.delayMs = 120_000
+    await leader.member.propose(bytes('x'))
+    await group.clock.advance(119_000)
+    follower!.disk.delayMs = 0
+    await leader.member.propose(bytes('y'))
+    await group.until(() => follower!.machine.texts.length === 2)
+    await group.clock.advance(1_000)
+    const { progress, lastIndex } = leader.member.status()
+    expect(progress.get(follower!.member.id)?.match).toBe(lastIndex)
+  })
+
   it('that fails ends the member, which says so, and nothing more', async () => {
     const group = await started({ nodes: 3 })
     const leader = await group.leader()

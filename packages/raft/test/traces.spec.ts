@@ -23,6 +23,7 @@ const SETTINGS = {
   inflightCountMax: 'inflight-count',
   inflightBytesMax: 'inflight-bytes',
   isAsync: 'async',
+  leaderAppliesUnstable: 'applies-unstable',
 } as const satisfies Readonly<
   Record<keyof Omit<RaftInit, 'storage' | 'appliedIndex' | 'membership'>, string>
 >

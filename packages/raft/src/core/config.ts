@@ -40,6 +40,12 @@ export interface RaftInit {
   /** Is what is durable told by `persisted` and what is applied by `applied`, with several `ready`
    * under way? Otherwise `advance` tells both. @default false */
   readonly isAsync?: boolean
+  /**
+   * With `isAsync`, a leader applies entries that a majority has stored even if its own disk has
+   * not stored them yet. It then keeps answering while that disk hangs. Do not use it with a state
+   * machine that persists its applied index, which could get ahead of the log. @default false
+   */
+  readonly leaderAppliesUnstable?: boolean
 }
 
 export type RaftConfig = Required<RaftInit> & {
@@ -69,6 +75,7 @@ export function resolveRaftInit(init: RaftInit): RaftConfig {
     inflightCountMax: 256,
     inflightBytesMax: 16 * MIB,
     isAsync: false,
+    leaderAppliesUnstable: false,
     ...init,
     scanBytesMax: 4 * MIB,
   }

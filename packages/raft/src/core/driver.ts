@@ -5,6 +5,7 @@
  */
 import type { MonotonicMs, Random } from '@mycelium/interface'
 import { InvariantError, MembershipChangeError, ProposalDroppedError } from '../errors.ts'
+import { begun } from './begun-parts.ts'
 import { CommitNotices } from './commit-notices.ts'
 import type {
   DriverInit,
@@ -55,6 +56,8 @@ interface Writing {
 
 /** A round of `ready` that finds no end is a fault of the program. */
 const ROUNDS_MAX = 10_000
+/** So many `Ready` wait for the disk one by one. It bounds the messages of a merged one too. */
+const UNMERGED_READY_MAX = 256
 /**
  * Time missed by a process that was frozen, in election timeouts. After so many a leader has
  * stepped down, a lease has ended, and a follower has stood for election: more changes nothing.
@@ -377,14 +380,28 @@ export class RaftDriver<Result> {
    */
   #write(ready: Ready): void {
     const { hardState = this.#unwritten, snapshot, entries, mustSync } = ready
-    const job = { ready, isDone: !mustSync }
-    this.#writing.push(job)
     this.#unwritten = mustSync ? undefined : hardState
-    if (!mustSync) return
+    if (!mustSync) return this.#queueUnwritten(ready)
+    const job = { ready, isDone: false }
+    this.#writing.push(job)
     const record = { ...(hardState && { hardState }), ...(snapshot && { snapshot }), entries }
     this.#ports.write(record, () => {
       job.isDone = true
     })
+  }
+
+  /**
+   * Queues a `Ready` that needs no write. Consecutive ones are merged once many wait, so that the
+   * queue stays bounded while a disk hangs. Raft allows their oldest messages to be lost.
+   */
+  #queueUnwritten(ready: Ready): void {
+    const before = this.#writing.at(-1)?.ready
+    if (before === undefined || before.mustSync || this.#writing.length < UNMERGED_READY_MAX) {
+      this.#writing.push({ ready, isDone: true })
+      return
+    }
+    const afterPersist = [...before.afterPersist, ...ready.afterPersist].slice(-UNMERGED_READY_MAX)
+    this.#writing.splice(-1, 1, { ready: { ...before, ...ready, afterPersist }, isDone: true })
   }
 
   #finishWrites(): void {
@@ -482,7 +499,7 @@ export class RaftDriver<Result> {
 
   #saveIfDue(): void {
     if (this.#saving !== undefined || !this.#policy.isDue) return
-    // Without `isAsync` an entry may be applied before it is durable.
+    // An entry may be applied before it is durable: without `isAsync`, or at a leader.
     const id = this.#applied
     if (this.#storage.lastIndex < id.index) return
     const saving = { id, membership: this.#membership, isDone: false }
@@ -506,29 +523,3 @@ export class RaftDriver<Result> {
 }
 
 const NO_DATA = new Uint8Array()
-
-/**
- * Takes the first part now: so a capture written as a generator looks at the state of this moment,
- * and not of the one in which its parts are first asked for.
- */
-function begun(parts: Iterable<Uint8Array>): Iterable<Uint8Array> {
-  const iterator = parts[Symbol.iterator]()
-  const first = iterator.next()
-  return resumed(iterator, first)
-}
-
-function* resumed(
-  iterator: Iterator<Uint8Array>,
-  first: IteratorResult<Uint8Array>,
-): Iterable<Uint8Array> {
-  let isOver = false
-  try {
-    for (let next = first; ; next = iterator.next()) {
-      isOver = next.done === true
-      if (next.done) return
-      yield next.value
-    }
-  } finally {
-    if (!isOver) iterator.return?.()
-  }
-}

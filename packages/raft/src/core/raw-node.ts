@@ -228,6 +228,15 @@ export class RawNode {
 
   // ---- ready
 
+  /**
+   * A leader's log was durable before it asked for votes, and it only appends. So its unstable
+   * entries never replace stored ones, and a snapshot of what is applied matches the stored log.
+   */
+  get #appliesUnstable(): boolean {
+    const { isAsync, leaderAppliesUnstable } = this.#raft.config
+    return !isAsync || (leaderAppliesUnstable && this.#raft.isLeader())
+  }
+
   get hasReady(): boolean {
     const { log, messages, afterPersist, readStates, config } = this.#raft
     if (!config.isAsync && this.#current !== undefined) return false
@@ -236,7 +245,7 @@ export class RawNode {
       afterPersist.length > 0 ||
       readStates.length > 0 ||
       log.unstable.hasNext ||
-      log.hasNextCommitted(!config.isAsync) ||
+      log.hasNextCommitted(this.#appliesUnstable) ||
       !isSameSoft(this.#softState, this.#raft.softState) ||
       !isSameHard(this.#hardState, this.#raft.hardState)
     )
@@ -278,20 +287,19 @@ export class RawNode {
     const number = ++this.#number
     const isOwn = ({ to }: Message): boolean => to === raft.id
     const last = lastOf(unstable.entries)
-    this.#persisting.push({
-      number,
-      term: raft.term,
-      last,
-      snapshot,
-      own: raft.afterPersist.filter(isOwn),
-    })
+    const own = raft.afterPersist.filter(isOwn)
+    // While a disk hangs, each heartbeat makes a `Ready` that adds nothing to the one before.
+    const isNew = entries.length > 0 || snapshot !== undefined || own.length > 0
+    if (isNew || this.#persisting.at(-1)?.term !== raft.term) {
+      this.#persisting.push({ number, term: raft.term, last, snapshot, own })
+    }
     return {
       number,
       ...(!isSameSoft(this.#softState, softState) && { softState }),
       ...(isHardNew && { hardState }),
       entries,
       ...(snapshot && { snapshot }),
-      committed: raft.log.nextCommitted(!raft.config.isAsync),
+      committed: raft.log.nextCommitted(this.#appliesUnstable),
       messages: raft.messages,
       afterPersist: raft.afterPersist.filter((message) => !isOwn(message)),
       readStates: raft.readStates,
