@@ -23,6 +23,8 @@ export interface CommandSpec {
   readonly isStreamed?: boolean
   /** How long the daemon may take for its answer. @default 15_000 */
   readonly silenceMs?: number
+  /** What the command line names after "waiting for" when the answer takes more than 2 s. */
+  readonly waitsFor?: string
   /** Every command line imports both: inside `z.lazy` a schema costs nothing until it is used. */
   readonly input: z.ZodObject | z.ZodLazy<z.ZodObject>
   readonly output: z.ZodType

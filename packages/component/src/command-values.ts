@@ -64,7 +64,15 @@ export const status = z.object({
   members: z.array(member),
   /** What a person has to put right, ready or not. Absent: nothing. */
   warnings: z
-    .array(z.object({ name: z.string(), message: z.string(), fix: z.string() }))
+    .array(
+      z.object({
+        name: z.string(),
+        message: z.string(),
+        fix: z.string(),
+        /** The member that reports this fault of its own machine. */
+        node: nodeId.optional(),
+      }),
+    )
     .optional(),
 })
 

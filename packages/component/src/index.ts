@@ -8,6 +8,7 @@ export { isAnswering } from './client/answering.ts'
 export { ask, askCommand, type AskOptions, type HttpAnswer } from './client/ask.ts'
 export { type Client, type ClientInit, clientOf, type Offline } from './client/carry-out.ts'
 export { EXIT_CODE_STATUSES, type Failure, RemoteError } from './client/remote-error.ts'
+export { type ClientRequest, onRequest } from './client/requests.ts'
 export type {
   Authority,
   CommandSpec,
@@ -30,6 +31,7 @@ export {
   nothing,
   unixSeconds,
 } from './command-values.ts'
+export { diskFault, type DiskFaultKind, isDiskFault } from './disk-faults.ts'
 export { examine, type Examined } from './complaint.ts'
 export {
   type Component,

@@ -38,6 +38,8 @@ export interface NodeContext extends OfflineContext {
   readonly transport: Fabric['transport']
   /** As `mycelium nodes` lists them. */
   readonly members: () => readonly MemberStatus[]
+  /** Whether a member, this one included, reports a fault of the disk of its data folder. */
+  readonly hasDiskFault?: (node: NodeId) => boolean
   /** Carries out a command of this node as if it came over the socket: checked, and audited. */
   readonly call: (name: string, input: object, options: AbortOptions) => Promise<unknown>
   /** Whom to give work and data, and what the network has decided. */

@@ -4,7 +4,7 @@ import { type DiskRefusal, diskRefusalOf } from '@mycelium/disk'
 /** What to do, by the code of an error: who only asks a daemon does not load its class. */
 export type RemedyOf = (error: Error & { readonly path?: string }) => string | undefined
 
-const OF_DISKS: Readonly<Record<DiskRefusal['kind'], string>> = {
+export const OF_DISKS: Readonly<Record<DiskRefusal['kind'], string>> = {
   full: 'make room on the disk',
   'read-only': 'mount the disk for writing (dmesg tells whether errors have made it read-only)',
   broken: 'check the disk (dmesg tells what fails)',

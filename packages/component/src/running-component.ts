@@ -13,7 +13,7 @@ export interface Check {
 
 /** Something that is wrong on one machine, found by a check of the thing itself. */
 export interface Fault {
-  /** The kind of fault, such as `disk-hung`. */
+  /** The kind of fault, such as `replica-missing`. */
   readonly name: string
   /** The cause. It is shown after the id of the node, so it does not say "this machine". */
   readonly message: string

@@ -29,6 +29,7 @@ import { exitCodeOf, oneLine } from './failures.ts'
 import { createProgram, foreignPlace, parse } from './program.ts'
 import { compositionOf } from './read-config.ts'
 import { withoutTokens } from './redact.ts'
+import { WaitingNote } from './waiting-note.ts'
 import type { Composition } from './composition.ts'
 
 /** As a shell reports what a signal ended; a reader that left sends SIGPIPE to most programs. */
@@ -67,11 +68,16 @@ export async function run(
     async (...given: readonly unknown[]) => {
       // Commander gives arguments, then options, then the command.
       const [options, command] = given.slice(-2) as [Options, Command]
-      const context = await createContext(program, streams, typed)
+      let found = options as NodeOptions
+      using waiting = new WaitingNote({
+        socket: () => pathsOf(found).socket,
+        note: (line) => streams.stderr.write(`${typed(line)}\n`),
+      })
+      const context = await createContext(program, endingAtOutput(streams, waiting), typed)
       // They were loaded, and their commands do not fit in.
       if (unloaded instanceof Error && composition !== BUILT_IN) throw unloaded
       place = (options as NodeOptions).dataDir
-      const found = seeksNode(command) ? await findNode(options as NodeOptions, context) : options
+      if (seeksNode(command)) found = await findNode(found, context)
       exitCode = await action(found as Options, context)
     }
   let composition = BUILT_IN
@@ -99,6 +105,16 @@ export async function run(
     const told = isEnd ? reason : firstOf(error)
     return await report(told, program, composition, { stdout, stderr, typed })
   }
+}
+
+function endingAtOutput({ stdout, stderr }: Streams, waiting: Disposable): Streams {
+  const wrap = (stream: Streams['stdout']): Streams['stdout'] => ({
+    write: (text) => {
+      waiting[Symbol.dispose]()
+      return stream.write(text)
+    },
+  })
+  return { stdout: wrap(stdout), stderr: wrap(stderr) }
 }
 
 async function createContext(

@@ -2,6 +2,7 @@ import {
   type Check,
   type Component,
   type ComponentStatus,
+  type Fault,
   type Judge,
   type Management,
   NotReadyError,
@@ -120,6 +121,19 @@ export class ComponentHost implements AsyncDisposable, JudgeSource {
       return { name: component.name, ok: false, message: withRemedy(failure.error) }
     })
     return [...checks, ...this.#slots.flatMap(({ faults }) => [...faults.values()])]
+  }
+
+  /** What components have found, and those that the network wants here and that do not start. */
+  faults(): readonly Fault[] {
+    return this.#slots.flatMap((slot) => {
+      const { component, failure, hasRecords } = slot
+      if (!failure || !hasRecords) return this.#ask(slot, 'faults', (one) => one.faults?.()) ?? []
+      const [cause, fix = 'read the log of that node'] = withRemedy(failure.error).split(
+        '. To do: ',
+      )
+      const message = `the component ${component.name} does not start: ${cause}`
+      return { name: 'component-failed', message, fix }
+    })
   }
 
   metrics(): readonly Metric[] {

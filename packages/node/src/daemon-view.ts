@@ -14,7 +14,9 @@ import type { BootstrapRunner } from './bootstrap-runner.ts'
 import type { ComponentHost } from './component-host.ts'
 import type { EffectiveConfig } from './config.ts'
 import { differenceOf, isOff } from './core/warnings.ts'
+import type { DiskWatch } from './disk-watch.ts'
 import { messageOf } from './failures.ts'
+import type { FaultExchange } from './fault-exchange.ts'
 import type { NodeParts } from './node-parts.ts'
 import type { PeerExchange } from './peer-exchange.ts'
 import type { WarningWatch } from './warning-watch.ts'
@@ -27,6 +29,8 @@ export interface Running {
   readonly components: ComponentHost
   readonly bootstrap: BootstrapRunner
   readonly warnings: WarningWatch
+  readonly disk: DiskWatch
+  readonly faults: FaultExchange
 }
 
 /** What a view looks at. */
@@ -80,6 +84,7 @@ export class DaemonView {
         ok: network !== undefined && !network.isDegraded && !this.#node.isRevoked,
         message: this.#membershipIn(network),
       },
+      diskCheckOf(running.disk),
       {
         name: 'fabric',
         ok:
@@ -109,7 +114,11 @@ export class DaemonView {
     const { state } = bootstrap
     const failing = this.checks().find(({ ok }) => !ok)
     const statuses = components.statuses()
-    const warnings = [...this.#here.warnings.all, ...statuses.flatMap((one) => one.warnings ?? [])]
+    const warnings = [
+      ...this.#here.faults.all.map((one) => ({ ...one, message: `${one.node}: ${one.message}` })),
+      ...this.#here.warnings.all,
+      ...statuses.flatMap((one) => one.warnings ?? []),
+    ]
     return {
       node,
       version: this.#node.init.version,
@@ -187,7 +196,7 @@ export class DaemonView {
       gauge('ready', '1: the node serves.', this.checks().every(({ ok }) => ok) ? 1 : 0),
     ]
     if (!this.#node.running) return always
-    const { parts, fabric, components } = this.#node.running
+    const { parts, fabric, components, faults } = this.#node.running
     const { eventsTotal, findingsTotal } = parts.monitor.metrics
     const counter = (name: string, label: string, help: string, counts: object): Metric => ({
       name: `mycelium_${name}`,
@@ -201,6 +210,7 @@ export class DaemonView {
     return [
       ...always,
       gauge('peers', 'Members connected now.', fabric.peers.length),
+      gauge('faults', 'Faults that this and connected members report.', faults.all.length),
       gauge('audit_entries', 'Number of the last entry.', parts.audit.metrics.entries),
       {
         name: 'mycelium_peer_round_trip_seconds',
@@ -215,6 +225,15 @@ export class DaemonView {
       counter('security_findings', 'rule', 'Rules of the monitor broken.', findingsTotal),
       ...components.metrics(),
     ]
+  }
+}
+
+/** A full disk fails the checks of those parts that can no longer write; the others go on. */
+function diskCheckOf({ kind, fault }: DiskWatch): Check {
+  return {
+    name: 'disk',
+    ok: kind === undefined || kind === 'full',
+    message: fault?.message ?? 'answers',
   }
 }
 

@@ -4,7 +4,9 @@ import { privateKeyFromRaw } from '@libp2p/crypto/keys'
 import {
   AlreadyRunningError,
   type Component,
+  type Fault,
   type HandlerOptions,
+  isDiskFault,
   type NodeContext,
   type NodeStatus,
   type NodeTypeName,
@@ -32,7 +34,9 @@ import type { EffectiveConfig } from './config.ts'
 import { createDaemonClock } from './daemon-clock.ts'
 import { DaemonView, type Running, type ViewedNode } from './daemon-view.ts'
 import { discover } from './discover.ts'
+import { DiskWatch } from './disk-watch.ts'
 import { execute } from './execute.ts'
+import { FaultExchange } from './fault-exchange.ts'
 import type { Executor } from './handlers.ts'
 import type { LeveledLogger } from './logger.ts'
 import { type NodeParts, offlineContextOf, openNodeParts } from './node-parts.ts'
@@ -116,6 +120,13 @@ function groupOf(name: string): { readonly groupId?: number } {
   }
 }
 
+/** The disk of the data folder has one fault at a time, whoever finds it first. */
+function ownFaults({ fault }: DiskWatch, components: ComponentHost): readonly Fault[] {
+  const all = [...(fault ? [fault] : []), ...components.faults()]
+  const ofDisk = all.find(isDiskFault)
+  return all.filter((one) => one === ofDisk || !isDiskFault(one))
+}
+
 class RunningNode implements AsyncDisposable, ViewedNode {
   readonly #deps: DaemonDeps
   readonly init: DaemonInit
@@ -139,12 +150,12 @@ class RunningNode implements AsyncDisposable, ViewedNode {
   }
 
   get executor(): Executor {
-    const { parts, fabric, components } = this.#here
+    const { parts, fabric, components, disk } = this.#here
     return {
       parts,
       logger: this.#deps.logger,
       status: () => this.view.status(),
-      refresh: () => components.refresh(),
+      refresh: async () => void (await Promise.all([components.refresh(), disk.refresh()])),
       irreplaceable: () => components.irreplaceable(),
       isRevoked: () => this.isRevoked,
       tokenAddresses: () => fabric.addresses,
@@ -182,7 +193,11 @@ class RunningNode implements AsyncDisposable, ViewedNode {
     await components.prepare(paths)
     const bootstrap = this.#ends.use(await this.#makeBootstrap(parts, fabric, components))
     const warnings = new WarningWatch({ clock, logger, fabric, membership })
-    this.running = { parts, exchange, bootstrap, warnings, fabric, components }
+    const disk = this.#ends.use(new DiskWatch(paths.dataFolder))
+    const own = (): readonly Fault[] => ownFaults(disk, components)
+    const transport = fabric.transport('faults')
+    const faults = this.#ends.use(new FaultExchange({ clock, logger, transport, own }))
+    this.running = { parts, exchange, bootstrap, warnings, fabric, components, disk, faults }
     this.#listen(this.running)
     bootstrap.start()
     await bootstrap.untilFirstOutcome()
@@ -230,6 +245,7 @@ class RunningNode implements AsyncDisposable, ViewedNode {
         return transport
       },
       members: () => this.view.members(),
+      hasDiskFault: (node) => this.running?.faults.hasDiskFault(node) ?? false,
       call: async (name, input, options) =>
         await execute(this.executor, checkedCommand(composition, name, input), options),
       trust: host.trust,

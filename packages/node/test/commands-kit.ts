@@ -12,7 +12,13 @@ import { configOf } from '../src/read-config.ts'
 export interface Outcome {
   readonly exitCode: number
   readonly stdout: string
+  /** Without the line that a command adds when it is slow. */
   readonly stderr: string
+}
+
+/** On a busy machine any command may take so long that it says what it waits for. */
+export function withoutWaiting(stderr: string): string {
+  return stderr.replace(/^waiting for .*\n/m, '')
 }
 
 /** Runs one command line to its end. */
@@ -22,7 +28,7 @@ export async function mycelium(...args: string[]): Promise<Outcome> {
     stdout: { write: (text) => (written.stdout += text) },
     stderr: { write: (text) => (written.stderr += text) },
   })
-  return { exitCode, ...written }
+  return { exitCode, stdout: written.stdout, stderr: withoutWaiting(written.stderr) }
 }
 
 /** As {@link mycelium}. @returns what it printed @throws it failed */

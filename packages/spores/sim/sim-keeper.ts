@@ -86,7 +86,14 @@ export class SimKeeper implements DriverPorts<CommandResult> {
     const node = new RawNode(
       raftId,
       { random: random.fork('raft') },
-      { storage, electionTicks, heartbeatTicks, isAsync: true, forwardsProposals: false },
+      {
+        storage,
+        electionTicks,
+        heartbeatTicks,
+        isAsync: true,
+        leaderAppliesUnstable: true,
+        forwardsProposals: false,
+      },
     )
     this.#driver = new RaftDriver(
       { node, storage, machine: this.state, random, ports: this },

@@ -338,8 +338,8 @@ export const LEASE_SILENT_MS = 10_000
 /** Places of a list that count. */
 export const PLACES_MAX = 16
 
-/** Between two looks at a place with which all is well. */
-export const LOOK_EVERY_MS = 60_000
+/** Between two reads of a working witness. Its loss must be reported within 30 s. */
+export const LOOK_EVERY_MS = 20_000
 
 /** Only a write shows that a place is full. More often would keep the disks of a NAS awake. */
 export const PROBE_EVERY_MS = 3_600_000
@@ -362,6 +362,12 @@ export const DISK_STUCK_MS = 2_000
 
 /** Then its machine asks the other to lead. Cards pause for some seconds, and go on. */
 export const DISK_STUCK_MS_MAX = 10_000
+
+/**
+ * A keeper whose log has stored nothing for this long reports a hung disk, and hands over if it
+ * leads. Clients are answered meanwhile, so an SD card's pause of some seconds need not count.
+ */
+export const DISK_HUNG_MS = 5_000
 
 /** One call of a place: longer than sleeping disks take to turn. */
 export const PLACE_CALL_MS_MAX = 15_000

@@ -48,6 +48,17 @@ export function supersedes(one: GroupName, other: GroupName): boolean {
   return ours === theirs && one > other
 }
 
+/**
+ * Whether the log of a group is gone. An open log does not notice: it goes on writing to files that
+ * no restart would find.
+ */
+export async function isLogMissing(folder: string, group: GroupName): Promise<boolean> {
+  return await readdir(join(folder, group)).then(
+    (names) => !names.some((name) => name.startsWith('log-')),
+    (error: NodeJS.ErrnoException) => error.code === 'ENOENT',
+  )
+}
+
 /** Makes room for a new log of a group, durably. @returns where the old one lies */
 export async function putAside(
   { random }: { readonly random: Random },

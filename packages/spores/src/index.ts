@@ -78,7 +78,8 @@ export type {
   StepResult,
 } from './core/spaces/model.ts'
 export { isInSpaceRange } from './core/spaces/space.ts'
-export type { Primary, PrimaryDeps, PrimaryInit, WithKeySpaces } from './primary.ts'
+export type { PrimaryDeps, PrimaryInit } from './primary-init.ts'
+export type { Primary, WithKeySpaces } from './primary.ts'
 export type { PrimaryStatus } from './primary-status.ts'
 export {
   putRecord,

@@ -17,7 +17,7 @@ import {
   type SnapshotInit,
 } from '@mycelium/raft'
 import type { LeaseTransport, LocalServer } from './client/ports.ts'
-import { PLAN_EVERY_MS } from './constants.ts'
+import { DISK_HUNG_MS, PLAN_EVERY_MS } from './constants.ts'
 import { type GroupStatus, MembersDesk, nodeOf } from './core/members-desk.ts'
 import type {
   Command,
@@ -29,6 +29,9 @@ import type {
 import { type AskedRequest, PrimaryServer, type WritePolicy } from './core/primary-server.ts'
 import { PrimaryState, type PrimaryStateInit } from './core/primary-state.ts'
 import { SpacesDesk, type SpacesDeskPorts } from './core/spaces/spaces-desk.ts'
+import { Stall } from './core/stall.ts'
+import { successorOf } from './core/successor.ts'
+import { isThird } from './core/third-names.ts'
 import { NotKeeperError } from './errors.ts'
 import type { GroupName } from './group.ts'
 import type { LeaseLoop } from './lease-loop.ts'
@@ -53,6 +56,8 @@ export interface KeeperDeps {
   readonly third?: ThirdDeps & Pick<ThirdVotersDeps, 'marks' | 'transport'>
   /** Absent: no other node is taken to know key spaces. */
   readonly probe?: SpacesDeskPorts['probe']
+  /** Whether a check of this node's disk, or its own report, says that it is faulty. */
+  readonly hasDiskFault?: (node: NodeId) => boolean
   /** As Raft's member has it. @default `setImmediate` */
   readonly nextTurn?: (callback: () => void) => void
 }
@@ -80,6 +85,7 @@ export class Keeper implements LocalServer, AsyncDisposable {
   readonly #switch: LeaseSwitch
   readonly #waiting = new Map<number, PromiseWithResolvers<readonly PrimaryAnswer[]>>()
   readonly #ends: (() => void)[] = []
+  readonly #stall = new Stall()
   #lastKey = 0
   #isFlushDue = false
   #planAt = 0
@@ -89,30 +95,14 @@ export class Keeper implements LocalServer, AsyncDisposable {
 
   constructor(deps: KeeperDeps, init: KeeperInit) {
     const { clock, logger, policy } = deps
-    const { group, votersMax, replaceAfterMs } = init
     this.#deps = deps
-    this.group = group
+    this.group = init.group
     this.state = new PrimaryState(init.state)
     this.thirds = this.#createThirds(init)
     this.raft = this.#createMember(init)
-    const { state, thirds } = this
-    const status = (): GroupStatus => this.#status()
+    const { state } = this
     const spaces = this.#createSpacesDesk()
-    const admits = spaces.admits.bind(spaces)
-    this.#members = new MembersDesk(
-      { group, state, thirds, status, admits, items: (prefix) => itemsOf(state, prefix) },
-      {
-        change: (change, why) => {
-          logger.log('info', 'members change', { why, changes: change.changes })
-          this.raft.proposeChange(change).catch((error: unknown) => {
-            // The next look at it may find another way.
-            logger.log('debug', 'members not changed', { error: String(error) })
-          })
-        },
-        handOver: (to) => this.raft.transferLeadership(to),
-      },
-      { votersMax, replaceAfterMs },
-    )
+    this.#members = this.#createMembersDesk(init, spaces)
     this.#server = new PrimaryServer(
       { state, policy, members: this.#members, spaces },
       {
@@ -165,6 +155,32 @@ export class Keeper implements LocalServer, AsyncDisposable {
       this.raft.tellCommit?.(command.node)
   }
 
+  #createMembersDesk(
+    { group, votersMax, replaceAfterMs }: KeeperInit,
+    spaces: SpacesDesk,
+  ): MembersDesk {
+    const { logger } = this.#deps
+    const { state, thirds } = this
+    const status = (): GroupStatus => this.#status()
+    const admits = spaces.admits.bind(spaces)
+    const isFaulty = (node: NodeId): boolean => this.isFaulty(node)
+    const items = (prefix: string): ReturnType<typeof itemsOf> => itemsOf(state, prefix)
+    return new MembersDesk(
+      { group, state, thirds, status, admits, isFaulty, items },
+      {
+        change: (change, why) => {
+          logger.log('info', 'members change', { why, changes: change.changes })
+          this.raft.proposeChange(change).catch((error: unknown) => {
+            // The next look at it may find another way.
+            logger.log('debug', 'members not changed', { error: String(error) })
+          })
+        },
+        handOver: (to) => this.raft.transferLeadership(to),
+      },
+      { votersMax, replaceAfterMs },
+    )
+  }
+
   #createSpacesDesk(): SpacesDesk {
     const { raft, state } = this
     return new SpacesDesk({
@@ -200,7 +216,7 @@ export class Keeper implements LocalServer, AsyncDisposable {
     const more = { ...(this.thirds && { thirdVoter: this.thirds }), ...(nextTurn && { nextTurn }) }
     return createRaftMember(
       { clock, random, logger, transport, mayTakePart, log, machine: this.state, ...more },
-      { group, tickMs, electionTicks, ...snapshots },
+      { group, tickMs, electionTicks, leaderAppliesUnstable: true, ...snapshots },
     )
   }
 
@@ -261,6 +277,17 @@ export class Keeper implements LocalServer, AsyncDisposable {
 
   view(): MembersView {
     return this.#members.view()
+  }
+
+  /** The log has had entries to store for {@link DISK_HUNG_MS}, and has stored none. */
+  get isDiskHung(): boolean {
+    return this.#stall.ms >= DISK_HUNG_MS
+  }
+
+  /** Whether the disk of this or another node cannot be counted on. */
+  isFaulty(node: NodeId): boolean {
+    const { raft, hasDiskFault } = this.#deps
+    return (node === raft.self && this.isDiskHung) || hasDiskFault?.(node) === true
   }
 
   /** An operator has removed this node, as far as is known here. */
@@ -339,6 +366,7 @@ export class Keeper implements LocalServer, AsyncDisposable {
       const now = clock.now()
       this.#server.tick(now)
       this.thirds?.tick()
+      this.#watchDisk(now)
       if (now >= this.#planAt) {
         // Not in step with Raft's check of the quorum, right after which nobody counts as active.
         this.#planAt = now + PLAN_EVERY_MS - this.#deps.random.below(PLAN_EVERY_MS / 4)
@@ -346,6 +374,16 @@ export class Keeper implements LocalServer, AsyncDisposable {
       }
       this.#flushSoon()
     })
+  }
+
+  /** A leader with a faulty disk hands over: its heartbeats would keep others from leading. */
+  #watchDisk(now: number): void {
+    const status = this.#status()
+    this.#stall.tick({ stored: this.#deps.log.storage.lastIndex, due: status.lastIndex }, now)
+    if (!status.isLeader || !this.isFaulty(nodeOf(status.self))) return
+    // A pair hands over by the rules of its witness: see `ThirdVoters`.
+    const to = successorOf(status, (id) => isThird(id) || this.isFaulty(nodeOf(id)))
+    if (to !== undefined) this.raft.transferLeadership(to)
   }
 
   #status(): GroupStatus {

@@ -23,6 +23,8 @@ export interface PrimaryStatus {
   readonly pair?: PairStanding
   /** Ids of the places that have a third voter, if any: two while one replaces the other. */
   readonly votingPlaces?: readonly string[]
+  /** Its log has stored nothing for 5 s (`hung`), or was deleted while it ran (`missing`). */
+  readonly logFault?: 'hung' | 'missing'
   /** Why it has failed. */
   readonly error?: Error
   /** In words, for people. */
@@ -46,6 +48,8 @@ export function statusOf(keeper: Keeper): PrimaryStatus {
     view,
     ...(pair && { pair }),
     ...(thirds.length > 0 && { votingPlaces: thirds.map((id) => addressOf(id).place) }),
-    message: pair === undefined ? wordsOf(view, phase) : pairWords(pair),
+    ...(keeper.isDiskHung && { logFault: 'hung' }),
+    message:
+      pair === undefined ? wordsOf(view, phase, (node) => keeper.isFaulty(node)) : pairWords(pair),
   }
 }

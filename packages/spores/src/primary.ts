@@ -3,15 +3,12 @@ import { join } from 'node:path'
 import { makeFolders } from '@mycelium/disk'
 import {
   type AbortOptions,
-  type Clock,
   type Defaulted,
   KeyValueClosedError,
   type KeyValueState,
   KeyValueUnavailableError,
   type Logger,
-  type MessageTransport,
   type NodeId,
-  type Random,
   type Startable,
 } from '@mycelium/interface'
 import { createUptimeClock, withClockAndRandom } from '@mycelium/interface/system'
@@ -25,7 +22,6 @@ import {
 } from '@mycelium/raft'
 import { reasonOf } from './client/failures.ts'
 import { GroupClient } from './client/primary-client.ts'
-import type { LeaseTransport } from './client/ports.ts'
 import { createPrimaryLeases, type PrimaryLeases } from './client/primary-leases.ts'
 import { NOTHING } from './client/watch-asker.ts'
 import {
@@ -38,56 +34,18 @@ import {
 } from './constants.ts'
 import { fitAnswers } from './core/fit-answers.ts'
 import type { MembersChange, MembersView, PrimaryAnswer, PrimaryRequest } from './core/model.ts'
-import type { AskedRequest, WritePolicy } from './core/primary-server.ts'
+import type { AskedRequest } from './core/primary-server.ts'
 import { NotKeeperError, PrimaryRefusedError } from './errors.ts'
-import { findGroup, type GroupName, putAside, supersedes } from './group.ts'
+import { findGroup, type GroupName, isLogMissing, putAside, supersedes } from './group.ts'
 import { Keeper } from './keeper.ts'
 import { type KeySpace, KeySpaces } from './key-spaces.ts'
 import { LeaseLoop } from './lease-loop.ts'
+import type { PrimaryDeps, PrimaryInit } from './primary-init.ts'
 import { type PrimaryStatus, statusOf } from './primary-status.ts'
 import { createSimpleCalls, type SimpleCalls } from './simple-calls.ts'
-import type { ThirdDeps } from './third-types.ts'
 import { type Marks, openMarks } from './third/marks.ts'
 import { decodeAnswers, decodeRequests, encodeAnswers, encodeRequests } from './wire.ts'
 import { within } from './within.ts'
-
-export interface PrimaryDeps {
-  /** Must go on while the machine sleeps. @default `createUptimeClock()` */
-  readonly clock: Clock
-  readonly random: Random
-  readonly logger: Logger
-  /** Of the protocols `raft`, `primary` and `primary-leases`: used by nobody else. */
-  readonly transports: {
-    readonly raft: MessageTransport
-    readonly primary: MessageTransport
-    /** May have peers that are no nodes: delegates of one, as `<node>/<name>`. */
-    readonly leases: LeaseTransport
-  }
-  readonly policy: WritePolicy
-  /** Places that give two keepers a third voter. Absent: of two, one decides. */
-  readonly third?: ThirdDeps
-}
-
-export interface PrimaryInit {
-  /** Where this node keeps its part of the state. Absent: it keeps none, and only asks. */
-  readonly folder?: string
-  /**
-   * It starts with a damaged log too, and puts that aside when another node leads.
-   * @default false: `start` rejects
-   */
-  readonly replacesDamagedLog?: boolean
-  /** It stays, and may vote. @default true */
-  readonly maySteer?: boolean
-  /** Most voters: 1, 3, 5 or 7. More bear more failures at once, and cost every write more.
-   * @default 5 */
-  readonly votersMax?: number
-  /** A voter that is silent for so long is replaced, in ms. @default 60_000 */
-  readonly replaceAfterMs?: number
-  /** Of Raft's clock: a heartbeat each, in ms. @default 100 */
-  readonly tickMs?: number
-  /** Ticks without a leader until an election, 1 to 2 times as many. @default 10 */
-  readonly electionTicks?: number
-}
 
 export interface Primary extends Startable {
   readonly state: KeyValueState
@@ -101,7 +59,7 @@ export interface Primary extends Startable {
   status(): PrimaryStatus
   /**
    * Both machines try the place of the third voter now, for `status`, which otherwise learns within
-   * a minute that it is away and within an hour that it is full or a copy. Resolves within 2.5 s.
+   * 20 s that it is away and within an hour that it is full or a copy. Resolves within 2.5 s.
    */
   checkPlace?(): Promise<void>
   /** As the leader sees it. Rejects `ERR_KV_UNAVAILABLE`. */
@@ -152,6 +110,8 @@ class NodePrimary implements Primary {
   #obstacle: Error | undefined
   /** Whose log here cannot be read. */
   #damaged: GroupName | undefined
+  /** The files of the open log were deleted, or their disk was unmounted. */
+  #isLogMissing = false
   /** One at a time: finding a group, leaving one. */
   #working: Promise<void> = Promise.resolve()
   #cancelTimer = (): void => {}
@@ -275,8 +235,11 @@ class NodePrimary implements Primary {
       const asked = this.#askPeer(node, [{ type: 'spaces', isWanted: false }])
       void asked.then((answers) => settle(answers.length > 0))
     }
+    const hasDiskFault = (node: NodeId): boolean =>
+      (node === raft.self && this.#isLogMissing) || this.#deps.hasDiskFault?.(node) === true
+    const more = { probe, hasDiskFault, ...third }
     const keeper = new Keeper(
-      { clock, random, logger, raft, leases, loop: this.#loop, policy, log, probe, ...third },
+      { clock, random, logger, raft, leases, loop: this.#loop, policy, log, ...more },
       {
         group,
         votersMax: votersMax ?? VOTERS_MAX,
@@ -365,6 +328,7 @@ class NodePrimary implements Primary {
       this.#damaged = undefined
     }
     const own = this.#keeper?.group
+    this.#isLogMissing = own !== undefined && (await isLogMissing(folder, own))
     if (group !== undefined && (own === undefined || supersedes(group, own))) {
       if (own !== undefined) {
         this.#deps.logger.log('warn', 'leaves a group that was restored elsewhere', { own, group })
@@ -459,7 +423,7 @@ class NodePrimary implements Primary {
     if (keeper === undefined) {
       return { phase: 'searching', isLeader: false, message: 'no group is known yet' }
     }
-    return statusOf(keeper)
+    return { ...statusOf(keeper), ...(this.#isLogMissing && { logFault: 'missing' }) }
   }
 
   async checkPlace(): Promise<void> {

@@ -3,6 +3,7 @@ import type { CommandSpecs, OptionsOf, ResultOf } from '../command-spec.ts'
 import { AlreadyRunningError, codeOf } from '../errors.ts'
 import type { Paths } from '../paths.ts'
 import { askCommand, type AskOptions } from './ask.ts'
+import { publishRequest } from './requests.ts'
 
 /** Carries a command out in this process. */
 export type Offline = (
@@ -30,7 +31,7 @@ export type Client<Specs extends CommandSpecs> = <Name extends keyof Specs & str
 ) => Promise<ResultOf<Specs[Name]>>
 
 export function clientOf<Specs extends CommandSpecs>(specs: Specs): Client<Specs> {
-  const client: Client<CommandSpecs> = async (name, input, init) => {
+  const carryOut: Client<CommandSpecs> = async (name, input, init) => {
     const { where = 'daemon', silenceMs } = specs[name] ?? {}
     const { socket } = init.paths
     const options = { ...(silenceMs !== undefined && { silenceMs }), ...init }
@@ -47,6 +48,11 @@ export function clientOf<Specs extends CommandSpecs>(specs: Specs): Client<Specs
       throw new AlreadyRunningError(socket)
     }
     return await init.offline(name, input, init)
+  }
+  const client: Client<CommandSpecs> = async (name, input, init) => {
+    const answer = carryOut(name, input, init)
+    publishRequest({ socket: init.paths.socket, name, waitsFor: specs[name]?.waitsFor, answer })
+    return await answer
   }
   // SAFETY: the node gives what the specification of the command says.
   return client as Client<Specs>

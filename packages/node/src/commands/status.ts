@@ -121,8 +121,14 @@ function renderStatus(status: NodeStatus, parts: readonly StatusPart[]): readonl
 }
 
 /** The one that is the status comes first, and is not said twice. */
-function renderWarnings({ warnings = [], message: said }: NodeStatus): readonly string[] {
-  const cause = warnings.find(({ message }) => said.endsWith(message))
+function renderWarnings({
+  warnings = [],
+  message: said,
+  node: self,
+}: NodeStatus): readonly string[] {
+  const isSaid = ({ message, node }: NonNullable<NodeStatus['warnings']>[number]): boolean =>
+    said.endsWith(node === self ? message.replace(`${self}: `, '') : message)
+  const cause = warnings.find(isSaid)
   const others = warnings.filter((warning) => warning !== cause)
   return [
     ...(cause ? [`         -> ${cause.fix}`] : []),

@@ -83,6 +83,7 @@ export const STATE_COMMANDS = {
     summary: 'Reads one key of the shared state, or all with a prefix.',
     authority: 'read',
     where: 'daemon',
+    waitsFor: 'a majority of the voters',
     input: z.lazy(() =>
       z.object({
         key: z.string().max(1_000),
@@ -103,6 +104,7 @@ export const STATE_COMMANDS = {
     summary: 'Compares and changes keys of the shared state, all or none.',
     authority: 'operate',
     where: 'daemon',
+    waitsFor: 'a majority of the voters',
     input: z.lazy(() =>
       z.object({
         compare: z.array(compare).max(128).default([]),
@@ -116,6 +118,7 @@ export const STATE_COMMANDS = {
     summary: 'Waits for changes of keys with a prefix.',
     authority: 'read',
     where: 'daemon',
+    waitsFor: 'changes',
     // Up to 30 s of waiting, after a read.
     silenceMs: 60_000,
     input: z.lazy(() =>
@@ -159,6 +162,7 @@ export const STATE_COMMANDS = {
     summary: 'Lists the nodes that keep the shared state.',
     authority: 'read',
     where: 'daemon',
+    waitsFor: 'the leader',
     input: nothing,
     output: z.lazy(() =>
       z.object({
@@ -182,6 +186,7 @@ export const STATE_COMMANDS = {
     authority: 'admin',
     where: 'daemon',
     isAudited: true,
+    waitsFor: 'a majority of the voters',
     input: z.lazy(() =>
       z.object({ change: z.enum(['add', 'promote', 'demote', 'remove']), node: nodeId }),
     ),
@@ -191,6 +196,7 @@ export const STATE_COMMANDS = {
     summary: 'Lists the fencing leases.',
     authority: 'read',
     where: 'daemon',
+    waitsFor: 'a majority of the voters',
     input: nothing,
     output: z.lazy(() =>
       z.object({

@@ -50,6 +50,7 @@ export class PrimaryPart implements AsyncDisposable {
         random,
         logger,
         transports: { ...transports, leases: this.leaseDoor },
+        hasDiskFault: (node) => deps.hasDiskFault?.(node) ?? false,
         third: { signer: deps.signer, crypto, network: network.id, places },
         policy: createWritePolicy({
           crypto,

@@ -9,6 +9,7 @@ import type { KeptPlaces } from './places/kept-places.ts'
 import { PrimaryPart } from './primary-part.ts'
 import { ServiceDirectory } from './service-directory.ts'
 import type { StateConfig } from './settings.ts'
+import { faultsOf, logFaultOf } from './state-faults.ts'
 import { askState, failureInWords } from './state-trouble.ts'
 import type { STATE_COMMANDS } from './commands.ts'
 
@@ -46,6 +47,7 @@ export function createState(
       askState: (ask) => askState(primary, ask),
     } satisfies PrimaryState & WithKeySpaces,
     checks: () => [checkOf(primary.status())],
+    faults: () => faultsOf(primary.status(), context.membership.node),
     refresh: async () => await primary.checkPlace?.(),
     status: () => {
       const status = primary.status()
@@ -70,7 +72,10 @@ export function createState(
   }
 }
 
-function checkOf({ phase, leader, message, error }: PrimaryStatus): Check {
+function checkOf(status: PrimaryStatus): Check {
+  const { phase, leader, message, error } = status
+  const fault = logFaultOf(status)
+  if (fault !== undefined) return { name: 'primary', ok: false, message: fault.message }
   // Whom an operator has removed asks others, as a client does.
   const isClient = phase === 'client' || phase === 'removed'
   const ok = isClient || (phase === 'member' && leader !== undefined)

@@ -32,6 +32,8 @@ export interface MembersDeps {
   readonly thirds?: ThirdsPort | undefined
   /** May this node begin to keep the state? @default yes */
   admits?(node: NodeId, now: MonotonicMs): boolean
+  /** Whether the disk of this node is known to be faulty. It then counts as silent. @default no */
+  isFaulty?(node: NodeId): boolean
   readonly group: string
   status(): GroupStatus
   /** Records under a prefix, of what is applied here. */
@@ -136,7 +138,8 @@ export class MembersDesk {
       const found = this.#candidates.get(node)
       const fresh = found && now - found.at < CANDIDATE_FRESH_MS ? found.candidate : undefined
       const member = progress.get(raftId)
-      const isActive = raftId === self || member?.isActive === true
+      const isActive =
+        raftId === self || (member?.isActive === true && !this.#deps.isFaulty?.(node))
       if (isActive || !this.#activeAt.has(raftId)) this.#activeAt.set(raftId, now)
       const activeAt = this.#activeAt.get(raftId) ?? now
       const pin = pins.get(node)

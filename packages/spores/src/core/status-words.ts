@@ -2,10 +2,15 @@ import type { NodeId } from '@mycelium/interface'
 import type { MembersView } from './model.ts'
 import type { PairStanding } from './pair-standing.ts'
 
-/** Where a keeper stands, for people. */
+/**
+ * Where a keeper stands, for people.
+ *
+ * @param isFaulty - whether the disk of a node is known to be faulty
+ */
 export function wordsOf(
   { leader, members }: Pick<MembersView, 'leader' | 'members'>,
   phase: 'member' | 'waiting' | 'removed',
+  isFaulty: (node: NodeId) => boolean = () => false,
 ): string {
   if (phase === 'removed') return 'was removed: members add lets it back'
   if (phase === 'waiting') return 'offers itself to the members'
@@ -16,11 +21,14 @@ export function wordsOf(
   if (voters === 1 && members.length === 2) return 'one voter: with two nodes, one decides'
   // Who is silent only the leader knows.
   const silent = all.filter(({ isActive }) => isActive === false).length
-  const bears = Math.max(0, voters - needed - silent)
-  const words = `${voters} ${voters === 1 ? 'voter' : 'voters'}`
-  return silent === 0
-    ? `${words}, bears ${bears} lost`
-    : `${words}, ${silent} silent, bears ${bears} more lost`
+  const faulty = all.filter(({ node, isActive }) => isActive !== false && isFaulty(node)).length
+  const bears = Math.max(0, voters - needed - silent - faulty)
+  return [
+    `${voters} ${voters === 1 ? 'voter' : 'voters'}`,
+    ...(silent > 0 ? [`${silent} silent`] : []),
+    ...(faulty > 0 ? [`${faulty} with a faulty disk`] : []),
+    silent + faulty === 0 ? `bears ${bears} lost` : `bears ${bears} more lost`,
+  ].join(', ')
 }
 
 /** What may die of two machines with a place, and why not more, for people. */
@@ -39,7 +47,8 @@ export function pairWords(
   return head + why + error + slow
 }
 
-function limitWords(
+/** Why not either machine of a pair may die, for people. */
+export function limitWords(
   { why, node, since }: NonNullable<PairStanding['limit']>,
   nameOf: (node: NodeId) => string,
 ): string {

@@ -46,6 +46,8 @@ export class TestGroup implements AsyncDisposable {
   readonly servers: readonly Server[]
   /** First those that only ask. */
   readonly nodes: readonly TestNode[]
+  /** Nodes that report a fault of their disk. */
+  readonly faulty: Set<NodeId> = new Set()
   readonly #init: TestGroupInit
   readonly #random
   readonly #networks: readonly MemoryTransports[]
@@ -135,6 +137,7 @@ export class TestGroup implements AsyncDisposable {
         loop: server.loop,
         policy: { refusal: () => undefined, membersRefusal: () => undefined },
         log: server.disk.open(),
+        hasDiskFault: (node) => this.faulty.has(node),
       },
       {
         group: GROUP,

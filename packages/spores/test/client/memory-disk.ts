@@ -5,6 +5,7 @@ export class MemoryDisk {
   readonly #id: string
   readonly #stored: MemoryStorage
   #lives = 0
+  #hanging: (() => void)[] | undefined
   #failure = new AbortController()
 
   constructor(id: string, start: Snapshot) {
@@ -18,6 +19,15 @@ export class MemoryDisk {
     this.#failure.abort(new Error('the disk fails'))
   }
 
+  /** Writes wait until the result is called. */
+  hang(): () => void {
+    const waiting: (() => void)[] = (this.#hanging = [])
+    return () => {
+      this.#hanging = undefined
+      for (const write of waiting) write()
+    }
+  }
+
   /** As a member finds it when it starts. What an earlier member has not finished is lost. */
   open(): MemberLog {
     const stored = this.#stored
@@ -28,14 +38,16 @@ export class MemoryDisk {
       storage: copyOf(stored),
       failed: this.#failure.signal,
       append: (record, _mustSync, done) => {
-        queueMicrotask(() => {
+        const write = (): void => {
           if (life !== this.#lives) return
           const { hardState, snapshot, entries } = record
           if (snapshot !== undefined) stored.replace(snapshot)
           stored.append(entries)
           if (hardState !== undefined) stored.hardState = hardState
           done()
-        })
+        }
+        if (this.#hanging) this.#hanging.push(write)
+        else queueMicrotask(write)
       },
       saveSnapshot: async ({ id, membership, parts }, keepFrom) => {
         stored.keep({ id, membership, data: Buffer.concat([...parts]) })

@@ -22,6 +22,7 @@ export const PLACE_COMMANDS = {
     authority: 'admin',
     where: 'daemon',
     isAudited: true,
+    waitsFor: 'both machines to test the place',
     silenceMs: 2 * RACE_MS_MAX,
     input: z.lazy(() =>
       z.object({

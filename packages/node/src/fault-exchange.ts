@@ -1,0 +1,137 @@
+/**
+ * Members tell each other the faults of their own machines. They do so directly, because a fault
+ * may be the reason why the shared state cannot be written.
+ */
+import { type Fault, isDiskFault } from '@mycelium/component'
+import type { Clock, Logger, MessageTransport, MonotonicMs, NodeId } from '@mycelium/interface'
+import * as z from 'zod'
+
+const COLLECT_EVERY_MS = 1_000
+/** Messages may be lost, so faults are sent again. A member without faults sends nothing. */
+export const REPEAT_EVERY_MS = 5_000
+/** A report that is not repeated for this long is dropped. */
+export const REPORT_LIFE_MS: number = 3 * REPEAT_EVERY_MS
+/** A member sends at most this many faults, and cuts their texts to this many characters. */
+export const FAULTS_MAX = 16
+const TEXT_CHARS_MAX = 500
+
+/** A peer's text goes to terminals, so it loses its control characters. */
+const text = z
+  .string()
+  .max(TEXT_CHARS_MAX)
+  .transform((one) => one.replaceAll(/\p{C}+/gu, ' '))
+const report = z.array(z.object({ name: text, message: text, fix: text })).max(FAULTS_MAX)
+
+export interface NodeFault extends Fault {
+  readonly node: NodeId
+}
+
+export interface FaultExchangeDeps {
+  readonly clock: Clock
+  readonly logger: Logger
+  readonly transport: MessageTransport
+  /** The faults of this machine, the most important first. */
+  readonly own: () => readonly Fault[]
+}
+
+interface Report {
+  readonly faults: readonly Fault[]
+  readonly until: MonotonicMs
+}
+
+/** The faults of this member and of all members that are connected to it. */
+export class FaultExchange implements Disposable {
+  readonly #deps: FaultExchangeDeps
+  readonly #stopped = new AbortController()
+  readonly #reports = new Map<NodeId, Report>()
+  #own: readonly Fault[] = []
+  #sent = '[]'
+  #repeatAt: MonotonicMs = Infinity
+  #cancel = (): void => {}
+
+  constructor(deps: FaultExchangeDeps) {
+    this.#deps = deps
+    const { transport } = deps
+    const options = { signal: this.#stopped.signal }
+    transport.addEventListener(
+      'message',
+      ({ detail }) => this.#receive(detail.from, detail.message),
+      options,
+    )
+    transport.addEventListener(
+      'peer:down',
+      ({ detail }) => this.#reports.delete(detail.peer),
+      options,
+    )
+    this.#collectLater()
+  }
+
+  /** Those of this member come first. */
+  get all(): readonly NodeFault[] {
+    const { transport, own } = this.#deps
+    const peers = [...this.#reports.keys()].sort()
+    return [
+      ...own().map((fault) => ({ ...fault, node: transport.self })),
+      ...peers.flatMap((node) => this.#reportedBy(node).map((fault) => ({ ...fault, node }))),
+    ]
+  }
+
+  hasDiskFault(node: NodeId): boolean {
+    const isSelf = node === this.#deps.transport.self
+    return (isSelf ? this.#own : this.#reportedBy(node)).some(isDiskFault)
+  }
+
+  [Symbol.dispose](): void {
+    this.#stopped.abort()
+    this.#cancel()
+  }
+
+  #reportedBy(node: NodeId): readonly Fault[] {
+    const { faults = [], until = 0 } = this.#reports.get(node) ?? {}
+    return this.#deps.clock.now() < until ? faults : []
+  }
+
+  #collectLater(): void {
+    const { clock } = this.#deps
+    this.#cancel = clock.schedule(clock.now() + COLLECT_EVERY_MS, () => {
+      this.#collect()
+      this.#collectLater()
+    })
+  }
+
+  #collect(): void {
+    const { clock, logger, transport, own } = this.#deps
+    const known = new Set(this.#own.map(({ name }) => name))
+    this.#own = own()
+    for (const { name, message, fix } of this.#own) {
+      if (!known.has(name)) logger.log('warn', message, { fix })
+    }
+    const json = JSON.stringify(bounded(this.#own))
+    if (json === this.#sent && clock.now() < this.#repeatAt) return
+    this.#sent = json
+    this.#repeatAt = this.#own.length > 0 ? clock.now() + REPEAT_EVERY_MS : Infinity
+    const bytes = Buffer.from(json)
+    for (const peer of transport.peers()) transport.send(peer, bytes)
+  }
+
+  #receive(from: NodeId, bytes: Uint8Array): void {
+    const { clock, logger } = this.#deps
+    try {
+      const faults = report.parse(JSON.parse(new TextDecoder().decode(bytes)))
+      this.#reports.set(from, { faults, until: clock.now() + REPORT_LIFE_MS })
+    } catch {
+      logger.log('debug', 'a report of faults is malformed', { from })
+    }
+  }
+}
+
+function bounded(faults: readonly Fault[]): readonly Fault[] {
+  const more = faults.length - FAULTS_MAX + 1
+  const rest = { name: 'more', message: `${more} more faults`, fix: 'run mycelium status there' }
+  const cut = (one: string): string => one.slice(0, TEXT_CHARS_MAX)
+  return (more > 1 ? [...faults.slice(0, FAULTS_MAX - 1), rest] : faults).map((fault) => ({
+    name: cut(fault.name),
+    message: cut(fault.message),
+    fix: cut(fault.fix),
+  }))
+}

@@ -1,0 +1,75 @@
+/** Says what a command waits for, if it has said nothing else after two seconds. */
+import { ask, type ClientRequest, codeOf, onRequest } from '@mycelium/component'
+
+const SILENCE_MS = 2_000
+/** A request that begins later than that has this long for its answer. */
+const REQUEST_MS_MIN = 500
+/** A node that runs tells its checks at once. */
+const CHECKS_MS_MAX = 1_000
+/** A command that has asked for the same thing this often in a row is polling. */
+const POLLING_REQUESTS_MIN = 3
+
+export interface WaitingNoteDeps {
+  /** The socket of the node that the command is for. Requests to other nodes are ignored. */
+  readonly socket: () => string
+  readonly note: (line: string) => void
+}
+
+/** It is disposed of when the command ends or writes anything. */
+export class WaitingNote implements Disposable {
+  readonly #deps: WaitingNoteDeps
+  readonly #subscription = onRequest((request) => this.#begun(request))
+  readonly #pending = new Set<ClientRequest>()
+  readonly #stopped = new AbortController()
+  readonly #dueAt = performance.now() + SILENCE_MS
+  #timer: NodeJS.Timeout | undefined
+  #latest: ClientRequest | undefined
+  #repeated = { name: '', count: 0 }
+
+  constructor(deps: WaitingNoteDeps) {
+    this.#deps = deps
+  }
+
+  [Symbol.dispose](): void {
+    clearTimeout(this.#timer)
+    this.#subscription[Symbol.dispose]()
+    this.#stopped.abort()
+  }
+
+  #begun(request: ClientRequest): void {
+    const { name, socket, answer } = request
+    if (socket !== this.#deps.socket()) return
+    this.#latest = request
+    this.#repeated = { name, count: name === this.#repeated.name ? this.#repeated.count + 1 : 1 }
+    this.#pending.add(request)
+    const ended = (): void => void this.#pending.delete(request)
+    answer.then(ended, ended)
+    const waitMs = Math.max(this.#dueAt - performance.now(), REQUEST_MS_MIN)
+    this.#timer ??= setTimeout(() => this.#look(), waitMs).unref()
+  }
+
+  #look(): void {
+    const isPolling = this.#repeated.count >= POLLING_REQUESTS_MIN
+    const [request = isPolling ? this.#latest : undefined] = this.#pending
+    if (request !== undefined) void this.#tell(request)
+    else this.#timer = undefined
+  }
+
+  async #tell({ socket, name, waitsFor }: ClientRequest): Promise<void> {
+    const { signal } = this.#stopped
+    const what = waitsFor ?? `the node to finish "${name.replaceAll('.', ' ')}"`
+    const line = await ask(
+      socket,
+      { method: 'GET', path: '/readyz?verbose' },
+      { signal, silenceMs: CHECKS_MS_MAX },
+    ).then(
+      ({ text }) => {
+        const cause = /^\[-\] (.*)$/m.exec(text)?.[1]
+        return cause === undefined ? what : `${what}; the node is not ready: ${cause}`
+      },
+      (error: unknown) =>
+        codeOf(error) === 'ERR_NODE_SILENT' ? `the node, which does not answer on ${socket}` : what,
+    )
+    if (!signal.aborted) this.#deps.note(`waiting for ${line}`)
+  }
+}

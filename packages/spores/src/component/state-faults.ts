@@ -1,0 +1,50 @@
+/** What this node has found wrong with its own part of the shared state. */
+import { diskFault, type Fault } from '@mycelium/component'
+import type { NodeId } from '@mycelium/interface'
+import type { PairLimit } from '../core/pair-standing.ts'
+import { limitWords } from '../core/status-words.ts'
+import type { PrimaryStatus } from '../primary-status.ts'
+import { failureInWords } from './state-trouble.ts'
+
+const LOG_MISSING: Fault = {
+  ...diskFault('emptied'),
+  message: 'the log of the shared state was deleted, or its disk is not mounted',
+  fix:
+    'if other voters run, restart that node: it gets the state from them. If it is the only ' +
+    'voter, first save the state, which is still in its memory: mycelium kv backup FILE',
+}
+
+const REPLACE_WITNESS = 'or add another with mycelium place add, and remove this one'
+
+const WITNESS_FIXES: Partial<Readonly<Record<PairLimit, string>>> = {
+  'place-away': `make the place reachable from that machine, ${REPLACE_WITNESS}`,
+  'place-full': `make room at the place, ${REPLACE_WITNESS}`,
+  'place-empty': `mount the folder of the place, ${REPLACE_WITNESS}`,
+  'place-lost': 'keep both machines running: they set up a new vote',
+  'place-apart': 'share one folder between both machines, then remove the place and add it again',
+}
+
+export function faultsOf(status: PrimaryStatus, self: NodeId): readonly Fault[] {
+  const faults = [logFaultOf(status), failureOf(status), witnessFaultOf(status, self)]
+  return faults.filter((fault) => fault !== undefined)
+}
+
+export function logFaultOf({ logFault }: PrimaryStatus): Fault | undefined {
+  if (logFault === undefined) return undefined
+  return logFault === 'hung' ? diskFault('hung') : LOG_MISSING
+}
+
+function failureOf({ error }: PrimaryStatus): Fault | undefined {
+  if (error === undefined) return undefined
+  const [cause, fix = 'read the log of that node'] = failureInWords(error).split('. To do: ')
+  return { name: 'state-failed', message: `it no longer keeps the shared state: ${cause}`, fix }
+}
+
+function witnessFaultOf({ pair }: PrimaryStatus, self: NodeId): Fault | undefined {
+  const { limit } = pair ?? {}
+  const fix = limit?.node === self ? WITNESS_FIXES[limit.why] : undefined
+  if (limit === undefined || fix === undefined) return undefined
+  const cause = limit.error === undefined ? '' : ` (${limit.error})`
+  const message = `the witness has no vote: ${limitWords(limit, () => 'the node')}${cause}`
+  return { name: 'witness-lost', message, fix }
+}

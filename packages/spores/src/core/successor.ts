@@ -1,0 +1,25 @@
+import type { RaftId } from '@mycelium/raft/core'
+import type { GroupStatus } from './members-desk.ts'
+
+/**
+ * The voter to which a leader with a faulty disk hands over.
+ *
+ * The leader's own vote may never become durable. So there is a successor only if the voters with
+ * working disks are a majority without it. Otherwise the attempt would end this leader's term and
+ * elect nobody, and leases could no longer be renewed.
+ *
+ * @param isFaulty - whether the disk of a voter is known to be faulty
+ */
+export function successorOf(
+  { self, membership, progress }: Pick<GroupStatus, 'self' | 'membership' | 'progress'>,
+  isFaulty: (voter: RaftId) => boolean,
+): RaftId | undefined {
+  const { voters, votersOutgoing } = membership
+  const matchOf = (id: RaftId): number => progress.get(id)?.match ?? 0
+  const able = (ids: readonly RaftId[]): readonly RaftId[] =>
+    ids.filter((id) => id !== self && progress.get(id)?.isActive === true && !isFaulty(id))
+  const hasMajority = (ids: readonly RaftId[]): boolean =>
+    ids.length === 0 || able(ids).length * 2 > ids.length
+  if (!hasMajority(voters) || !hasMajority(votersOutgoing)) return undefined
+  return able(voters).toSorted((one, other) => matchOf(other) - matchOf(one))[0]
+}

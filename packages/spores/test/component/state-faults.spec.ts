@@ -1,0 +1,37 @@
+import { constants } from 'node:os'
+import type { NodeId } from '@mycelium/interface'
+import { expect, it } from 'vitest'
+import { faultsOf } from '../../src/component/state-faults.ts'
+import type { PrimaryStatus } from '../../src/primary-status.ts'
+
+const [SELF, OTHER] = ['self', 'other'] as [NodeId, NodeId]
+const faults = (more: Partial<PrimaryStatus>) =>
+  faultsOf({ phase: 'member', isLeader: false, message: '', ...more }, SELF)
+
+it('a hung or deleted log is a fault of the data disk', () => {
+  expect(faults({})).toEqual([])
+  expect(faults({ logFault: 'hung' })).toMatchObject([{ name: 'data-disk-hung' }])
+  expect(faults({ logFault: 'missing' })).toMatchObject([
+    { name: 'data-disk-emptied', fix: expect.stringContaining('kv backup') },
+  ])
+})
+
+it('a failed log has its cause and its remedy', () => {
+  const error = Object.assign(new Error('not written'), { errno: -constants.errno.ENOSPC })
+  expect(faults({ error })).toEqual([
+    {
+      name: 'state-failed',
+      message: 'it no longer keeps the shared state: not written: no space left on device',
+      fix: 'make room on the disk, and start the node again',
+    },
+  ])
+})
+
+it('a lost witness is reported by the machine that has lost it', () => {
+  const limit = { why: 'place-away', node: SELF, error: 'refused' } as const
+  expect(faults({ pair: { mayDie: [], limit } })).toMatchObject([
+    { name: 'witness-lost', message: expect.stringMatching(/cannot use the place \(refused\)$/) },
+  ])
+  expect(faults({ pair: { mayDie: [], limit: { ...limit, node: OTHER } } })).toEqual([])
+  expect(faults({ pair: { mayDie: [], limit: { why: 'forming', node: SELF } } })).toEqual([])
+})
