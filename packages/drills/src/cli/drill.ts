@@ -23,6 +23,8 @@ import {
   type FailoverInit,
 } from '../drill/failover-options.ts'
 import { describeFailovers } from '../drill/failover-report.ts'
+import { HEALTH_FAULTS, ROLES } from '../drill/health/options.ts'
+import { describeHealth } from '../drill/health/report.ts'
 import { describeMajority } from '../drill/majority-report.ts'
 import {
   type NetworkDrillInit,
@@ -88,6 +90,21 @@ export const addDrill: AddCommand = (program, act) => {
   addFailover(drill, act)
   addVolume(drill, act)
   addProject(drill, act)
+  addHealth(drill, act)
+}
+
+function addHealth(drill: Command, act: Act): void {
+  const each = (flags: string, what: string, known: object): Option =>
+    new Option(flags, `${what}: ${Object.keys(known).join(', ')}`)
+      .argParser(listOf(known))
+      .default(Object.keys(known), 'each of them')
+  drill
+    .command('health')
+    .description('Injects silent faults into daemons, and checks that every node names them.')
+    .addOption(each('--faults <list>', 'kinds, one after the other', HEALTH_FAULTS))
+    .addOption(each('--roles <list>', 'on which node', ROLES))
+    .addOption(slack())
+    .action(act(contained('health', describeHealth)))
 }
 
 function addState(drill: Command, act: Act): void {

@@ -7,6 +7,9 @@ import { createDemoFolder, sweepDemoFolders } from '../demo/folder.ts'
 import type { FailoverInit } from './failover-options.ts'
 import type { FailoverReport } from './failover-report.ts'
 import type { FailoverDeps } from './failover.ts'
+import { thawAtEnd } from './health/loop-disk.ts'
+import { type HealthDrillInit, needsVm } from './health/options.ts'
+import type { HealthReport } from './health/report.ts'
 import type { MajorityReport } from './majority-report.ts'
 import type { MajorityInit } from './majority.ts'
 import type { PairDrillInit } from './pair-options.ts'
@@ -25,6 +28,7 @@ import type { VolumeReport } from './volume-report.ts'
 /** What each drill is told, and what it finds. */
 export interface ContainedDrills {
   readonly failover: { readonly init: FailoverInit; readonly report: FailoverReport }
+  readonly health: { readonly init: HealthDrillInit; readonly report: HealthReport }
   readonly majority: { readonly init: MajorityInit; readonly report: MajorityReport }
   readonly pair: { readonly init: PairDrillInit; readonly report: PairReport }
   readonly project: { readonly init: ProjectDrillInit; readonly report: ProjectReport }
@@ -91,7 +95,8 @@ export async function drillContained<Drill extends Name>(
   signal.throwIfAborted()
   await sweepDemoFolders()
   await using folder = await createDemoFolder()
-  const image = VM_IMAGES[drill]
+  const command = { drill, folder: folder.path, init } as ContainedCommand
+  const image = command.drill === 'health' && !needsVm(command.init) ? undefined : VM_IMAGES[drill]
   if (image !== undefined) await probeQemu({ signal })
   const why = whyNotContained()
   if (why !== '') {
@@ -101,6 +106,7 @@ export async function drillContained<Drill extends Name>(
   }
   if (image === 'compose') await prepareShop({ signal, onProgress: note })
   else if (image !== undefined) await makeImage(image, { signal, onProgress: note })
+  await using _thaw = drill === 'health' ? thawAtEnd(folder.path) : undefined
   const { promise, resolve, reject } = Promise.withResolvers<ContainedDrills[Drill]['report']>()
   const child = new Child<ContainedCommand, ContainedEvent<Drill>>(
     ['contained-drill'],
@@ -122,7 +128,7 @@ export async function drillContained<Drill extends Name>(
   signal.addEventListener('abort', abort)
   void child.exited.then(() => reject(new Error(`the drill ended: ${child.complaint}`)))
   try {
-    child.tell({ drill, folder: folder.path, init } as ContainedCommand)
+    child.tell(command)
     return await promise
   } finally {
     signal.removeEventListener('abort', abort)

@@ -23,7 +23,7 @@ export class DatabaseNetwork implements AsyncDisposable {
 
   constructor(
     { slack }: { readonly slack: number },
-    deps: Omit<FailoverDeps, 'clock' | 'show'>,
+    deps: Pick<FailoverDeps, 'signal' | 'folder' | 'note'>,
     { places }: Wire,
   ) {
     const { signal, folder, note: progress } = deps

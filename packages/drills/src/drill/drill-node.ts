@@ -165,7 +165,7 @@ export class DrillNode implements AsyncDisposable {
   }
 
   /** Keeps what it sends from one other, or lets it through again. */
-  async setReaching({ address }: DrillNode, isReaching: boolean): Promise<void> {
+  async setReaching({ address }: Pick<DrillNode, 'address'>, isReaching: boolean): Promise<void> {
     await this.#init.place.setReaching?.(address, isReaching)
   }
 
@@ -177,6 +177,11 @@ export class DrillNode implements AsyncDisposable {
   /** Removes its copies of volumes, as if their disk had been replaced. */
   async loseCopies(): Promise<void> {
     await rm(join(this.#dataFolder, 'components', 'volumes', 'copies'), { recursive: true })
+  }
+
+  /** Removes the disks of its VMs. */
+  async loseVmDisks(): Promise<void> {
+    await rm(join(this.#dataFolder, 'disks'), { recursive: true, maxRetries: 10 })
   }
 
   async command<Name extends CommandName>(

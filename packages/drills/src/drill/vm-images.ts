@@ -6,6 +6,7 @@ import type { MadeImage } from '@mycelium/vms'
  */
 export const VM_IMAGES = {
   failover: 'redis',
+  health: 'postgres',
   majority: 'postgres',
   pair: undefined,
   project: 'compose',

@@ -2,6 +2,7 @@ import { codeOf } from '@mycelium/component'
 import { createBoottimeClock } from '@mycelium/ram'
 import type { ContainedCommand, ContainedEvent } from '../drill/contained.ts'
 import { drillFailover, type FailoverDeps } from '../drill/failover.ts'
+import { drillHealth } from '../drill/health/drill.ts'
 import { drillMajority } from '../drill/majority.ts'
 import { drillPair } from '../drill/pair.ts'
 import { drillProject } from '../drill/project/drill.ts'
@@ -41,6 +42,8 @@ async function run(
   switch (command.drill) {
     case 'failover':
       return await drillFailover(command.init, deps)
+    case 'health':
+      return await drillHealth(command.init, deps)
     case 'majority':
       return await drillMajority(command.init, deps)
     case 'pair':

@@ -1,0 +1,149 @@
+import { basename, join } from 'node:path'
+import { AsyncDisposableStack } from '@mycelium/interface/disposal'
+import { createSeededRandom } from '@mycelium/simulator'
+import { DiskUser } from '../disk-user.ts'
+import { DrillNode } from '../drill-node.ts'
+import { DrilledVolume } from '../drilled-volume.ts'
+import { Formation } from '../formation.ts'
+import type { Wire } from '../wire.ts'
+import { LoopDisk } from './loop-disk.ts'
+import { type HealthFault, NAMED_MS_MAX, type Role } from './options.ts'
+import { castOf, type Injection, type Scene, type SceneDeps, writeKey } from './scene.ts'
+
+/** The volume's lease. It is shorter than the time for which a leader keeps its hung disk. */
+const TTL_MS = 3_500
+
+type Strike = Pick<Injection, 'names' | 'repair'> & {
+  /** The victim must not be ready, and must not lead. */
+  readonly isOut?: true
+}
+
+/** Three voters, each on a disk of its own, and a volume that is in use all the time. */
+export class DiskScene implements Scene {
+  readonly formation: Formation
+  readonly #disks: ReadonlyMap<DrillNode, LoopDisk>
+  /** It aborts when the user of the volume sees an error. */
+  readonly #failed = new AbortController()
+  readonly #user: DiskUser
+  readonly #volume: DrilledVolume
+
+  constructor({ folder, note: progress, slack, ...deps }: SceneDeps, { places }: Wire) {
+    const signal = AbortSignal.any([deps.signal, this.#failed.signal])
+    const nodes = places.map((place, at) => {
+      return new DrillNode({ name: `disk-${at + 1}`, place, folder, signal, args: ['--no-vms'] })
+    })
+    this.formation = new Formation({ signal, progress }, { nodes, slack })
+    this.#disks = new Map(nodes.map((node) => [node, new LoopDisk(join(folder, node.name))]))
+    const onFailed = (error: unknown): void => this.#failed.abort(error)
+    this.#user = new DiskUser({ random: createSeededRandom(1), onFailed })
+    const ttlMs = Math.min(Math.round(TTL_MS * Math.max(1, slack)), 30_000)
+    this.#volume = new DrilledVolume({ formation: this.formation, user: this.#user }, ttlMs)
+  }
+
+  async form(): Promise<void> {
+    for (const disk of this.#disks.values()) await disk.create()
+    await this.formation.form()
+    await this.#volume.create()
+  }
+
+  async inject(fault: HealthFault, role: Role): Promise<Injection> {
+    const { victim, other } = await castOf(this.formation, role)
+    await this.#volume.handOver(other)
+    const { names, isOut, repair } = await this.#strike(fault, victim, other)
+    const goOn = async (): Promise<void> => {
+      await writeKey(this.formation, other)
+      if (isOut) await this.#waitOut(victim)
+      await this.#volume.waitFlushes()
+    }
+    return {
+      victim,
+      names,
+      goOn,
+      repair: async () => {
+        await repair()
+        await this.#waitWhole()
+      },
+    }
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    await using ends = new AsyncDisposableStack()
+    for (const [node, disk] of this.#disks) {
+      ends.defer(() => node.failMachine())
+      ends.defer(() => disk.setFrozen(false))
+    }
+    // Its requests end with the daemons.
+    void this.#user.stop()
+  }
+
+  async #strike(fault: HealthFault, victim: DrillNode, other: DrillNode): Promise<Strike> {
+    const disk = this.#disks.get(victim)
+    if (disk === undefined) throw new TypeError(`${victim.name} has no disk`)
+    if (fault === 'disk-hung') {
+      await disk.setFrozen(true)
+      return { names: ['data-disk-hung'], isOut: true, repair: () => disk.setFrozen(false) }
+    }
+    if (fault === 'disk-full') {
+      await disk.fill()
+      const repair = (): Promise<void> => restart(victim, () => disk.makeRoom())
+      return { names: ['data-disk-full'], repair }
+    }
+    if (fault === 'disk-read-only') {
+      await disk.abort()
+      // Some kernels answer with EIO after an abort, and others with EROFS.
+      const names = ['data-disk-read-only', 'data-disk-broken']
+      // A replica whose flush has failed stays out until a reboot, unless it is replaced.
+      const mend = async (): Promise<void> => {
+        await disk.remount()
+        await victim.loseCopies()
+      }
+      return { names, isOut: true, repair: () => restart(victim, mend) }
+    }
+    if (fault === 'disk-emptied') {
+      // A service has its socket elsewhere, and can still be asked.
+      await disk.empty(basename(victim.socket))
+      const repair = (): Promise<void> => restart(victim, () => replace(victim, { disk, other }))
+      return { names: ['data-disk-emptied'], isOut: true, repair }
+    }
+    await victim.loseCopies()
+    return { names: ['replica-missing'], repair: () => Promise.resolve() }
+  }
+
+  async #waitOut(victim: DrillNode): Promise<void> {
+    const look = async (): Promise<string | undefined> => {
+      const status = await victim.look()
+      if (status?.isReady !== false) return `${victim.name} says: ${status?.message}`
+      return status.primary.isLeader ? `${victim.name} still leads` : undefined
+    }
+    await this.formation.wait(look, 'stepping down', NAMED_MS_MAX)
+  }
+
+  async #waitWhole(): Promise<void> {
+    await this.formation.waitVoters()
+    await this.formation.wait(async () => {
+      for (const node of this.formation.nodes) {
+        const status = await node.look()
+        const left = status?.warnings?.find(({ name }) => name.startsWith('data-disk-'))
+        if (!status?.isReady || left) return `${node.name}: ${left?.message ?? status?.message}`
+      }
+      return undefined
+    }, 'the recovery')
+    await this.#volume.check()
+  }
+}
+
+async function restart(node: DrillNode, meanwhile: () => Promise<void>): Promise<void> {
+  await node.failMachine()
+  await meanwhile()
+  node.up()
+}
+
+/** Revokes a node, and lets its machine join as a new one. */
+async function replace(
+  node: DrillNode,
+  { disk, other }: { readonly disk: LoopDisk; readonly other: DrillNode },
+): Promise<void> {
+  await disk.empty()
+  await other.command('revoke', { node: node.id })
+  await node.join((await other.command('token.create', {})).token)
+}

@@ -1,0 +1,33 @@
+/** The silent faults of `drill health`. */
+export const HEALTH_FAULTS = {
+  'disk-hung': 'the disk of the data folder hangs',
+  'disk-full': 'the disk of the data folder is full',
+  'disk-read-only': 'the disk of the data folder turns read-only',
+  'disk-emptied': 'the files of the data folder are deleted',
+  'replica-deleted': 'the replica of a volume is deleted',
+  'witness-lost': 'the witness cannot be reached',
+  'vm-disk-deleted': 'the disk of a VM is deleted',
+  'qemu-hung': 'the QEMU of a VM hangs',
+} as const
+
+export type HealthFault = keyof typeof HEALTH_FAULTS
+
+/** Where a fault is injected. For a VM, its active host is the leader and its standby follows. */
+export const ROLES = { follower: 'a follower', leader: 'the leader' } as const
+
+export type Role = keyof typeof ROLES
+
+export interface HealthDrillInit {
+  readonly faults: readonly HealthFault[]
+  readonly roles: readonly Role[]
+  /** By which deadlines are stretched. */
+  readonly slack: number
+}
+
+/** Every node must name a fault within this time. */
+export const NAMED_MS_MAX = 30_000
+
+/** Whether one of the faults needs a VM. */
+export function needsVm({ faults }: Pick<HealthDrillInit, 'faults'>): boolean {
+  return faults.includes('vm-disk-deleted') || faults.includes('qemu-hung')
+}

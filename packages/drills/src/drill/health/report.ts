@@ -1,0 +1,32 @@
+import { renderTable } from '@mycelium/component/cli'
+import type { HealthFault, Role } from './options.ts'
+
+export interface HealthTrial {
+  readonly fault: HealthFault
+  readonly role: Role
+  /** From the fault until `status` of every node named it. */
+  readonly namedMs: number
+  /** What `status` said, without the id of the node. */
+  readonly message: string
+  readonly fix: string
+}
+
+/** What `drill health` found. It ends at the first promise that is broken. */
+export interface HealthReport {
+  readonly ok: boolean
+  readonly trials: readonly HealthTrial[]
+  /** The promise that was broken; absent if none was. */
+  readonly problem?: string
+}
+
+export function describeHealth({ ok, trials, problem = '' }: HealthReport): readonly string[] {
+  const rows = trials.map(({ fault, role, namedMs, message }) => {
+    return [fault, role, `${(namedMs / 1_000).toFixed(1)} s`, message]
+  })
+  return [
+    ...renderTable(['FAULT', 'ON', 'NAMED AFTER', 'STATUS SAYS'], rows),
+    ok
+      ? 'ok: every node named each fault, with its machine and a remedy, and the others went on'
+      : `FAILED: ${problem}`,
+  ]
+}
