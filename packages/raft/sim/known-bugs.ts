@@ -172,7 +172,7 @@ export const KNOWN_BUGS: readonly KnownBug[] = [
     name: 'what a Ready promises leaves before it is durable',
     seed: 8,
     file: 'core/driver.ts',
-    right: 'const job = { ready, isDone: !mustSync }',
+    right: 'const job = { ready, isDone: false }',
     wrong: 'const job = { ready, isDone: true }',
   },
   {
@@ -221,7 +221,7 @@ export const KNOWN_BUGS: readonly KnownBug[] = [
   },
   {
     name: 'entries are taken without a look at the one before them',
-    seed: 15,
+    seed: 18,
     file: 'core/log.ts',
     right: 'if (!this.has(previous)) return undefined',
     wrong: 'if (previous.index > this.lastIndex) return undefined',

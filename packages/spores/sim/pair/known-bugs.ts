@@ -46,7 +46,7 @@ const BUGS: readonly KnownBug[] = [
   },
   {
     name: 'freeing the vote counts as not done when no answer comes',
-    seed: 1,
+    seed: 3,
     file: SEAT,
     right: 'if (isReplaced) this.vote.replaced()',
     wrong: 'if (trouble) this.vote.resume()',
