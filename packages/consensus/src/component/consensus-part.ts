@@ -15,7 +15,7 @@ import { fullNodesIn } from './charter.ts'
 import type { Commands, LogStatus } from './commands.ts'
 import { handlersOf } from './handlers.ts'
 import { metricsOf } from './metrics.ts'
-import { standingOf, statusOf } from './report.ts'
+import { standingOf, statusOf, warningsOf } from './report.ts'
 import { policyIn } from './resolved.ts'
 import { MEMBERS_FOR_A_LIAR, type Rule, SERVICE } from './terms.ts'
 
@@ -41,7 +41,10 @@ export async function createConsensusPart(
       return [{ name: 'decisions', ok: chamber.failure === undefined, message }]
     },
     metrics: () => metricsOf(status(), chamber.council?.barred.length ?? 0),
-    status: () => ({ fields: chamber.council ? { decisions: status() } : {} }),
+    status: () =>
+      chamber.council
+        ? { fields: { decisions: status() }, warnings: warningsOf(chamber.council) }
+        : { fields: {} },
     [Symbol.asyncDispose]: () => chamber[Symbol.asyncDispose](),
   }
 }

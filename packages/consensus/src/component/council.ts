@@ -6,6 +6,7 @@ import type { NodeId } from '@mycelium/interface'
 import type { Consensus, Decision, Proposal as Asked } from '../consensus-types.ts'
 import { createConsensus } from '../consensus.ts'
 import { CONSENSUS_MESSAGE_BYTES, HOUR_MS, MEMBERS_MAX } from '../constants.ts'
+import { Absences } from '../core/absences.ts'
 import type { Change } from '../core/entry.ts'
 import type { LastState } from '../core/lineage.ts'
 import {
@@ -74,6 +75,7 @@ export class Council implements AsyncDisposable {
   readonly #self: NodeId
   /** Changes that are under way, or have failed: when each may be tried again. */
   readonly #tries = new Map<Hash, number>()
+  readonly #absences = new Absences()
   #appliedHeight: bigint
   #appliedAt = 0
   #barred: readonly NodeId[] = []
@@ -114,6 +116,11 @@ export class Council implements AsyncDisposable {
   get voters(): readonly NodeId[] {
     const seated = this.consensus.status.seats.filter((seat) => this.#holds(seat))
     return seated.map(({ signer }) => signer)
+  }
+
+  /** Members that have been unreachable for longer than a restart takes. */
+  get absent(): readonly NodeId[] {
+    return this.#absences.absent(this.#deps.context.clock.now())
   }
 
   get resolved(): Resolved {
@@ -171,6 +178,8 @@ export class Council implements AsyncDisposable {
   async look(): Promise<void> {
     await this.#follow()
     await this.#tendProposals()
+    const { cards } = this.#deps.lobby
+    this.#absences.observe(this.deciders, (node) => cards.has(node), this.#deps.context.clock.now())
     const changes: MemberChange[] = [{ type: 'seat', seat: this.seat }]
     for (const node of this.deciders.includes(this.#self) ? this.deciders : []) {
       changes.push({ type: 'remove', node }, { type: 'pardon', node })
@@ -281,9 +290,15 @@ export class Council implements AsyncDisposable {
     return objectionTo(proposal.body.motion, this.outlook) === undefined
   }
 
-  /** The members follow the full nodes. */
+  /** The members follow the full nodes, except that a new member replaces an absent one. */
   #wants(change: MemberChange, full: readonly NodeId[]): boolean {
-    if (change.type === 'remove') return !full.includes(change.node)
+    const { clock } = this.#deps.context
+    if (change.type === 'remove') {
+      const counts = { membersCount: this.deciders.length, fullNodesCount: full.length }
+      return (
+        !full.includes(change.node) || this.#absences.isReplaced(change.node, counts, clock.now())
+      )
+    }
     if (change.type === 'pardon') {
       const motions = this.resolved.duties.map(({ body }) => body.motion)
       return motions.some((motion) => motion.type === 'pardon' && motion.node === change.node)
@@ -294,7 +309,7 @@ export class Council implements AsyncDisposable {
     const isDue = present ? !this.#holds(present) : seats.length < MEMBERS_MAX
     if (!isDue || !full.includes(node) || !this.#holds(change.seat)) return false
     const entries = this.consensus.lineage().changes.map(({ entry }) => entry)
-    return maySeat(node, entries, this.#deps.context.clock.unixMs())
+    return maySeat(node, entries, clock.unixMs())
   }
 
   /** Whether its node says that it has this vote key now. */

@@ -1,5 +1,5 @@
 /** A log, its proposals and its members' trust, as people are told of them. */
-import type { Standing } from '@mycelium/component'
+import type { ComponentStatus, Standing } from '@mycelium/component'
 import { createCrypto } from '@mycelium/identity'
 import type { NodeId } from '@mycelium/interface'
 import type { TrustPoint } from '../consensus-types.ts'
@@ -52,6 +52,9 @@ export function statusOf(deps: CouncilDeps, council: Council): LogStatus {
     reached < quorum &&
       `${reached === 0 ? 'none' : `only ${reached}`} can vote now ` +
         `(if that is for good: mycelium decisions refound)`,
+    reached >= quorum &&
+      council.absent.length > 0 &&
+      `${council.absent.length} unreachable, ${reached - quorum} more may fail`,
     apart > 0 && `another log is followed by ${counted(apart, 'node')}`,
     waiting > 0 && `${counted(waiting, 'proposal')} to answer`,
   ]
@@ -67,6 +70,20 @@ export function statusOf(deps: CouncilDeps, council: Council): LogStatus {
     waiting,
     message,
   }
+}
+
+/** Warns while the members can still be changed: after one more failure only a new log helps. */
+export function warningsOf(council: Council): NonNullable<ComponentStatus['warnings']> {
+  const { absent, voters, consensus } = council
+  if (absent.length === 0 || voters.length !== consensus.status.quorum) return []
+  const remove = council.resolved.mandate ? 'propose exclude' : 'revoke'
+  return [
+    {
+      name: 'decisions',
+      message: `decisions stop if one more full node fails: no answer from ${absent.join(', ')}`,
+      fix: `start each; for one that is gone for good, mycelium ${remove} NODE`,
+    },
+  ]
 }
 
 export const decidedOf = ({ minutes }: Council): ProposalStatus[] =>
