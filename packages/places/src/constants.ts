@@ -10,8 +10,10 @@ export const TEXT_LENGTH_MAX = 2_048
 export const PROCESSES_MAX = 4
 /** Connections to one server; further requests wait. */
 export const CONNECTIONS_MAX = 16
-/** Of a request that met another, or a connection that the server had just closed. */
+/** Of a request on a connection that the server had just closed. */
 export const TRIES_MAX = 5
+/** Of a request to a bucket that is busy. The pauses between them add up to 1.6 to 3.2 s. */
+export const BUSY_TRIES_MAX = 7
 /** Names of a race. A flaw that shows at one name in ten passes one race in 200. */
 export const RACE_NAMES_DEFAULT = 50
 /** Who create one name at once, at each machine. At SeaweedFS 4.18 the last of 8 waits 12 s. */

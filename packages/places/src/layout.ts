@@ -23,3 +23,8 @@ export function unfinishedName(): string {
 export function foldersOf(path: string): readonly string[] {
   return [...path.matchAll(/\//g)].map(({ index }) => path.slice(0, index + 1))
 }
+
+/** `a` and `b` for `a/b/c`. */
+export function folderNamesOf(path: string): readonly string[] {
+  return path.split('/').slice(0, -1)
+}

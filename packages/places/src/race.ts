@@ -8,6 +8,13 @@ import { isSame } from './known-files.ts'
 export interface PlaceRaceOptions extends AbortOptions {
   /** @default 50 */
   readonly namesCount?: number
+  /**
+   * Also tests that a file in a subfolder is seen by a machine that has missed it before. Pass
+   * `false` for views that only take names at the top.
+   *
+   * @default true
+   */
+  readonly hasSubfolders?: boolean
 }
 
 export interface PlaceProof {
@@ -19,7 +26,7 @@ export interface PlaceProof {
 type View = Pick<Place, 'create' | 'read' | 'remove'>
 
 /**
- * Lets machines race for names at the top of a place, and removes them again. A place that passes
+ * Lets machines race for names in a place, and removes them again. A place that passes
  * is the same for all, and let one win each time; a flaw that is rare enough can pass.
  *
  * @param views - the place as each machine has opened it; calls may be passed on over a network
@@ -29,7 +36,7 @@ export async function provePlace(
   views: readonly Pick<Place, 'create' | 'read' | 'remove'>[],
   options: PlaceRaceOptions = {},
 ): Promise<PlaceProof> {
-  const { namesCount = RACE_NAMES_DEFAULT, ...abort } = options
+  const { namesCount = RACE_NAMES_DEFAULT, hasSubfolders = true, ...abort } = options
   if (views.length === 0) throw new RangeError('views must not be empty')
   if (!Number.isSafeInteger(namesCount) || namesCount < 1) {
     throw new RangeError(`namesCount must be an integer of at least 1, got ${namesCount}`)
@@ -37,6 +44,7 @@ export async function provePlace(
   let readsMs: readonly number[] = []
   for (const view of views) {
     readsMs = await withName([view], (path) => show({ views, path, abort }, view))
+    if (hasSubfolders) await withName([view], (path) => showNext({ views, path, abort }, view))
   }
   for (let first = 0; first < namesCount; first += RACE_LANES_COUNT) {
     const length = Math.min(RACE_LANES_COUNT, namesCount - first)
@@ -78,6 +86,26 @@ async function show({ views, path, abort }: Round, owner: View): Promise<number[
     if (!isSame(data, await view.read(path, abort))) throw new PlaceUnfitError('not-shared')
     return performance.now() - begun
   })
+}
+
+/**
+ * All read a file of a subfolder and miss the next one, which one then creates. That is how
+ * machines follow a series of records, and a client that caches misses fails at it.
+ */
+async function showNext({ views, path, abort }: Round, owner: View): Promise<void> {
+  const [first, next] = [`${path}/1`, `${path}/2`]
+  try {
+    for (const file of [first, next]) {
+      const before = await allOf(views, (view) => view.read(file, abort))
+      if (before.some((found) => found !== undefined)) throw new PlaceUnfitError('wrong-content')
+      const data = randomBytes(16)
+      await owner.create(file, data, abort)
+      const after = await allOf(views, (view) => view.read(file, abort))
+      if (!after.every((found) => isSame(data, found))) throw new PlaceUnfitError('not-shared')
+    }
+  } finally {
+    await Promise.allSettled([owner.remove(first), owner.remove(next)])
+  }
 }
 
 async function race({ views, path, abort }: Round, waitsMs: readonly number[]): Promise<void> {

@@ -1,3 +1,4 @@
+import { dirname } from 'node:path/posix'
 import { createMemoryPlace } from '@mycelium/interface/testing'
 import { expect, it } from 'vitest'
 import { provePlace } from '../src/index.ts'
@@ -50,4 +51,20 @@ it('refuses a log-in that is not told what is missing', async () => {
   const read: Place['read'] = async (path) =>
     (await place.read(path)) ?? Promise.reject(new Error('it answers 403'))
   await expect(provePlace([{ ...place, read }])).rejects.toThrow('403')
+})
+
+it('refuses a machine that remembers what was missing in a subfolder', async () => {
+  const files = new Map<string, Uint8Array>()
+  const place = createMemoryPlace({ files })
+  const missed = new Set<string>()
+  const read: Place['read'] = async (path) => {
+    const found = missed.has(path) ? undefined : await place.read(path)
+    const isFolderThere = [...files.keys()].some((one) => one.startsWith(`${dirname(path)}/`))
+    if (found === undefined && isFolderThere) missed.add(path)
+    return found
+  }
+  const views = [place, { ...place, read }]
+  await expect(provePlace(views)).rejects.toMatchObject({ flaw: 'not-shared' })
+  expect(files.size).toBe(0)
+  await provePlace(views, { namesCount: 1, hasSubfolders: false })
 })

@@ -3,7 +3,7 @@ import { inspect } from 'node:util'
 import { PLACE_FILE_BYTES_MAX } from '@mycelium/interface'
 import { AsyncDisposableStack } from '@mycelium/interface/disposal'
 import { afterAll, describe, expect, it, vi } from 'vitest'
-import { CALLS_MAX, TRIES_MAX } from '../src/constants.ts'
+import { BUSY_TRIES_MAX, CALLS_MAX } from '../src/constants.ts'
 import { openPlace } from '../src/index.ts'
 import type { PlaceInit } from '../src/index.ts'
 import { login } from './real-servers.ts'
@@ -59,6 +59,8 @@ it.each([
   [404, 'NoSuchBucket', '404 (NoSuchBucket)'],
   [404, '', '404 (Not Found)'],
   [400, 'AuthorizationHeaderMalformed', 'is &region= right?'],
+  [403, 'RequestTimeTooSkewed', 'set the clock'],
+  [403, 'AccessDenied', 's3:ListBucket'],
   [403, 'QuotaExceeded', 'is full'],
   [507, '', 'is full'],
 ])('%i %s is no missing file', async (status, code, words) => {
@@ -67,11 +69,34 @@ it.each([
 })
 
 it('a conflict decides nothing, and is tried again a few times', async () => {
-  const answers = [409, 412, ...Array.from({ length: TRIES_MAX }, () => 409)]
+  const answers = [409, 412, ...Array.from({ length: BUSY_TRIES_MAX }, () => 409)]
   const place = await placeAt(S3, (_, out) => out.writeHead(answers.shift() ?? 200).end())
   expect(await place.create('a', data)).toBe(false)
   await expect(place.create('a', data)).rejects.toMatchObject({ code: 'ERR_PLACE_UNAVAILABLE' })
   expect(answers).toEqual([])
+})
+
+it.each([429, 500, 502, 503, 504])('repeats each kind of request after %i', async (status) => {
+  let count = 0
+  const place = await placeAt(S3, (_, out) => out.writeHead(++count % 2 ? status : 200).end(data))
+  expect([await place.create('a', data), await place.read('a')]).toEqual([true, data])
+  await place.write('b', data)
+  await place.remove('b')
+  expect(count).toBe(8)
+})
+
+it('says that a store has no conditional PUT', async () => {
+  const place = await placeAt(S3, (_, out) => out.writeHead(501).end('<Code>NotImplemented</Code>'))
+  await expect(place.create('a', data)).rejects.toThrow('no conditional PUT')
+})
+
+it.each([
+  ['eu-west-1', '&region=eu-west-1'],
+  ['run this', 'is &region= right?'],
+])('tells the region of a bucket, if it is one: %s', async (region, words) => {
+  const headers = { 'x-amz-bucket-region': region }
+  const place = await placeAt(S3, (_, out) => out.writeHead(301, headers).end())
+  await expect(place.read('a')).rejects.toThrow(words)
 })
 
 it('asks again where the server has closed a kept connection', async () => {

@@ -10,7 +10,9 @@ interface Calls {
   mkdir(path: string, mode: number): void
   readlink(path: string): string
   rename(from: string, to: string): void
-  rm(path: string, options: { recursive: boolean; force: true }): void
+  rm(path: string, options: { recursive: true; force: true }): void
+  rmdir(path: string): void
+  unlink(path: string): void
   writeFile(path: string, data: Uint8Array, options: { mode: number; flush: true }): void
   head(path: string, bytesMax: number): Uint8Array
 }

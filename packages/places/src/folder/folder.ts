@@ -1,5 +1,5 @@
 import { readFile } from 'node:fs/promises'
-import { basename, dirname } from 'node:path/posix'
+import { basename } from 'node:path/posix'
 import {
   PlaceChangedError,
   PlaceDeniedError,
@@ -10,7 +10,7 @@ import type { PlaceFile } from '@mycelium/interface'
 import { PROCESSES_MAX } from '../constants.ts'
 import { serverOf } from '../core/mounts.ts'
 import { checkKnown } from '../known-files.ts'
-import { createdFile } from '../layout.ts'
+import { createdFile, folderNamesOf } from '../layout.ts'
 import { isOwnHost } from '../own-host.ts'
 import type { Backend } from '../types.ts'
 import { FileProcess } from './file-process.ts'
@@ -37,8 +37,8 @@ export class Folder implements Backend {
       return folder.create(basename(path), data)
     }
     return this.#opened(signal, (root) => {
-      if (first === undefined) return root.making(path.split('/').slice(0, -1), create)
-      return root.within(dirname(path), create).catch((cause: NodeJS.ErrnoException) => {
+      if (first === undefined) return root.making(folderNamesOf(path), create)
+      return root.within(folderNamesOf(path), create).catch((cause: NodeJS.ErrnoException) => {
         const isMissing = !isOpened && cause.code === 'ENOENT'
         throw isMissing ? new PlaceChangedError(this.#url, first.path, { cause }) : cause
       })
@@ -46,14 +46,12 @@ export class Folder implements Backend {
   }
 
   read(path: string, signal: AbortSignal): Promise<Uint8Array | undefined> {
-    return this.#opened(signal, async (root) => {
-      return (await root.read(createdFile(path))) ?? root.read(path)
-    })
+    return this.#opened(signal, (root) => root.find(path))
   }
 
   write({ path, data }: PlaceFile, signal: AbortSignal): Promise<void> {
     return this.#opened(signal, (root) =>
-      root.making(path.split('/').slice(0, -1), (folder) => folder.write(basename(path), data)),
+      root.making(folderNamesOf(path), (folder) => folder.write(basename(path), data)),
     )
   }
 

@@ -1,6 +1,7 @@
 import { constants } from 'node:fs'
+import { basename } from 'node:path/posix'
 import { PLACE_FILE_BYTES_MAX } from '@mycelium/interface'
-import { CONTENT, createdFile, createdFolder, unfinishedName } from '../layout.ts'
+import { CONTENT, createdFile, createdFolder, folderNamesOf, unfinishedName } from '../layout.ts'
 import type { FileProcess } from './file-process.ts'
 
 /** A folder that stays the same whatever is mounted, unmounted or renamed meanwhile. */
@@ -29,8 +30,15 @@ export class OpenedFolder {
     }
   }
 
-  within<T>(path: string, use: (folder: OpenedFolder) => Promise<T>): Promise<T> {
-    return OpenedFolder.during(this.#files, this.#at(path), use)
+  /**
+   * Opens each folder on the way. An NFS client caches that a name is missing until it sees a
+   * change of the name's own folder, and asks the server for that when the folder is opened
+   * (nfs(5), "Directory entry caching" and "Close-to-open cache consistency").
+   */
+  within<T>(names: readonly string[], use: (folder: OpenedFolder) => Promise<T>): Promise<T> {
+    const [name, ...rest] = names
+    if (name === undefined) return use(this)
+    return OpenedFolder.during(this.#files, this.#at(name), (folder) => folder.within(rest, use))
   }
 
   /** As {@link within}, and makes what is missing. */
@@ -39,11 +47,19 @@ export class OpenedFolder {
     if (name === undefined) return use(this)
     await this.#files.call('mkdir', this.#at(name), await this.#mode()).catch(unless('EEXIST'))
     await this.#sync()
-    return this.within(name, (folder) => folder.making(rest, use))
+    return this.within([name], (folder) => folder.making(rest, use))
   }
 
   realPath(): Promise<string> {
     return this.#files.call('readlink', this.#path)
+  }
+
+  /** The file that was created or written at a path of the place. */
+  find(path: string): Promise<Uint8Array | undefined> {
+    const name = basename(path)
+    return this.within(folderNamesOf(path), async (folder) => {
+      return (await folder.read(createdFile(name))) ?? folder.read(name)
+    }).catch(unless('ENOENT'))
   }
 
   async read(path: string): Promise<Uint8Array | undefined> {
@@ -61,7 +77,7 @@ export class OpenedFolder {
       const mode = await this.#mode()
       await this.#files.call('mkdir', this.#at(unfinished), mode)
       await this.#put(`${unfinished}/${CONTENT}`, data, mode)
-      await this.within(unfinished, (folder) => folder.#sync())
+      await this.within([unfinished], (folder) => folder.#sync())
       await this.#files.call('rename', this.#at(unfinished), this.#at(createdFolder(name)))
     } catch (error) {
       await this.#discard(unfinished)
@@ -85,9 +101,16 @@ export class OpenedFolder {
     await this.#sync()
   }
 
+  /** Removes the file at a path of the place, or an empty folder. */
   async remove(path: string): Promise<void> {
-    await this.#discard(createdFolder(path))
-    await this.#files.call('rm', this.#at(path), { recursive: false, force: true })
+    await this.within(folderNamesOf(path), async (folder) => {
+      const at = folder.#at(basename(path))
+      await folder.#discard(createdFolder(basename(path)))
+      await this.#files.call('unlink', at).catch((error: NodeJS.ErrnoException) => {
+        if (error.code !== 'EISDIR') throw error
+        return this.#files.call('rmdir', at)
+      })
+    }).catch(unless('ENOENT'))
   }
 
   #discard(path: string): Promise<void> {

@@ -1,16 +1,22 @@
-import { createHash } from 'node:crypto'
+import { createHash, randomInt } from 'node:crypto'
 import { setTimeout as delay } from 'node:timers/promises'
 import { PlaceFullError } from '@mycelium/interface'
 import type { PlaceFile } from '@mycelium/interface'
 import { AwsV4Signer } from 'aws4fetch'
-import { TRIES_MAX } from '../constants.ts'
+import { BUSY_TRIES_MAX } from '../constants.ts'
 import { checkKnown } from '../known-files.ts'
 import type { Backend, PlaceLogin } from '../types.ts'
 import { isDone, Server } from './server.ts'
 import type { Answer, Question, WebAddress } from './server.ts'
 
 /** Before the second try, and twice as long before each further one: about one small upload. */
-const CONFLICT_PAUSE_MS = 50
+const RETRY_PAUSE_MS = 50
+/**
+ * Answers that decide nothing. 409: another upload of this name is under way, and may yet fail.
+ * 429: R2 takes one write of a name each second. Amazon asks clients to repeat after 500 and 503,
+ * and a proxy says 502 or 504 for the same.
+ */
+const PASSING_STATUSES: ReadonlySet<number> = new Set([409, 429, 500, 502, 503, 504])
 
 type BucketAddress = WebAddress & { readonly region: string }
 
@@ -33,21 +39,20 @@ export class Bucket implements Backend {
   ): Promise<boolean> {
     await checkKnown(this.#address.url, beside, (known) => this.read(known, signal))
     const headers = { 'if-none-match': '*' }
-    for (let tries = 1; ; tries++) {
-      const answer = await this.#ask({ method: 'PUT', path, headers, body }, signal)
-      if (isDone(answer)) return true
-      if (answer.status === 412) return false
-      // 409: another upload of this name is under way, and may yet fail.
-      if (answer.status !== 409 || tries === TRIES_MAX) throw this.#failure(answer)
-      await delay(CONFLICT_PAUSE_MS * 2 ** (tries - 1), undefined, { signal })
-    }
+    const answer = await this.#ask({ method: 'PUT', path, headers, body }, signal)
+    if (isDone(answer)) return true
+    if (answer.status === 412) return false
+    if (answer.status !== 501) throw this.#failure(answer)
+    throw this.#server.failure(answer, 'it has no conditional PUT: choose another store')
   }
 
   async read(path: string, signal: AbortSignal): Promise<Uint8Array | undefined> {
     const answer = await this.#ask({ method: 'GET', path }, signal)
     if (answer.status === 200) return answer.body
     if (codeOf(answer) === 'NoSuchKey') return undefined
-    throw this.#failure(answer)
+    if (codeOf(answer) !== 'AccessDenied') throw this.#failure(answer)
+    // Amazon says this of a missing object too, to a key that may not list the bucket.
+    throw this.#server.failure(answer, 'AccessDenied: it takes s3:GetObject and s3:ListBucket')
   }
 
   async write({ path, data: body }: PlaceFile, signal: AbortSignal): Promise<void> {
@@ -68,7 +73,17 @@ export class Bucket implements Backend {
     this.#server.close()
   }
 
+  /** The pauses are random, so that writers that have met do not meet again. */
   async #ask(question: Question, signal: AbortSignal): Promise<Answer> {
+    for (let tries = 1; ; tries++) {
+      const answer = await this.#askOnce(question, signal)
+      if (!PASSING_STATUSES.has(answer.status) || tries === BUSY_TRIES_MAX) return answer
+      const longestMs = RETRY_PAUSE_MS * 2 ** (tries - 1)
+      await delay(randomInt(longestMs / 2, longestMs), undefined, { signal })
+    }
+  }
+
+  async #askOnce(question: Question, signal: AbortSignal): Promise<Answer> {
     if (this.#login === undefined) return this.#server.ask(question, signal)
     const { method, path, body = '' } = question
     const hash = createHash('sha256').update(body).digest('hex')
@@ -87,9 +102,19 @@ export class Bucket implements Backend {
   #failure(answer: Answer): Error {
     const code = codeOf(answer)
     if (code?.endsWith('QuotaExceeded')) return new PlaceFullError(this.#address.url)
-    const isOfRegion = code === 'AuthorizationHeaderMalformed'
-    return this.#server.failure(answer, isOfRegion ? `${code}: is &region= right?` : code)
+    const advice = adviceFor(answer, this.#address.region)
+    return this.#server.failure(answer, [code, advice].filter(Boolean).join(': ') || undefined)
   }
+}
+
+function adviceFor(answer: Answer, ownRegion: string): string | undefined {
+  const code = codeOf(answer)
+  if (code === 'RequestTimeTooSkewed') return 'set the clock of this machine'
+  if (code !== 'AuthorizationHeaderMalformed' && answer.status !== 301) return undefined
+  const region = String(answer.headers['x-amz-bucket-region'] ?? ownRegion)
+  return region !== ownRegion && /^[a-z\d-]{1,32}$/.test(region)
+    ? `the bucket is in ${region}, so use that region's endpoint and &region=${region}`
+    : 'is &region= right?'
 }
 
 function codeOf({ body }: Answer): string | undefined {

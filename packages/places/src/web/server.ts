@@ -27,6 +27,7 @@ export interface Question {
 
 export interface Answer {
   readonly status: number
+  readonly headers: http.IncomingHttpHeaders
   readonly body: Buffer
 }
 
@@ -58,7 +59,11 @@ export class Server {
       }
       parts.push(part)
     }
-    return { status: response.statusCode ?? 0, body: Buffer.concat(parts) }
+    return {
+      status: response.statusCode ?? 0,
+      headers: response.headers,
+      body: Buffer.concat(parts),
+    }
   }
 
   /** For an answer that was not hoped for. Its text is left out: it may repeat the request. */

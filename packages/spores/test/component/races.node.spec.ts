@@ -11,13 +11,16 @@ import { RACE_MS_MAX, RACES_MAX } from '../../src/component/places/constants.ts'
 import { Races } from '../../src/component/places/races.ts'
 import { sealLogin } from '../../src/component/places/record.ts'
 
+const OTHER = 'other' as NodeId
+const OPENED = '{"hasSubfolders":true}'
+
 /** A founder, and a folder for it to race in. */
 async function racer() {
   const membership = await createMembership({ store: createMemoryStore() })
   await membership.createNetwork({ name: 'garden' })
   const { node } = membership
   const clock = createVirtualClock()
-  const [transport] = createMemoryTransports({ clock }, [node]).transports
+  const [transport, other] = createMemoryTransports({ clock }, [node, OTHER]).transports
   const seed = membership.nodePrivateKey().subarray(0, 32)
   const races = new Races({ clock, membership, seed }, transport as MessageTransport)
   const url = mkdtempSync(join(tmpdir(), 'races-'))
@@ -28,14 +31,16 @@ async function racer() {
   })
   const ask = async (race: string, call: object, from: NodeId = node): Promise<string> =>
     Buffer.from(await races.answer(from, Buffer.from(JSON.stringify({ race, call })))).toString()
-  return { ask, clock, node, open: { type: 'open', url } }
+  return { ask, clock, node, races, other, open: { type: 'open', url } }
 }
 
 it('races for authorities only, and touches no file but those of a race', async () => {
   const { ask, open } = await racer()
   expect(await ask('1', open, 'member' as NodeId)).toContain('only authorities')
-  expect(await ask('1', open)).toBe('{}')
+  expect(await ask('1', open)).toBe(OPENED)
   expect(await ask('1', { type: 'remove', path: 'race-1' })).toBe('{}')
+  expect(await ask('1', { type: 'remove', path: 'race-1/2' })).toBe('{}')
+  expect(await ask('1', { type: 'remove', path: 'race-1/..' })).toContain('error')
   expect(await ask('1', { type: 'remove', path: 'notes.txt' })).toContain('error')
 })
 
@@ -47,9 +52,20 @@ it('does not use the log-in of one place at another', async () => {
 
 it('holds few races, and ends those that nobody ends', async () => {
   const { ask, open, clock } = await racer()
-  for (let race = 0; race < RACES_MAX; race++) expect(await ask(`${race}`, open)).toBe('{}')
+  for (let race = 0; race < RACES_MAX; race++) expect(await ask(`${race}`, open)).toBe(OPENED)
   expect(await ask('more', open)).toContain('other places are being tried')
   clock.advanceSync(RACE_MS_MAX)
   expect(await ask('0', { type: 'serves' })).toContain('took too long')
-  expect(await ask('more', open)).toBe('{}')
+  expect(await ask('more', open)).toBe(OPENED)
+})
+
+it('races with an older version, which refuses names in subfolders', async () => {
+  const { races, other, node, open } = await racer()
+  other?.handle(async (_, bytes) => {
+    const { call } = JSON.parse(Buffer.from(bytes).toString()) as { call: Record<string, string> }
+    if (call['path']?.includes('/')) return Buffer.from('{"error":"no such name"}')
+    const answer = await races.answer(node, bytes)
+    return call['type'] === 'open' ? Buffer.from('{}') : answer
+  })
+  expect(await races.run({ url: open.url }, [OTHER], {})).toMatchObject({ namesCount: 50 })
 })

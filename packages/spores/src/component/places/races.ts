@@ -8,7 +8,7 @@ import { RACE_CALL_MS, RACE_MS_MAX, RACES_MAX } from './constants.ts'
 import { openLogin, type PlaceRecord } from './record.ts'
 
 /** No other file can be read or removed this way. */
-const path = z.string().regex(/^race-[0-9a-f]+$/)
+const path = z.string().regex(/^race-[0-9a-f]+(?:\/\d)?$/)
 const call = z.discriminatedUnion('type', [
   z.object({ type: z.literal('open'), url: z.string(), sealed: z.string().optional() }),
   z.object({ type: z.literal('create'), path, data: z.string() }),
@@ -20,11 +20,14 @@ const answer = z.object({
   isSo: z.boolean().optional(),
   data: z.string().optional(),
   error: z.string().optional(),
+  /** Of `open`. A racer of an older version only takes names at the top of the place. */
+  hasSubfolders: z.boolean().optional(),
 })
 type Call = z.output<typeof call>
 type Question = z.output<typeof question>
 type Answer = z.output<typeof answer>
 
+const OPENED: Answer = { hasSubfolders: true }
 const FOR_UNITS =
   'mount it for writing; under systemd also: systemctl edit mycelium, add [Service] and ' +
   'ReadWritePaths=FOLDER, and restart it'
@@ -54,9 +57,13 @@ export class Races implements AsyncDisposable {
     const race = randomUUID()
     const ask = (node: NodeId, what: Call): Promise<Answer> => this.#ask(node, { race, call: what })
     try {
-      for (const node of racers) await ask(node, { type: 'open', url, sealed: logins?.[node] })
+      let hasSubfolders = true
+      for (const node of racers) {
+        const opened = await ask(node, { type: 'open', url, sealed: logins?.[node] })
+        hasSubfolders &&= opened.hasSubfolders === true
+      }
       const views = racers.map((node) => viewOf((what) => ask(node, what)))
-      const { namesCount } = await provePlace(views, options)
+      const { namesCount } = await provePlace(views, { ...options, hasSubfolders })
       const serves: PlaceRecord['serves'] = {}
       for (const node of racers) serves[node] = (await ask(node, { type: 'serves' })).isSo === true
       return { namesCount, serves }
@@ -123,12 +130,12 @@ export class Races implements AsyncDisposable {
 
   #begin(race: string, what: Call & { readonly type: 'open' }): Answer {
     const { clock, seed } = this.#deps
-    if (this.#open.has(race)) return {}
+    if (this.#open.has(race)) return OPENED
     if (this.#open.size >= RACES_MAX) throw new Error(`${RACES_MAX} other places are being tried`)
     const place = openPlace(what.url, { login: openLogin(what, seed), timeoutMs: RACE_CALL_MS })
     const cancel = clock.schedule(clock.now() + RACE_MS_MAX, () => void this.#close(race))
     this.#open.set(race, { place, cancel })
-    return {}
+    return OPENED
   }
 
   async #close(race: string): Promise<void> {
