@@ -19,6 +19,13 @@ export interface ServeInit {
 export const REQUEST_BYTES_MAX: number = 4 * 2 ** 20
 /** Of one connection; clients hold further calls back. */
 const CALLS_MAX = 4_096
+/**
+ * Cancellations that one connection may send at once, and then each second. Beyond them nghttp2
+ * ends the connection with all its watches. Its default of 1,000 and 33 is less than a client that
+ * gives up all its open calls sends.
+ */
+const RESETS_BURST = 16 * CALLS_MAX
+const RESETS_PER_SECOND = CALLS_MAX
 /** Of a call and of a connection: with the 64 KiB by default a long request takes many rounds. */
 const WINDOW_BYTES = 2 ** 20
 /** Responses that wait in one connection, in MB. Above, new calls are refused. */
@@ -35,6 +42,8 @@ export function serveGrpc(socket: Duplex, methods: Methods, init: ServeInit = {}
   const { requestBytesMax = REQUEST_BYTES_MAX } = init
   const session = performServerHandshake(socket, {
     maxSessionMemory: WAITING_MEGABYTES_MAX,
+    streamResetBurst: RESETS_BURST,
+    streamResetRate: RESETS_PER_SECOND,
     settings: { maxConcurrentStreams: CALLS_MAX, initialWindowSize: WINDOW_BYTES },
   })
   session.on('error', ignore)

@@ -1,5 +1,6 @@
 import { once } from 'node:events'
 import { createServer as createHttpServer } from 'node:http'
+import { connect, constants } from 'node:http2'
 import { type AddressInfo, createServer, type Server } from 'node:net'
 import { Client, credentials } from '@grpc/grpc-js'
 import { expect, it, onTestFinished } from 'vitest'
@@ -97,6 +98,25 @@ it('tells a method when its caller has gone', async () => {
   call.cancel()
   await once(signal, 'abort')
   expect(await ask(client, '/one', 'still')).toBe('still')
+})
+
+it('keeps a connection whose client cancels thousands of calls', async () => {
+  const address = await listen(createServer((socket) => serveGrpc(socket, ECHOES)))
+  const session = connect(`http://${address}`).on('error', () => {})
+  onTestFinished(() => session.destroy())
+  const open = async () => {
+    const stream = session.request({ ':method': 'POST', ':path': '/many' })
+    await once(stream, 'response')
+    return stream
+  }
+  const watch = await open()
+  for (let round = 0; round < 6; round++) {
+    const calls = await Promise.all(Array.from({ length: 500 }, open))
+    for (const call of calls) call.close(constants.NGHTTP2_CANCEL)
+  }
+  await open()
+  const [trailers] = await once(watch.resume().end(), 'trailers')
+  expect(trailers).toMatchObject({ 'grpc-status': '0' })
 })
 
 it('serves the same as JSON', async () => {
