@@ -62,12 +62,18 @@ async function must(...words: string[]): Promise<string> {
   return printed
 }
 
-/** The device that is mounted there. */
-export async function deviceAt(path: string): Promise<string | undefined> {
-  const { printed, complaint, exitCode } = await run(['findmnt', '-nfvo', 'SOURCE', '-M', path])
+/** One column of findmnt(8), if something is mounted there. */
+async function findMount(path: string, column: string): Promise<string | undefined> {
+  const { printed, complaint, exitCode } = await run(['findmnt', '-nfvo', column, '-M', path])
   if (complaint === undefined || exitCode === 1) return printed || undefined
   throw new GrpcError('UNAVAILABLE', complaint)
 }
+
+/** The device that is mounted there. */
+export const deviceAt = (path: string): Promise<string | undefined> => findMount(path, 'SOURCE')
+
+const isReadOnlyAt = async (path: string): Promise<boolean | undefined> =>
+  (await findMount(path, 'VFS-OPTIONS'))?.split(',').includes('ro')
 
 export const sizeOf = async (device: string): Promise<number> =>
   Number(await must('blockdev', '--getsize64', device))
@@ -128,7 +134,13 @@ export class Mounts {
   /** The kubelet stages once, however often the mount ends afterwards. */
   async publish(staging: Staging, target: string, isReadOnly: boolean): Promise<void> {
     await this.stage(staging)
-    if ((await deviceAt(target)) !== undefined) return
+    const wasReadOnly = await isReadOnlyAt(target)
+    if (wasReadOnly !== undefined) {
+      // A volume that is staged read-only is published so, whatever was asked.
+      if (wasReadOnly === (isReadOnly || (await isReadOnlyAt(staging.path)))) return
+      const how = wasReadOnly ? 'read-only' : 'writable'
+      throw new GrpcError('ALREADY_EXISTS', `${target} is published ${how}`)
+    }
     await mkdir(target, { recursive: true, mode: 0o750 })
     await must(
       'mount',

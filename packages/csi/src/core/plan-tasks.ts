@@ -14,6 +14,8 @@ import { sizeFor, type VolumeWish, wishOf } from './wish.ts'
 const VOLUMES = '/api/v1/persistentvolumes'
 /** Kubernetes sets it when no volume fits a claim, and the time to make one has come. */
 const WANTED_FROM = 'volume.kubernetes.io/storage-provisioner'
+/** The older way to name a class. Kubernetes still prefers it to `storageClassName`. */
+const CLASS_ANNOTATION = 'volume.beta.kubernetes.io/storage-class'
 const MADE_BY = 'pv.kubernetes.io/provisioned-by'
 
 export type Step =
@@ -48,7 +50,8 @@ export function planTasks({ machines, classes, claims, volumes }: StorageObjects
     const { uid, deletionTimestamp, annotations } = claim.metadata
     if (deletionTimestamp !== undefined) return []
     if (claim.spec?.volumeName) return expansion(claim, byName.get(claim.spec.volumeName))
-    const kind = classes.find(({ metadata }) => metadata.name === claim.spec?.storageClassName)
+    const className = annotations?.[CLASS_ANNOTATION] ?? claim.spec?.storageClassName
+    const kind = classes.find(({ metadata }) => metadata.name === className)
     const isOurs = kind?.provisioner === DRIVER && annotations?.[WANTED_FROM] === DRIVER
     const name = `pvc-${uid}`
     return isOurs && !byName.has(name) ? [provision(name, claim, kind, nodes)] : []

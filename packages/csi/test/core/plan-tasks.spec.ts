@@ -109,3 +109,17 @@ it('only the own finalizer is taken, of the version that was seen', () => {
     finalizers: ['kubernetes.io/pv-protection'],
   })
 })
+
+it('a claim may name its class by the older annotation, which comes first', () => {
+  const naming = (name: string) => ({
+    annotations: { ...CLAIM.metadata.annotations, 'volume.beta.kubernetes.io/storage-class': name },
+  })
+  expect(
+    stepsOf({ claims: claims({ storageClassName: undefined }, naming('safe')) }),
+  ).toMatchObject([
+    { type: 'make' },
+    { type: 'allow' },
+    { type: 'create', body: { spec: { storageClassName: 'safe' } } },
+  ])
+  expect(typesOf({ claims: claims({}, naming('other')) })).toBe('')
+})
