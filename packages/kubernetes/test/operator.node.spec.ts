@@ -6,8 +6,9 @@ import { fileURLToPath } from 'node:url'
 import type { NodeId } from '@mycelium/interface'
 import { AsyncDisposableStack } from '@mycelium/interface/disposal'
 import { createLeaseClient, createLeaseServer } from '@mycelium/lease'
-import { afterAll, beforeAll, describe, expect, it } from 'vitest'
+import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest'
 import { NO_STOCK_PROGRAMS } from '../../../scripts/stock-programs.ts'
+import { tendEndophytes } from '../src/component/endophytes.ts'
 import { certify } from '../src/component/secrets.ts'
 import { NODE_LABEL, SPORE_LABEL } from '../src/constants.ts'
 import type { Judged } from '../src/core/conditions.ts'
@@ -23,8 +24,10 @@ import {
 } from '../src/index.ts'
 import { admissionConfiguration, serveAdmission } from '../src/operator/admission.ts'
 import { untilDown, untilReady } from '../src/operator/api-watch.ts'
+import { spreadClusterDns } from '../src/operator/cluster-dns.ts'
 import { fenceMachines } from '../src/operator/fencing.ts'
 import { eventually, startApiServer } from './api-server.ts'
+import { VmTable } from './vm-table.ts'
 
 const at = (path: string): string => fileURLToPath(new URL(path, import.meta.url))
 const logger = { log: () => {} }
@@ -208,6 +211,73 @@ describe.skipIf(NO_STOCK_PROGRAMS)(`with a real API server${NO_STOCK_PROGRAMS}`,
     await hold('dead', 0)
     await alive.release()
     await stands(['tough', 'witness'], ['alive'])
+  })
+
+  /** Runs it until the test ends. */
+  function during(run: (signal: AbortSignal) => Promise<void>): void {
+    const end = new AbortController()
+    const running = run(end.signal)
+    onTestFinished(async () => {
+      end.abort()
+      await running
+    })
+  }
+
+  it("each machine gets a pod of K3s' DNS server, and its pods ask that one", async () => {
+    const { client } = api
+    const labels = { 'k8s-app': 'kube-dns' }
+    const ofK3s = { 'objectset.rio.cattle.io/owner-name': 'coredns' }
+    const dns = (apiVersion: string, kind: string, name: string, spec: object) => {
+      const annotations = name === 'another' ? {} : ofK3s
+      const metadata = { name, namespace: 'kube-system', labels, annotations }
+      return { apiVersion, kind, metadata, spec }
+    }
+    const template = { metadata: { labels }, spec: { containers: [{ name: 'a', image: 'a' }] } }
+    const pods = { selector: { matchLabels: labels }, template }
+    const another = dns('apps/v1', 'Deployment', 'another', pods)
+    const deployment = dns('apps/v1', 'Deployment', 'coredns', pods)
+    const service = dns('v1', 'Service', 'kube-dns', { ports: [{ port: 53 }] })
+    const nodes = ['one', 'two', 'three'].map((name) => {
+      return { apiVersion: 'v1', kind: 'Node', metadata: { name } }
+    })
+    const has = (object: KubernetesObject, spec: object) =>
+      eventually(async () => expect(await client.find(pathOf(object))).toMatchObject({ spec }))
+    const before = (await namesIn('/api/v1/nodes')).length
+    for (const object of [another, deployment, service, ...nodes]) await client.apply(object)
+    during((signal) => spreadClusterDns({ client, logger }, signal))
+    await has(deployment, { replicas: before + 3 })
+    await has(service, { trafficDistribution: 'PreferSameNode' })
+    await client.delete('/api/v1/nodes/three')
+    await has(deployment, { replicas: before + 2 })
+    await has(another, { replicas: 1 })
+  })
+
+  it('an EndophyteVM becomes a VM, which goes with it, and takes no other VM', async () => {
+    const { client } = api
+    const vms = new VmTable()
+    const vmOf = (name: string, memorySize = '512Mi') =>
+      objectOf('mycelium.network/v1', 'EndophyteVM', name, {
+        vmSpec: { memorySize, osConfig: { type: 'redis' } },
+      })
+    const says = (name: string, reason: string, words: string) =>
+      becomes(vmOf(name), { reason, message: expect.stringContaining(words) })
+    vms.rows.set('taken', { name: 'taken', state: 'running' })
+    for (const name of ['cache', 'taken', 'large', 'refused']) await client.apply(vmOf(name))
+    during((signal) => tendEndophytes({ client, logger, call: vms.call }, signal))
+    await says('cache', 'Available', 'the VM cache is running at 10.77.0.2')
+    await says('taken', 'Refused', 'there is another VM with the name taken')
+    await says('large', 'Unschedulable', 'no node has the memory')
+    await says('refused', 'Refused', 'there is no gateway')
+    await client.apply(vmOf('cache', '1Gi'))
+    await says('cache', 'Refused', 'cache has memory 512 MiB, not 1024 MiB')
+
+    const finalizers = ['mycelium.network/vm']
+    await client.patch(pathOf(vmOf('taken')), { metadata: { finalizers } })
+    for (const path of ['cache', 'taken'].map((name) => pathOf(vmOf(name)))) {
+      await client.delete(path)
+      await eventually(async () => expect(await client.find(path)).toBeUndefined())
+    }
+    expect(['cache', 'taken', 'large'].filter((name) => vms.rows.has(name))).toEqual(['taken'])
   })
 
   it('an API server counts as down only when it does not answer', async () => {

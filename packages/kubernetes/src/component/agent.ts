@@ -47,12 +47,12 @@ export class Agent implements Side {
 
   async plan(signal: AbortSignal): Promise<Setup> {
     const { machine, context } = this.#deps
-    const { folder } = context
+    const { folder, network } = context
     const paths = findPrograms(machine.role, machine.binaries)
     const { ca, keys, agentToken = '' } = await this.#ticket(signal)
     return keys
       ? planStock({ machine, folder, paths, ca, keys, maySpare: maySpare() })
-      : planK3s({ machine, folder, k3s: paths['k3s'] ?? '', agentToken })
+      : planK3s({ machine, network, folder, k3s: paths['k3s'] ?? '', agentToken })
   }
 
   async connect(signal: AbortSignal): Promise<KubernetesClient> {

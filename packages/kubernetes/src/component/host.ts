@@ -1,19 +1,20 @@
 /** What Kubernetes needs of the machine, and what it leaves on it. */
 import { execFile } from 'node:child_process'
 import { once } from 'node:events'
-import { accessSync, constants, existsSync, readFileSync } from 'node:fs'
+import { accessSync, constants, readFileSync } from 'node:fs'
 import { rm } from 'node:fs/promises'
 import { createServer } from 'node:net'
 import { hostname, networkInterfaces } from 'node:os'
 import { join } from 'node:path'
 import { promisify } from 'node:util'
 import { NotReadyError, UsageError } from '@mycelium/component'
-import { API_PORT, KUBELET_PORT, POD_RANGE, SERVICE_RANGE } from '../constants.ts'
-import { K3S_CONFIG, K3S_KUBECONFIG, K3S_SERVER_FOLDER } from '../core/k3s.ts'
+import { API_PORT, KUBELET_PORT } from '../constants.ts'
 import { isBelow, type Mount, mountOf, readMounts } from '../core/mounts.ts'
+import { type OwnAddress, rangeConflictOf } from '../core/range-conflict.ts'
 import type { Role } from '../core/roster.ts'
 import { RUNTIME_FOLDER, stockProgramsOf } from '../core/stock.ts'
 import { machineName } from './commands.ts'
+import { k3sLeftovers } from './k3s-files.ts'
 
 const KUBELET_FOLDER = '/var/lib/kubelet'
 const CAP_SYS_RESOURCE = 24n
@@ -61,7 +62,7 @@ export function findPrograms(role: Role, binaries: string | undefined): Record<s
 }
 
 /** @throws {NotReadyError} Kubernetes could not run here, or would harm what does */
-export async function checkHost(binaries: string | undefined): Promise<void> {
+export async function checkHost(): Promise<void> {
   if (process.geteuid?.() !== 0) {
     throw new NotReadyError('Kubernetes needs root', { fix: 'run the daemon as root' })
   }
@@ -77,14 +78,9 @@ export async function checkHost(binaries: string | undefined): Promise<void> {
       fix: `mount --make-rshared ${mount?.path ?? '/'}`,
     })
   }
-  for (const range of [POD_RANGE, SERVICE_RANGE]) {
-    const own = ownAddresses().find((address) => address.startsWith(range.replace('0.0/16', '')))
-    if (own) throw new NotReadyError(`Kubernetes takes ${range}, in which this machine has ${own}`)
-  }
+  const conflict = rangeConflictOf(ownAddresses())
+  if (conflict) throw new NotReadyError(conflict.message, { fix: conflict.fix })
   for (const port of [API_PORT, KUBELET_PORT]) await checkPort(port)
-  if (binaries === undefined && existsSync(K3S_SERVER_FOLDER) && !existsSync(K3S_CONFIG)) {
-    throw new NotReadyError(`${K3S_SERVER_FOLDER} is of another cluster`, { fix: 'move it away' })
-  }
 }
 
 async function checkPort(port: number): Promise<void> {
@@ -106,13 +102,14 @@ export function nameOfHost(): string {
 /** Addresses and names by which people may reach this machine. */
 export function ownHosts(): string[] {
   const names = [hostname().toLowerCase(), 'localhost'].filter((one) => /^[a-z0-9.-]+$/.test(one))
-  return [...new Set(['127.0.0.1', ...ownAddresses(), ...names])]
+  const addresses = ownAddresses().map(({ address }) => address)
+  return [...new Set(['127.0.0.1', ...addresses, ...names])]
 }
 
-function ownAddresses(): string[] {
-  return Object.values(networkInterfaces())
-    .flatMap((entries) => entries ?? [])
-    .flatMap(({ family, address }) => (family === 'IPv4' ? address : []))
+function ownAddresses(): OwnAddress[] {
+  return Object.entries(networkInterfaces()).flatMap(([interfaceName, entries = []]) =>
+    entries.flatMap(({ family, address }) => (family === 'IPv4' ? { interfaceName, address } : [])),
+  )
 }
 
 /** Whether processes may be spared when memory lacks. */
@@ -129,10 +126,7 @@ const mounts = (): Mount[] => readMounts(readFileSync('/proc/self/mountinfo', 'u
 
 /** Once its pods are gone. Nothing is removed before all is unmounted: it may be a volume. */
 export async function clearHost(folder: string, binaries: string | undefined): Promise<void> {
-  const own =
-    binaries === undefined
-      ? ['/run/k3s', K3S_SERVER_FOLDER, K3S_CONFIG, K3S_KUBECONFIG]
-      : [RUNTIME_FOLDER]
+  const own = binaries === undefined ? k3sLeftovers() : [RUNTIME_FOLDER]
   const folders = [...own, join(KUBELET_FOLDER, 'pods'), folder]
   const find = (): Mount | undefined =>
     mounts().findLast(({ path }) => folders.some((one) => isBelow(path, one)))

@@ -7,6 +7,7 @@ import type { KubernetesClient } from '../client.ts'
 import type { Resource } from '../core/objects.ts'
 import { tendEndomycetes } from '../operator/endomycetes.ts'
 import { untilDown, untilReady } from '../operator/api-watch.ts'
+import { spreadClusterDns } from '../operator/cluster-dns.ts'
 import { fenceMachines } from '../operator/fencing.ts'
 import { followLogged } from '../operator/reconciler.ts'
 import { coalesce } from './coalesce.ts'
@@ -31,7 +32,7 @@ export async function operate(
 }
 
 async function takeTurn(deps: SideDeps, client: KubernetesClient, end: AbortSignal): Promise<void> {
-  const { context, duties, roster } = deps
+  const { context, duties, machine, roster } = deps
   const { leases, logger } = context
   const init = { ttlMs: TTL_MS, record: new Uint8Array() }
   await untilReady(client, DOWN_MS, end)
@@ -52,6 +53,7 @@ async function takeTurn(deps: SideDeps, client: KubernetesClient, end: AbortSign
     tendEndomycetes({ client, logger }, { signal }),
     tendEndophytes({ client, logger, call: context.call }, signal),
     provision(deps, client, signal),
+    ...(machine.binaries === undefined ? [spreadClusterDns({ client, logger }, signal)] : []),
   ])
   if (lease.lost.aborted) return
   // Otherwise it runs out.

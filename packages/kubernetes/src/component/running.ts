@@ -16,6 +16,7 @@ import { type Commands, ENABLED_FILE, type Input, type Status } from './commands
 import type { Context, Enabled } from './context.ts'
 import { Desk } from './desk.ts'
 import { checkHost, clearHost, findPrograms, nameOfHost } from './host.ts'
+import { checkK3sFiles } from './k3s-files.ts'
 import { RunningMachine } from './machine.ts'
 import { RosterRecord } from './roster-record.ts'
 import { Server } from './server.ts'
@@ -110,7 +111,8 @@ class KubernetesPart implements RunningComponent<Commands> {
       return
     }
     findPrograms(role, binaries)
-    await checkHost(binaries)
+    await checkHost()
+    if (binaries === undefined) checkK3sFiles(this.#context.network)
     const distribution = binaries === undefined ? 'k3s' : 'stock'
     const { index = 0 } = this.#isFullNode()
       ? { index: await this.#desk.enter({ node, name, role, distribution }, signal) }

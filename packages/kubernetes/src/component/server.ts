@@ -50,7 +50,7 @@ export class Server implements Side {
 
   async plan(signal: AbortSignal): Promise<Setup> {
     const { machine, context } = this.#deps
-    const { folder } = context
+    const { folder, network } = context
     const paths = findPrograms(machine.role, machine.binaries)
     const secrets = await this.#insistOnSecrets(signal)
     const datastore = await context.kubernetesStore.serve({ signal })
@@ -58,7 +58,7 @@ export class Server implements Side {
     if (machine.binaries === undefined) {
       const { token, agentToken } = secrets
       const server = { token, datastore, hosts }
-      return planK3s({ machine, folder, k3s: paths['k3s'] ?? '', agentToken, server })
+      return planK3s({ machine, network, folder, k3s: paths['k3s'] ?? '', agentToken, server })
     }
     const keys = { ca: secrets.authority.cert, keys: certifyMachine(secrets, machine) }
     const server = { ...certifyControl(secrets, hosts), datastore }

@@ -1,3 +1,4 @@
+import { readFileSync } from 'node:fs'
 import { describe, expect, it } from 'vitest'
 import { renderUnit } from '../../src/core/systemd-unit.ts'
 
@@ -22,6 +23,16 @@ describe('unit of systemd', () => {
     expect(unit).toMatch(/^Environment=XDG_CACHE_HOME=\/var\/cache$/m)
     expect(unit).toMatch(/^Delegate=cpu$/m)
     expect(unit).not.toMatch(/^(?:ProtectClock|ProtectControlGroups|PrivateDevices|DeviceAllow)=/m)
+  })
+
+  it('has no restriction that the documented drop-in for Kubernetes leaves in force', () => {
+    const page = readFileSync(new URL('../../../../docs/kubernetes.md', import.meta.url), 'utf8')
+    const dropIn = /^```ini\n([^`]*)/m.exec(page)?.[1]?.split('\n')
+    const restrictions = /^(?:NoNew|Private|Protect|Restrict|Lock|Capability|SystemCall)\w+/gm
+    const lifted = unit
+      .match(restrictions)
+      ?.map((name) => `${name}=${name === 'CapabilityBoundingSet' ? '~' : 'no'}`)
+    expect(dropIn).toEqual(expect.arrayContaining([...lifted!, 'TasksMax=infinity']))
   })
 
   it('hides homes and temporary folders of which the daemon needs nothing', () => {
