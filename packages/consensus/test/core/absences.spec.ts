@@ -36,7 +36,7 @@ it('replaces an absent member only if another was added during its absence', () 
   expect(isReplaced(after(5, 6, 5), 5)).toBe(false)
 })
 
-it('never leaves members that tolerate fewer faulty nodes than before, or than all full nodes', () => {
+it('never tolerates fewer faulty nodes than before, or than all full nodes would', () => {
   for (let members = 2; members <= MEMBERS_MAX; members++) {
     for (let full = 1; full <= MEMBERS_MAX; full++) {
       const isSafe = liarsMaxOf(members - 1) >= Math.max(liarsMaxOf(members), liarsMaxOf(full))
