@@ -22,6 +22,25 @@ export class ProjectRefusedError extends KnownError<typeof ProjectRefusedError> 
   }
 }
 
+/** A password is not set, and a deploy would replace the value that the project has. */
+export class PasswordMissingError extends KnownError<typeof PasswordMissingError> {
+  static readonly kind = {
+    name: 'PasswordMissingError',
+    code: 'ERR_COMPOSE_PASSWORD_MISSING',
+  } as const
+  /** Of the variables. */
+  readonly names: readonly string[]
+
+  constructor(names: readonly string[], why: string) {
+    const [verb, pronoun] = names.length === 1 ? ['is', 'it'] : ['are', 'each']
+    super(
+      `${names.join(', ')} ${verb} not set, but ${why}. ` +
+        `To do: set ${pronoun} in .env; ${names[0]}= leaves it empty`,
+    )
+    this.names = names
+  }
+}
+
 /** No connection to the engine, or it broke. All but `exec` can be repeated. */
 export class EngineUnreachableError extends KnownError<typeof EngineUnreachableError> {
   static readonly kind = {

@@ -21,6 +21,7 @@ export {
   EngineRefusedError,
   EngineUnreachableError,
   NoServiceError,
+  PasswordMissingError,
   ProjectRefusedError,
 } from './errors.ts'
 export type { Finding } from './core/read/outline.ts'

@@ -33,6 +33,8 @@ const source = z.lazy(() => {
     model: z.looseObject({ services: z.record(service, z.looseObject({})) }),
     environment: z.record(z.string(), z.string()),
     passwords: z.array(z.looseObject({ name: z.string(), length: z.int().min(1).max(4_096) })),
+    givenPasswords: z.record(z.string().regex(/^[A-Za-z_]\w*$/), z.string()).optional(),
+    unsetPasswords: z.array(z.string()).optional(),
     ports: z.array(
       z.object({
         service,

@@ -23,6 +23,7 @@ export const projectsComponent: Component = defineComponent({
     exitCodes: {
       ERR_COMPOSE_ENGINE_UNREACHABLE: EXIT_NOT_READY,
       ERR_COMPOSE_NO_SERVICE: EXIT_USAGE,
+      ERR_COMPOSE_PASSWORD_MISSING: EXIT_USAGE,
     },
   },
   load: async () => (await import('./running.ts')).createProjects,

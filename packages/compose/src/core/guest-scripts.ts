@@ -47,6 +47,19 @@ ${text}
 MODEL`
 }
 
+/** The inverse of {@link composeScript}. The model is JSON. */
+export function parseComposeScript(script: string): {
+  readonly modelText: string
+  readonly environment: Readonly<Record<string, string>>
+} {
+  const exports = script.slice(0, script.lastIndexOf('\nexec '))
+  const pairs = [...exports.matchAll(/'([^'=]*)=([^']*(?:'\\''[^']*)*)'/g)].map(
+    ([, name = '', value = '']) => [name, value.replaceAll(`'\\''`, "'")] as const,
+  )
+  const modelText = script.trimEnd().split('\n').at(-2) ?? ''
+  return { modelText, environment: Object.fromEntries(pairs) }
+}
+
 const AS_IT_IS = ['--no-build', '--pull=never']
 /** Compose's words for starting in its order, which makes missing containers and replaces none. */
 export const UP: readonly string[] = ['up', ...AS_IT_IS, '--detach', '--no-recreate']

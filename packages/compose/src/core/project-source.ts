@@ -6,7 +6,7 @@ export const HOST_VARIABLE = 'MYCELIUM_HOST'
 
 /**
  * All that an engine needs of a project but the contents of files: plain JSON. `model`,
- * `environment`, `logins` and `registries` hold secrets.
+ * `environment`, `givenPasswords`, `logins` and `registries` hold secrets.
  */
 export interface ProjectSource {
   readonly name: string
@@ -18,6 +18,10 @@ export interface ProjectSource {
   /** For Compose's process, literally: what `secrets` and `configs` take from there. */
   readonly environment: Readonly<Record<string, string>>
   readonly passwords: readonly WantedPassword[]
+  /** The passwords that the caller has set, for the guest to remember. @default none */
+  readonly givenPasswords?: Readonly<Record<string, string>>
+  /** Names of passwords that are not set, and so are empty or have a default. @default none */
+  readonly unsetPasswords?: readonly string[]
   /** What the guest publishes. The model has these ports without an address. */
   readonly ports: readonly ProjectPort[]
   /** Sorted; each folder comes before what is in it. */
@@ -80,7 +84,7 @@ export interface ComposeResource {
   readonly environment?: string
 }
 
-/** A variable whose value is made once, by chance, and then kept in the guest. */
+/** A variable that is not set. It keeps the value that the project had, or gets a random one. */
 export interface WantedPassword {
   readonly name: string
   /** `letters`: a to z. */

@@ -20,6 +20,7 @@ import { bootScript, composeScript, rosterOf, TURN_FOLDER, UP } from '../core/gu
 import { HOST_VARIABLE, type OpenContent, type ProjectSource } from '../core/project-source.ts'
 import { mergeRegistries, registryChanges } from '../core/registry-settings.ts'
 import { isUp, serviceChanges } from '../core/service-status.ts'
+import { type SettledPasswords, settlePasswords } from '../core/settle-passwords.ts'
 import { ComposeFailedError } from '../errors.ts'
 import { findStale, listServices } from './containers.ts'
 import type { EngineApi } from './engine-api.ts'
@@ -34,7 +35,7 @@ import {
   pull,
 } from './images.ts'
 import { type Job, withJob } from './job.ts'
-import { type Notes, readNotes } from './notes.ts'
+import { type Notes, readAppliedModel, readNotes } from './notes.ts'
 import { makePassword } from './passwords.ts'
 import { configureRegistries } from './registries.ts'
 import { replaceStale, runCompose } from './run-compose.ts'
@@ -42,7 +43,7 @@ import { replaceStale, runCompose } from './run-compose.ts'
 /** Lines for people. */
 export interface ProjectChanges {
   readonly changes: string[]
-  /** Of files that stay as the guest has them. */
+  /** Of files and passwords that stay as the guest has them. */
   readonly conflicts: string[]
 }
 
@@ -71,10 +72,9 @@ const loginsOf = (source: ProjectSource, notes: Notes): Notes['logins'] => [
   ...new Map([...notes.logins, ...source.logins].map((one) => [one.registry, one])).values(),
 ]
 
-const passwordLines = ({ passwords }: ProjectSource, notes: Notes): string[] =>
-  passwords
-    .filter(({ name }) => !Object.hasOwn(notes.passwords, name))
-    .map(({ name }) => `password ${name}: made, and kept in the guest`)
+async function settle(api: EngineApi, source: ProjectSource, notes: Notes): Promise<SettledPasswords> {
+  return settlePasswords(source, { ...notes, applied: await readAppliedModel(api) })
+}
 
 /** What an apply would do to the services. */
 async function serviceLines(
@@ -99,8 +99,9 @@ async function serviceLines(
   })
 }
 
-export async function preview(api: EngineApi, source: ProjectSource): Promise<ProjectChanges> {
+export async function preview(api: EngineApi, given: ProjectSource): Promise<ProjectChanges> {
   const notes = await readNotes(api)
+  const { source, ...settled } = await settle(api, given, notes)
   const sides = sidesOf(source, notes)
   const guest = isEdited(sides)
     ? await withJob(api, 'reads', (job) => surveyFiles(job, sides))
@@ -112,52 +113,60 @@ export async function preview(api: EngineApi, source: ProjectSource): Promise<Pr
     changes.push(`archive ${archive.name}: loaded, and services replaced whose image changes`)
   }
   changes.push(
-    ...passwordLines(source, notes),
+    ...settled.changes,
     ...registryChanges(notes.registries, source.registries),
     ...(await serviceLines(api, source, { ...notes, files: merge.after })),
   )
-  return { changes, conflicts }
+  return { changes, conflicts: [...conflicts, ...settled.kept] }
 }
 
 export async function apply(api: EngineApi, applying: Applying): Promise<ProjectChanges> {
-  const { source } = applying
   const seen = await readNotes(api)
-  const archives = await bringImages(api, applying, seen)
+  const { source, passwords, kept } = await settle(api, applying.source, seen)
+  const archives = await bringImages(api, { ...applying, source }, seen)
   const isKnown =
+    digest(passwords) === digest(seen.passwords) &&
     Object.keys(archives).every((hash) => hash in seen.archives) &&
     digest(mergeRegistries(seen.registries, source.registries)) === digest(seen.registries)
   if (isKnown && !isEdited(sidesOf(source, seen)) && (await isApplied(api, source, seen))) {
-    return { changes: [], conflicts: [] }
+    return { changes: [], conflicts: [...kept] }
   }
-  return await withJob(api, 'writes', async (job) => {
-    const old = await readNotes(api) // only now nobody else writes them
-    const before = await listServices(api)
-    const made = source.passwords.map((wanted) => [wanted.name, makePassword(wanted)] as const)
-    const passwords = { ...Object.fromEntries(made), ...old.passwords }
-    const { writable } = sidesOf(source, old)
-    const begun = {
-      ...old,
-      archives,
-      passwords,
-      writable,
-      logins: loginsOf(source, old),
-      registries: mergeRegistries(old.registries, source.registries),
-      applied: '',
-    }
-    const merge = await bringFiles(job, applying, begun)
-    let notes: Notes = { ...begun, files: merge.after }
-    if (!(await isApplied(api, source, { ...notes, applied: old.applied }))) {
-      notes = await bringUp(job, applying, notes)
-    }
-    await job.save({ notes: JSON.stringify({ ...notes, applied: digestOf(source) }) })
-    const { changes, conflicts } = mergeLines(merge)
-    changes.push(
-      ...passwordLines(source, old),
-      ...registryChanges(old.registries, source.registries),
-      ...serviceChanges({ before, after: await listServices(api) }),
-    )
-    return { changes, conflicts }
-  }).catch(failing('the project cannot be applied'))
+  return await withJob(api, 'writes', (job) => write(job, applying, archives)).catch(
+    failing('the project cannot be applied'),
+  )
+}
+
+async function write(job: Job, given: Applying, archives: Notes['archives']): Promise<ProjectChanges> {
+  const { api } = job
+  const old = await readNotes(api) // only now nobody else writes them
+  const { source, ...settled } = await settle(api, given.source, old)
+  const applying = { ...given, source }
+  const before = await listServices(api)
+  const made = settled.toGenerate.map((wanted) => [wanted.name, makePassword(wanted)] as const)
+  const begun = {
+    ...old,
+    archives,
+    passwords: { ...settled.passwords, ...Object.fromEntries(made) },
+    givenNames: settled.givenNames,
+    unrecorded: settled.unrecorded,
+    writable: sidesOf(source, old).writable,
+    logins: loginsOf(source, old),
+    registries: mergeRegistries(old.registries, source.registries),
+    applied: '',
+  }
+  const merge = await bringFiles(job, applying, begun)
+  let notes: Notes = { ...begun, files: merge.after }
+  if (!(await isApplied(api, source, { ...notes, applied: old.applied }))) {
+    notes = await bringUp(job, applying, notes)
+  }
+  await job.save({ notes: JSON.stringify({ ...notes, applied: digestOf(source) }) })
+  const { changes, conflicts } = mergeLines(merge)
+  changes.push(
+    ...settled.changes,
+    ...registryChanges(old.registries, source.registries),
+    ...serviceChanges({ before, after: await listServices(api) }),
+  )
+  return { changes, conflicts: [...conflicts, ...settled.kept] }
 }
 
 /** Then Compose is left out, which would run again what has done its work. */

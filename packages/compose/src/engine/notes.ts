@@ -1,9 +1,10 @@
 /** What the guest remembers of earlier applies. Reading it starts no program. */
+import type { AppliedModel } from '../core/applied-model.ts'
 import type { TakenFile } from '../core/file-merge.ts'
 import type { WantedImage } from '../core/guest-model.ts'
-import { OWN_FOLDER, type Roster, rosterTextOf } from '../core/guest-scripts.ts'
+import { OWN_FOLDER, parseComposeScript, type Roster, rosterTextOf } from '../core/guest-scripts.ts'
 import { onlyTextOf } from '../core/pax.ts'
-import type { ProjectLogin, RegistrySettings } from '../core/project-source.ts'
+import type { ComposeModel, ProjectLogin, RegistrySettings } from '../core/project-source.ts'
 import { type EngineApi, parseAnswer } from './engine-api.ts'
 import { TOOLS_IMAGE } from './job.ts'
 
@@ -14,6 +15,10 @@ export interface Notes {
   readonly writable: readonly string[]
   /** Also those that are not wanted any more: a volume may still be locked with one. */
   readonly passwords: Texts
+  /** The passwords that were not generated. Older releases record only generated ones. */
+  readonly givenNames?: readonly string[]
+  /** The last model of such a release. A variable that comes back may have its value there. */
+  readonly unrecorded?: AppliedModel | undefined
   readonly logins: readonly ProjectLogin[]
   readonly registries: readonly RegistrySettings[]
   readonly images: readonly WantedImage[]
@@ -52,6 +57,14 @@ export async function readRoster(api: EngineApi): Promise<Roster> {
   return script === undefined
     ? { services: {}, stopped: [] }
     : (parseAnswer(rosterTextOf(script)) as Roster)
+}
+
+/** What Compose was last run with. Undefined before the first apply. */
+export async function readAppliedModel(api: EngineApi): Promise<AppliedModel | undefined> {
+  const script = await readOwn(api, 'compose')
+  if (script === undefined) return undefined
+  const { modelText, environment } = parseComposeScript(script)
+  return { model: parseAnswer(modelText) as ComposeModel, environment }
 }
 
 async function readOwn(api: EngineApi, name: string): Promise<string | undefined> {

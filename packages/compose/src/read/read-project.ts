@@ -21,6 +21,7 @@ import { ProjectRefusedError } from '../errors.ts'
 import { collectFiles } from './collect-files.ts'
 import { createContents } from './contents.ts'
 import { findImages } from './find-images.ts'
+import { findGivenPasswords } from './given-passwords.ts'
 import { pathInside, reasonOf } from './project-folder.ts'
 import type { ReadProjectInit } from './read-init.ts'
 import { Stage } from './stage.ts'
@@ -74,6 +75,7 @@ export async function readProject(init: ReadProjectInit): Promise<ReadProject> {
   const { model: published, ports } = fixPorts(model, ENGINE_PORT, at)
   const { model: moved, named } = movePaths(published, (path) => pathInside(folder, path), at)
   const environment = await secretValuesOf(stage, model, template, at)
+  const given = await findGivenPasswords(stage, model, template)
   const contents = createContents(init.signal)
   const files = await collectFiles(stage, named, contents)
   const images = await findImages({ stage, model: moved, named, contents, at }, init)
@@ -81,7 +83,7 @@ export async function readProject(init: ReadProjectInit): Promise<ReadProject> {
   const passwords = template.passwords.filter((one) =>
     [`\${${one.name}}`, `"environment":"${one.name}"`].some((use) => json.includes(use)),
   )
-  const source = { name, environment, passwords, ports, files, ...images }
+  const source = { name, environment, passwords, ...given, ports, files, ...images }
   return { source, findings: inReadingOrder(findings), open: contents.open }
 }
 

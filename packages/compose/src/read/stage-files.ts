@@ -199,6 +199,7 @@ async function stageIncludes(walk: Walk, outline: Outline, follow: Follow): Prom
     const named = await followAll('env_file', 'env_file.*')
     const own = named.length > 0 ? named : dotEnvOf(stage, base)
     for (const path of own) await stage.addEnvFile(path, '.env', item)
+    stage.includedEnvFiles.unshift(...own)
     const envFiles = [...own, ...walk.envFiles]
     // Compose tells a folder from a file by looking at it.
     await stage.write(join(base, '.mycelium-folder'), '')

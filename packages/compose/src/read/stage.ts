@@ -26,6 +26,8 @@ export class Stage {
   firstFile = ''
   /** Set variables; of this machine. */
   envFiles: readonly string[] = []
+  /** Those of included files, which count only where `envFiles` do not set a variable. */
+  readonly includedEnvFiles: string[] = []
   readonly #root: string
   readonly #init: ReadProjectInit
   /** Compose gets only those of the caller's variables that the files mention. */

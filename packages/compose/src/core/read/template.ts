@@ -92,6 +92,12 @@ export function fillTemplate(
 
 const isCoolifys = (name: string): boolean => GENERATED.test(name) || ADDRESS.test(name)
 
+/** Whether a variable holds a secret, also one that is never generated. */
+export function isPasswordName(name: string): boolean {
+  const isSecret = PASSWORD.test(name) || /(?:_KEY|TOKEN)$/i.test(name)
+  return GENERATED.test(name) || (isSecret && !SWITCH.test(name))
+}
+
 function passwordFor(name: string): WantedPassword | undefined {
   const [, kind, digits = '32'] = GENERATED.exec(name) ?? []
   const length = Number(digits)
