@@ -25,6 +25,12 @@ export interface ReadProjectInit extends AbortOptions {
   readonly findRegistries?: (hosts: readonly string[]) => Promise<readonly RegistrySettings[]>
   /** Of Compose files and env files, with `\n` at the ends of lines. @default UTF-8 */
   readonly decode?: (bytes: Uint8Array) => string
-  /** Hears of Compose's program being fetched, which happens once. */
+  /**
+   * Makes a new folder with mode 0700 in `parent`, for copies of the files that Compose reads.
+   *
+   * @default one with a random name
+   */
+  readonly makeFolder?: (parent: string) => Promise<string>
+  /** Hears of Compose's program being fetched, which happens once, and of slow reading. */
   readonly onProgress?: (line: string) => void
 }

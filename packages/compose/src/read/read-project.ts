@@ -76,6 +76,8 @@ export async function readProject(init: ReadProjectInit): Promise<ReadProject> {
   const { model: moved, named } = movePaths(published, (path) => pathInside(folder, path), at)
   const environment = await secretValuesOf(stage, model, template, at)
   const given = await findGivenPasswords(stage, model, template)
+  // Hashing a large folder takes minutes, and the copies hold secrets.
+  await stage.removeCopies()
   const contents = createContents(init.signal)
   const files = await collectFiles(stage, named, contents)
   const images = await findImages({ stage, model: moved, named, contents, at }, init)

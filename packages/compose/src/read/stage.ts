@@ -1,13 +1,14 @@
 /** A private folder with checked copies of all that Compose reads. See ADR 0042. */
 import { execFile } from 'node:child_process'
-import { mkdir, mkdtemp, readFile, rm, stat, writeFile } from 'node:fs/promises'
-import { homedir, tmpdir } from 'node:os'
+import { mkdir, readFile, stat, writeFile } from 'node:fs/promises'
+import { homedir } from 'node:os'
 import { dirname, join, relative } from 'node:path'
 import { prepareComposeProgram } from '@mycelium/images'
 import { explainComplaints } from '../core/read/complaints.ts'
 import { type Finding, type OutlineEntry, remarksOn, type Spot } from '../core/read/outline.ts'
 import { type EnvRole, outlineEnvFile, unescaped } from '../core/read/variables.ts'
 import { ProjectRefusedError } from '../errors.ts'
+import { makePrivateFolder, type PrivateFolder } from './private-folder.ts'
 import { reasonOf } from './project-folder.ts'
 import type { ReadProjectInit } from './read-init.ts'
 
@@ -28,27 +29,30 @@ export class Stage {
   envFiles: readonly string[] = []
   /** Those of included files, which count only where `envFiles` do not set a variable. */
   readonly includedEnvFiles: string[] = []
-  readonly #root: string
+  readonly #root: PrivateFolder
   readonly #init: ReadProjectInit
   /** Compose gets only those of the caller's variables that the files mention. */
   readonly #words = new Set(['HOME', 'COMPOSE_PROFILES', 'COMPOSE_PROJECT_NAME'])
   readonly #copies = new Map<string, string>()
   #textCount = 0
 
-  private constructor(root: string, folder: string, init: ReadProjectInit) {
+  private constructor(root: PrivateFolder, folder: string, init: ReadProjectInit) {
     this.#root = root
     this.folder = folder
     this.#init = init
   }
 
-  /** In memory where that can be had, since env files hold secrets. */
   static async open(folder: string, init: ReadProjectInit): Promise<Stage> {
-    const makeIn = (above: string): Promise<string> => mkdtemp(join(above, 'mycelium-compose-'))
-    return new Stage(await makeIn('/dev/shm').catch(() => makeIn(tmpdir())), folder, init)
+    return new Stage(await makePrivateFolder(init.makeFolder), folder, init)
+  }
+
+  /** Compose cannot be asked after this. Files can still be read. */
+  async removeCopies(): Promise<void> {
+    await this.#root.remove()
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
-    await rm(this.#root, { recursive: true, force: true })
+    await this.removeCopies()
   }
 
   get environment(): Record<string, string> {
@@ -60,7 +64,7 @@ export class Stage {
 
   /** The copy has the whole path, so that `..` means in it what it means here. */
   copyOf(path: string): string {
-    return join(this.#root, path)
+    return join(this.#root.path, path)
   }
 
   /** @throws {ProjectRefusedError} if anything was refused so far */
@@ -173,12 +177,12 @@ export class Stage {
       }).stdin?.end()
     })
     signal?.throwIfAborted()
-    const text = `${stderr}\n${failure}`.replaceAll(`${cwd}/`, '').replaceAll(this.#root, '')
+    const text = `${stderr}\n${failure}`.replaceAll(`${cwd}/`, '').replaceAll(this.#root.path, '')
     const hasFailed = failure !== ''
     if (hasFailed || !isQuiet)
       explainComplaints({ text, hasFailed, outline, environment, file }, this.findings)
     if (hasFailed) this.check()
-    return stdout.replaceAll(this.#root, '')
+    return stdout.replaceAll(this.#root.path, '')
   }
 }
 

@@ -19,6 +19,7 @@ import { deployProject, planProject } from '../client.ts'
 import type { ProjectSettings } from '../commands.ts'
 import { projectLines } from '../project-lines.ts'
 import { planOnHosts } from './plan-on-hosts.ts'
+import { makeCopiesFolder } from './deploy-copies.ts'
 import { choiceLines, counted, rows, summaryLines, summaryOf, warningLine } from './deploy-lines.ts'
 import { loginFinder, namedLogin } from './deploy-logins.ts'
 import type { ProjectOptions } from './deploy-options.ts'
@@ -144,6 +145,7 @@ async function read(
         warn: (line) => context.note(warningLine(line)),
       }),
     decode: decodeYaml,
+    makeFolder: makeCopiesFolder,
     onProgress: context.note,
     signal: context.signal,
   }).catch((cause: unknown) => {
