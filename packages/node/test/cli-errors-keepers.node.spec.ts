@@ -167,7 +167,7 @@ describe('kv restore', () => {
       [
         'a backup of another network',
         () => restore(nodes.path('backup'), '--yes'),
-        /^the backup is of another network: Qm\w+$/,
+        /^the backup is of another network: Qm\w+, .* To do: .*identity restore.*mycelium init/,
       ],
     ),
     ...table(EXIT_USAGE, 'ERR_SPORES_BACKUP_DAMAGED', [
@@ -249,6 +249,17 @@ describe('kv restore', () => {
       ],
     ]),
   ])
+
+  it('brings the keys of a backup into a new network, and says what it leaves out', async () => {
+    await must('etcd', 'admit', 'app', nodes.path('app'), ...nodes.at('up'))
+    expect(await must(...kv('backup', nodes.path('later')))).toContain('identity backup')
+    await must('init', '--name', 'anew', ...nodes.at('anew'))
+    const said = await must('kv', 'restore', nodes.path('later'), '--yes', ...nodes.at('anew'))
+    expect(said).toMatch(/keys of kv: 1\n.*Left out.*key spaces: etcd-clients\n/s)
+    await using _ = await nodes.start('anew')
+    expect(await must('kv', 'get', 'kept', ...nodes.at('anew'))).toBe('safe\n')
+    expect(await must('nodes', ...nodes.at('anew'))).not.toContain(await nodes.idOf('up'))
+  })
 
   it('changes nothing where it fails, and takes what is whole', async () => {
     expect(groups('own')).toEqual([expect.stringMatching(/^0\./)])

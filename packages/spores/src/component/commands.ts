@@ -153,7 +153,23 @@ export const STATE_COMMANDS = {
     isAudited: true,
     /** Base64. Absent: with what this node has. */
     input: z.lazy(() => z.object({ backup: z.string().optional() })),
-    output: z.lazy(() => z.object({ group: z.string(), revision: digits })),
+    output: z.lazy(() =>
+      z.object({
+        group: z.string(),
+        revision: digits,
+        /** The backup is of another network, so only its keys and values were taken. */
+        imported: z
+          .object({
+            network: z.string(),
+            keyCount: z.int(),
+            etcdKeyCount: z.int(),
+            leftOut: z.array(
+              z.object({ what: z.string(), count: z.int(), names: z.array(z.string()) }),
+            ),
+          })
+          .optional(),
+      }),
+    ),
   },
   'members.list': {
     summary: 'Lists the nodes that keep the shared state.',

@@ -1,6 +1,7 @@
 import { type OfflineContext, type OfflinePart, UsageError } from '@mycelium/component'
 import { NotMemberError } from '@mycelium/identity'
 import { unpackBackup } from '../backup.ts'
+import { importKeys, isUnused } from '../core/import-keys.ts'
 import { BackupDamagedError, NotKeeperError, SporesWireError } from '../errors.ts'
 import { foundGroup, readOwnState, restoreGroup } from '../founding.ts'
 import { newGeneration } from '../group.ts'
@@ -27,20 +28,39 @@ async function kvRestore(
   // Its daemon would never open what was restored.
   if (!keepsState(network.certificate.nodeType)) throw new NotKeeperError()
   const folder = primaryFolder(paths.dataFolder)
-  const state =
-    backup === undefined ? await readOwnState(folder) : stateOf(backup, { network: network.id })
   const generation = newGeneration(random, Date.now())
   try {
+    const { state, imported } =
+      backup === undefined
+        ? { state: await readOwnState(folder) }
+        : await stateOf(backup, { network: network.id, folder })
     const restored = await restoreGroup({ random }, { folder, self: node, state, generation })
-    return { group: restored.group, revision: String(restored.revision) }
+    return {
+      group: restored.group,
+      revision: String(restored.revision),
+      ...(imported && { imported }),
+    }
   } catch (cause) {
     if (backup === undefined || !(cause instanceof SporesWireError)) throw cause
     throw new BackupDamagedError(`its state cannot be read: ${cause.message}`, { cause })
   }
 }
 
-function stateOf(backup: string, { network }: { readonly network: string }): Uint8Array {
+/** Of a backup of another network only the keys count, and only where they replace nothing. */
+async function stateOf(
+  backup: string,
+  { network, folder }: { readonly network: string; readonly folder: string },
+): Promise<{ readonly state: Uint8Array } & Pick<CommandResult<'kv.restore'>, 'imported'>> {
   const { head, state } = unpackBackup(Buffer.from(backup, 'base64'))
-  if (head.network === network) return state
-  throw new UsageError(`the backup is of another network: ${head.network}`)
+  if (head.network === network) return { state }
+  const own = await readOwnState(folder)
+  if (!isUnused(own)) {
+    throw new UsageError(
+      `the backup is of another network: ${head.network}, and this one is in use. To do: in an ` +
+        'empty data folder, mycelium identity restore with the identity of one of its full ' +
+        'nodes, or mycelium init if its keys and values are enough; then kv restore there',
+    )
+  }
+  const { state: merged, ...counts } = importKeys({ own, backup: state })
+  return { state: Buffer.concat([...merged]), imported: { network: head.network, ...counts } }
 }

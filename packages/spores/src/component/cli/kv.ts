@@ -111,6 +111,11 @@ const addBackup: AddCommand = (kv, act) => {
       })
       context.result('mycelium.kv.backup/1', { file, revision }, () => [
         `${file} holds the state as of revision ${revision}`,
+        'If all machines are lost, this file alone restores only keys and values.',
+        context.typed(
+          'For the rest, keep the identity of a full node too: mycelium identity backup FILE',
+        ),
+        'The data in volumes and on the disks of VMs and projects is in neither file.',
       ])
       return EXIT_OK
     }),
@@ -147,10 +152,29 @@ async function restoreState(
   const init = { paths: pathsOf(options), signal: context.signal, offline: context.offline }
   const result = await carryOut('kv.restore', input, init)
   context.result('mycelium.kv.restore/1', result, () => [
+    ...importLines(result),
     `this node keeps the state as of revision ${result.revision}, as group ${result.group}: ` +
       context.typed('start it (mycelium up); the others join it when they meet it'),
   ])
   return EXIT_OK
+}
+
+function importLines({ imported }: CommandResult<'kv.restore'>): string[] {
+  if (imported === undefined) return []
+  const { network, keyCount, etcdKeyCount, leftOut } = imported
+  const rows = leftOut.map(({ what, count, names }) => {
+    const more = count > names.length ? ` and ${count - names.length} more` : ''
+    return inOneLine(`  ${what}: ${names.join(', ')}${more}`)
+  })
+  return [
+    `The backup is of another network, ${network}, so only keys and values were restored.`,
+    `  keys of kv: ${keyCount}`,
+    `  keys of the etcd API: ${etcdKeyCount}`,
+    'Left out, because it belongs to that network:',
+    ...rows,
+    '  memberships, leases and the history of the keys',
+    'To get all of it, run identity restore and then kv restore in an empty data folder.',
+  ]
 }
 
 async function putKey(
