@@ -1,5 +1,5 @@
 import { codeOf, NotReadyError } from '@mycelium/component'
-import type { Call } from './call.ts'
+import { type Call, SHARED_STATE } from './call.ts'
 import type { Context } from './context.ts'
 
 /** So long the next command waits for one whose daemon has died. It outlasts an election. */
@@ -20,9 +20,10 @@ export async function alone<Answer>(
     .acquire(key, { ...init, wait: false }, { signal })
     .catch((error: unknown) => {
       if (codeOf(error) !== 'ERR_LEASE_HELD') throw error
-      call.onProgress(`waiting for another command that changes ${name}`)
+      call.waitFor(`another command that changes ${name}`)
       return leases.acquire(key, init, { signal })
     })
+  call.waitFor(SHARED_STATE)
   try {
     return await work({ ...call, signal: AbortSignal.any([signal, lease.lost]) })
   } catch (cause) {
@@ -30,6 +31,7 @@ export async function alone<Answer>(
     const fix = 'give the command again when mycelium status says that the node is ready'
     throw new NotReadyError(`this node lost the network while it changed ${name}`, { fix, cause })
   } finally {
+    call.waitFor(SHARED_STATE)
     // Otherwise it runs out.
     await lease.release({ signal: AbortSignal.timeout(RELEASE_MS_MAX) }).catch(() => {})
     await lease[Symbol.asyncDispose]()

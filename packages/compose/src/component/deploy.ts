@@ -1,6 +1,6 @@
 /** Each step of a deploy looks at what there is, so the next deploy finishes one that was cut. */
 import { NotReadyError } from '@mycelium/component'
-import { type Call, contentsOf } from './call.ts'
+import { type Call, contentsOf, SHARED_STATE } from './call.ts'
 import type { Input, Result } from './commands.ts'
 import type { Context } from './context.ts'
 import { describeSettled } from './describe.ts'
@@ -25,9 +25,11 @@ export async function deploy(
   const open = contentsOf(call)
   const { changes, conflicts } = await insist(context, record, call, async (engine) => {
     record = await records.change(record, () => ({ stage: 'deploying' }), call)
+    call.waitFor(`the engine of ${record.name} to apply the project`)
     return await engine.apply(sourceOf(input, host), { open, onProgress, signal })
   }).catch(explainingFailure(context, record, call))
   if (found.host !== undefined && !found.isPublished) await publish(context, record, found, call)
+  call.waitFor(SHARED_STATE)
   const { lacksAddress } = found
   record = await records.change(record, () => ({ stage: 'deployed', lacksAddress }), call)
   const project = await describeSettled(context, record, call)
@@ -45,10 +47,12 @@ async function prepareGuest(
   const { name } = record
   if (vm === undefined) {
     call.onProgress(`making the guest of ${name}; the first on a machine takes some minutes`)
+    call.waitFor(`the system and the disk of ${name} to be ready`)
     await context.call('vm.create', newVmOf(record, settings), call)
     return
   }
   const { memoryMebibytes, cpus, backups = vm.backups } = settings
+  call.waitFor(`the hosts of ${name} to change or start its guest`)
   if (memoryMebibytes !== vm.memoryMebibytes || cpus !== vm.cpus) {
     call.onProgress(`restarting the guest of ${name} in its new size`)
     await context.call('vm.change', { name, memoryMebibytes, cpus }, call)
@@ -65,6 +69,7 @@ async function publish(
   call: Call,
 ): Promise<string> {
   const { name: vm } = record
+  call.waitFor(`the gateways to publish the ports of ${vm}`)
   const published =
     ports.length > 0
       ? await context.call('house.publish', { vm, ports, isShared }, call)

@@ -29,6 +29,8 @@ const SURVIVES = {
   restart: 'by starting again with empty volumes',
 } as const
 
+const NO_STANDBY = 'It is protected again when that machine can run it, or when another one joins.'
+
 type Options = Pick<Call, 'signal'>
 
 export async function describe(
@@ -54,6 +56,7 @@ export async function describe(
     urls: published?.urls ?? [],
     notes: [
       ...notesOf(record, vm, conditions),
+      ...(vm && standbyTroubleOf(context, vm) ? [NO_STANDBY] : []),
       ...(vm?.noWayOut ? [vm.noWayOut] : []),
       ...(published?.notes ?? []),
       ...(runs && record.lacksAddress ? [noAddress(house)] : []),
@@ -62,23 +65,26 @@ export async function describe(
   }
 }
 
-/** When its services have started and its backup has all of it, or that has taken too long. */
+/**
+ * When its services have started and its standby has all of it, or that has taken too long. A
+ * standby that cannot be filled is not waited for.
+ */
 export async function describeSettled(
   context: Context,
   record: ProjectRecord,
-  { signal, onProgress }: Call,
+  { signal, waitFor }: Call,
 ): Promise<ProjectView> {
   const { clock, call } = context
   const until = clock.now() + SETTLE_MS_MAX
-  for (let told = ''; ; await pause(SETTLE_LOOK_MS, signal, clock)) {
+  waitFor(`the state of ${record.name}`)
+  for (; ; await pause(SETTLE_LOOK_MS, signal, clock)) {
     signal.throwIfAborted()
     const view = await describe(context, record, await call('house.list', {}, { signal }), {
       signal,
     })
-    const awaited = awaitedOf(view)
+    const awaited = awaitedOf(context, view)
     if (awaited === undefined || clock.now() >= until) return view
-    if (awaited !== told) onProgress(`waiting for ${awaited}`)
-    told = awaited
+    waitFor(awaited)
   }
 }
 
@@ -92,13 +98,43 @@ export function stateOf(
   return stage === 'deployed' ? stateBy(conditions) : 'unfinished'
 }
 
-function awaitedOf({ name, state, services, vm }: ProjectView): string | undefined {
+function awaitedOf(
+  context: Context,
+  { name, state, services, vm }: ProjectView,
+): string | undefined {
   if (state === 'starting') {
     const starting = services.filter(({ condition }) => condition === 'starting')
     return `${starting.map((one) => one.name).join(', ') || name} to be ready`
   }
-  const isFilled = vm?.protectedBy.length === 0 && vm.backups > 0 && vm.hosts.length > 1
-  return state === 'running' && isFilled ? `another machine to have all of ${name}` : undefined
+  if (state !== 'running' || vm === undefined) return undefined
+  const filled = emptyStandbysOf(context, vm).filter(({ obstacle }) => obstacle === undefined)
+  if (filled.length === 0) return undefined
+  return `the standby on ${filled.map(({ node }) => node).join(', ')} to have all of ${name}`
+}
+
+/** The standbys of a running guest if none of them is complete, each with what keeps it empty. */
+function emptyStandbysOf(
+  { fabric }: Context,
+  { state, node: active, hosts, backups, protectedBy, unable = [] }: Vm,
+): { readonly node: string; readonly obstacle: string | undefined }[] {
+  if (state !== 'running' || backups === 0 || protectedBy.length > 0) return []
+  const reached = new Set<string>([fabric.nodeId, ...fabric.peers.map(({ peer }) => peer)])
+  return hosts
+    .filter((node) => node !== active)
+    .map((node) => {
+      const why = unable.find((one) => one.node === node)?.why
+      return {
+        node,
+        obstacle: reached.has(node) ? why && `cannot run it: ${why}` : 'is unreachable',
+      }
+    })
+}
+
+/** Why no standby can be filled. Undefined if one can, or none is needed. */
+function standbyTroubleOf(context: Context, vm: Vm): string | undefined {
+  const standbys = emptyStandbysOf(context, vm)
+  if (standbys.length === 0 || standbys.some(({ obstacle }) => !obstacle)) return undefined
+  return standbys.map(({ node, obstacle }) => `its standby ${node} ${obstacle}`).join('; ')
 }
 
 async function askEngine(
@@ -116,13 +152,15 @@ async function askEngine(
   }
 }
 
-function messageOf({ fabric }: Context, vm: Vm): string {
+function messageOf(context: Context, vm: Vm): string {
   const { state, node, backups, hosts, survive = 'memory', message } = vm
   if (state === 'stopped') return 'its data stays'
   if (state !== 'running') return `its guest: ${message}`
-  const where = `on ${node === fabric.nodeId ? 'this machine' : node}`
+  const where = `on ${node === context.fabric.nodeId ? 'this machine' : node}`
   if (vm.isProtected) return `${where}; survives its death ${SURVIVES[survive]}`
   if (backups === 0) return `${where}, without a backup: nothing survives its death`
+  const trouble = standbyTroubleOf(context, vm)
+  if (trouble) return `${where}; not protected: ${trouble}`
   if (hosts.length > 1) return `${where}; ${message}`
   return `${where}. Nothing survives its death yet: it gets a backup when a machine with room joins`
 }

@@ -53,17 +53,20 @@ export async function withEngine<Answer>(
 export async function withReadyEngine<Answer>(
   context: Context,
   record: ProjectRecord,
-  { signal, onProgress }: Call,
+  { signal, waitFor }: Call,
   work: (engine: ProjectEngine) => Promise<Answer>,
 ): Promise<Answer> {
   const { clock } = context
   const { name } = record
   const until = clock.now() + BOOT_MS_MAX
   return await withEngine(context, record, async (engine) => {
-    for (let told = ''; ; await pause(RETRY_MS, signal, clock)) {
+    for (; ; await pause(RETRY_MS, signal, clock)) {
       signal.throwIfAborted()
       const vm = await guestOf(context, record, { signal })
       checkStarted(vm)
+      waitFor(
+        vm.state === 'running' ? `the engine of ${name}` : `the guest of ${name}: ${vm.message}`,
+      )
       try {
         await engine.ping({ signal })
         break
@@ -73,13 +76,8 @@ export async function withReadyEngine<Answer>(
         if (clock.now() >= until)
           throw new NotReadyError(`${name}: ${(cause as Error).message}`, { fix, cause })
       }
-      const line =
-        vm.state === 'running'
-          ? `waiting for the engine of ${name}`
-          : `waiting for the guest of ${name}: ${vm.message}`
-      if (line !== told) onProgress(line)
-      told = line
     }
+    waitFor(`the engine of ${name}`)
     return await work(engine)
   })
 }

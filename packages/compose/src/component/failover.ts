@@ -30,9 +30,11 @@ export async function failover(
   const { survive = 'memory' } = checkHarmless(await guestOf(context, record, call))
   const before = await describeSettled(context, record, call)
   const from = checkProtected(before)
+  call.waitFor(`the ports of ${name} to answer`)
   const urls = await answering(before.urls)
   const kill = async (): Promise<void> => {
     call.onProgress(`killing the copy of ${name} on ${from}`)
+    call.waitFor(`another machine to take ${name} over`)
     await context.call('vm.failover', { name }, call)
   }
   const killedAt = clock.now()
@@ -113,11 +115,12 @@ async function answering(urls: readonly string[]): Promise<string[]> {
 async function stillSilent(
   { clock }: Context,
   urls: readonly string[],
-  { signal }: Call,
+  { signal, waitFor }: Call,
 ): Promise<readonly string[]> {
   const until = clock.now() + PORT_MS_MAX
   for (let silent = urls; ; await pause(PORT_LOOK_MS, signal, clock)) {
     signal.throwIfAborted()
+    if (silent.length > 0) waitFor(`${silent.join(', ')} to answer again`)
     const heard = await answering(silent)
     silent = silent.filter((url) => !heard.includes(url))
     if (silent.length === 0 || clock.now() >= until) return silent

@@ -12,8 +12,11 @@ export async function logs(
 ): Promise<Result<'project.logs'>> {
   const record = await context.records.get(name, call)
   await withReadyEngine(context, record, call, async (engine) => {
-    for await (const line of engine.logs({ ...wanted, signal: call.signal }))
+    if (wanted.follow) call.waitFor(undefined)
+    for await (const line of engine.logs({ ...wanted, signal: call.signal })) {
+      call.waitFor(undefined)
       await call.send({ type: 'log', ...line })
+    }
   })
   return {}
 }
@@ -39,6 +42,7 @@ export async function exec(
     }
     const started = engine.exec({ ...wanted, stdin: input(), signal })
     const running = await started
+    call.waitFor(undefined)
     let told: OutputStream = 'stdout'
     await send({ type: 'output', stream: told })
     for await (const { stream, bytes } of running.output) {

@@ -1,11 +1,12 @@
 /** What changes a project between deploys. */
 import { codeOf, ConflictError } from '@mycelium/component'
-import type { Call } from './call.ts'
+import { type Call, SHARED_STATE } from './call.ts'
 import type { Input, Result } from './commands.ts'
 import type { Context } from './context.ts'
 import { describeSettled } from './describe.ts'
 import { insist, withEngine } from './engine-access.ts'
 import { checkStarted, explainingFailure, findGuest, guestOf } from './guest.ts'
+import type { ProjectRecord } from './records.ts'
 
 type Chosen = Input<'project.start'>
 type Changed = Result<'project.start'>
@@ -16,7 +17,7 @@ export async function restart(
   call: Call,
 ): Promise<Changed> {
   const record = await context.records.get(name, call)
-  await insist(context, record, call, (engine) => engine.restart(services, call))
+  await switchServices(context, record, { verb: 'restart', services }, call)
   return { project: await describeSettled(context, record, call), changes: [] }
 }
 
@@ -27,8 +28,9 @@ export async function start(
 ): Promise<Changed> {
   const record = await context.records.get(name, call)
   const { state } = await guestOf(context, record, call)
+  call.waitFor(`the guest of ${name} to start`)
   if (state === 'stopped') await context.call('vm.start', { name }, call)
-  await insist(context, record, call, (engine) => engine.start(services, call))
+  await switchServices(context, record, { verb: 'start', services }, call)
   return { project: await describeSettled(context, record, call), changes: [] }
 }
 
@@ -40,10 +42,10 @@ export async function stop(
 ): Promise<Changed> {
   const record = await context.records.get(name, call)
   const { state } = await guestOf(context, record, call)
-  if (services.length > 0)
-    await insist(context, record, call, (engine) => engine.stop(services, call))
+  if (services.length > 0) await switchServices(context, record, { verb: 'stop', services }, call)
   else {
     if (state === 'running') {
+      call.waitFor(`the services of ${name} to stop`)
       // In their order, and each with its time. A broken engine must not keep the guest running.
       await withEngine(context, record, (engine) => engine.stop([], call)).catch(
         (error: unknown) => {
@@ -52,9 +54,22 @@ export async function stop(
         },
       )
     }
+    call.waitFor(`the guest of ${name} to shut down`)
     await context.call('vm.stop', { name }, call)
   }
   return { project: await describeSettled(context, record, call), changes: [] }
+}
+
+async function switchServices(
+  context: Context,
+  record: ProjectRecord,
+  { verb, services }: { readonly verb: 'start' | 'stop' | 'restart' } & Pick<Chosen, 'services'>,
+  call: Call,
+): Promise<void> {
+  await insist(context, record, call, (engine) => {
+    call.waitFor(`${services.join(', ') || `the services of ${record.name}`} to ${verb}`)
+    return engine[verb](services, call)
+  })
 }
 
 export async function update(
@@ -67,6 +82,7 @@ export async function update(
   const changes: string[] = []
   if (only !== 'images') {
     call.onProgress('looking for a newer kernel and engine, with which the guest would restart')
+    call.waitFor(`the newest system for ${name}`)
     const { isRestarted } = await context
       .call('vm.change', { name, renewSystem: true }, call)
       .catch((error: unknown) => {
@@ -77,6 +93,7 @@ export async function update(
     if (isRestarted) changes.push('the guest has a newer system')
   }
   await insist(context, record, call, async (engine) => {
+    call.waitFor(`the engine of ${name} to update the images`)
     if (only !== 'system') changes.push(...(await engine.update(call)).changes)
   }).catch(explainingFailure(context, record, call))
   return { project: await describeSettled(context, record, call), changes }
@@ -99,10 +116,14 @@ export async function remove(
     }
     await records.change(record, () => ({ stage: 'removing' }), call)
     const { vms } = await context.call('house.list', {}, call)
+    call.waitFor(`the gateways to close the ports of ${name}`)
     if (vms.some(({ vm }) => vm === name)) await context.call('house.unpublish', { vm: name }, call)
     call.onProgress(`stopping the guest of ${name}`)
+    call.waitFor(`the guest of ${name} to shut down`)
     await context.call('vm.stop', { name }, call)
+    call.waitFor(`the disks of ${name} to be deleted`)
     await context.call('vm.delete', { name }, call)
+    call.waitFor(SHARED_STATE)
   }
   await records.delete(record, call)
   return { name }

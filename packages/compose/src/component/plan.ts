@@ -51,6 +51,7 @@ export async function plan(
   const known = { isNew, settings, hosts, lacks, noWayOut, changes, warnings, hashPauseMs }
   if (isNew || lacks.length > 0) return known
   if (vm.state === 'running') {
+    call.waitFor(`the engine of ${record.name} to compare the project`)
     try {
       const inside = await withEngine(context, record, (engine) =>
         engine.preview(sourceOf(input, host), call),
@@ -74,6 +75,7 @@ export async function survey(context: Context, input: Deployment, call: Call): P
   const vm = isGuestOf(record, named) ? named : undefined
   const settings = { ...(vm ? settingsOf(vm, record) : defaults), ...wishes }
   const ports = surveyPorts(input, record, await context.call('house.list', {}, call))
+  if (!vm) call.waitFor(`hosts to be chosen for ${name}`)
   const { hosts, lacks, noWayOut, warnings, hashPauseMs } = vm
     ? { ...vm, hashPauseMs: undefined, lacks: unchangeable(settingsOf(vm, record), input) }
     : await context.call('vm.plan', newVmOf(record, settings), call)

@@ -3,7 +3,7 @@ import { AsyncDisposableStack } from '@mycelium/interface/disposal'
 import { pause } from '@mycelium/interface/system'
 import { alone } from './alone.ts'
 import { checkFullNode, holdersOf } from './authority.ts'
-import { type Call, callOf } from './call.ts'
+import { type Call, callOf, SHARED_STATE } from './call.ts'
 import type { Commands, Input, Result } from './commands.ts'
 import type { Context, ProjectsDeps } from './context.ts'
 import { deploy } from './deploy.ts'
@@ -34,7 +34,8 @@ export function createProjects(deps: ProjectsDeps): RunningComponent<Commands> {
     <Given, Answer>(work: Work<Given, Answer>) =>
     async (input: Given, { conversation, signal }: Required<HandlerOptions>): Promise<Answer> => {
       checkFullNode(context)
-      const call = callOf(conversation, AbortSignal.any([signal, stopped.signal]))
+      using call = callOf(conversation, AbortSignal.any([signal, stopped.signal]), deps.clock)
+      call.waitFor(SHARED_STATE)
       return await deps.askState(() => work(context, input, call))
     }
   const changing = <Given extends { readonly name: string }, Answer>(work: Work<Given, Answer>) =>

@@ -79,7 +79,10 @@ export function valueIn(
 const reversed = (text: string): string => text.split('').reverse().join('')
 
 /** What stands between the `parts` in `text`, if each part is taken as early as possible. */
-function earliestSplit([first = '', ...parts]: readonly string[], text: string): string[] | undefined {
+function earliestSplit(
+  [first = '', ...parts]: readonly string[],
+  text: string,
+): string[] | undefined {
   if (!text.startsWith(first)) return undefined
   const values: string[] = []
   let start = first.length

@@ -65,7 +65,10 @@ export function settlePasswords(source: ProjectSource, history: PasswordHistory)
   const settled = withValues(source, kept)
   const passwords = { ...known, ...kept, ...given }
   const next = { model: settled.model, environment: { ...passwords, ...settled.environment } }
-  const settings = running.changedSettings(next, changed.map(([, value]) => value))
+  const settings = running.changedSettings(
+    next,
+    changed.map(([, value]) => value),
+  )
   return {
     source: settled,
     passwords,
@@ -162,13 +165,15 @@ class RunningValues {
     const ofRemoved: (string | undefined)[] = []
     for (const { path, text } of this.#texts) {
       const template = given ? text.split(literal(given)).join(use) : text
-      if (replaceVariables(template, (one) => (one === name ? '' : undefined)) === template) continue
+      if (replaceVariables(template, (one) => (one === name ? '' : undefined)) === template)
+        continue
       const valuesAt = (other: readonly string[]): (string | undefined)[] => {
         const before = this.#byPath.get(keyOf(other))
         return before === undefined ? [] : [valueIn(name, { template, text: before })]
       }
       own.push(...valuesAt(path))
-      for (const service of this.#removedServices) ofRemoved.push(...valuesAt(path.with(1, service)))
+      for (const service of this.#removedServices)
+        ofRemoved.push(...valuesAt(path.with(1, service)))
     }
     const distinct = (values: readonly (string | undefined)[]): string[] =>
       [...new Set(values)].filter((value) => value !== undefined)

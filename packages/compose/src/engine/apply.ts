@@ -72,7 +72,11 @@ const loginsOf = (source: ProjectSource, notes: Notes): Notes['logins'] => [
   ...new Map([...notes.logins, ...source.logins].map((one) => [one.registry, one])).values(),
 ]
 
-async function settle(api: EngineApi, source: ProjectSource, notes: Notes): Promise<SettledPasswords> {
+async function settle(
+  api: EngineApi,
+  source: ProjectSource,
+  notes: Notes,
+): Promise<SettledPasswords> {
   return settlePasswords(source, { ...notes, applied: await readAppliedModel(api) })
 }
 
@@ -136,7 +140,11 @@ export async function apply(api: EngineApi, applying: Applying): Promise<Project
   )
 }
 
-async function write(job: Job, given: Applying, archives: Notes['archives']): Promise<ProjectChanges> {
+async function write(
+  job: Job,
+  given: Applying,
+  archives: Notes['archives'],
+): Promise<ProjectChanges> {
   const { api } = job
   const old = await readNotes(api) // only now nobody else writes them
   const { source, ...settled } = await settle(api, given.source, old)

@@ -10,6 +10,7 @@ import type {
 } from '../core/project-source.ts'
 import { mapValues, type NamedPath } from '../core/read/move-paths.ts'
 import { type RemarksAt, remarksOn } from '../core/read/outline.ts'
+import type { WaitNotice } from '../wait-notice.ts'
 import type { Contents } from './contents.ts'
 import type { ReadProjectInit } from './read-init.ts'
 import type { Stage } from './stage.ts'
@@ -20,17 +21,19 @@ interface ImageSearch {
   readonly named: readonly NamedPath[]
   readonly contents: Contents
   readonly at: RemarksAt
+  readonly notice: WaitNotice
 }
 
 const BASE_IMAGE = /^[ \t]*FROM\s+(?:--\S+\s+)*(\S+)/gim
 
 export async function findImages(
-  { stage, model, named, contents, at }: ImageSearch,
+  { stage, model, named, contents, at, notice }: ImageSearch,
   init: ReadProjectInit,
 ): Promise<Pick<ProjectSource, 'model' | 'archives' | 'logins' | 'registries'>> {
   const archives: ImageArchive[] = []
   const archived = new Set<string>()
   for (const path of init.archives ?? []) {
+    notice.waitFor(`${basename(path)} to be read`)
     try {
       for (const name of await listArchivedImages(path, init)) archived.add(keyOf(name))
       archives.push({ name: basename(path), ...(await contents.add(await realpath(path))) })
@@ -38,6 +41,8 @@ export async function findImages(
       remarksOn({ file: '' }, stage.findings).refuse((error as Error).message)
     }
   }
+  // A line would disturb a prompt for a password.
+  notice.waitFor(undefined)
   const pulled: string[] = []
   const recipes: string[] = []
   const services = mapValues(model.services, (service, name) => {

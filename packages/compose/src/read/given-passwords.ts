@@ -37,7 +37,9 @@ function passwordsUsedBy({ outline }: Stage, { services, secrets = {} }: Compose
   const off = entriesAt(outline, 'services.*.profiles')
     .map(({ path }) => path[1] ?? '')
     .filter((service) => !Object.hasOwn(services, service))
-  const active = outline.filter(({ path }) => path[0] !== 'services' || !off.includes(path[1] ?? ''))
+  const active = outline.filter(
+    ({ path }) => path[0] !== 'services' || !off.includes(path[1] ?? ''),
+  )
   const used = [
     ...usesIn(active).filter(({ isAccident }) => !isAccident),
     ...settingsIn(active).filter(({ value }) => value === undefined),

@@ -1,6 +1,7 @@
 import { realpath, stat } from 'node:fs/promises'
 import { dirname } from 'node:path'
 import { ENGINE_PORT, hostArchitecture } from '@mycelium/images'
+import { createSystemClock } from '@mycelium/interface/system'
 import type { ComposeModel, OpenContent, ProjectSource } from '../core/project-source.ts'
 import { fixPorts } from '../core/read/fix-ports.ts'
 import { judgeModel } from '../core/read/judge-model.ts'
@@ -18,6 +19,7 @@ import { type FilledTemplate, fillTemplate, withVariables } from '../core/read/t
 import { projectNameOf, tidyModel } from '../core/read/tidy-model.ts'
 import { settingsIn, usesIn } from '../core/read/variables.ts'
 import { ProjectRefusedError } from '../errors.ts'
+import { WaitNotice } from '../wait-notice.ts'
 import { collectFiles } from './collect-files.ts'
 import { createContents } from './contents.ts'
 import { findImages } from './find-images.ts'
@@ -79,8 +81,10 @@ export async function readProject(init: ReadProjectInit): Promise<ReadProject> {
   // Hashing a large folder takes minutes, and the copies hold secrets.
   await stage.removeCopies()
   const contents = createContents(init.signal)
+  using notice = new WaitNotice(createSystemClock(), init.onProgress ?? (() => {}))
+  notice.waitFor('the files of the project to be read')
   const files = await collectFiles(stage, named, contents)
-  const images = await findImages({ stage, model: moved, named, contents, at }, init)
+  const images = await findImages({ stage, model: moved, named, contents, at, notice }, init)
   const json = JSON.stringify(model)
   const passwords = template.passwords.filter((one) =>
     [`\${${one.name}}`, `"environment":"${one.name}"`].some((use) => json.includes(use)),

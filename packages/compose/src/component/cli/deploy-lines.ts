@@ -84,7 +84,11 @@ export function summaryLines(summary: Summary): string[] {
       [...paths, ...archives],
       `${counted(fileCount + archives.length, 'file')}, ${size}`,
     ),
-    ...row('passwords', passwords, 'made once unless the project has a value, and kept in the guest'),
+    ...row(
+      'passwords',
+      passwords,
+      'made once unless the project has a value, and kept in the guest',
+    ),
     ...rows(
       '',
       passwords.length > 0 ? [`see them: mycelium exec ${summary.name} SERVICE env`] : [],
