@@ -203,6 +203,18 @@ describe.skipIf(lack)(`a project's engine${lack}`, { timeout: 300_000 }, () => {
     )
   })
 
+  it('keeps a given password that was not recorded, as by an older release', async () => {
+    await apply(project({ db: { environment: { GIVEN: "it's $$old" } } }))
+    const passwords = [{ name: 'GIVEN_PW', form: 'hex', length: 24 }] as const
+    expect(
+      await foreseen(project({ db: { environment: { GIVEN: '${GIVEN_PW}' } } }, { passwords })),
+    ).toEqual({
+      changes: [],
+      conflicts: [expect.stringContaining('GIVEN_PW: not set here')],
+    })
+    expect(await sh('db', 'echo "$GIVEN"')).toBe("it's $old\n")
+  })
+
   it('finishes an apply that was killed, also with newer edits', async () => {
     let round = 0
     const next = (): ProjectSource => {

@@ -292,6 +292,28 @@ describe('templates', () => {
     expect(source.model.services['web']?.environment).toMatchObject({ URL: 'me:a' })
   })
 
+  it('tell which passwords are given and which are not, of the services that run', async () => {
+    const { source } = await read(
+      {
+        'compose.yaml': `include: [db/db.yaml]\n${web(
+          'command: ["${A_PASS}", "${B_PASS:-b}", "${SMTP_PASSWORD}", "${C_PASS}", "${MODE}"]',
+          'environment: [API_TOKEN, D_PASS, "E=${E_PASS}", "F=${F_PASS}", "G=${G_PASS}"]',
+          'secrets: [root]',
+        )}  off: {image: off, profiles: [off], command: "\${OFF_PASS:-x}"}
+secrets: {root: {environment: ROOT}}`,
+        '.env': "A_PASS='a$b'\nMODE=1\nUNUSED_PASS=1\nE_PASS=\nF_PASS=${C_PASS}\nROOT=r\nG_PASS=x",
+        'db/db.yaml': 'services: {db: {image: db, command: ["${DB_PASS}"]}}',
+        'db/.env': 'DB_PASS=db\nA_PASS=other',
+      },
+      { environment: { API_TOKEN: 't', G_PASS: 'shell' } },
+    )
+    expect(source.givenPasswords).toEqual({
+      ...{ A_PASS: 'a$b', E_PASS: '', G_PASS: 'shell' },
+      ...{ API_TOKEN: 't', DB_PASS: 'db', ROOT: 'r' },
+    })
+    expect(source.unsetPasswords).toEqual(['B_PASS', 'SMTP_PASSWORD', 'D_PASS'])
+  })
+
   it("of Coolify's kind get addresses, ports and volumes", async () => {
     const { source } = await read({
       'compose.yaml': `# port: 3000\n${web(

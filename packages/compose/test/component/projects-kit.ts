@@ -1,0 +1,245 @@
+/**
+ * The component on one node, with a real identity, shared state and leases. VMs and the LAN are
+ * records in memory, and time passes only when a test says so.
+ */
+import { randomBytes } from 'node:crypto'
+import { mkdtemp, rm } from 'node:fs/promises'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { type KnownOffer, NotReadyError, type OptionsOf, UsageError } from '@mycelium/component'
+import { createMembership, createSigner, type Membership, nodeIdOf } from '@mycelium/identity'
+import { createMemoryStore } from '@mycelium/identity/testing'
+import type { Clock, NodeId } from '@mycelium/interface'
+import { createSystemClock } from '@mycelium/interface/system'
+import { createMemoryTransports } from '@mycelium/interface/testing'
+import { createPrimary, foundGroup, type Primary } from '@mycelium/spores'
+import { HOUSE_COMMANDS, VM_COMMANDS } from '@mycelium/vms'
+import { afterAll, beforeAll, expect, onTestFinished, vi } from 'vitest'
+import {
+  type Commands,
+  PROJECT_COMMANDS,
+  PROJECTS_PREFIX,
+  type ProjectSettings,
+  type ProjectView,
+  type Result,
+} from '../../src/component/commands.ts'
+import type { House, ProjectsDeps, Vm } from '../../src/component/context.ts'
+import type { DaemonMessage } from '../../src/component/messages.ts'
+import { createProjects } from '../../src/component/running.ts'
+import type { ProjectSource } from '../../src/core/project-source.ts'
+import { sourceOf } from '../engine/engine-kit.ts'
+import { ManualClock } from '../manual-clock.ts'
+import { StandInEngine } from './stand-in-engine.ts'
+
+export const OTHER: NodeId = nodeIdOf(createSigner(randomBytes(32)).publicKey)
+export const SHOP: ProjectSource = sourceOf({ db: {}, web: {} })
+export const name = SHOP.name
+
+const logger = { log: (): void => {} }
+const BELOW = { ...VM_COMMANDS, ...HOUSE_COMMANDS }
+let shared: { readonly membership: Membership; readonly primary: Primary; readonly folder: string }
+
+/** Starts the shared state for the tests of one file. */
+export function useSharedState(): void {
+  beforeAll(async () => {
+    const membership = await createMembership({ store: createMemoryStore() })
+    await membership.createNetwork({ name: 'garden' })
+    const folder = await mkdtemp(join(tmpdir(), 'projects-'))
+    await foundGroup({}, { folder, self: membership.node })
+    const clock: Clock = createSystemClock()
+    const transport = () => createMemoryTransports({ clock }, [membership.node]).transports[0]!
+    const transports = { raft: transport(), primary: transport(), leases: transport() }
+    const policy = { refusal: () => undefined, membersRefusal: () => undefined }
+    const primary = createPrimary({ clock, logger, policy, transports }, { folder })
+    shared = { membership, primary, folder }
+    await primary.start()
+    await primary.ready()
+  })
+  afterAll(async () => {
+    await shared.primary.stop()
+    await shared.membership[Symbol.asyncDispose]()
+    await rm(shared.folder, { recursive: true })
+  })
+}
+
+export class ProjectsKit {
+  readonly self = shared.membership.node
+  readonly state = shared.primary.state
+  readonly clock = new ManualClock()
+  readonly house: House = { vms: [] }
+  /** What a new guest is like, beside its settings. */
+  newGuest: Partial<Vm> = {}
+  vm: Vm | undefined
+  engine!: StandInEngine
+  isEngineReached = true
+  /** The certificate that the guest names on its console. @default that of its engine */
+  namedCertificate: string | undefined
+  lacks: string[] = []
+  peers = [{ peer: OTHER }]
+  offers: KnownOffer[] = []
+  /** Overrides what the membership says of this node and its network. */
+  network: { isAuthority?: boolean; authorities?: NodeId[] } = {}
+  /** Runs before a command of the layer below, which it may delay or fail. */
+  readonly before: Partial<Record<keyof typeof BELOW, () => unknown>> = {}
+  /** The commands that changed a VM or the LAN. */
+  readonly changes: string[] = []
+  /** Lines of progress. */
+  readonly lines: string[] = []
+  readonly messages: (DaemonMessage | string)[] = []
+  /** What the caller sends. */
+  readonly answers: unknown[] = []
+  readonly component = createProjects(this.#deps())
+  readonly #ended = new AbortController()
+  readonly #commands: Promise<unknown>[] = []
+
+  constructor() {
+    onTestFinished(async () => {
+      this.#ended.abort()
+      await Promise.allSettled(this.#commands)
+      await this.component[Symbol.asyncDispose]?.()
+      ;(this.engine as StandInEngine | undefined)?.close()
+      const all = { type: 'delete', range: { prefix: PROJECTS_PREFIX } } as const
+      await this.state.transact({ compare: [], success: [all] })
+    })
+  }
+
+  /** Checks input and result by the command's schemas, as a daemon does. */
+  run<Name extends keyof Commands>(
+    command: Name,
+    input: OptionsOf<Commands[Name]>,
+  ): Promise<Result<Name>> {
+    const conversation = {
+      send: (message: DaemonMessage | Uint8Array): Promise<void> => {
+        if (message instanceof Uint8Array) this.messages.push(Buffer.from(message).toString())
+        else if (message.type === 'progress') this.lines.push(message.line)
+        else this.messages.push(message)
+        return Promise.resolve()
+      },
+      receive: () => Promise.resolve(this.answers.shift() ?? { type: 'end' }),
+    }
+    const spec = PROJECT_COMMANDS[command]
+    const handler = this.component.handlers[command] as (...args: unknown[]) => Promise<unknown>
+    const done = handler(spec.input.parse(input), {
+      conversation,
+      signal: this.#ended.signal,
+    }).then((result) => spec.output.parse(result) as Result<Name>)
+    this.#commands.push(done.catch(() => {}))
+    return done
+  }
+
+  plan(source = SHOP, wishes: ProjectSettings = {}): Promise<Result<'project.plan'>> {
+    return this.run('project.plan', { name, source: source as never, wishes })
+  }
+
+  deploy(source = SHOP, wishes: ProjectSettings = {}): Promise<Result<'project.deploy'>> {
+    return this.run('project.deploy', { name, source: source as never, wishes })
+  }
+
+  async view(): Promise<ProjectView> {
+    return (await this.run('project.list', { name })).projects[0]!
+  }
+
+  changeVm(change: Partial<Vm>): void {
+    this.vm = { ...this.vm!, ...change }
+  }
+
+  /** Lets one timer after the other fire until `check` passes. */
+  async until(check: () => unknown): Promise<void> {
+    const attempt = async (): Promise<void> => {
+      try {
+        await check()
+      } catch (error) {
+        this.clock.skipToNextTimer()
+        throw error
+      }
+    }
+    await vi.waitFor(attempt, { interval: 1, timeout: 100_000 })
+  }
+
+  async untilSaid(line: string): Promise<void> {
+    await this.until(() => expect(this.lines).toContain(line))
+  }
+
+  /** Lets time pass until a command ends, and calls `meanwhile` after each timer. */
+  async finish<Answer>(command: Promise<Answer>, meanwhile = (): void => {}): Promise<Answer> {
+    let isSettled = false
+    void Promise.allSettled([command]).then(() => (isSettled = true))
+    await this.until(() => {
+      meanwhile()
+      expect(isSettled).toBe(true)
+    })
+    return await command
+  }
+
+  #deps(): ProjectsDeps {
+    const { membership, primary } = shared
+    const seed = membership.nodePrivateKey().subarray(0, 32)
+    const status = (): object => ({ network: { ...membership.status().network, ...this.network } })
+    const peers = (): object[] => this.peers
+    const deps = {
+      ...{ clock: this.clock, logger, seed, signer: createSigner(seed) },
+      ...{ state: primary.state, leases: primary.leases, network: membership.status().network?.id },
+      membership: { node: membership.node, state: membership.state, status },
+      fabric: Object.defineProperty({ nodeId: membership.node }, 'peers', { get: peers }),
+      directory: {
+        offersOf: (wanted: string) => this.offers.filter((one) => one.service === wanted),
+      },
+      askState: (ask: () => unknown) => ask(),
+      connectVm: () =>
+        this.isEngineReached
+          ? this.engine.connect()
+          : Promise.reject(new NotReadyError('no route')),
+      call: async (command: keyof typeof BELOW, input: object): Promise<unknown> => {
+        const checked = BELOW[command].input.parse(input) as Record<string, unknown>
+        await this.before[command]?.()
+        return this.#answer(command, checked)
+      },
+    }
+    return deps as unknown as ProjectsDeps
+  }
+
+  #answer(command: keyof typeof BELOW, input: Record<string, unknown>): unknown {
+    if (command === 'house.list') return this.house
+    if (command === 'vm.plan') return { hosts: [this.self, OTHER], lacks: [...this.lacks] }
+    if (command === 'vm.console') {
+      const named = this.namedCertificate ?? this.engine.fingerprint
+      return { lines: [`guest: engine certificate sha256 ${named}`] }
+    }
+    if (command === 'vm.show') {
+      if (this.vm === undefined) throw new UsageError('there is no such VM')
+      return { vm: this.vm }
+    }
+    this.changes.push(command)
+    if (command === 'vm.create') this.#create(input)
+    if (command === 'vm.delete') this.vm = undefined
+    if (command === 'vm.start') this.changeVm({ state: 'running' })
+    if (command === 'vm.stop') this.changeVm({ state: 'stopped' })
+    if (command === 'vm.change' || command === 'vm.protect') this.changeVm(input)
+    if (command === 'house.unpublish') this.house.vms = []
+    if (command === 'house.publish') {
+      const host = input['isShared'] ? 'shared.local' : 'shop.local'
+      const published = { vm: name, host, ports: input['ports'], urls: [], names: [], standbys: [] }
+      this.house.vms = [published as unknown as House['vms'][number]]
+      return published
+    }
+    return { isRestarted: input['renewSystem'] }
+  }
+
+  #create({ bootFiles, ...input }: Record<string, unknown>): void {
+    this.engine = new StandInEngine((bootFiles as Record<string, string>)['ca.pem']!)
+    this.vm = VM_COMMANDS['vm.create'].output.shape.vm.parse({
+      ...input,
+      ...{ state: 'running', node: this.self, hosts: [this.self, OTHER], protectedBy: [OTHER] },
+      ...{ isProtected: true, accelerator: 'tcg', epoch: '1', message: 'protected' },
+      ...this.newGuest,
+    })
+  }
+}
+
+/** With {@link SHOP} or another source deployed, and nothing recorded of that. */
+export async function deployed(source = SHOP, wishes: ProjectSettings = {}): Promise<ProjectsKit> {
+  const kit = new ProjectsKit()
+  await kit.deploy(source, wishes)
+  kit.changes.length = kit.lines.length = 0
+  return kit
+}

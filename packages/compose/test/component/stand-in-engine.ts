@@ -1,0 +1,203 @@
+/** Answers as a guest's Docker engine, with the shell of a job and Compose, and runs nothing. */
+import { createHash, generateKeyPairSync, X509Certificate } from 'node:crypto'
+import { once } from 'node:events'
+import type { IncomingMessage, ServerResponse } from 'node:http'
+import { createServer, type Server } from 'node:https'
+import { type AddressInfo, connect, type Socket } from 'node:net'
+import { basename } from 'node:path'
+import type { Duplex } from 'node:stream'
+import { text } from 'node:stream/consumers'
+import { buildCertificate } from '@mycelium/rhizomorph'
+import { replaceVariables } from '../../src/core/applied-model.ts'
+import { parseComposeScript } from '../../src/core/guest-scripts.ts'
+import type { ComposeModel, ComposeService } from '../../src/core/project-source.ts'
+import type { Container } from '../../src/engine/containers.ts'
+
+type State = { -readonly [Key in keyof Container['State']]: Container['State'][Key] }
+type StandInContainer = Container & { readonly State: State; readonly environment: object }
+
+const JOB_COMMAND = /\{ \{ (.*?)\n\} < \/dev\/null 2>&1; echo "([\w-]+)\$\?"; \}\n/s
+
+function frame(stream: 1 | 2, content: string): Buffer {
+  const header = Buffer.of(stream, 0, 0, 0, 0, 0, 0, 0)
+  header.writeUInt32BE(Buffer.byteLength(content), 4)
+  return Buffer.concat([header, Buffer.from(content)])
+}
+
+function tarOf(content: string): Buffer {
+  const header = Buffer.alloc(512)
+  header.write(Buffer.byteLength(content).toString(8).padStart(11, '0'), 124)
+  return Buffer.concat([header, Buffer.from(content)])
+}
+
+export class StandInEngine {
+  /** The files of the guest's own folder, by name. */
+  readonly files = new Map<string, string>()
+  /** By service. */
+  readonly containers = new Map<string, StandInContainer>()
+  /** The contents of the archives that were loaded. */
+  readonly loaded: string[] = []
+  readonly terminalSizes: string[] = []
+  /** Images that a pull would replace. */
+  readonly outdated = new Set<string>()
+  /** Is called with each run of Compose. It may delay it, or return its error. */
+  onCompose: (words: readonly string[]) => Promise<string | undefined> | string | undefined = () =>
+    undefined
+  readonly fingerprint: string
+  readonly #server: Server
+  readonly #listening: Promise<unknown>
+  readonly #sockets = new Set<Socket>()
+  readonly #watchers = new Set<ServerResponse>()
+  readonly #imageVersions = new Map<string, number>()
+  #count = 0
+
+  /** @param ca - only clients with a certificate of this CA are served */
+  constructor(ca: string) {
+    const { publicKey, privateKey: issuerKey } = generateKeyPairSync('ed25519')
+    const cert = buildCertificate({ subject: 'engine', issuer: 'engine', publicKey, issuerKey })
+    const key = issuerKey.export({ type: 'pkcs8', format: 'pem' })
+    this.fingerprint = createHash('sha256').update(new X509Certificate(cert).raw).digest('hex')
+    this.#server = createServer({ ca, cert, key, requestCert: true, keepAliveTimeout: 0 })
+      .on(
+        'request',
+        (request, response) => void this.#answer(request, response).catch(() => response.destroy()),
+      )
+      .on(
+        'upgrade',
+        (request, socket) => void this.#attach(request, socket).catch(() => socket.destroy()),
+      )
+    this.#listening = once(this.#server.listen(0, '127.0.0.1'), 'listening')
+  }
+
+  async connect(): Promise<Duplex> {
+    await this.#listening
+    const socket = connect({
+      port: (this.#server.address() as AddressInfo).port,
+      host: '127.0.0.1',
+    })
+    this.#sockets.add(socket.on('error', () => {}).setNoDelay())
+    await once(socket, 'connect')
+    return socket
+  }
+
+  /** Ends all connections, as a boot does. */
+  disconnect(): void {
+    for (const socket of this.#sockets) socket.destroy()
+  }
+
+  close(): void {
+    this.disconnect()
+    this.#server.close()
+  }
+
+  change(service: string, state: Partial<State>): void {
+    Object.assign(this.containers.get(service)!.State, state)
+    for (const watcher of this.#watchers) watcher.write('{}\n')
+  }
+
+  async #answer(request: IncomingMessage, response: ServerResponse): Promise<void> {
+    const { pathname, searchParams: query } = new URL(request.url ?? '', 'https://engine')
+    const [, , kind = '', id = '', verb = ''] = pathname.split('/').map(decodeURIComponent)
+    const body = await text(request)
+    const end = (answer: unknown, status = 200): void =>
+      void response.writeHead(status).end(Buffer.isBuffer(answer) ? answer : JSON.stringify(answer))
+    const all = [...this.containers.values()]
+    const container = all.find(({ Id }) => Id === id)
+    switch (verb === '' ? `${kind}/${id}` : `${kind}/*/${verb}`) {
+      case 'info/':
+        return end({ RegistryConfig: { IndexConfigs: {} } })
+      case 'events/':
+        this.#watchers.add(response)
+        return response.flushHeaders()
+      case 'containers/json':
+        return end(query.get('filters')?.includes('notes') ? [{ Id: 'notes' }] : all)
+      case 'containers/*/json':
+        return container ? end(container) : end({ message: 'No such container' }, 404)
+      case 'containers/*/archive': {
+        const content = this.files.get(basename(query.get('path') ?? ''))
+        return content ? end(tarOf(content)) : end({ message: 'Could not find the file' }, 404)
+      }
+      case 'containers/*/logs':
+        return end(frame(1, `${container?.Name} says hello\n`))
+      case 'images/*/json':
+        return end({ Id: this.#imageId(id), RepoDigests: ['pulled'] })
+      case 'images/create': {
+        const image = query.get('fromImage') ?? ''
+        if (this.outdated.delete(image)) this.#imageVersions.set(image, ++this.#count)
+        return end({})
+      }
+      case 'images/load':
+        this.loaded.push(body)
+        return end(Buffer.from('{"stream":"Loaded image: loaded:1"}\n'))
+      case 'exec/*/json':
+        return end({ ExitCode: 7 })
+      case 'exec/*/resize':
+        this.terminalSizes.push(`${query.get('h')}x${query.get('w')}`)
+        return end({})
+      default:
+        return end({ Id: 'other' })
+    }
+  }
+
+  #imageId(name: string): string {
+    return `${name}#${this.#imageVersions.get(name) ?? 0}`
+  }
+
+  async #attach({ url = '' }: IncomingMessage, socket: Duplex): Promise<void> {
+    socket.on('error', () => {})
+    socket.write('HTTP/1.1 101 UPGRADED\r\nConnection: Upgrade\r\nUpgrade: tcp\r\n\r\n')
+    let input = ''
+    for await (const chunk of socket.iterator({ destroyOnReturn: false })) {
+      input += String(chunk)
+      // The command of `exec` repeats one line of its input.
+      const line = url.includes('/exec/') ? /\w+\n/.exec(input)?.[0] : undefined
+      if (line) return void socket.end(Buffer.concat([frame(1, line), frame(2, 'done\n')]))
+      const [whole, script = '', mark] = JOB_COMMAND.exec(input) ?? []
+      if (whole === undefined) continue
+      input = ''
+      const error = await this.#run(script)
+      socket.write(frame(1, error ? `${error}\n${mark}1\n` : `${mark}0\n`))
+    }
+  }
+
+  async #run(script: string): Promise<string | undefined> {
+    const [, path, content] = /^cat > '(.*?)' <<.*?\n(.*\n).*$/s.exec(script) ?? []
+    if (path !== undefined) return void this.files.set(basename(path), content ?? '')
+    const [program, ...words] = script.slice(1, -1).split("' '")
+    if (program === 'commit')
+      for (const name of words) this.files.set(name, this.files.get(`${name}.next`) ?? '')
+    if (program !== 'sh') return undefined
+    return (await this.onCompose(words.slice(1))) ?? void this.#compose(words.slice(1))
+  }
+
+  #compose(words: readonly string[]): void {
+    const { modelText, environment } = parseComposeScript(this.files.get('compose') ?? '')
+    const { services } = JSON.parse(modelText, (_, value: unknown) =>
+      typeof value === 'string' ? replaceVariables(value, (name) => environment[name]) : value,
+    ) as ComposeModel
+    for (const name of this.containers.keys()) if (!(name in services)) this.containers.delete(name)
+    const named = words.includes('--') ? words.slice(words.indexOf('--') + 1) : []
+    for (const name of named.length > 0 ? named : Object.keys(services)) {
+      if (!this.containers.has(name) || words.includes('--force-recreate'))
+        this.containers.set(name, this.#create(name, services[name]!))
+      const isRunning = this.containers.get(name)?.State.Status === 'running'
+      if (words[0] === 'stop') this.change(name, { Status: 'exited' })
+      else if (words[0] === 'restart' || !(isRunning || words.includes('--no-start')))
+        this.change(name, { Status: 'running', StartedAt: `start ${++this.#count}` })
+    }
+  }
+
+  #create(name: string, service: ComposeService): StandInContainer {
+    const { image = '', labels, environment = {}, healthcheck } = service
+    const Labels = { ...labels, 'com.docker.compose.service': name }
+    const times = { StartedAt: '', FinishedAt: '' }
+    const health = healthcheck === undefined ? {} : { Health: { Status: 'starting' as const } }
+    return {
+      ...{ Id: `id-${++this.#count}`, Name: name, Created: new Date(this.#count).toISOString() },
+      Image: this.#imageId(image),
+      Config: { Image: image, Tty: false, Labels },
+      State: { Status: 'created', ExitCode: 0, Error: '', ...times, ...health },
+      environment,
+    }
+  }
+}

@@ -1,0 +1,130 @@
+import { describe, expect, it } from 'vitest'
+import { composeScript, parseComposeScript } from '../../src/core/guest-scripts.ts'
+import type { ComposeService, ProjectSource } from '../../src/core/project-source.ts'
+import { type PasswordHistory, settlePasswords } from '../../src/core/settle-passwords.ts'
+import { sourceOf } from '../engine/engine-kit.ts'
+
+type Services = Readonly<Record<string, ComposeService>>
+
+const db = (environment: Record<string, string>): Services => ({ db: { environment } })
+const wanting = (services: Services, ...names: string[]): ProjectSource =>
+  sourceOf(services, { passwords: names.map((name) => ({ name, form: 'hex', length: 8 })) })
+
+/** By default as an older release leaves it, which records no given password. */
+function after(services: Services, rest: Partial<PasswordHistory> = {}): PasswordHistory {
+  const { passwords = {} } = rest
+  const applied = { model: sourceOf(services).model, environment: passwords }
+  return { passwords, applied, ...rest }
+}
+const RECORDED = { passwords: { A_PW: 'old' }, givenNames: ['A_PW'] }
+
+describe('a password that is not set', () => {
+  it.each<[string, Services, Services]>([
+    ['a setting', db({ P: 'o$$l d' }), db({ P: '${A_PW}' })],
+    ['a URL', db({ P: 'x://u:o$$l d@host' }), db({ P: 'x://u:${A_PW}@${MYCELIUM_HOST}' })],
+    ['a command', { db: { command: ['-p', 'o$$l d'] } }, { db: { command: ['-p', '${A_PW}'] } }],
+    ['a renamed service', db({ P: 'o$$l d' }), { sql: { environment: { P: '${A_PW}' } } }],
+  ])('keeps what an older release has put into %s', (_, before, now) => {
+    expect(settlePasswords(wanting(now, 'A_PW'), after(before))).toMatchObject({
+      passwords: { A_PW: 'o$l d' },
+      givenNames: ['A_PW'],
+      toGenerate: [],
+      changes: [],
+    })
+  })
+
+  it('keeps the value of a secret', () => {
+    const model = { services: {}, secrets: { key: { environment: 'A_PW' } } }
+    const source = { ...wanting({}, 'A_PW'), model }
+    const history = { passwords: {}, applied: { model, environment: { A_PW: 'old' } } }
+    expect(settlePasswords(source, history).source.environment).toEqual({ A_PW: 'old' })
+  })
+
+  it('is written as if it were given, and an escaped variable is not', () => {
+    const source = wanting(db({ P: '${A_PW}', Q: '$${A_PW}' }), 'A_PW')
+    const { model } = settlePasswords(
+      source,
+      after({}, { ...RECORDED, passwords: { A_PW: '$&' } }),
+    ).source
+    expect(model.services['db']?.environment).toEqual({ P: '$$&', Q: '$${A_PW}' })
+  })
+
+  it('keeps what the services have, if an older release has changed it since the record', () => {
+    const source = wanting(db({ P: '${A_PW}' }), 'A_PW')
+    const history = after(db({ P: 'newer' }), { passwords: { A_PW: 'generated' } })
+    expect(settlePasswords(source, history).passwords).toEqual({ A_PW: 'newer' })
+  })
+
+  it('stays a variable if it was generated, also where it replaces another', () => {
+    const passwords = { A_PW: 'a', B_PW: 'b' }
+    const source = wanting(db({ P: '${A_PW}' }), 'A_PW')
+    for (const P of ['${A_PW}', '${B_PW}']) {
+      const settled = settlePasswords(source, after(db({ P }), { passwords }))
+      expect(settled).toMatchObject({ source, passwords, toGenerate: [], kept: [] })
+    }
+  })
+
+  it.each<[string, PasswordHistory]>([
+    ['a new project', { passwords: {}, applied: undefined }],
+    ['a new setting', after(db({ OTHER: 'x' }))],
+    ['a changed text, where all passwords are recorded', after(db({ P: 'x://h' }), RECORDED)],
+  ])('is generated for %s', (_, history) => {
+    expect(settlePasswords(wanting(db({ P: 'x://${B_PW}@h' }), 'B_PW'), history)).toMatchObject({
+      toGenerate: [{ name: 'B_PW' }],
+      changes: ['password B_PW: made, and kept in the guest'],
+    })
+  })
+
+  it.each<[string, Services, Services]>([
+    ['an empty value', db({ P: '' }), db({ P: '${A_PW}' })],
+    ['different values', db({ P: 'one', Q: 'two' }), db({ P: '${A_PW}', Q: '${A_PW}' })],
+    ['may have given', db({ P: 'x://one@a' }), db({ P: 'x://${A_PW}@b' })],
+    ['may have given', db({ P: 'one:two:three' }), db({ P: '${A_PW}:${B_PW}' })],
+    ['may have given', { db: { command: ['-a', 'one'] } }, { db: { command: ['-p', '${A_PW}'] } }],
+  ])('is refused by name: %s', (why, before, now) => {
+    const settle = (): unknown => settlePasswords(wanting(now, 'A_PW'), after(before))
+    expect(settle).toThrow(new RegExp(`^A_PW is not set, but .*${why}.* To do: set it in .env`))
+    expect(settle).not.toThrow(/one|two/)
+  })
+
+  it('is refused if it was given and would get a default or be empty, until it is emptied', () => {
+    const source = sourceOf(db({ P: 'default' }), { unsetPasswords: ['A_PW', 'B_PW'] })
+    expect(() => settlePasswords(source, after({}, RECORDED))).toThrow(/^A_PW is not set/)
+    const emptied = after({}, { ...RECORDED, passwords: { A_PW: '' } })
+    expect(settlePasswords(source, emptied).changes).toEqual([])
+  })
+})
+
+describe('a change', () => {
+  const namesOf = (source: ProjectSource, history: PasswordHistory): unknown[] =>
+    settlePasswords(source, history).changes.map((line) => line.split(';')[0])
+
+  it.each([RECORDED, {}])('of a given password is named once, with the record %j', (record) => {
+    const given = (A_PW: string): ProjectSource =>
+      sourceOf(db({ DB_PASSWORD: A_PW }), { givenPasswords: { A_PW } })
+    const history = after(db({ DB_PASSWORD: 'old' }), record)
+    expect(namesOf(given('old'), history)).toEqual([])
+    expect(namesOf(given('new'), history)).toEqual(['password A_PW: changed'])
+  })
+
+  it('is named for a variable that comes back with another value', () => {
+    const source = sourceOf(db({ P: 'new' }), { givenPasswords: { A_PW: 'new' } })
+    expect(namesOf(source, after({}, RECORDED))).toEqual(['password A_PW: changed'])
+  })
+
+  it('is named for a setting without a variable, as from an env_file', () => {
+    const history = after(db({ DB_PASSWORD: 'old', API_KEY: 'old', MODE: 'old', X_SALT: 'same' }))
+    expect(namesOf(sourceOf(db({ DB_PASSWORD: 'new', X_SALT: 'same' })), history)).toEqual([
+      'password DB_PASSWORD of db: changed',
+      'password API_KEY of db: removed',
+    ])
+  })
+})
+
+it('the script of a guest gives its model and variables back', () => {
+  const { model } = sourceOf(db({ P: "it's\nexec \u2028" }))
+  const environment = { A: "'B=c'\nexec x", B: '', C: "''=" }
+  const parsed = parseComposeScript(`${composeScript('shop', model, environment)}\n`)
+  expect(parsed.environment).toMatchObject(environment)
+  expect(JSON.parse(parsed.modelText)).toEqual(model)
+})
