@@ -71,7 +71,7 @@ note('the open connection has got the page')
 assert.match(await connect(address)(), PAGE)
 
 // Only a real guest shows that its engine takes new settings while it runs.
-// Without --backups 0 the command would wait for the machine that is off.
+// The other machine is off, so the project asks for no standby.
 const options = ['--replace', '--plain-http', '--backups', '0', '-p', `${port}:80`]
 note(await house.otherThan(runner).type(['run', ...options, `${plain.host}/nginx`]))
 assert.match(await connect(address)(), PAGE)
