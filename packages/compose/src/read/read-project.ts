@@ -1,6 +1,7 @@
 import { realpath, stat } from 'node:fs/promises'
 import { dirname } from 'node:path'
 import { ENGINE_PORT, hostArchitecture } from '@mycelium/images'
+import { createSystemClock } from '@mycelium/interface/system'
 import type { ComposeModel, OpenContent, ProjectSource } from '../core/project-source.ts'
 import { fixPorts } from '../core/read/fix-ports.ts'
 import { judgeModel } from '../core/read/judge-model.ts'
@@ -18,9 +19,11 @@ import { type FilledTemplate, fillTemplate, withVariables } from '../core/read/t
 import { projectNameOf, tidyModel } from '../core/read/tidy-model.ts'
 import { settingsIn, usesIn } from '../core/read/variables.ts'
 import { ProjectRefusedError } from '../errors.ts'
+import { WaitNotice } from '../wait-notice.ts'
 import { collectFiles } from './collect-files.ts'
 import { createContents } from './contents.ts'
 import { findImages } from './find-images.ts'
+import { findGivenPasswords } from './given-passwords.ts'
 import { pathInside, reasonOf } from './project-folder.ts'
 import type { ReadProjectInit } from './read-init.ts'
 import { Stage } from './stage.ts'
@@ -74,14 +77,19 @@ export async function readProject(init: ReadProjectInit): Promise<ReadProject> {
   const { model: published, ports } = fixPorts(model, ENGINE_PORT, at)
   const { model: moved, named } = movePaths(published, (path) => pathInside(folder, path), at)
   const environment = await secretValuesOf(stage, model, template, at)
+  const given = await findGivenPasswords(stage, model, template)
+  // Hashing a large folder takes minutes, and the copies hold secrets.
+  await stage.removeCopies()
   const contents = createContents(init.signal)
+  using notice = new WaitNotice(createSystemClock(), init.onProgress ?? (() => {}))
+  notice.waitFor('the files of the project to be read')
   const files = await collectFiles(stage, named, contents)
-  const images = await findImages({ stage, model: moved, named, contents, at }, init)
+  const images = await findImages({ stage, model: moved, named, contents, at, notice }, init)
   const json = JSON.stringify(model)
   const passwords = template.passwords.filter((one) =>
     [`\${${one.name}}`, `"environment":"${one.name}"`].some((use) => json.includes(use)),
   )
-  const source = { name, environment, passwords, ports, files, ...images }
+  const source = { name, environment, passwords, ...given, ports, files, ...images }
   return { source, findings: inReadingOrder(findings), open: contents.open }
 }
 
