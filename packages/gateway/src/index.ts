@@ -13,11 +13,12 @@ import { SegmentGateway } from './gateway.ts'
 import type { GatewaysVmPort, VmPortDeps, VmPortInit } from './vm-port-types.ts'
 
 export { openTap, type Segment, type Tap, type TapInit } from './tap.ts'
-export { type FrameBatch, framesIn, readBatch, selectFrames } from './core/frame-batch.ts'
+export { batchOf, type FrameBatch, framesIn, readBatch, selectFrames } from './core/frame-batch.ts'
+export { seal as sealFrame } from './core/packet.ts'
 export type { GatewayPortStats } from './core/gateway-port.ts'
 export type { RateLimit } from './core/token-bucket.ts'
 export { hasPasst, openPasst } from './passt.ts'
-export { Firewall, type FirewallInit, type OpenPort } from './core/firewall.ts'
+export { type AdmittedSocket, Firewall, type FirewallInit, type OpenPort } from './core/firewall.ts'
 export { type WayOutInit, withWayOut } from './way-out.ts'
 export type {
   LeadPort,
@@ -33,7 +34,7 @@ export type { HouseLink } from './core/neighbours.ts'
 export type { PublishedPort } from './core/translator.ts'
 export { type Door, type DoorInit, whyNoDoor } from './door.ts'
 export { type DoorSegment, withDoors } from './door-segment.ts'
-export { VMS_MAX } from './constants.ts'
+export { PASST_GID, VMS_MAX } from './constants.ts'
 export { type NameServiceInit, withNames } from './name-service.ts'
 export { type StandInSegment, withStandIn } from './stand-in.ts'
 export {

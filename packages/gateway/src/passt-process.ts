@@ -1,9 +1,11 @@
 import { type ChildProcess, spawn } from 'node:child_process'
 import { once } from 'node:events'
+import { existsSync, readFileSync } from 'node:fs'
 import { type AddressInfo, createServer, type Socket } from 'node:net'
 import type { Clock, Logger } from '@mycelium/interface'
 import { batchOf, framesIn, LENGTH_BYTES, wholeFrames } from './core/frame-batch.ts'
 import { arpFrame } from './core/ethernet.ts'
+import { runAsArguments } from './core/passt-user.ts'
 import { Switchboard, SWITCHED_PORT } from './core/switchboard.ts'
 import type { LeadPort, PasstGuest, PasstInit, PasstLine } from './passt-types.ts'
 
@@ -15,6 +17,8 @@ const UNSENT_BYTES_MAX: number = 4 * 1024 * 1024
 /** The longest that it can send, which is longer than those that pass. */
 const PASST_FRAME_BYTES_MAX = 65_535 + 14
 const COMPLAINT_BYTES_MAX = 4_096
+/** It is missing where the kernel has no user namespaces, without which passt does not run. */
+const GID_MAP = '/proc/self/gid_map'
 
 export interface PasstProcessDeps {
   readonly clock: Clock
@@ -46,7 +50,9 @@ export class PasstProcess {
     const [router = '', prefixLength = ''] = gateway.address.split('/')
     this.#introduction = arpFrame('request', guest, { address: router })
     this.#switchboard = new Switchboard(router)
+    const mayChangeGroup = process.geteuid?.() === 0 && existsSync(GID_MAP)
     this.#args = [
+      ...(mayChangeGroup ? runAsArguments(readFileSync(GID_MAP, 'utf8')) : []),
       ...['--foreground', '--fd', '3', '--ipv4-only', '--no-dhcp'],
       // Not what listens on this machine's loopback: that is for nobody else.
       '--no-map-gw',

@@ -1,9 +1,11 @@
 import { spawnSync } from 'node:child_process'
+import { existsSync, readFileSync } from 'node:fs'
 import { networkInterfaces } from 'node:os'
 import type { Defaulted } from '@mycelium/interface'
 import { withClock } from '@mycelium/interface/system'
 import { askedInArp, ipv4Target, isTo, parseIpv4, parseMac } from './core/ethernet.ts'
 import { passingFrames, selectFrames } from './core/frame-batch.ts'
+import { localAddressesIn } from './core/local-addresses.ts'
 import { PasstMissingError } from './errors.ts'
 import { PASST, PasstProcess } from './passt-process.ts'
 import type { PasstDeps, PasstGuest, PasstInit, PasstLine, PasstWay } from './passt-types.ts'
@@ -12,10 +14,13 @@ import type { PasstDeps, PasstGuest, PasstInit, PasstLine, PasstWay } from './pa
 const SOURCE_AT = 6
 /** This machine, and what only it may ask (RFC 1122, 3.2.1.3; RFC 3927). */
 const LOCAL = /^(?:0|127|169\.254)\./
+const FIB_TRIE = '/proc/net/fib_trie'
 
+/** Node leaves out interfaces without a carrier, and a sandbox may hide the kernel's table. */
 function ownAddresses(): ReadonlySet<string> {
   const all = Object.values(networkInterfaces()).flatMap((addresses = []) => addresses)
-  return new Set(all.map(({ address }) => address))
+  const routed = existsSync(FIB_TRIE) ? localAddressesIn(readFileSync(FIB_TRIE, 'latin1')) : []
+  return new Set([...all.map(({ address }) => address), ...routed])
 }
 
 /**
@@ -61,7 +66,7 @@ class PasstGateway implements PasstWay {
   }
 
   setGuests(guests: readonly PasstGuest[]): void {
-    this.#forbidden = ownAddresses()
+    if (guests.length > 0) this.#forbidden = ownAddresses()
     const wanted = new Map(guests.map((guest) => [guest.mac, guest]))
     for (const { mac, address, reachedAt } of guests) {
       parseMac(mac)

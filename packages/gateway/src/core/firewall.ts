@@ -22,8 +22,19 @@ const FLOWS_KEPT = 8_192
 export interface OpenPort {
   readonly protocol: 'tcp' | 'udp'
   readonly port: number
-  /** To programs of the gateway's machine alone. @default false */
+  /**
+   * To the gateway's address alone. That includes whatever its machine masquerades, such as pods and
+   * containers; {@link Firewall.admit} is exact. @default false
+   */
   readonly isLocal?: boolean
+}
+
+/** A socket of the gateway's machine, and the port of the guest that it may reach. */
+export interface AdmittedSocket {
+  readonly own: number
+  readonly guest: number
+  /** @default 'tcp' */
+  readonly protocol?: OpenPort['protocol']
 }
 
 export interface FirewallInit {
@@ -36,6 +47,10 @@ export interface FirewallInit {
 export function isOpening({ protocol, part, frame, bodyAt }: Packet): boolean {
   const flags = frame[bodyAt + TCP_FLAGS_AT] ?? 0
   return protocol === TCP && part !== 'later' && (flags & (SYN | ACK)) === SYN
+}
+
+function numberOf(protocol: OpenPort['protocol']): number {
+  return protocol === 'tcp' ? TCP : UDP
 }
 
 function flowOf(guestPort: number, { address, port }: End): string {
@@ -61,14 +76,14 @@ export class Firewall {
   open(ports: readonly OpenPort[]): void {
     this.#open.clear()
     for (const { protocol, port, isLocal = false } of ports) {
-      const key = `${protocol === 'tcp' ? TCP : UDP} ${port}`
+      const key = `${numberOf(protocol)} ${port}`
       this.#open.set(key, isLocal && this.#open.get(key) !== false)
     }
   }
 
-  /** Lets one TCP port of the gateway connect to any one of the guest. @returns ends that */
-  admit({ own, guest }: { readonly own: number; readonly guest: number }): () => void {
-    const flow = flowOf(guest, { address: this.#gateway, port: own })
+  /** Lets one port of the gateway reach any one of the guest. @returns ends that */
+  admit({ own, guest, protocol = 'tcp' }: AdmittedSocket): () => void {
+    const flow = `${numberOf(protocol)} ${flowOf(guest, { address: this.#gateway, port: own })}`
     this.#admitted.add(flow)
     return () => void this.#admitted.delete(flow)
   }
@@ -105,6 +120,7 @@ export class Firewall {
     const isLocal = this.#open.get(`${protocol} ${to.port}`)
     if (isLocal === false || (isLocal && from.address === this.#gateway)) return true
     const flow = flowOf(to.port, from)
-    return protocol === TCP ? this.#admitted.has(flow) : this.#asked.get(flow) === true
+    if (this.#admitted.has(`${protocol} ${flow}`)) return true
+    return protocol === UDP && this.#asked.get(flow) === true
   }
 }

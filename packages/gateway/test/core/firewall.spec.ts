@@ -41,12 +41,16 @@ it('what the guest begins is answered, by who was asked', () => {
   expect([0x12, 2].map((flags) => passes(neighbour, guest(7), TCP, flags))).toEqual([true, false])
 })
 
-it('one socket is admitted, for as long as it is', () => {
-  const close = firewall.admit({ own: local.port, guest: 7 })
+it.each([
+  [{}, TCP, UDP],
+  [{ protocol: 'udp' }, UDP, TCP],
+] as const)('one socket is admitted, for as long as it is: %j', (how, own, other) => {
+  const close = firewall.admit({ own: local.port, guest: 7, ...how })
   const all = [local, neighbour, { ...local, port: 1 }]
-  expect(all.filter((from) => passes(from, guest(7)))).toEqual([local])
+  expect(all.filter((from) => passes(from, guest(7), own))).toEqual([local])
+  expect(passes(local, guest(7), other)).toBe(false)
   close()
-  expect(passes(local, guest(7))).toBe(false)
+  expect(passes(local, guest(7), own)).toBe(false)
 })
 
 it('ARP passes, IPv6 and VLANs do not', () => {
