@@ -6,6 +6,7 @@ import {
   Firewall,
   type Gateway,
   type GatewayVmStats,
+  type LeadPort,
   type OpenPort,
   type PasstWay,
   type RateLimit,
@@ -245,6 +246,11 @@ export class ServiceGateway implements AsyncDisposable {
       }
     })
     return socket
+  }
+
+  /** Lets a UDP socket of this machine reach a port of a closed guest. @returns ends that */
+  admitUdp(vm: string, ports: LeadPort): (() => void) | undefined {
+    return this.#firewallOf(vm)?.admit({ ...ports, protocol: 'udp' })
   }
 
   /** Who only listens would wait for ever. */

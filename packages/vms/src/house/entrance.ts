@@ -107,11 +107,12 @@ export class Entrance implements AsyncDisposable {
     const key = [at, ...all.map(({ id }) => id)].join()
     if (key === this.#published) return
     this.#gateway.doors.publish(all.flatMap(publishedPortsOf))
+    // Loopback ports are open to the sockets of their relays alone. The gateway's address would
+    // not do: pods and containers that this machine masquerades have it too.
     const openOf = ({ ports }: Served): OpenPort[] =>
-      eachPort(ports).map((one) => ({
-        protocol: one.protocol,
-        port: one.guest,
-        isLocal: isLocal(one),
+      eachPort(ports.filter((one) => !isLocal(one))).map(({ protocol, guest }) => ({
+        protocol,
+        port: guest,
       }))
     this.#gateway.publish(new Map(all.map((one) => [one.vm, openOf(one)])))
     this.#published = key
@@ -126,7 +127,8 @@ export class Entrance implements AsyncDisposable {
       const { protocol, own, guest, address = machine ?? '' } = port
       const relay = { vm, protocol, address, own, to: { host, port: guest } }
       if (protocol === 'tcp') return { ...relay, dial: () => this.#gateway.dial(vm, guest) }
-      return this.#gateway.hasInterface ? relay : { ...relay, to: undefined }
+      if (!this.#gateway.hasInterface) return { ...relay, to: undefined }
+      return { ...relay, admit: (from: number) => this.#gateway.admitUdp(vm, { own: from, guest }) }
     })
   }
 

@@ -1,5 +1,5 @@
 /** Ports of this machine itself that lead to guests. Their connections end with this process. */
-import { createSocket, type Socket as UdpSocket } from 'node:dgram'
+import { createSocket, type RemoteInfo, type Socket as UdpSocket } from 'node:dgram'
 import { createServer, type Socket } from 'node:net'
 import type { Clock, MonotonicMs } from '@mycelium/interface'
 import { placeOf } from '../core/house/plan.ts'
@@ -32,6 +32,8 @@ export interface Relay extends Pick<Port, 'protocol' | 'own'> {
   readonly to: Target | undefined
   /** How TCP gets there; nothing: not now. */
   readonly dial?: () => Socket | undefined
+  /** Lets UDP from this port of the machine through the guest's firewall. @returns ends that */
+  readonly admit?: (from: number) => (() => void) | undefined
 }
 
 interface Opened {
@@ -121,18 +123,24 @@ function relayTcp({ address, own, dial }: Relay, fail: Fail): () => void {
 }
 
 /** @returns closes it */
-function relayUdp({ address, own }: Relay, to: Target, fail: Fail): () => void {
+function relayUdp({ address, own, admit }: Relay, to: Target, fail: Fail): () => void {
   const senders = new Map<string, UdpSocket>()
   const lose = (): void => {} // as any network may
+  const socketFor = (client: RemoteInfo): UdpSocket => {
+    const socket = createSocket('udp4', (answer, from) => {
+      const isGuest = from.address === to.host && from.port === to.port
+      if (isGuest) server.send(answer, client.port, client.address, lose)
+    })
+    // It gets its port before its first datagram leaves.
+    return socket.on('error', lose).once('listening', () => {
+      const end = admit?.(socket.address().port)
+      if (end) socket.once('close', end)
+    })
+  }
   const server = createSocket('udp4', (message, client) => {
     if (client.port === 0) return
     const key = `${client.address}:${client.port}`
-    const socket =
-      senders.get(key) ??
-      createSocket('udp4', (answer, from) => {
-        const isGuest = from.address === to.host && from.port === to.port
-        if (isGuest) server.send(answer, client.port, client.address, lose)
-      }).on('error', lose)
+    const socket = senders.get(key) ?? socketFor(client)
     senders.delete(key)
     const [oldest = key] = senders.set(key, socket).keys()
     if (senders.size > CLIENTS_MAX) {
