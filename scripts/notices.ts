@@ -38,7 +38,7 @@ const programs = {
   guard: ['mycelium-guard', 'g++ -std=c++20 -static guard/guard.cc'],
   init: ['mycelium-init', 'gcc -std=gnu17 -static guest/init.c'],
   load: ['mycelium-load', 'gcc -std=gnu17 -static guest/load.c'],
-  cni: ['mycelium-cni', 'gcc -std=gnu17 -static shim/shim.c'],
+  cni: ['mycelium-cni', 'gcc -std=gnu17 -static shim/shim.c shim/conntrack.c'],
 } as const
 
 /** Its licence asks whoever passes such programs on for more than a notice. */

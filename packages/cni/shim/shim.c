@@ -11,6 +11,8 @@
 #include <sys/un.h>
 #include <unistd.h>
 
+#include "conntrack.h"
+
 // 11: try again later.
 #define FAILURE(why) "{\"cniVersion\":\"1.0.0\",\"code\":11,\"msg\":\"" why "\"}\n"
 
@@ -63,7 +65,10 @@ static bool Ask(int daemon) {
   return Copy(STDIN_FILENO, daemon) && shutdown(daemon, SHUT_WR) == 0;
 }
 
-int main(void) {
+int main(int count, char** arguments) {
+  // The daemon runs it for these. A runtime gives no arguments.
+  if (count == 2 && strcmp(arguments[1], "list-flows") == 0) return ListFlows();
+  if (count == 2 && strcmp(arguments[1], "delete-flows") == 0) return DeleteFlows();
   const char* command = Variable("CNI_COMMAND");
   if (*command == '\0') return Say("A CNI plugin: container runtimes call it.\n", EXIT_FAILURE);
   if (strcmp(command, "VERSION") == 0) {

@@ -2,6 +2,8 @@
 export const NETWORK_NAME = 'mycelium-pods'
 /** Of this machine's end of each pod's cable. */
 export const CABLE_PREFIX = 'mycp'
+/** Of every tunnel and every cable's end here: nobody has to ask for it, or to change a frame. */
+export const MAC = '02:6d:79:63:65:6c'
 
 /** Links are streams, which have no packet length: the longest that a TAP interface takes. */
 export const MTU = 9_000

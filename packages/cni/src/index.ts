@@ -27,6 +27,7 @@ export type {
 export type {
   PodNetwork,
   PodNetworkDeps,
+  PodNetworkFault,
   PodNetworkInit,
   PodNetworkStatus,
   RuntimeInit,
@@ -35,7 +36,7 @@ export type {
 /**
  * Changes the network namespace of this process, from `start` on.
  *
- * @throws {RangeError} `clusterRange` is malformed, or `folder` too long for a socket
+ * @throws {RangeError} a range is malformed, or `folder` too long for a socket
  */
 export function createPodNetwork(
   deps: Defaulted<PodNetworkDeps>,

@@ -1,4 +1,5 @@
 /** What a run leaves for the next. */
+import { existsSync } from 'node:fs'
 import { join } from 'node:path'
 import { readPrivateFile, removeFile, replaceFile } from '@mycelium/disk'
 import type { Attachment } from './core/attachment.ts'
@@ -35,6 +36,8 @@ export async function readKept(folder: string): Promise<Kept> {
     })
   }
 }
+
+export const hasKept = (folder: string): boolean => existsSync(join(folder, FILE))
 
 export const writeKept = (folder: string, kept: Kept): Promise<void> =>
   replaceFile(join(folder, FILE), Buffer.from(JSON.stringify({ version: VERSION, ...kept })))

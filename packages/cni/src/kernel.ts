@@ -1,21 +1,18 @@
 /** Interfaces, routes and rules of this machine. All of it but the tunnel outlives the process. */
-import { readFile, writeFile } from 'node:fs/promises'
-import { CABLE_PREFIX, MTU, NETWORK_NAME } from './constants.ts'
+import { CABLE_PREFIX, MAC, MTU, NETWORK_NAME } from './constants.ts'
 import { type AddressPlan, gatewayOf } from './core/address-plan.ts'
 import { type Attachment, cableOf } from './core/attachment.ts'
 import { formatAddress, formatRange, isIn, parseAddress, type Range } from './core/ipv4.ts'
 import { KERNEL_PROBES, NO_RULES } from './core/rule-set.ts'
+import { type FlowOwners, staleFlows } from './core/udp-flows.ts'
 import { CniSystemError, messageOf } from './errors.ts'
 import { run } from './programs.ts'
 import type { ShimRequest } from './wire.ts'
 
-/** Of every tunnel and every cable's end here: nobody has to ask for it, or to change a frame. */
-const MAC = '02:6d:79:63:65:6c'
 /** Marks our routes; free in iproute2's rt_protos. */
 const PROTOCOL = 109
 /** The table of routes from pods to other machines' own addresses, and the place of its rule. */
 const TABLE = 28_025
-const FORWARDING = '/proc/sys/net/ipv4/ip_forward'
 
 type Sandbox = Pick<ShimRequest, 'sandbox' | 'device'>
 
@@ -72,7 +69,6 @@ export async function applyRules(rules: string): Promise<void> {
 }
 
 export async function applyRoutes(clusterRange: Range, plan: AddressPlan): Promise<void> {
-  if ((await readFile(FORWARDING, 'utf8')).trim() !== '1') await writeFile(FORWARDING, '1')
   const cluster = formatRange(clusterRange)
   const gateway = plan.ownRange && formatAddress(gatewayOf(plan.ownRange))
   const machines = plan.peerAddresses.map(formatAddress)
@@ -148,7 +144,15 @@ export async function removeCable(cable: string): Promise<void> {
   })
 }
 
-/** Forwarding stays on: others may count on it by now. */
+export async function deleteStaleFlows(owners: Omit<FlowOwners, 'addresses'>): Promise<void> {
+  const addresses = (await list<Interface>('-4 addr list'))
+    .flatMap(({ addr_info: all = [] }) => all)
+    .flatMap(({ local }) => (local.startsWith('127.') ? [] : (parseAddress(local) ?? [])))
+  const flows = await run('shim', ['list-flows'])
+  const stale = staleFlows(flows.split('\n'), { ...owners, addresses })
+  if (stale.length > 0) await run('shim', ['delete-flows'], `${stale.join('\n')}\n`)
+}
+
 export async function removeAll(): Promise<void> {
   for (const cable of await listCables()) await removeCable(cable)
   await batch([

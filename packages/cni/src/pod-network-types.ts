@@ -11,6 +11,8 @@ export interface PodNetworkDeps {
 export interface RuntimeInit {
   /** The ranges of all machines lie in it: `--cluster-cidr`. */
   readonly clusterRange: string
+  /** `--service-cluster-ip-range`. Only machines and pods reach it. @default it is not closed */
+  readonly serviceRange?: string | undefined
   /** Where the container runtime finds plugins. @default '/opt/cni/bin' */
   readonly pluginFolder?: string | undefined
   /** Where it finds their configuration. @default '/etc/cni/net.d' */
@@ -23,9 +25,19 @@ export interface PodNetworkInit extends RuntimeInit {
   readonly folder: string
 }
 
+/** Something of the machine that keeps packets from pods. New pods are taken all the same. */
+export interface PodNetworkFault {
+  readonly name: string
+  readonly message: string
+  /** What to do. */
+  readonly fix: string
+}
+
 export interface PodNetworkStatus {
   /** Why it takes no pods, or does not follow the cluster; none: all is well. */
   readonly trouble: string | undefined
+  /** Present if this is all that `trouble` tells of. */
+  readonly fault?: PodNetworkFault
   /** How many have an address here. */
   readonly pods: number
   /** The other machines. */
@@ -53,6 +65,9 @@ export interface PodNetwork extends AsyncDisposable {
   status(): PodNetworkStatus
   /** Pods keep their addresses, their policies and their way out, but reach no other machine. */
   stop(): Promise<void>
-  /** Stops, and removes all that it has made on this machine: for when its pods are gone. */
+  /**
+   * Stops, and removes all that it or an earlier run has made on this machine: for when its pods
+   * are gone. Forwarding is turned off if it was off before.
+   */
   remove(): Promise<void>
 }

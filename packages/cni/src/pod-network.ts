@@ -1,5 +1,6 @@
 import { join, resolve } from 'node:path'
 import { lockFolder, openPrivateFolder } from '@mycelium/disk'
+import { PASST_GID } from '@mycelium/gateway'
 import type { NodeId } from '@mycelium/interface'
 import { AsyncDisposableStack } from '@mycelium/interface/disposal'
 import { Serial } from '@mycelium/interface/serial'
@@ -9,13 +10,17 @@ import { type Attachment, cableOf } from './core/attachment.ts'
 import type { Cluster, Machine } from './core/cluster.ts'
 import { formatAddress, formatRange, parseRange, type Range } from './core/ipv4.ts'
 import { isolate } from './core/policies.ts'
-import { renderClosing, renderRules } from './core/rule-set.ts'
+import { renderBoundary, renderClosing, renderRules } from './core/rule-set.ts'
+import { udpPortsOf } from './core/udp-flows.ts'
 import { CniSystemError, messageOf, Refusal } from './errors.ts'
+import { FirewallCheck } from './firewall-check.ts'
+import { enableForwarding, restoreForwarding } from './forwarding.ts'
 import { type Kept, NOTHING_KEPT, readKept, removeKept, writeKept } from './kept.ts'
 import * as kernel from './kernel.ts'
 import type {
   PodNetwork,
   PodNetworkDeps,
+  PodNetworkFault,
   PodNetworkInit,
   PodNetworkStatus,
 } from './pod-network-types.ts'
@@ -28,15 +33,34 @@ import type { Plugged, ShimRequest } from './wire.ts'
 const SOCKET_BYTES_MAX = 107
 const UNTOLD = 'it has not heard from Kubernetes yet'
 
+/** Each is set while the kernel is believed to have it. */
+interface Applied {
+  isBounded?: true
+  plan?: AddressPlan
+  rules?: string
+  closing?: string
+  /** The UDP host ports that the tracked flows agree with. */
+  udpPorts?: string
+  isInstalled?: true
+}
+
+function rangeOf(name: string, text: string): Range {
+  const range = parseRange(text)
+  if (!range) throw new RangeError(`${name} must be like 10.42.0.0/16, got ${text}`)
+  return range
+}
+
 /** All that changes this machine happens one after the other. */
 export class KernelPodNetwork implements PodNetwork {
   readonly #deps: PodNetworkDeps
   readonly #self: NodeId
   readonly #clusterRange: Range
+  readonly #serviceRange: Range | undefined
   readonly #folder: string
   readonly #socket: string
   readonly #runtime: RuntimeFolders
   readonly #tunnel: Tunnel
+  readonly #firewall: FirewallCheck
   readonly #serial = new Serial()
   readonly #running = new AsyncDisposableStack()
   #phase: 'new' | 'running' | 'stopped' = 'new'
@@ -44,26 +68,33 @@ export class KernelPodNetwork implements PodNetwork {
   #cluster: Cluster | undefined
   #machines: readonly Machine[] | undefined
   #closedPorts: readonly number[] | undefined
-  /** Each is set while the kernel is believed to have it. */
-  #applied: { plan?: AddressPlan; rules?: string; closing?: string; isInstalled?: true } = {}
+  #applied: Applied = {}
+  #flowsFault: PodNetworkFault | undefined
   #waiting: Promise<void> | undefined
   #cancelRepair: (() => void) | undefined
   #trouble: string | undefined = UNTOLD
 
   constructor(deps: PodNetworkDeps, init: PodNetworkInit) {
     const { pluginFolder = '/opt/cni/bin', configFolder = '/etc/cni/net.d' } = init
-    const clusterRange = parseRange(init.clusterRange)
-    if (!clusterRange)
-      throw new RangeError(`clusterRange must be like 10.42.0.0/16, got ${init.clusterRange}`)
     this.#deps = deps
     this.#self = init.self
-    this.#clusterRange = clusterRange
+    this.#clusterRange = rangeOf('clusterRange', init.clusterRange)
+    this.#serviceRange =
+      init.serviceRange === undefined ? undefined : rangeOf('serviceRange', init.serviceRange)
     this.#folder = resolve(init.folder)
     this.#socket = join(this.#folder, 'shim')
     if (Buffer.byteLength(this.#socket) > SOCKET_BYTES_MAX)
       throw new RangeError(`folder is too long for a socket in it, got ${init.folder}`)
     this.#runtime = { pluginFolder, configFolder }
-    this.#tunnel = new Tunnel(deps, init.self)
+    this.#tunnel = new Tunnel(deps, init.self, (frames) => this.#firewall.receive(frames))
+    this.#firewall = new FirewallCheck({
+      clock: deps.clock,
+      send: (frames) => this.#tunnel.deliver(frames),
+      subject: () => {
+        const range = this.#applied.plan?.ownRange
+        return range && { range, ports: this.#closedPorts ?? [] }
+      },
+    })
   }
 
   async start(): Promise<void> {
@@ -94,7 +125,10 @@ export class KernelPodNetwork implements PodNetwork {
 
   status(): PodNetworkStatus {
     const { machines } = this.#tunnel
-    return { trouble: this.#trouble, pods: this.#kept.attachments.length, machines }
+    const status = { trouble: this.#trouble, pods: this.#kept.attachments.length, machines }
+    const fault = this.#firewall.fault ?? this.#flowsFault
+    if (this.#trouble !== undefined || !fault) return status
+    return { ...status, trouble: `${fault.message}. To do: ${fault.fix}`, fault }
   }
 
   stop(): Promise<void> {
@@ -111,6 +145,7 @@ export class KernelPodNetwork implements PodNetwork {
     await this.stop()
     await using _ = await this.#lock()
     await uninstall(this.#runtime)
+    await restoreForwarding(this.#folder) // before the rules go that restrict it
     await kernel.removeAll()
     await removeKept(this.#folder)
     this.#kept = NOTHING_KEPT
@@ -130,11 +165,14 @@ export class KernelPodNetwork implements PodNetwork {
     this.#running.use(await this.#lock())
     this.#kept = await readKept(this.#folder)
     await kernel.checkMachine(this.#clusterRange)
+    await this.#keep({}) // tells a later run that there is something to remove
     await this.#forgetGone()
+    await this.#bound()
     await this.#route()
     const handle = (request: ShimRequest): Promise<Plugged | undefined> =>
       this.#serial.run(() => this.#answer(request))
     this.#running.use(await serveShim(this.#socket, handle))
+    this.#running.use(this.#firewall).start()
     this.#phase = 'running'
     await this.#follow()
   }
@@ -161,9 +199,11 @@ export class KernelPodNetwork implements PodNetwork {
     let trouble: string | undefined
     try {
       if (!this.#applied.plan) await this.#forgetGone()
+      await this.#bound()
       await this.#filter()
       const plan = await this.#route()
       await this.#close(plan)
+      await this.#redirectFlows()
       if (this.#cluster && plan.ownRange && !this.#applied.isInstalled) {
         await install(this.#runtime, this.#socket)
         this.#applied.isInstalled = true
@@ -178,6 +218,43 @@ export class KernelPodNetwork implements PodNetwork {
       this.#cancelRepair = clock.schedule(clock.now() + RETRY_MS, () => this.#repair())
     }
     this.#trouble = trouble
+  }
+
+  /** It comes first: no pod, address or forwarding is there before the rules that guard it. */
+  async #bound(): Promise<void> {
+    if (this.#applied.isBounded) return
+    const [clusterRange, serviceRange] = [this.#clusterRange, this.#serviceRange]
+    await enableForwarding(this.#folder, (isForwardingForPodsOnly) =>
+      kernel.applyRules(
+        renderBoundary({
+          clusterRange,
+          serviceRange,
+          passtGid: PASST_GID,
+          isForwardingForPodsOnly,
+        }),
+      ),
+    )
+    this.#applied.isBounded = true
+  }
+
+  /** Leads the clients of UDP host ports to the pods that have them now. Never rejects. */
+  async #redirectFlows(): Promise<void> {
+    const { attachments } = this.#kept
+    const { plan, udpPorts: before = '[]' } = this.#applied
+    const udpPorts = JSON.stringify(udpPortsOf(attachments))
+    if (udpPorts === '[]') this.#flowsFault = undefined
+    if (!plan?.ownRange || udpPorts === before) return
+    try {
+      await kernel.deleteStaleFlows({ ownRange: plan.ownRange, attachments })
+      this.#applied.udpPorts = udpPorts
+      this.#flowsFault = undefined
+    } catch (error) {
+      this.#flowsFault = {
+        name: 'pods-udp-flows',
+        message: `clients of a UDP hostPort may not reach its new pod (${messageOf(error)})`,
+        fix: 'use a kernel with CONFIG_NF_CT_NETLINK',
+      }
+    }
   }
 
   /** Until the cluster is known, the rules of the run before stay. */
@@ -263,6 +340,7 @@ export class KernelPodNetwork implements PodNetwork {
       await this.#detach(attachment)
       throw error
     }
+    await this.#redirectFlows()
     return { address: `${formatAddress(address)}/32`, gateway }
   }
 

@@ -1,24 +1,29 @@
 import { execFile } from 'node:child_process'
+import { fileURLToPath } from 'node:url'
 import { CniSystemError } from './errors.ts'
 
+/** The same step up is right from src/, from dist/, and from the node's bundle. */
+export const SHIM: URL = new URL(`../prebuilds/linux-${process.arch}/mycelium-cni`, import.meta.url)
 /** Of Debian and Ubuntu. */
 const PACKAGES = { ip: 'iproute2', nft: 'nftables', nsenter: 'util-linux' } as const
 const RUN_MS_MAX = 60_000
-const OUTPUT_BYTES_MAX = 16 * 2 ** 20
+/** A million tracked flows, four times what the kernel keeps by default. */
+const OUTPUT_BYTES_MAX = 64 * 2 ** 20
 
 /** @returns what it has printed */
 export function run(
-  name: keyof typeof PACKAGES,
+  name: keyof typeof PACKAGES | 'shim',
   args: readonly string[],
   input = '',
 ): Promise<string> {
   const env = { PATH: `${process.env['PATH'] ?? '/usr/bin:/bin'}:/usr/sbin:/sbin`, LC_ALL: 'C' }
   const limits = { timeout: RUN_MS_MAX, maxBuffer: OUTPUT_BYTES_MAX }
   return new Promise((resolve, reject) => {
-    const { stdin } = execFile(name, args, { env, ...limits }, (cause, printed, said) => {
+    const file = name === 'shim' ? fileURLToPath(SHIM) : name
+    const { stdin } = execFile(file, args, { env, ...limits }, (cause, printed, said) => {
       if (!cause) return resolve(printed)
       const why =
-        cause.code === 'ENOENT'
+        cause.code === 'ENOENT' && name !== 'shim'
           ? `is missing. To do: install it (apt install ${PACKAGES[name]})`
           : `failed: ${(said || cause.message)
               .trim()

@@ -4,9 +4,8 @@ import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { replaceFile } from '@mycelium/disk'
 import { CniSystemError } from './errors.ts'
+import { SHIM } from './programs.ts'
 
-/** The same step up is right from src/, from dist/, and from the node's bundle. */
-const SHIM = new URL(`../prebuilds/linux-${process.arch}/mycelium-cni`, import.meta.url)
 const PLUGIN = 'mycelium'
 /** A runtime takes the first in the order of names. */
 const CONFIG_FILE = '05-mycelium.conflist'

@@ -16,11 +16,14 @@ export class Tunnel {
   readonly #self: NodeId
   readonly #peers = new Map<NodeId, Peer>()
   readonly #end = new AbortController()
+  readonly #unclaimed: (frames: Uint8Array) => void
   #plan: AddressPlan | undefined
   #tap: Tap | undefined
   #accepting: Promise<void> | undefined
 
-  constructor(deps: PodNetworkDeps, self: NodeId) {
+  /** @param unclaimed - gets the frames for addresses of this machine's range that no pod has */
+  constructor(deps: PodNetworkDeps, self: NodeId, unclaimed: (frames: Uint8Array) => void) {
+    this.#unclaimed = unclaimed
     this.#deps = deps
     this.#self = self
   }
@@ -56,6 +59,11 @@ export class Tunnel {
     this.#accepting ??= this.#accept()
   }
 
+  /** Gives frames to the kernel. */
+  deliver(frames: Uint8Array): void {
+    this.#tap?.send(frames)
+  }
+
   async stop(): Promise<void> {
     this.#end.abort()
     for (const peer of this.#peers.values()) peer.stop()
@@ -80,7 +88,10 @@ export class Tunnel {
 
   #send(bytes: Uint8Array): void {
     const ownerOf = (frame: Uint8Array) => this.#plan?.ownerOf(addressAt(frame, AT.target))
-    for (const [node, frames] of sortOut(bytes, ownerOf)) this.#wayTo(node)?.send(frames)
+    for (const [node, frames] of sortOut(bytes, ownerOf)) {
+      if (node === this.#self) this.#unclaimed(frames)
+      else this.#wayTo(node)?.send(frames)
+    }
   }
 
   /** A hub that has a packet from a hub asks no third: none goes round for ever. */
@@ -88,7 +99,7 @@ export class Tunnel {
     const nextOf = (frame: Uint8Array): NodeId | undefined =>
       this.#plan?.nextOf(from, addressAt(frame, AT.source), addressAt(frame, AT.target))
     for (const [node, frames] of sortOut(readBatch(bytes).bytes, nextOf)) {
-      if (node === this.#self) this.#tap?.send(frames)
+      if (node === this.#self) this.deliver(frames)
       else if (this.#plan?.hubs.includes(from)) this.#peers.get(node)?.send(frames)
       else this.#wayTo(node)?.send(frames)
     }

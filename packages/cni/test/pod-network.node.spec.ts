@@ -109,13 +109,13 @@ describe.skipIf(NOT_TRIED !== '')(`two machines that only links join${NOT_TRIED}
     await ann.host.run(
       'nft add table ip api',
       'nft add chain ip api early { type nat hook prerouting priority dstnat ; }',
-      'nft add rule ip api early ip daddr 10.43.0.1 dnat to 10.42.1.1',
+      'nft add rule ip api early ip daddr 198.51.100.1 dnat to 10.42.1.1', // an external IP
     )
-    await outside.run('ip route add 10.43.0.1 via 192.168.0.2')
-    for (const address of ['192.168.0.2', '10.42.0.1', '10.43.0.1']) {
+    await outside.run('ip route add 198.51.100.1 via 192.168.0.2')
+    for (const address of ['192.168.0.2', '198.51.100.1']) {
       expect(await outside.ask('call', address, 22)).not.toBe('nobody')
       expect(await outside.ask('call', address, 6443, BRIEFLY)).toBe('nobody')
-      for (const host of [ann.host, web.host].slice(address === '10.43.0.1' ? 1 : 0))
+      for (const host of [ann.host, web.host].slice(address === '198.51.100.1' ? 1 : 0))
         expect(await host.ask('call', address, 6443)).not.toBe('nobody')
     }
   })

@@ -107,12 +107,16 @@ export class Machine {
     this.host = site.host()
   }
 
-  async start(env?: object): Promise<void> {
+  /** @param verb - what its new daemon does first */
+  async start(
+    env?: object,
+    verb: 'start' | 'openInNode' | 'removeInNode' = 'start',
+  ): Promise<void> {
     await this.host.run('ip link set lo up')
     this.daemon = this.#site.host(this.host.sandbox, env)
     const { folder, pluginFolder, configFolder, facts } = this
     const init = { folder, pluginFolder, configFolder, clusterRange: '10.42.0.0/16' }
-    await this.daemon.ask('start', { ...init, self: facts.node }, join(this.#site.folder, 'links'))
+    await this.daemon.ask(verb, { ...init, self: facts.node }, join(this.#site.folder, 'links'))
   }
 
   /** As a runtime calls a plugin. */

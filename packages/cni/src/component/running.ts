@@ -1,21 +1,30 @@
 import type { Links, NodeContext, RunningComponent } from '@mycelium/component'
-import type { PodNetwork } from '../pod-network-types.ts'
+import type { PodNetwork, RuntimeInit } from '../pod-network-types.ts'
 import type { CniOfNode } from './cni-of-node.ts'
 
 export function createCni(context: NodeContext & Links): RunningComponent<Record<never, never>> {
   const { folder, fabric } = context
   let running: PodNetwork | undefined
+  const create = async (init: RuntimeInit): Promise<PodNetwork> => {
+    const { KernelPodNetwork } = await import('../pod-network.ts')
+    return new KernelPodNetwork(context, { ...init, folder, self: fabric.nodeId })
+  }
   const cni: CniOfNode['cni'] = {
     async open(init) {
-      const { KernelPodNetwork } = await import('../pod-network.ts')
-      const network = new KernelPodNetwork(context, { ...init, folder, self: fabric.nodeId })
+      const network = await create(init)
       await network.start()
       return (running = network)
+    },
+    async remove(init) {
+      const { hasKept } = await import('../kept.ts')
+      // A machine that could never start it may lack what the removal needs.
+      if (hasKept(folder)) await (await create(init)).remove()
     },
   }
   return {
     handlers: {},
     provides: { cni } satisfies CniOfNode,
+    faults: () => [running?.status().fault ?? []].flat(),
     [Symbol.asyncDispose]: async () => await running?.stop(),
   }
 }

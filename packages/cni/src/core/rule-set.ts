@@ -8,11 +8,18 @@ const TABLE = `table inet ${NETWORK_NAME}`
 const CLOSING = `${TABLE}-closed`
 const TUNNEL = `"${NETWORK_NAME}"`
 const CABLES = `"${CABLE_PREFIX}*"`
+/** The TAP interfaces of gateways, and the tunnel. */
+const TAPS = '"mycelium*"'
+const BOUNDARY = `${TABLE}-boundary`
+/** Above the ports that Linux gives to sockets by default, which end at 60999. */
+const MASQUERADE_PORTS = '61000-65535'
+/** A gateway passes a guest's packets to its own machine as local ones, from the published address. */
+const FROM_PUBLISHED = 'meta nfproto ipv4 fib saddr type != local'
 const FROM_OUTSIDE = `iifname != ${CABLES} iifname != { "lo", ${TUNNEL} }`
 
 /** Whether it is there or not. */
 const deleting = (table: string): string => `${table}\ndelete ${table}\n`
-export const NO_RULES: string = deleting(TABLE) + deleting(CLOSING)
+export const NO_RULES: string = [TABLE, CLOSING, BOUNDARY].map(deleting).join('')
 
 const block = (head: string, lines: readonly string[]): string =>
   `${head} {\n${lines.map((line) => `${line}\n`).join('')}}`
@@ -44,7 +51,6 @@ export function renderRules(
     hooked('forwarding', 'filter hook forward priority 0', [
       `ip saddr ${cluster} tcp flags & syn == syn tcp option maxseg size set rt mtu`,
       'ct state established,related accept',
-      `${FROM_OUTSIDE} ip daddr ${cluster} ct status & dnat == 0 drop`,
       // It would not be masked.
       `ip saddr ${cluster} ct state invalid drop`,
       'ip saddr vmap @egress',
@@ -61,12 +67,62 @@ export function renderRules(
  */
 export function renderClosing(ports: readonly number[], gateways: readonly number[]): string {
   if (ports.length === 0) return deleting(CLOSING)
-  const toPorts = `${FROM_OUTSIDE} tcp dport { ${ports.join(', ')} }`
+  const closed = `tcp dport { ${ports.join(', ')} }`
+  const toPorts = `${FROM_OUTSIDE} ${closed}`
   return `${deleting(CLOSING)}${block(CLOSING, [
     block('set gateways', ['type ipv4_addr', ...elements(gateways.map(formatAddress))]),
-    hooked('own', 'filter hook input priority 0', [`${toPorts} drop`]),
+    hooked('own', 'filter hook input priority 0', [
+      `${toPorts} drop`,
+      `iifname "lo" ${closed} ${FROM_PUBLISHED} drop`,
+    ]),
     hooked('beyond', 'filter hook forward priority 0', [`${toPorts} ip daddr @gateways drop`]),
   ])}\n`
+}
+
+export interface Boundary {
+  readonly clusterRange: Range
+  readonly serviceRange: Range | undefined
+  /** The group of the processes that make connections for guests. */
+  readonly passtGid: number
+  /** The machine did not forward before it had pods. */
+  readonly isForwardingForPodsOnly: boolean
+}
+
+/** The same for the table that keeps the outside and guests away. It needs nothing of Kubernetes. */
+export function renderBoundary(boundary: Boundary): string {
+  const cluster = formatRange(boundary.clusterRange)
+  const services = boundary.serviceRange ? [formatRange(boundary.serviceRange)] : []
+  const passt = `meta skgid ${boundary.passtGid} ct direction original`
+  return `${deleting(BOUNDARY)}${block(BOUNDARY, [
+    // Before services are resolved. Host ports and node ports have other addresses.
+    hooked(
+      'arriving',
+      'filter hook prerouting priority -300',
+      [cluster, ...services].map((range) => `${FROM_OUTSIDE} ip daddr ${range} drop`),
+    ),
+    // After they are resolved. Policies do not judge what the machine itself sends.
+    hooked('guests', 'filter hook output priority 0', [
+      `${passt} oifname "lo" drop`,
+      ...[passt, `ct state new ${FROM_PUBLISHED}`].flatMap((guest) => [
+        `${guest} ip daddr ${cluster} drop`,
+        ...services.map((range) => `${guest} ct original ip daddr ${range} drop`),
+      ]),
+    ]),
+    ...(boundary.isForwardingForPodsOnly ? [transitChain()] : []),
+  ])}\n`
+}
+
+/** Pods do not make the machine a router, least of all to its VMs. */
+function transitChain(): string {
+  return hooked('transit', 'filter hook forward priority 0', [
+    'ct state established,related accept',
+    ...[CABLES, TUNNEL].flatMap((name) => [`iifname ${name} accept`, `oifname ${name} accept`]),
+    // Somebody has published that port, as kube-proxy and Docker do.
+    'ct status dnat accept',
+    // Docker or libvirt may have started later, and br_netfilter shows bridged frames here.
+    `meta iifkind "bridge" oifname != ${TAPS} accept`,
+    'drop',
+  ])
 }
 
 function policyParts(isolations: readonly Isolation[]): string[] {
@@ -97,8 +153,11 @@ function policyParts(isolations: readonly Isolation[]): string[] {
 
 function natParts(cluster: string, attachments: readonly Attachment[]): string[] {
   const published = attachments.filter(({ hostPorts }) => hostPorts.length > 0)
+  const leaving = `ip saddr ${cluster} ip daddr != ${cluster} oifname != ${TUNNEL}`
   const masking = hooked('masking', 'nat hook postrouting priority 110', [
-    `ip saddr ${cluster} ip daddr != ${cluster} oifname != ${TUNNEL} masquerade`,
+    // A guest's firewall knows the sockets of its gateway by their ports: a pod must not get one.
+    `${leaving} oifname ${TAPS} meta l4proto udp masquerade to :${MASQUERADE_PORTS}`,
+    `${leaving} masquerade`,
     // The other machine takes only sources that it knows to be here.
     `ip saddr != ${cluster} oifname ${TUNNEL} masquerade`,
     ...published

@@ -1,21 +1,45 @@
 /** A machine, a pod or the outside, in a network namespace of its own: does what the test asks. */
+import { createSocket } from 'node:dgram'
 import { once } from 'node:events'
 import { createHash, randomBytes } from 'node:crypto'
 import { connect, createServer } from 'node:net'
 import { buffer, text } from 'node:stream/consumers'
 import type { BulkChannel, BulkChannelProvider, NodeId } from '@mycelium/interface'
+import type { CniOfNode } from '../../src/component/index.ts'
 import type { Cluster, PodNetwork, PodNetworkInit } from '../../src/index.ts'
 
 let network: PodNetwork
 let channels: BulkChannelProvider
 let cut: readonly NodeId[] = []
+let faults: () => unknown
+const senders: string[] = []
 const opened: BulkChannel[] = []
 
 function endCut(): void {
   for (const one of opened) if (cut.includes(one.remote)) one.abort(new Error('there is no way'))
 }
 
+async function componentOf({ self, folder }: PodNetworkInit, links: string) {
+  const { withClock } = await import('@mycelium/interface/system')
+  const { createUnixChannels } = await import('@mycelium/rhizomorph')
+  const { createCni } = await import('../../src/component/running.ts')
+  const unix = createUnixChannels({}, { local: self, folder: links })
+  await unix.start()
+  const context = withClock({ channels: unix, folder, fabric: { nodeId: self } })
+  const component = createCni(context as never)
+  faults = () => component.faults?.()
+  return (component.provides as CniOfNode).cni
+}
+
 const verbs = {
+  async openInNode(init: PodNetworkInit, links: string) {
+    network = await (await componentOf(init, links)).open(init)
+    await network.closePorts([6443, 10250])
+  },
+  removeInNode: async (init: PodNetworkInit, links: string) =>
+    (await componentOf(init, links)).remove(init),
+  faults: async () => faults(),
+
   async start(init: PodNetworkInit, links: string) {
     const { createUnixChannels } = await import('@mycelium/rhizomorph')
     const { createPodNetwork } = await import('../../src/index.ts')
@@ -61,6 +85,18 @@ const verbs = {
     const socket = connect({ host, port, signal, ...(how.from && { localAddress: how.from }) })
     const [seen, hash] = (await text(socket.end(sent)).catch(() => '')).split(' ')
     return hash === createHash('sha256').update(sent).digest('hex') ? seen : 'nobody'
+  },
+
+  async listenUdp(port: number) {
+    const socket = createSocket('udp4', (_, from) => senders.push(`${from.address}:${from.port}`))
+    await once(socket.bind(port), 'listening')
+  },
+  /** Of the datagrams since the last call. */
+  takeSenders: async () => senders.splice(0),
+  /** Sends datagrams without end, all from one port. */
+  async stream(host: string, port: number, fromPort: number) {
+    const socket = createSocket('udp4').bind(fromPort)
+    setInterval(() => socket.send('x', port, host, () => {}), 5)
   },
 
   /** Sends messages as a machine would. Resolves when the other end has ended the channel. */

@@ -1,11 +1,11 @@
 import { setMaxListeners } from 'node:events'
-import type { PodNetwork } from '@mycelium/cni'
+import type { PodNetwork, RuntimeInit } from '@mycelium/cni'
 import type { Offer } from '@mycelium/component'
 import type { NodePlugin } from '@mycelium/csi'
 import type { FencingLease } from '@mycelium/interface'
 import { AsyncDisposableStack } from '@mycelium/interface/disposal'
 import { pause } from '@mycelium/interface/system'
-import { API_PORT, KUBELET_PORT, POD_RANGE } from '../constants.ts'
+import { API_PORT, KUBELET_PORT, POD_RANGE, SERVICE_RANGE } from '../constants.ts'
 import { leasesOf } from '../core/fence.ts'
 import { cniFoldersOf } from '../core/stock.ts'
 import { messageOf } from '../errors.ts'
@@ -96,7 +96,13 @@ export class RunningMachine {
     using warden = await WardenLink.find(this.#deps.context.folder)
     await warden?.end()
     await this.#plugin?.releaseAll({ isOrderly: true })
-    await this.#parts?.network.remove()
+    await (this.#parts?.network.remove() ?? this.#deps.context.cni.remove(this.#runtime))
+  }
+
+  get #runtime(): RuntimeInit {
+    const { context, machine } = this.#deps
+    const folders = machine.binaries && cniFoldersOf(context.folder)
+    return { clusterRange: POD_RANGE, serviceRange: SERVICE_RANGE, ...folders }
   }
 
   async #run(signal: AbortSignal): Promise<void> {
@@ -109,11 +115,7 @@ export class RunningMachine {
     const freeing = this.#freeVolumes(plugin, opened.signal)
     try {
       ends.use(await this.side.open(signal))
-      const runtime = {
-        clusterRange: POD_RANGE,
-        ...(machine.binaries && cniFoldersOf(context.folder)),
-      }
-      const open = () => context.cni.open(runtime)
+      const open = () => context.cni.open(this.#runtime)
       const network = ends.use(await duties.insist('the network of pods', signal, open))
       this.#parts = { network, plugin }
       await this.expose(this.#isExposed)
@@ -195,8 +197,8 @@ export class RunningMachine {
     // No pod runs, so no policy is lifted; and the programs need the machine's address.
     const { machines = [] } = (await roster.read({ signal })) ?? {}
     await parts.network.update({ ...bareCluster(machines), isPartial: true })
-    const { trouble } = parts.network.status()
-    if (trouble !== undefined) throw new Error(`the network of pods: ${trouble}`)
+    const { trouble, fault } = parts.network.status()
+    if (trouble !== undefined && !fault) throw new Error(`the network of pods: ${trouble}`)
     const place = { folder: context.folder, binaries: machine.binaries }
     return await WardenLink.start(place, setup, until, signal)
   }
