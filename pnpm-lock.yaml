@@ -883,6 +883,9 @@ importers:
         specifier: ^4.6.7
         version: 4.6.7
     devDependencies:
+      '@mycelium/cni':
+        specifier: workspace:^
+        version: link:../cni
       '@mycelium/simulator':
         specifier: workspace:^
         version: link:../simulator

@@ -1,0 +1,141 @@
+/** A process in a network namespace of the test: it listens, probes, or runs a part of the product. */
+import { createSocket } from 'node:dgram'
+import { once } from 'node:events'
+import { connect, createServer, type Socket } from 'node:net'
+import type { Duplex } from 'node:stream'
+import type { Cluster, PodNetwork, PodNetworkInit } from '@mycelium/cni'
+import type { BulkChannelProvider, NodeId } from '@mycelium/interface'
+import type { Publication } from '../../../src/core/house/plan.ts'
+import type { VmDefinition } from '../../../src/definition.ts'
+
+/** One way to a target. */
+export interface Probe {
+  /** `link`: a private port of the VM `host`, through the links to its gateway. */
+  readonly protocol: 'tcp' | 'udp' | 'link'
+  readonly host: string
+  readonly port: number
+  readonly fromPort?: number
+  /** The target reports it when it arrives. */
+  readonly token: string
+}
+
+const ignore = (): void => {}
+const logger = { log: ignore }
+const hear = (bytes: Buffer): void => void process.send?.({ heard: bytes.toString() })
+const closers: (() => void)[] = []
+let self: NodeId
+let channels: BulkChannelProvider
+let network: PodNetwork | undefined
+let connectPrivately: ((vm: string, port: number) => Promise<Duplex>) | undefined
+
+function send({ protocol, host, port, fromPort, token }: Probe): void {
+  if (protocol === 'tcp') {
+    const socket = connect({ host, port, ...(fromPort && { localPort: fromPort }) })
+    socket.on('error', ignore).end(token)
+    closers.push(() => socket.destroy())
+  } else if (protocol === 'udp') {
+    const socket = createSocket({ type: 'udp4', reuseAddr: true }).on('error', ignore)
+    socket.bind(fromPort ?? 0, () => socket.send(token, port, host, () => socket.close()))
+  } else {
+    connectPrivately?.(host, port).then((stream) => stream.end(token), ignore)
+  }
+}
+
+/** Its node claims to be a full node, so that the gateway alone decides. */
+async function openPrivatePorts(vms: readonly VmDefinition[], gateway?: object): Promise<void> {
+  const { PrivatePorts } = await import('../../../src/gateway/private-ports.ts')
+  const ports = new PrivatePorts({
+    self,
+    channels,
+    logger,
+    find: async (name) => vms.find((vm) => vm.name === name),
+    gateway: () => gateway as never,
+    isAuthority: (node) => node === self || node === 'bob',
+    reached: () => ['gateway' as NodeId],
+  })
+  void ports.serve()
+  connectPrivately = (vm, port) => ports.connect(vm, port)
+}
+
+const verbs = {
+  /** On TCP over IPv4 and IPv6, and on UDP. */
+  async listen(ports: readonly number[]) {
+    const accept = (socket: Socket): void => void socket.on('error', ignore).on('data', hear)
+    for (const port of ports) {
+      await once(createServer(accept).listen(port), 'listening')
+      await once(createSocket('udp4', hear).bind(port), 'listening')
+    }
+  },
+  probe: async (probes: readonly Probe[]) => probes.forEach(send),
+  endProbes: async () => closers.splice(0).forEach((close) => close()),
+
+  async join(name: string, folder: string) {
+    const { createUnixChannels } = await import('@mycelium/rhizomorph')
+    const unix = createUnixChannels({}, { local: (self = name as NodeId), folder })
+    await unix.start()
+    channels = unix
+  },
+  usePrivatePorts: (vms: readonly VmDefinition[]) => openPrivatePorts(vms),
+
+  /** The interface `eth0` becomes the network card of a VM. */
+  async plugIn(vm: string) {
+    const { createVmPort, openTap } = await import('@mycelium/gateway')
+    const card = openTap({ name: 'eth0' })
+    const port = createVmPort({ channels }, { vm, gateways: ['gateway' as NodeId] })
+    await port.activate({ fencing: 1n })
+    port.open()
+    port.receive((frames) => card.send(frames))
+    card.receive((frames) => port.send(frames), ignore)
+  },
+
+  /** As a daemon does, except that it holds the published addresses without a lease. */
+  async serveVms(vms: readonly VmDefinition[], publications: readonly Publication[]) {
+    const { withClock } = await import('@mycelium/interface/system')
+    const { ServiceGateway } = await import('../../../src/gateway/service-gateway.ts')
+    const { Entrance } = await import('../../../src/house/entrance.ts')
+    const { linksTo } = await import('../../../src/house/link.ts')
+    const { parseIpv4 } = await import('../../../src/core/ipv4.ts')
+    const deps = withClock({ channels, logger })
+    const gateway = new ServiceGateway(deps, { self, address: '10.77.0.1/24' })
+    await gateway.start()
+    gateway.serve(vms, [])
+    setInterval(() => gateway.serve(vms, []), 250)
+    const definitions = new Map(vms.map((vm) => [vm.name, vm]))
+    const entrance = new Entrance({ ...deps, vms: { definitions, own: {} } } as never, gateway)
+    entrance.wanted = { plan: { publications }, at: 1 }
+    const lease = { validUntil: Infinity, lost: new AbortController().signal }
+    for (const [index, { address = '' }] of publications.entries()) {
+      const first = parseIpv4(address) ?? 0
+      for (const link of linksTo({ first, last: first }))
+        gateway.doors.open({ link, address, mac: `02:00:00:00:00:0${index}`, lease })
+    }
+    await openPrivatePorts(vms, gateway)
+  },
+
+  async startPods(init: Omit<PodNetworkInit, 'self'>, closedPorts: readonly number[]) {
+    const { createPodNetwork } = await import('@mycelium/cni')
+    network = createPodNetwork({ channels }, { ...init, self })
+    await network.start()
+    await network.closePorts(closedPorts)
+  },
+  async updatePods(cluster: Cluster) {
+    await network?.update(cluster)
+    return network?.status().trouble
+  },
+  /** Also what another process has left. */
+  async removePods(init: Omit<PodNetworkInit, 'self'>) {
+    const { createPodNetwork } = await import('@mycelium/cni')
+    await (network ?? createPodNetwork({ channels }, { ...init, self })).remove()
+  },
+}
+
+export type Verbs = typeof verbs
+
+process.on('message', ({ id, verb, args }: { id: number; verb: keyof Verbs; args: unknown[] }) => {
+  ;(verbs[verb] as (...given: unknown[]) => Promise<unknown>)(...args).then(
+    (result) => process.send?.({ id, result }),
+    (error: Error) => process.send?.({ id, error: error.stack }),
+  )
+})
+process.on('disconnect', () => process.exit())
+process.send?.({ id: 0 })

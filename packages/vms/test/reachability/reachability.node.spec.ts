@@ -1,0 +1,215 @@
+/**
+ * Measures who reaches what, and compares that with the table in docs/security.md.
+ *
+ * The gateway, its firewalls, published addresses and loopback relays, passt, the pod network and
+ * its rules are the real ones. These stand in:
+ *
+ * - a network namespace for each guest and pod, with a TAP interface for a guest's card;
+ * - DNAT rules for kube-proxy, and plain listeners for the engine, the API, kubelets and DNS;
+ * - unix sockets for the links. A client node asks the gateway for the engine through them; the
+ *   link to the API is tested in packages/node/test/kubernetes-access.ts.
+ *
+ * A target is reached if a token arrives there, whether or not an answer could return.
+ */
+import { spawnSync } from 'node:child_process'
+import { readFileSync } from 'node:fs'
+import { hasPasst } from '@mycelium/gateway'
+import { ENGINE_PORT } from '@mycelium/images'
+import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest'
+import type { Probe } from './programs/place.ts'
+import { type Name, PUBLISHED_SOURCE_PORT, Site } from './site.ts'
+
+/** A way to a target, and a place that must get through by it: that proves the listener. */
+type Way = Omit<Probe, 'token'> & { readonly control: Name }
+
+const tcp = (control: Name, port: number, ...hosts: string[]): Way[] =>
+  hosts.map((host) => ({ protocol: 'tcp', host, port, control }))
+const both = (...args: Parameters<typeof tcp>): Way[] =>
+  tcp(...args).flatMap((way) => [way, { ...way, protocol: 'udp' }])
+const onMachines = (port: number): Way[] => [
+  ...tcp('ann', port, '192.168.1.2', 'fd00::2', '10.77.0.1', '172.17.0.1'),
+  ...tcp('ann', port, '10.42.0.1', '10.42.1.1'),
+  ...tcp('bob', port, '192.168.1.3', 'fd00::3'),
+]
+
+/** By the rows and columns of the page. */
+const SOURCES = {
+  'LAN device': 'lan',
+  'client node': 'client',
+  'Compose guest': 'blog',
+  VM: 'worker',
+  'program on the gateway': 'ann',
+} as const
+const TARGETS = {
+  LAN: both('lan', 80, '192.168.1.1'),
+  'published port': [...both('lan', 80, '192.168.1.240'), ...both('ann', 80, '10.77.0.2')],
+  'unpublished port of a project': both('shop', 6_379, '10.77.0.2'),
+  'unpublished port of a VM': both('ann', 6_379, '10.77.0.4'),
+  'loopback port': [...both('ann', 5_432, '127.0.0.1'), ...both('shop', 5_432, '10.77.0.2')],
+  engine: [
+    ...tcp('shop', ENGINE_PORT, '10.77.0.2'),
+    { protocol: 'link', host: 'shop', port: ENGINE_PORT, control: 'bob' } as const,
+  ],
+}
+const KUBERNETES_TARGETS = {
+  pod: both('ann', 80, '10.42.0.2', '10.42.1.2'),
+  'pod that denies all': [
+    ...both('ann', 80, '10.42.0.3', '10.43.0.10', '203.0.113.7'),
+    ...both('ann', 30_080, '192.168.1.2'),
+  ],
+  service: [
+    ...both('ann', 80, '10.43.0.7', '10.43.0.8'),
+    ...both('ann', 53, '10.43.0.9', '10.42.0.1', '10.42.1.1'),
+  ],
+  API: [...onMachines(6_443), ...tcp('ann', 443, '10.43.0.1', '10.43.0.2')],
+  kubelet: onMachines(10_250),
+}
+/** A LAN may itself use the range of pods. */
+const LAN_IN_POD_RANGE = both('lan', 80, '10.42.200.1')
+
+/** The first finds the neighbours and opens the links. Each further one gives probes time. */
+const ROUNDS = 4
+
+type Table = Record<string, Record<string, boolean>>
+
+/** @param isForwarding - the administrator has turned `ip_forward` on */
+function readPage(isForwarding: boolean): Table {
+  const page = readFileSync(new URL('../../../../docs/security.md', import.meta.url), 'utf8')
+  const [lines = ''] = /^\| from \\ to \|[^]*?\n\n/m.exec(page) ?? []
+  const [[, ...columns] = [], , ...rows] = lines
+    .trim()
+    .split('\n')
+    .map((line) => line.slice(2, -2).split(' | '))
+  const meanings: Record<string, boolean> = { yes: true, no: false, routed: isForwarding }
+  const rowOf = (cells: readonly string[]) =>
+    Object.fromEntries(columns.map((column, at) => [column, meanings[cells[at] ?? '']]))
+  return Object.fromEntries(rows.map(([source, ...cells]) => [source, rowOf(cells)])) as Table
+}
+
+/** Probes that go from one place, and what is expected of them. */
+interface Cell {
+  readonly name: string
+  readonly from: Name
+  readonly ways: readonly Omit<Probe, 'token'>[]
+  readonly isOpen: boolean | undefined
+}
+
+const textOf = ({ protocol, host, port, fromPort }: Cell['ways'][number]): string =>
+  `${protocol} ${host} port ${port}${fromPort ? ` from port ${fromPort}` : ''}`
+
+function cellsOf(sources: Record<string, Name>, targets: Record<string, Way[]>, page: Table) {
+  return Object.entries(targets).flatMap(([target, ways]): Cell[] => [
+    ...ways.map((way) => {
+      return { name: `control ${textOf(way)}`, from: way.control, ways: [way], isOpen: true }
+    }),
+    ...Object.entries(sources).map(([source, from]) => ({
+      name: `${source} -> ${target}`,
+      from,
+      ways: [
+        // On the gateway, the link is the daemon's and not a program's.
+        ...ways.filter(({ protocol }) => protocol !== 'link' || from === 'client'),
+        // What a guest sends from a published port takes another path.
+        ...(from === 'blog'
+          ? ways.map((way) => ({ ...way, fromPort: PUBLISHED_SOURCE_PORT }))
+          : []),
+      ],
+      isOpen: page[source]?.[target],
+    })),
+  ])
+}
+
+const mayRun = spawnSync('unshare', ['--net', 'nft', 'list', 'ruleset']).status === 0 && hasPasst()
+const NOT_TRIED = mayRun ? '' : ' (not tried: needs root, nftables and passt)'
+
+describe.skipIf(!mayRun)(`who reaches what is as docs/security.md says${NOT_TRIED}`, () => {
+  let site: Site
+  let round = 0
+
+  const tokenOf = (cell: Cell, way: Cell['ways'][number], at: number): string =>
+    `${at} ${cell.name} ${textOf(way)}`
+  const arrivals = (cell: Cell, at: number) =>
+    cell.ways.filter((way) => site.heard.has(tokenOf(cell, way, at)))
+  /** Each protocol has got through by some way. */
+  const isReached = (cell: Cell): boolean => {
+    const arrived = new Set(arrivals(cell, round).map(({ protocol }) => protocol))
+    return cell.ways.every(({ protocol }) => arrived.has(protocol))
+  }
+  const probe = (cells: readonly Cell[]) =>
+    Promise.all(
+      cells.map((cell) => {
+        const probes = cell.ways.map((way) => ({ ...way, token: tokenOf(cell, way, round) }))
+        return site.at[cell.from].ask('probe', probes)
+      }),
+    )
+
+  /**
+   * Each round probes all cells at once, and ends when all open ones are reached. So the probes of
+   * a closed cell have had several times as long as the slowest of those needed.
+   *
+   * @returns the cells that are not as expected
+   */
+  async function measure(cells: readonly Cell[]): Promise<string[]> {
+    const missing = () => cells.filter((cell) => cell.isOpen !== false && !isReached(cell))
+    const rounds = Array.from({ length: ROUNDS }, (_, at) => round + 1 + at)
+    for (round of rounds) {
+      await probe(cells)
+      const again = setInterval(() => void probe(missing()), 500) // datagrams may be lost
+      await vi
+        .waitUntil(() => missing().length === 0, { timeout: 60_000, interval: 20 })
+        .catch(() => {}) // the result names them
+      clearInterval(again)
+      if (missing().length > 0) break
+    }
+    await Promise.all(Object.values(site.at).map((place) => place.ask('endProbes')))
+    const opened = cells
+      .filter(({ isOpen }) => isOpen !== true)
+      .flatMap((cell) =>
+        rounds.flatMap((at) => arrivals(cell, at).map((way) => `${cell.name} by ${textOf(way)}`)),
+      )
+    return [...missing().map(({ name }) => `not reached: ${name}`), ...new Set(opened)]
+  }
+
+  function measureWithout(): Promise<string[]> {
+    const fromGuest = { name: 'a LAN in the range of pods', ways: LAN_IN_POD_RANGE, isOpen: true }
+    return measure([...cellsOf(SOURCES, TARGETS, readPage(false)), { ...fromGuest, from: 'blog' }])
+  }
+
+  function measureWith(page: Table): Promise<string[]> {
+    const sources = { ...SOURCES, pod: 'job' } as const
+    const targets = { ...TARGETS, ...KUBERNETES_TARGETS }
+    expect(Object.keys(page).sort()).toEqual(Object.keys(sources).sort())
+    expect(Object.keys(page['pod'] ?? {})).toEqual(Object.keys(targets))
+    return measure(cellsOf(sources, targets, page))
+  }
+
+  const forwarding = (): Promise<string> => site.at.ann.run('sysctl -n net.ipv4.ip_forward')
+
+  beforeAll(async () => {
+    site = new Site()
+    await site.start()
+  })
+  afterAll(() => site[Symbol.asyncDispose]())
+
+  it('without Kubernetes', async () => {
+    expect(await measureWithout()).toEqual([])
+  })
+
+  it('with Kubernetes, which is enabled while the guests and their passts run', async () => {
+    await site.enableKubernetes()
+    expect(await measureWith(readPage(false))).toEqual([])
+  })
+
+  it('after a daemon that was killed and restarted has disabled it', async () => {
+    await site.disableKubernetes()
+    expect(await forwarding()).toBe('0')
+    expect(await measureWithout()).toEqual([])
+  })
+
+  it('with Kubernetes on a gateway whose administrator has turned forwarding on', async () => {
+    await site.at.ann.run('sysctl net.ipv4.ip_forward=1')
+    await site.enableKubernetes()
+    expect(await measureWith(readPage(true))).toEqual([])
+    await site.disableKubernetes()
+    expect(await forwarding()).toBe('1')
+  })
+})

@@ -1,0 +1,204 @@
+/**
+ * A LAN with two machines, in network namespaces. `ann` is the gateway of four VMs. Both can be
+ * machines of Kubernetes. No namespace has a way to the network of the test's own machine.
+ */
+import { mkdtempSync, rmSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import type { Cluster } from '@mycelium/cni'
+import { ENGINE_PORT } from '@mycelium/images'
+import type { NodeId } from '@mycelium/interface'
+import { expect, vi } from 'vitest'
+import type { Publication } from '../../src/core/house/plan.ts'
+import { parsePorts, type Ports } from '../../src/core/house/ports.ts'
+import { macOf, type VmDefinition } from '../../src/definition.ts'
+import { someVm } from '../some-vm.ts'
+import { Place } from './place.ts'
+
+const GUESTS = { shop: '10.77.0.2', blog: '10.77.0.3', db: '10.77.0.4', worker: '10.77.0.5' }
+const PROJECTS = ['shop', 'blog']
+/** With their machines, in the order in which they get addresses. */
+const PODS = { web: 'ann', vault: 'ann', job: 'ann', cache: 'bob' } as const
+const ON_LAN = { ann: 2, bob: 3, client: 4 }
+const NAMES = ['lan', ...keysOf(ON_LAN), ...keysOf(GUESTS), ...keysOf(PODS)] as const
+export type Name = (typeof NAMES)[number]
+
+/** The project `blog` has published it and does not listen there, so it can send from it. */
+export const PUBLISHED_SOURCE_PORT = 8_000
+const CLOSED_PORTS = [6_443, 10_250]
+
+function keysOf<Key extends string>(record: Record<Key, unknown>): Key[] {
+  return Object.keys(record) as Key[]
+}
+
+const VMS = Object.entries(GUESTS).map(([name, address]): VmDefinition => {
+  const network = { mac: macOf(address), address: `${address}/24`, router: '10.77.0.1' }
+  const closed = PROJECTS.includes(name) && { privatePorts: [ENGINE_PORT] }
+  return someVm({ name, network, gateways: ['gateway' as NodeId], ...closed })
+})
+
+const publication = (vm: string, address: string, ports: readonly string[]): Publication => ({
+  vm,
+  id: someVm().id,
+  address,
+  isShared: false,
+  ports: ports.flatMap((one) => [one, `${one}/udp`]).map((one) => parsePorts(one) as Ports),
+})
+const PUBLICATIONS = [
+  publication('shop', '192.168.1.240', ['80', '127.0.0.1:5432:5432']),
+  publication('blog', '192.168.1.241', [`${PUBLISHED_SOURCE_PORT}`]),
+]
+
+const CLUSTER: Cluster = {
+  machines: ['ann', 'bob'].map((node, at) => ({
+    node: node as NodeId,
+    podRange: `10.42.${at}.0/24`,
+  })),
+  policies: [
+    {
+      metadata: { namespace: 'vault', name: 'deny-all' },
+      spec: { podSelector: {}, policyTypes: ['Ingress'] },
+    },
+  ],
+  pods: [],
+  namespaces: [],
+}
+
+/** As those of kube-proxy, these rules hold on every interface, and stay after `disable`. */
+const SERVICES = `nft -f - <<END
+table ip services {
+  chain resolve {
+    ip daddr 10.43.0.1 tcp dport 443 dnat to 10.42.0.1:6443
+    ip daddr 10.43.0.2 tcp dport 443 dnat to 10.42.1.1:6443
+    ip daddr 10.43.0.7 dnat to 10.42.0.2
+    ip daddr 10.43.0.8 dnat to 10.42.1.2
+    ip daddr 10.43.0.9 dnat to 192.168.1.3
+    ip daddr { 10.43.0.10, 203.0.113.7 } dnat to 10.42.0.3
+    ip daddr 192.168.1.2 meta l4proto { tcp, udp } th dport 30080 dnat to 10.42.0.3:80
+  }
+  chain arriving { type nat hook prerouting priority -100; jump resolve; }
+  chain own { type nat hook output priority -100; jump resolve; }
+  chain leaving { type nat hook postrouting priority 100; ct status dnat oifname eth0 masquerade; }
+}
+END`
+
+export class Site implements AsyncDisposable {
+  /** The tokens of all probes that have arrived. */
+  readonly heard = new Set<string>()
+  readonly at = Object.fromEntries(NAMES.map((name) => [name, new Place(this.heard)])) as Record<
+    Name,
+    Place
+  >
+  readonly #folder = mkdtempSync(join(tmpdir(), 'reach-'))
+  /** It runs the pod network of `ann`, and can be killed while the gateway goes on. */
+  #daemon: Place | undefined
+
+  async start(): Promise<void> {
+    const { lan, ann, bob, client, shop, db } = this.at
+    const all = Object.values(this.at)
+    await Promise.all(
+      all.map((one) => one.run('ip link set lo up', 'sysctl net.ipv4.ip_forward=0')),
+    )
+    await this.#wire()
+    await Promise.all([this.#join(ann, 'gateway'), this.#join(bob, 'bob'), this.#join(client)])
+    await ann.ask('serveVms', VMS, PUBLICATIONS)
+    await Promise.all([
+      ...keysOf(GUESTS).map((name) => this.#boot(name)),
+      ...[bob, client].map((node) => node.ask('usePrivatePorts', VMS)),
+      ...[ann, bob].map((machine) => machine.ask('listen', [53, ...CLOSED_PORTS])),
+      ...[lan, ...keysOf(PODS).map((pod) => this.at[pod])].map((one) => one.ask('listen', [80])),
+      shop.ask('listen', [80, 5_432, 6_379, ENGINE_PORT]),
+      db.ask('listen', [6_379]),
+    ])
+  }
+
+  async enableKubernetes(): Promise<void> {
+    const daemons = { ann: await this.#restartDaemon(), bob: this.at.bob }
+    const enabled = keysOf(daemons).map(async (name) => {
+      await daemons[name].ask('startPods', this.#initOf(name), CLOSED_PORTS)
+      expect(await daemons[name].ask('updatePods', CLUSTER)).toBeUndefined()
+      await this.at[name].run(SERVICES)
+      for (const pod of keysOf(PODS).filter((one) => PODS[one] === name)) {
+        const variables = [
+          `CNI_COMMAND=ADD CNI_IFNAME=eth0 CNI_CONTAINERID=${pod}`,
+          `CNI_NETNS=${this.at[pod].namespace} CNI_ARGS='K8S_POD_NAMESPACE=${pod};K8S_POD_NAME=a'`,
+        ]
+        const plugin = join(this.#initOf(name).pluginFolder, 'mycelium')
+        await this.at[name].run(`echo '{"cniVersion":"1.0.0"}' | ${variables.join(' ')} ${plugin}`)
+      }
+    })
+    await Promise.all(enabled)
+  }
+
+  /** Kills the daemon that has enabled it on `ann`: its successor knows only what is on disk. */
+  async disableKubernetes(): Promise<void> {
+    await Promise.all([
+      (await this.#restartDaemon()).ask('removePods', this.#initOf('ann')),
+      this.at.bob.ask('removePods', this.#initOf('bob')),
+    ])
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    await Promise.all([this.#daemon, ...Object.values(this.at)].map(async (one) => one?.end()))
+    rmSync(this.#folder, { recursive: true })
+  }
+
+  /** The devices of the LAN have every route that could help them. */
+  async #wire(): Promise<void> {
+    const { lan, ann, client } = this.at
+    await lan.run(
+      'ip link add eth0 up type bridge',
+      'ip addr add 192.168.1.1/24 dev eth0',
+      'ip addr add fd00::1/64 dev eth0 nodad',
+      'ip addr add 10.42.200.1/32 dev lo',
+    )
+    const wired = keysOf(ON_LAN).map(async (name) => {
+      await this.at[name].run(
+        `ip link add eth0 up type veth peer name ${name} netns ${lan.namespace}`,
+        `ip addr add 192.168.1.${ON_LAN[name]}/24 dev eth0`,
+        `ip addr add fd00::${ON_LAN[name]}/64 dev eth0 nodad`,
+        'ip route add default via 192.168.1.1',
+      )
+      await lan.run(`ip link set ${name} master eth0 up`)
+    })
+    await Promise.all(wired)
+    const ranges = ['10.77.0.0/24', '10.42.0.0/16', '10.43.0.0/16', '172.17.0.1', '203.0.113.7']
+    const routes = ranges.map((range) => `ip route add ${range} via 192.168.1.2`)
+    await Promise.all([
+      lan.run(...routes),
+      client.run(...routes),
+      // It has no carrier, as Docker's bridge without containers, so Node does not list it.
+      ann.run('ip link add idle up type veth', 'ip addr add 172.17.0.1/16 dev idle'),
+      // The gateway looks for its link to the LAN among those that have a carrier.
+      vi.waitUntil(async () => (await ann.run('ip link show eth0')).includes('state UP'), 60_000),
+    ])
+  }
+
+  async #boot(name: keyof typeof GUESTS): Promise<void> {
+    const guest = this.at[name]
+    await this.#join(guest, name)
+    await guest.ask('plugIn', name)
+    await guest.run(
+      `ip link set eth0 address ${macOf(GUESTS[name])}`,
+      `ip addr add ${GUESTS[name]}/24 dev eth0`,
+      'ip route add default via 10.77.0.1',
+    )
+  }
+
+  async #restartDaemon(): Promise<Place> {
+    await this.#daemon?.end('kill')
+    this.#daemon = new Place(this.heard, this.at.ann)
+    await this.#join(this.#daemon, 'ann')
+    return this.#daemon
+  }
+
+  #join(place: Place, node = 'client'): Promise<void> {
+    return place.ask('join', node, join(this.#folder, 'links'))
+  }
+
+  #initOf(machine: string) {
+    const folder = join(this.#folder, machine)
+    const folders = { folder, pluginFolder: `${folder}-bin`, configFolder: `${folder}-net.d` }
+    return { ...folders, clusterRange: '10.42.0.0/16', serviceRange: '10.43.0.0/16' }
+  }
+}
