@@ -33,8 +33,8 @@ export interface FirewallCheckDeps {
 }
 
 /**
- * Finds out whether another firewall, such as Docker's or ufw's, drops the packets of pods, whatever
- * tool has made its rules. It sends SYNs through the kernel, from the first address of this
+ * Finds out whether another firewall, such as Docker's or ufw's, drops the packets of pods, however
+ * its rules were made. It sends SYNs through the kernel, from the first address of this
  * machine's range. One is forwarded to the last address, and so returns by the tunnel. The others
  * go to the machine's own ports, which answer or refuse. No pod has either address.
  */
@@ -76,7 +76,7 @@ export class FirewallCheck implements Disposable {
     this.#cancel = clock.schedule(clock.now() + INTERVAL_MS, () => this.start())
   }
 
-  /** Sees the frames that the kernel has routed to addresses of this machine's range without a pod. */
+  /** Sees the frames for addresses of this machine's range that no pod has. */
   receive(frames: Uint8Array): void {
     const { range } = this.#deps.subject() ?? {}
     for (const frame of framesIn(frames)) {

@@ -1,4 +1,4 @@
-/** The pod network beside what else a machine has: clients, other firewalls, bridges and reboots. */
+/** The pod network beside the rest of a machine: clients, other firewalls, bridges and reboots. */
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest'
@@ -90,7 +90,7 @@ describe.skipIf(NOT_TRIED !== '')(`one machine with pods${NOT_TRIED}`, () => {
     await ann.host.run(
       'nft add table ip filter',
       ...hooks.flatMap((hook) => [
-        `nft add chain ip filter on-${hook} { type filter hook ${hook} priority 0 ; policy drop ; }`,
+        `nft add chain filter on-${hook} { type filter hook ${hook} priority 0 ; policy drop ; }`,
         `nft add rule ip filter on-${hook} ct state established,related accept`,
       ]),
     )
@@ -111,7 +111,7 @@ describe.skipIf(NOT_TRIED !== '')(`one machine with pods${NOT_TRIED}`, () => {
     await ann.host.run('nft delete table ip filter')
   })
 
-  it('a daemon that has never opened the network removes what its predecessor has left', async () => {
+  it('a daemon removes what its predecessor has left, without opening the network', async () => {
     await ann.daemon.end('kill')
     await ann.start({}, 'removeInNode')
     expect(await forwarding()).toBe('0')
@@ -119,7 +119,7 @@ describe.skipIf(NOT_TRIED !== '')(`one machine with pods${NOT_TRIED}`, () => {
     await ann.daemon.end()
   })
 
-  it('forwarding that a later boot has turned on is neither restricted nor turned off', async () => {
+  it('forwarding that a later boot has turned on is not restricted or turned off', async () => {
     writeFileSync(join(ann.folder, 'forwarding-was-off'), 'another boot', { mode: 0o600 })
     await ann.host.run('sysctl -w net.ipv4.ip_forward=1')
     await open()

@@ -33,8 +33,8 @@ export const FLUSH_MS_MAX = 1_000
 export const VMS_MAX = 64
 
 /**
- * The group that passt runs in when root starts it. By it a firewall tells the connections of guests
- * from those of the machine's own programs. Debian reserves the number and systemd leaves it unused,
- * and it lies within the 65,536 ids that a container usually has.
+ * The group that passt runs in when root starts it. By it a firewall tells the connections of
+ * guests from those of the machine's own programs. Debian reserves the number, systemd leaves it
+ * unused, and it lies within the 65,536 ids that a container usually has.
  */
 export const PASST_GID = 65_529

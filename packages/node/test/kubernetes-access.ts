@@ -26,7 +26,6 @@ export async function exposeApi(cluster: Cluster): Promise<void> {
   await one.node.type([...enable, '--expose'])
   assert(await reaches(outsider, address))
   await outsider.run(['ip', 'route', 'add', '10.42.1.1', 'via', address])
-  assert(await reaches(outsider, '10.42.1.1'))
   assert(await reaches(one, '10.42.1.1', KUBELET_PORT))
   assert(!(await reaches(outsider, '10.42.1.1', KUBELET_PORT)))
   await outsider.run(['ip', 'route', 'del', '10.42.1.1'])

@@ -13,7 +13,7 @@ const TAPS = '"mycelium*"'
 const BOUNDARY = `${TABLE}-boundary`
 /** Above the ports that Linux gives to sockets by default, which end at 60999. */
 const MASQUERADE_PORTS = '61000-65535'
-/** A gateway passes a guest's packets to its own machine as local ones, from the published address. */
+/** A gateway gives its own machine a guest's packets as local ones, from the published address. */
 const FROM_PUBLISHED = 'meta nfproto ipv4 fib saddr type != local'
 const FROM_OUTSIDE = `iifname != ${CABLES} iifname != { "lo", ${TUNNEL} }`
 
@@ -88,7 +88,7 @@ export interface Boundary {
   readonly isForwardingForPodsOnly: boolean
 }
 
-/** The same for the table that keeps the outside and guests away. It needs nothing of Kubernetes. */
+/** The same for the table that keeps the outside and guests from pods and services. */
 export function renderBoundary(boundary: Boundary): string {
   const cluster = formatRange(boundary.clusterRange)
   const services = boundary.serviceRange ? [formatRange(boundary.serviceRange)] : []

@@ -25,7 +25,7 @@ async function componentOf({ self, folder }: PodNetworkInit, links: string) {
   const { createCni } = await import('../../src/component/running.ts')
   const unix = createUnixChannels({}, { local: self, folder: links })
   await unix.start()
-  const context = withClock({ channels: unix, folder, fabric: { nodeId: self } })
+  const context = { ...withClock({}), channels: unix, folder, fabric: { nodeId: self } }
   const component = createCni(context as never)
   faults = () => component.faults?.()
   return (component.provides as CniOfNode).cni

@@ -23,8 +23,8 @@ export interface OpenPort {
   readonly protocol: 'tcp' | 'udp'
   readonly port: number
   /**
-   * To the gateway's address alone. That includes whatever its machine masquerades, such as pods and
-   * containers; {@link Firewall.admit} is exact. @default false
+   * To the gateway's address alone. That includes whatever its machine masquerades, such as pods
+   * and containers; {@link Firewall.admit} is exact. @default false
    */
   readonly isLocal?: boolean
 }

@@ -1,4 +1,4 @@
-/** A process in a network namespace of the test: it listens, probes, or runs a part of the product. */
+/** A process in a network namespace: it listens, probes, or runs a part of the product. */
 import { createSocket } from 'node:dgram'
 import { once } from 'node:events'
 import { connect, createServer, type Socket } from 'node:net'
@@ -95,7 +95,7 @@ const verbs = {
     const { Entrance } = await import('../../../src/house/entrance.ts')
     const { linksTo } = await import('../../../src/house/link.ts')
     const { parseIpv4 } = await import('../../../src/core/ipv4.ts')
-    const deps = withClock({ channels, logger })
+    const deps = { ...withClock({}), channels, logger }
     const gateway = new ServiceGateway(deps, { self, address: '10.77.0.1/24' })
     await gateway.start()
     gateway.serve(vms, [])
