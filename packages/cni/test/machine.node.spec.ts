@@ -85,6 +85,21 @@ describe.skipIf(NOT_TRIED !== '')(`one machine with pods${NOT_TRIED}`, () => {
     expect(await outside.ask('call', '172.17.0.2', 80, { ms: 300 })).toBe('nobody')
   })
 
+  it('a machine that routes IPv6 goes on doing so', async () => {
+    await ann.host.run('sysctl -w net.ipv6.conf.all.forwarding=1')
+    for (const [host, link, net] of [
+      [outside, 'eth0', 'fd01:'],
+      [container, 'docker0', 'fd02:'],
+    ] as const) {
+      await ann.host.run(`ip addr add ${net}:1/64 dev ${link} nodad`)
+      await host.run(`ip addr add ${net}:2/64 dev eth0 nodad`, `ip route add ::/0 via ${net}:1`)
+    }
+    await container.ask('listen', 81, '::')
+    await vi.waitFor(async () => {
+      expect(await outside.ask('call', 'fd02::2', 81, { ms: 5_000 })).toBe('fd01::2')
+    }, PATIENCE)
+  })
+
   it('a firewall that drops the packets of pods is named until it accepts them', async () => {
     const hooks = ['forward', 'input']
     await ann.host.run(

@@ -121,7 +121,7 @@ function transitChain(): string {
     'ct status dnat accept',
     // Docker or libvirt may have started later, and br_netfilter shows bridged frames here.
     `meta iifkind "bridge" oifname != ${TAPS} accept`,
-    'drop',
+    'meta nfproto ipv4 drop', // IPv6 has a sysctl of its own
   ])
 }
 

@@ -69,13 +69,13 @@ const verbs = {
   remove: () => network.remove(),
 
   /** Tells each caller its address, and the hash of what it has sent. */
-  async listen(port: number) {
+  async listen(port: number, host = '0.0.0.0') {
     const server = createServer({ allowHalfOpen: true }, (socket) => {
       const hash = createHash('sha256')
       socket.on('error', () => {}).on('data', (part: Buffer) => hash.update(part))
       socket.on('end', () => socket.end(`${socket.remoteAddress} ${hash.digest('hex')}`))
     })
-    await once(server.listen(port, '0.0.0.0'), 'listening')
+    await once(server.listen(port, host), 'listening')
   },
 
   /** @returns as whom the other end has seen this one, or `nobody` */
