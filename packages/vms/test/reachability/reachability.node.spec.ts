@@ -7,7 +7,7 @@
  * - a network namespace for each guest and pod, with a TAP interface for a guest's card;
  * - DNAT rules for kube-proxy, and plain listeners for the engine, the API, kubelets and DNS;
  * - unix sockets for the links. A client node asks the gateway for the engine through them; the
- *   link to the API is tested in packages/node/test/kubernetes-access.ts.
+ *   link by which agents reach the API is not part of this site.
  *
  * A target is reached if a token arrives there, whether or not an answer could return.
  */
