@@ -16,6 +16,11 @@ import {
   unixSeconds,
 } from './command-values.ts'
 
+/** What the network may have lost with a member. `isLossUnknown`: it could not tell in time. */
+const losses = z.lazy(() =>
+  z.object({ lost: z.array(z.string()).optional(), isLossUnknown: z.boolean().optional() }),
+)
+
 /** What every node answers, whichever components it has. */
 export const NODE_COMMANDS = {
   init: {
@@ -90,7 +95,7 @@ export const NODE_COMMANDS = {
     where: 'daemon',
     isAudited: true,
     input: z.lazy(() => z.object({ node: nodeId, reason: reason.default('removed') })),
-    output: nothing,
+    output: losses,
   },
   leave: {
     summary: 'Ends the membership of this node.',
@@ -100,7 +105,7 @@ export const NODE_COMMANDS = {
     // Certificates and goodbyes go from one authority to the next.
     silenceMs: 120_000,
     input: z.lazy(() => z.object({ force: z.boolean().optional() })),
-    output: nothing,
+    output: losses,
   },
   'identity.show': {
     summary: 'Tells who this node is.',

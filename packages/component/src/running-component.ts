@@ -37,6 +37,11 @@ export interface RunningComponent<
   isBusy?(): boolean
   /** What the network may lose if this node leaves or gets another id, as `the key of X`. */
   irreplaceable?(): Promise<readonly string[]>
+  /**
+   * What the network loses for good when that member is gone, in the words of `irreplaceable`.
+   * `revoke` and `leave` name it, and never refuse because of it.
+   */
+  lostWith?(node: NodeId, options: AbortOptions): Promise<readonly string[]>
   checks?(): readonly Check[]
   /** `status` shows them on every member. It is called once a second and must not wait. */
   faults?(): readonly Fault[]

@@ -12,7 +12,7 @@ import {
   withRemedy,
 } from '@mycelium/component'
 import type { Metric } from '@mycelium/component/core'
-import type { AbortOptions } from '@mycelium/interface'
+import type { AbortOptions, NodeId } from '@mycelium/interface'
 import { ComponentSlot, type SlotDeps } from './component-slot.ts'
 import type { NodeCommand } from './composition.ts'
 import { renderMetrics } from './core/metrics.ts'
@@ -148,6 +148,13 @@ export class ComponentHost implements AsyncDisposable, JudgeSource {
     const asked = this.#slots
       .filter(({ running }) => running?.irreplaceable !== undefined)
       .map((slot) => this.#use(slot, async (one) => (await one.irreplaceable?.()) ?? []))
+    return (await Promise.all(asked)).flat()
+  }
+
+  async lostWith(node: NodeId, options: AbortOptions): Promise<readonly string[]> {
+    const asked = this.#slots
+      .filter(({ running }) => running?.lostWith !== undefined)
+      .map((slot) => this.#use(slot, async (one) => (await one.lostWith?.(node, options)) ?? []))
     return (await Promise.all(asked)).flat()
   }
 

@@ -146,6 +146,7 @@ class RunningNode implements AsyncDisposable, ViewedNode {
       status: () => this.view.status(),
       refresh: () => components.refresh(),
       irreplaceable: () => components.irreplaceable(),
+      lostWith: (node, options) => components.lostWith(node, options),
       isRevoked: () => this.isRevoked,
       tokenAddresses: () => fabric.addresses,
       call: async (owner, command, options) => {

@@ -12,6 +12,7 @@ import { packIdentity, readAudit, type TokenInfo } from '@mycelium/identity'
 import { diskRefusalOf } from '@mycelium/disk'
 import { createSystemRandom, IdentityWriteError, NotMemberError } from '@mycelium/identity'
 import type { AbortOptions, NodeId } from '@mycelium/interface'
+import { pause } from '@mycelium/interface/system'
 import { judgeAudit } from './audit-folder.ts'
 import type { NodeCommand } from './composition.ts'
 import { valuesOf } from './config.ts'
@@ -30,6 +31,8 @@ export interface Executor {
   call(owner: Component, command: NodeCommand, options: AbortOptions): Promise<unknown>
   /** What components say that the network may lose with this node. */
   irreplaceable?(): Promise<readonly string[]>
+  /** What components say that the network loses with any member. Absent: no daemon. */
+  lostWith?(node: NodeId, options: AbortOptions): Promise<readonly string[]>
   /** Becomes a member by a token. Absent: not here, not now. */
   join?(token: string): Promise<void>
   /** Do other members say that this node is a member no more? Absent: nobody was asked. */
@@ -37,6 +40,9 @@ export interface Executor {
   /** Multiaddrs for tokens when nobody names any. */
   tokenAddresses(): readonly string[]
 }
+
+/** How long `revoke` and `leave` wait to hear what they take away. It outlasts an election. */
+const LOSSES_MS = 8_000
 
 type NodeHandlers = {
   readonly [Name in keyof NodeCommands]: (
@@ -95,19 +101,30 @@ export const NODE_HANDLERS: NodeHandlers = {
     return statusOf(executor)
   },
   nodes: async (executor) => ({ members: statusOf(executor).members }),
-  revoke: async ({ parts }, { node, reason }) => {
-    await parts.membership.revoke({ node: node as NodeId }, reason)
-    return {}
+  revoke: async (executor, { node, reason }) => {
+    // The revocation does not wait for the answer: the node may be compromised.
+    const losses = findLosses((options) => [executor.lostWith?.(node as NodeId, options)])
+    await executor.parts.membership.revoke({ node: node as NodeId }, reason)
+    return await losses
   },
   leave: async (executor, { force }) => {
     if (!force) await refuseLoss(executor)
+    const self = executor.parts.membership.status().node as NodeId
+    const losses = await findLosses((options) =>
+      executor.isRevoked?.() === true
+        ? []
+        : [force ? executor.irreplaceable?.() : undefined, executor.lostWith?.(self, options)],
+    )
     if (!(await executor.parts.membership.leave())) {
+      const lost = losses.lost
+        ? `. It may have been the only one with ${losses.lost.join(', ')}`
+        : ''
       throw new NotReadyError(
         'the network was left, but no authority heard of it: there this node counts as away ' +
-          'until its certificate runs out',
+          `until its certificate runs out${lost}`,
       )
     }
-    return {}
+    return losses
   },
   'identity.show': async (executor) => identityOf(executor),
   'identity.rotate': async (executor, { what, force }) => {
@@ -168,6 +185,24 @@ async function refuseLoss(executor: Executor): Promise<void> {
   throw new NotReadyError(`this node may be the only one with ${what}`, {
     fix: 'run it until another full node has that too, or give that up with --force',
   })
+}
+
+/** Collects what components name within {@link LOSSES_MS}. It never rejects. */
+async function findLosses(
+  ask: (options: AbortOptions) => readonly (Promise<readonly string[]> | undefined)[],
+): Promise<ResultOf<NodeCommands['revoke']>> {
+  const over = new AbortController()
+  const late = pause(LOSSES_MS, over.signal).then(() => undefined)
+  const asked = ask({ signal: over.signal }).map((one) => Promise.resolve(one ?? []))
+  const answers = await Promise.all(
+    asked.map((one) => Promise.race([one.catch(() => undefined), late])),
+  )
+  over.abort()
+  const lost = [...new Set(answers.flatMap((answer) => answer ?? []))]
+  return {
+    ...(lost.length > 0 && { lost }),
+    ...(answers.includes(undefined) && { isLossUnknown: true }),
+  }
 }
 
 /** What is on a disk that takes no more can be read; the status tells of the rest. */

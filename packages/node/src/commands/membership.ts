@@ -118,13 +118,14 @@ const addRevoke: AddCommand = (program, act) => {
       const input = { node, reason: options.reason }
       const init = { paths: pathsOf(options), signal }
       const { members } = await carryOut('nodes', {}, init)
-      await carryOut('revoke', input, init)
+      const losses = await carryOut('revoke', input, init)
       // Not refused: a node may be revoked that this one has not met.
       const wasKnown = members.some((member) => member.node === node)
-      context.result('mycelium.revoke/1', { ...input, wasKnown }, () => [
+      context.result('mycelium.revoke/1', { ...input, wasKnown, ...losses }, () => [
         wasKnown
           ? `${node} is a member no more`
           : `${node} will be let in nowhere; no such member was known here: look at its id again`,
+        ...renderLosses(losses, context),
       ])
       return EXIT_OK
     }),
@@ -245,9 +246,23 @@ async function joinNetwork(options: JoinOptions, context: CommandContext): Promi
 
 async function leave(options: ForceOptions, context: CommandContext): Promise<number> {
   const { signal } = context
-  await carryOut('leave', { force: options.force }, { paths: pathsOf(options), signal })
-  context.result('mycelium.leave/1', {}, () => ['this node is a member no more'])
+  const paths = pathsOf(options)
+  const losses = await carryOut('leave', { force: options.force }, { paths, signal })
+  context.result('mycelium.leave/1', losses, () => [
+    'this node is a member no more',
+    ...renderLosses(losses, context),
+  ])
   return EXIT_OK
+}
+
+function renderLosses(
+  { lost = [], isLossUnknown }: ResultOf<NodeCommands['revoke']>,
+  context: CommandContext,
+): readonly string[] {
+  const lines = lost.map((what) => `It may have been the only node with ${what}.`)
+  if (isLossUnknown) lines.push('The network could not tell what it loses with that node.')
+  if (lines.length === 0) return []
+  return [...lines, context.typed('To see what is left, run mycelium status on a member.')]
 }
 
 type Identity = ResultOf<NodeCommands['identity.rotate']>
