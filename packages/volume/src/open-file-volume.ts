@@ -1,5 +1,4 @@
-import { existsSync } from 'node:fs'
-import type { FileHandle } from 'node:fs/promises'
+import { access, type FileHandle } from 'node:fs/promises'
 import { basename, join } from 'node:path'
 import {
   createWholeFile,
@@ -75,8 +74,10 @@ export async function openVolumeFiles(
     throw new RangeError(`sizeBytes must be a multiple of ${BLOCK_BYTES}, got ${sizeBytes}`)
   }
   // Looking for a volume must not make its folder.
-  if (sizeBytes === undefined && !existsSync(join(folder, IMAGE))) {
-    throw new VolumeNotFoundError(folder)
+  if (sizeBytes === undefined) {
+    await access(join(folder, IMAGE)).catch(() => {
+      throw new VolumeNotFoundError(folder)
+    })
   }
   const real = await openPrivateFolder(folder)
   const release = await lockFolder(real, LOCK_PURPOSE)
