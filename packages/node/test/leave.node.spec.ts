@@ -2,7 +2,7 @@ import { expect, it, vi } from 'vitest'
 import { must, Place } from './commands-kit.ts'
 import { Machine, PATIENCE } from './volumes-kit.ts'
 
-it('a node that leaves hears that it was let go, and is connected no more', async () => {
+it('a node that leaves hears that it was let go and what is lost, and is disconnected', async () => {
   await using place = new Place()
   const [ann, bob] = [new Machine(place, 'ann'), new Machine(place, 'bob')]
   await ann.found()
@@ -11,7 +11,13 @@ it('a node that leaves hears that it was let go, and is connected no more', asyn
     async () => expect(await must('nodes', ...bob.at)).toContain('connected directly'),
     PATIENCE,
   )
-  expect(await must('leave', ...bob.at)).toContain('a member no more')
+  await bob.type('list') // starts its engine
+  const wish = { name: 'web', sizeBytes: 2 ** 20, copies: 1, on: [bob.node] }
+  await vi.waitFor(() => ann.ask('volume.create', wish), PATIENCE)
+  await bob.untilHealthyOn('web', [bob])
+  const said = await must('leave', '--force', ...bob.at)
+  expect(said).toContain('a member no more')
+  expect(said.match(/only node with .*/g)).toEqual(['only node with the data of volume web.'])
   await vi.waitFor(async () => {
     expect(await must('nodes', ...ann.at)).not.toMatch(new RegExp(`${bob.node}.*  connected`))
   }, PATIENCE)

@@ -1,4 +1,4 @@
-import { mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs'
+import { mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { basename } from 'node:path'
 import { ask, socketIn } from '@mycelium/component'
 import { afterAll, beforeAll, expect, it, onTestFinished, vi } from 'vitest'
@@ -180,8 +180,32 @@ it('replaces a node that stays away; back, it catches up and erases what is over
   )
 })
 
-it('gives up the copy of a node that was removed', async () => {
-  await must('revoke', rae.node, ...ann.at)
+it('gives up the copy of a node that was removed, and names what only that had', async () => {
+  await ann.untilHealthyOn('secret', [ann, bob, rae])
+  await ann.type(`create alone --size 1M --copies 1 --on ${rae.node}`)
+  const said = await must('revoke', rae.node, ...ann.at)
+  expect(said.match(/only node with .*/g)).toEqual(['only node with the data of volume alone.'])
+  expect((await ann.type('show alone')).stdout).toMatch(/unavailable: .*To do: delete the volume/)
+  await ann.type('delete alone')
+  await ann.untilHealthyOn('secret', [ann, bob])
+})
+
+it('goes on with a stale replica when the one in sync is lost', async () => {
+  await ann.untilHealthyOn('moved', [ann, bob])
+  await bob.stop()
+  await ann.use('moved', 'write -P 70 0 4k')
+  rmSync(ann.copiesOf('moved')[0]!, { recursive: true })
+  await bob.start()
+  await vi.waitFor(async () => {
+    const { stdout } = await ann.type('show moved')
+    expect(stdout).toContain(`${ann.node}  missing`)
+    expect(stdout).toContain(`${bob.node}  stale, behind since`)
+    expect(stdout).toContain('volume accept-loss moved')
+  }, PATIENCE)
+  const said = await vi.waitFor(() => must('volume', 'accept-loss', 'moved', ...ann.at), PATIENCE)
+  expect(said).toContain('by about 4 KiB, and those writes are lost')
+  await ann.untilHealthyOn('moved', [ann, bob])
+  await ann.use('moved', 'read -P 67 0 1M')
   await ann.untilHealthyOn('secret', [ann, bob])
 })
 

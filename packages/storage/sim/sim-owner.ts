@@ -42,7 +42,8 @@ export class SimOwner {
     const { record } = oracle
     this.#cluster = cluster
     const epoch = (this.#epoch = ++cluster.epoch)
-    this.#core = new Owner({ ...SIZES, self, epoch, record, slowMs: SLOW_MS }, clock.now())
+    const config = { ...SIZES, self, epoch, record, slowMs: SLOW_MS, unixOffsetMs: 0 }
+    this.#core = new Owner(config, clock.now())
     this.#alarm = new Alarm(clock, () => this.#step({ type: 'tick' }))
     this.begin({ type: 'open' }, () => {
       this.isOpen = true

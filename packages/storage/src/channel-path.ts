@@ -49,7 +49,7 @@ export class ChannelPath implements DataPath {
   }
 
   connect(node: NodeId, name: string, listener: LineListener): Line {
-    if (node === this.#self) return this.#copies.connect(name, listener.onReply)
+    if (node === this.#self) return this.#copies.connect(name, listener)
     const closed = new AbortController()
     const opening = this.#open(node, name, closed.signal)
     const close = (): void => {
@@ -76,6 +76,10 @@ export class ChannelPath implements DataPath {
         opening.then((channel) => channel.send(frame, IN_PLACE)).catch(lose)
       },
     }
+  }
+
+  discardBroken(name: string, signal: AbortSignal): Promise<void> {
+    return this.#copies.discardBroken(name, signal)
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
@@ -120,12 +124,13 @@ export class ChannelPath implements DataPath {
     }
     const abort = (error: unknown): void => channel.abort(error as Error)
     let unanswered = 0
-    const line = this.#copies.connect(name, (id, message) => {
+    const onReply: LineListener['onReply'] = (id, message) => {
       if (!isFault(message, 'full')) unanswered--
       const send = async (): Promise<void> =>
         await channel.send(encodeFrame({ id, message }, crc32), IN_PLACE)
       send().catch(abort)
-    })
+    }
+    const line = this.#copies.connect(name, { onReply, onLost: abort })
     try {
       for await (const { bytes } of channel.receive()) {
         try {

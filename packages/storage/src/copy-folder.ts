@@ -1,8 +1,7 @@
 /** The files of one copy: those of `@mycelium/volume`, its marks, and `copy.json`. */
-import { access, rm } from 'node:fs/promises'
+import { access, readdir, rm } from 'node:fs/promises'
 import { basename, join } from 'node:path'
 import {
-  diskRefusalOf,
   openPrivateFolder,
   readPrivateFile,
   removeFile,
@@ -14,7 +13,6 @@ import {
   type Logger,
   type Random,
   VolumeCorruptError,
-  VolumeFullError,
   VolumeIoError,
 } from '@mycelium/interface'
 import { type FileVolumeOptions, lendImage } from '@mycelium/volume'
@@ -29,6 +27,7 @@ import { StorageClosedError, StorageFormatError } from './errors.ts'
 import { Loan } from './native/loan.ts'
 import type { NativeThread } from './native/thread.ts'
 import { RegionMarks } from './region-marks.ts'
+import { isDiskFull, type Reserve } from './reserve.ts'
 
 /** Gives the blocks of a copy, as `openFileVolume` does. */
 export type OpenBlocks = (folder: string, options: FileVolumeOptions) => Promise<BlockVolume>
@@ -37,6 +36,7 @@ export interface CopyFolderDeps {
   readonly random: Random
   readonly openBlocks: OpenBlocks
   readonly thread?: NativeThread | undefined
+  readonly reserve?: Reserve
   readonly logger?: Logger
 }
 
@@ -48,6 +48,8 @@ const VERSION = 1
  */
 const MARKS_FILES = ['marks', 'marks.2']
 const HEADER_FILE = 'copy.json'
+/** The blocks, as `@mycelium/volume` names their file. */
+export const IMAGE_FILE = 'image'
 const HEADER_BYTES_MAX = 1024
 /** Epochs are promised in `copy.json`, for they change while the blocks are open. */
 const writer = { epoch: 1n }
@@ -62,6 +64,7 @@ export class CopyFolder {
   readonly #marks: RegionMarks[] = []
   #wanted = new Set<number>()
   #loan: Loan | undefined
+  #openDisk: string | undefined
 
   constructor(deps: CopyFolderDeps, folder: string) {
     this.#deps = deps
@@ -70,13 +73,17 @@ export class CopyFolder {
     this.#marksPaths = MARKS_FILES.map((name) => join(folder, name))
   }
 
+  /** The `disk` of the files that are open. The folder may hold others by now, or none. */
+  get openDisk(): string | undefined {
+    return this.#openDisk
+  }
+
   /** Never rejects. */
   async perform(operation: DiskOperation): Promise<DiskResult> {
     try {
-      return (await this.#perform(operation)) ?? DONE
+      return (await this.#performWithReserve(operation)) ?? DONE
     } catch (error) {
-      if (error instanceof VolumeFullError || diskRefusalOf(error)?.kind === 'full')
-        return faultOf('full')
+      if (isDiskFull(error)) return faultOf('full')
       const fields = { folder: this.#folder, operation: operation.type, error: String(error) }
       this.#deps.logger?.log('warn', 'storage:disk', fields)
       return faultOf(operation.type === 'read' && isDamage(error) ? 'damaged' : 'broken')
@@ -86,6 +93,14 @@ export class CopyFolder {
   get #volume(): BlockVolume {
     if (this.#blocks === undefined) throw new StorageClosedError()
     return this.#blocks
+  }
+
+  async #performWithReserve(operation: DiskOperation): Promise<DiskResult | void> {
+    const { reserve } = this.#deps
+    if (reserve && mayUseReserve(operation))
+      return await reserve.use(() => this.#perform(operation))
+    if (operation.type === 'write' || operation.type === 'zero') await reserve?.beforeWrite()
+    return await this.#perform(operation)
   }
 
   async #perform(operation: DiskOperation): Promise<DiskResult | void> {
@@ -143,10 +158,12 @@ export class CopyFolder {
 
   async #open(sizeBytes: number): Promise<DiskResult> {
     await openPrivateFolder(this.#folder)
+    await this.#deps.reserve?.fill()
     const found = await readCopyHeader(this.#folder)
     // The header is made last. A file that is missing beside it must not pass for an empty one.
     if (found) await Promise.all(this.#marksPaths.map((path) => access(path)))
-    else await this.#close()
+    // Files that were deleted, or hidden by a mount, must not pass for those of this header.
+    if (found === undefined || found.disk !== this.#openDisk) await this.#close()
     this.#blocks ??= await this.#deps.openBlocks(
       this.#folder,
       found ? { writer } : { writer, sizeBytes },
@@ -159,6 +176,7 @@ export class CopyFolder {
     // A process that was killed may have left either in the cache alone.
     await this.#saveMarks()
     await (found ? syncFolder(this.#folder) : this.#save(header))
+    this.#openDisk = header.disk
     return { type: 'opened', header, marks: [...this.#wanted] }
   }
 
@@ -198,10 +216,15 @@ export class CopyFolder {
       ...this.#marks.splice(0).map((marks) => marks.close()),
       this.#blocks?.[Symbol.asyncDispose](),
     ] as const
-    this.#blocks = undefined
+    this.#blocks = this.#openDisk = undefined
     await Promise.all(closing)
   }
 }
+
+/** These operations need little room or give room back, and can be repeated safely. */
+const mayUseReserve = (operation: DiskOperation): boolean =>
+  ['open', 'save', 'mark', 'unmark'].includes(operation.type) ||
+  (operation.type === 'zero' && operation.mayUnmap)
 
 /** A sector that cannot be read is mended like one that reads wrong: by writing it. */
 const isDamage = (error: unknown): boolean =>
@@ -227,10 +250,20 @@ async function hashesOf(volume: BlockVolume, range: Range): Promise<string[]> {
 }
 
 /** None: the folder is nobody's copy. */
-export async function readCopyHeader(folder: string): Promise<CopyHeader | undefined> {
+async function readCopyHeader(folder: string): Promise<CopyHeader | undefined> {
   const path = join(folder, HEADER_FILE)
   const bytes = await readPrivateFile(path, HEADER_BYTES_MAX)
   return bytes && decodeHeader(path, bytes)
+}
+
+/** Reads the header, and checks that the files are there without which no replica opens. */
+export async function inspectCopy(
+  folder: string,
+): Promise<(CopyHeader & { readonly isComplete: boolean }) | undefined> {
+  const header = await readCopyHeader(folder)
+  if (header === undefined) return undefined
+  const names = await readdir(folder)
+  return { ...header, isComplete: [IMAGE_FILE, ...MARKS_FILES].every((one) => names.includes(one)) }
 }
 
 function decodeHeader(path: string, bytes: Buffer): CopyHeader {

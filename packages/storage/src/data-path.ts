@@ -37,6 +37,8 @@ export interface LineListener {
 export interface DataPath extends AsyncDisposable {
   /** @param name - as {@link copyName} makes it */
   connect(node: NodeId, name: string, listener: LineListener): Line
+  /** See `EmbeddedEngine.discardBrokenCopy`. */
+  discardBroken(name: string, signal: AbortSignal): Promise<void>
 }
 
 /** Also that of its folder. With the uid in it, no volume ever touches the files of another. */

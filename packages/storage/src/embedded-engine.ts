@@ -26,7 +26,13 @@ import { SLOW_MS } from './constants.ts'
 import type { OpenBlocks } from './copy-folder.ts'
 import type { VolumeRecord, VolumeSpec } from './core/record.ts'
 import { createVolume, type Errands, removeVolume } from './create-and-remove.ts'
-import { askOnce, type DataPath, type DataPathChoice, type LanesInit } from './data-path.ts'
+import {
+  askOnce,
+  copyName,
+  type DataPath,
+  type DataPathChoice,
+  type LanesInit,
+} from './data-path.ts'
 import {
   StorageBusyError,
   StorageClosedError,
@@ -38,6 +44,7 @@ import { NativeThread } from './native/thread.ts'
 import { attachByNbd } from './nbd-attachment.ts'
 import { type EmbeddedEngineEvents, OwnerDriver } from './owner-driver.ts'
 import { OwnedVolume, type ReplicatedVolume } from './replicated-volume.ts'
+import { Reserve } from './reserve.ts'
 import type {
   AcquireOptions,
   OpenOptions,
@@ -77,6 +84,13 @@ export interface EmbeddedEngineInit {
   readonly dataPath?: 'auto' | DataPathChoice['kind']
   /** Without it, owners on other nodes reach the copies of this one in TypeScript only. */
   readonly lanes?: LanesInit
+  /**
+   * Room that the file `reserve` holds back, so that volumes open and take discards on a full
+   * disk; 0 to 64 MiB. It takes at most a sixteenth of the file system.
+   *
+   * @default 0
+   */
+  readonly reserveBytes?: number
 }
 
 type Config = EmbeddedEngineInit & { readonly slowMs: number; readonly boot: string }
@@ -96,6 +110,12 @@ export interface EmbeddedEngine extends VolumeEngine, Startable, TypedEvents<Emb
     writer: FencingLease,
     options?: OpenOptions,
   ): Promise<VolumeAttachment<ReplicatedVolume>>
+  /**
+   * Lets an owner refill this node's replica of a volume. It closes files that were deleted while
+   * they were open, and erases a replica that lacks some of its files. An intact replica is left
+   * alone. Call it only while another replica is in sync: open files may hold the last data.
+   */
+  discardBrokenCopy(id: string, options?: AbortOptions): Promise<void>
 }
 
 /**
@@ -107,13 +127,15 @@ export function createEmbeddedEngine(
   deps: Defaulted<EmbeddedEngineDeps>,
   init: EmbeddedEngineInit,
 ): EmbeddedEngine {
-  const { slowMs = SLOW_MS, boot = readBootId() } = init
+  const { slowMs = SLOW_MS, boot = readBootId(), reserveBytes = 0 } = init
   if (!(slowMs >= 100 && slowMs <= 600_000))
     throw new RangeError(`slowMs must be in 100..600000, got ${slowMs}`)
   if (boot === '' || !WORD.test(boot))
     throw new RangeError(`boot must be 1 to 36 letters, digits, _ and -, got ${boot}`)
   if (![undefined, 'auto', 'native', 'typescript'].includes(init.dataPath))
     throw new RangeError(`dataPath must be auto, native or typescript, got ${init.dataPath}`)
+  if (!(Number.isInteger(reserveBytes) && reserveBytes >= 0 && reserveBytes <= 2 ** 26))
+    throw new RangeError(`reserveBytes must be in 0..${2 ** 26}, got ${reserveBytes}`)
   const clock = deps.clock ?? createUptimeClock()
   return new Engine(withClockAndRandom({ ...deps, clock }), { ...init, slowMs, boot })
 }
@@ -126,6 +148,7 @@ class Engine extends TypedTarget<EmbeddedEngineEvents> implements EmbeddedEngine
   readonly #thread: NativeThread | undefined
   readonly #deps: EmbeddedEngineDeps
   readonly #init: Config
+  readonly #reserve: Reserve
   readonly #stopped = new AbortController()
   /** Ids that are open or being opened. */
   readonly #taken = new Set<string>()
@@ -140,6 +163,7 @@ class Engine extends TypedTarget<EmbeddedEngineEvents> implements EmbeddedEngine
     super()
     this.#deps = deps
     this.#init = init
+    this.#reserve = new Reserve(resolve(init.folder), init.reserveBytes ?? 0)
     const chosen = choosePath(init.dataPath ?? 'auto', deps.openBlocks !== undefined)
     const isNative = typeof chosen !== 'string'
     this.dataPath = isNative ? { kind: 'native' } : { kind: 'typescript', reason: chosen }
@@ -160,11 +184,19 @@ class Engine extends TypedTarget<EmbeddedEngineEvents> implements EmbeddedEngine
     const { reason } = this.dataPath
     if (this.#init.dataPath === 'native' && reason) throw new StorageNoNativeError(reason)
     const folder = await openPrivateFolder(this.#init.folder)
-    const unlock = await lockFolder(folder, 'mycelium-storage')
+    const unlock = await this.#reserve.use(() => lockFolder(folder, 'mycelium-storage'))
     if (unlock === undefined) throw new StorageBusyError(`the folder ${folder}`)
     try {
       const { openBlocks = openFileVolume } = this.#deps
-      const deps = { ...this.#deps, openBlocks, thread: this.#thread }
+      const onMissing = (name: string, disk: string): void =>
+        void this.emit('missing', { id: name.slice(0, name.indexOf('.')), disk })
+      const deps = {
+        ...this.#deps,
+        openBlocks,
+        onMissing,
+        thread: this.#thread,
+        reserve: this.#reserve,
+      }
       const path = new ChannelPath(deps, { ...this.#init, folder: join(folder, 'copies') })
       this.#running = { path, unlock }
     } catch (error) {
@@ -207,6 +239,12 @@ class Engine extends TypedTarget<EmbeddedEngineEvents> implements EmbeddedEngine
   status(id: string, options?: AbortOptions): Promise<VolumeRecord> {
     return this.#call(options, async (signal) =>
       recordIn(id, await this.#deps.leases.read(leaseNameOf(id), { signal })),
+    )
+  }
+
+  discardBrokenCopy(id: string, options?: AbortOptions): Promise<void> {
+    return this.#call(options, async (signal) =>
+      this.#path.discardBroken(copyName(id, await this.status(id, { signal })), signal),
     )
   }
 
@@ -266,11 +304,13 @@ class Engine extends TypedTarget<EmbeddedEngineEvents> implements EmbeddedEngine
       const volume = await this.open(id, { writer }, options)
       const place = { folder: resolve(this.#init.folder, 'nbd'), uid: volume.uid }
       const deputy = this.#deputyOf(volume, writer)
-      const attachment = await attachByNbd(volume, place, deputy).catch(async (error: unknown) => {
-        deputy?.close()
-        await volume[Symbol.asyncDispose]()
-        throw error
-      })
+      const attachment = await this.#reserve
+        .use(() => attachByNbd(volume, place, deputy))
+        .catch(async (error: unknown) => {
+          deputy?.close()
+          await volume[Symbol.asyncDispose]()
+          throw error
+        })
       this.#opened.add(attachment)
       const dispose = async (): Promise<void> => {
         await attachment[Symbol.asyncDispose]()

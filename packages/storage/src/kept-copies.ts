@@ -1,13 +1,15 @@
 import { join } from 'node:path'
 import type { Clock } from '@mycelium/interface'
 import { Alarm } from './alarm.ts'
-import { CopyFolder, type CopyFolderDeps } from './copy-folder.ts'
+import { CopyFolder, type CopyFolderDeps, inspectCopy } from './copy-folder.ts'
 import { Copy, type CopyInput } from './core/copy.ts'
 import { REGION_BYTES } from './core/disk-history.ts'
-import type { Line, LineListener } from './data-path.ts'
+import { askOnce, type Line, type LineListener } from './data-path.ts'
 
 export interface KeptCopiesDeps extends CopyFolderDeps {
   readonly clock: Clock
+  /** An owner asked for the replica `disk`, and the folder `name` did not hold it. */
+  readonly onMissing: (name: string, disk: string) => void
 }
 
 export interface KeptCopiesInit {
@@ -20,7 +22,7 @@ interface Kept {
   readonly core: Copy
   readonly files: CopyFolder
   readonly alarm: Alarm
-  readonly sessions: Map<number, LineListener['onReply']>
+  readonly sessions: Map<number, LineListener>
 }
 
 /** The copies of this node. Each is open while somebody has a line to it. */
@@ -36,7 +38,7 @@ export class KeptCopies {
     this.#init = init
   }
 
-  connect(name: string, onReply: LineListener['onReply']): Line {
+  connect(name: string, { onReply, onLost }: LineListener): Line {
     const kept: Kept = this.#kept.get(name) ?? {
       name,
       core: new Copy(this.#init.boot, REGION_BYTES),
@@ -46,15 +48,41 @@ export class KeptCopies {
     }
     const session = ++this.#lastSession
     this.#kept.set(name, kept)
-    kept.sessions.set(session, onReply)
+    let wantedDisk = ''
+    kept.sessions.set(session, {
+      onLost,
+      onReply: (id, reply) => {
+        if (reply.type === 'welcome' && wantedDisk !== '' && reply.disk !== wantedDisk)
+          this.#deps.onMissing(name, wantedDisk)
+        onReply(id, reply)
+      },
+    })
     return {
       send: (id, request) => {
+        if (request.type === 'hello') wantedDisk = request.disk
         if (kept.sessions.has(session)) this.#step(kept, { type: 'request', session, id, request })
       },
       close: () => {
         if (kept.sessions.delete(session)) this.#step(kept, { type: 'ended', session })
       },
     }
+  }
+
+  /** See `EmbeddedEngine.discardBrokenCopy`. */
+  async discardBroken(name: string, signal: AbortSignal): Promise<void> {
+    const kept = this.#kept.get(name)
+    const openDisk = kept?.files.openDisk
+    const found = await inspectCopy(join(this.#init.folder, name))
+    const isIntact = found?.isComplete === true && found.disk === openDisk
+    if (kept && openDisk !== undefined && openDisk === kept.files.openDisk && !isIntact) {
+      for (const [session, { onLost }] of [...kept.sessions]) {
+        kept.sessions.delete(session)
+        this.#step(kept, { type: 'ended', session })
+        onLost(new Error('the files of the replica are gone'))
+      }
+    }
+    if (found?.isComplete === false)
+      await askOnce((listener) => this.connect(name, listener), { type: 'destroy' }, signal)
   }
 
   /** After the last line was closed: resolves when the files are. */
@@ -67,7 +95,7 @@ export class KeptCopies {
     for (const effect of core.step(input, this.#deps.clock.now())) {
       const { id } = effect
       if (effect.type === 'reply') {
-        queueMicrotask(() => sessions.get(effect.session)?.(id, effect.reply))
+        queueMicrotask(() => sessions.get(effect.session)?.onReply(id, effect.reply))
         continue
       }
       const work = kept.files.perform(effect.operation).then((result) => {

@@ -16,7 +16,7 @@ import { type Operation, Owner, type OwnerInput } from './core/owner.ts'
 import { encodeRecord, type VolumeRecord } from './core/record.ts'
 import { copyName, type DataPath, type Line } from './data-path.ts'
 
-/** Of the volumes that are open, or being opened, in this engine. */
+/** All but `missing` are about the volumes that are open, or being opened, in this engine. */
 export interface EmbeddedEngineEvents {
   /** The record was written. */
   record: { readonly id: string; readonly record: VolumeRecord }
@@ -24,6 +24,8 @@ export interface EmbeddedEngineEvents {
   waiting: { readonly id: string; readonly reason: WaitReason | undefined }
   /** No copy that can be reached has the block at this offset whole. */
   damaged: { readonly id: string; readonly offset: number }
+  /** An owner on any node asked this node for the replica `disk`, and its files were not here. */
+  missing: { readonly id: string; readonly disk: string }
 }
 
 /** Who reads and writes under a mandate. */
@@ -79,7 +81,8 @@ export class OwnerDriver {
     }
     this.#deps = deps
     this.id = init.id
-    this.#core = new Owner({ ...init, ...sizes, epoch: lease.epoch }, clock.now())
+    const unixOffsetMs = clock.unixMs() - clock.now()
+    this.#core = new Owner({ ...init, ...sizes, epoch: lease.epoch, unixOffsetMs }, clock.now())
     this.#tick = new Alarm(clock, () => this.#step({ type: 'tick' }))
   }
 

@@ -6,9 +6,20 @@ import { expect, test } from 'vitest'
 const mayMount = spawnSync('unshare', '--mount mount -t tmpfs none /mnt'.split(' ')).status === 0
 const why = mayMount ? '' : ' (not tried: needs the right to mount)'
 
-test.skipIf(!mayMount)(`a write waits for room in a real file system${why}`, async ({ signal }) => {
-  const program = join(import.meta.dirname, 'programs/full-disk.ts')
+async function run(name: string, signal: AbortSignal): Promise<string> {
+  const program = join(import.meta.dirname, 'programs', name)
   const args = ['--mount', process.execPath, '--conditions=@mycelium/source', program]
-  const { stdout } = await promisify(execFile)('unshare', args, { signal })
-  expect(stdout).toContain('true')
+  return (await promisify(execFile)('unshare', args, { signal })).stdout
+}
+
+test.skipIf(!mayMount)(`a write waits for room in a real file system${why}`, async ({ signal }) => {
+  expect(await run('full-disk.ts', signal)).toContain('true')
+})
+
+test.skipIf(!mayMount)(`a volume on a full disk is read and emptied${why}`, async ({ signal }) => {
+  expect(JSON.parse(await run('full-disk-reserve.ts', signal))).toEqual({
+    isRead: true,
+    reserveBytes: 2 ** 19,
+    troubles: [null, 'full', 'read-only'],
+  })
 })

@@ -2,6 +2,7 @@ import { readdirSync } from 'node:fs'
 import { mkdtemp, open, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { setImmediate } from 'node:timers/promises'
 import type { BlockVolume, FencingLease, NodeId } from '@mycelium/interface'
 import { createMemoryDisk, type MemoryDisk } from '@mycelium/interface/testing'
 import {
@@ -84,8 +85,16 @@ export class Network implements AsyncDisposable {
 
   /** The last writer is fenced without having closed. */
   async release(): Promise<void> {
-    await this.writer?.release()
-    this.writer = undefined
+    while (this.writer) {
+      try {
+        await this.writer.release()
+        this.writer = undefined
+      } catch (error) {
+        // Its owner may be writing the record just now.
+        if (!String(error).includes('one change of a lease at a time')) throw error
+        await setImmediate()
+      }
+    }
   }
 
   async open(node: NodeId, options?: OpenOptions): Promise<ReplicatedVolume> {

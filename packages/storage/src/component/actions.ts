@@ -12,7 +12,7 @@ import {
 import type { DataClass } from '../core/placement.ts'
 import { carryOut, type VolumeView } from './commands.ts'
 import { countInSync } from './metrics.ts'
-import { parseSize, renderSize } from './sizes.ts'
+import { parseSize, renderBehind, renderSize } from './sizes.ts'
 import type { VolumeChange } from './volumes.ts'
 
 /** Arguments and options of all its commands. */
@@ -27,6 +27,7 @@ export interface Typed extends NodeOptions, VolumeChange {
   readonly socket?: boolean
   readonly wait?: boolean
   readonly force?: boolean
+  readonly from?: string
 }
 
 const PREPARED = {
@@ -65,6 +66,7 @@ export const ACTIONS = {
       allow,
     }
     const view = await carryOut('volume.create', input, at(typed, context))
+    for (const warning of view.warnings ?? []) context.note(`Warning: ${warning}`)
     const how = view.isEncrypted ? ', encrypted' : ''
     return say(context, 'create', view, [
       `volume ${name} has ${renderSize(view.sizeBytes)}${how}: ${view.message}`,
@@ -117,6 +119,15 @@ export const ACTIONS = {
     say(context, 'scrub', result, [`volume ${typed.name} is scrubbed: ${findingsOf(result)}`])
     return result.lostBytes > 0 ? EXIT_FAILED : EXIT_OK
   },
+  async 'accept-loss'(typed, context) {
+    const { name, from } = typed
+    const result = await carryOut('volume.accept-loss', { name, from }, at(typed, context))
+    return say(context, 'accept-loss', { name, ...result }, [
+      `volume ${name} goes on with the replica on ${result.node}`,
+      `It was ${renderBehind(result.lost)}, and those writes are lost.`,
+      'Check its file system before you rely on it.',
+    ])
+  },
   async delete(typed, context) {
     const { name } = typed
     await carryOut('volume.delete', { name }, at(typed, context))
@@ -127,8 +138,9 @@ export const ACTIONS = {
     if ([folder, device, socket].filter(Boolean).length !== 1)
       throw new UsageError('give one of a folder, --device and --socket')
     const as = folder ? { folder: resolve(folder) } : device ? 'device' : 'socket'
+    const note = (line: string): void => context.note(context.typed(line))
     const { mount } = await import('./mount/mount.ts')
-    const mounted = await mount({ name, as, wait, ...at(typed, context) })
+    const mounted = await mount({ name, as, wait, note, ...at(typed, context) })
     if (mounted.way === 'fuse2fs')
       context.note('It is mounted by fuse2fs, which keeps no journal: a crash can damage files.')
     return say(context, 'mount', { name, ...mounted }, [
@@ -173,10 +185,19 @@ function linesOf(view: VolumeView): readonly string[] {
       ['data path', view.dataPath],
       ['scrubbed', scrub ? `${ago} ago: ${findingsOf(scrub)}` : 'not yet'],
       ['copies', `${view.copiesWanted} wanted, ${view.copiesMin} needed for a write`],
-      ...view.copies.map(({ node, state, isReached, isLeaving }) => [
-        '',
-        `${node}  ${state}${isReached ? '' : ', away'}${isLeaving ? ', leaving' : ''}`,
-      ]),
+      ...view.copies.map((copy) => ['', `${copy.node}  ${wordsOf(copy)}`]),
     ],
   )
+}
+
+function wordsOf(copy: VolumeView['copies'][number]): string {
+  const { state, isReached, isLeaving, isMissing, isUnchecked, behind } = copy
+  const words = [
+    isMissing && state === 'stale' ? 'missing' : state,
+    !isReached && 'away',
+    isUnchecked && 'not confirmed yet',
+    isLeaving && 'leaving',
+    behind && !isMissing && renderBehind(behind),
+  ]
+  return words.filter(Boolean).join(', ')
 }

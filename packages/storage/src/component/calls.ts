@@ -9,7 +9,9 @@ import { isCopyName } from '../data-path.ts'
 import { scrubResult, waitReason } from './commands.ts'
 
 const PURPOSE = 'volumes/1'
-const MESSAGE_BYTES_MAX = 4_096
+/** An inventory of 1,800 replicas fits. Older releases take 4,096 bytes, and never ask for one. */
+const MESSAGE_BYTES_MAX = 65_536
+const REFUSAL_LENGTH_MAX = 512
 /** Some for each volume that a network may have. */
 const SERVED_MAX = 1_024
 /** To reach a node, and for what it answers from memory. */
@@ -22,12 +24,19 @@ const errand = z.discriminatedUnion('type', [
 ])
 const question = z.discriminatedUnion('type', [
   z.object({ type: z.literal('figures') }),
+  z.object({ type: z.literal('inventory') }),
+  z.object({ type: z.literal('room') }),
   z.object({ type: z.literal('copy'), name: z.string().refine(isCopyName) }),
   z.object({ type: z.literal('use'), id: z.string() }),
   z.object({ type: z.literal('give-way'), id: z.string() }),
   z.object({ type: z.literal('errand'), id: z.string(), errand }),
 ])
-const use = z.object({ isUsed: z.boolean(), dataPath: z.string(), waitsFor: waitReason.optional() })
+const use = z.object({
+  isUsed: z.boolean(),
+  isOpening: z.boolean().optional(),
+  dataPath: z.string(),
+  waitsFor: waitReason.optional(),
+})
 const ANSWERS = {
   figures: z.object({
     freeBytes: z.number().min(0),
@@ -35,6 +44,8 @@ const ANSWERS = {
     zone: z.string(),
     takesCopies: z.boolean(),
   }),
+  inventory: z.object({ disks: z.array(z.string()) }),
+  room: z.object({ freeBytes: z.number().min(0), unwrittenBytes: z.number().min(0) }),
   copy: z.object({ disk: z.string().optional(), promised: z.string().regex(/^\d+$/) }),
   use,
   'give-way': use,
@@ -122,7 +133,7 @@ export class Calls {
       const ended = Promise.allSettled([messages.next()]).then(() => gone.abort())
       const answer = await this.#deps
         .answer(channel.remote, asked, gone.signal)
-        .catch((error: Error) => ({ refusal: error.message.slice(0, MESSAGE_BYTES_MAX / 8) }))
+        .catch((error: Error) => ({ refusal: error.message.slice(0, REFUSAL_LENGTH_MAX) }))
       await channel.send(encodeJson(answer))
       await ended
       channel.abort(new Error('it is answered'))

@@ -52,6 +52,11 @@ export const addVolume: AddCommand = (program, act) => {
   plain('resize').requiredOption('--size <size>', SIZE)
   addWishes(plain('change'))
   plain('scrub')
+  plain('accept-loss').option(
+    '--from <node>',
+    'the node with that replica (default: the most recent one)',
+    (node) => checkArgument(node, nodeId),
+  )
   plain('delete')
   add('mount', 'Makes a volume a folder of this machine, a block device or an NBD socket.')
     .argument('[folder]', 'an empty one; a new volume gets a file system')

@@ -31,6 +31,9 @@ const changeable = () => ({
 export const scrubResult = z.lazy(() => z.object({ repairedBytes: z.int(), lostBytes: z.int() }))
 export const waitReason = z.lazy(() => z.enum(['full', 'copies', 'record']))
 
+/** `since`: milliseconds since 1970. `bytes`: an estimate of the data that a replica lacks. */
+const behind = z.lazy(() => z.object({ since: z.int(), bytes: z.int() }))
+
 const view = z.lazy(() =>
   z.object({
     name: z.string(),
@@ -46,6 +49,8 @@ const view = z.lazy(() =>
     allow: z.array(nodeId),
     belongsTo: z.string().optional(),
     usedOn: z.string().optional(),
+    /** The node `usedOn` has the lease, and has not opened the volume yet. */
+    isOpening: z.boolean().optional(),
     waitsFor: waitReason.optional(),
     /** Of the node that has it open, or else of this one. */
     dataPath: z.string(),
@@ -57,8 +62,15 @@ const view = z.lazy(() =>
         state: z.enum(['in-sync', 'joining', 'stale', 'full', 'failed']),
         isReached: z.boolean(),
         isLeaving: z.boolean(),
+        /** Its node has looked for its files, and they are not there. */
+        isMissing: z.boolean().optional(),
+        /** Its node has not confirmed yet that it has the files. */
+        isUnchecked: z.boolean().optional(),
+        behind: behind.optional(),
       }),
     ),
+    /** Only `volume.create` gives these. */
+    warnings: z.array(z.string()).optional(),
   }),
 )
 
@@ -118,6 +130,13 @@ export const VOLUME_COMMANDS = {
     silenceMs: WEEK_MS,
     input: named,
     output: scrubResult,
+  },
+  'volume.accept-loss': {
+    summary: 'Goes on with a stale replica when the last one in sync is lost.',
+    ...CHANGES,
+    input: z.lazy(() => z.object({ name: volumeName, from: nodeId.optional() })),
+    /** Without `lost`, an older release recorded the replica, and the size is not known. */
+    output: z.lazy(() => z.object({ node: nodeId, lost: behind.optional() })),
   },
   'volume.delete': {
     summary: 'Deletes a volume with all its data.',

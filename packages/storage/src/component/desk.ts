@@ -1,14 +1,14 @@
 import { randomBytes } from 'node:crypto'
 import { isDeepStrictEqual } from 'node:util'
-import { ConflictError, NotReadyError, UsageError } from '@mycelium/component'
+import { ConflictError, NotReadyError, type ResultOf, UsageError } from '@mycelium/component'
 import type { AbortOptions, Clock, Logger, NodeId } from '@mycelium/interface'
 import { pause } from '@mycelium/interface/system'
 import { chooseFit, COPIES_DEFAULT } from '../core/placement.ts'
 import type { KnownNode } from '../core/plan-volume.ts'
 import type { ScrubResult } from '../core/owner-state.ts'
 import { isInSync, type VolumeRecord } from '../core/record.ts'
+import type { EmbeddedEngine } from '../embedded-engine.ts'
 import { StorageNotFoundError, StoragePlacementError, StorageWritesLostError } from '../errors.ts'
-import type { VolumeEngine } from '../volume-engine.ts'
 import type { Calls } from './calls.ts'
 import { scrubResult, VOLUME_COMMANDS, type VolumeView } from './commands.ts'
 import { type KeyHolder, keyOf, sealedFor, type VolumeDefinition } from './definition.ts'
@@ -16,7 +16,9 @@ import type { Definitions } from './definitions.ts'
 import { describeVolume } from './describe-volume.ts'
 import type { Holders } from './holders.ts'
 import type { Holdings } from './holdings.ts'
+import { goOnWithStale, lostWith } from './losses.ts'
 import type { Members } from './members.ts'
+import type { ReplicaChecks } from './replica-checks.ts'
 import { renderSize } from './sizes.ts'
 import type { AttachOptions, NewVolume, UsedVolume, VolumeChange, Volumes } from './volumes.ts'
 
@@ -30,12 +32,13 @@ export interface DeskDeps extends KeyHolder {
   readonly self: NodeId
   readonly clock: Clock
   readonly logger: Logger
-  readonly engine: VolumeEngine
+  readonly engine: EmbeddedEngine
   readonly calls: Calls
   readonly definitions: Definitions
   readonly holders: Holders
   readonly holdings: Holdings
   readonly members: Members
+  readonly replicas: ReplicaChecks
   /** Aborts when the component ends. */
   readonly stopped: AbortSignal
 }
@@ -89,7 +92,7 @@ export class Desk implements Volumes {
       )
       throw error
     }
-    return await this.#view(volume, signal)
+    return await this.#viewOfNew(volume, signal)
   }
 
   async list(options: AbortOptions): Promise<VolumeView[]> {
@@ -141,6 +144,21 @@ export class Desk implements Volumes {
     return scrubResult.parse(scrubbed)
   }
 
+  async acceptLoss(
+    { name, from }: { readonly name: string; readonly from?: string | undefined },
+    options: AbortOptions,
+  ): Promise<ResultOf<(typeof VOLUME_COMMANDS)['volume.accept-loss']>> {
+    const signal = this.#asAuthority(options)
+    const { volume } = await this.#find(name, signal, { needsCopy: false })
+    const { node, behind } = await goOnWithStale(this.#deps, { volume, from }, signal)
+    this.#deps.logger.log('warn', 'a loss of writes was accepted', {
+      volume: name,
+      node,
+      ...behind,
+    })
+    return { node, ...(behind && { lost: behind }) }
+  }
+
   async remove(name: string, options?: AbortOptions): Promise<void> {
     const signal = this.#asAuthority(options)
     await this.#remove(await this.#deps.definitions.find(name, { signal }), signal)
@@ -190,6 +208,30 @@ export class Desk implements Volumes {
         found.push(`the key of volume ${name}`)
     }
     return found
+  }
+
+  lostWith(node: NodeId, options: AbortOptions): Promise<string[]> {
+    return lostWith(this.#deps, node, this.#signal(options))
+  }
+
+  /** Warns of each node whose volumes together can grow beyond its disk. */
+  async #viewOfNew(volume: VolumeDefinition, signal: AbortSignal): Promise<VolumeView> {
+    const { calls, holders, holdings, replicas } = this.#deps
+    const { id } = volume
+    const standing = await holders.standing(id, signal)
+    if (standing.record) replicas.noteCreated({ id, record: standing.record })
+    const view = describeVolume(volume, { ...standing, ...holdings.useOf(id) }, replicas)
+    const asking = (standing.record?.copies ?? []).map(async ({ node }) => {
+      // Nodes of older releases do not answer this.
+      const room = await calls.ask(node, { type: 'room' }, signal).catch(() => undefined)
+      if (room === undefined || room.unwrittenBytes <= room.freeBytes) return []
+      return [
+        `the volumes on ${node} can grow by ${renderSize(room.unwrittenBytes)}, and its disk has ` +
+          `${renderSize(room.freeBytes)} free. Writes wait when it is full.`,
+      ]
+    })
+    const warnings = (await Promise.all(asking)).flat()
+    return warnings.length > 0 ? { ...view, warnings } : view
   }
 
   /** It cannot be undone, and no node would be fit to replace a copy of a size that none has. */
@@ -266,35 +308,39 @@ export class Desk implements Volumes {
     signal: AbortSignal,
     { needsCopy } = { needsCopy: true },
   ): Promise<{ volume: VolumeDefinition; record: VolumeRecord }> {
-    const { definitions, holders, holdings, members } = this.#deps
+    const { definitions, holders, holdings, replicas } = this.#deps
     const volume = await definitions.find(name, { signal })
     const standing = await holders.standing(volume.id, signal)
+    if (standing.record && needsCopy)
+      await replicas.findOne({ id: volume.id, record: standing.record }, signal)
     const { state, message } = describeVolume(
       volume,
       { ...standing, ...holdings.useOf(volume.id) },
-      members.isReached,
+      replicas,
     )
     if (standing.record && !(needsCopy && state === 'unavailable'))
       return { volume, record: standing.record }
     throw new NotReadyError(`volume ${name} is ${state}: ${message}`)
   }
 
-  /** @param silent - holders that did not answer, and are not waited for again */
+  /** @param silent - nodes that did not answer, and are not waited for again */
   async #view(
     volume: VolumeDefinition,
     signal: AbortSignal,
     silent = new Set<NodeId>(),
   ): Promise<VolumeView> {
-    const { calls, holders, holdings, members } = this.#deps
+    const { calls, holders, holdings, members, replicas } = this.#deps
     const { id } = volume
     const standing = await holders.standing(id, signal)
-    const { holder } = standing
+    const { holder, record } = standing
+    const checking = record && replicas.check({ id, record }, signal, silent)
     const said =
       holder !== undefined && members.isReached(holder) && !silent.has(holder)
         ? await calls.ask(holder, { type: 'use', id }, signal).catch(() => void silent.add(holder))
         : undefined
     const use = said ?? { ...holdings.useOf(id), isUsed: holder !== undefined }
-    return describeVolume(volume, { ...standing, ...use }, members.isReached)
+    await checking
+    return describeVolume(volume, { ...standing, ...use }, replicas)
   }
 
   #check({ copies, on = [], allow = [] }: VolumeChange, copiesMin: number): void {

@@ -19,6 +19,7 @@ export class Hold<Opened extends AsyncDisposable> {
   /** Resolves when the lease is given up. */
   readonly ended: Promise<void>
   lease: FencingLease | undefined
+  isOpen = false
 
   constructor(init: HoldInit<Opened>) {
     this.ended = new Promise((resolve) => {
@@ -29,7 +30,10 @@ export class Hold<Opened extends AsyncDisposable> {
       lease.lost.addEventListener('abort', () => this.#end.abort(lease.lost.reason))
       return init.open(lease, this.signal)
     })
-    this.opened.catch((error: unknown) => this.#end.abort(error))
+    this.opened.then(
+      () => (this.isOpen = true),
+      (error: unknown) => this.#end.abort(error),
+    )
   }
 
   async end(reason: unknown = new Error('the volume was closed')): Promise<void> {

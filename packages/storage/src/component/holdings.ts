@@ -9,6 +9,7 @@ import type { Answer, Errand } from './calls.ts'
 import type { VolumeDefinition } from './definition.ts'
 import { Hold } from './hold.ts'
 import type { UsedVolume } from './volumes.ts'
+import { unlessAborted } from './waiting.ts'
 
 /** So long a user waits if a node dies while it tends. */
 const TENDING_TTL_MS = 4_000
@@ -49,7 +50,8 @@ export class Holdings implements AsyncDisposable {
     const isUsed = hold?.lease !== undefined && !hold.signal.aborted
     const path = this.#deps.engine.dataPath
     const dataPath = path.kind === 'native' ? path.kind : `${path.kind}: ${path.reason}`
-    return { isUsed, dataPath, ...(waitsFor && { waitsFor }) }
+    const isOpening = isUsed && !hold.isOpen
+    return { isUsed, dataPath, ...(isOpening && { isOpening }), ...(waitsFor && { waitsFor }) }
   }
 
   async giveWay(id: string): Promise<void> {
@@ -156,13 +158,4 @@ async function carryOut(
       if (errand.sizeBytes > volume.sizeBytes) await volume.resize(errand.sizeBytes, { signal })
       return {}
   }
-}
-
-async function unlessAborted<Result>(work: Promise<Result>, signal: AbortSignal): Promise<Result> {
-  const { promise, reject } = Promise.withResolvers<never>()
-  const abort = (): void => reject(signal.reason)
-  signal.addEventListener('abort', abort)
-  return await Promise.race([work, promise]).finally(() =>
-    signal.removeEventListener('abort', abort),
-  )
 }

@@ -1,7 +1,8 @@
-import type { RunningComponent } from '@mycelium/component'
+import type { Fault, RunningComponent } from '@mycelium/component'
 import { Mirror } from '@mycelium/spores'
 import { StorageClosedError } from '../errors.ts'
 import type { VOLUME_COMMANDS } from './commands.ts'
+import { diskFault, HUNG_MS, startFault } from './faults.ts'
 import { volumeMetrics } from './metrics.ts'
 import { listCopies, VOLUMES_PREFIX } from './places.ts'
 import type { VolumesConfig } from './settings.ts'
@@ -19,6 +20,8 @@ class LazyPart implements AsyncDisposable {
   #mirror: Mirror | undefined
   #cancelRetry: (() => void) | undefined
   #isEnded = false
+  /** Starting takes only a few small writes, so a start that lasts means a hung disk. */
+  #startingSince: number | undefined
   part: VolumesPart | undefined
   failure: string | undefined
 
@@ -37,6 +40,14 @@ class LazyPart implements AsyncDisposable {
 
   get isWanted(): boolean {
     return (this.#loading ?? this.failure) !== undefined
+  }
+
+  get faults(): readonly Fault[] {
+    const { clock, folder } = this.#context
+    if (this.part) return this.part.faults
+    if (clock.now() - (this.#startingSince ?? Infinity) >= HUNG_MS)
+      return [diskFault('hung', folder)]
+    return this.failure === undefined ? [] : [startFault(this.failure)]
   }
 
   use<Result>(work: (part: VolumesPart) => Promise<Result>): Promise<Result> {
@@ -64,12 +75,12 @@ class LazyPart implements AsyncDisposable {
   async #load(): Promise<VolumesPart> {
     if (this.#isEnded) throw new StorageClosedError()
     this.#loading ??= import('./volumes-part.ts')
-      .then(
-        async ({ VolumesPart }) =>
-          (this.part = await VolumesPart.start(this.#context, this.#config)),
-      )
+      .then(async ({ VolumesPart }) => {
+        this.#startingSince = this.#context.clock.now()
+        return (this.part = await VolumesPart.start(this.#context, this.#config))
+      })
       .catch((error: unknown) => {
-        this.#loading = undefined
+        this.#loading = this.#startingSince = undefined
         throw error
       })
     return await this.#loading
@@ -103,6 +114,8 @@ export function createVolumes(
       'volume.resize': ({ name, sizeBytes }, options) =>
         lazy.use(({ desk }) => desk.resize(name, sizeBytes, options)),
       'volume.scrub': ({ name }, options) => lazy.use(({ desk }) => desk.scrub(name, options)),
+      'volume.accept-loss': (input, options) =>
+        lazy.use(({ desk }) => desk.acceptLoss(input, options)),
       'volume.delete': async ({ name }, options) => {
         await lazy.use(({ desk }) => desk.refuseOwned(name, options))
         await volumes.remove(name, options)
@@ -114,6 +127,10 @@ export function createVolumes(
     },
     irreplaceable: async () =>
       lazy.isWanted ? await lazy.use(({ desk }) => desk.irreplaceable({})) : [],
+    lostWith: async (node, options) =>
+      lazy.isWanted ? await lazy.use(({ desk }) => desk.lostWith(node, options)) : [],
+    faults: () => lazy.faults,
+    refresh: async () => await lazy.part?.refresh(),
     isBusy: () => lazy.part?.isBusy ?? false,
     offers: () => lazy.part?.offers ?? [],
     metrics: () => volumeMetrics(lazy.part?.views ?? [], lazy.part?.nativeRequests),

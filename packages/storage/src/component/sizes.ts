@@ -1,5 +1,6 @@
 import { UsageError } from '@mycelium/component'
 import { BLOCK_BYTES, VOLUME_BYTES_MAX } from '../constants.ts'
+import type { Behind } from '../core/record.ts'
 
 const UNITS = 'KMGT'
 
@@ -21,4 +22,10 @@ export function renderSize(bytes: number): string {
     [...UNITS].findLastIndex((_, at) => bytes >= 1_024 ** (at + 1)),
   )
   return `${Number((bytes / 1_024 ** (index + 1)).toFixed(2))} ${UNITS[index]}iB`
+}
+
+export function renderBehind(behind: Behind | undefined): string {
+  if (behind === undefined) return 'behind by an unknown amount'
+  const since = new Date(behind.since).toISOString().replace(/[.]\d+/, '')
+  return `behind since ${since} by about ${renderSize(behind.bytes)}`
 }

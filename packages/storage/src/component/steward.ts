@@ -1,4 +1,5 @@
 import type { NodeId } from '@mycelium/interface'
+import { type CheckedCopy, type CheckedRecord, isAnswering } from '../core/findings.ts'
 import {
   type KnownNode,
   Outages,
@@ -6,18 +7,22 @@ import {
   stewardOf,
   type Tending,
 } from '../core/plan-volume.ts'
-import { copyOn, type VolumeRecord } from '../core/record.ts'
+import { copyOn, isInSync } from '../core/record.ts'
 import type { VolumeView } from './commands.ts'
 import { keyOf, sealedFor, type VolumeDefinition } from './definition.ts'
 import { describeVolume, type Standing } from './describe-volume.ts'
 import type { DeskDeps } from './desk.ts'
+import type { ReplicaTrouble } from './faults.ts'
+import type { RecordedVolume } from './replica-checks.ts'
 import type { VolumesConfig } from './settings.ts'
-import { repeat } from './waiting.ts'
+import { repeat, unlessAborted } from './waiting.ts'
 
 /** After its holder went, a volume is left to the next user; longer where one comes by itself. */
 const REST_MS = { plain: 1_000, owned: 10_000 }
 /** So long figures of nodes and a healthy record count, and nothing is begun after a failure. */
 const AGAIN_MS = 5_000
+/** A replica that was refilled is reported for this long, because its disk may be at fault. */
+export const REFILLED_MS = 600_000
 const DAY_MS = 86_400_000
 
 interface Job {
@@ -43,6 +48,8 @@ export class Steward {
   #measured: { readonly at: number; readonly nodes: readonly KnownNode[] } | undefined
   #job: Job | undefined
   #told = ''
+  /** The replica of this node that was last found missing, and when. */
+  #missed: { readonly disk: string; readonly at: number } | undefined
   volume: VolumeDefinition
 
   constructor(deps: DeskDeps, config: VolumesConfig, volume: VolumeDefinition) {
@@ -50,26 +57,75 @@ export class Steward {
     this.#config = config
     this.volume = volume
     const { signal } = this.#end
-    this.#running = repeat({ ...deps, signal }, [() => this.#look(signal)])
+    this.#running = repeat({ ...deps, signal }, [
+      () => this.#look(signal),
+      () => this.#checkReplicas(signal),
+    ])
   }
 
   /** Without asking anybody. */
   get view(): VolumeView | undefined {
-    const { holdings, members } = this.#deps
+    const { holdings, replicas } = this.#deps
     return (
       this.#standing &&
       describeVolume(
         this.volume,
         { ...this.#standing, ...holdings.useOf(this.volume.id) },
-        members.isReached,
+        replicas,
       )
     )
+  }
+
+  get recorded(): RecordedVolume | undefined {
+    const record = this.#standing?.record
+    return record && { id: this.volume.id, record }
+  }
+
+  /** What is wrong with the replica on this node. */
+  get ownTrouble(): ReplicaTrouble | undefined {
+    const { self, clock } = this.#deps
+    const copies = this.#checked?.copies ?? []
+    const own = copies.find(({ node }) => node === self)
+    if (own?.finding === 'missing')
+      return copies.some((copy) => isInSync(copy) && isAnswering(copy)) ? 'missing' : 'last'
+    if (own === undefined || this.#missed === undefined) return undefined
+    // With the same `disk`, the files have come back, as when their disk was mounted late.
+    const isRecent = clock.now() - this.#missed.at < REFILLED_MS
+    return isRecent && own.disk !== this.#missed.disk ? 'refilled' : undefined
+  }
+
+  /** An owner can refill a small replica before any check has seen that it was missing. */
+  noteMissing(disk: string): void {
+    this.#missed = { disk, at: this.#deps.clock.now() }
   }
 
   async stop(): Promise<void> {
     this.#end.abort()
     await this.#running
     await this.#job?.done
+  }
+
+  get #checked(): CheckedRecord | undefined {
+    const { recorded } = this
+    return recorded && this.#deps.replicas.checked(recorded)
+  }
+
+  async #checkReplicas(signal: AbortSignal): Promise<void> {
+    const { self, engine, replicas } = this.#deps
+    const { recorded } = this
+    if (recorded === undefined) return
+    await replicas.poll(recorded, signal)
+    const { copies } = replicas.checked(recorded)
+    const own = copies.find(({ node }) => node === self)
+    if (own?.finding !== 'missing') return
+    this.noteMissing(own.disk)
+    // Without another replica, files that are deleted but still open hold the only data.
+    const isSource = (copy: CheckedCopy): boolean => isInSync(copy) && copy.finding === 'present'
+    if (!copies.some(isSource)) return
+    // All replicas may have been deleted together, so the last findings are not enough.
+    await replicas.check(recorded, signal)
+    if (replicas.checked(recorded).copies.some(isSource))
+      await unlessAborted(engine.discardBrokenCopy(recorded.id, { signal }), signal)
   }
 
   /** Not by a watch: leases have few of those, and VMs need them. */
@@ -88,13 +144,15 @@ export class Steward {
       this.view?.state === 'healthy' &&
       clock.now() - this.#readAt < AGAIN_MS
     if (!isAtRest) await this.#read(signal)
-    const record = this.#standing?.record
+    const record = this.#checked
     if (record === undefined) return
     this.#tell()
     const limitMs = this.#config.volumeReplaceSeconds * 1_000
-    const overdue = this.#outages.overdue(record, members.isReached, { now: clock.now(), limitMs })
+    const answers = (node: NodeId): boolean =>
+      record.copies.every((copy) => copy.node !== node || isAnswering(copy))
+    const overdue = this.#outages.overdue(record, answers, { now: clock.now(), limitMs })
     const { authorities, serving } = members
-    const able = serving.filter((node) => authorities.includes(node))
+    const able = serving.filter((node) => authorities.includes(node) && answers(node))
     const tending =
       stewardOf(record, able) === self ? await this.#plan(record, overdue, signal) : undefined
     if (this.#job && this.#job.plan !== JSON.stringify(tending)) {
@@ -118,7 +176,7 @@ export class Steward {
 
   /** Nodes are asked for their figures only if one of them could get a copy. */
   async #plan(
-    record: VolumeRecord,
+    record: CheckedRecord,
     overdue: readonly NodeId[],
     signal: AbortSignal,
   ): Promise<Tending | undefined> {
@@ -128,7 +186,11 @@ export class Steward {
     const isScrubDue = scrubMs > 0 && Math.abs(clock.unixMs() - (scrub?.at ?? createdAt)) >= scrubMs
     const wish = { copies, dataClass, prefer: on as NodeId[] }
     const isNew = (node: NodeId): boolean => copyOn(record, node) === undefined
-    const keepers = members.describe(record.copies.map(({ node }) => node))
+    const isSilent = (node: NodeId): boolean =>
+      record.copies.some((copy) => copy.node === node && copy.finding === 'silent')
+    const keepers = members
+      .describe(record.copies.map(({ node }) => node))
+      .map((one): KnownNode => (isSilent(one.node) ? { ...one, presence: 'away' } : one))
     const planWith = (others: readonly KnownNode[]): Tending | undefined =>
       planVolume(
         { wish, record, overdue, isScrubDue, nodes: [...keepers, ...others] },
@@ -188,7 +250,9 @@ export class Steward {
   }
 
   #tell(): void {
-    const { state = 'healthy', message: why = '' } = this.view ?? {}
+    const { state = 'healthy', message: why = '', copies = [] } = this.view ?? {}
+    // This lasts a moment after every start, and is not worth a warning.
+    if (copies.some(({ isUnchecked }) => isUnchecked)) return
     const trouble = state === 'healthy' ? '' : why
     if (trouble !== this.#told)
       this.#log(trouble === '' ? 'info' : 'warn', 'state of a volume', { state, why })

@@ -1,20 +1,13 @@
 import { rename, rm } from 'node:fs/promises'
 import { join } from 'node:path'
-import { readCopyHeader } from '../copy-folder.ts'
 import { isLeftBehind } from '../core/plan-volume.ts'
 import { isCopyName } from '../data-path.ts'
-import type { Answer } from './calls.ts'
 import type { DeskDeps } from './desk.ts'
+import { describeCopy } from './local-replicas.ts'
 import { copiesFolderOf, listCopies } from './places.ts'
 
 /** Of a folder that is being erased: half a copy must never pass for one. */
 const ERASED = '.erased'
-
-/** What lies on this node's disk under that name, whatever a record says. */
-export async function describeCopy(folder: string, name: string): Promise<Answer<'copy'>> {
-  const header = await readCopyHeader(join(copiesFolderOf(folder), name))
-  return { disk: header?.disk, promised: String(header?.promised ?? 0n) }
-}
 
 /** Erases the copies of volumes that were deleted or moved while this node was away. */
 export class Sweeper {

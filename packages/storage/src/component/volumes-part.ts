@@ -1,4 +1,5 @@
-import type { NodeContext, Offer } from '@mycelium/component'
+import { join } from 'node:path'
+import type { Fault, NodeContext, Offer } from '@mycelium/component'
 import type { NodeId } from '@mycelium/interface'
 import type { NodeLinks } from '@mycelium/rhizomorph/component'
 import type { PrimaryState } from '@mycelium/spores/component'
@@ -8,15 +9,23 @@ import { type Answer, Calls, type Question } from './calls.ts'
 import type { VolumeView } from './commands.ts'
 import { Definitions } from './definitions.ts'
 import { Desk, type DeskDeps } from './desk.ts'
+import { DiskProbe } from './disk-probe.ts'
+import { diskFault, type DiskTrouble, replicaFaults, unreadableFault } from './faults.ts'
 import { GuardedChannels } from './guarded-channels.ts'
 import { Holders } from './holders.ts'
 import { Holdings } from './holdings.ts'
+import { LocalReplicas } from './local-replicas.ts'
 import { Members } from './members.ts'
+import { copiesFolderOf } from './places.ts'
+import { ReplicaChecks } from './replica-checks.ts'
 import type { VolumesConfig } from './settings.ts'
 import { Sockets } from './sockets.ts'
 import { Steward } from './steward.ts'
-import { describeCopy, Sweeper } from './sweeper.ts'
-import { repeat } from './waiting.ts'
+import { Sweeper } from './sweeper.ts'
+import { repeat, unlessAborted } from './waiting.ts'
+
+/** Opening a volume needs a few blocks. The rest is margin for file systems that need more. */
+const RESERVE_BYTES = 4 * 2 ** 20
 
 export type VolumesPartDeps = NodeContext & NodeLinks & PrimaryState
 
@@ -24,9 +33,13 @@ export type VolumesPartDeps = NodeContext & NodeLinks & PrimaryState
 export class VolumesPart implements AsyncDisposable {
   readonly desk: Desk
   readonly sockets: Sockets
-  readonly #deps: DeskDeps & { readonly engine: EmbeddedEngine; readonly folder: string }
+  readonly #deps: DeskDeps & { readonly folder: string }
   readonly #sweeper: Sweeper
+  readonly #local: LocalReplicas
+  readonly #probe: DiskProbe
   readonly #stewards = new Map<string, Steward>()
+  /** Replicas that an owner missed before this node had heard of their volumes. */
+  readonly #missedEarly = new Map<string, string>()
   readonly #stop = new AbortController()
   readonly #running: Promise<unknown>
 
@@ -40,7 +53,13 @@ export class VolumesPart implements AsyncDisposable {
     const channels = new GuardedChannels(context.channels)
     const engine = createEmbeddedEngine(
       { ...context, channels },
-      { self: fabric.nodeId, folder, lanes, slowMs: config.volumeSlowMs },
+      {
+        self: fabric.nodeId,
+        folder,
+        lanes,
+        slowMs: config.volumeSlowMs,
+        reserveBytes: RESERVE_BYTES,
+      },
     )
     await engine.start()
     return new VolumesPart({ ...context, engine }, channels, config)
@@ -56,12 +75,10 @@ export class VolumesPart implements AsyncDisposable {
     const self = context.fabric.nodeId
     const calls = new Calls({ ...context, self, answer: (...given) => this.#answer(...given) })
     const base = { ...context, self, calls, definitions: new Definitions(context), stopped: signal }
-    this.#deps = {
-      ...base,
-      holders: new Holders(base),
-      holdings: new Holdings(base),
-      members: new Members(base, config),
-    }
+    const parts = { ...base, holders: new Holders(base), members: new Members(base, config) }
+    this.#deps = { ...parts, holdings: new Holdings(base), replicas: new ReplicaChecks(parts) }
+    this.#local = new LocalReplicas(base)
+    this.#probe = new DiskProbe(base)
     this.desk = new Desk(this.#deps)
     this.sockets = new Sockets(this.desk)
     this.#sweeper = new Sweeper(this.#deps, context.folder)
@@ -69,6 +86,10 @@ export class VolumesPart implements AsyncDisposable {
     engine.addEventListener('damaged', ({ detail }) =>
       logger.log('error', 'a block of a volume is whole on no copy', detail),
     )
+    engine.addEventListener('missing', ({ detail: { id, disk } }) => {
+      this.#stewards.get(id)?.noteMissing(disk)
+      if (!this.#stewards.has(id)) this.#missedEarly.set(id, disk)
+    })
     const isKept = (id: string): boolean =>
       this.#stewards.get(id)?.view?.copies.some(({ node }) => node === self) ?? false
     this.#running = repeat({ ...context, signal }, [
@@ -76,6 +97,9 @@ export class VolumesPart implements AsyncDisposable {
       () => guarded.review(),
       () => this.#follow(config),
       () => this.#sweeper.sweep(isKept, signal),
+      () => unlessAborted(this.#probe.poll(), signal),
+      async () => void (await this.#local.inventory()),
+      () => this.#deps.replicas.prune(),
     ])
   }
 
@@ -99,6 +123,26 @@ export class VolumesPart implements AsyncDisposable {
   get trouble(): string | undefined {
     const full = this.views.find(({ waitsFor }) => waitsFor === 'full')
     return full && `${full.name}: ${full.message}`
+  }
+
+  get faults(): readonly Fault[] {
+    const { folder } = this.#deps
+    const stewards = [...this.#stewards.values()]
+    const troubles = stewards.map((one) => ({ name: one.volume.name, trouble: one.ownTrouble }))
+    const trouble = this.#diskTrouble
+    const [unreadable] = this.#local.unreadable
+    return [
+      ...(trouble ? [diskFault(trouble, folder)] : []),
+      ...(unreadable
+        ? [unreadableFault(join(copiesFolderOf(folder), unreadable[0]), unreadable[1])]
+        : []),
+      ...replicaFaults(troubles, folder),
+    ]
+  }
+
+  async refresh(): Promise<void> {
+    const volumes = [...this.#stewards.values()].flatMap(({ recorded }) => recorded ?? [])
+    await this.#deps.replicas.refresh(volumes, this.#stop.signal)
   }
 
   get statusFields(): { readonly volumes?: string } {
@@ -126,12 +170,24 @@ export class VolumesPart implements AsyncDisposable {
       const steward = this.#stewards.get(volume.id)
       if (steward) steward.volume = volume
       else this.#stewards.set(volume.id, new Steward(this.#deps, config, volume))
+      const missed = this.#missedEarly.get(volume.id)
+      if (missed !== undefined) this.#stewards.get(volume.id)?.noteMissing(missed)
+      this.#missedEarly.delete(volume.id)
     }
     for (const [id, steward] of this.#stewards) {
       if (all.some((volume) => volume.id === id)) continue
       this.#stewards.delete(id)
       await steward.stop()
     }
+  }
+
+  get #diskTrouble(): DiskTrouble | undefined {
+    return this.#local.isHung ? 'hung' : this.#probe.trouble
+  }
+
+  /** A full disk still serves its replicas. */
+  get #isDiskUsable(): boolean {
+    return (this.#diskTrouble ?? 'full') === 'full'
   }
 
   #mayUse(node: NodeId, id: string): boolean {
@@ -141,11 +197,23 @@ export class VolumesPart implements AsyncDisposable {
 
   async #answer(from: NodeId, question: Question, signal: AbortSignal): Promise<Answer> {
     const { holdings, members } = this.#deps
+    if (!this.#isDiskUsable && ['inventory', 'copy', 'room'].includes(question.type))
+      throw new Error(`the disk for volumes is ${this.#diskTrouble}`)
     switch (question.type) {
       case 'figures':
-        return await members.ownFigures()
+        return {
+          ...(await members.ownFigures()),
+          ...(!this.#isDiskUsable && { takesCopies: false }),
+        }
+      case 'inventory':
+        return await this.#local.inventory()
+      case 'room':
+        return {
+          freeBytes: (await members.ownFigures()).freeBytes,
+          unwrittenBytes: await this.#local.unwrittenBytes(),
+        }
       case 'copy':
-        return await describeCopy(this.#deps.folder, question.name)
+        return await this.#local.describe(question.name)
       case 'use':
         return holdings.useOf(question.id)
       case 'give-way':

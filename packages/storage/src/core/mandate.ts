@@ -39,7 +39,9 @@ export function steadyNodes(state: OwnerState): NodeId[] | undefined {
 export function settle(state: OwnerState, { nodes }: Mandate, account: Account): void {
   const before = state.log.last
   for (const change of account.changes) state.log.add(change)
-  for (const region of account.regions) state.touched.set(region, state.round)
+  const { regionBytes } = state.config
+  for (const region of account.regions)
+    state.noteWrite({ offset: region * regionBytes, length: regionBytes })
   for (const peer of state.peers.values()) {
     const copy = account.copies[nodes.indexOf(peer.node)]
     if (copy === undefined) continue

@@ -1,3 +1,4 @@
+import { Backlog } from './backlog.ts'
 import type { OwnerState, Peer } from './owner-state.ts'
 import { copyOn, type CopyRecord, isInSync, type VolumeRecord } from './record.ts'
 
@@ -13,7 +14,8 @@ export function nextRecord(state: OwnerState): VolumeRecord {
     (node) => isInSync(copyOn(record, node)) && isProven(peers.get(node)),
   )
   const copies = record.copies
-    .map((copy) => ({ ...nextCopy(state, copy), isLeaving: !nodes.includes(copy.node) }))
+    .map((copy) => withBacklog(state, copy, nextCopy(state, copy)))
+    .map((copy) => ({ ...copy, isLeaving: !nodes.includes(copy.node) }))
     .filter(({ isLeaving, disk }) => !isLeaving || !(mayLeave || disk === ''))
   for (const node of nodes) {
     if (copyOn(record, node)) continue
@@ -36,12 +38,38 @@ function nextCopy({ peers, record }: OwnerState, copy: CopyRecord): CopyRecord {
   return { ...copy, state: isJoining ? 'joining' : (peer.trouble ?? 'stale') }
 }
 
+function withBacklog(state: OwnerState, before: CopyRecord, next: CopyRecord): CopyRecord {
+  const { unixOffsetMs } = state.config
+  if (isInSync(next)) {
+    const { behind: _, ...copy } = next
+    return copy
+  }
+  const behind =
+    isInSync(before) && unixOffsetMs !== undefined
+      ? { since: Math.floor(state.now + unixOffsetMs), bytes: 0 }
+      : state.backlogs.get(next.node)?.report(state.record.sizeBytes)
+  return behind ? { ...next, behind } : next
+}
+
+/** Starts and ends backlogs after the record has changed, before the log forgets anything. */
+export function followBacklogs({ record, backlogs, peers, log, config }: OwnerState): void {
+  for (const node of backlogs.keys()) if (!copyOn(record, node)?.behind) backlogs.delete(node)
+  for (const copy of record.copies) {
+    if (copy.behind === undefined || isInSync(copy) || backlogs.has(copy.node)) continue
+    const backlog = new Backlog(copy.behind, config.regionBytes)
+    for (const [, change] of log.after(peers.get(copy.node)?.durable ?? -1))
+      if (change.type !== 'grow') backlog.add(change)
+    backlogs.set(copy.node, backlog)
+  }
+}
+
 export function isSameRecord(one: VolumeRecord, other: VolumeRecord): boolean {
   const fields = ['node', 'disk', 'boot', 'state', 'isLeaving'] as const
   return (
     one.sizeBytes === other.sizeBytes &&
     one.continuity === other.continuity &&
     one.copies.length === other.copies.length &&
+    one.copies.every(({ behind }, at) => behind?.bytes === other.copies[at]?.behind?.bytes) &&
     one.copies.every((copy, at) => fields.every((name) => copy[name] === other.copies[at]?.[name]))
   )
 }

@@ -1,5 +1,6 @@
 /** What the procedures of an owner share. */
 import type { FencingEpoch, MonotonicMs, NodeId } from '@mycelium/interface'
+import type { Backlog } from './backlog.ts'
 import { type Range, regionsOf, type Reply } from './messages.ts'
 import type { Procedure } from './procedures.ts'
 import { copyOn, isInSync, type VolumeRecord } from './record.ts'
@@ -21,6 +22,8 @@ export interface OwnerConfig {
   /** No write is longer. */
   readonly pieceBytes: number
   readonly logBytesMax: number
+  /** Added to `now`, it gives the time since 1970. Without it, no backlogs are recorded. */
+  readonly unixOffsetMs?: number
 }
 
 /** `full`: a disk has no room. `copies`: too few answer. `record`: the grantor does not. */
@@ -84,6 +87,8 @@ export class OwnerState {
   readonly held: Set<Range> = new Set()
   /** Of regions that may be marked, the round of flushes after which they were last written to. */
   readonly touched: Map<number, number> = new Map()
+  /** Of the replicas that the record calls behind. */
+  readonly backlogs: Map<NodeId, Backlog> = new Map()
   now: MonotonicMs = 0
   /** In the lease for certain. */
   record: VolumeRecord
@@ -120,6 +125,14 @@ export class OwnerState {
     return isInSync(copyOn(this.record, node)) || isInSync(copyOn(this.proposed, node))
   }
 
+  /** The record calls its replica in sync, and the files that the record names have answered. */
+  isConfirmed(node: NodeId): boolean {
+    const disk = this.peers.get(node)?.session?.disk
+    return this.record.copies.some(
+      (copy) => copy.node === node && isInSync(copy) && copy.disk === disk,
+    )
+  }
+
   /** Answers wait for it. */
   isCounted(peer: Peer): boolean {
     return this.isRecorded(peer) || peer.session?.phase === 'current'
@@ -140,6 +153,12 @@ export class OwnerState {
     for (const region of regionsOf(range, this.config.regionBytes)) {
       this.touched.set(region, this.round)
     }
+  }
+
+  /** Notes a write of the user, which the replicas that are behind lack. */
+  noteWrite(range: Range): void {
+    this.touch(range)
+    for (const backlog of this.backlogs.values()) backlog.add(range)
   }
 
   /** Waits until there is a current copy. */

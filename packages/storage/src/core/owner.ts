@@ -17,7 +17,7 @@ import {
   regionsOf,
   type Reply,
 } from './messages.ts'
-import { isSameRecord, nextRecord } from './next-record.ts'
+import { followBacklogs, isSameRecord, nextRecord } from './next-record.ts'
 import {
   type Mandate,
   type Outcome,
@@ -171,6 +171,7 @@ export class Owner {
     const state = this.#state
     state.record = record
     state.proposed = undefined
+    followBacklogs(state)
     for (const [node, tending] of this.#tending) {
       if (copyOn(record, node)) continue
       const session = state.peers.get(node)?.session
@@ -301,7 +302,7 @@ export class Owner {
     }
     const sequence = state.log.add(change)
     if (change.type === 'grow') state.sizeBytes = Math.max(state.sizeBytes, change.sizeBytes)
-    else state.touch(change)
+    else state.noteWrite(change)
     for (const session of state.sessions('joining', 'current')) session.apply(change, sequence)
     yield () => this.#applied >= sequence
   }
@@ -369,7 +370,7 @@ export class Owner {
     const isThere = (): boolean =>
       state.proposed === undefined &&
       state.record.copies.length === nodes.length &&
-      nodes.every((node) => isInSync(copyOn(state.record, node)))
+      nodes.every((node) => state.isConfirmed(node))
     yield () => isThere() || state.wanted.nodes !== nodes
     const reply = isThere() ? DONE : faultOf('broken')
     yield () => this.#erasing.size === 0
@@ -384,9 +385,12 @@ export class Owner {
   }
 
   *#close(): Procedure {
+    const state = this.#state
+    for (const backlog of state.backlogs.values()) backlog.publish()
     yield* this.#flush()
-    yield* unmark(this.#state, ++this.#state.round)
-    yield () => this.#state.proposed === undefined
+    yield* unmark(state, ++state.round)
+    // A lease cannot be released while its record is being written.
+    yield () => state.proposed === undefined && isSameRecord(nextRecord(state), state.record)
   }
 
   *#keepLogShort(): Procedure {

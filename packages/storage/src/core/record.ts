@@ -6,6 +6,14 @@ import { StorageFormatError } from '../errors.ts'
 /** Only `in-sync` is relied on; the others tell people why a copy is not. */
 export type CopyState = 'in-sync' | 'joining' | 'stale' | 'full' | 'failed'
 
+/** How far a replica that was once in sync has fallen behind. */
+export interface Behind {
+  /** When it left the replicas in sync, in milliseconds since 1970. */
+  readonly since: number
+  /** An estimate of the data that was written without it. */
+  readonly bytes: number
+}
+
 export interface CopyRecord {
   readonly node: NodeId
   /** Names the files of the copy since they were made. Empty: it never was in sync. */
@@ -15,6 +23,8 @@ export interface CopyRecord {
   readonly state: CopyState
   /** It is removed when all that stay are in sync. */
   readonly isLeaving: boolean
+  /** Absent while it is in sync, and where an older release recorded its state. */
+  readonly behind?: Behind
 }
 
 export interface VolumeSpec {
@@ -96,7 +106,8 @@ export function decodeRecord(bytes: Uint8Array): VolumeRecord {
   }
 }
 
-const isCopy = ({ disk, boot, state, isLeaving }: CopyRecord): boolean =>
+const isCopy = ({ disk, boot, state, isLeaving, behind }: CopyRecord): boolean =>
+  (behind === undefined || [behind.since, behind.bytes].every(Number.isSafeInteger)) &&
   typeof disk === 'string' &&
   typeof boot === 'string' &&
   typeof isLeaving === 'boolean' &&

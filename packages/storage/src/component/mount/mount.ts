@@ -21,6 +21,7 @@ import { connectionOf, freeNbdDevice, mounts, relaysOf, relayWords } from './ker
 import { filesIn, filesOfRoot, isRoot, type MountFiles, mountFolderOf } from './mount-files.ts'
 import { findProgram, leaveRunning, requireProgram, run } from './programs.ts'
 import { endRelay, takeDown } from './take-down.ts'
+import { withWaitNotes } from './wait-notes.ts'
 
 interface Named {
   readonly name: string
@@ -31,6 +32,8 @@ interface Named {
 interface MountInit extends Named {
   readonly as: 'socket' | 'device' | { readonly folder: string }
   readonly wait: boolean
+  /** Tells the user what the mount waits for. */
+  readonly note: (line: string) => void
 }
 
 type Way = 'socket' | 'nbd' | 'loop' | 'fuse2fs'
@@ -57,7 +60,10 @@ export async function mount(init: MountInit): Promise<Mounted> {
   try {
     const checkBlank = typeof as === 'object'
     if (checkBlank) await checkEmpty(as.folder)
-    attached = await carryOut('volume.attach', { name, wait, checkBlank }, { paths, signal })
+    const show = (until: AbortSignal) => carryOut('volume.show', { name }, { paths, signal: until })
+    attached = await withWaitNotes({ ...init, show }, () =>
+      carryOut('volume.attach', { name, wait, checkBlank }, { paths, signal }),
+    )
     await startRelay(init, files, attached)
     if (as === 'socket') return { way, at: `nbd+unix:///${name}?socket=${encodeURI(files.socket)}` }
     const disk = await makeDisk(init, files, way)

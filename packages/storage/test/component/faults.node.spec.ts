@@ -1,0 +1,53 @@
+import { execFileSync } from 'node:child_process'
+import { existsSync, mkdtempSync, rmSync } from 'node:fs'
+import { readFile } from 'node:fs/promises'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { createVirtualClock } from '@mycelium/simulator'
+import { expect, onTestFinished, test } from 'vitest'
+import { DiskProbe } from '../../src/component/disk-probe.ts'
+import { HUNG_MS, replicaFaults } from '../../src/component/faults.ts'
+import { LocalReplicas } from '../../src/component/local-replicas.ts'
+
+function makeFolder(): string {
+  const folder = mkdtempSync(join(tmpdir(), 'probe-'))
+  onTestFinished(() => rmSync(folder, { recursive: true }))
+  return folder
+}
+
+test('a disk of its own is hung while a write to it does not return', async () => {
+  const [clock, folder] = [createVirtualClock(), makeFolder()]
+  // Opening a named pipe waits for its reader.
+  execFileSync('mkfifo', [join(folder, 'probe')])
+  const probe = new DiskProbe({ clock, folder, paths: { dataFolder: '/proc' } })
+  const polling = probe.poll()
+  clock.advanceSync(HUNG_MS - 1)
+  const before = probe.trouble
+  clock.advanceSync(1)
+  const during = probe.trouble
+  await Promise.all([readFile(join(folder, 'probe')), polling])
+  expect([before, during, probe.trouble]).toEqual([undefined, 'hung', undefined])
+})
+
+test('the disk of the data directory is not written to', async () => {
+  const folder = makeFolder()
+  await new DiskProbe({ clock: createVirtualClock(), folder, paths: { dataFolder: folder } }).poll()
+  expect(existsSync(join(folder, 'probe'))).toBe(false)
+})
+
+test('no further read is begun while one hangs', async () => {
+  const clock = createVirtualClock()
+  const local = new LocalReplicas({ clock, folder: makeFolder(), stopped: AbortSignal.any([]) })
+  const scanning = local.inventory()
+  await Promise.resolve()
+  clock.advanceSync(HUNG_MS)
+  await expect(local.describe('name')).rejects.toThrow('does not answer')
+  expect([await scanning, local.isHung]).toEqual([{ disks: [] }, false])
+})
+
+test('many missing replicas make one fault', () => {
+  const volumes = [...'abcde'].map((name) => ({ name, trouble: 'missing' as const }))
+  expect(replicaFaults(volumes, '/disk').map(({ message }) => message)).toEqual([
+    'the replica of each of the volumes a, b, c and 2 more is missing',
+  ])
+})
