@@ -1,4 +1,4 @@
-import { mkdtempSync, rmSync, statSync, writeFileSync } from 'node:fs'
+import { mkdtempSync, renameSync, rmSync, statSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { createSystemRandom } from '@mycelium/interface/system'
@@ -19,4 +19,23 @@ it('keeps its marks when one of their files is wiped, and then the other', async
     expect(await open()).toMatchObject({ marks: [1, 9] })
   }
   await copy.perform({ type: 'close' })
+})
+
+it('does not take its open files for a replica that has replaced them', async () => {
+  const root = mkdtempSync(join(tmpdir(), 'copy-'))
+  onTestFinished(() => rmSync(root, { recursive: true }))
+  const deps = { random: createSystemRandom(), openBlocks: openFileVolume }
+  const range = { offset: 0, length: 4096 }
+  const bytes = new Uint8Array(range.length).fill(7)
+  const late = new CopyFolder(deps, join(root, 'late'))
+  const files = new CopyFolder(deps, join(root, 'copy'))
+  for (const one of [late, files]) await one.perform({ type: 'open', sizeBytes: range.length })
+  await late.perform({ type: 'write', ...range, bytes })
+  await late.perform({ type: 'close' })
+  renameSync(join(root, 'copy'), join(root, 'hidden'))
+  renameSync(join(root, 'late'), join(root, 'copy'))
+  await files.perform({ type: 'open', sizeBytes: range.length })
+  const found = await files.perform({ type: 'read', ...range })
+  await files.perform({ type: 'close' })
+  expect(found).toEqual({ type: 'data', bytes })
 })

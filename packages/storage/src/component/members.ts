@@ -26,6 +26,8 @@ type MembersDeps = Pick<NodeContext, 'membership' | 'members' | 'fabric' | 'fold
 export class Members {
   readonly #deps: MembersDeps
   readonly #config: VolumesConfig
+  /** Decoding an id is slow, and `isRemoved` runs for every replica several times a second. */
+  readonly #publicKeys = new Map<string, Uint8Array>()
 
   constructor(deps: MembersDeps, config: VolumesConfig) {
     this.#deps = deps
@@ -80,7 +82,9 @@ export class Members {
   }
 
   isRemoved(node: string): boolean {
-    return this.#deps.membership.state?.isNodeRevoked(publicKeyOf(node)) === true
+    const key = this.#publicKeys.get(node) ?? publicKeyOf(node)
+    this.#publicKeys.set(node, key)
+    return this.#deps.membership.state?.isNodeRevoked(key) === true
   }
 
   /** From what is known here, as if they had all the room. */
