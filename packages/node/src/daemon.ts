@@ -157,6 +157,7 @@ class RunningNode implements AsyncDisposable, ViewedNode {
       status: () => this.view.status(),
       refresh: async () => void (await Promise.all([components.refresh(), disk.refresh()])),
       irreplaceable: () => components.irreplaceable(),
+      lostWith: (node, options) => components.lostWith(node, options),
       isRevoked: () => this.isRevoked,
       tokenAddresses: () => fabric.addresses,
       call: async (owner, command, options) => {
