@@ -104,6 +104,7 @@ export const NODE_COMMANDS = {
     authority: 'admin',
     where: 'either',
     isAudited: true,
+    waitsFor: 'the other members to take over from this node',
     // Certificates and goodbyes go from one authority to the next.
     silenceMs: 120_000,
     input: z.lazy(() => z.object({ force: z.boolean().optional() })),
@@ -121,6 +122,7 @@ export const NODE_COMMANDS = {
     authority: 'admin',
     where: 'either',
     isAudited: true,
+    waitsFor: 'the authorities',
     silenceMs: 120_000,
     input: z.lazy(() =>
       z.object({
@@ -162,6 +164,7 @@ export const NODE_COMMANDS = {
     summary: 'Proves that nothing was changed in the audit log.',
     authority: 'read',
     where: 'either',
+    waitsFor: 'the audit log to be read',
     // Reads all of a log of any length.
     silenceMs: 300_000,
     input: nothing,

@@ -104,6 +104,7 @@ export const PROJECT_COMMANDS = {
     summary: 'Tells how projects and their services are.',
     authority: 'read',
     where: 'daemon',
+    waitsFor: 'the guests of the projects to answer',
     // An engine that does not answer is waited for.
     silenceMs: 60_000,
     input: z.lazy(() => z.object({ name: name.optional() })),

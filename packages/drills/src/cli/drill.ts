@@ -101,7 +101,7 @@ function addHealth(drill: Command, act: Act): void {
   drill
     .command('health')
     .description('Injects silent faults into daemons, and checks that every node names them.')
-    .addOption(each('--faults <list>', 'kinds, one after the other', HEALTH_FAULTS))
+    .addOption(each('--faults <list>', 'which ones', HEALTH_FAULTS))
     .addOption(each('--roles <list>', 'on which node', ROLES))
     .addOption(slack())
     .action(act(contained('health', describeHealth)))

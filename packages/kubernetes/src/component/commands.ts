@@ -52,6 +52,7 @@ export const KUBERNETES_COMMANDS = {
     where: 'daemon',
     isAudited: true,
     auditedFields: ['name', 'isAgent', 'isExposed', 'binaries'],
+    waitsFor: 'Kubernetes to be set up on this machine',
     silenceMs: 90_000,
     input: z.lazy(() =>
       z.object({
@@ -85,6 +86,7 @@ export const KUBERNETES_COMMANDS = {
     where: 'daemon',
     isAudited: true,
     auditedFields: ['isErasing'],
+    waitsFor: 'the pods of this machine to end',
     silenceMs: 180_000,
     input: z.lazy(() => z.object({ isErasing: z.boolean().default(false) })),
     output: status,

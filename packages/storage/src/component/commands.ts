@@ -127,6 +127,7 @@ export const VOLUME_COMMANDS = {
   'volume.scrub': {
     summary: 'Reads all copies of a volume, and mends what is damaged.',
     ...CHANGES,
+    waitsFor: 'all replicas to be read and compared',
     silenceMs: WEEK_MS,
     input: named,
     output: scrubResult,

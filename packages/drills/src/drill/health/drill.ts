@@ -43,7 +43,7 @@ export async function drillHealth(
     await using scene = new Class({ ...deps, slack: init.slack }, wire)
     await scene.form()
     for (const fault of faults) {
-      for (const role of init.roles) {
+      for (const role of inOrderOf(ROLES, init.roles)) {
         doing = `on ${ROLES[role]}, ${HEALTH_FAULTS[fault]}`
         const injection = await scene.inject(fault, role)
         const named = await waitNamed(scene.formation, injection)
@@ -55,7 +55,8 @@ export async function drillHealth(
     }
   }
   try {
-    for (const [Class, faults] of Map.groupBy(init.faults, (fault) => SCENES[fault])) {
+    const wanted = inOrderOf(HEALTH_FAULTS, init.faults)
+    for (const [Class, faults] of Map.groupBy(wanted, (fault) => SCENES[fault])) {
       await runScene(Class, faults)
     }
     return { ok: true, trials }
@@ -65,6 +66,10 @@ export async function drillHealth(
     if (!(error instanceof BrokenPromiseError)) throw error
     return { ok: false, trials, problem: `${doing}: ${error.message}` }
   }
+}
+
+function inOrderOf<Name extends string>(table: object, names: readonly Name[]): readonly Name[] {
+  return Object.keys(table).filter((name): name is Name => names.includes(name as Name))
 }
 
 /** Waits until `status` of every node has named the victim, the cause and a remedy. */

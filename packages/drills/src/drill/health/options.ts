@@ -1,10 +1,14 @@
-/** The silent faults of `drill health`. */
+/**
+ * The silent faults of `drill health`. They run in this order, and in that of {@link ROLES},
+ * however they are listed. A node reports some faults for minutes after their repair, and in this
+ * order no trial can pass on the report of an earlier one.
+ */
 export const HEALTH_FAULTS = {
+  'replica-deleted': 'the replica of a volume is deleted',
   'disk-hung': 'the disk of the data folder hangs',
   'disk-full': 'the disk of the data folder is full',
   'disk-read-only': 'the disk of the data folder turns read-only',
   'disk-emptied': 'the files of the data folder are deleted',
-  'replica-deleted': 'the replica of a volume is deleted',
   'witness-lost': 'the witness cannot be reached',
   'vm-disk-deleted': 'the disk of a VM is deleted',
   'qemu-hung': 'the QEMU of a VM hangs',
