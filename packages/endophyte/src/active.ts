@@ -77,7 +77,7 @@ export class ActiveVm {
         port: deps.port,
         emit,
         waiting: () => this.#epochs.wake(),
-        settled: async () => await this.#disk?.flushed(),
+        unsettled: () => this.#disk?.unsettled,
         stopped: () => {
           // The record says so: nobody restarts the guest from a checkpoint.
           this.#finish(new GuestEndedError('the guest has shut down'))
@@ -133,7 +133,10 @@ export class ActiveVm {
     })
     if (lease.lost.aborted) loseLease()
     lease.lost.addEventListener('abort', loseLease, { signal })
-    this.#disk = machine.disk?.use(lease.epoch, this.#commit, (cause) => this.#diskFailed(cause))
+    this.#disk = machine.disk?.use(lease.epoch, this.#commit, {
+      failed: (cause) => this.#diskFailed(cause),
+      broken: (cause) => this.#endByDisk(cause),
+    })
     await machine.cont()
     this.#tellArrival(clock.now())
     // Not before it runs: until then others may go on with it.
@@ -302,14 +305,22 @@ export class ActiveVm {
 
   /** @returns whether a backup goes on from before the guest can notice it */
   #diskFailed(cause: unknown): boolean {
-    const { message } = errorOf(cause)
-    // At first the record names this host too, as a backup.
-    if (!this.#commit.inSync.some((id) => id !== this.#config.self)) {
-      this.#lines.say(`the disk of the guest fails: ${message}`, 'disk')
+    if (!this.#isProtected) {
+      this.#lines.say(`the disk of the guest fails: ${errorOf(cause).message}`, 'disk')
       return false
     }
-    this.#finish(new DiskError(`the disk of the guest fails here: ${message}`, { cause }))
+    this.#endByDisk(cause)
     return true
+  }
+
+  #endByDisk(cause: unknown): void {
+    const { message } = errorOf(cause)
+    this.#finish(new DiskError(`the disk of the guest fails here: ${message}`, { cause }))
+  }
+
+  /** Another host would take over. At first the record names this host too, as a backup. */
+  get #isProtected(): boolean {
+    return this.#commit.inSync.some((id) => id !== this.#config.self)
   }
 
   #backups(): readonly BackupStatus[] {

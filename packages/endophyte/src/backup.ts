@@ -415,6 +415,8 @@ export class BackupVm {
     if (replica === undefined) throw new NotInSyncError('the backup is not started')
     const version = await replica.promote()
     await this.#disk?.promote()
+    // The last epoch may have been on its way to the disk while the lease was asked for.
+    if (this.#disk?.isWhole === false) throw new NotInSyncError('its disk lacks the last epoch')
     this.#hashes = replica.hashes()
     return version
   }

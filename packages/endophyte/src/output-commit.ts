@@ -33,8 +33,11 @@ export interface OutputCommitDeps {
   waiting(): void
   /** Where the guest's network card is plugged in. */
   readonly port?: VmPort | undefined
-  /** Resolves when what the guest takes for durable is durable without a backup. */
-  settled(): Promise<void>
+  /**
+   * Present while the disk here lacks something that the guest takes for durable. Resolves when it
+   * has that. If it rejects, the guest is ended here, and nothing more of it is seen.
+   */
+  unsettled(): Promise<void> | undefined
   /** The record says that the guest has shut down. */
   stopped(): void
 }
@@ -53,6 +56,11 @@ export class OutputCommit {
   /** Output must wait for backups, unless it is shown all the same by best effort. */
   #isHeld = true
   #isBestEffort = false
+  /** Output passes at once. This follows the two above when the disk here has settled. */
+  #isOpen = false
+  #holds = 0
+  /** The end of the steps that wait for the disk here, in order. */
+  #deferred: Promise<void> | undefined
   #captures = 0
   /** The guest has sent something since the last capture, and it waits. */
   #hasSent = false
@@ -156,7 +164,7 @@ export class OutputCommit {
   send(frames: Uint8Array): void {
     const { port } = this.#deps
     port?.send(frames)
-    if (port === undefined || !this.#isHeld || this.#isBestEffort) return
+    if (port === undefined || this.#isOpen) return
     this.#hasSent = true
     this.#deps.waiting()
   }
@@ -178,14 +186,36 @@ export class OutputCommit {
   }
 
   #hold(): void {
+    this.#holds++
+    this.#isOpen = false
     this.#output.hold()
     this.#deps.port?.hold()
   }
 
   #open(): void {
-    this.#hasSent = false
-    this.#show(this.#output.open())
-    this.#deps.port?.open()
+    const holds = this.#holds
+    this.#whenSettled(() => {
+      if (this.#holds !== holds) return // a backup has come meanwhile
+      this.#isOpen = true
+      this.#hasSent = false
+      this.#show(this.#output.open())
+      this.#deps.port?.open()
+    })
+  }
+
+  /**
+   * After a power failure of all hosts the guest may boot from the disk here. So output waits for
+   * that disk as it does for those of the backups.
+   */
+  #whenSettled(step: () => void): void {
+    const unsettled = this.#deps.unsettled()
+    if (unsettled === undefined && this.#deferred === undefined) return step()
+    const deferred = Promise.all([this.#deferred, unsettled]).then(() => {
+      if (this.#deferred === deferred) this.#deferred = undefined
+      step()
+    })
+    deferred.catch(() => {}) // see `unsettled`
+    this.#deferred = deferred
   }
 
   #show(lines: readonly string[]): void {
@@ -203,8 +233,10 @@ export class OutputCommit {
         break
       case 'release':
         this.#releasedEpoch = effect.epoch
-        this.#show(this.#output.release(effect.epoch))
-        this.#deps.port?.release(effect.epoch)
+        this.#whenSettled(() => {
+          this.#show(this.#output.release(effect.epoch))
+          this.#deps.port?.release(effect.epoch)
+        })
         break
       case 'open':
         this.#isHeld = false
@@ -215,7 +247,7 @@ export class OutputCommit {
         this.#tellProtection(effect.members)
         break
       case 'stopped':
-        this.#deps.stopped()
+        this.#whenSettled(() => this.#deps.stopped())
         break
     }
   }
@@ -233,9 +265,13 @@ export class OutputCommit {
   }
 
   async #update(wanted: VmRecord): Promise<void> {
-    const { lease, clock, signal, lines, settled } = this.#deps
-    // A backup that leaves takes with it what only it has made durable.
-    await settled()
+    const { lease, clock, signal, lines, unsettled } = this.#deps
+    try {
+      // A backup that leaves takes with it what only it has made durable.
+      await unsettled()
+    } catch {
+      return // the record goes on naming those who have it
+    }
     const isEnd = wanted.state === 'stopped' && this.hasEndedByItself
     // The end is heard on another socket than the console: by now all of that is read.
     for (let turn = 0; isEnd && turn < 2; turn++) await nextTurn()

@@ -6,6 +6,7 @@ import { createRegion, PAGE_BYTES, type Region } from '@mycelium/ram'
 import { QemuClosedError, QemuPausedError } from '../src/errors.ts'
 import type { Heirs } from '../src/index.ts'
 import type { DiskInit } from '../src/core/qemu-command.ts'
+import { DiskFolder } from '../src/disk/disk-folder.ts'
 import { GuestDisk } from '../src/disk/guest-disk.ts'
 import type { Machine, MachineEvents, StoppedState } from '../src/machine.ts'
 import { frameOf, numbersIn } from './number-frames.ts'
@@ -41,6 +42,8 @@ export class MemoryMachine extends TypedTarget<MachineEvents> implements Machine
   onSaveHead: () => void = () => {}
   /** Awaited whenever the state is saved. */
   onSave: () => Promise<void> | undefined = () => undefined
+  /** Awaited before each flush of the files of its disk. */
+  onFlush: () => Promise<void> | undefined = () => undefined
   /** It prints nothing by itself. */
   isSilent = false
   /** It has nothing to do, as far as its host can tell. */
@@ -65,7 +68,17 @@ export class MemoryMachine extends TypedTarget<MachineEvents> implements Machine
   ) {
     super()
     this.region = region
-    this.disk = disk && new GuestDisk(disk)
+    this.disk = disk && new GuestDisk(disk, (init) => this.#openFolder(init))
+  }
+
+  async #openFolder(init: DiskInit): Promise<DiskFolder> {
+    const folder = await DiskFolder.open(init)
+    const flush = folder.volume.flush.bind(folder.volume)
+    folder.volume.flush = async (options) => {
+      await this.onFlush()
+      await flush(options)
+    }
+    return folder
   }
 
   get isRunning(): boolean {

@@ -27,7 +27,7 @@ test('a backup that left counts until what was flushed is durable without it', a
         if (name === 'output' && 'lines' in detail) shown.push(...detail.lines)
       },
       waiting: () => {},
-      settled: () => settled.promise,
+      unsettled: () => settled.promise,
       stopped: () => {},
     },
     encodeVmRecord({ state: 'running', inSync: ['b' as NodeId] }),

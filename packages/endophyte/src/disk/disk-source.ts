@@ -121,9 +121,9 @@ export class DiskSource {
     this.#sealed.resolve()
   }
 
-  /** Resolves when all that the guest takes for durable is durable here. */
-  async flushed(): Promise<void> {
-    await this.#disk.flushed()
+  /** See {@link ServedDisk.unsettled}. */
+  get unsettled(): Promise<void> | undefined {
+    return this.#disk.unsettled
   }
 
   #follow(follower: Follower): void {

@@ -33,6 +33,7 @@ const LAST_EPOCH = { pauseMs: 20, triesMax: 250 } as const
 /** The disk of a VM on this host, whatever role that has. */
 export class GuestDisk {
   readonly #init: DiskInit
+  readonly #openFolder: typeof DiskFolder.open
   #opening: Promise<void> | undefined
   #folder: DiskFolder | undefined
   #served: ServedDisk | undefined
@@ -41,8 +42,9 @@ export class GuestDisk {
   #isReleased: () => boolean | undefined = () => undefined
   #closing: Promise<void> | undefined
 
-  constructor(init: DiskInit) {
+  constructor(init: DiskInit, openFolder: typeof DiskFolder.open = (one) => DiskFolder.open(one)) {
     this.#init = init
+    this.#openFolder = openFolder
   }
 
   /** Idempotent. Everything else comes after it. */
@@ -51,7 +53,7 @@ export class GuestDisk {
   }
 
   async #open(): Promise<void> {
-    const folder = await DiskFolder.open(this.#init)
+    const folder = await this.#openFolder(this.#init)
     this.#folder = folder
     this.#served = new ServedDisk(folder.volume)
     this.#server = createNbdServer({ exports: [{ name: '', volume: this.#served }] })
@@ -108,13 +110,12 @@ export class GuestDisk {
     return new DiskReplica(this.#opened(this.#folder), isMemoryWhole)
   }
 
-  /**
-   * The guest runs here from now on. What it writes waits until the disk is marked as used.
-   *
-   * @param failed - the disk does not do what the guest asked for; returns whether that goes on
-   * elsewhere, and must not hear of it
-   */
-  use(fencing: FencingEpoch, commit: DiskCommit, failed: (cause: unknown) => boolean): DiskSource {
+  /** The guest runs here from now on. What it writes waits until the disk is marked as used. */
+  use(
+    fencing: FencingEpoch,
+    commit: DiskCommit,
+    { failed, broken }: Pick<DiskUser, 'failed' | 'broken'>,
+  ): DiskSource {
     const folder = this.#opened(this.#folder)
     const served = this.#opened(this.#served)
     const { history: past, marks } = folder
@@ -132,11 +133,12 @@ export class GuestDisk {
       full: () => commit.waitForDisk(),
       isCovered: () => commit.isHeld,
       failed,
+      broken,
     }
     this.#isReleased = () =>
       commit.isHeld ? current.after(commit.releasedEpoch)?.count === 0 : undefined
     const ready = folder.use(fencing)
-    ready.catch(failed)
+    ready.catch(broken)
     served.use(ready.then(() => user))
     return new DiskSource(served, past ? [past, current] : [current])
   }

@@ -26,6 +26,8 @@ export interface DiskUser {
   isCovered(): boolean
   /** @returns whether the guest will go on elsewhere, and must not hear of this */
   failed(error: unknown): boolean
+  /** A flush has failed that the guest takes for done. The guest must not go on here. */
+  broken(error: unknown): void
 }
 
 /** The disk as the guest's QEMU sees it: keeps what is written between two captures. */
@@ -49,7 +51,7 @@ export class ServedDisk implements BlockVolume {
   #room = Promise.withResolvers<void>()
   #isStopping = false
   #stop = Promise.withResolvers<void>()
-  /** Flushes that the guest takes for done, and that are not. */
+  /** See {@link unsettled}. */
   #flushing: Promise<void> | undefined
 
   constructor(volume: BlockVolume) {
@@ -70,6 +72,7 @@ export class ServedDisk implements BlockVolume {
         return current
       }),
     )
+    this.#addUnsettled(user)
   }
 
   /** Called before QEMU is asked to stop the guest. It then waits for all that is under way, and
@@ -102,9 +105,13 @@ export class ServedDisk implements BlockVolume {
     await Promise.allSettled(this.#underWay)
   }
 
-  /** Resolves when no flush is under way any more that the guest takes for done. */
-  async flushed(): Promise<void> {
-    await this.#flushing
+  /**
+   * Present while the guest could not boot from this disk with all that it takes for durable: a
+   * flush was answered early, or the disk is not marked as used yet. Resolves when that is done.
+   * If that fails, it rejects and stays.
+   */
+  get unsettled(): Promise<void> | undefined {
+    return this.#flushing
   }
 
   /** QEMU is gone: what waits for its end fails. */
@@ -152,17 +159,24 @@ export class ServedDisk implements BlockVolume {
     }
     const flushed = this.#attempt(() => this.#volume.flush())
     if (!user.isCovered()) return await flushed
-    // Backups make each epoch durable before what the guest says after it is let out. So nobody
-    // notices that this is not done when the guest is stopped, which stands still for less.
+    // Output of the guest waits for `unsettled`. So nobody notices that this flush is not done when
+    // the guest is stopped, and the pause is shorter.
     const isDone = await Promise.race([
       flushed.then(() => true),
       this.#stop.promise.then(() => false),
     ])
-    if (isDone) return
-    // What it writes next waits, so that this disk is always one as after a power failure.
-    const flushing = Promise.allSettled([this.#flushing, flushed]).then(() => {
+    // The last backup may have left meanwhile.
+    if (isDone || !user.isCovered()) return await flushed
+    flushed.catch((error: unknown) => user.broken(error))
+    this.#addUnsettled(flushed)
+  }
+
+  /** What the guest writes next waits, so that this disk is always one as after a power failure. */
+  #addUnsettled(work: Promise<unknown>): void {
+    const flushing = Promise.all([this.#flushing, work]).then(() => {
       if (this.#flushing === flushing) this.#flushing = undefined
     })
+    flushing.catch(() => {}) // the user of the disk is told
     this.#flushing = flushing
   }
 

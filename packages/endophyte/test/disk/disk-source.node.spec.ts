@@ -34,7 +34,7 @@ async function makeActive(fencing = 1n) {
   const folder = await makeFolder()
   const disk = await openDisk(folder)
   await disk.make()
-  return { folder, disk, source: disk.use(fencing, COMMIT, NEVER) }
+  return { folder, disk, source: disk.use(fencing, COMMIT, { failed: NEVER, broken: NEVER }) }
 }
 
 describe('a disk that is filled', () => {
@@ -116,7 +116,7 @@ describe('a disk that is filled', () => {
     await first.disk.volume.write(5 * MEBIBYTE, block(2)) // in no epoch
     await first.disk.close()
     await link.replica.promote()
-    const source = backup.use(2n, COMMIT, NEVER)
+    const source = backup.use(2n, COMMIT, { failed: NEVER, broken: NEVER })
     await backup.volume.write(9 * MEBIBYTE, block(3))
 
     const back = await openDisk(first.folder)
@@ -132,7 +132,8 @@ describe('a disk that is filled', () => {
   test('gets what the guest asked for before, and what was done only then', async () => {
     const memory = createMemoryDisk({ sizeBytes: DISK_BYTES })
     const served = new ServedDisk(memory.open({ writer: 1n }))
-    const user = { admit: () => undefined, full: () => {}, isCovered: NEVER, failed: NEVER }
+    const quiet = { admit: () => undefined, full: () => {}, broken: () => {} }
+    const user = { ...quiet, isCovered: NEVER, failed: NEVER }
     served.use(Promise.resolve(user))
     const source = new DiskSource(served, [new DiskHistory(1n, DISK_BYTES)])
     const slow = Promise.withResolvers<void>()

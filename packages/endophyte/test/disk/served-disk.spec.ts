@@ -10,6 +10,7 @@ const FREE: DiskUser = {
   full: () => {},
   isCovered: () => false,
   failed: () => false,
+  broken: () => {},
 }
 
 function serve(user: Partial<DiskUser> = {}): { readonly disk: MemoryDisk; served: ServedDisk } {
@@ -102,9 +103,21 @@ describe('the disk of a guest', () => {
     const found = block(7)
     await served.read(0, found)
     expect(found[0]).toBe(0)
-    expect(await isDone(served.flushed())).toBe(false)
+    expect(served.unsettled).toBeDefined()
     flush.resolve()
-    await Promise.all([served.flushed(), later])
+    await Promise.all([served.unsettled, later])
+    expect(served.unsettled).toBeUndefined()
+  })
+
+  test('does not answer a flush early if the last backup has left since it began', async () => {
+    let isCovered = true
+    const { disk, served } = serve({ isCovered: () => isCovered })
+    disk.onOperation = () => new Promise(() => {})
+    const flushed = served.flush()
+    expect(await isDone(flushed)).toBe(false)
+    isCovered = false
+    served.stopping()
+    expect(await isDone(flushed)).toBe(false)
   })
 
   test('does not tell a guest that goes on elsewhere that its disk fails', async () => {

@@ -1,0 +1,84 @@
+/** After a power failure the guest may boot from the disk of its active: output waits for that. */
+import { expect, onTestFinished, test } from 'vitest'
+import { decodeVmRecord } from '../src/core/vm-record.ts'
+import { makeRoleWorld, type RoleNode, type RoleWorld, VM } from './role-kit.ts'
+
+async function makeDiskWorld(): Promise<RoleWorld> {
+  const world = await makeRoleWorld()
+  world.hasDisk = true
+  return world
+}
+
+/** From now on the flushes of its disk wait for the result. */
+function holdFlushes({ machine }: RoleNode): PromiseWithResolvers<void> {
+  const flushes = Promise.withResolvers<void>()
+  machine.onFlush = () => flushes.promise
+  onTestFinished(() => flushes.resolve())
+  return flushes
+}
+
+/** The guest writes, flushes and says so, and its backup acknowledges an epoch with all that. */
+async function commitOn(active: RoleNode): Promise<PromiseWithResolvers<void>> {
+  const { machine } = active
+  const epochs = async (count: number): Promise<void> => {
+    const wanted = active.told('epoch').length + count
+    await active.until('epochs', () => active.told('epoch').length >= wanted)
+  }
+  // The guest writes nothing more by itself.
+  machine.throttle = () => true
+  machine.intensity = 1
+  await epochs(2)
+  await machine.disk?.volume.write(0, new Uint8Array(4_096).fill(7))
+  const flushes = holdFlushes(active)
+  await machine.disk?.volume.flush()
+  machine.print('COMMITTED')
+  await epochs(3)
+  return flushes
+}
+
+test('output waits for the flush of the active, though its backup has the epoch', async () => {
+  const world = await makeDiskWorld()
+  const { active } = await world.pair()
+  const flushes = await commitOn(active)
+  expect(world.shown).not.toContain('COMMITTED')
+  flushes.resolve()
+  await active.until('the commit', () => world.shown.includes('COMMITTED'))
+})
+
+test('if that flush fails, nothing of it is seen, and the backup goes on', async () => {
+  const world = await makeDiskWorld()
+  const { active, backup } = await world.pair()
+  const flushes = await commitOn(active)
+  flushes.reject(new Error('EIO'))
+  expect(await active.over()).toMatchObject({ code: 'ERR_ENDOPHYTE_DISK' })
+  await backup.until('its takeover', () => backup.told('takeover').at(0))
+  await active.host.stop()
+  expect(world.shown).not.toContain('COMMITTED')
+})
+
+test('if it fails before the record names the backup, the guest ends unheard', async () => {
+  const world = await makeDiskWorld()
+  await world.backup('b')
+  const active = await world.active('a')
+  await active.shows(1)
+  active.failingUpdates = 'not done'
+  active.host.setPeers([world.nodes[0]!.id])
+  await active.until('an update', () => active.failedUpdates > 0)
+  const flushes = await commitOn(active)
+  flushes.reject(new Error('EIO'))
+  expect(await active.over()).toMatchObject({ code: 'ERR_ENDOPHYTE_DISK' })
+  expect(world.shown).not.toContain('COMMITTED')
+})
+
+test('a backup that takes over stays in the record until its disk is marked as used', async () => {
+  const world = await makeDiskWorld()
+  const { active, backup } = await world.pair()
+  const flushes = holdFlushes(backup)
+  await active.crash()
+  await backup.until('its guest', () => backup.told('console').length >= 50)
+  const { record } = await backup.leases.read(VM)
+  expect(decodeVmRecord(record).inSync).toEqual(['b'])
+  expect(backup.told('output')).toEqual([])
+  flushes.resolve()
+  await backup.shows(1)
+})
