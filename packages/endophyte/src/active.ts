@@ -9,7 +9,7 @@ import type {
 } from '@mycelium/interface'
 import { type BackupStatus, createPrimary, type RamPrimary, type TrackerInfo } from '@mycelium/ram'
 import { readBootId } from '@mycelium/storage'
-import { GUARD_LEAD_MS, RELEASE_MS_MAX } from './constants.ts'
+import { GUARD_LEAD_MS, PROTECTED_CHECKS_MIN, RELEASE_MS_MAX } from './constants.ts'
 import { decodeVmRecord, type VmDeparture } from './core/vm-record.ts'
 import type { DiskSource } from './disk/disk-source.ts'
 import { EpochLoop, type LastEpoch } from './epoch-loop.ts'
@@ -22,12 +22,13 @@ import {
   VmLeaseLostError,
 } from './errors.ts'
 import { giveBack, within } from './give-back.ts'
-import type { EndophyteEvents, EndophyteStats, VmConfig } from './host-types.ts'
+import type { EndophyteEvents, EndophyteStats, MachineFault, VmConfig } from './host-types.ts'
 import type { Machine } from './machine.ts'
 import { OutputCommit } from './output-commit.ts'
 import { PeerDialer } from './peer-dialer.ts'
 import { plugIn } from './plug-in.ts'
 import { StatusLines } from './status-lines.ts'
+import { watchFaults } from './watch-faults.ts'
 
 export interface ActiveDeps {
   readonly machine: Machine
@@ -55,6 +56,9 @@ export class ActiveVm {
   readonly #epochs: EpochLoop
   #closing: Promise<unknown> = Promise.resolve()
   #hasLeft = false
+  #isShuttingDown = false
+  /** Checks in a row that found the disk's files gone while a backup held the guest. */
+  #protectedChecks = 0
   /** Of a guest that was moved here. */
   readonly #departure: VmDeparture | undefined
   /** Settles, never rejects, when no epoch is taken any more. */
@@ -137,6 +141,7 @@ export class ActiveVm {
       failed: (cause) => this.#diskFailed(cause),
       broken: (cause) => this.#endByDisk(cause),
     })
+    watchFaults({ ...this.#deps, signal, found: (fault, reason) => this.#faulted(fault, reason) })
     await machine.cont()
     this.#tellArrival(clock.now())
     // Not before it runs: until then others may go on with it.
@@ -318,6 +323,15 @@ export class ActiveVm {
     this.#finish(new DiskError(`the disk of the guest fails here: ${message}`, { cause }))
   }
 
+  /** Without a backup the guest stays: its memory, or its open disk, is the only copy. */
+  #faulted(fault: MachineFault, reason: Error): void {
+    if (fault === 'disk-missing') {
+      this.#protectedChecks = this.#isProtected ? this.#protectedChecks + 1 : 0
+      if (this.#protectedChecks >= PROTECTED_CHECKS_MIN) this.#finish(reason)
+    } else if (this.#isShuttingDown) this.#shutDown(false)
+    else if (this.#isProtected) this.#finish(reason)
+  }
+
   /** Another host would take over. At first the record names this host too, as a backup. */
   get #isProtected(): boolean {
     return this.#commit.inSync.some((id) => id !== this.#config.self)
@@ -363,13 +377,15 @@ export class ActiveVm {
 
   /** Ends the VM. With a disk backups get all that the guest did first, if they can. */
   async shutDown(): Promise<void> {
-    const isCaptured =
-      this.#disk !== undefined &&
-      (await this.#epochs.leave().then(
-        () => true,
-        () => false, // nobody else holds it
-      ))
-    this.#shutDown(isCaptured)
+    this.#isShuttingDown = true
+    if (this.#disk === undefined) this.#shutDown(false)
+    else {
+      // A QEMU that hangs gives no last epoch.
+      this.#epochs.leave().then(
+        () => this.#shutDown(true),
+        () => this.#shutDown(false), // nobody else holds it
+      )
+    }
     await this.ended
   }
 

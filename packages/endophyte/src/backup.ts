@@ -27,11 +27,12 @@ import type { DiskReplica } from './disk/disk-replica.ts'
 import { errorOf } from './error-of.ts'
 import { GuestEndedError, NotInSyncError, OtherMachineError, StateError } from './errors.ts'
 import { giveBack } from './give-back.ts'
-import type { EndophyteEvents, HeldLeases, VmConfig } from './host-types.ts'
+import type { EndophyteEvents, HeldLeases, MachineFault, VmConfig } from './host-types.ts'
 import type { Machine } from './machine.ts'
 import { sleep } from './sleep.ts'
 import { StateTrials } from './state-trials.ts'
 import { StatusLines } from './status-lines.ts'
+import { watchFaults } from './watch-faults.ts'
 
 export interface BackupDeps {
   readonly machine: Machine
@@ -135,6 +136,17 @@ export class BackupVm {
     )
     void this.#accept()
     void this.#follow()
+    const watching = new AbortController()
+    void this.outcome.then(() => watching.abort())
+    const { signal } = watching
+    watchFaults({ ...this.#deps, signal, found: (fault, reason) => this.#faulted(fault, reason) })
+  }
+
+  /** It ends, so that it does not count any more. Its next host is filled anew. */
+  #faulted(fault: MachineFault, reason: Error): void {
+    // Without the active, the files that are open here may be the last copy of the disk.
+    const mayTakeOver = this.#contending !== undefined && !this.#isRefused
+    if (fault === 'qemu-hung' || !mayTakeOver) this.#outcome.resolve(reason)
   }
 
   /** Kills the waiting QEMU. A lease that was granted meanwhile is given back. Idempotent. */

@@ -35,5 +35,11 @@ export const INTENSITY_STEP = 0.05
 /** How long a guest may be slowed down to be moved, by how far away its backups are. */
 export const CONVERGE_MS = { low: 5_000, medium: 30_000, high: 30_000 } as const
 
+/**
+ * An active whose disk files are gone ends when it has had a backup at so many checks in a row. By
+ * then that backup has checked its own files, which may have been removed at the same time.
+ */
+export const PROTECTED_CHECKS_MIN = 4
+
 /** The guard kills a guest so long before the deadline: `kKillLead` in guard.cc. */
 export const GUARD_LEAD_MS = 5

@@ -22,6 +22,7 @@ import {
 import { KeptFile } from './kept-file.ts'
 import type { Heirs, LoneMachine, Machine, MachineEvents, StoppedState } from './machine.ts'
 import { Preload } from './preload.ts'
+import { HangCheck } from './qemu/hang-check.ts'
 import type { QemuProbe } from './qemu/probe.ts'
 import { createQemu } from './qemu/qemu.ts'
 import type { Qemu } from './qemu/qemu-types.ts'
@@ -132,6 +133,9 @@ class GuardedMachine extends TypedTarget<MachineEvents> implements LoneMachine {
   /** Shared with the guard: how long QEMU may live. */
   readonly #page: Region
   readonly #qemu: Qemu
+  readonly #hangCheck: HangCheck
+  /** Another process serves its disk, and only that knows whether QEMU waits for it. */
+  readonly #isDiskExported: boolean
   readonly #releasePath: string | undefined
   #preload: Preload | undefined
   #guarded: GuardedProcess | undefined
@@ -184,6 +188,8 @@ class GuardedMachine extends TypedTarget<MachineEvents> implements LoneMachine {
         },
       },
     )
+    this.#hangCheck = new HangCheck(this.#qemu)
+    this.#isDiskExported = exported !== undefined
     this.#forward()
   }
 
@@ -264,6 +270,10 @@ class GuardedMachine extends TypedTarget<MachineEvents> implements LoneMachine {
 
   whenIdle(callback: () => void): () => void {
     return this.#watch?.whenIdle(callback) ?? (() => {})
+  }
+
+  async isHung(): Promise<boolean> {
+    return await this.#hangCheck.isHung(this.#isDiskExported || this.disk?.isBusy === true)
   }
 
   async pressPowerButton(): Promise<void> {

@@ -105,6 +105,12 @@ export interface EndophyteStats {
   readonly inSync: readonly NodeId[]
 }
 
+/**
+ * - `disk-missing`: the files of the guest's disk were removed or replaced while they were open
+ * - `qemu-hung`: QEMU has neither answered nor run for ten seconds
+ */
+export type MachineFault = 'disk-missing' | 'qemu-hung'
+
 export interface EndophyteEvents {
   /** What goes on, for people. */
   status: { readonly text: string }
@@ -117,6 +123,8 @@ export interface EndophyteEvents {
     /** Thread ids of its vCPUs: whether the guest runs can be seen from outside. */
     readonly vcpuThreads: readonly number[]
   }
+  /** A check has found this fault on this host, or does not find it any more. */
+  fault: { readonly name: MachineFault; readonly isPresent: boolean }
   tracker: TrackerInfo
   /** The guest restarted itself. */
   reset: object

@@ -3,7 +3,7 @@ import { TypedTarget } from '@mycelium/interface/events'
 import type { Region } from '@mycelium/ram'
 import { ActiveVm } from './active.ts'
 import { BackupVm, type TakenOver } from './backup.ts'
-import { holdsAll } from './core/disk-state.ts'
+import { holdsAll, type LastLease } from './core/disk-state.ts'
 import type { QemuRole } from './core/qemu-command.ts'
 import { decodeVmRecord, encodeVmRecord } from './core/vm-record.ts'
 import type { LastEpoch } from './epoch-loop.ts'
@@ -93,7 +93,7 @@ export class VmHost extends TypedTarget<EndophyteEvents> implements EndophyteHos
     }
     const machine = this.#makeMachine('run')
     const before = isNew === true ? undefined : last
-    await this.#openDisk(machine, before && { epoch: view.epoch, record: before })
+    await this.#openDisk(machine, before && { epoch: view.epoch, record: before }, isNew)
     const waiting = unprotected === 'hold' ? { isWaiting: true } : {}
     const record = encodeVmRecord({ state: 'running', inSync: [], ...waiting })
     // If this host dies before its disk is marked as used, it may boot the guest from it again.
@@ -127,16 +127,16 @@ export class VmHost extends TypedTarget<EndophyteEvents> implements EndophyteHos
     return machine
   }
 
-  /** @param last - lease under which the VM ran; none: it never did */
-  async #openDisk({ disk }: Machine, last: Parameters<typeof holdsAll>[1] | undefined) {
+  /** @param last - lease under which the VM ran; none: it never did, or the leases forgot it */
+  async #openDisk({ disk }: Machine, last: LastLease | undefined, isNew: boolean | undefined) {
     const { vm, self } = this.#config
     if (disk === undefined) {
       if (last?.record.state !== 'running') return
       throw new NotInSyncError(`${vm} has no disk to start from, and its memory is lost`)
     }
     await disk.open()
-    if (last === undefined) await disk.make()
-    else if (!holdsAll(disk.state, last, self)) {
+    if (last === undefined && isNew !== false) return await disk.make()
+    if (last ? !holdsAll(disk.state, last, self) : disk.state.kind === 'incomplete') {
       throw new NotInSyncError(`${self} lacks some of what ${vm} wrote to its disk`)
     }
   }

@@ -24,6 +24,9 @@ export type {
 } from './booting/types.ts'
 export type { BootOrder } from './core/boot-turn.ts'
 export { KERNEL_ARGUMENTS_BYTES_MAX } from './core/qemu-command.ts'
+export { type DiskState, holdsAll, type LastLease } from './core/disk-state.ts'
+export { readDiskState } from './disk/disk-files.ts'
+export { receiveDisk, sendDisk } from './disk/disk-transfer.ts'
 export { writeImage } from './disk/write-image.ts'
 export { createDeadlineRegion, spawnGuarded } from './guard.ts'
 export type {
@@ -126,6 +129,7 @@ export type {
   EndophyteStats,
   EpochReport,
   HeldLeases,
+  MachineFault,
   StartOptions,
   VmConfig,
 } from './host-types.ts'

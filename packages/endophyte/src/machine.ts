@@ -72,6 +72,8 @@ export interface Machine extends EventSource<MachineEvents>, Brake, AsyncDisposa
   cont(): Promise<void>
   /** Calls back once, perhaps at once, when the guest is idle. @returns what cancels it */
   whenIdle(callback: () => void): () => void
+  /** Whether QEMU has been stuck for ten calls. Call it once a second, after {@link start}. */
+  isHung(): Promise<boolean>
   /** Asks the guest to shut down. */
   pressPowerButton(): Promise<void>
   /** Frames for the guest; they may be lost. The array must not change any more. */

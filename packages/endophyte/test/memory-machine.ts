@@ -48,6 +48,8 @@ export class MemoryMachine extends TypedTarget<MachineEvents> implements Machine
   isSilent = false
   /** It has nothing to do, as far as its host can tell. */
   isIdle = false
+  /** As a QEMU that has been stopped by a signal for long: it saves no state. */
+  hangs = false
   /** False: as on a host without control groups. */
   canThrottle = true
   /** What it was told last. */
@@ -130,6 +132,9 @@ export class MemoryMachine extends TypedTarget<MachineEvents> implements Machine
 
   async #stopForSave(): Promise<void> {
     await Promise.resolve()
+    if (this.hangs && !this.isGone) {
+      await new Promise((resolve) => this.addEventListener('exited', resolve))
+    }
     this.#check()
     if (this.#phase === 'paused by other') throw new QemuPausedError()
     this.#phase = 'paused'
@@ -148,6 +153,10 @@ export class MemoryMachine extends TypedTarget<MachineEvents> implements Machine
   whenIdle(callback: () => void): () => void {
     if (this.isIdle) callback()
     return () => {}
+  }
+
+  async isHung(): Promise<boolean> {
+    return await Promise.resolve(this.hangs)
   }
 
   throttle(intensity: number): boolean {

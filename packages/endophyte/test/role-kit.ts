@@ -417,6 +417,7 @@ const EVENTS: readonly EventName[] = Object.keys({
   status: 0,
   lease: 0,
   machine: 0,
+  fault: 0,
   tracker: 0,
   backup: 0,
   'in-sync': 0,

@@ -20,6 +20,7 @@ import type { Heirs, LoneMachine } from '../machine.ts'
 import { plugIn } from '../plug-in.ts'
 import { sleep } from '../sleep.ts'
 import { StatusLines } from '../status-lines.ts'
+import { watchFaults } from '../watch-faults.ts'
 import { awaitTurn, type Turn } from './await-turn.ts'
 import { DiskCable } from './disk-cable.ts'
 import type { AttachedDisk, BootingConfig, BootingHost, BootingHostDeps } from './types.ts'
@@ -172,6 +173,8 @@ export class BootingVmHost extends TypedTarget<EndophyteEvents> implements Booti
     const { signal } = this.#ending
     const commit = { send: (frames: Uint8Array) => port?.send(frames) }
     plugIn({ machine, port, commit, lines: this.#lines, signal, fenced: () => this.#loseLease() })
+    const emit = this.emit.bind(this)
+    watchFaults({ machine, clock, signal, emit, found: (_, reason) => this.#finish(reason) })
     machine.addEventListener('console', ({ detail: { lines } }) => {
       this.#lastLines = [...this.#lastLines, ...lines].slice(-LAST_LINES_MAX)
       this.emit('output', { lines })

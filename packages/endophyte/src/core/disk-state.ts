@@ -43,17 +43,16 @@ export function decodeDiskState(bytes: Uint8Array, path: string): DiskState {
   throw new DiskError(`${path} is of another version`)
 }
 
-/**
- * Whether everything that was seen of the guest, and all that it flushed, is on this disk.
- *
- * @param lease - the last lease on the VM, and its record
- */
-export function holdsAll(
-  state: DiskState,
-  { epoch, record }: { readonly epoch: FencingEpoch; readonly record: VmRecord },
-  self: NodeId,
-): boolean {
+/** The last lease on a VM, and its record. */
+export interface LastLease {
+  readonly epoch: FencingEpoch
+  readonly record: VmRecord
+}
+
+/** Whether everything that was seen of the guest, and all that it flushed, is on this disk. */
+export function holdsAll(state: DiskState, { epoch, record }: LastLease, self: NodeId): boolean {
   if (state.kind === 'incomplete') return false
-  if (state.kind === 'used' && state.fencing === epoch) return true
+  // Leases that were restored from a backup do not know of the later ones.
+  if (state.kind === 'used' && state.fencing >= epoch) return true
   return record.inSync.includes(self)
 }

@@ -1,5 +1,4 @@
-import { join } from 'node:path'
-import { openPrivateFolder, readPrivateFile, replaceFile } from '@mycelium/disk'
+import { openPrivateFolder, removeFile, replaceFile } from '@mycelium/disk'
 import type { BlockVolume, FencingEpoch } from '@mycelium/interface'
 import { AsyncDisposableStack } from '@mycelium/interface/disposal'
 import { type ByteAccess, createByteAccess, openFileVolume } from '@mycelium/volume'
@@ -8,16 +7,24 @@ import {
   DISK_BYTES_MAX,
   type DiskEnd,
   DiskHistory,
+  DiskMap,
   type DiskOrigin,
   originOf,
+  REGION_BYTES,
 } from '@mycelium/storage/core'
 import type { DiskInit } from '../core/qemu-command.ts'
-import { type DiskState, decodeDiskState, encodeDiskState } from '../core/disk-state.ts'
+import { type DiskState, encodeDiskState } from '../core/disk-state.ts'
 import type { DiskWrite } from '../core/disk-write.ts'
 import { DiskError } from '../errors.ts'
+import {
+  type DiskPaths,
+  diskPathsIn,
+  hasContent,
+  identifyFiles,
+  readStateFile,
+  statIfThere,
+} from './disk-files.ts'
 import { Journal } from './journal.ts'
-
-const STATE_BYTES_MAX = 4_096
 
 /**
  * Beyond it the disk is made durable as a whole and the journal begins anew. Longer: more room and
@@ -35,8 +42,11 @@ interface Parts {
   readonly volume: BlockVolume
   readonly journal: Journal
   readonly marks: RegionMarks
-  readonly statePath: string
-  readonly state: DiskState
+  readonly paths: DiskPaths
+  /** As {@link identifyFiles} found them when they were opened. */
+  readonly identity: string
+  /** None: it has no file yet. */
+  readonly state: DiskState | undefined
 }
 
 /** The disk of a VM on this host: a raw image, what it is, and the journal of what it was given. */
@@ -46,42 +56,53 @@ export class DiskFolder {
   readonly marks: RegionMarks
   /** Actives of earlier versions cut long writes within blocks, and so they lie in journals. */
   readonly #bytes: ByteAccess
-  readonly #statePath: string
+  readonly #paths: DiskPaths
+  readonly #identity: string
   readonly #journal: Journal
   #state: DiskState
+  #hasStateFile: boolean
+  #isMissing = false
   /** Of a replica. */
   #history: DiskHistory | undefined
 
-  private constructor({ volume, journal, marks, statePath, state }: Parts) {
+  private constructor({ volume, journal, marks, paths, identity, state }: Parts) {
     this.volume = volume
     this.#bytes = createByteAccess(volume)
     this.marks = marks
     this.#journal = journal
-    this.#statePath = statePath
-    this.#state = state
+    this.#paths = paths
+    this.#identity = identity
+    this.#state = state ?? { kind: 'incomplete' }
+    this.#hasStateFile = state !== undefined
   }
 
   /** Rejects as `openFileVolume` does, and `ERR_ENDOPHYTE_DISK`. */
-  static async open({ folder, sizeBytes }: DiskInit): Promise<DiskFolder> {
+  static async open(init: DiskInit): Promise<DiskFolder> {
+    const { folder, sizeBytes } = init
     if (sizeBytes > DISK_BYTES_MAX) {
       throw new RangeError(`sizeBytes must be at most ${DISK_BYTES_MAX}, got ${sizeBytes}`)
     }
     await openPrivateFolder(folder)
+    const paths = diskPathsIn(folder)
+    // Missing files are made anew below, and the state must never describe those blank ones.
+    const before = await readStateFile(paths)
+    if (before && !(await hasContent(init, before))) await removeFile(paths.state)
+    const hasMarks = (await statIfThere(paths.marks)) !== undefined
     await using stack = new AsyncDisposableStack()
-    const volume = await openFileVolume(join(folder, 'volume'), { sizeBytes, writer: WRITER })
+    const volume = await openFileVolume(paths.volume, { sizeBytes, writer: WRITER })
     stack.use(volume)
     if (volume.sizeBytes !== sizeBytes) {
       throw new DiskError(`the disk in ${folder} has ${volume.sizeBytes} bytes, not ${sizeBytes}`)
     }
-    const statePath = join(folder, 'state.json')
-    const bytes = await readPrivateFile(statePath, STATE_BYTES_MAX)
-    const state = bytes ? decodeDiskState(bytes, statePath) : ({ kind: 'incomplete' } as const)
-    const journal = stack.adopt(await Journal.open(join(folder, 'journal')), (one) => one.close())
+    const state = await readStateFile(paths)
+    const journal = stack.adopt(await Journal.open(paths.journal), (one) => one.close())
     const marks = stack.adopt(
-      await RegionMarks.open(join(folder, 'marks'), sizeBytes, DiskError),
+      await RegionMarks.open(paths.marks, sizeBytes, DiskError),
       (one) => one.close(),
     )
-    const opened = new DiskFolder({ volume, journal, marks, statePath, state })
+    const identity = await identifyFiles(paths)
+    const opened = new DiskFolder({ volume, journal, marks, paths, identity, state })
+    if (state?.kind === 'used' && !hasMarks) await opened.markAll()
     await opened.#recover()
     stack.move()
     return opened
@@ -94,6 +115,27 @@ export class DiskFolder {
   /** What is known of the writes to a replica; nothing of any other disk. */
   get history(): DiskHistory | undefined {
     return this.#history
+  }
+
+  /**
+   * Whether its files were removed or replaced since it was opened. It can still be read and
+   * written then, but nothing of it is left once it is closed.
+   */
+  async isMissing(): Promise<boolean> {
+    try {
+      const lacksState = this.#hasStateFile && !(await statIfThere(this.#paths.state))
+      if (lacksState || (await identifyFiles(this.#paths)) !== this.#identity) {
+        this.#isMissing = true
+      }
+    } catch {
+      // A disk that fails says so at the next write.
+    }
+    return this.#isMissing
+  }
+
+  /** Durably: it may differ from all other disks anywhere. */
+  async markAll(): Promise<void> {
+    await this.marks.change(() => DiskMap.full(this.volume.sizeBytes, REGION_BYTES))
   }
 
   async #recover(): Promise<void> {
@@ -172,7 +214,9 @@ export class DiskFolder {
   }
 
   async #setState(state: DiskState): Promise<void> {
-    await replaceFile(this.#statePath, encodeDiskState(state))
+    // The file would describe other files than those that are open here.
+    if (!(await this.isMissing())) await replaceFile(this.#paths.state, encodeDiskState(state))
+    this.#hasStateFile = true
     this.#state = state
   }
 

@@ -63,6 +63,16 @@ export class GuestDisk {
     return this.#opened(this.#folder).state
   }
 
+  /** See {@link DiskFolder.isMissing}. */
+  async isMissing(): Promise<boolean> {
+    return await this.#opened(this.#folder).isMissing()
+  }
+
+  /** A request of the guest is not answered yet. */
+  get isBusy(): boolean {
+    return this.#served?.isBusy === true
+  }
+
   /** A guest that never ran has a new disk. */
   async make(): Promise<void> {
     const folder = this.#opened(this.#folder)

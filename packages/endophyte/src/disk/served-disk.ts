@@ -50,6 +50,8 @@ export class ServedDisk implements BlockVolume {
   #bytes = 0
   #room = Promise.withResolvers<void>()
   #isStopping = false
+  /** Requests that wait for the files. */
+  #waiting = 0
   #stop = Promise.withResolvers<void>()
   /** See {@link unsettled}. */
   #flushing: Promise<void> | undefined
@@ -112,6 +114,11 @@ export class ServedDisk implements BlockVolume {
    */
   get unsettled(): Promise<void> | undefined {
     return this.#flushing
+  }
+
+  /** A request of the guest waits for the files. */
+  get isBusy(): boolean {
+    return this.#waiting > 0 || this.#flushing !== undefined
   }
 
   /** QEMU is gone: what waits for its end fails. */
@@ -202,7 +209,7 @@ export class ServedDisk implements BlockVolume {
       const obstacle =
         this.#flushing ?? this.#roomFor(user) ?? user.admit(write.offset, write.length)
       if (obstacle === undefined) break
-      await obstacle
+      await this.#waitFor(obstacle)
     }
     // What is kept is written: it cannot be called back from here on.
     signal?.throwIfAborted()
@@ -226,9 +233,18 @@ export class ServedDisk implements BlockVolume {
     return this.#room.promise
   }
 
+  async #waitFor<T>(work: Promise<T>): Promise<T> {
+    this.#waiting++
+    try {
+      return await work
+    } finally {
+      this.#waiting--
+    }
+  }
+
   async #attempt<T>(work: () => Promise<T>): Promise<T> {
     try {
-      return await work()
+      return await this.#waitFor(work())
     } catch (error) {
       if (this.#current?.failed(error) === true) await this.#ended.promise
       throw error

@@ -32,6 +32,7 @@ test('a state is read as it was written, and nothing else is', () => {
 test.each<[boolean, string, DiskState, VmRecord]>([
   [false, 'being filled, whatever the record says', { kind: 'incomplete' }, running('a')],
   [true, 'of the last host on which the guest ran', { kind: 'used', fencing: 5n }, running()],
+  [true, 'that is newer than a restored lease', { kind: 'used', fencing: 7n }, running()],
   [false, 'of a host on which it ran before', { kind: 'used', fencing: 4n }, running('b')],
   [true, 'of a backup in sync', { kind: 'replica', fencing: 5n, epoch: 1 }, running('b', 'a')],
   [false, 'of a backup that was left', { kind: 'replica', fencing: 5n, epoch: 1 }, running('b')],

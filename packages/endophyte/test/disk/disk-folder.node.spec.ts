@@ -1,7 +1,8 @@
-import { cp, mkdir, stat, truncate } from 'node:fs/promises'
+import { cp, mkdir, rm, stat, truncate, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { expect, onTestFinished, test } from 'vitest'
 import type { DiskWrite } from '../../src/core/disk-write.ts'
+import { readDiskState } from '../../src/disk/disk-files.ts'
 import { DiskFolder } from '../../src/disk/disk-folder.ts'
 import { block, makeFolder } from './disk-kit.ts'
 
@@ -115,6 +116,37 @@ test('a journal is of no use to a disk that is filled or used', async () => {
     await cp(kept, join(folder, 'journal'))
     expect(await tags(await openFolder(folder), 0), state).toEqual([2])
   }
+})
+
+test.each(['volume/image', 'journal', 'state.json'])('a replica is none without %s', async (name) => {
+  const folder = await makeFolder()
+  const disk = await openFolder(folder)
+  await disk.endFilling(FENCING, 1)
+  expect(await disk.isMissing()).toBe(false)
+  await rm(join(folder, name))
+  expect(await disk.isMissing()).toBe(true)
+  await disk[Symbol.asyncDispose]()
+  expect(await readDiskState({ folder, sizeBytes: SIZE_BYTES })).toBeUndefined()
+  expect((await openFolder(folder)).state).toEqual({ kind: 'incomplete' })
+})
+
+test('an open disk notices that its image was replaced by a copy', async () => {
+  const folder = await makeFolder()
+  const disk = await openFolder(folder)
+  const image = join(folder, 'volume/image')
+  await rm(image)
+  await writeFile(image, '')
+  await truncate(image, SIZE_BYTES)
+  expect(await disk.isMissing()).toBe(true)
+})
+
+test('a used disk without its marks may differ from the others anywhere', async () => {
+  const folder = await makeFolder()
+  const disk = await openFolder(folder)
+  await disk.use(FENCING)
+  await disk[Symbol.asyncDispose]()
+  await rm(join(folder, 'marks'))
+  expect((await openFolder(folder)).origin([])?.later?.covers(0, SIZE_BYTES)).toBe(true)
 })
 
 test('a disk of another size is refused', async () => {

@@ -3,8 +3,9 @@ import { readdirSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { parseGuestTick } from '@mycelium/images'
-import { beforeAll, expect, test } from 'vitest'
+import { beforeAll, expect, test, vi } from 'vitest'
 import { joinStream } from '../../src/core/migration-stream.ts'
+import { HangCheck } from '../../src/qemu/hang-check.ts'
 import { copyMemory, makeGuest, MEMORY_BYTES, prepareHost, procNumber } from './guest-harness.ts'
 
 let host: Awaited<ReturnType<typeof prepareHost>>
@@ -215,6 +216,18 @@ test('QEMU killed while it is to pause: both promises reject, and nothing else d
   const lost = { code: 'ERR_ENDOPHYTE_QMP_LOST' }
   await expect(stopped).rejects.toMatchObject(lost)
   await expect(state).rejects.toMatchObject(lost)
+})
+
+test('QEMU that is stopped by a signal counts as hung until it is continued', async () => {
+  await using guest = await makeGuest(host)
+  await guest.qemu.start()
+  const check = new HangCheck(guest.qemu)
+  const patience = { timeout: 60_000, interval: 1 }
+  process.kill(guest.qemu.pid, 'SIGSTOP')
+  await vi.waitUntil(() => check.isHung(true), patience)
+  process.kill(guest.qemu.pid, 'SIGCONT')
+  await guest.qemu.qmp.execute('query-status')
+  expect(await check.isHung(false)).toBe(false)
 })
 
 test('QEMU that does not start says why', async () => {

@@ -1,0 +1,73 @@
+/** The files in the folder of a VM's disk, and whether they are there. */
+import type { BigIntStats } from 'node:fs'
+import { stat } from 'node:fs/promises'
+import { join } from 'node:path'
+import { readPrivateFile } from '@mycelium/disk'
+import { decodeDiskState, type DiskState } from '../core/disk-state.ts'
+import type { DiskInit } from '../core/qemu-command.ts'
+import { DiskError } from '../errors.ts'
+
+const STATE_BYTES_MAX = 4_096
+
+export type DiskPaths = Readonly<Record<'volume' | 'image' | 'journal' | 'marks' | 'state', string>>
+
+export function diskPathsIn(folder: string): DiskPaths {
+  const volume = join(folder, 'volume')
+  return {
+    volume,
+    image: join(volume, 'image'),
+    journal: join(folder, 'journal'),
+    marks: join(folder, 'marks'),
+    state: join(folder, 'state.json'),
+  }
+}
+
+/**
+ * Reads what the copy of a VM's disk on this host is, without opening or changing it.
+ *
+ * @returns undefined if the copy was never filled, or a file with some of its content is missing
+ * @throws {DiskError} `ERR_ENDOPHYTE_DISK`: its state is damaged, or it has another size
+ */
+export async function readDiskState(init: DiskInit): Promise<DiskState | undefined> {
+  const paths = diskPathsIn(init.folder)
+  const state = await readStateFile(paths)
+  return state && (await hasContent(init, state)) ? state : undefined
+}
+
+export async function readStateFile({ state }: DiskPaths): Promise<DiskState | undefined> {
+  const bytes = await readPrivateFile(state, STATE_BYTES_MAX)
+  return bytes && decodeDiskState(bytes, state)
+}
+
+/** Whether the files are there that hold a disk in this state. Throws as {@link readDiskState}. */
+export async function hasContent(
+  { folder, sizeBytes }: DiskInit,
+  state: DiskState,
+): Promise<boolean> {
+  const paths = diskPathsIn(folder)
+  const image = await statIfThere(paths.image)
+  if (image === undefined) return false
+  if (image.size !== BigInt(sizeBytes)) {
+    throw new DiskError(`the disk in ${folder} has ${image.size} bytes, not ${sizeBytes}`)
+  }
+  return state.kind !== 'replica' || (await statIfThere(paths.journal)) !== undefined
+}
+
+/**
+ * A text that changes when a file that an open disk writes to is removed, replaced or hidden by a
+ * mount, or when its image is cut short. The number of an open file is given to no other.
+ */
+export async function identifyFiles(paths: DiskPaths): Promise<string> {
+  const files = await Promise.all([paths.image, paths.journal, paths.marks].map(statIfThere))
+  return `${files[0]?.size} ${files.map((file) => `${file?.dev}:${file?.ino}`).join(' ')}`
+}
+
+export async function statIfThere(path: string): Promise<BigIntStats | undefined> {
+  try {
+    return await stat(path, { bigint: true })
+  } catch (error) {
+    const { code } = error as NodeJS.ErrnoException
+    if (code === 'ENOENT' || code === 'ENOTDIR') return undefined
+    throw error
+  }
+}

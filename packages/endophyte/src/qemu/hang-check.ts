@@ -1,0 +1,47 @@
+import { readdir, readFile } from 'node:fs/promises'
+import { HangDetector } from '../core/hang-detector.ts'
+import type { Qemu } from './qemu-types.ts'
+
+/** Asks a QEMU whether it lives: the I/O shell around {@link HangDetector}. */
+export class HangCheck {
+  readonly #qemu: Pick<Qemu, 'pid' | 'qmp'>
+  readonly #detector = new HangDetector()
+  #isAsked = false
+
+  constructor(qemu: Pick<Qemu, 'pid' | 'qmp'>) {
+    this.#qemu = qemu
+  }
+
+  /** Takes one sample. Call it once a second. */
+  async isHung(mayWaitForDisk: boolean): Promise<boolean> {
+    if (this.#isAsked) {
+      const threads = await readThreads(this.#qemu.pid)
+      this.#detector.silent({ threads, mayWaitForDisk })
+    } else {
+      this.#detector.answered()
+      void this.#ask()
+    }
+    return this.#isAsked && this.#detector.isHung
+  }
+
+  async #ask(): Promise<void> {
+    this.#isAsked = true
+    try {
+      await this.#qemu.qmp.execute('query-status')
+    } catch {
+      // QEMU is gone, which its exit tells.
+    }
+    this.#isAsked = false
+  }
+}
+
+/** None if a thread ends meanwhile, or the process cannot be looked at. */
+async function readThreads(pid: number): Promise<readonly string[]> {
+  const folder = `/proc/${pid}/task`
+  try {
+    const threads = await readdir(folder)
+    return await Promise.all(threads.map((id) => readFile(`${folder}/${id}/stat`, 'latin1')))
+  } catch {
+    return []
+  }
+}

@@ -1,0 +1,46 @@
+import type { Clock } from '@mycelium/interface'
+import { DiskError, GuestEndedError } from './errors.ts'
+import type { EndophyteEvents, MachineFault } from './host-types.ts'
+import type { Machine } from './machine.ts'
+import { sleep } from './sleep.ts'
+
+const CHECK_MS = 1_000
+
+export interface WatchFaultsDeps {
+  readonly machine: Pick<Machine, 'disk' | 'isHung'>
+  readonly clock: Clock
+  readonly signal: AbortSignal
+  emit(name: 'fault', detail: EndophyteEvents['fault']): void
+  /** Called after each check that finds the fault, with the reason for a host that ends by it. */
+  found(fault: MachineFault, reason: Error): void
+}
+
+const REASONS: Readonly<Record<MachineFault, () => Error>> = {
+  'disk-missing': () => new DiskError('the files of the disk were removed or replaced'),
+  'qemu-hung': () => new GuestEndedError('QEMU hung, and was ended'),
+}
+
+/** Checks a started machine once a second until `signal` aborts. */
+export function watchFaults(deps: WatchFaultsDeps): void {
+  const { machine } = deps
+  const { disk } = machine
+  // Each has a loop of its own, because a check of a disk that hangs does not return.
+  void watch(deps, 'qemu-hung', () => machine.isHung())
+  if (disk) void watch(deps, 'disk-missing', () => disk.isMissing())
+}
+
+async function watch(
+  { clock, signal, emit, found }: WatchFaultsDeps,
+  name: MachineFault,
+  check: () => Promise<boolean>,
+): Promise<void> {
+  let wasPresent = false
+  for (;;) {
+    await sleep(clock, CHECK_MS, signal)
+    const isPresent = !signal.aborted && (await check())
+    if (signal.aborted) return
+    if (isPresent !== wasPresent) emit('fault', { name, isPresent })
+    wasPresent = isPresent
+    if (isPresent) found(name, REASONS[name]())
+  }
+}
