@@ -7,7 +7,7 @@ import type {
   NodeId,
   VmPort,
 } from '@mycelium/interface'
-import { type BackupStatus, createPrimary, type RamPrimary, type TrackerInfo } from '@mycelium/ram'
+import { type BackupStatus, createPrimary, type RamPrimary } from '@mycelium/ram'
 import { readBootId } from '@mycelium/storage'
 import { GUARD_LEAD_MS, PROTECTED_CHECKS_MIN, RELEASE_MS_MAX } from './constants.ts'
 import { decodeVmRecord, type VmDeparture } from './core/vm-record.ts'
@@ -28,6 +28,7 @@ import { OutputCommit } from './output-commit.ts'
 import { PeerDialer } from './peer-dialer.ts'
 import { plugIn } from './plug-in.ts'
 import { StatusLines } from './status-lines.ts'
+import { describeTracker } from './tiers.ts'
 import { watchFaults } from './watch-faults.ts'
 
 export interface ActiveDeps {
@@ -151,7 +152,8 @@ export class ActiveVm {
     this.#primary = primary
     this.#listenTo(primary)
     this.#deps.emit('tracker', primary.tracker)
-    this.#tellTracker(primary.tracker)
+    const tracking = describeTracker(primary.tracker, machine.pid)
+    if (tracking !== undefined) this.#lines.say(tracking)
     this.#loop = this.#epochs.run(primary, this.#disk).catch((error: unknown) => {
       // Of a QEMU that is gone its exit tells more.
       if (!(error instanceof QmpLostError)) this.#fail(error)
@@ -184,17 +186,6 @@ export class ActiveVm {
     if (!signal.aborted) return primary
     await primary.stop()
     throw signal.reason
-  }
-
-  /** Others than the best make each epoch longer. */
-  #tellTracker({ tier, rejected }: TrackerInfo): void {
-    if (rejected.length === 0) return
-    const process = `process ${this.#deps.machine.pid}`
-    const reasons = Map.groupBy(rejected, ({ reason }) => reason.replaceAll(process, 'QEMU'))
-    const why = [...reasons].map(
-      ([reason, ones]) => `not by ${ones.map((one) => one.tier).join(', ')}: ${reason}`,
-    )
-    this.#lines.say(`dirty pages are found by tier ${tier}, ${why.join('; ')}`)
   }
 
   #listenToMachine(): void {

@@ -25,7 +25,11 @@ test('a guest that shuts down is saved, though its flushes wait for just that', 
   await disk.make()
   const flushWaits = Promise.withResolvers<'a flush waits'>()
   const waitForDisk = (): void => flushWaits.resolve('a flush waits')
-  disk.use(1n, { isHeld: true, releasedEpoch: 0, waitForDisk }, () => false)
+  disk.use(
+    1n,
+    { isHeld: true, releasedEpoch: 0, waitForDisk },
+    { failed: () => false, broken: () => {} },
+  )
   const served = disk.volume as ServedDisk
   served.isLogging = true
   await served.write(0, new Uint8Array(4_096))

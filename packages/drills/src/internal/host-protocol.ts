@@ -55,6 +55,7 @@ export const HOST_EVENT_NAMES = Object.keys({
   reset: 0,
   lease: 0,
   machine: 0,
+  fault: 0,
   tracker: 0,
   backup: 0,
   'in-sync': 0,

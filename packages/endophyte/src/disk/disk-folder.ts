@@ -96,9 +96,8 @@ export class DiskFolder {
     }
     const state = await readStateFile(paths)
     const journal = stack.adopt(await Journal.open(paths.journal), (one) => one.close())
-    const marks = stack.adopt(
-      await RegionMarks.open(paths.marks, sizeBytes, DiskError),
-      (one) => one.close(),
+    const marks = stack.adopt(await RegionMarks.open(paths.marks, sizeBytes, DiskError), (one) =>
+      one.close(),
     )
     const identity = await identifyFiles(paths)
     const opened = new DiskFolder({ volume, journal, marks, paths, identity, state })

@@ -2,16 +2,17 @@
 import { rm } from 'node:fs/promises'
 import { removeFile } from '@mycelium/disk'
 import type { BulkChannel, FencingEpoch, NodeId } from '@mycelium/interface'
+import { CHUNK_BYTES_MAX } from '@mycelium/ram'
 import { chunksOf, groupChunks } from '@mycelium/storage'
 import { DiskMap, REGION_BYTES } from '@mycelium/storage/core'
 import { holdsAll, type LastLease } from '../core/disk-state.ts'
-import type { DiskWrite } from '../core/disk-write.ts'
+import { type DiskWrite, groupWrites } from '../core/disk-write.ts'
 import type { DiskInit } from '../core/qemu-command.ts'
 import { DiskError } from '../errors.ts'
 import { diskPathsIn, readDiskState, statIfThere } from './disk-files.ts'
 import { DiskFolder } from './disk-folder.ts'
 import { sparseReader } from './sparse-reader.ts'
-import { decodeDiskMessage, encodeDiskMessage } from './wire.ts'
+import { decodeDiskMessage, encodeDiskMessage, HEAD_BYTES } from './wire.ts'
 
 /**
  * Sends the chunks of a disk that are not empty, then a message without any. Nobody else can open
@@ -33,10 +34,12 @@ export async function sendDisk(
   const send = (writes: readonly DiskWrite[]): Promise<void> =>
     channel.send(encodeDiskMessage({ type: 'writes', epoch: 0, writes }))
   const { sizeBytes } = init
+  const bytesMax = Math.min(channel.messageBytesMax, CHUNK_BYTES_MAX) - HEAD_BYTES
+  const limits = { bytesMax, blockBytes: folder.volume.blockBytes }
   const read = sparseReader(folder.volume)
   for (const chunks of groupChunks(chunksOf(DiskMap.full(sizeBytes, REGION_BYTES), sizeBytes))) {
     const writes = (await read(chunks)).filter(({ bytes }) => bytes !== undefined)
-    if (writes.length > 0) await send(writes)
+    for (const group of groupWrites(writes, limits)) if (group.length > 0) await send(group)
   }
   await send([])
 }

@@ -118,17 +118,20 @@ test('a journal is of no use to a disk that is filled or used', async () => {
   }
 })
 
-test.each(['volume/image', 'journal', 'state.json'])('a replica is none without %s', async (name) => {
-  const folder = await makeFolder()
-  const disk = await openFolder(folder)
-  await disk.endFilling(FENCING, 1)
-  expect(await disk.isMissing()).toBe(false)
-  await rm(join(folder, name))
-  expect(await disk.isMissing()).toBe(true)
-  await disk[Symbol.asyncDispose]()
-  expect(await readDiskState({ folder, sizeBytes: SIZE_BYTES })).toBeUndefined()
-  expect((await openFolder(folder)).state).toEqual({ kind: 'incomplete' })
-})
+test.each(['volume/image', 'journal', 'state.json'])(
+  'a replica is none without %s',
+  async (name) => {
+    const folder = await makeFolder()
+    const disk = await openFolder(folder)
+    await disk.endFilling(FENCING, 1)
+    expect(await disk.isMissing()).toBe(false)
+    await rm(join(folder, name))
+    expect(await disk.isMissing()).toBe(true)
+    await disk[Symbol.asyncDispose]()
+    expect(await readDiskState({ folder, sizeBytes: SIZE_BYTES })).toBeUndefined()
+    expect((await openFolder(folder)).state).toEqual({ kind: 'incomplete' })
+  },
+)
 
 test('an open disk notices that its image was replaced by a copy', async () => {
   const folder = await makeFolder()
