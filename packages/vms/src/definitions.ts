@@ -1,6 +1,13 @@
 import { ConflictError, NotReadyError, UsageError } from '@mycelium/component'
 import type { Crypto, NetworkId, Signer } from '@mycelium/identity'
-import type { AbortOptions, Clock, KeyValueState, Logger, Revision } from '@mycelium/interface'
+import type {
+  AbortOptions,
+  Clock,
+  KeyValueState,
+  Logger,
+  Revision,
+  UnixMs,
+} from '@mycelium/interface'
 import { Mirror, putRecord, readRecord } from '@mycelium/spores'
 import { VMS_PREFIX } from './constants.ts'
 import {
@@ -66,6 +73,11 @@ export class Definitions implements AsyncDisposable {
 
   get(name: string): VmDefinition | undefined {
     return this.#known.get(name)?.definition
+  }
+
+  /** When it was last changed, by the clock of the authority that did it. */
+  changedAt(name: string): UnixMs | undefined {
+    return this.#known.get(name)?.at
   }
 
   /** Resolves when `find` finds something in a VM's definition; rejects when `signal` aborts. */

@@ -7,6 +7,7 @@ import { type HostCandidate, whyNotNew } from './core/plan-vm-hosts.ts'
 import { type GuestSize, memoryFor } from './core/vm-memory.ts'
 import { hostOf, isAppliance, type VmDefinition, volumeNameOf } from './definition.ts'
 import type { KnownHost } from './fit-hosts.ts'
+import { describeFiles, lacksFiles } from './health/describe-files.ts'
 import { hostWarnings } from './host-warnings.ts'
 import { stateOf, type VmState, type VmView } from './vm-view.ts'
 import type { VmsPart } from './vms-part.ts'
@@ -42,7 +43,7 @@ export function describeVm(
   const { active, view } = now
   const state = stateOf(definition, now)
   const copies = volume ? spareCopies(disk) : Infinity
-  const protectedBy = state === 'running' ? backupsIn(now).slice(0, copies) : []
+  const protectedBy = state === 'running' ? backupsWithFiles(now, candidates).slice(0, copies) : []
   const diskBytes = (volume ?? definition.disk)?.bytes
   const missing = hosts.filter((node) => node !== active && !protectedBy.includes(node))
   const failures = candidates.flatMap(({ node, failure }) =>
@@ -50,6 +51,7 @@ export function describeVm(
       ? `; last failure on ${node}: ${failure}`
       : [],
   )
+  const files = describeFiles(definition, state, candidates).map((text) => `; ${text}`)
   return {
     name,
     image: image.name,
@@ -93,7 +95,7 @@ export function describeVm(
         lastLines: definition.restart === 'always' ? undefined : now.record?.lastLines,
         wanted: wantedBy(definition),
       })
-    ).concat(...failures),
+    ).concat(...files, ...failures),
   }
 }
 
@@ -118,6 +120,12 @@ function bearsDeath({ pair, keeperCount }: Pick<VmsPart, 'pair' | 'keeperCount'>
 export function backupsIn({ record, active }: VmView): readonly NodeId[] {
   // Who has just taken it over is in the record still.
   return record ? holdersIn(record).filter((node) => node !== active) : []
+}
+
+/** None counts while the active lacks a file, for the standby then has the only copy. */
+function backupsWithFiles(now: VmView, candidates: readonly KnownHost[]): readonly NodeId[] {
+  if (lacksFiles(now.active, candidates)) return []
+  return backupsIn(now).filter((node) => !lacksFiles(node, candidates))
 }
 
 /** Nodes that cannot go on with a VM, and why. */

@@ -1,6 +1,7 @@
 import { readdir, readFile, rm, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { makeFolders } from '@mycelium/disk'
+import type { DiskInit } from '@mycelium/endophyte'
 import type { UnixMs } from '@mycelium/interface'
 import type { VmDefinition } from './definition.ts'
 
@@ -15,6 +16,11 @@ const UNWANTED = 'unwanted-since'
 /** Of the folder with the disk of a VM, on each of its hosts. */
 export function diskNameOf({ name, id }: Pick<VmDefinition, 'name' | 'id'>): string {
   return `${name}-${id}`
+}
+
+/** This node's copy of the disk of a VM, if that is copied with its memory. */
+export function diskOf(vm: VmDefinition, diskFolder: string): DiskInit | undefined {
+  return vm.disk && { folder: join(diskFolder, diskNameOf(vm)), sizeBytes: vm.disk.bytes }
 }
 
 /**

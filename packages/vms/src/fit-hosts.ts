@@ -14,6 +14,7 @@ import {
 import type { NodeId } from '@mycelium/interface'
 import { type HostCandidate, planVmHosts, type VmHostsPlan } from './core/plan-vm-hosts.ts'
 import type { VmDefinition } from './definition.ts'
+import type { FileReport } from './health/file-reports.ts'
 
 /** With what it says that it can give guests. */
 export interface KnownHost extends HostCandidate {
@@ -21,6 +22,8 @@ export interface KnownHost extends HostCandidate {
   readonly abilities?: HostAbilities
   /** 0: not told. */
   readonly cores: number
+  /** What it says of the files of the VM in question. Absent: it checks none. */
+  readonly files?: FileReport
 }
 
 /** Of what a guest finds, what decides where it can run. */

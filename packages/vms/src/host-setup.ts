@@ -4,7 +4,7 @@ import { UsageError } from '@mycelium/component'
 import { KERNEL_ARGUMENTS_BYTES_MAX } from '@mycelium/endophyte'
 import { type BootImage, guestSettingArguments } from '@mycelium/images'
 import type { VmDefinition } from './definition.ts'
-import { diskNameOf } from './disk-folders.ts'
+import { diskNameOf, diskOf } from './disk-folders.ts'
 import type { HostSetup } from './host-wire.ts'
 
 interface Here extends Pick<HostSetup, 'self' | 'certificate'> {
@@ -20,11 +20,12 @@ export function setupOf(
   { diskFolder, ttlMsMin, ...here }: Here,
 ): HostSetup {
   const { accelerator, hardware, cpus, memoryMebibytes, network, gateways, ttlMs, hosts } = vm
-  const { id, disk, isNew, bootEpoch, unprotected, pacing, survive, volume } = vm
+  const { id, isNew, bootEpoch, unprotected, pacing, survive, volume } = vm
   const { hasSystemDisk, shutdownSeconds, shape } = vm
   const { kernelPath, initrdPath, diskPath } = image
   const [systemDiskPath, imagePath] = hasSystemDisk ? [diskPath] : [undefined, diskPath]
   const folder = join(diskFolder, diskNameOf(vm))
+  const disk = diskOf(vm, diskFolder)
   return {
     ...{ ...here, id, isNew, bootEpoch, gateways, unprotected },
     ...{ accelerator, cpus, memoryMebibytes, kernelPath, initrdPath },
@@ -35,7 +36,7 @@ export function setupOf(
     ...(pacing && { pacing }),
     ...(survive && { survive: 'disk' }),
     ...(network && { mac: network.mac }),
-    ...(disk && { disk: { folder, sizeBytes: disk.bytes, ...(imagePath && { imagePath }) } }),
+    ...(disk && { disk: { ...disk, ...(imagePath && { imagePath }) } }),
     ...(systemDiskPath && { systemDiskPath }),
     ...(survive === 'restart' && volume && { scratch: { folder, sizeBytes: volume.bytes } }),
     ...(shutdownSeconds && { shutdownSeconds }),

@@ -40,6 +40,10 @@ const hostState = z.object({
   unfit: z.string().exactOptional(),
   /** It has ended before it had a role, or by its disk; the text says why. */
   hasFailed: z.boolean().exactOptional(),
+  /** The files of the disk were removed or replaced since it opened them. */
+  isDiskMissing: z.boolean().exactOptional(),
+  /** The process id of its QEMU, while that hangs. */
+  hungQemuPid: z.int().optional(),
 })
 export type HostState = z.output<typeof hostState>
 

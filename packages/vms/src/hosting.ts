@@ -14,6 +14,7 @@ import type { GuestImage } from '@mycelium/images'
 import { detailsOf } from './abilities.ts'
 import { VMS_SERVICE } from './constants.ts'
 import { ProbeSchedule } from './core/probe-schedule.ts'
+import { detailsOfReports, type FileReport } from './health/file-reports.ts'
 import { Making } from './images/making.ts'
 import { Refusals } from './refusals.ts'
 import type { VmsShape } from './settings.ts'
@@ -67,6 +68,8 @@ export class Hosting implements AsyncDisposable {
   isKnown = true
   /** Nothing: it hosts none. */
   abilities: HostAbilities | undefined
+  /** What it has found of the files of its VMs, by their ids. */
+  files: ReadonlyMap<string, FileReport> = new Map()
 
   constructor(deps: HostingDeps, kvmDevice = '/dev/kvm') {
     this.#kvmDevice = kvmDevice
@@ -85,7 +88,8 @@ export class Hosting implements AsyncDisposable {
   get offers(): readonly Offer[] {
     if (this.abilities === undefined) return []
     const reasons = { ...this.refusals.details, ...this.failures.details }
-    return [{ service: VMS_SERVICE, details: { ...detailsOf(this.abilities), ...reasons } }]
+    const details = { ...detailsOf(this.abilities), ...reasons, ...detailsOfReports(this.files) }
+    return [{ service: VMS_SERVICE, details }]
   }
 
   get status(): ComponentStatus {

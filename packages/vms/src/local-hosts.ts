@@ -57,6 +57,8 @@ export interface LocalHostsDeps {
   readonly refusals: Refusals
   /** Guests whose hosts do not start here. */
   readonly failures: Refusals
+  /** A host has told how it is. */
+  readonly stateChanged: (vm: string, state: HostState) => void
   /** Its guest was to be given away, and runs on here. */
   readonly notMoved: (vm: string, notMoved: NonNullable<HostState['notMoved']>) => void
 }
@@ -303,6 +305,7 @@ export class LocalHosts implements AsyncDisposable {
     if (message.type !== 'state') return
     const { role, text, unfit, hasFailed } = message.state
     logger.log('debug', 'VM', { vm, role, text })
+    this.#deps.stateChanged(vm, message.state)
     const wanted = this.#wanted.get(vm)
     if (wanted && hasFailed) this.#failed(wanted, 'the host of a VM has failed', text)
     if (wanted && unfit !== undefined) {

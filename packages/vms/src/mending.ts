@@ -21,6 +21,8 @@ export interface MendingDeps {
   readonly plan: (definition: VmDefinition, lost: ReadonlySet<NodeId>) => Promise<readonly NodeId[]>
   /** Nodes that cannot go on with a VM. */
   readonly unfitFor: (definition: VmDefinition) => Promise<ReadonlySet<NodeId>>
+  /** Nobody runs the VM, and this node has a complete copy of its disk. */
+  readonly canBoot: (definition: VmDefinition) => boolean
   /** Who leads into the network of a VM. */
   readonly gatewaysOf: (definition: VmDefinition) => readonly NodeId[]
   /** Lets its volume, if it has one, follow its hosts. */
@@ -89,6 +91,8 @@ export class Mending implements AsyncDisposable {
       if (hosts.find((node) => !this.#away.has(node)) !== self) continue
       try {
         if (startsAgain && isLooking) await this.#deps.startAgain(name)
+        // Its disk needs as many copies as while it runs.
+        if (isStopped && isLooking && definition.disk) await this.#replace(definition, lost, true)
         if (isStopped) continue
         await this.#addGateways(definition)
         await this.#replace(definition, lost, isLooking)
@@ -124,7 +128,7 @@ export class Mending implements AsyncDisposable {
     lost: ReadonlySet<NodeId>,
     isLooking: boolean,
   ): Promise<void> {
-    const { view, plan, change, logger, unfitFor } = this.#deps
+    const { view, plan, change, logger, unfitFor, canBoot, self } = this.#deps
     const { name, hosts, backups } = definition
     const unfit = isLooking ? await unfitFor(definition) : new Set()
     const mayStay = (node: NodeId): boolean => !lost.has(node) && !unfit.has(node)
@@ -134,6 +138,9 @@ export class Mending implements AsyncDisposable {
     if (!definition.survive && active === undefined && record?.state === 'running') return
     const planned = await plan(definition, lost)
     if (planned.join() === hosts.join()) return
+    // A host that is away may have the last copy of its disk.
+    const isKept = canBoot(definition) && planned.includes(self)
+    if (definition.disk && active === undefined && !isKept) return
     await change(name, (now) =>
       now.hosts.join() === hosts.join() ? { ...now, hosts: [...planned] } : undefined,
     )

@@ -7,6 +7,7 @@ import { GATEWAY_SERVICE, VMS_SERVICE } from './constants.ts'
 import { planVmHosts } from './core/plan-vm-hosts.ts'
 import type { VmDefinition } from './definition.ts'
 import { dependsOnActive, judgeHosts, type KnownHost } from './fit-hosts.ts'
+import { reportIn } from './health/file-reports.ts'
 import { type Holders, hostCandidates, readHolders } from './host-candidates.ts'
 import { refusalIn } from './refusals.ts'
 
@@ -56,8 +57,19 @@ export class Placement {
       const { details } = offers.find(({ node }) => node === candidate.node) ?? {}
       const unfit = refusalIn(details, definition)
       const failure = refusalIn(details, definition, 'failed')
-      return { ...candidate, ...(unfit && { unfit }), ...(failure && { failure }) }
+      const files = reportIn(details, definition.id)
+      const found = { ...(unfit && { unfit }), ...(failure && { failure }) }
+      return { ...candidate, ...found, ...(files && { files }) }
     })
+  }
+
+  /** Other hosts of a VM that are reached, and say that they have a good copy of its disk. */
+  diskSources({ id, hosts }: VmDefinition): readonly NodeId[] {
+    const { offersOf, fabric } = this.#deps
+    return offersOf(VMS_SERVICE)
+      .filter(({ details }) => reportIn(details, id)?.disk === 'good')
+      .map(({ node }) => node)
+      .filter((node) => node !== fabric.nodeId && hosts.includes(node))
   }
 
   /** Nodes that host VMs, with their rank and what others than this one leave them. */

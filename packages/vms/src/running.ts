@@ -75,6 +75,7 @@ export function createVms(
     },
     provides: { vms, connectVm },
     isBusy: () => vms.hasWork || config.gateway !== '',
+    faults: () => vms.health.faults,
     offers: () => (vms.gateway ? [vms.gateway.offer] : []),
     metrics: () => vmMetrics(vms.hostStates),
     [Symbol.asyncDispose]: async () => {

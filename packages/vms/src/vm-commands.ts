@@ -6,6 +6,7 @@ import type { CommandInput, CommandResult } from './commands.ts'
 import { describeLack, hasRoom, whyNotNew } from './core/plan-vm-hosts.ts'
 import type { VmDefinition } from './definition.ts'
 import { backupsIn, describeVm, fixOfLost } from './describe-vm.ts'
+import { fixOfLostDisk, isDiskLost } from './health/describe-files.ts'
 import { planBoot } from './host/plan-boot.ts'
 import { stateOf, type VmView } from './vm-view.ts'
 import type { VmsPart } from './vms-part.ts'
@@ -110,6 +111,11 @@ export async function vmStart(
   if (stateOf(before, now) === 'lost' && before.survive === undefined) {
     throw new NotReadyError(`nobody runs ${name}, and it was not stopped`, {
       fix: fixOfLost(before),
+    })
+  }
+  if (before.isStopped && isDiskLost(before, await vms.placement.candidates(before))) {
+    throw new NotReadyError(`no host has a complete copy of the disk of ${name}`, {
+      fix: fixOfLostDisk(before),
     })
   }
   await vms.volumes.prepare(before, options)

@@ -27,6 +27,7 @@ import type { KnownHost } from './fit-hosts.ts'
 import { diskFolderOf, hostFolderOf } from './folders.ts'
 import { OwnGateway } from './gateway/own-gateway.ts'
 import { gatewaysIn, type ServiceGateway } from './gateway/service-gateway.ts'
+import { VmHealth } from './health/vm-health.ts'
 import { acceptHosts } from './host-channels.ts'
 import { listenForReleases } from './host-folder.ts'
 import { DAEMON, type Surroundings } from './host-wire.ts'
@@ -68,6 +69,7 @@ export class VmsPart implements AsyncDisposable {
   readonly leases: VmLeases
   readonly volumes: VmVolumes
   readonly own: OwnGateway
+  readonly health: VmHealth
   readonly #deps: VmsPartDeps
   readonly #init: VmsPartInit
   readonly #self: NodeId
@@ -107,6 +109,19 @@ export class VmsPart implements AsyncDisposable {
       gateways: () => this.gateways.map(({ node }) => node),
       definitions: () => this.#definitions?.all ?? [],
       activeOf: async (name) => (await this.leases.view(name)).active,
+    })
+    this.health = new VmHealth({
+      ...deps,
+      self: this.#self,
+      diskFolder: diskFolderOf(paths.dataFolder),
+      view: (name) => this.leases.view(name),
+      hostState: (name) => this.#hosts?.get(name)?.state,
+      isHosting: (name) => this.#hosts?.isHosting(name) === true,
+      sourcesOf: (vm) => this.placement.diskSources(vm),
+      hasImage: (image) => this.images.has(image),
+      fetchImage: (image) => this.images.ensure(image, this.#peers, this.#stopped),
+      isOlderThanDaemon: ({ name }) =>
+        (this.#definitions?.changedAt(name) ?? Infinity) < performance.timeOrigin,
     })
   }
 
@@ -178,6 +193,7 @@ export class VmsPart implements AsyncDisposable {
         failures: hosting.failures,
         bootImage: async ({ image }) => await this.images.ensure(image, this.#peers, this.#stopped),
         hasEnded: async (definition) => await this.#hasEnded(definition),
+        stateChanged: (vm, state) => this.health.hostChanged(vm, state),
         notMoved: (vm, { attempt, why }) => {
           definitions.refuseMove(vm, attempt, why, this.#stopped).catch((error: unknown) => {
             logger.log('debug', 'nobody hears why a VM stays', { vm, error: String(error) })
@@ -194,6 +210,7 @@ export class VmsPart implements AsyncDisposable {
       },
     )
     this.#hosts = this.#ends.use(hosts)
+    this.#ends.use(this.health).start()
     this.#startMending(definitions)
     this.#consoles = this.#ends.use(
       new Consoles({ clock, transport: transport('vm-consoles'), hosts, vms: this.leases }),
@@ -281,6 +298,7 @@ export class VmsPart implements AsyncDisposable {
         view: (name) => this.leases.view(name),
         plan: (definition, lost) => this.placement.plan(definition, lost),
         unfitFor: (definition) => this.placement.unfitFor(definition),
+        canBoot: (definition) => this.health.canBoot(definition),
         gatewaysOf: (definition) => this.#gatewaysOf(definition),
         placeVolume: (definition) => this.volumes.follow(definition, this.#stopped),
         startAgain: (name) => this.#init.startAgain(name, { signal: this.#stopped.signal }),
@@ -305,12 +323,17 @@ export class VmsPart implements AsyncDisposable {
     const [definitions, hosts] = [this.#definitions, this.#hosts]
     if (definitions?.isWhole !== true || hosts === undefined) return
     const { all } = definitions
+    // Nobody takes the guest from the one that runs it: it gives it away, or dies.
+    const hosted = all.filter(
+      (one) => one.hosts.includes(this.#self) || hosts.get(one.name)?.state.role === 'active',
+    )
+    this.health.look(hosted)
+    this.#deps.hosting.files = this.health.reports
     for (const definition of all) {
-      // Nobody takes the guest from the one that runs it: it gives it away, or dies.
-      const isActive = hosts.get(definition.name)?.state.role === 'active'
-      const isHere = isActive || definition.hosts.includes(this.#self)
-      if (isHere && !definition.isStopped) hosts.want(definition, this.#surroundingsOf(definition))
-      else if (hosts.isHosting(definition.name)) {
+      if (this.health.isDiskOpen(definition)) continue
+      if (hosted.includes(definition) && !definition.isStopped) {
+        hosts.want(definition, this.#surroundingsOf(definition))
+      } else if (hosts.isHosting(definition.name)) {
         hosts.unwant(definition.name, definition.isStopped ? 'guest' : 'host')
       }
     }

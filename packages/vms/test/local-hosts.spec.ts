@@ -75,6 +75,7 @@ beforeEach(() => {
       askNode: async () => await Promise.reject(new Error('nobody asks')),
       bootImage: async () => await Promise.resolve(files),
       hasEnded: async () => await Promise.resolve(true),
+      stateChanged: () => {},
       notMoved: (vm, { attempt, why }) => void refusals.push([vm, attempt, why]),
     },
     {

@@ -17,12 +17,14 @@ let record: VmRecord
 let mending: Mending
 let gateways: readonly NodeId[]
 let unfit: readonly NodeId[]
+let canBoot: boolean
 
 beforeEach(() => {
   clock = createVirtualClock()
   reached = [OTHER, THIRD]
   gateways = []
   unfit = []
+  canBoot = true
   holder = `${OTHER}/db` as NodeId
   record = { state: 'running', inSync: [SELF] }
   definition = someVm({ hosts: [SELF, OTHER], bootEpoch: '4', disk: { bytes: 4_096 } })
@@ -44,6 +46,7 @@ beforeEach(() => {
       return await Promise.resolve([SELF, OTHER, THIRD].filter((node) => !isGone(node)))
     },
     unfitFor: async () => await Promise.resolve(new Set(unfit)),
+    canBoot: () => canBoot,
     placeVolume: () => Promise.resolve(),
     startAgain: () => {
       definition = { ...definition, isStopped: false }
@@ -94,6 +97,19 @@ describe('a host of a VM that is away', () => {
     expect(definition.hosts).toEqual([SELF, OTHER])
     definition = { ...definition, survive: 'disk' }
     await pass(1)
+    expect(definition.hosts).toEqual([SELF, THIRD])
+  })
+
+  it('is replaced in a stopped VM, unless it may have the last copy of the disk', async () => {
+    holder = undefined
+    record = { state: 'stopped', inSync: [] }
+    definition = { ...definition, isStopped: true }
+    reached = [THIRD]
+    canBoot = false
+    await pass(30)
+    expect(definition.hosts).toEqual([SELF, OTHER])
+    canBoot = true
+    await pass(6)
     expect(definition.hosts).toEqual([SELF, THIRD])
   })
 

@@ -78,7 +78,7 @@ export interface ImageStoreInit {
 export interface ImageStore extends AsyncDisposable {
   /**
    * Rejects with `ERR_IMAGES_REFUSED`, `ERR_IMAGES_EXISTS`, `ERR_IMAGES_FULL`, or as the making of
-   * a guest does.
+   * a guest does. An image that lacks one of its files is replaced.
    *
    * @param name - letters, digits, `.`, `_`, `-`, at most 64
    */
@@ -157,10 +157,12 @@ class FolderStore implements ImageStore {
     }
     return await this.#inTurn(async () => {
       options.signal?.throwIfAborted()
-      if (this.#images.has(name)) throw new ImageExistsError(name)
-      if (this.#images.size === IMAGES_MAX) {
+      const before = this.#images.get(name)
+      if (before && (await this.#isWhole(before))) throw new ImageExistsError(name)
+      if (!before && this.#images.size === IMAGES_MAX) {
         throw new RangeError(`a store holds at most ${IMAGES_MAX} images`)
       }
+      await this.#makeFolders()
       const folder = await mkdtemp(join(this.#parts.folder, WORK, 'import-'))
       try {
         const image = await this.#store(await this.#import(source, folder, options))
@@ -230,11 +232,23 @@ class FolderStore implements ImageStore {
   async sweep(): Promise<void> {
     const { folder } = this.#parts
     await rm(join(folder, WORK), { recursive: true, force: true })
-    for (const name of [WORK, FILES]) await makeFolders(join(folder, name), 0o777)
+    await this.#makeFolders()
     const known = filesOf(this.#images)
     for (const name of await readdir(join(folder, FILES))) {
       if (!known.has(name)) await rm(join(folder, FILES, name), { force: true })
     }
+  }
+
+  /** Somebody may have removed them while the store was open. */
+  async #makeFolders(): Promise<void> {
+    const folder = await openPrivateFolder(this.#parts.folder)
+    for (const name of [WORK, FILES]) await makeFolders(join(folder, name), 0o777)
+  }
+
+  async #isWhole(image: StoredImage): Promise<boolean> {
+    const files = [...filesOf(new Map([['', image]])).values()]
+    const checks = await Promise.allSettled(files.map((file) => this.#check(file)))
+    return checks.every(({ status }) => status === 'fulfilled')
   }
 
   async #inTurn<Value>(change: () => Promise<Value>): Promise<Value> {

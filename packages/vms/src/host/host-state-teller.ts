@@ -66,6 +66,10 @@ export class HostStateTeller {
       this.#machine = { type: 'machine', pid, vcpuThreads: [...vcpuThreads] }
       this.#tell(this.#machine)
     })
+    host.addEventListener('fault', ({ detail: { name, isPresent } }) => {
+      if (name === 'disk-missing') this.#change({ isDiskMissing: isPresent })
+      else this.#change({ hungQemuPid: isPresent ? this.#machine?.pid : undefined })
+    })
     host.addEventListener('output', ({ detail }) => {
       this.#tell({ type: 'output', lines: [...detail.lines] })
     })

@@ -2,6 +2,7 @@ import { hash } from 'node:crypto'
 import { mkdtemp, rm, stat } from 'node:fs/promises'
 import { join } from 'node:path'
 import { NotReadyError, UsageError } from '@mycelium/component'
+import { openPrivateFolder } from '@mycelium/disk'
 import {
   type BootImage,
   type DiskFormat,
@@ -172,6 +173,12 @@ export class ImagesPart implements AsyncDisposable {
     await (await this.#open()).removeImage(name)
   }
 
+  /** Whether all of its files are here. Never rejects. */
+  async has({ digest }: ImageRef): Promise<boolean> {
+    const store = await this.#open().catch(() => undefined)
+    return store !== undefined && (await openByDigest(store, digest)) !== undefined
+  }
+
   /** Its files here, fetched first from whichever of `nodes` has them. */
   async ensure(
     { name, digest }: ImageRef,
@@ -179,12 +186,11 @@ export class ImagesPart implements AsyncDisposable {
     { signal }: { readonly signal: AbortSignal },
   ): Promise<BootImage> {
     const store = await this.#open()
-    const local = (): ImageInfo | undefined =>
-      store.listImages().find((image) => image.digest === digest)
-    let found = local()
-    for (const node of found ? [] : nodes) {
+    const local = await openByDigest(store, digest)
+    if (local) return local
+    for (const node of nodes) {
       try {
-        found = await this.#fetch(store, digest, node, signal)
+        await this.#fetch(store, digest, node, signal)
         break
       } catch (error) {
         signal.throwIfAborted()
@@ -192,9 +198,10 @@ export class ImagesPart implements AsyncDisposable {
         logger.log('info', 'image not fetched', { image: name, node, error: String(error) })
       }
     }
-    found ??= local()
+    // Another call may have fetched it meanwhile.
+    const found = await openByDigest(store, digest)
     if (found === undefined) throw new NotReadyError(`no node has the image ${name}`)
-    return await store.openImage(found.name)
+    return found
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
@@ -217,14 +224,14 @@ export class ImagesPart implements AsyncDisposable {
     digest: string,
     node: NodeId,
     signal: AbortSignal,
-  ): Promise<ImageInfo> {
+  ): Promise<void> {
     await using channel = await this.#deps.channels.open(node, `${PREFIX}${digest}`, { signal })
-    const folder = await mkdtemp(join(this.#folder, 'fetched-'))
+    const folder = await mkdtemp(join(await openPrivateFolder(this.#folder), 'fetched-'))
     try {
       const files = await receiveImage(channel, folder)
       const name = `network-${digest.slice(0, 32)}`
       const image = await store.importImage(name, sourceOf(files), { signal })
-      if (image.digest === digest) return image
+      if (image.digest === digest) return
       await store.removeImage(name)
       throw new NotReadyError(`what ${node} gave is another image`)
     } finally {
@@ -250,10 +257,16 @@ export class ImagesPart implements AsyncDisposable {
   async #give(channel: BulkChannel): Promise<void> {
     const store = await this.#open()
     const digest = channel.purpose.slice(PREFIX.length)
-    const image = store.listImages().find((one) => one.digest === digest)
-    if (image) await sendImage(await store.openImage(image.name), channel)
+    const image = await openByDigest(store, digest)
+    if (image) await sendImage(image, channel)
     await channel.close()
   }
+}
+
+/** Returns undefined if there is no such image, or one of its files is missing. */
+async function openByDigest(store: ImageStore, digest: string): Promise<BootImage | undefined> {
+  const image = store.listImages().find((one) => one.digest === digest)
+  return image && (await store.openImage(image.name).catch(() => undefined))
 }
 
 function missing(store: ImageStore, name: string): UsageError {

@@ -133,6 +133,20 @@ describe('an image', () => {
     })
   })
 
+  it.each(['', 'files'])('comes again whenever images/%s is removed', async (path) => {
+    const image = await importAt(THERE)
+    await importAt(HERE)
+    startPart(THERE)
+    const part = startPart(HERE)
+    for (let times = 0; times < 2; times++) {
+      expect(await part.has(image)).toBe(true)
+      await rm(join(home, HERE, 'images', path), { recursive: true })
+      expect(await part.has(image)).toBe(false)
+      const { kernelPath } = await part.ensure(image, [THERE], { signal })
+      expect(await readFile(kernelPath, 'utf8')).toBe(KERNEL)
+    }
+  })
+
   it('comes to all that want it at once', async () => {
     const image = await importAt(THERE)
     startPart(THERE)

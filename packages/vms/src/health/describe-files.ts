@@ -1,0 +1,55 @@
+/** What the reports of its hosts about their files add to how a VM is. */
+import type { NodeId } from '@mycelium/interface'
+import type { VmDefinition } from '../definition.ts'
+import type { VmState } from '../vm-view.ts'
+import type { FileReport } from './file-reports.ts'
+
+/** A node that is reached and hosts VMs. */
+interface ReportingHost {
+  readonly node: NodeId
+  readonly files?: FileReport
+}
+
+type Hosted = Pick<VmDefinition, 'name' | 'hosts' | 'disk'>
+
+/** Whether a host says that it lacks the disk or the image of the VM. */
+export function lacksFiles(node: NodeId | undefined, reporting: readonly ReportingHost[]): boolean {
+  const { files } = reporting.find((one) => one.node === node) ?? {}
+  return files?.disk === 'lacking' || files?.lacksImage === true
+}
+
+/** Whether every host of the VM says that it has no complete copy of its disk. */
+export function isDiskLost({ hosts }: Hosted, reporting: readonly ReportingHost[]): boolean {
+  return hosts.every((host) =>
+    reporting.some(({ node, files }) => node === host && files?.disk === 'lacking'),
+  )
+}
+
+export function fixOfLostDisk({ name }: Pick<VmDefinition, 'name'>): string {
+  return (
+    `if its folder was only moved or unmounted, run mycelium vm stop ${name} and put it back; ` +
+    'otherwise delete the VM or its project, and create it again'
+  )
+}
+
+/** Clauses for the message of a VM. There are none if all of its hosts have their files. */
+export function describeFiles(
+  vm: Hosted,
+  state: VmState,
+  reporting: readonly ReportingHost[],
+): readonly string[] {
+  if (state !== 'running' && isDiskLost(vm, reporting)) {
+    return [`no host has a complete copy of its disk. To do: ${fixOfLostDisk(vm)}`]
+  }
+  return vm.hosts.flatMap((node) => {
+    const host = reporting.find((one) => one.node === node)
+    const { disk, lacksImage } = host?.files ?? {}
+    // The record of a running VM tells which of its hosts count.
+    const isUnknown = state === 'stopped' && vm.disk && (!host || disk === 'unchecked')
+    return [
+      ...(isUnknown ? [`the copy of its disk on ${node} cannot be checked now`] : []),
+      ...(disk === 'lacking' ? [`${node} has no complete copy of its disk`] : []),
+      ...(lacksImage ? [`${node} lacks its image`] : []),
+    ]
+  })
+}

@@ -1,0 +1,151 @@
+import { receiveDisk, sendDisk } from '@mycelium/endophyte'
+import type {
+  BulkChannel,
+  BulkChannelProvider,
+  FencingEpoch,
+  Logger,
+  NodeId,
+} from '@mycelium/interface'
+import type { VmDefinition } from '../definition.ts'
+import { diskOf } from '../disk-folders.ts'
+import type { VmView } from '../vm-view.ts'
+
+/** The id of the VM and the epoch of its last lease follow. */
+const PREFIX = 'vm-disk/1/'
+
+export interface DiskCopiesDeps {
+  readonly self: NodeId
+  readonly diskFolder: string
+  readonly channels: BulkChannelProvider
+  readonly logger: Logger
+  /** Rejects as a read of the lease. */
+  readonly view: (name: string) => Promise<VmView>
+  /** A host process of the VM is on this node, or is being started. */
+  readonly isHosting: (name: string) => boolean
+}
+
+interface Transfer {
+  readonly controller: AbortController
+  /** Never rejects. */
+  readonly done: Promise<void>
+}
+
+/** Gives the disks of stopped VMs to their other hosts, and fetches them from those. */
+export class DiskCopies implements AsyncDisposable {
+  readonly #deps: DiskCopiesDeps
+  readonly #stopped = new AbortController()
+  /** By the id of the VM: one at a time has its disk open. */
+  readonly #transfers = new Map<string, Transfer>()
+  /** The stopped VMs that this node hosts, by id. */
+  #vms = new Map<string, VmDefinition>()
+  #serving: Promise<void> = Promise.resolve()
+
+  constructor(deps: DiskCopiesDeps) {
+    this.#deps = deps
+  }
+
+  start(): void {
+    this.#serving = this.#serve()
+  }
+
+  /** Ends the transfers of all but the stopped VMs among these. */
+  follow(hosted: readonly VmDefinition[]): void {
+    this.#vms = new Map(hosted.filter((vm) => vm.isStopped).map((vm) => [vm.id, vm]))
+    for (const [id, { controller }] of this.#transfers) {
+      if (!this.#vms.has(id)) controller.abort(new Error('the VM is not stopped here any more'))
+    }
+  }
+
+  /** A transfer has the disk open, so that no host process could open it. */
+  isOpen({ id }: VmDefinition): boolean {
+    return this.#transfers.has(id)
+  }
+
+  /**
+   * Begins to fetch the disk from the first of `sources` that gives it.
+   *
+   * @returns false if there is none, or the disk here is in use
+   */
+  fetch(vm: VmDefinition, epoch: FencingEpoch, sources: readonly NodeId[]): boolean {
+    const { channels, diskFolder, logger } = this.#deps
+    const disk = diskOf(vm, diskFolder)
+    if (disk === undefined || sources.length === 0 || !this.#isFree(vm)) return false
+    const receive = async (node: NodeId, signal: AbortSignal): Promise<void> => {
+      await using channel = await channels.open(node, `${PREFIX}${vm.id}/${epoch}`, { signal })
+      await untilAborted(channel, signal, () => receiveDisk(channel, disk, epoch))
+    }
+    this.#begin(vm, async (signal) => {
+      for (const node of sources) {
+        try {
+          await receive(node, signal)
+          return logger.log('info', 'disk of a VM copied', { vm: vm.name, from: node })
+        } catch (error) {
+          logger.log('info', 'disk of a VM not copied', { vm: vm.name, node, error: String(error) })
+        }
+      }
+    })
+    return true
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    this.#stopped.abort(new Error('the node stops'))
+    this.follow([])
+    await this.#serving
+    await Promise.all([...this.#transfers.values()].map(({ done }) => done))
+  }
+
+  #isFree(vm: VmDefinition): boolean {
+    return this.#vms.has(vm.id) && !this.isOpen(vm) && !this.#deps.isHosting(vm.name)
+  }
+
+  #begin({ id }: VmDefinition, work: (signal: AbortSignal) => Promise<void>): void {
+    const controller = new AbortController()
+    const done = work(controller.signal).finally(() => this.#transfers.delete(id))
+    this.#transfers.set(id, { controller, done })
+  }
+
+  async #serve(): Promise<void> {
+    const { channels, logger } = this.#deps
+    const { signal } = this.#stopped
+    try {
+      for await (const channel of channels.accept(PREFIX, { signal })) {
+        const [id = '', epoch = ''] = channel.purpose.slice(PREFIX.length).split('/')
+        const vm = this.#vms.get(id)
+        if (vm?.hosts.includes(channel.remote) && this.#isFree(vm)) {
+          this.#begin(vm, (ended) => this.#give(channel, vm, epoch, ended))
+        } else channel.abort(new Error('that disk is not given now'))
+      }
+    } catch (error) {
+      if (!signal.aborted) logger.log('warn', 'disks are not given', { error: String(error) })
+    }
+  }
+
+  async #give(channel: BulkChannel, vm: VmDefinition, epoch: string, signal: AbortSignal) {
+    const { self, diskFolder, view, logger } = this.#deps
+    try {
+      const { view: lease, active, record } = await view(vm.name)
+      const disk = diskOf(vm, diskFolder)
+      if (!disk || !record || active !== undefined || String(lease.epoch) !== epoch) {
+        throw new Error(`${vm.name} has not stopped under lease epoch ${epoch}`)
+      }
+      await untilAborted(channel, signal, async () => {
+        await sendDisk(channel, disk, { last: { epoch: lease.epoch, record }, self })
+        await channel.close()
+      })
+    } catch (error) {
+      channel.abort(error as Error)
+      logger.log('info', 'disk of a VM not given', { vm: vm.name, error: String(error) })
+    }
+  }
+}
+
+/** Does work on a channel, which is aborted with `signal`. */
+async function untilAborted(
+  channel: BulkChannel,
+  signal: AbortSignal,
+  work: () => Promise<void>,
+): Promise<void> {
+  signal.throwIfAborted()
+  signal.addEventListener('abort', () => channel.abort(signal.reason as Error))
+  await work()
+}

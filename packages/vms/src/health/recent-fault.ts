@@ -1,0 +1,36 @@
+import type { Fault } from '@mycelium/component'
+import type { Clock, MonotonicMs } from '@mycelium/interface'
+
+/** A fault that was repaired is shown so much longer, for its cause may still be there. */
+export const REPAIRED_SHOWN_MS: number = 5 * 60_000
+
+/** One kind of fault of one VM: as it is now, or as it was a short time ago. */
+export class RecentFault {
+  readonly #clock: Clock
+  #fault: Fault | undefined
+  #until: MonotonicMs = -Infinity
+
+  constructor(clock: Clock) {
+    this.#clock = clock
+  }
+
+  get isPresent(): boolean {
+    return this.#until === Infinity
+  }
+
+  get shown(): readonly Fault[] {
+    return this.#fault && this.#clock.now() < this.#until ? [this.#fault] : []
+  }
+
+  report(fault: Fault): void {
+    this.#fault = fault
+    this.#until = Infinity
+  }
+
+  /** Does nothing unless a fault is present. */
+  repaired(words: Pick<Fault, 'message' | 'fix'>): void {
+    if (this.#fault === undefined || !this.isPresent) return
+    this.#fault = { ...this.#fault, ...words }
+    this.#until = this.#clock.now() + REPAIRED_SHOWN_MS
+  }
+}

@@ -1,0 +1,118 @@
+import type { Fault } from '@mycelium/component'
+import type { MonotonicMs } from '@mycelium/interface'
+import type { VmDefinition } from '../definition.ts'
+import { diskOf } from '../disk-folders.ts'
+import type { HostState } from '../host-wire.ts'
+import { DiskCheck, type DiskCheckDeps } from './disk-check.ts'
+import { DiskCopies, type DiskCopiesDeps } from './disk-copies.ts'
+import type { FileReport } from './file-reports.ts'
+import { ImageCheck, type ImageCheckDeps } from './image-check.ts'
+import { QemuCheck } from './qemu-check.ts'
+
+/** Between two checks of the files of a VM. Each reads one small file and looks at a few more. */
+export const CHECK_MS = 2_000
+
+export interface VmHealthDeps
+  extends Omit<DiskCheckDeps, 'copies'>, DiskCopiesDeps, ImageCheckDeps {
+  /** The VM is defined as it was before this daemon started. */
+  readonly isOlderThanDaemon: (vm: VmDefinition) => boolean
+}
+
+interface Checks {
+  vm: VmDefinition
+  readonly disk: DiskCheck | undefined
+  readonly image: ImageCheck
+  readonly qemu: QemuCheck
+  checkAt: MonotonicMs
+  isChecking: boolean
+}
+
+/** Checks the disks, images and QEMUs of the VMs that this node hosts, running or stopped. */
+export class VmHealth implements AsyncDisposable {
+  readonly #deps: VmHealthDeps
+  readonly #copies: DiskCopies
+  /** By the id of the VM. */
+  readonly #checks = new Map<string, Checks>()
+
+  constructor(deps: VmHealthDeps) {
+    this.#deps = deps
+    this.#copies = new DiskCopies(deps)
+  }
+
+  start(): void {
+    this.#copies.start()
+  }
+
+  get faults(): readonly Fault[] {
+    return [...this.#checks.values()].flatMap(({ disk, image, qemu }) =>
+      [disk, image, qemu].flatMap((check) => check?.faults ?? []),
+    )
+  }
+
+  /** For the other nodes, by the id of the VM. */
+  get reports(): ReadonlyMap<string, FileReport> {
+    return new Map(
+      [...this.#checks].map(([id, { disk, image }]) => [
+        id,
+        { disk: disk?.report ?? 'unchecked', lacksImage: image.isLacking },
+      ]),
+    )
+  }
+
+  /** Begins the checks that are due. Call it several times a second. */
+  look(hosted: readonly VmDefinition[]): void {
+    const { clock, hostState } = this.#deps
+    this.#copies.follow(hosted)
+    for (const id of this.#checks.keys()) {
+      if (!hosted.some((vm) => vm.id === id)) this.#checks.delete(id)
+    }
+    for (const vm of hosted) {
+      const checks = this.#checks.get(vm.id) ?? this.#add(vm)
+      checks.qemu.follow(hostState(vm.name))
+      if (checks.isChecking || (checks.vm === vm && clock.now() < checks.checkAt)) continue
+      Object.assign(checks, { vm, isChecking: true, checkAt: clock.now() + CHECK_MS })
+      void Promise.all([checks.disk?.check(vm), checks.image.check(vm)]).finally(() => {
+        checks.isChecking = false
+      })
+    }
+  }
+
+  /** A host process may end with a fault before the next look. */
+  hostChanged(name: string, state: HostState): void {
+    for (const { vm, disk, qemu } of this.#checks.values()) {
+      if (vm.name !== name) continue
+      qemu.follow(state)
+      if (state.isDiskMissing) disk?.missed(vm)
+    }
+  }
+
+  /** See {@link DiskCopies.isOpen}. */
+  isDiskOpen(vm: VmDefinition): boolean {
+    return this.#copies.isOpen(vm)
+  }
+
+  /** See {@link DiskCheck.canBoot}. */
+  canBoot(vm: VmDefinition): boolean {
+    return this.#checks.get(vm.id)?.disk?.canBoot(vm) === true
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    await this.#copies[Symbol.asyncDispose]()
+  }
+
+  #add(vm: VmDefinition): Checks {
+    const deps = this.#deps
+    const wasHosted = deps.isOlderThanDaemon(vm)
+    const disk = diskOf(vm, deps.diskFolder)
+    const checks = {
+      vm,
+      disk: disk && new DiskCheck({ ...deps, copies: this.#copies }, disk, wasHosted),
+      image: new ImageCheck(deps, wasHosted ? vm.image : undefined),
+      qemu: new QemuCheck(deps.clock, vm.name),
+      checkAt: -Infinity,
+      isChecking: false,
+    }
+    this.#checks.set(vm.id, checks)
+    return checks
+  }
+}
