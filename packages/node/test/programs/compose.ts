@@ -113,6 +113,8 @@ assert.deepEqual(await conditions(), {})
 assert.deepEqual((await one.command('vm.list', {})).vms, [])
 assert.deepEqual((await one.command('house.list', {})).vms, [])
 note('all held')
+// A daemon that is killed reports no coverage.
+await Promise.all(house.nodes.map((node) => node.stopDaemon()))
 // All that it has started ends with it.
 process.exit(0)
 

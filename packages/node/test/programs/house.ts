@@ -151,7 +151,8 @@ assert.equal(await writer.ask('LPUSH news it'), ':1')
 assert.equal(await waiter.next(), '*2')
 
 for (const gateway of gateways) await gateway.stopDaemon()
-gatewayAt({ ...one, prefix: [...one.prefix, ...WITHOUT_RIGHTS] }, 101).up()
+const unprivileged = gatewayAt({ ...one, prefix: [...one.prefix, ...WITHOUT_RIGHTS] }, 101)
+unprivileged.up()
 await untilAnswer(one.address, laptop, 'name', 'cache.drill.local', laptop.address)
 await untilAnswer('+PONG', laptop, 'tcp', one.address, '7000')
 const kept = client(laptop, 'tcp', one.address, '7000')
@@ -162,5 +163,7 @@ assert.equal(await kept.ask('PING'), '+PONG')
 await mycelium('house unpublish cache')
 await untilAnswer('ECONNREFUSED', laptop, 'tcp', one.address, '7000')
 await mycelium('house range none')
+// A daemon that is killed reports no coverage.
+await Promise.all([host, unprivileged].map((node) => node.stopDaemon()))
 // All that it has started ends with it.
 process.exit(0)

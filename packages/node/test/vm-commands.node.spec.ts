@@ -1,0 +1,119 @@
+/** The commands about a protected VM with a disk, on two daemons in this process. */
+import { globSync, readFileSync, rmSync } from 'node:fs'
+import { fileURLToPath } from 'node:url'
+// Unbundled, it would load within the 4 s that the first dial has: too few on a busy machine.
+import '@libp2p/tls'
+import { EXIT_NOT_READY, type NodeStatus, type ResultOf } from '@mycelium/component'
+import {
+  guestKernelArguments,
+  hostArchitecture,
+  openImageStore,
+  prepareGuestImage,
+} from '@mycelium/images'
+import type { VM_COMMANDS } from '@mycelium/vms'
+import { afterAll, beforeAll, expect, it, vi } from 'vitest'
+import { must, mycelium, Place } from './commands-kit.ts'
+
+const PATIENCE = { timeout: 150_000, interval: 100 }
+const TEST_MS_MAX = 300_000
+const OPTIONS = '--image small --memory 96 --no-network --accelerator tcg --ttl 30000'
+const DISK = Buffer.alloc(2 ** 20, 'precious')
+const MANIFEST = `
+apiVersion: mycelium.network/v1
+kind: EndophyteVM
+metadata: { name: box }
+spec: { vmSpec: { memorySize: 96Mi, osConfig: { type: small } } }
+`
+
+const [, program = ''] = process.argv
+let place: Place
+/** The names of their data folders, by node id. */
+const names = new Map<string, string>()
+
+const at = (name: string): string[] => ['--data-dir', place.path(name)]
+const type = (line: string, name = 'a') => mycelium(...line.split(' '), ...at(name))
+const run = (line: string, name = 'a') => must(...line.split(' '), ...at(name))
+const show = async (name = 'a') =>
+  JSON.parse(await run('vm show box -o json', name)) as ResultOf<(typeof VM_COMMANDS)['vm.show']>
+/** On a busy machine a standby may drop out for a moment, and the command is refused then. */
+const until = (line: string, words: RegExp, name = 'a') =>
+  vi.waitFor(async () => expect(await run(line, name)).toMatch(words), PATIENCE)
+const nameOfActive = async () => names.get((await show()).vm.node ?? '') ?? ''
+
+beforeAll(async () => {
+  // Daemons start the host processes of VMs as the program that they are themselves.
+  process.argv[1] = fileURLToPath(new URL('../src/bin.ts', import.meta.url))
+  place = new Place()
+  await run('init --name garden')
+  const load = { memoryMebibytes: 8, pagesPerTick: 5 }
+  const kernelArguments = guestKernelArguments(hostArchitecture(), load)
+  const kernel = { ...(await prepareGuestImage()), kernelArguments }
+  const store = await openImageStore({ folder: place.path('a/images') })
+  await store.importImage('small', { format: 'raw', diskPath: place.put('disk', DISK), kernel })
+  await store.stop()
+  await place.start('a')
+  await run(`join --token-file ${place.put('token', await run('token create'))}`, 'b')
+  await place.start('b')
+  for (const name of ['a', 'b']) {
+    const status = await run('status --wait --timeout 120 -o json', name)
+    names.set((JSON.parse(status) as NodeStatus).node, name)
+  }
+}, TEST_MS_MAX)
+
+afterAll(async () => {
+  await type('vm stop box') // its host processes go on without a daemon
+  await place[Symbol.asyncDispose]()
+  process.argv[1] = program
+}, TEST_MS_MAX)
+
+it('a VM is made, shown, verified and moved', { timeout: TEST_MS_MAX }, async () => {
+  expect(await run('vm list')).toContain('there is no VM')
+  expect(await run(`vm create box ${OPTIONS}`)).toContain('box')
+  await until('vm list', /^box +running .* 1 of 1 /m)
+  const deploy = `deploy -f ${place.put('box.yaml', MANIFEST)} --no-network`
+  expect(await run(deploy)).toContain('box is there already')
+  expect(await run(`${deploy} --plan --memory 128`)).toContain('memory 96 MiB, not 128 MiB')
+  const before = await nameOfActive()
+  await until('vm show box', /^here: active[^]*^pace: /m, before)
+  await until('vm verify box --checkpoints 1', /every page is equal/, before)
+  await until('vm console box', /READY/, 'b')
+  const [other = ''] = [...names].find(([, name]) => name !== before) ?? []
+  await vi.waitUntil(async () => {
+    await type(`vm migrate box --to ${other}`)
+    return (await show()).vm.node === other
+  }, PATIENCE)
+  await until('vm list', /^box +running .* 1 of 1 /m)
+})
+
+it('its disk outlives the removal of each copy in turn', { timeout: TEST_MS_MAX }, async () => {
+  const active = await nameOfActive()
+  await run('vm stop box')
+  for (const line of ['vm failover box', 'vm migrate box', 'vm verify box']) {
+    expect((await type(line)).stderr).toContain('box does not run')
+  }
+  // The standby goes first: it may have missed the last checkpoint.
+  for (const name of [active === 'a' ? 'b' : 'a', active]) {
+    rmSync(place.path(`${name}/disks`), { recursive: true, maxRetries: 5 })
+    const files = (pattern: string): string[] => globSync(place.path(`${name}/disks/*/${pattern}`))
+    await vi.waitUntil(() => files('state.json').length > 0, PATIENCE)
+    expect(files('volume/image').map((path) => DISK.equals(readFileSync(path)))).toEqual([true])
+  }
+})
+
+it(
+  'it is not started without any copy, and says what to do',
+  { timeout: TEST_MS_MAX },
+  async () => {
+    expect(await run('vm protect box --backups 0')).toMatch(/ 0 of 0 /)
+    await vi.waitUntil(async () => {
+      for (const name of names.values()) {
+        rmSync(place.path(`${name}/disks`), { recursive: true, force: true, maxRetries: 5 })
+      }
+      return (await run('vm list')).includes('no host has a complete copy of its disk')
+    }, PATIENCE)
+    const { exitCode, stderr } = await type('vm start box')
+    expect(stderr).toContain('create it again')
+    expect(exitCode).toBe(EXIT_NOT_READY)
+    expect(await run('vm delete box')).toContain('box is deleted')
+  },
+)
