@@ -36,7 +36,7 @@ export class ImageCheck {
     return this.#fault.shown
   }
 
-  async check({ name, image, isStopped }: VmDefinition): Promise<void> {
+  async check({ name, image, isStopped, volume }: VmDefinition): Promise<void> {
     const what = `the image ${image.name} of VM ${name}`
     if (await this.#deps.hasImage(image)) {
       this.#expected = image.digest
@@ -46,8 +46,8 @@ export class ImageCheck {
       return this.#fault.repaired({ message, fix: 'find out what removed its files' })
     }
     const isFault = this.#expected === image.digest
-    // The new host of a running VM fetches the image by itself.
-    this.isLacking = isFault || isStopped
+    // A host process fetches it by itself. A VM on a volume is stopped while it is created.
+    this.isLacking = isFault || (isStopped && volume === undefined)
     if (this.isLacking) this.#fetch(image)
     if (!isFault) return
     const words = this.#hasFetchFailed
