@@ -7,9 +7,9 @@ import type {
   NodeId,
   VmPort,
 } from '@mycelium/interface'
-import { type BackupStatus, createPrimary, type RamPrimary, type TrackerInfo } from '@mycelium/ram'
+import { type BackupStatus, createPrimary, type RamPrimary } from '@mycelium/ram'
 import { readBootId } from '@mycelium/storage'
-import { GUARD_LEAD_MS, RELEASE_MS_MAX } from './constants.ts'
+import { GUARD_LEAD_MS, PROTECTED_CHECKS_MIN, RELEASE_MS_MAX } from './constants.ts'
 import { decodeVmRecord, type VmDeparture } from './core/vm-record.ts'
 import type { DiskSource } from './disk/disk-source.ts'
 import { EpochLoop, type LastEpoch } from './epoch-loop.ts'
@@ -22,12 +22,14 @@ import {
   VmLeaseLostError,
 } from './errors.ts'
 import { giveBack, within } from './give-back.ts'
-import type { EndophyteEvents, EndophyteStats, VmConfig } from './host-types.ts'
+import type { EndophyteEvents, EndophyteStats, MachineFault, VmConfig } from './host-types.ts'
 import type { Machine } from './machine.ts'
 import { OutputCommit } from './output-commit.ts'
 import { PeerDialer } from './peer-dialer.ts'
 import { plugIn } from './plug-in.ts'
 import { StatusLines } from './status-lines.ts'
+import { describeTracker } from './tiers.ts'
+import { watchFaults } from './watch-faults.ts'
 
 export interface ActiveDeps {
   readonly machine: Machine
@@ -55,6 +57,9 @@ export class ActiveVm {
   readonly #epochs: EpochLoop
   #closing: Promise<unknown> = Promise.resolve()
   #hasLeft = false
+  #isShuttingDown = false
+  /** Checks in a row that found the disk's files gone while a backup held the guest. */
+  #protectedChecks = 0
   /** Of a guest that was moved here. */
   readonly #departure: VmDeparture | undefined
   /** Settles, never rejects, when no epoch is taken any more. */
@@ -77,7 +82,7 @@ export class ActiveVm {
         port: deps.port,
         emit,
         waiting: () => this.#epochs.wake(),
-        settled: async () => await this.#disk?.flushed(),
+        unsettled: () => this.#disk?.unsettled,
         stopped: () => {
           // The record says so: nobody restarts the guest from a checkpoint.
           this.#finish(new GuestEndedError('the guest has shut down'))
@@ -133,7 +138,11 @@ export class ActiveVm {
     })
     if (lease.lost.aborted) loseLease()
     lease.lost.addEventListener('abort', loseLease, { signal })
-    this.#disk = machine.disk?.use(lease.epoch, this.#commit, (cause) => this.#diskFailed(cause))
+    this.#disk = machine.disk?.use(lease.epoch, this.#commit, {
+      failed: (cause) => this.#diskFailed(cause),
+      broken: (cause) => this.#endByDisk(cause),
+    })
+    watchFaults({ ...this.#deps, signal, found: (fault, reason) => this.#faulted(fault, reason) })
     await machine.cont()
     this.#tellArrival(clock.now())
     // Not before it runs: until then others may go on with it.
@@ -143,7 +152,8 @@ export class ActiveVm {
     this.#primary = primary
     this.#listenTo(primary)
     this.#deps.emit('tracker', primary.tracker)
-    this.#tellTracker(primary.tracker)
+    const tracking = describeTracker(primary.tracker, machine.pid)
+    if (tracking !== undefined) this.#lines.say(tracking)
     this.#loop = this.#epochs.run(primary, this.#disk).catch((error: unknown) => {
       // Of a QEMU that is gone its exit tells more.
       if (!(error instanceof QmpLostError)) this.#fail(error)
@@ -176,17 +186,6 @@ export class ActiveVm {
     if (!signal.aborted) return primary
     await primary.stop()
     throw signal.reason
-  }
-
-  /** Others than the best make each epoch longer. */
-  #tellTracker({ tier, rejected }: TrackerInfo): void {
-    if (rejected.length === 0) return
-    const process = `process ${this.#deps.machine.pid}`
-    const reasons = Map.groupBy(rejected, ({ reason }) => reason.replaceAll(process, 'QEMU'))
-    const why = [...reasons].map(
-      ([reason, ones]) => `not by ${ones.map((one) => one.tier).join(', ')}: ${reason}`,
-    )
-    this.#lines.say(`dirty pages are found by tier ${tier}, ${why.join('; ')}`)
   }
 
   #listenToMachine(): void {
@@ -302,14 +301,31 @@ export class ActiveVm {
 
   /** @returns whether a backup goes on from before the guest can notice it */
   #diskFailed(cause: unknown): boolean {
-    const { message } = errorOf(cause)
-    // At first the record names this host too, as a backup.
-    if (!this.#commit.inSync.some((id) => id !== this.#config.self)) {
-      this.#lines.say(`the disk of the guest fails: ${message}`, 'disk')
+    if (!this.#isProtected) {
+      this.#lines.say(`the disk of the guest fails: ${errorOf(cause).message}`, 'disk')
       return false
     }
-    this.#finish(new DiskError(`the disk of the guest fails here: ${message}`, { cause }))
+    this.#endByDisk(cause)
     return true
+  }
+
+  #endByDisk(cause: unknown): void {
+    const { message } = errorOf(cause)
+    this.#finish(new DiskError(`the disk of the guest fails here: ${message}`, { cause }))
+  }
+
+  /** Without a backup the guest stays: its memory, or its open disk, is the only copy. */
+  #faulted(fault: MachineFault, reason: Error): void {
+    if (fault === 'disk-missing') {
+      this.#protectedChecks = this.#isProtected ? this.#protectedChecks + 1 : 0
+      if (this.#protectedChecks >= PROTECTED_CHECKS_MIN) this.#finish(reason)
+    } else if (this.#isShuttingDown) this.#shutDown(false)
+    else if (this.#isProtected) this.#finish(reason)
+  }
+
+  /** Another host would take over. At first the record names this host too, as a backup. */
+  get #isProtected(): boolean {
+    return this.#commit.inSync.some((id) => id !== this.#config.self)
   }
 
   #backups(): readonly BackupStatus[] {
@@ -352,13 +368,15 @@ export class ActiveVm {
 
   /** Ends the VM. With a disk backups get all that the guest did first, if they can. */
   async shutDown(): Promise<void> {
-    const isCaptured =
-      this.#disk !== undefined &&
-      (await this.#epochs.leave().then(
-        () => true,
-        () => false, // nobody else holds it
-      ))
-    this.#shutDown(isCaptured)
+    this.#isShuttingDown = true
+    if (this.#disk === undefined) this.#shutDown(false)
+    else {
+      // A QEMU that hangs gives no last epoch.
+      this.#epochs.leave().then(
+        () => this.#shutDown(true),
+        () => this.#shutDown(false), // nobody else holds it
+      )
+    }
     await this.ended
   }
 

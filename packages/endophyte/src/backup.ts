@@ -27,11 +27,12 @@ import type { DiskReplica } from './disk/disk-replica.ts'
 import { errorOf } from './error-of.ts'
 import { GuestEndedError, NotInSyncError, OtherMachineError, StateError } from './errors.ts'
 import { giveBack } from './give-back.ts'
-import type { EndophyteEvents, HeldLeases, VmConfig } from './host-types.ts'
+import type { EndophyteEvents, HeldLeases, MachineFault, VmConfig } from './host-types.ts'
 import type { Machine } from './machine.ts'
 import { sleep } from './sleep.ts'
 import { StateTrials } from './state-trials.ts'
 import { StatusLines } from './status-lines.ts'
+import { watchFaults } from './watch-faults.ts'
 
 export interface BackupDeps {
   readonly machine: Machine
@@ -135,6 +136,17 @@ export class BackupVm {
     )
     void this.#accept()
     void this.#follow()
+    const watching = new AbortController()
+    void this.outcome.then(() => watching.abort())
+    const { signal } = watching
+    watchFaults({ ...this.#deps, signal, found: (fault, reason) => this.#faulted(fault, reason) })
+  }
+
+  /** It ends, so that it does not count any more. Its next host is filled anew. */
+  #faulted(fault: MachineFault, reason: Error): void {
+    // Without the active, the files that are open here may be the last copy of the disk.
+    const mayTakeOver = this.#contending !== undefined && !this.#isRefused
+    if (fault === 'qemu-hung' || !mayTakeOver) this.#outcome.resolve(reason)
   }
 
   /** Kills the waiting QEMU. A lease that was granted meanwhile is given back. Idempotent. */
@@ -415,6 +427,8 @@ export class BackupVm {
     if (replica === undefined) throw new NotInSyncError('the backup is not started')
     const version = await replica.promote()
     await this.#disk?.promote()
+    // The last epoch may have been on its way to the disk while the lease was asked for.
+    if (this.#disk?.isWhole === false) throw new NotInSyncError('its disk lacks the last epoch')
     this.#hashes = replica.hashes()
     return version
   }

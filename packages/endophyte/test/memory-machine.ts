@@ -6,6 +6,7 @@ import { createRegion, PAGE_BYTES, type Region } from '@mycelium/ram'
 import { QemuClosedError, QemuPausedError } from '../src/errors.ts'
 import type { Heirs } from '../src/index.ts'
 import type { DiskInit } from '../src/core/qemu-command.ts'
+import { DiskFolder } from '../src/disk/disk-folder.ts'
 import { GuestDisk } from '../src/disk/guest-disk.ts'
 import type { Machine, MachineEvents, StoppedState } from '../src/machine.ts'
 import { frameOf, numbersIn } from './number-frames.ts'
@@ -41,10 +42,14 @@ export class MemoryMachine extends TypedTarget<MachineEvents> implements Machine
   onSaveHead: () => void = () => {}
   /** Awaited whenever the state is saved. */
   onSave: () => Promise<void> | undefined = () => undefined
+  /** Awaited before each flush of the files of its disk. */
+  onFlush: () => Promise<void> | undefined = () => undefined
   /** It prints nothing by itself. */
   isSilent = false
   /** It has nothing to do, as far as its host can tell. */
   isIdle = false
+  /** As a QEMU that has been stopped by a signal for long: it saves no state. */
+  hangs = false
   /** False: as on a host without control groups. */
   canThrottle = true
   /** What it was told last. */
@@ -65,7 +70,17 @@ export class MemoryMachine extends TypedTarget<MachineEvents> implements Machine
   ) {
     super()
     this.region = region
-    this.disk = disk && new GuestDisk(disk)
+    this.disk = disk && new GuestDisk(disk, (init) => this.#openFolder(init))
+  }
+
+  async #openFolder(init: DiskInit): Promise<DiskFolder> {
+    const folder = await DiskFolder.open(init)
+    const flush = folder.volume.flush.bind(folder.volume)
+    folder.volume.flush = async (options) => {
+      await this.onFlush()
+      await flush(options)
+    }
+    return folder
   }
 
   get isRunning(): boolean {
@@ -117,6 +132,9 @@ export class MemoryMachine extends TypedTarget<MachineEvents> implements Machine
 
   async #stopForSave(): Promise<void> {
     await Promise.resolve()
+    if (this.hangs && !this.isGone) {
+      await new Promise((resolve) => this.addEventListener('exited', resolve))
+    }
     this.#check()
     if (this.#phase === 'paused by other') throw new QemuPausedError()
     this.#phase = 'paused'
@@ -135,6 +153,10 @@ export class MemoryMachine extends TypedTarget<MachineEvents> implements Machine
   whenIdle(callback: () => void): () => void {
     if (this.isIdle) callback()
     return () => {}
+  }
+
+  async isHung(): Promise<boolean> {
+    return await Promise.resolve(this.hangs)
   }
 
   throttle(intensity: number): boolean {
