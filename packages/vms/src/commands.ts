@@ -183,6 +183,7 @@ export const VM_COMMANDS = {
     authority: 'admin',
     where: 'daemon',
     isAudited: true,
+    waitsFor: 'the VM to be created and to start',
     // Packages of the guest may be downloaded first, and gigabytes written to a volume.
     silenceMs: 3_600_000,
     input: newVm,
@@ -255,6 +256,7 @@ export const VM_COMMANDS = {
     summary: 'Gives what a VM printed and no failover will undo, wherever it runs.',
     authority: 'read',
     where: 'daemon',
+    waitsFor: 'output of the VM',
     // Who runs it is asked for first, which takes long while the nodes agree on another leader.
     silenceMs: 30_000,
     input: z.lazy(() =>
@@ -282,6 +284,7 @@ export const VM_COMMANDS = {
     authority: 'operate',
     where: 'daemon',
     isAudited: true,
+    waitsFor: 'the VM to start',
     // Its image may still have to be written to its volume.
     silenceMs: 3_600_000,
     input: z.object({ name: vmName }),
@@ -292,6 +295,7 @@ export const VM_COMMANDS = {
     authority: 'operate',
     where: 'daemon',
     isAudited: true,
+    waitsFor: 'the VM to shut down',
     // A host that does not answer is waited for.
     silenceMs: 90_000,
     input: z.object({ name: vmName }),
@@ -329,6 +333,7 @@ export const VM_COMMANDS = {
     authority: 'operate',
     where: 'daemon',
     isAudited: true,
+    waitsFor: 'the VM to run on its new host',
     // Its new host may have to be filled first.
     silenceMs: 600_000,
     input: z.lazy(() => z.object({ name: vmName, to: nodeId.optional() })),
@@ -339,6 +344,7 @@ export const VM_COMMANDS = {
     authority: 'operate',
     where: 'daemon',
     isAudited: true,
+    waitsFor: 'a standby to take over',
     // The lease of the dead host may have to run out, which takes up to 60 s.
     silenceMs: 90_000,
     input: z.object({ name: vmName }),
@@ -349,6 +355,7 @@ export const VM_COMMANDS = {
     authority: 'operate',
     where: 'daemon',
     isAudited: true,
+    waitsFor: 'the memory of the VM to be compared',
     // At each checkpoint the host and its standbys read all of the guest's memory.
     silenceMs: 3_600_000,
     input: z.lazy(() =>

@@ -89,6 +89,7 @@ export function describeVm(
         ...(definition.disk && { disk: definition.disk }),
         protectedBy: protectedBy.length,
         hosts: hosts.length,
+        away: awayOf(missing, active, candidates),
         keeperCount,
         pair,
         // One that would have booted again was asked to end.
@@ -126,6 +127,16 @@ export function backupsIn({ record, active }: VmView): readonly NodeId[] {
 function backupsWithFiles(now: VmView, candidates: readonly KnownHost[]): readonly NodeId[] {
   if (lacksFiles(now.active, candidates)) return []
   return backupsIn(now).filter((node) => !lacksFiles(node, candidates))
+}
+
+/** All of `missing` if none is reached. A node that has not heard of the active cannot tell. */
+function awayOf(
+  missing: readonly NodeId[],
+  active: NodeId | undefined,
+  reached: readonly KnownHost[],
+): readonly NodeId[] {
+  const isReached = (one: NodeId | undefined): boolean => reached.some(({ node }) => node === one)
+  return isReached(active) && !missing.some(isReached) ? missing : []
 }
 
 /** Nodes that cannot go on with a VM, and why. */
@@ -175,6 +186,8 @@ function messageOf(
     readonly survive: VmDefinition['survive']
     readonly protectedBy: number
     readonly hosts: number
+    /** The missing backups, if none of them is reached. */
+    readonly away: readonly NodeId[]
     readonly keeperCount: number
     readonly pair: VmsPart['pair']
     readonly lastLines: readonly string[] | undefined
@@ -206,6 +219,10 @@ function messageOf(
         return vm.protectedBy === 0 ? `runs without a backup: ${wanted}` : wanted
       }
       if (isHeld) return waits
+      if (vm.away.length > 0) {
+        const away = `${vm.away.join(', ')} cannot be reached`
+        return vm.protectedBy === 0 ? `unprotected: ${away}` : `lacks a backup: ${away}`
+      }
       return vm.protectedBy === 0
         ? 'unprotected: its backup is being filled'
         : 'one more backup is filled'

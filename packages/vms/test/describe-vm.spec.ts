@@ -24,6 +24,17 @@ test.each([
   expect(shown).toMatchObject({ state: 'running', unprotected, protectedBy, message })
 })
 
+test('a backup whose machine is off is not said to be filled', () => {
+  const messageWith = (...reached: NodeId[]): string => {
+    const hosts = reached.map((node) => ({ node, vms: 0, rivals: 0, isGateway: false, cores: 2 }))
+    const vm = { ...db, unprotected: 'continue', hosts: [a, b] } as const
+    const now = runs({ state: 'running', inSync: [] })
+    return describeVm({ keeperCount: 3, gateway: undefined }, vm, now, hosts).message
+  }
+  expect(messageWith(a)).toBe('unprotected: b cannot be reached')
+  expect(messageWith(a, b)).toBe('unprotected: its backup is being filled')
+})
+
 test('a host that does not start is named with why, for as long as it is missed', () => {
   const candidates = [b, c].map((node) => {
     return { node, vms: 0, rivals: 0, isGateway: false, cores: 2, failure: 'no room' }

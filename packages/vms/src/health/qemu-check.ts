@@ -24,10 +24,11 @@ export class QemuCheck {
     if (pid !== undefined) {
       this.#fault.report({
         name: 'qemu-hung',
-        message: `QEMU of VM ${name} hangs (process ${pid}), and no standby has taken over`,
+        message: `QEMU of VM ${name} hangs (process ${pid})`,
         fix:
-          `if it was stopped by a signal, run kill -CONT ${pid}; otherwise run ` +
-          `mycelium vm stop ${name} and mycelium vm start ${name}, which loses its memory`,
+          'wait a few seconds: it is replaced if another host has the VM. If it stays, run ' +
+          `kill -CONT ${pid} there, or else mycelium vm stop ${name} and ` +
+          `mycelium vm start ${name}, which loses its memory`,
       })
     }
     const isThere = state?.role === 'active' || state?.role === 'backup'
