@@ -77,7 +77,7 @@ export default {
       'The simulator is for tests and simulations; drills use its checker of histories, and its seeds.',
       {
         path: '^packages/(?!simulator/)[^/]+/(?:src|bench|examples)/',
-        pathNot: '^packages/drills/src/drill/(?:linearizable|volume)[.]ts$',
+        pathNot: '^packages/drills/src/drill/(?:linearizable|volume|health/disk-scene)[.]ts$',
       },
       { path: '^packages/simulator/' },
     ),

@@ -17,7 +17,7 @@ export interface Outcome {
 }
 
 /** On a busy machine any command may take so long that it says what it waits for. */
-export function withoutWaiting(stderr: string): string {
+function withoutWaiting(stderr: string): string {
   return stderr.replace(/^waiting for .*\n/m, '')
 }
 

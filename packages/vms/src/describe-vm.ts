@@ -90,8 +90,7 @@ export function describeVm(
         protectedBy: protectedBy.length,
         hosts: hosts.length,
         away: awayOf(missing, active, candidates),
-        keeperCount,
-        pair,
+        ...{ keeperCount, pair },
         // One that would have booted again was asked to end.
         lastLines: definition.restart === 'always' ? undefined : now.record?.lastLines,
         wanted: wantedBy(definition),

@@ -27,7 +27,7 @@ test.each([
 test('a backup whose machine is off is not said to be filled', () => {
   const messageWith = (...reached: NodeId[]): string => {
     const hosts = reached.map((node) => ({ node, vms: 0, rivals: 0, isGateway: false, cores: 2 }))
-    const vm = { ...db, unprotected: 'continue', hosts: [a, b] } as const
+    const vm = { ...db, unprotected: 'continue' as const, hosts: [a, b] }
     const now = runs({ state: 'running', inSync: [] })
     return describeVm({ keeperCount: 3, gateway: undefined }, vm, now, hosts).message
   }

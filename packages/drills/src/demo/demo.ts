@@ -194,6 +194,7 @@ export class Demo implements AsyncDisposable {
       case 'applied':
       case 'backup':
       case 'console':
+      case 'fault':
       case 'in-sync':
       case 'machine':
       case 'moved':

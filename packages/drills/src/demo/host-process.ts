@@ -175,6 +175,7 @@ export class HostProcess {
       case 'lease':
         this.leaseEpoch = event.detail.epoch
         break
+      case 'fault':
       case 'moved':
       case 'output':
       case 'pacing':

@@ -1,21 +1,13 @@
-import type { LeaseView, NodeId } from '@mycelium/interface'
 import { type CheckedCopy, type CheckedRecord, fallbacksOf, isAnswering } from '../core/findings.ts'
 import type { WaitReason } from '../core/owner-state.ts'
-import { type CopyState, decodeRecord, isInSync, type VolumeRecord } from '../core/record.ts'
+import { type CopyState, isInSync } from '../core/record.ts'
 import type { Answer } from './calls.ts'
 import type { VolumeView } from './commands.ts'
 import type { VolumeDefinition } from './definition.ts'
 import { countInSync } from './metrics.ts'
 import type { ReplicaChecks } from './replica-checks.ts'
 import { renderBehind, renderSize } from './sizes.ts'
-
-/** What the lease of a volume says. */
-export interface Standing {
-  /** None while it is being made or deleted. */
-  readonly record: VolumeRecord | undefined
-  readonly holder: NodeId | undefined
-  readonly version: bigint
-}
+import type { Standing } from './standing.ts'
 
 type Facts = Omit<VolumeView, 'state' | 'message'>
 
@@ -31,12 +23,6 @@ const TROUBLES: Readonly<Record<CopyState, readonly string[]>> = {
   full: ['a disk is full'],
   failed: ['a disk has failed'],
 }
-
-export const standingOf = ({ record, holder, version }: LeaseView): Standing => ({
-  version,
-  record: record.length === 0 ? undefined : decodeRecord(record),
-  holder,
-})
 
 export function describeVolume(
   { name, id, copies, dataClass, keys, allow, belongsTo, scrub }: VolumeDefinition,

@@ -6,7 +6,7 @@ import { leaseNameOf } from '../volume-leases.ts'
 import type { Answer, Calls, Errand } from './calls.ts'
 import type { VolumeDefinition } from './definition.ts'
 import type { Definitions } from './definitions.ts'
-import { type Standing, standingOf } from './describe-volume.ts'
+import { type Standing, standingOf } from './standing.ts'
 import type { AttachOptions } from './volumes.ts'
 
 const AGAIN_MS = 500

@@ -4,13 +4,25 @@ import type { NodeId } from '@mycelium/interface'
 import { acceptLoss } from '../core/accept-loss.ts'
 import { type CheckedCopy, type CheckedRecord, fallbacksOf, isAnswering } from '../core/findings.ts'
 import { encodeRecord, isInSync } from '../core/record.ts'
+import type { EmbeddedEngine } from '../embedded-engine.ts'
 import { giveUp } from '../volume-leases.ts'
 import type { VolumeDefinition } from './definition.ts'
-import type { DeskDeps } from './desk.ts'
+import type { Definitions } from './definitions.ts'
+import type { Holders } from './holders.ts'
+import type { Members } from './members.ts'
+import type { ReplicaChecks } from './replica-checks.ts'
+
+interface LossDeps {
+  readonly engine: EmbeddedEngine
+  readonly definitions: Definitions
+  readonly holders: Holders
+  readonly members: Members
+  readonly replicas: ReplicaChecks
+}
 
 /** Names the data and keys that no other member has, whether the others run now or not. */
 export async function lostWith(
-  { definitions, holders, members, replicas }: DeskDeps,
+  { definitions, holders, members, replicas }: LossDeps,
   node: NodeId,
   signal: AbortSignal,
 ): Promise<string[]> {
@@ -36,7 +48,7 @@ export async function lostWith(
  * @returns that replica, as it was recorded before
  */
 export async function goOnWithStale(
-  { engine, holders, replicas }: DeskDeps,
+  { engine, holders, replicas }: LossDeps,
   { volume, from }: { readonly volume: VolumeDefinition; readonly from: string | undefined },
   signal: AbortSignal,
 ): Promise<CheckedCopy> {
