@@ -15,7 +15,7 @@ import {
   VolumeCorruptError,
   VolumeIoError,
 } from '@mycelium/interface'
-import { type FileVolumeOptions, lendImage } from '@mycelium/volume'
+import { type FileVolumeOptions, isImageTruncated, lendImage } from '@mycelium/volume'
 import { CHUNK_BYTES, readChunk, sumOfChunk } from './chunks.ts'
 import type { CopyHeader, DiskOperation, DiskResult } from './core/copy.ts'
 import { REGION_BYTES } from './core/disk-history.ts'
@@ -256,14 +256,15 @@ async function readCopyHeader(folder: string): Promise<CopyHeader | undefined> {
   return bytes && decodeHeader(path, bytes)
 }
 
-/** Reads the header, and checks that the files are there without which no replica opens. */
+/** Reads the header, and checks that the replica has its files, and that none was cut short. */
 export async function inspectCopy(
   folder: string,
 ): Promise<(CopyHeader & { readonly isComplete: boolean }) | undefined> {
   const header = await readCopyHeader(folder)
   if (header === undefined) return undefined
   const names = await readdir(folder)
-  return { ...header, isComplete: [IMAGE_FILE, ...MARKS_FILES].every((one) => names.includes(one)) }
+  const hasFiles = [IMAGE_FILE, ...MARKS_FILES].every((one) => names.includes(one))
+  return { ...header, isComplete: hasFiles && !(await isImageTruncated(folder)) }
 }
 
 function decodeHeader(path: string, bytes: Buffer): CopyHeader {

@@ -9,5 +9,5 @@ export { VolumeFormatError, VolumeLockedError, VolumeNotFoundError } from './err
 export type { VolumeWriter } from './file-volume.ts'
 export { findDamage } from './find-damage.ts'
 export type { ImageLoan } from './image-loan.ts'
-export { lendImage, openFileVolume } from './open-file-volume.ts'
+export { isImageTruncated, lendImage, openFileVolume } from './open-file-volume.ts'
 export type { FileVolumeOptions } from './open-file-volume.ts'

@@ -1,4 +1,4 @@
-import { access, type FileHandle } from 'node:fs/promises'
+import { access, type FileHandle, stat } from 'node:fs/promises'
 import { basename, join } from 'node:path'
 import {
   createWholeFile,
@@ -10,7 +10,7 @@ import {
 } from '@mycelium/disk'
 import { type BlockVolume, VolumeFencedError } from '@mycelium/interface'
 import { AsyncDisposableStack } from '@mycelium/interface/disposal'
-import { BLOCK_BYTES, REGION_BYTES } from './constants.ts'
+import { BLOCK_BYTES, PAGE_BYTES, REGION_BYTES } from './constants.ts'
 import { VolumeLockedError, VolumeNotFoundError } from './errors.ts'
 import { FileVolume, type FileVolumeInit, type VolumeWriter } from './file-volume.ts'
 import type { ImageLoan } from './image-loan.ts'
@@ -63,6 +63,17 @@ export async function lendImage(volume: BlockVolume): Promise<ImageLoan> {
   const loan = volume instanceof FileVolume ? await volume.lend() : undefined
   if (loan === undefined) throw new TypeError(`volume must be one of files, got ${volume.id}`)
   return loan
+}
+
+/**
+ * Whether the image in a folder ends before a region of 4 MiB that was written, as after a
+ * truncation. It reads no block, and the volume may be open. Rejects as `stat` does for the image.
+ */
+export async function isImageTruncated(folder: string): Promise<boolean> {
+  // The sums come first, because the image of an open volume may grow and be written meanwhile.
+  const sums = await stat(join(folder, SUMS)).catch(() => ({ size: 0 }))
+  const image = await stat(join(folder, IMAGE))
+  return Math.ceil(sums.size / PAGE_BYTES) > Math.ceil(image.size / REGION_BYTES)
 }
 
 /** All that a {@link FileVolume} is made of. */

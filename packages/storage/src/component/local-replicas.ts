@@ -9,7 +9,7 @@ import { HUNG_MS } from './faults.ts'
 import { copiesFolderOf, listCopies } from './places.ts'
 import { unlessAborted } from './waiting.ts'
 
-/** The pause between two scans. A scan makes five system calls for each replica. */
+/** The pause between two scans. A scan makes seven system calls for each replica. */
 const SCAN_INTERVAL_MS = 2_500
 /** The unit of `blocks` in stat(2). */
 const STAT_BLOCK_BYTES = 512

@@ -1,5 +1,13 @@
 import { randomBytes } from 'node:crypto'
-import { chmodSync, readFileSync, renameSync, rmSync, statfsSync, writeFileSync } from 'node:fs'
+import {
+  chmodSync,
+  readFileSync,
+  renameSync,
+  rmSync,
+  statfsSync,
+  truncateSync,
+  writeFileSync,
+} from 'node:fs'
 import { join } from 'node:path'
 import { describe, test } from 'vitest'
 import { holds } from '../storage-kit.ts'
@@ -41,6 +49,13 @@ describe.concurrent('a missing replica', () => {
       expect([imageOf(pair.bob, data).equals(data), pair.ann.faults]).toEqual([true, ''])
     },
   )
+
+  test('is refilled when its image was truncated', async ({ expect }) => {
+    await using pair = await startPair(data)
+    truncateSync(join(pair.bob.replica, 'image'))
+    await eventually(() => expect(pair.bob.faults).toBe(REFILLED))
+    expect(imageOf(pair.bob, data).equals(data)).toBe(true)
+  })
 
   test.for(['ann', 'bob'] as const)(
     'of %s is refilled while ann has the volume open',
