@@ -9,7 +9,7 @@ import type { KeptPlaces } from './places/kept-places.ts'
 import { PrimaryPart } from './primary-part.ts'
 import { ServiceDirectory } from './service-directory.ts'
 import type { StateConfig } from './settings.ts'
-import { faultsOf, logFaultOf } from './state-faults.ts'
+import { faultsOf, logFaultOf, warningsOf } from './state-faults.ts'
 import { askState, failureInWords } from './state-trouble.ts'
 import type { STATE_COMMANDS } from './commands.ts'
 
@@ -51,7 +51,8 @@ export function createState(
     refresh: async () => await primary.checkPlace?.(),
     status: () => {
       const status = primary.status()
-      return { fields: { primary: primaryStatusOf(status) }, summary: status.message }
+      const fields = { primary: primaryStatusOf(status) }
+      return { fields, summary: status.message, warnings: warningsOf(status) }
     },
     management: {
       isSelfSufficient: () => primary.status().isLeader,

@@ -1,10 +1,14 @@
 /** What this node has found wrong with its own part of the shared state. */
-import { diskFault, type Fault } from '@mycelium/component'
+import { type ComponentStatus, diskFault, type Fault } from '@mycelium/component'
 import type { NodeId } from '@mycelium/interface'
 import type { PairLimit } from '../core/pair-standing.ts'
 import { limitWords } from '../core/status-words.ts'
 import type { PrimaryStatus } from '../primary-status.ts'
 import { failureInWords } from './state-trouble.ts'
+import { FREE_STATE } from './words.ts'
+
+/** From this share of its quota on, the shared state is nearly full. */
+const NEARLY_FULL = 0.9
 
 const LOG_MISSING: Fault = {
   ...diskFault('emptied'),
@@ -32,6 +36,14 @@ export function faultsOf(status: PrimaryStatus, self: NodeId): readonly Fault[] 
 export function logFaultOf({ logFault }: PrimaryStatus): Fault | undefined {
   if (logFault === undefined) return undefined
   return logFault === 'hung' ? diskFault('hung') : LOG_MISSING
+}
+
+/** The quota is no fault of one machine: every keeper sees it, and warns of it itself. */
+export function warningsOf({ view }: PrimaryStatus): NonNullable<ComponentStatus['warnings']> {
+  if (view === undefined || view.stateBytes < NEARLY_FULL * view.quotaBytes) return []
+  const percent = Math.round((100 * view.stateBytes) / view.quotaBytes)
+  const message = `the shared state is ${percent} % full; at 100 % it takes nothing new`
+  return [{ name: 'state-full', message, fix: FREE_STATE }]
 }
 
 function failureOf({ error }: PrimaryStatus): Fault | undefined {

@@ -7,6 +7,8 @@ import {
   type Words,
 } from '@mycelium/component'
 
+export const FREE_STATE = 'delete keys that you no longer need, with mycelium kv del'
+
 export const remedyOfState: RemedyOf = (error) => {
   switch (codeOf(error)) {
     case 'ERR_RAFT_LOG_CORRUPT':
@@ -16,6 +18,10 @@ export const remedyOfState: RemedyOf = (error) => {
         'no majority, stop one of them for kv restore --from-disk there, or this one for ' +
         'mycelium kv restore FILE'
       )
+    case 'ERR_KV_FULL':
+      return FREE_STATE
+    case 'ERR_LEASE_UNAVAILABLE':
+      return 'see mycelium status; after kv restore, wait a minute until leases are granted again'
     case 'ERR_RAFT_LOG_FOREIGN':
       return 'move it out of its folder'
     case 'ERR_RAFT_LOG_VERSION':

@@ -1,7 +1,7 @@
 import { constants } from 'node:os'
 import type { NodeId } from '@mycelium/interface'
 import { expect, it } from 'vitest'
-import { faultsOf } from '../../src/component/state-faults.ts'
+import { faultsOf, warningsOf } from '../../src/component/state-faults.ts'
 import type { PrimaryStatus } from '../../src/primary-status.ts'
 
 const [SELF, OTHER] = ['self', 'other'] as [NodeId, NodeId]
@@ -25,6 +25,13 @@ it('a failed log has its cause and its remedy', () => {
       fix: 'make room on the disk, and start the node again',
     },
   ])
+})
+
+it('a state that is nearly full has a warning', () => {
+  const at = (stateBytes: number) =>
+    warningsOf({ view: { stateBytes, quotaBytes: 100 } } as PrimaryStatus)
+  expect(at(89)).toEqual([])
+  expect(at(90)).toMatchObject([{ name: 'state-full', message: expect.stringContaining('90 %') }])
 })
 
 it('a lost witness is reported by the machine that has lost it', () => {
