@@ -22,6 +22,7 @@ const COMMANDS: Readonly<Record<string, boolean>> = {
   'drill failover': true,
   'drill volume': false,
   'drill project': true,
+  'drill health': true,
 }
 
 let folder: string
