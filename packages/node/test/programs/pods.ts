@@ -66,8 +66,13 @@ const [near, far] = [
   placeBehind(farRouter, farHome, '192.168.1'),
 ]
 const ann = new DrillNode({ name: 'ann', place: open, folder, signal, args })
-const bob = new DrillNode({ name: 'bob', place: near, folder, signal })
-const cat = new DrillNode({ name: 'cat', place: far, folder, signal })
+/** The volume's only replica must lie on ann, because the test kills the daemon of bob. */
+const withoutReplicas = (place: Place): Place => ({
+  ...place,
+  prefix: [...place.prefix, 'env', 'MYCELIUM_VOLUME_COPIES=false'],
+})
+const bob = new DrillNode({ name: 'bob', place: withoutReplicas(near), folder, signal })
+const cat = new DrillNode({ name: 'cat', place: withoutReplicas(far), folder, signal })
 const nodes = [ann, bob, cat]
 const formation = new Formation({ signal, progress: say }, { nodes, slack: 1 })
 const [atAnn, atBob] = ['ann', 'bob'].map(
