@@ -145,6 +145,9 @@ bool TlsStream::Handshake() {
   if (has_ended_) return Fail("the connection was closed in its handshake");
   if (!Flush() || !is_done) return false;
   is_open_ = true;
+  // The handshake reads whether or not the socket was reported as readable. It may have taken the
+  // peer's first records from the socket with its last one, and epoll will not report those.
+  can_read_ = true;
   Opened opened;
   const SslPtr<X509> certificate(SSL_get1_peer_certificate(ssl_.get()));
   const int bytes = certificate == nullptr ? 0 : i2d_X509(certificate.get(), nullptr);
