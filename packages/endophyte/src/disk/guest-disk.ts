@@ -40,6 +40,8 @@ export class GuestDisk {
   #server: NbdServer | undefined
   /** Whether backups have all that was written; nothing: there are none. */
   #isReleased: () => boolean | undefined = () => undefined
+  /** The write of the state that marks the disk as used. It never rejects. */
+  #marking: Promise<void> | undefined
   #closing: Promise<void> | undefined
 
   constructor(init: DiskInit, openFolder: typeof DiskFolder.open = (one) => DiskFolder.open(one)) {
@@ -148,7 +150,7 @@ export class GuestDisk {
     this.#isReleased = () =>
       commit.isHeld ? current.after(commit.releasedEpoch)?.count === 0 : undefined
     const ready = folder.use(fencing)
-    ready.catch(broken)
+    this.#marking = ready.catch(broken)
     served.use(ready.then(() => user))
     return new DiskSource(served, past ? [past, current] : [current])
   }
@@ -162,6 +164,8 @@ export class GuestDisk {
     await this.#opening?.catch(() => {})
     this.#served?.end(new DiskError('the disk is closed'))
     await this.#server?.stop()
+    // Once the folder is unlocked, its state may belong to another host process.
+    await this.#marking
     await this.#folder?.[Symbol.asyncDispose]()
   }
 
