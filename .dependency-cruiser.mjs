@@ -119,6 +119,12 @@ export default {
       { path: '^packages/', pathNot: '^packages/$1/', dependencyTypes: ['local'] },
     ),
     rule(
+      'package-not-to-scripts',
+      'Code that tests and benchmarks share belongs in test-support/.',
+      { path: '^packages/' },
+      { path: '^scripts/' },
+    ),
+    rule(
       'src-not-to-test',
       'Sources do not know their tests.',
       { path: '^packages/[^/]+/src/' },

@@ -134,6 +134,9 @@ importers:
       '@mycelium/simulator':
         specifier: workspace:^
         version: link:../simulator
+      '@mycelium/test-support':
+        specifier: workspace:^
+        version: link:../../test-support
       zod:
         specifier: 4.6.7
         version: 4.6.7
@@ -260,6 +263,9 @@ importers:
       '@mycelium/simulator':
         specifier: workspace:^
         version: link:../simulator
+      '@mycelium/test-support':
+        specifier: workspace:^
+        version: link:../../test-support
       fast-check:
         specifier: 4.10.2
         version: 4.10.2
@@ -307,6 +313,9 @@ importers:
       '@mycelium/component':
         specifier: workspace:^
         version: link:../component
+      '@mycelium/test-support':
+        specifier: workspace:^
+        version: link:../../test-support
       etcd3:
         specifier: 1.1.2
         version: 1.1.2
@@ -449,6 +458,9 @@ importers:
       '@mycelium/simulator':
         specifier: workspace:^
         version: link:../simulator
+      '@mycelium/test-support':
+        specifier: workspace:^
+        version: link:../../test-support
       '@noble/curves':
         specifier: 2.4.0
         version: 2.4.0
@@ -514,6 +526,9 @@ importers:
       '@mycelium/spores':
         specifier: workspace:^
         version: link:../spores
+      '@mycelium/test-support':
+        specifier: workspace:^
+        version: link:../../test-support
       '@mycelium/vms':
         specifier: workspace:^
         version: link:../vms
@@ -555,6 +570,9 @@ importers:
         specifier: workspace:^
         version: link:../volume
     devDependencies:
+      '@mycelium/test-support':
+        specifier: workspace:^
+        version: link:../../test-support
       fast-check:
         specifier: 4.10.2
         version: 4.10.2
@@ -636,6 +654,9 @@ importers:
       '@mycelium/tasks':
         specifier: workspace:^
         version: link:../tasks
+      '@mycelium/test-support':
+        specifier: workspace:^
+        version: link:../../test-support
       '@mycelium/vms':
         specifier: workspace:^
         version: link:../vms
@@ -676,6 +697,9 @@ importers:
       '@mycelium/simulator':
         specifier: workspace:^
         version: link:../simulator
+      '@mycelium/test-support':
+        specifier: workspace:^
+        version: link:../../test-support
       fast-check:
         specifier: 4.10.2
         version: 4.10.2
@@ -695,6 +719,9 @@ importers:
       '@mycelium/simulator':
         specifier: workspace:^
         version: link:../simulator
+      '@mycelium/test-support':
+        specifier: workspace:^
+        version: link:../../test-support
       fast-check:
         specifier: 4.10.2
         version: 4.10.2
@@ -720,6 +747,9 @@ importers:
       '@mycelium/simulator':
         specifier: workspace:^
         version: link:../simulator
+      '@mycelium/test-support':
+        specifier: workspace:^
+        version: link:../../test-support
       '@types/ws':
         specifier: 8.18.2
         version: 8.18.2
@@ -760,6 +790,9 @@ importers:
       '@mycelium/simulator':
         specifier: workspace:^
         version: link:../simulator
+      '@mycelium/test-support':
+        specifier: workspace:^
+        version: link:../../test-support
       commander:
         specifier: 15.1.0
         version: 15.1.0
@@ -803,6 +836,9 @@ importers:
       '@mycelium/spores':
         specifier: workspace:^
         version: link:../spores
+      '@mycelium/test-support':
+        specifier: workspace:^
+        version: link:../../test-support
       fast-check:
         specifier: 4.10.2
         version: 4.10.2
@@ -902,6 +938,9 @@ importers:
         specifier: workspace:^
         version: link:../interface
     devDependencies:
+      '@mycelium/test-support':
+        specifier: workspace:^
+        version: link:../../test-support
       fast-check:
         specifier: 4.10.2
         version: 4.10.2
@@ -971,6 +1010,8 @@ importers:
       vitest:
         specifier: 5.1.0
         version: 5.1.0(@types/node@22.18.13)(@vitest/coverage-v8@5.1.0)(vite@8.3.8(@types/node@22.18.13)(esbuild@0.28.2)(jiti@2.7.0)(yaml@2.9.1))
+
+  test-support: {}
 
 packages:
 

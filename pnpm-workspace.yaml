@@ -1,4 +1,4 @@
-packages: ['packages/*', native, scripts]
+packages: ['packages/*', native, scripts, test-support]
 # What git gives to others is the root, and npm installs all that it depends on to build it: hence
 # nothing. The tools of the other manifests are used from the root all the same.
 publicHoistPattern:

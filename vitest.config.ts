@@ -13,11 +13,11 @@ const COMMANDS = 'packages/*/test/**/*.e2e.spec.ts'
 
 /** Those of them that keep two processors busy, have leases of a second, or weigh a process. */
 const ALONE_NAMES =
-  'demo,demo-end,faults,house,kubernetes,loaded,memory-drill,pair,survive-disk,volume-drill'
+  'demo,demo-end,faults,lan,kubernetes,loaded,memory-drill,pair,survive-disk,volume-drill'
 const ALONE = `packages/*/test/{${ALONE_NAMES}}.e2e.spec.ts`
 
-const SEEDS = 'scripts/property-seed-setup.ts'
-const SET_UP = [SEEDS, 'scripts/child-coverage-setup.ts']
+const SEEDS = 'scripts/ci/property-seed-setup.ts'
+const SET_UP = [SEEDS, 'scripts/ci/child-coverage-setup.ts']
 
 /** Bound on one test of real processes: a guest under emulation boots in seconds, not minutes. */
 const SYSTEM_TEST_TIMEOUT_MS = 120_000
@@ -73,8 +73,8 @@ const inParallel = (maxWorkers: number, groupOrder: number) => {
 
 export default defineConfig({
   test: {
-    globalSetup: ['scripts/end-with-parent.ts'],
-    reporters: ['default', './scripts/vitest-last-line.ts'],
+    globalSetup: ['scripts/ci/end-with-parent.ts'],
+    reporters: ['default', './scripts/ci/vitest-last-line.ts'],
     sequence: { sequencer: LongFirst },
     projects: [
       {

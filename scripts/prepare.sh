@@ -8,4 +8,4 @@ case ${npm_config_user_agent-} in pnpm/*) exit ;; esac
 # overwrite what it reads (npm/cli#6984). The variable tells such a clone from a checkout.
 link=${npm_config_global_prefix-}/lib/node_modules/mycelium
 if [ -n "${_PACOTE_NO_PREPARE_-}" ] && [ -L "$link" ]; then rm "$link" && mkdir "$link"; fi
-exec sh "${0%/*}/with-node.sh" --only-node scripts/take-node.ts
+exec sh "${0%/*}/with-node.sh" --only-node scripts/build/take-node.ts

@@ -3,7 +3,7 @@ import { globSync } from 'node:fs'
 import { join } from 'node:path'
 import { parseArgs } from 'node:util'
 import { runSeeds, type Simulation } from '../packages/simulator/src/index.ts'
-import { argumentFault, root } from './system.ts'
+import { argumentFault, root } from '../test-support/system.ts'
 
 const EXIT_FAILED = 1
 const EXIT_USAGE = 2

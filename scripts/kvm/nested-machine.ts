@@ -7,7 +7,7 @@ import { existsSync, mkdirSync, renameSync, rmSync, symlinkSync } from 'node:fs'
 import { copyFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { createInterface } from 'node:readline'
-import { root, runTool } from '../system.ts'
+import { root, runTool } from '../../test-support/system.ts'
 import type { System } from './systems.ts'
 
 const PACKAGES = 'systemd-sysv,udev,dbus,kmod,linux-image-amd64,qemu-system-x86,iproute2,libatomic1'
@@ -50,7 +50,7 @@ export function installDebian(suite: System['suite']): Debian {
   console.log(`# installing Debian ${suite}`)
   rmSync(base, { recursive: true, force: true })
   mkdirSync(base, { recursive: true })
-  runTool('unshare', ['--mount', 'sh', 'scripts/debian-root.sh', base, PACKAGES, suite])
+  runTool('unshare', ['--mount', 'sh', 'scripts/kvm/debian-root.sh', base, PACKAGES, suite])
   writeFileSync(join(base, 'etc/systemd/system/kvm-test.service'), UNIT)
   symlinkSync('/opt/qemu-without-vme', join(base, 'usr/local/bin/qemu-system-x86_64'))
   copyFileSync(join(base, 'vmlinuz'), debian.kernel)
@@ -78,7 +78,7 @@ export function boot(init: BootInit): AsyncIterable<string> {
   const emulator = join(CACHE, 'qemu')
   const workaround = join(directory, 'inject-once.so')
   // QEMU 7.2 lacks the symbols that the workaround needs.
-  runTool(process.execPath, ['scripts/fetch-qemu.ts', emulator])
+  runTool(process.execPath, ['test-support/fetch-qemu.ts', emulator])
   runTool('gcc', [
     '-O2',
     '-shared',

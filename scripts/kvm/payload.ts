@@ -3,7 +3,7 @@ import { copyFileSync, cpSync, mkdirSync, writeFileSync } from 'node:fs'
 import { basename, dirname, join } from 'node:path'
 import { build } from 'rolldown'
 import { prepareGuestImage } from '../../packages/images/src/index.ts'
-import { root, runTool } from '../system.ts'
+import { root, runTool } from '../../test-support/system.ts'
 import type { Plan } from './systems.ts'
 
 const PROGRAMS = join(import.meta.dirname, 'programs')

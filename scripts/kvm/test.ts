@@ -8,7 +8,7 @@
 import { mkdirSync, mkdtempSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { parseArgs } from 'node:util'
-import { argumentFault } from '../system.ts'
+import { argumentFault } from '../../test-support/system.ts'
 import { describeScanCosts } from './inside/tracking.ts'
 import { boot, CACHE, installDebian } from './nested-machine.ts'
 import { assemblePageToucher, makePayload } from './payload.ts'

@@ -1,4 +1,4 @@
-// What the core of an owner lends while all is well (packages/storage/src/core/mandate.ts): to
+// What the core of an owner lends while all is well (packages/storage/src/core/delegation.ts): to
 // number writes, send them to all copies, and answer when all have them. It decides nothing: at the
 // first refusal, or when its time is over, it stops, and its state is the account for the core.
 #pragma once

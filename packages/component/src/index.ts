@@ -6,7 +6,7 @@
 export type { Act, Action, AddCommand, CommandContext } from './cli/context.ts'
 export { isAnswering } from './client/answering.ts'
 export { ask, askCommand, type AskOptions, type HttpAnswer } from './client/ask.ts'
-export { type Client, type ClientInit, clientOf, type Offline } from './client/carry-out.ts'
+export { type Client, type ClientInit, clientOf, type Offline } from './client/client.ts'
 export { EXIT_CODE_STATUSES, type Failure, RemoteError } from './client/remote-error.ts'
 export { type ClientRequest, onRequest } from './client/requests.ts'
 export type {

@@ -7,7 +7,7 @@ import { once } from 'node:events'
 import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { median, spread } from '../../../scripts/statistics.ts'
+import { median, spread } from '@mycelium/test-support/statistics'
 import { foundLog } from '../src/index.ts'
 import type { Card, Orders } from './consensus/member.ts'
 

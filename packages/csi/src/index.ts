@@ -19,7 +19,7 @@ export type {
 } from './core/objects.ts'
 export type { KubeletInit, NodePlugin, Provisioner } from './driver-types.ts'
 export type { KubernetesApi } from './kubernetes-api.ts'
-export type { VolumeWish } from './core/wish.ts'
+export type { VolumeWish } from './core/volume-request.ts'
 export type { MountsInit } from './mounts.ts'
 export type { NodePluginInit } from './node-plugin.ts'
 export type { ProvisionerDeps } from './provisioner.ts'

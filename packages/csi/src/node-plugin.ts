@@ -11,7 +11,7 @@ import type { KubeletInit, NodePlugin } from './driver-types.ts'
 import { Nothing, Registered, Registration } from './messages.ts'
 import { Mounts, type MountsInit } from './mounts.ts'
 import { nodeService } from './node-service.ts'
-import { Turns } from './turns.ts'
+import { KeyedMutex } from './keyed-mutex.ts'
 
 export interface NodePluginInit extends KubeletInit, MountsInit {}
 
@@ -25,7 +25,7 @@ export class KubeletPlugin implements NodePlugin {
   /** The kubelet calls every socket that appears in its folder. */
   readonly #registration: string
   readonly #serial = new Serial()
-  readonly #turns = new Turns()
+  readonly #turns = new KeyedMutex()
   #servers: AsyncDisposableStack | undefined
   #trouble: string | undefined = 'it is stopped'
 

@@ -4,7 +4,7 @@ import { GrpcError, type Methods, type ReadOf, unary } from '@mycelium/grpc'
 import { DRIVER } from './constants.ts'
 import * as csi from './messages.ts'
 import { deviceAt, type Mounts, sizeOf, type Staging } from './mounts.ts'
-import type { Turns } from './turns.ts'
+import type { KeyedMutex } from './keyed-mutex.ts'
 
 const invalid = (why: string): GrpcError => new GrpcError('INVALID_ARGUMENT', why)
 
@@ -50,7 +50,7 @@ async function expand(request: ReadOf<typeof csi.Expand>): Promise<ReadOf<typeof
   throw new GrpcError('FAILED_PRECONDITION', 'the file system grows when its pod starts anew')
 }
 
-export function nodeService(mounts: Mounts, turns: Turns, nodeName: string): Methods {
+export function nodeService(mounts: Mounts, turns: KeyedMutex, nodeName: string): Methods {
   /** A call whose caller has given up by then is dropped. */
   const inTurn = async (name: string, signal: AbortSignal, work: () => Promise<void>) => {
     if (!/^[a-z\d][a-z\d-]*$/.test(name))

@@ -1,5 +1,5 @@
 import type { AbortOptions, NodeId } from '@mycelium/interface'
-import type { VolumeWish } from './core/wish.ts'
+import type { VolumeWish } from './core/volume-request.ts'
 
 /** Where a provisioner gets volumes. Each call also resolves if its work was done before. */
 export interface VolumeStore {

@@ -4,7 +4,7 @@
  * which boots and recovers. Each host comes back after its death. It ends with an error if
  * anything that was acknowledged is missing, or a file is damaged.
  */
-import { median, spread } from '../../../scripts/statistics.ts'
+import { median, spread } from '@mycelium/test-support/statistics'
 import { makeNetworkKit, type NetworkHost, whyNoDatabase } from '../test/network/network-kit.ts'
 
 const INTERVAL_MS = 50

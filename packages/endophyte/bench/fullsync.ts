@@ -23,11 +23,11 @@ import {
 } from '@mycelium/ram'
 import { createSystemRandom } from '@mycelium/identity'
 import { createUnixChannels } from '@mycelium/rhizomorph'
-import { median, spread } from '../../../scripts/statistics.ts'
+import { median, spread } from '@mycelium/test-support/statistics'
 import { migrationEnd } from '../src/qemu/migration.ts'
 import type { Qemu } from '../src/qemu/qemu-types.ts'
 import { BARE_PURPOSE, hashOf, startBackup } from './kit/backup.ts'
-import { cpuSecondsOf, ownCpuSeconds } from '../../../scripts/processor-time.ts'
+import { cpuSecondsOf, ownCpuSeconds } from '@mycelium/test-support/cpu-time'
 import {
   boot,
   type Guest,
@@ -57,7 +57,7 @@ const BANDWIDTH_BYTES_PER_S = 100_000_000_000
 const DOWNTIME_MS = 10_000
 
 /** How often the active looks whether the backup lacks little enough, in milliseconds. */
-const LOOK_MS = 5
+const POLL_INTERVAL_MS = 5
 
 /** One way of one variant, over all its samples. */
 interface Samples {
@@ -114,7 +114,7 @@ async function synchronise(primary: RamPrimary, qemu: Qemu): Promise<void> {
     if (status.phase === 'filling' && status.missingPages <= JOIN_PAGES_MAX) {
       await takeEpoch(primary, qemu)
     } else {
-      await new Promise((resolve) => setTimeout(resolve, LOOK_MS))
+      await new Promise((resolve) => setTimeout(resolve, POLL_INTERVAL_MS))
     }
   }
 }

@@ -2,7 +2,7 @@
  * A guest that writes pages all over 512 MiB, in QEMU's own memory with transparent huge pages (as
  * with `--survive disk`), beside the same guest in shared memory. Blocks alternate between the two.
  */
-import { median, spread } from '../../../scripts/statistics.ts'
+import { median, spread } from '@mycelium/test-support/statistics'
 import { boot, type Guest, prepareGuestHost, startGuest, ticksOf } from './kit/guest.ts'
 
 const LOAD = { memoryMebibytes: 512, pagesPerTick: 100_000, tickMs: 1 } as const

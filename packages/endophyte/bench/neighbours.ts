@@ -3,7 +3,7 @@
  * while many clients write to the neighbour, which has a backup and, a moment before or after,
  * none. The neighbour computes either way, so that what differs is its replication.
  */
-import { median, spread } from '../../../scripts/statistics.ts'
+import { median, spread } from '@mycelium/test-support/statistics'
 import type { Child } from '../test/network/child.ts'
 import {
   makeNetworkKit,

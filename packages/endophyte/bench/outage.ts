@@ -8,7 +8,7 @@
  * The floor of that wait, and of a planned move, is QEMU alone: the guest goes on in another one
  * that has its memory already, and no translated code.
  */
-import { median, spread } from '../../../scripts/statistics.ts'
+import { median, spread } from '@mycelium/test-support/statistics'
 import {
   makeNetworkKit,
   type NetworkClient,

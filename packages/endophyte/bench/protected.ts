@@ -7,7 +7,7 @@
  * The floor of an answer is what QEMU alone adds to it: the time to stop and to save its devices.
  */
 import { setTimeout as delay } from 'node:timers/promises'
-import { median, spread } from '../../../scripts/statistics.ts'
+import { median, spread } from '@mycelium/test-support/statistics'
 import type { Child } from '../test/network/child.ts'
 import {
   makeNetworkKit,
@@ -16,7 +16,7 @@ import {
   startProgram,
   whyNoTap,
 } from '../test/network/network-kit.ts'
-import { cpuSecondsOf } from '../../../scripts/processor-time.ts'
+import { cpuSecondsOf } from '@mycelium/test-support/cpu-time'
 import type { BareCommand, BareReport } from './kit/bare-guest.ts'
 import { boot, prepareGuestHost, startGuest } from './kit/guest.ts'
 import type { LoadCommand, LoadReport } from './kit/redis-load.ts'

@@ -24,7 +24,7 @@ export const BUSY_PAUSES = 8
 /** While an epoch is on its way: from look to look at how much waits. Shorter: a guest that writes
  * fast is slowed down sooner. Longer: fewer pages are copied again because they were written again.
  */
-export const LOOK_MS = 50
+export const POLL_INTERVAL_MS = 50
 
 /** Part of the time that looks may take: finding dirty pages costs up to 42 ms per GiB. */
 export const LOOKS_PART_MAX: number = 1 / 8

@@ -8,7 +8,13 @@ import {
   type Pacing,
   type RamPrimary,
 } from '@mycelium/ram'
-import { BUSY_PAUSES, CONVERGE_MS, INTENSITY_STEP, LOOK_MS, LOOKS_PART_MAX } from './constants.ts'
+import {
+  BUSY_PAUSES,
+  CONVERGE_MS,
+  INTENSITY_STEP,
+  POLL_INTERVAL_MS,
+  LOOKS_PART_MAX,
+} from './constants.ts'
 import { Convergence } from './core/convergence.ts'
 import { Quiet } from './core/quiet.ts'
 import type { EndophyteEvents, VmConfig } from './host-types.ts'
@@ -155,14 +161,14 @@ export class GuestPacing {
     const { clock } = this.#deps
     // Where a scan reads all memory, it takes about as long as the last pause.
     const scanMs = comparesContent(primary.tracker.tier) ? this.#pauseMs : 0
-    let lookMs = Math.max(LOOK_MS, scanMs / LOOKS_PART_MAX)
+    let lookMs = Math.max(POLL_INTERVAL_MS, scanMs / LOOKS_PART_MAX)
     for (;;) {
       const standsMs = this.#isStanding ? this.#standsUntil - clock.now() : Infinity
       await sleep(clock, standsMs > 0 ? Math.min(lookMs, standsMs) : lookMs, signal)
       if (signal.aborted) return
       const lookedAt = clock.now()
       await primary.stage()
-      lookMs = Math.max(LOOK_MS, (clock.now() - lookedAt) / LOOKS_PART_MAX)
+      lookMs = Math.max(POLL_INTERVAL_MS, (clock.now() - lookedAt) / LOOKS_PART_MAX)
       await this.#follow(primary)
     }
   }

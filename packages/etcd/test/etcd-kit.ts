@@ -13,8 +13,8 @@ import { Etcd3, type IWatchResponse } from 'etcd3'
 import Long from 'long'
 import protobuf from 'protobufjs'
 import { expect, vi } from 'vitest'
-import { freePorts, MemberProcess } from '../../../scripts/member-process.ts'
-import { STOCK_PROGRAMS } from '../../../scripts/stock-programs.ts'
+import { freePorts, MemberProcess } from '@mycelium/test-support/member-process'
+import { STOCK_PROGRAMS } from '@mycelium/test-support/stock-programs'
 import {
   certifyClient,
   certifyServer,

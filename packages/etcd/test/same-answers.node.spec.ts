@@ -2,7 +2,7 @@
 import { hash } from 'node:crypto'
 import fc from 'fast-check'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
-import { NO_STOCK_PROGRAMS } from '../../../scripts/stock-programs.ts'
+import { NO_STOCK_PROGRAMS } from '@mycelium/test-support/stock-programs'
 import { type Call, CALLS, rpc } from './calls.ts'
 import { Kit, openWatch, type Target } from './etcd-kit.ts'
 

@@ -9,7 +9,7 @@ import {
   type LinksInput,
 } from './core/links.ts'
 import { pingConnection } from './ping.ts'
-import type { TwinPair } from './twins.ts'
+import type { TwinPair } from './duplicate-identity.ts'
 
 export interface ConnectionTableDeps {
   readonly self: NodeId

@@ -3,7 +3,7 @@ import { type Bytes, type NodeId, type Random, TransportRefusedError } from '@my
 import { QUESTIONS_MAX } from './constants.ts'
 import { FabricFrameError } from './errors.ts'
 import { Outbox, type OutboxConfig, type OutboxDeps } from './outbox.ts'
-import { Questions } from './questions.ts'
+import { PendingRequests } from './pending-requests.ts'
 import { encodeFrame, type Frame, isRefusalCode } from './wire.ts'
 
 export type Handler = (
@@ -26,7 +26,7 @@ export interface LaneDeps extends Pick<OutboxDeps, 'connection' | 'open' | 'now'
 
 /** Everything between one transport and one peer that is up. */
 export class Lane {
-  readonly questions: Questions
+  readonly questions: PendingRequests
   readonly #deps: LaneDeps
   readonly #config: LaneConfig
   readonly #outbox: Outbox
@@ -38,7 +38,7 @@ export class Lane {
   constructor(deps: LaneDeps, config: LaneConfig) {
     this.#deps = deps
     this.#config = config
-    this.questions = new Questions(deps.peer, deps.random)
+    this.questions = new PendingRequests(deps.peer, deps.random)
     const onBroken = (stream: Stream): void => this.questions.broken(stream)
     this.#outbox = new Outbox({ ...deps, onBroken }, config)
   }

@@ -24,7 +24,7 @@ import { type PeerClock, PeerClocks } from './peer-clocks.ts'
 import { answerHeartbeats, HEARTBEAT } from './ping.ts'
 import { resolveTransport, type TransportInit } from './transport-config.ts'
 import { type FabricTransport, ProtocolTransport } from './transport.ts'
-import { type TwinPair, Twins, type TwinsFound } from './twins.ts'
+import { type TwinPair, DuplicateIdentities, type TwinsFound } from './duplicate-identity.ts'
 import type { FabricDeps, FabricEvents, FabricService, PeerView } from './types.ts'
 
 const SILENT: Logger = { log: () => {} }
@@ -37,7 +37,7 @@ export abstract class Mesh extends TypedTarget<FabricEvents> implements FabricSe
   readonly #table: ConnectionTable
   readonly #dialler: Dialler
   readonly #life: Life
-  readonly #twins: Twins
+  readonly #twins: DuplicateIdentities
   readonly #clocks: PeerClocks
   readonly #transports = new Map<string, ProtocolTransport>()
   readonly #dropped = new Set<NodeId>()
@@ -52,7 +52,7 @@ export abstract class Mesh extends TypedTarget<FabricEvents> implements FabricSe
     const life = Buffer.from(random.bytes(LIFE_BYTES)).toString('hex')
     this.#life = { name: life, startedAt: clock.now() }
     const found = (twins: TwinsFound): void => this.#found(twins)
-    this.#twins = new Twins({
+    this.#twins = new DuplicateIdentities({
       clock,
       self: this.nodeId,
       privateKey: config.privateKey,

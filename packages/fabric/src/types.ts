@@ -12,7 +12,7 @@ import type { KnownPeer } from './config.ts'
 import type { PeerClock } from './peer-clocks.ts'
 import type { TransportInit } from './transport-config.ts'
 import type { FabricTransport } from './transport.ts'
-import type { TwinsFound } from './twins.ts'
+import type { TwinsFound } from './duplicate-identity.ts'
 
 /** Where they are left out: the system's clock and CSPRNG, and no log. */
 export interface FabricDeps {

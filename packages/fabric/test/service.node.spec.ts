@@ -21,7 +21,7 @@ import {
   lazyTls,
 } from '../src/index.ts'
 import { HEARTBEAT } from '../src/ping.ts'
-import { STAY } from '../src/twins.ts'
+import { STAY } from '../src/duplicate-identity.ts'
 import { encodeFrame } from '../src/wire.ts'
 import { ElasticClock, isUp, meshed, newKey, whenever } from './kit/hosts.ts'
 

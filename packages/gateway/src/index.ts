@@ -19,7 +19,7 @@ export type { GatewayPortStats } from './core/gateway-port.ts'
 export type { RateLimit } from './core/token-bucket.ts'
 export { hasPasst, openPasst } from './passt.ts'
 export { type AdmittedSocket, Firewall, type FirewallInit, type OpenPort } from './core/firewall.ts'
-export { type WayOutInit, withWayOut } from './way-out.ts'
+export { type WayOutInit, withWayOut } from './egress.ts'
 export type {
   LeadPort,
   PasstLine,
@@ -31,12 +31,12 @@ export type {
 } from './passt-types.ts'
 export type { ClaimState } from './core/address-claim.ts'
 export type { HouseLink } from './core/neighbours.ts'
-export type { PublishedPort } from './core/translator.ts'
-export { type Door, type DoorInit, whyNoDoor } from './door.ts'
-export { type DoorSegment, withDoors } from './door-segment.ts'
+export type { PublishedPort } from './core/nat.ts'
+export { type Door, type DoorInit, whyNoDoor } from './virtual-ip.ts'
+export { type DoorSegment, withDoors } from './virtual-ip-segment.ts'
 export { PASST_GID, VMS_MAX } from './constants.ts'
 export { type NameServiceInit, withNames } from './name-service.ts'
-export { type StandInSegment, withStandIn } from './stand-in.ts'
+export { type StandInSegment, withStandIn } from './proxy-arp.ts'
 export {
   AddonMissingError,
   GatewayMessageError,

@@ -3,7 +3,7 @@ import { cutOff, failureOf, isQuestion } from './core/dns-message.ts'
 import { isTo, parseIpv4, parseMac } from './core/ethernet.ts'
 import { passingFrames, selectFrames } from './core/frame-batch.ts'
 import { type Datagram, datagramFrame, PAYLOAD_BYTES_MAX, readDatagram } from './core/udp-frame.ts'
-import type { StandInSegment } from './stand-in.ts'
+import type { StandInSegment } from './proxy-arp.ts'
 
 const DNS_PORT = 53
 /** Of all guests, under way: more are dropped, and asked again by whoever asked. */

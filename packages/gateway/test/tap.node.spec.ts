@@ -101,7 +101,7 @@ describe.skipIf(why !== '')(`a TAP interface${why}`, () => {
 describe.skipIf(why !== '')(`a door${why}`, () => {
   it('leads from a free address to published ports, as long as its lease lasts', ({ skip }) => {
     skip(run('ip', '-V').status !== 0, 'needs ip(8)')
-    const ran = runProgram('door')
+    const ran = runProgram('virtual-ip')
     expect(ran.status, ran.stdout + ran.stderr).toBe(0)
   })
 })

@@ -4,7 +4,7 @@
  */
 import { createPublicKey, verify as nodeVerify, type KeyObject } from 'node:crypto'
 import { ed25519 } from '@noble/curves/ed25519.js'
-import { median, spread } from '../../../scripts/statistics.ts'
+import { median, spread } from '@mycelium/test-support/statistics'
 import {
   createCrypto,
   createNetworkState,

@@ -10,7 +10,7 @@ import { encodeCertificate } from './core/certificate.ts'
 import { encodeEnvelope, signEnvelope } from './core/envelope.ts'
 import { encodeFact, isCoSigned } from './core/facts.ts'
 import { encodeKeyRotation } from './core/key-chain.ts'
-import { allowsFact } from './core/mandate.ts'
+import { allowsFact } from './core/quorum-policy.ts'
 import type {
   Certificate,
   Crypto,

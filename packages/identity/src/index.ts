@@ -51,7 +51,7 @@ export {
 } from './core/genesis.ts'
 export { networkIdOf, nodeIdOf, publicKeyIn, publicKeyOf } from './core/ids.ts'
 export { decodeKeyRotation, encodeKeyRotation } from './core/key-chain.ts'
-export { type Act, type Mandate, permitOf } from './core/mandate.ts'
+export { type Act, type Mandate, permitOf } from './core/quorum-policy.ts'
 export type { Mandated } from './mandated.ts'
 export { decodeToken, encodeToken } from './core/token.ts'
 export { createCrypto, createSigner } from './crypto.ts'

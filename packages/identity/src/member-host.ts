@@ -16,7 +16,7 @@ import { nodeIdOf } from './core/ids.ts'
 import { nodeRotationBody } from './core/transcript.ts'
 import type { Certificate, Crypto, RefusalReason, TrustSource } from './core/model.ts'
 import type { ServiceMessage, ServiceRequest } from './core/service-messages.ts'
-import { createTries } from './core/tries.ts'
+import { createAuthThrottle } from './core/auth-throttle.ts'
 import type { PeerAddresses, Welcome } from './core/welcome.ts'
 import { NotMemberError, ThresholdError } from './errors.ts'
 import { unixSecondsOf } from './handshake-run.ts'
@@ -72,7 +72,7 @@ const OBJECTORS_MAX = 1_024
 export class MemberHost implements HandshakeHost, ServiceHost {
   joining: Joining | undefined
   readonly #deps: MemberHostDeps
-  readonly #tries = createTries()
+  readonly #tries = createAuthThrottle()
   /** Nodes that said that they leave, and until when their connection may stand for the answer. */
   readonly #leaving = new Map<NodeId, number>()
   /** Peers that said at our last call that our certificate has not begun. */

@@ -12,9 +12,9 @@ import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { AsyncDisposableStack } from '@mycelium/interface/disposal'
 import { openFileVolume } from '@mycelium/volume'
-import { fio } from '../../../scripts/fio.ts'
-import { median, spread } from '../../../scripts/statistics.ts'
-import { missingTools } from '../../../scripts/system.ts'
+import { fio } from '@mycelium/test-support/fio'
+import { median, spread } from '@mycelium/test-support/statistics'
+import { missingTools } from '@mycelium/test-support/system'
 import { createNbdServer } from '../src/index.ts'
 
 const SAMPLES = 7

@@ -9,7 +9,7 @@ import { promisify } from 'node:util'
 import type { BlockVolume } from '@mycelium/interface'
 import { findDamage, openFileVolume } from '@mycelium/volume'
 import { afterEach, beforeEach, describe, test } from 'vitest'
-import { missingTools } from '../../../scripts/system.ts'
+import { missingTools } from '@mycelium/test-support/system'
 import { createNbdServer, type NbdServer } from '../src/index.ts'
 
 const MIB = 2 ** 20

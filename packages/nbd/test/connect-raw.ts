@@ -1,5 +1,5 @@
 import { duplexPair } from 'node:stream'
-import { RawClient } from '../../../scripts/raw-nbd-client.ts'
+import { RawClient } from '@mycelium/test-support/raw-nbd-client'
 import type { NbdServer } from '../src/index.ts'
 
 /** Connects to a server in this process. */

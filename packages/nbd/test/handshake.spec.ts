@@ -4,7 +4,7 @@ import { createMemoryDisk } from '@mycelium/interface/testing'
 import { afterEach, beforeEach, describe, test, vi } from 'vitest'
 import { EXPORTS_MAX, OPTION_BYTES_MAX } from '../src/constants.ts'
 import { createNbdServer, type NbdExport, type NbdServer } from '../src/index.ts'
-import { contextData, infoData, type RawClient, u32 } from '../../../scripts/raw-nbd-client.ts'
+import { contextData, infoData, type RawClient, u32 } from '@mycelium/test-support/raw-nbd-client'
 import { connectRaw } from './connect-raw.ts'
 
 const [EXPORT_NAME, ABORT, LIST, STARTTLS, INFO, GO, STRUCTURED, LIST_CONTEXTS, SET_CONTEXTS] = [

@@ -17,7 +17,7 @@ import {
 import { afterEach, beforeEach, describe, test } from 'vitest'
 import { PAYLOAD_BYTES_MAX, REQUEST_BYTES_MAX, REQUESTS_MAX } from '../src/constants.ts'
 import { createNbdServer, type NbdServer } from '../src/index.ts'
-import { type Command, type RawClient, u32 } from '../../../scripts/raw-nbd-client.ts'
+import { type Command, type RawClient, u32 } from '@mycelium/test-support/raw-nbd-client'
 import { connectRaw } from './connect-raw.ts'
 
 const [READ, WRITE, DISC, FLUSH, TRIM, CACHE, WRITE_ZEROES, BLOCK_STATUS] = [0, 1, 2, 3, 4, 5, 6, 7]

@@ -6,7 +6,7 @@ import { join } from 'node:path'
 import { createMemoryDisk } from '@mycelium/interface/testing'
 import { afterEach, beforeEach, test } from 'vitest'
 import { createNbdServer, type NbdServer, type NbdServerInit } from '../src/index.ts'
-import { RawClient } from '../../../scripts/raw-nbd-client.ts'
+import { RawClient } from '@mycelium/test-support/raw-nbd-client'
 
 let parent: string
 const servers: NbdServer[] = []

@@ -7,7 +7,7 @@ import { fork } from 'node:child_process'
 import { once } from 'node:events'
 import { setTimeout as delay } from 'node:timers/promises'
 import { type House, SHOP } from '@mycelium/drills/testing'
-import { cpuSecondsOf } from '../../../scripts/processor-time.ts'
+import { cpuSecondsOf } from '@mycelium/test-support/cpu-time'
 import {
   figure,
   inHouse,

@@ -20,7 +20,7 @@ const IDLE_MS = 5_000
 const RUNS = 10
 const TICK_MS = 10
 const COMMANDS = [['--version'], ['status'], ['vm', 'list']] as const
-const LOOK_MS = 5
+const POLL_INTERVAL_MS = 5
 const START_MS_MAX = 60_000
 
 const bin = fileURLToPath(new URL('../dist/bin.js', import.meta.url))
@@ -47,7 +47,7 @@ async function until(child: ChildProcess, look: () => Promise<boolean>): Promise
     if (child.exitCode !== null || performance.now() - startedAt > START_MS_MAX) {
       throw new Error(`${child.spawnargs.join(' ')}: does not answer`)
     }
-    await delay(LOOK_MS)
+    await delay(POLL_INTERVAL_MS)
   }
   return performance.now() - startedAt
 }

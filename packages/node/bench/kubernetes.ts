@@ -12,10 +12,10 @@ import { clientOf } from '@mycelium/component'
 import { certifyClient, certifyServer, createAuthority, type Credentials } from '@mycelium/etcd'
 import { ETCD_COMMANDS } from '@mycelium/etcd/component'
 import { AsyncDisposableStack } from '@mycelium/interface/disposal'
-import { freePorts, MemberProcess } from '../../../scripts/member-process.ts'
-import { median, spread } from '../../../scripts/statistics.ts'
-import { STOCK_PROGRAMS } from '../../../scripts/stock-programs.ts'
-import { root } from '../../../scripts/system.ts'
+import { freePorts, MemberProcess } from '@mycelium/test-support/member-process'
+import { median, spread } from '@mycelium/test-support/statistics'
+import { STOCK_PROGRAMS } from '@mycelium/test-support/stock-programs'
+import { root } from '@mycelium/test-support/system'
 import { configMapsAt, keysAt, load, type Objects } from './kubernetes/objects.ts'
 import type { Contender } from './primary/contender.ts'
 import { findEtcd } from './primary/etcd-program.ts'
@@ -65,7 +65,7 @@ const startEtcd: Start = async (folder, ports) => {
 
 /** Both run all the time and take short turns, so that a busy machine is as busy for both. */
 export async function bench(): Promise<readonly object[]> {
-  execFileSync(process.execPath, [join(root, 'scripts/stock-programs.ts')], { stdio: [0, 2, 2] })
+  execFileSync('npm', ['run', '--silent', 'stock-programs'], { cwd: root, stdio: [0, 2, 2] })
   await using ends = new AsyncDisposableStack()
   const [ours, peer] = [await startSide(startOurs, ends), await startSide(startEtcd, ends)]
   const run = async (

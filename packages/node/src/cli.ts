@@ -22,7 +22,7 @@ import {
   untilEnd,
 } from '@mycelium/component/cli'
 import type { Command } from 'commander'
-import { offline } from './carry-out.ts'
+import { offline } from './run-command.ts'
 import { BUILT_IN } from './composition.ts'
 import { typedForm } from './core/typed-form.ts'
 import { exitCodeOf, oneLine } from './failures.ts'

@@ -24,7 +24,7 @@ export const LINGER_MS = 60_000
 /** Between two starts of a component that records want, and that fails. */
 export const RETRY_MS = 5_000
 /** How late others hear of an offer. */
-const LOOK_MS = 500
+const POLL_INTERVAL_MS = 500
 
 /** Runs the components of a daemon, each as long as it is wanted. */
 export class ComponentHost implements AsyncDisposable, JudgeSource {
@@ -205,7 +205,7 @@ export class ComponentHost implements AsyncDisposable, JudgeSource {
   #lookLater(): void {
     const { clock } = this.#deps
     if (this.#isStopped) return
-    this.#cancel = clock.schedule(clock.now() + LOOK_MS, () => {
+    this.#cancel = clock.schedule(clock.now() + POLL_INTERVAL_MS, () => {
       const on = this.#slots.filter(({ phase }) => phase === 'on')
       const offers = on.flatMap(
         (slot) => this.#ask(slot, 'offers', (one) => one.offers?.().map(checkOffer)) ?? [],

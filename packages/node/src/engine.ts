@@ -1,7 +1,7 @@
 /** Settings of V8 for a daemon, which mostly waits. Figures: x86-64, Node 24.21 (ADR 0028). */
 import { BusyMeter } from './core/busy-meter.ts'
 
-const LOOK_MS = 250
+const POLL_INTERVAL_MS = 250
 
 /** Compilers to machine code take 10 MB from their first use on. `busy` is V8's default. */
 const FLAGS = [
@@ -33,5 +33,5 @@ export function tuneEngine(): void {
     if (!meter.isBusy({ nowMs: process.uptime() * 1_000, usedMs: (user + system) / 1_000 })) return
     clearInterval(timer)
     for (const { busy } of flags) setFlagsFromString(busy)
-  }, LOOK_MS).unref()
+  }, POLL_INTERVAL_MS).unref()
 }

@@ -1,6 +1,6 @@
 import { arch, cpus, platform, release, totalmem } from 'node:os'
 import { ask, codeOf, type Component, type SupportInit } from '@mycelium/component'
-import { carryOut } from './carry-out.ts'
+import { runCommand } from './run-command.ts'
 import { BUILT_IN } from './composition.ts'
 import { packTar, type TarFile } from './core/tar.ts'
 import { LOG_LINES_KEPT } from './logger.ts'
@@ -49,16 +49,16 @@ function partsOf({ paths, unixMs, signal }: BundleInit): Parts {
     (await ask(paths.socket, { method: 'GET', path }, signal && { signal })).text
   return {
     'about.json': () => Promise.resolve(aboutThisMachine(unixMs)),
-    'status.json': () => carryOut('status', {}, init),
-    'config.json': () => carryOut('config.show', {}, init),
+    'status.json': () => runCommand('status', {}, init),
+    'config.json': () => runCommand('config.show', {}, init),
     'readyz.txt': () => get('/readyz?verbose'),
     'metrics.txt': () => get('/metrics'),
     'log.txt': async () => {
-      const { lines } = await carryOut('log.show', { last: LOG_LINES_KEPT }, init)
+      const { lines } = await runCommand('log.show', { last: LOG_LINES_KEPT }, init)
       return lines.map((line) => `${line}\n`).join('')
     },
-    'audit.json': () => carryOut('audit.show', { last: AUDIT_ENTRIES_MAX }, init),
-    'audit-verify.json': () => carryOut('audit.verify', {}, init),
+    'audit.json': () => runCommand('audit.show', { last: AUDIT_ENTRIES_MAX }, init),
+    'audit-verify.json': () => runCommand('audit.verify', {}, init),
   }
 }
 

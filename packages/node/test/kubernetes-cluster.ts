@@ -6,13 +6,13 @@ import { setTimeout } from 'node:timers/promises'
 import { clientOf } from '@mycelium/component'
 import { createWire, Formation } from '@mycelium/drills/testing'
 import { KUBERNETES_COMMANDS } from '@mycelium/kubernetes/component'
-import { STOCK_PROGRAMS } from '../../../scripts/stock-programs.ts'
+import { STOCK_PROGRAMS } from '@mycelium/test-support/stock-programs'
 import { makeImages } from './kubernetes-images.ts'
 import { KubernetesMachine } from './kubernetes-machine.ts'
 
 /** Three times the minute that is the aim for the slowest step. */
 const STEP_MS_MAX = 180_000
-const LOOK_MS = 500
+const POLL_INTERVAL_MS = 500
 const CTR = [
   'ctr',
   '--address',
@@ -120,7 +120,7 @@ export class Cluster {
     look: () => Promise<Result> | Result,
     since = performance.now(),
   ): Promise<Result> {
-    for (; ; await setTimeout(LOOK_MS)) {
+    for (; ; await setTimeout(POLL_INTERVAL_MS)) {
       try {
         const result = await look()
         if (what) this.say(`${what}: after ${((performance.now() - since) / 1e3).toFixed(1)} s`)
@@ -153,7 +153,7 @@ export class Cluster {
     for (const { node } of all) await node.failMachine()
     for (let tries = 0; tries < 40; tries++) {
       if (all.filter((machine) => !machine.removeCgroups()).length === 0) return
-      await setTimeout(LOOK_MS)
+      await setTimeout(POLL_INTERVAL_MS)
     }
     throw new Error('processes of pods have outlived their machines')
   }

@@ -6,7 +6,7 @@ import * as fs from 'node:fs'
 import { basename, join } from 'node:path'
 import { promisify } from 'node:util'
 import { type createWire, DrillNode } from '@mycelium/drills/testing'
-import { STOCK_PROGRAMS } from '../../../scripts/stock-programs.ts'
+import { STOCK_PROGRAMS } from '@mycelium/test-support/stock-programs'
 
 type Place = Awaited<ReturnType<typeof createWire>>['places'][number]
 

@@ -1,7 +1,7 @@
 import { makeImage } from '@mycelium/vms'
 import { it } from 'vitest'
-import { NO_STOCK_PROGRAMS } from '../../../scripts/stock-programs.ts'
-import { missingTools } from '../../../scripts/system.ts'
+import { NO_STOCK_PROGRAMS } from '@mycelium/test-support/stock-programs'
+import { missingTools } from '@mycelium/test-support/system'
 import { NOT_CONTAINED, runContained } from './contained-kit.ts'
 
 /** `npm run kubernetes-services` sets it. */

@@ -17,8 +17,8 @@ const NEVER = [
   /\/(tasks|endpoints)\/src\/(?!component\/|constants|errors)/,
   /\/images\/src\/(guest|import|store)\//,
   /\/ram\/src\/core\//,
-  /\/vms\/src\/(running|host\/)/,
-  /\/house\/(?!cli|commands|component)[\w-]+\.ts/,
+  /\/vms\/src\/component\/(running|host\/)/,
+  /\/lan\/(?!cli|commands|component)[\w-]+\.ts/,
 ]
 const NOT_IN_A_COMMAND = [
   /^NativeModule (tls|crypto|zlib)$/,
@@ -28,7 +28,7 @@ const NOT_IN_A_COMMAND = [
 /** Of minified code: a quarter above what they load. */
 const COMMAND_BYTES_MAX = 370_000
 const DAEMON_BYTES_MAX = 1_750_000
-/** See `SLICE_BYTES` of scripts/bundle.ts. */
+/** See `SLICE_BYTES` of scripts/build/bundle.ts. */
 const PART_BYTES_MAX = 300_000
 
 function expectLean({ names, parts }: Loaded, unwanted: readonly RegExp[], bytesMax: number): void {
@@ -75,7 +75,7 @@ it('a command and an idle daemon load only what they use', async () => {
   await must('vm', 'list', ...at)
   withVms.child.kill('SIGTERM')
   const { names } = await withVms.loaded()
-  expect(names).toContainEqual(expect.stringContaining('/vms/src/running'))
+  expect(names).toContainEqual(expect.stringContaining('/vms/src/component/running'))
   expect(names).not.toContainEqual(expect.stringMatching(/embedded-engine|\/core\/owner/))
 })
 

@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { type Paths, resolvePaths } from '@mycelium/component'
 import { afterEach, beforeEach, expect, it } from 'vitest'
-import { carryOut } from '../src/carry-out.ts'
+import { runCommand } from '../src/run-command.ts'
 
 let folder: string
 let paths: Paths
@@ -19,17 +19,17 @@ afterEach(() => {
 })
 
 it('a node with a new key keeps its place, and its audit log is handed on', async () => {
-  const { node } = await carryOut('init', { name: 'garden' }, { paths })
+  const { node } = await runCommand('init', { name: 'garden' }, { paths })
   const ids = [node]
   for (let turn = 0; turn < 2; turn++) {
-    const rotated = await carryOut('identity.rotate', { what: 'node-key' }, { paths })
+    const rotated = await runCommand('identity.rotate', { what: 'node-key' }, { paths })
     expect(rotated.node).toBe(ids.at(-1))
-    const now = await carryOut('identity.show', {}, { paths })
+    const now = await runCommand('identity.show', {}, { paths })
     expect(now).toMatchObject({ node: rotated.nextNode, networkName: 'garden', isAuthority: true })
     ids.push(now.node)
-    expect(await carryOut('audit.verify', {}, { paths })).toMatchObject({ ok: true })
+    expect(await runCommand('audit.verify', {}, { paths })).toMatchObject({ ok: true })
   }
   expect(new Set(ids).size).toBe(3)
-  const { entries } = await carryOut('audit.show', {}, { paths })
+  const { entries } = await runCommand('audit.show', {}, { paths })
   expect(entries.filter(({ event }) => event === 'audit:key')).toHaveLength(2)
 })

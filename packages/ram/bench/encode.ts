@@ -2,7 +2,7 @@
  * Speed of each part of encoding and applying on one core, in GB/s of pages, beside memcpy of the
  * same pages, in one C++ program, alternating.
  */
-import { runNativeBenchmark } from '../../../scripts/native-build.ts'
+import { runNativeBenchmark } from '@mycelium/test-support/native-build'
 
 const SAMPLES = 9
 

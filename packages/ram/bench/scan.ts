@@ -2,7 +2,7 @@
  * Time to find and protect again the pages written: our tracker beside a bare loop over the
  * PAGEMAP_SCAN call of the kernel, in one C++ program, alternating. Target: at most 1.2.
  */
-import { runNativeBenchmark } from '../../../scripts/native-build.ts'
+import { runNativeBenchmark } from '@mycelium/test-support/native-build'
 
 const SAMPLES = 101
 const VARIANTS = [

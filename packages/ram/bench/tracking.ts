@@ -12,7 +12,7 @@ import {
   type RamPrimary,
   type Region,
 } from '../src/index.ts'
-import { median, spread } from '../../../scripts/statistics.ts'
+import { median, spread } from '@mycelium/test-support/statistics'
 
 const BYTES: number = 256 * 2 ** 20
 const PAGES: number = BYTES / PAGE_BYTES

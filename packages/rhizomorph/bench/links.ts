@@ -3,8 +3,8 @@
  * what it costs when links break. Beside iperf3 over the same link, bare sockets on loopback, and
  * the bounds of the specification. Needs Linux and root.
  */
-import { median, spread } from '../../../scripts/statistics.ts'
-import { EXIT_MACHINE_LACKS } from '../../../scripts/system.ts'
+import { median, spread } from '@mycelium/test-support/statistics'
+import { EXIT_MACHINE_LACKS } from '@mycelium/test-support/system'
 import { breakAll, breakOne, breakRelay, type FaultReport } from './links/faults.ts'
 import { whyNoIperf3 } from './links/iperf3.ts'
 import { stopReceiver } from './links/memory.ts'

@@ -5,7 +5,7 @@ import { GREETING_MAX, SESSIONS_MAX } from './channel-acceptor.ts'
 import { LINKS_MAX } from './core/session-constants.ts'
 import { inAddress, isWebSocketAddress } from './introduction-wire.ts'
 import { closeServer, createTlsServer, listenOn, type TlsInit } from './tls-sockets.ts'
-import type { WebSocketDoor } from './web-socket-door.ts'
+import type { WebSocketListener } from './web-socket-listener.ts'
 
 const CONNECTIONS_MAX: number = SESSIONS_MAX + GREETING_MAX
 
@@ -41,7 +41,7 @@ export class LinkListeners {
   readonly #init: LinkListenersInit
   readonly #direct: HostServers
   readonly #webSockets: HostServers | undefined
-  #door: WebSocketDoor | undefined
+  #door: WebSocketListener | undefined
 
   /** @throws {TypeError} an address is none. @throws {RangeError} there are too many */
   constructor({ clock, logger, onSocket }: LinkListenersDeps, init: LinkListenersInit) {
@@ -59,8 +59,8 @@ export class LinkListeners {
     const bounds = { strangersMax: GREETING_MAX, connectionsMax: CONNECTIONS_MAX }
     const where = { hosts: listen.hosts, port: webSockets.port }
     this.#webSockets = new HostServers(where, logger, async () => {
-      const { WebSocketDoor } = await import('./web-socket-door.ts')
-      this.#door ??= new WebSocketDoor(
+      const { WebSocketListener } = await import('./web-socket-listener.ts')
+      this.#door ??= new WebSocketListener(
         { clock, onSocket },
         { credentials: tls, handshakeMs, ...bounds },
       )

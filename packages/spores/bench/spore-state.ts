@@ -5,7 +5,7 @@
  */
 import { deserialize, serialize } from 'node:v8'
 import type { NodeId } from '@mycelium/interface'
-import { median, spread } from '../../../scripts/statistics.ts'
+import { median, spread } from '@mycelium/test-support/statistics'
 import {
   type Command,
   decodeCommand,

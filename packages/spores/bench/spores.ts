@@ -12,7 +12,7 @@ import { setTimeout as delay } from 'node:timers/promises'
 import { createCrypto, createSystemClock, encodeCanonical } from '@mycelium/identity'
 import type { NodeId } from '@mycelium/interface'
 import { createMemoryTransports } from '@mycelium/interface/testing'
-import { median, spread } from '../../../scripts/statistics.ts'
+import { median, spread } from '@mycelium/test-support/statistics'
 import { NODES_PREFIX, readRecord, signRecord } from '../src/index.ts'
 import {
   NETWORK,
@@ -29,7 +29,7 @@ const ROUNDS = 21
 const SIGNATURES = 1_000
 /** All nodes wait for this one process, which is busy for long. */
 const ELECTION_TICKS = 50
-const LOOK_MS = 20
+const POLL_INTERVAL_MS = 20
 /** Until all nodes know something. */
 const KNOWN_MS_MAX = 600_000
 
@@ -75,7 +75,7 @@ async function measureRegistering(network: RegistryNetwork): Promise<{
   for (const { registry } of network.nodes) {
     while (registry.services().length < SERVICES) {
       if (performance.now() - startedAt > KNOWN_MS_MAX) throw new Error('a node lacks services')
-      await delay(LOOK_MS)
+      await delay(POLL_INTERVAL_MS)
     }
   }
   return { registeredMs, knownMs: performance.now() - startedAt }

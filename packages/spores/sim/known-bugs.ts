@@ -18,7 +18,7 @@ export interface KnownBug {
 }
 
 const SERVER = 'spores/src/core/primary-server.ts'
-const DESK = 'spores/src/core/lease-desk.ts'
+const DESK = 'spores/src/core/leader-leases.ts'
 const SESSIONS = 'spores/src/core/sessions.ts'
 
 export const KNOWN_BUGS: readonly KnownBug[] = [

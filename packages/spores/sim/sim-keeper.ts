@@ -1,5 +1,5 @@
 /**
- * A member of one group, plugged together as `src/keeper.ts` does it, from the same parts: only
+ * A member of one group, plugged together as `src/replica.ts` does it, from the same parts: only
  * turns, disk and network are those of the simulation.
  */
 import type { NodeId } from '@mycelium/interface'
@@ -19,7 +19,7 @@ import {
 } from '@mycelium/raft'
 import { RaftDriver } from '@mycelium/raft/core'
 import type { Coverage, Host } from '@mycelium/simulator'
-import { type GroupStatus, MembersDesk, nodeOf } from '../src/core/members-desk.ts'
+import { type GroupStatus, LeaderMembership, nodeOf } from '../src/core/leader-membership.ts'
 import type { CommandResult, PrimaryAnswer } from '../src/core/model.ts'
 import { type AskedRequest, PrimaryServer } from '../src/core/primary-server.ts'
 import { PrimaryState } from '../src/core/primary-state.ts'
@@ -56,7 +56,7 @@ export class SimKeeper implements DriverPorts<CommandResult> {
   readonly raftId: RaftId
   readonly state: PrimaryState
   readonly #deps: SimKeeperDeps
-  readonly #members: MembersDesk
+  readonly #members: LeaderMembership
   readonly #server: PrimaryServer
   readonly #switch: LeaseSwitch
   readonly #driver: Driver
@@ -105,13 +105,13 @@ export class SimKeeper implements DriverPorts<CommandResult> {
     this.#turnSoon()
   }
 
-  #membersDesk(): MembersDesk {
+  #membersDesk(): LeaderMembership {
     const { state } = this
     const { group, options, coverage } = this.#deps
     const { votersMax, replaceAfterMs } = options
     const items = (prefix: string): ReturnType<PrimaryState['range']>['items'] =>
       state.range({ prefix }, { limit: Infinity }).items
-    return new MembersDesk(
+    return new LeaderMembership(
       { group, state, items, status: () => this.#status() },
       {
         change: (change, why) => {

@@ -12,7 +12,7 @@ import type {
 } from './core/spaces/model.ts'
 import { Space } from './core/spaces/space.ts'
 import { isWriting, transact } from './core/spaces/transact.ts'
-import type { Keeper } from './keeper.ts'
+import type { Replica } from './replica.ts'
 import { SpaceChanges } from './space-changes.ts'
 
 export interface SpaceReadOptions {
@@ -57,7 +57,7 @@ export interface KeySpacesDeps {
   readonly clock: Clock
   readonly random: Random
   readonly client: Pick<GroupClient, 'ask' | 'execute'>
-  keeper(): Keeper | undefined
+  keeper(): Replica | undefined
   /** In a message of its own: an older version refuses all that travels with it. */
   askAlone(node: NodeId, request: PrimaryRequest): Promise<PrimaryAnswer | undefined>
 }
@@ -67,7 +67,7 @@ export class KeySpaces implements SpacesObserver {
   readonly #empty = new Space()
   readonly #changes: SpaceChanges
   readonly #listeners = new Map<string, Set<SpaceListener>>()
-  #caughtUp: Keeper | undefined
+  #caughtUp: Replica | undefined
   #opening: Promise<void> | undefined
 
   constructor(deps: KeySpacesDeps) {
@@ -136,7 +136,7 @@ export class KeySpaces implements SpacesObserver {
     return this.#deps.keeper()?.state.spaces !== undefined
   }
 
-  #keeper(): Keeper {
+  #keeper(): Replica {
     const keeper = this.#deps.keeper()
     if (keeper === undefined) throw new KeyValueUnavailableError('this node holds no copy of it')
     return keeper

@@ -2,7 +2,7 @@
 import type { Clock, Logger, MessageTransport, NodeId, Random } from '@mycelium/interface'
 import type { LeaseTransport } from './client/ports.ts'
 import type { WritePolicy } from './core/primary-server.ts'
-import type { ThirdDeps } from './third-types.ts'
+import type { ThirdDeps } from './witness-types.ts'
 
 export interface PrimaryDeps {
   /** Must go on while the machine sleeps. @default `createUptimeClock()` */

@@ -2,9 +2,9 @@ import type { NodeId } from '@mycelium/interface'
 import type { MembersView } from './core/model.ts'
 import type { PairStanding } from './core/pair-standing.ts'
 import { pairWords, wordsOf } from './core/status-words.ts'
-import { addressOf, isThird } from './core/third-names.ts'
+import { addressOf, isThird } from './core/witness-names.ts'
 import type { GroupName } from './group.ts'
-import type { Keeper } from './keeper.ts'
+import type { Replica } from './replica.ts'
 
 /** Where this node stands. */
 export interface PrimaryStatus {
@@ -32,7 +32,7 @@ export interface PrimaryStatus {
 }
 
 /** Of a node whose keeper runs. */
-export function statusOf(keeper: Keeper): PrimaryStatus {
+export function statusOf(keeper: Replica): PrimaryStatus {
   const view = keeper.view()
   const isMember = view.members.some(({ raftId }) => raftId === keeper.raft.id)
   const { group, leader } = view

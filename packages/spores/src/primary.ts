@@ -37,13 +37,13 @@ import type { MembersChange, MembersView, PrimaryAnswer, PrimaryRequest } from '
 import type { AskedRequest } from './core/primary-server.ts'
 import { NotKeeperError, PrimaryRefusedError } from './errors.ts'
 import { findGroup, type GroupName, isLogMissing, putAside, supersedes } from './group.ts'
-import { Keeper } from './keeper.ts'
+import { Replica } from './replica.ts'
 import { type KeySpace, KeySpaces } from './key-spaces.ts'
 import { LeaseLoop } from './lease-loop.ts'
 import type { PrimaryDeps, PrimaryInit } from './primary-init.ts'
 import { type PrimaryStatus, statusOf } from './primary-status.ts'
 import { createSimpleCalls, type SimpleCalls } from './simple-calls.ts'
-import { type Marks, openMarks } from './third/marks.ts'
+import { type Marks, openMarks } from './witness/marks.ts'
 import { decodeAnswers, decodeRequests, encodeAnswers, encodeRequests } from './wire.ts'
 import { within } from './within.ts'
 
@@ -101,7 +101,7 @@ class NodePrimary implements Primary {
   readonly #loop: LeaseLoop = new LeaseLoop()
   readonly #startedAt: number
   readonly #stopped = new AbortController()
-  #keeper: Keeper | undefined
+  #keeper: Replica | undefined
   #log: DiskLog | undefined
   #marks: (Marks & AsyncDisposable) | undefined
   /** What has ended its keeper. */
@@ -238,7 +238,7 @@ class NodePrimary implements Primary {
     const hasDiskFault = (node: NodeId): boolean =>
       (node === raft.self && this.#isLogMissing) || this.#deps.hasDiskFault?.(node) === true
     const more = { probe, hasDiskFault, ...third }
-    const keeper = new Keeper(
+    const keeper = new Replica(
       { clock, random, logger, raft, leases, loop: this.#loop, policy, log, ...more },
       {
         group,
@@ -369,7 +369,7 @@ class NodePrimary implements Primary {
     return await within(deps, { ms, Late: KeyValueUnavailableError }, work)
   }
 
-  async #attach(keeper: Keeper): Promise<void> {
+  async #attach(keeper: Replica): Promise<void> {
     const { clock } = this.#deps
     const candidate = {
       raftId: keeper.raft.id,

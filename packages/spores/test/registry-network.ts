@@ -37,7 +37,7 @@ const SEED_BYTES = 32
 const UNDER_WAY = 16
 const TRIES_MAX = 10
 const VOTERS_MS_MAX = 120_000
-const LOOK_MS = 20
+const POLL_INTERVAL_MS = 20
 
 export interface RegistryNetworkInit {
   /** Where those that keep the state keep it; exists. */
@@ -201,7 +201,7 @@ async function untilAllVote(primaries: readonly Primary[], voters: number): Prom
   for (;;) {
     const { members = [] } = (await primaries[0]?.members({ signal })) ?? {}
     if (members.length === voters && members.every(({ role }) => role !== 'learner')) return
-    await later(LOOK_MS)
+    await later(POLL_INTERVAL_MS)
   }
 }
 

@@ -33,20 +33,20 @@ export const MISTAKES: readonly Mistake[] = [
   ),
   mistake(
     '3: a mandate leaves a copy out',
-    'mandate',
+    'delegation',
     'isSteady ?',
     "state.sessions('current').length > 0 ?",
   ),
   mistake(
     '3: what a deputy sent counts as done',
-    'mandate',
+    'delegation',
     'before + copy.applied',
     'state.log.last',
   ),
-  mistake('5: what a deputy wrote counts as flushed', 'mandate', 'copy.durable', 'copy.applied'),
+  mistake('5: what a deputy wrote counts as flushed', 'delegation', 'copy.durable', 'copy.applied'),
   mistake(
     '7: the log of a deputy is dropped',
-    'mandate',
+    'delegation',
     'state.log.add(change)',
     'state.log.forgetUpTo(state.log.add(change))',
   ),
@@ -67,7 +67,12 @@ export const MISTAKES: readonly Mistake[] = [
     "return result.type === 'done' ? result : yield* this.#flush(job)",
   ),
   mistake('6: a reboot goes unnoticed', 'failover', '?.boot === boot', ''),
-  mistake('7: nothing is sent again after a reboot', 'tend', 'session.boot !== peer.boot', 'false'),
+  mistake(
+    '7: nothing is sent again after a reboot',
+    'replica-lifecycle',
+    'session.boot !== peer.boot',
+    'false',
+  ),
   mistake(
     '7: answered writes are forgotten',
     'owner',

@@ -1,5 +1,5 @@
 /** A model of native/src/storage/mandate.cc. Its lanes keep no order with the owner's lines. */
-import type { Account } from '../src/core/mandate.ts'
+import type { Account } from '../src/core/delegation.ts'
 import { type Change, type Query, regionsOf, type Reply } from '../src/core/messages.ts'
 import { type DeputyOrder, SIZES } from './sim-machine.ts'
 

@@ -12,7 +12,7 @@ import {
 import { StorageClosedError, StorageFormatError } from './errors.ts'
 import { KeptCopies, type KeptCopiesDeps, type KeptCopiesInit } from './kept-copies.ts'
 import { LANE_PURPOSE } from './native/invitation.ts'
-import { LaneDoor } from './native/lane-door.ts'
+import { LaneListener } from './native/lane-listener.ts'
 import { decodeReply, decodeRequest, encodeFrame, FRAME_BYTES_MAX } from './wire.ts'
 
 interface ChannelPathDeps extends KeptCopiesDeps {
@@ -28,7 +28,7 @@ export class ChannelPath implements DataPath {
   readonly #deps: ChannelPathDeps
   readonly #self: NodeId
   readonly #copies: KeptCopies
-  readonly #door: LaneDoor | undefined
+  readonly #door: LaneListener | undefined
   readonly #stop = new AbortController()
   readonly #served = new Map<BulkChannel, Promise<void>>()
   readonly #accepting: Promise<void>
@@ -40,7 +40,7 @@ export class ChannelPath implements DataPath {
     this.#deps = deps
     this.#self = init.self
     this.#copies = new KeptCopies(deps, init)
-    this.#door = deps.thread && init.lanes && new LaneDoor(deps.thread, init.lanes, deps.logger)
+    this.#door = deps.thread && init.lanes && new LaneListener(deps.thread, init.lanes, deps.logger)
     const incoming = deps.channels.accept(PURPOSE, { signal: this.#stop.signal })
     this.#accepting = this.#accept(incoming).catch((error: unknown) => {
       if (!this.#stop.signal.aborted)

@@ -24,7 +24,7 @@ import type { DiskWrite } from './core/disk-write.ts'
 import { DAMAGED, DONE, faultOf, partsOf, type Range } from './core/messages.ts'
 import { encodeJson, newUid } from './core/record.ts'
 import { StorageClosedError, StorageFormatError } from './errors.ts'
-import { Loan } from './native/loan.ts'
+import { BorrowedImage } from './native/borrowed-image.ts'
 import type { NativeThread } from './native/thread.ts'
 import { RegionMarks } from './region-marks.ts'
 import { isDiskFull, type Reserve } from './reserve.ts'
@@ -63,7 +63,7 @@ export class CopyFolder {
   #blocks: BlockVolume | undefined
   readonly #marks: RegionMarks[] = []
   #wanted = new Set<number>()
-  #loan: Loan | undefined
+  #loan: BorrowedImage | undefined
   #openDisk: string | undefined
 
   constructor(deps: CopyFolderDeps, folder: string) {
@@ -189,7 +189,7 @@ export class CopyFolder {
       void (await this.#perform({ type: 'mark', regions: [region] }))
     try {
       const copy = basename(this.#folder)
-      this.#loan = new Loan(thread, { loan, copy, image, sizeBytes, marks, mark })
+      this.#loan = new BorrowedImage(thread, { loan, copy, image, sizeBytes, marks, mark })
     } catch (error) {
       await image.end({ hasFlushFailed: false })
       throw error

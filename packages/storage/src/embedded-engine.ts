@@ -39,7 +39,7 @@ import {
   StorageNoNativeError,
   StorageWritesLostError,
 } from './errors.ts'
-import { NativeDeputy } from './native/deputy.ts'
+import { NativeFastPath } from './native/fast-path.ts'
 import { NativeThread } from './native/thread.ts'
 import { attachByNbd } from './nbd-attachment.ts'
 import { type EmbeddedEngineEvents, OwnerDriver } from './owner-driver.ts'
@@ -321,11 +321,11 @@ class Engine extends TypedTarget<EmbeddedEngineEvents> implements EmbeddedEngine
   }
 
   /** A thread that cannot start, for want of memory or descriptors, is done without. */
-  #deputyOf(volume: OwnedVolume, lease: FencingLease): NativeDeputy | undefined {
+  #deputyOf(volume: OwnedVolume, lease: FencingLease): NativeFastPath | undefined {
     if (this.#thread === undefined) return undefined
     try {
       const deps = { ...this.#deps, thread: this.#thread, driver: volume.driver, lease }
-      return new NativeDeputy(deps, { ...this.#init, blockKey: volume.requireBlockKey() })
+      return new NativeFastPath(deps, { ...this.#init, blockKey: volume.requireBlockKey() })
     } catch (error) {
       this.#deps.logger?.log('warn', 'storage:thread', { id: volume.id, error: String(error) })
       return undefined

@@ -4,7 +4,7 @@ import { rmdir } from 'node:fs/promises'
 import { join } from 'node:path'
 import { createNbdServer } from '@mycelium/nbd'
 import { RECONNECT_SECONDS } from './constants.ts'
-import type { NativeDeputy } from './native/deputy.ts'
+import type { NativeFastPath } from './native/fast-path.ts'
 import type { ReplicatedVolume } from './replicated-volume.ts'
 import type { VolumeAttachment } from './volume-engine.ts'
 
@@ -15,7 +15,7 @@ import type { VolumeAttachment } from './volume-engine.ts'
 export async function attachByNbd(
   volume: ReplicatedVolume,
   { folder, uid }: { readonly folder: string; readonly uid: string },
-  deputy: NativeDeputy | undefined,
+  deputy: NativeFastPath | undefined,
 ): Promise<VolumeAttachment<ReplicatedVolume>> {
   const { id, continuity } = volume
   // Short, for the whole path of a socket has 107 bytes.

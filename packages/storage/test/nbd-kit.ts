@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { connect } from 'node:net'
 import type { NodeId } from '@mycelium/interface'
-import { type Command, RawClient, type Reply } from '../../../scripts/raw-nbd-client.ts'
+import { type Command, RawClient, type Reply } from '@mycelium/test-support/raw-nbd-client'
 import { choosePath } from '../src/choose-path.ts'
 import type { EmbeddedEngine, ReplicatedVolume, VolumeAttachment } from '../src/index.ts'
 import { ID, type Network } from './storage-kit.ts'

@@ -6,7 +6,7 @@ import { readFileSync, watch } from 'node:fs'
 import { promisify } from 'node:util'
 import type { NodeId } from '@mycelium/interface'
 import { afterEach, beforeEach, describe, expect, test } from 'vitest'
-import { missingTools } from '../../../scripts/system.ts'
+import { missingTools } from '@mycelium/test-support/system'
 import { A, B, C, ID, MIB, Network } from './storage-kit.ts'
 
 const ALL = 'in-sync in-sync in-sync'

@@ -9,7 +9,7 @@ import type {
   WorkerAnswer,
   WorkerOffer,
 } from '../src/core/dispatch-types.ts'
-import { ModuleShelf } from '../src/core/module-shelf.ts'
+import { ModuleCache } from '../src/core/module-cache.ts'
 
 /** What a worker is told, with the task itself. */
 export type Told =
@@ -48,7 +48,7 @@ export class SimWorker {
   readonly #world: World
   readonly #init: SimWorkerInit
   readonly #runs: Map<number, Run> = new Map()
-  readonly #shelf = new ModuleShelf<true>({
+  readonly #shelf = new ModuleCache<true>({
     bytesMax: SHELF_BYTES_MAX,
     modulesMax: SHELF_MODULES_MAX,
   })

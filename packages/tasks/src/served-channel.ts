@@ -7,7 +7,7 @@ import {
   SHELF_MODULES_MAX,
 } from './constants.ts'
 import type { WorkerAnswer, WorkerOffer } from './core/dispatch-types.ts'
-import { ModuleShelf } from './core/module-shelf.ts'
+import { ModuleCache } from './core/module-cache.ts'
 import {
   TaskFrameError,
   TaskLimitError,
@@ -31,7 +31,7 @@ export class ServedChannel {
   readonly #runner: TaskRunner
   readonly #offer: WorkerOffer
   /** Modules that came over this channel, or why they are none. */
-  readonly #modules: ModuleShelf<TaskModule | TaskModuleError> = new ModuleShelf({
+  readonly #modules: ModuleCache<TaskModule | TaskModuleError> = new ModuleCache({
     bytesMax: SHELF_BYTES_MAX,
     modulesMax: SHELF_MODULES_MAX,
   })

@@ -2,7 +2,7 @@ import type { AbortOptions, Clock, Defaulted } from '@mycelium/interface'
 import { TypedTarget } from '@mycelium/interface/events'
 import { withClock } from '@mycelium/interface/system'
 import { COMPILED_MODULES_MAX, REASON_CHARS_MAX } from './constants.ts'
-import { ModuleShelf } from './core/module-shelf.ts'
+import { ModuleCache } from './core/module-cache.ts'
 import {
   TaskCrashedError,
   TaskLimitError,
@@ -79,7 +79,7 @@ export function createTaskRunner(
 class ThreadRunner extends TypedTarget<TaskRunnerEvents> implements TaskRunner {
   readonly config: TaskRunnerConfig
   readonly #clock: Clock
-  readonly #compiled: ModuleShelf<EngineModule>
+  readonly #compiled: ModuleCache<EngineModule>
   readonly #waiting: Set<Job> = new Set()
   readonly #running: Map<Job, Promise<void>> = new Map()
   readonly #idle: TaskThread[] = []
@@ -90,7 +90,7 @@ class ThreadRunner extends TypedTarget<TaskRunnerEvents> implements TaskRunner {
     super()
     this.#clock = clock
     this.config = config
-    this.#compiled = new ModuleShelf({
+    this.#compiled = new ModuleCache({
       bytesMax: config.cacheBytesMax,
       modulesMax: COMPILED_MODULES_MAX,
     })

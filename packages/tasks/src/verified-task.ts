@@ -3,7 +3,7 @@ import type { Task } from '@mycelium/consensus'
 import type { AbortOptions } from '@mycelium/interface'
 import { SHELF_BYTES_MAX, SHELF_MODULES_MAX } from './constants.ts'
 import { makeDeterministic } from './core/deterministic.ts'
-import { ModuleShelf } from './core/module-shelf.ts'
+import { ModuleCache } from './core/module-cache.ts'
 import { TaskFrameError, TaskModuleError, TaskTrapError } from './errors.ts'
 import type { WholeTask } from './result-verifier.ts'
 import { bytesOfModule, hashOfModule, loadTaskModule, type TaskModule } from './task-module.ts'
@@ -30,7 +30,7 @@ export function packTask(task: WholeTask): Task {
 export function computeWith(
   runner: TaskRunner,
 ): (task: Task, options: AbortOptions) => Promise<Uint8Array> {
-  const shelf = new ModuleShelf<TaskModule>({
+  const shelf = new ModuleCache<TaskModule>({
     bytesMax: SHELF_BYTES_MAX,
     modulesMax: SHELF_MODULES_MAX,
   })

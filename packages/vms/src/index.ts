@@ -3,9 +3,9 @@
  *
  * @packageDocumentation
  */
-export { VM_COMMANDS, VM_TTL_MS } from './commands.ts'
-export { vmComponents } from './components.ts'
-export { HOUSE_COMMANDS } from './house/commands.ts'
-export { type MadeImage, makeImage } from './images/made-images.ts'
-export { takesConnections } from './reach-vm.ts'
-export type { VmsOfNode } from './vms-of-node.ts'
+export { VM_COMMANDS, VM_TTL_MS } from './component/commands.ts'
+export { vmComponents } from './component/component.ts'
+export { HOUSE_COMMANDS } from './component/lan/commands.ts'
+export { type MadeImage, makeImage } from './component/images/made-images.ts'
+export { takesConnections } from './component/reach-vm.ts'
+export type { VmsOfNode } from './component/vms-of-node.ts'

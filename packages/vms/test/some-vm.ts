@@ -1,5 +1,5 @@
 import type { NodeId } from '@mycelium/interface'
-import type { VmDefinition } from '../src/definition.ts'
+import type { VmDefinition } from '../src/component/definition.ts'
 
 /** A VM of the second version that was just made. */
 export function someVm(changes: Partial<VmDefinition> = {}): VmDefinition {

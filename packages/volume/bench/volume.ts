@@ -7,7 +7,7 @@ import { read, write } from 'node:fs'
 import { mkdtemp, open, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { median, spread } from '../../../scripts/statistics.ts'
+import { median, spread } from '@mycelium/test-support/statistics'
 import { sumOf } from '../src/block-sums.ts'
 import { openFileVolume } from '../src/index.ts'
 

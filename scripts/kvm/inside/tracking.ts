@@ -13,7 +13,7 @@ import {
   type RamPrimary,
   type TrackerTierName,
 } from '../../../packages/ram/src/index.ts'
-import { median } from '../../statistics.ts'
+import { median } from '../../../test-support/statistics.ts'
 
 /** The load of the guest in each round. */
 export const PAGES_READ = 1_024

@@ -1,5 +1,5 @@
 import type { Command } from 'commander'
-import type { Offline } from '../client/carry-out.ts'
+import type { Offline } from '../client/client.ts'
 
 /** What `--output` can be. */
 export type OutputFormat = 'table' | 'json' | 'yaml'

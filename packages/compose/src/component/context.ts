@@ -2,7 +2,7 @@ import type { NodeContext, OptionsOf, ResultOf } from '@mycelium/component'
 import type { AbortOptions } from '@mycelium/interface'
 import type { PrimaryState } from '@mycelium/spores/component'
 import type { HOUSE_COMMANDS, VM_COMMANDS, VmsOfNode } from '@mycelium/vms'
-import type { Records } from './records.ts'
+import type { ProjectStore } from './store.ts'
 
 type Below = typeof VM_COMMANDS & typeof HOUSE_COMMANDS
 
@@ -10,7 +10,7 @@ export type ProjectsDeps = NodeContext & PrimaryState & VmsOfNode
 
 /** What all parts of the component work with. */
 export interface Context extends Omit<ProjectsDeps, 'call'> {
-  readonly records: Records
+  readonly records: ProjectStore
   readonly call: <Name extends keyof Below>(
     name: Name,
     input: OptionsOf<Below[Name]>,

@@ -15,7 +15,7 @@ import type { Context, House, Vm } from './context.ts'
 import { withEngine } from './engine-access.ts'
 import { findGuest, halfRemoved } from './guest.ts'
 import { offeredHealth } from './health-offers.ts'
-import type { ProjectRecord } from './records.ts'
+import type { ProjectRecord } from './store.ts'
 
 /** For an engine to list its containers; then what was published of them counts. */
 const ASK_MS_MAX = 15_000

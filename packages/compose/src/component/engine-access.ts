@@ -7,11 +7,11 @@ import { ENGINE_PORT, engineFingerprint } from '@mycelium/images'
 import type { AbortOptions } from '@mycelium/interface'
 import { pause, within } from '@mycelium/interface/system'
 import { createProjectEngine, type ProjectEngine } from '../engine/project-engine.ts'
-import { certifyClient, openKey } from './authority.ts'
+import { certifyClient, openKey } from './project-ca.ts'
 import type { Call } from './call.ts'
 import type { Context } from './context.ts'
 import { checkStarted, guestOf } from './guest.ts'
-import type { ProjectRecord } from './records.ts'
+import type { ProjectRecord } from './store.ts'
 
 /** Longer than a takeover holds packets back. */
 const HANDSHAKE_MS_MAX = 20_000

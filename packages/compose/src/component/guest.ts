@@ -4,7 +4,7 @@ import { ENGINE_PORT } from '@mycelium/images'
 import type { AbortOptions } from '@mycelium/interface'
 import type { ProjectSettings } from './commands.ts'
 import type { Context, NewVm, Vm } from './context.ts'
-import type { ProjectRecord } from './records.ts'
+import type { ProjectRecord } from './store.ts'
 
 /** For a caller who has no opinion: the engine and a few small services. */
 const MEMORY_MEBIBYTES = 1_024

@@ -1,21 +1,21 @@
 import { type HandlerOptions, NotReadyError, type RunningComponent } from '@mycelium/component'
 import { AsyncDisposableStack } from '@mycelium/interface/disposal'
 import { pause } from '@mycelium/interface/system'
-import { alone } from './alone.ts'
-import { checkFullNode, holdersOf } from './authority.ts'
+import { withProjectLock } from './project-lock.ts'
+import { checkFullNode, holdersOf } from './project-ca.ts'
 import { type Call, callOf, SHARED_STATE } from './call.ts'
 import type { Commands, Input, Result } from './commands.ts'
 import type { Context, ProjectsDeps } from './context.ts'
-import { deploy } from './deploy.ts'
+import { deploy } from './handlers/deploy.ts'
 import { describe, stateOf } from './describe.ts'
-import { failover } from './failover.ts'
+import { failover } from './handlers/failover.ts'
 import { findGuest } from './guest.ts'
 import { offeredHealth } from './health-offers.ts'
-import { exec, logs } from './insight.ts'
-import { remove, restart, start, stop, update } from './operations.ts'
-import { plan } from './plan.ts'
-import { Records } from './records.ts'
-import { Steward } from './steward.ts'
+import { exec, logs } from './handlers/inspect.ts'
+import { remove, restart, start, stop, update } from './handlers/lifecycle.ts'
+import { plan } from './handlers/plan.ts'
+import { ProjectStore } from './store.ts'
+import { Reconciler } from './reconciler.ts'
 
 /** As long as `status` waits for a component. */
 const SUMMARY_MS_MAX = 2_000
@@ -23,10 +23,10 @@ const SUMMARY_MS_MAX = 2_000
 type Work<Given, Answer> = (context: Context, input: Given, call: Call) => Promise<Answer>
 
 export function createProjects(deps: ProjectsDeps): RunningComponent<Commands> {
-  const records = new Records(deps)
+  const records = new ProjectStore(deps)
   // SAFETY: a command answers as its specification says.
   const context: Context = { ...deps, records, call: deps.call as Context['call'] }
-  const steward = new Steward(context)
+  const steward = new Reconciler(context)
   const stopped = new AbortController()
   const ends = new AsyncDisposableStack()
   let summary = ''
@@ -40,7 +40,7 @@ export function createProjects(deps: ProjectsDeps): RunningComponent<Commands> {
     }
   const changing = <Given extends { readonly name: string }, Answer>(work: Work<Given, Answer>) =>
     streamed<Given, Answer>((_, input, call) =>
-      alone(context, input.name, call, (own) => work(context, input, own)),
+      withProjectLock(context, input.name, call, (own) => work(context, input, own)),
     )
   return {
     start: () => {

@@ -29,7 +29,7 @@ import { createProjects } from '../../src/component/running.ts'
 import type { ProjectSource } from '../../src/core/project-source.ts'
 import { sourceOf } from '../engine/engine-kit.ts'
 import { ManualClock } from '../manual-clock.ts'
-import { StandInEngine } from './stand-in-engine.ts'
+import { StandInEngine } from './fake-engine.ts'
 
 export const OTHER: NodeId = nodeIdOf(createSigner(randomBytes(32)).publicKey)
 export const SHOP: ProjectSource = sourceOf({ db: {}, web: {} })

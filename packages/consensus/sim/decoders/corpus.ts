@@ -1,10 +1,10 @@
 /** Every decoder of the package, with what a real group has said and written as its samples. */
 import assert from 'node:assert/strict'
 import { createCrypto } from '@mycelium/identity'
-import { BEGINNING, CHARTER, PLEDGE } from '../../src/component/charter.ts'
-import { ITEM } from '../../src/component/docket.ts'
-import { ASKED, CARD } from '../../src/component/lobby.ts'
-import { MINUTES } from '../../src/component/minutes.ts'
+import { BEGINNING, CHARTER, PLEDGE } from '../../src/component/signed-genesis.ts'
+import { ITEM } from '../../src/component/store/proposals.ts'
+import { ASKED, CARD } from '../../src/component/peer-rpc.ts'
+import { PROGRESS } from '../../src/component/store/progress.ts'
 import {
   PROPOSAL,
   PROPOSAL_BODY,
@@ -160,7 +160,7 @@ function ofComponent(group: Group): Record<string, Decoder> {
     'a charter': ofCodec(CHARTER, { genesis, pledges: [sign(author, PLEDGE, log)] }),
     'a beginning': ofCodec(BEGINNING, { generation: 1, resolved }),
     'an open proposal': ofCodec(ITEM, { proposal, isApproved: true }),
-    minutes: ofCodec(MINUTES, { log, height: 1, resolved, isBound: true, decided }),
+    minutes: ofCodec(PROGRESS, { log, height: 1, resolved, isBound: true, decided }),
   }
 }
 

@@ -7,7 +7,7 @@ import {
   type CommandContext,
   integer,
 } from '@mycelium/component/cli'
-import type * as actions from './actions.ts'
+import type * as actions from './cli-actions.ts'
 import { MEMBERSHIP, POLICIES, ROTATED } from './terms.ts'
 
 type Command = Parameters<AddCommand>[0]
@@ -101,7 +101,7 @@ function addProposals(program: Command, add: (command: Command) => void): void {
 function bind(act: Act, name: keyof typeof actions, command: Command): void {
   command.action(
     act(async (options: never, context) => {
-      const run: Run = (await import('./actions.ts'))[name]
+      const run: Run = (await import('./cli-actions.ts'))[name]
       return await run(options, context, command)
     }),
   )

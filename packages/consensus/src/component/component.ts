@@ -46,9 +46,9 @@ export const consensusComponent: Component = defineComponent({
       decided: ({ what }) => `decided: ${what}`,
     },
   },
-  load: async () => (await import('./consensus-part.ts')).createConsensusPart,
+  load: async () => (await import('./running.ts')).createConsensusComponent,
   loadOffline: async () => {
-    const { openMinutes } = await import('./minutes.ts')
-    return { open: async (context) => void (await openMinutes(context)) }
+    const { openProgress } = await import('./store/progress.ts')
+    return { open: async (context) => void (await openProgress(context)) }
   },
 })

@@ -7,12 +7,12 @@ import type { Evidence } from '../core/evidence.ts'
 import { sign } from '../core/signed.ts'
 import { evidenceIdOf } from '../documents.ts'
 import type { Hash } from '../wire.ts'
-import type { Chamber } from './chamber.ts'
-import { fullNodesIn } from './charter.ts'
+import type { LogManager } from './log-manager.ts'
+import { fullNodesIn } from './signed-genesis.ts'
 import type { CommandInput, CommandResult, Commands, ProposalStatus } from './commands.ts'
-import { type Council, idOf, secretOf } from './council.ts'
+import { type Reconciler, idOf, secretOf } from './reconciler.ts'
 import { evidenceFileOf } from './evidence-file.ts'
-import { mandateOf, objectionTo, type Outlook, outlookOf } from './opinion.ts'
+import { mandateOf, objectionTo, type Outlook, outlookOf } from './proposal-checks.ts'
 import {
   changeOf,
   type Motion,
@@ -23,8 +23,8 @@ import {
   PROPOSALS_MAX,
   wordsOf,
 } from './proposal.ts'
-import { bearingOf, decidedOf, openProposalsOf, statusOf, trustOf } from './report.ts'
-import { policyIn } from './resolved.ts'
+import { bearingOf, decidedOf, openProposalsOf, statusOf, trustOf } from './describe.ts'
+import { policyIn } from './decided-state.ts'
 import { MEMBERSHIP, POLICIES, shortOf } from './terms.ts'
 
 /** For what other nodes have had for a moment: a proposal, a new log. */
@@ -34,7 +34,7 @@ const DECISION_MS = 15_000
 
 type Outcome = CommandResult<'propose'>
 
-export function handlersOf(chamber: Chamber): Handlers<Commands> {
+export function handlersOf(chamber: LogManager): Handlers<Commands> {
   return {
     propose: (input, options) => propose(chamber, input, options),
     approve: ({ id }, options) => answer(chamber, id, true, options),
@@ -64,13 +64,13 @@ export function handlersOf(chamber: Chamber): Handlers<Commands> {
 }
 
 /** `undefined`: there is no log. */
-function councilOf({ council, failure }: Chamber): Council | undefined {
+function councilOf({ council, failure }: LogManager): Reconciler | undefined {
   if (council || failure === undefined) return council
   throw new NotReadyError(`the log of decisions is not open: ${failure}`)
 }
 
 /** Without a log, as it would be with one. */
-function outlookIn({ council, state, context, resolved }: Chamber): Outlook {
+function outlookIn({ council, state, context, resolved }: LogManager): Outlook {
   const deciders = fullNodesIn(state).slice(0, MEMBERS_MAX)
   return (
     council?.outlook ??
@@ -87,12 +87,12 @@ function pick<Item extends { readonly id: Hash }>(
   return found
 }
 
-const proposalsIn = (chamber: Chamber): ProposalStatus[] =>
+const proposalsIn = (chamber: LogManager): ProposalStatus[] =>
   chamber.council
     ? [...decidedOf(chamber.council), ...openProposalsOf(chamber, chamber.council)]
     : []
 
-function checkFull({ state, context }: Chamber): void {
+function checkFull({ state, context }: LogManager): void {
   if (fullNodesIn(state).includes(context.membership.node)) return
   throw new UsageError(
     'only full nodes decide: run this on one that mycelium nodes calls an authority',
@@ -100,7 +100,7 @@ function checkFull({ state, context }: Chamber): void {
 }
 
 async function propose(
-  chamber: Chamber,
+  chamber: LogManager,
   { change }: CommandInput<'propose'>,
   options: AbortOptions,
 ): Promise<Outcome> {
@@ -136,7 +136,7 @@ async function propose(
 }
 
 async function motionOf(
-  chamber: Chamber,
+  chamber: LogManager,
   change: CommandInput<'propose'>['change'],
   nonce: Uint8Array,
 ): Promise<Motion> {
@@ -162,7 +162,7 @@ async function motionOf(
 }
 
 async function answer(
-  chamber: Chamber,
+  chamber: LogManager,
   given: string,
   isApproved: boolean,
   options: AbortOptions,
@@ -185,8 +185,8 @@ async function answer(
 }
 
 async function outcomeOf(
-  chamber: Chamber,
-  council: Council,
+  chamber: LogManager,
+  council: Reconciler,
   id: Hash,
   options: AbortOptions,
 ): Promise<Outcome> {
@@ -201,7 +201,7 @@ async function outcomeOf(
   return { proposal, status: statusOf(chamber, council) }
 }
 
-function list(chamber: Chamber, last: number): CommandResult<'decisions.list'> {
+function list(chamber: LogManager, last: number): CommandResult<'decisions.list'> {
   const { resolved } = chamber
   const council = councilOf(chamber)
   const policies: Record<string, string> = {
@@ -218,7 +218,7 @@ function list(chamber: Chamber, last: number): CommandResult<'decisions.list'> {
 }
 
 async function refound(
-  chamber: Chamber,
+  chamber: LogManager,
   without: readonly NodeId[],
   options: AbortOptions,
 ): Promise<CommandResult<'decisions.refound'>> {
@@ -253,7 +253,7 @@ interface Listed {
 }
 
 /** The log takes only evidence that changes somebody's trust. */
-async function evidenceIn(council: Council | undefined): Promise<Listed[]> {
+async function evidenceIn(council: Reconciler | undefined): Promise<Listed[]> {
   if (council === undefined) return []
   const found = new Map<Hash, Listed>()
   for (const { node } of council.lastState().standings) {

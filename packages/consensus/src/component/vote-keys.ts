@@ -5,7 +5,7 @@ import type { Seat } from '../core/members.ts'
 import { createSeat } from '../documents.ts'
 import { openVoteFolder } from '../vote-folder.ts'
 import type { VoteStore } from '../vote-store.ts'
-import { homeOf } from './files.ts'
+import { homeOf } from './store/files.ts'
 
 export interface VoteKey {
   readonly votes: VoteStore & AsyncDisposable

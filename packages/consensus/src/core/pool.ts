@@ -18,7 +18,7 @@ import type { Item } from './claim.ts'
 import { send, type Context, type DropReason } from './effects.ts'
 import type { Ledger } from './ledger.ts'
 import { APPROVAL, type Approval, type Offer, type Opinion } from './messages.ts'
-import { Accounts, FOLLOWERS, inTurns, Parcel } from './room.ts'
+import { Accounts, FOLLOWERS, inTurns, Parcel } from './quotas.ts'
 import { sign, unlessRefused } from './signed.ts'
 
 /** Own entries are offered again after 2, 4, 8, ... ticks of `viewMs`, then at this distance. */

@@ -7,7 +7,7 @@ import { DAY_MS, FOLLOWER_SHARES, GRACE_MS, SEALS_MAX } from '../constants.ts'
 import { HASH, integer, list, struct, text, type Codec, type Hash } from '../wire.ts'
 import { AHEAD_MS_MAX, type SealClaim, type Verdict } from './claim.ts'
 import { isFinalAmong } from './finality.ts'
-import { FOLLOWERS } from './room.ts'
+import { FOLLOWERS } from './quotas.ts'
 
 export interface KeptSeal {
   readonly id: Hash

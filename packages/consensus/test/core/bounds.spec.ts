@@ -1,8 +1,8 @@
 /** Each bound at it and one past it, on the cores, with the cheap signatures of the simulation. */
 import { describe, expect, test } from 'vitest'
 import { authorOf, crypto } from '../../sim/results/record.ts'
-import type { Council } from '../../src/component/council.ts'
-import { standingOf } from '../../src/component/report.ts'
+import type { Reconciler } from '../../src/component/reconciler.ts'
+import { standingOf } from '../../src/component/describe.ts'
 import * as limits from '../../src/constants.ts'
 import type { Header } from '../../src/core/certificate.ts'
 import type { Effect } from '../../src/core/effects.ts'
@@ -10,7 +10,7 @@ import type { Entry } from '../../src/core/entry.ts'
 import { encodeMemberChange, liarsMaxOf, quorumOf, seatsAfter } from '../../src/core/members.ts'
 import { decodeMessage, encodeMessage, type Message } from '../../src/core/messages.ts'
 import type { Spec } from '../../src/core/results/documents.ts'
-import { Parcel } from '../../src/core/room.ts'
+import { Parcel } from '../../src/core/quotas.ts'
 import { viewLengthMs } from '../../src/core/round.ts'
 import { SealBook } from '../../src/core/seal-book.ts'
 import { firstStanding, standingAfter } from '../../src/core/trust.ts'
@@ -337,6 +337,6 @@ describe('trust', () => {
     [undefined, Infinity, 'barred'],
   ])('of %s, barred until %s, ranks a node as %s', (points, until, rank) => {
     const consensus = { trustOf: () => points, barredUntil: () => until }
-    expect(standingOf({ consensus } as unknown as Council, node)).toEqual({ points, rank })
+    expect(standingOf({ consensus } as unknown as Reconciler, node)).toEqual({ points, rank })
   })
 })

@@ -9,7 +9,7 @@ import type {
   StorageObjects,
 } from './objects.ts'
 import { parseQuantity } from './quantity.ts'
-import { sizeFor, type VolumeWish, wishOf } from './wish.ts'
+import { sizeFor, type VolumeWish, volumeRequestOf } from './volume-request.ts'
 
 const VOLUMES = '/api/v1/persistentvolumes'
 /** Kubernetes sets it when no volume fits a claim, and the time to make one has come. */
@@ -78,7 +78,7 @@ function provision(
 ): Task {
   const about = referenceTo('PersistentVolumeClaim', claim.metadata)
   const task = { volume: name, about, reason: 'ProvisioningFailed' }
-  const wish = wishOf(claim, kind)
+  const wish = volumeRequestOf(claim, kind)
   if (typeof wish === 'string') return { ...task, steps: [{ type: 'refuse', why: wish }] }
   const body = {
     apiVersion: 'v1',

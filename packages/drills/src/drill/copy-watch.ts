@@ -2,7 +2,7 @@ import { GuestLife } from '../demo/guest-life.ts'
 import type { CommandResult } from '../node-client.ts'
 
 /** Between two looks. */
-const LOOK_MS = 20
+const POLL_INTERVAL_MS = 20
 
 type Here = NonNullable<CommandResult<'vm.show'>['here']>
 
@@ -17,7 +17,7 @@ export class CopyWatch implements Disposable {
     this.#life = new GuestLife(qemuPid, vcpuThreads)
     this.#timer = setInterval(() => {
       this.#hasRun ||= this.#life.hasRun
-    }, LOOK_MS)
+    }, POLL_INTERVAL_MS)
   }
 
   get hasRun(): boolean {

@@ -28,7 +28,7 @@ import { WriterProcess } from './writer-process.ts'
 const VM = 'redis'
 const GATEWAY_ADDRESS = '10.77.0.1/24'
 /** Between two lines of figures. */
-const LOOK_MS = 250
+const POLL_INTERVAL_MS = 250
 /** Longer than its lease, so that another has the VM when it goes on. */
 const FREEZE_MS = 6_000
 
@@ -309,7 +309,7 @@ class FailoverDrill implements AsyncDisposable {
     const until = clock.now() + ms
     let before = { at: clock.now(), acknowledged: 0 }
     while (clock.now() < until) {
-      await setTimeout(LOOK_MS, undefined, { signal })
+      await setTimeout(POLL_INTERVAL_MS, undefined, { signal })
       const { acknowledged, problem } = await writer.report(this.#bound(TAKEOVER_MS_MAX))
       if (problem !== undefined) throw new BrokenPromiseError(`the connection ended: ${problem}`)
       const { vm } = await this.#show(this.#gateway)

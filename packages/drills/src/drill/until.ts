@@ -1,7 +1,7 @@
 import { setTimeout } from 'node:timers/promises'
 
 /** Between two looks, in milliseconds: how exact a time is that was measured so. */
-const LOOK_MS = 50
+const POLL_INTERVAL_MS = 50
 
 /** What a drill promises did not come true. */
 export class BrokenPromiseError extends Error {
@@ -35,7 +35,7 @@ export async function until(
       const seconds = (timeoutMs / 1_000).toFixed(0)
       throw new BrokenPromiseError(`${what} took more than ${seconds} s: ${missing}`)
     }
-    await setTimeout(LOOK_MS, undefined, { signal })
+    await setTimeout(POLL_INTERVAL_MS, undefined, { signal })
   }
 }
 

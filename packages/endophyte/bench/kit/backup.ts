@@ -11,7 +11,7 @@ import type { NodeId } from '@mycelium/interface'
 import { createBackup, createBoottimeClock, type Region } from '@mycelium/ram'
 import { createSystemRandom } from '@mycelium/identity'
 import { createUnixChannels } from '@mycelium/rhizomorph'
-import { ownCpuSeconds } from '../../../../scripts/processor-time.ts'
+import { ownCpuSeconds } from '@mycelium/test-support/cpu-time'
 import { type GuestHost, type GuestInit, startGuest } from './guest.ts'
 
 /** What the backup is told at its start. */

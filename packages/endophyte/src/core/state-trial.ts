@@ -11,7 +11,7 @@ import { partsOf } from './migration-stream.ts'
 import type { DeviceState } from './state-difference.ts'
 
 /** Between two looks at what a state consists of. Longer: what cannot be loaded is found later. */
-const LOOK_MS = 1_000
+const POLL_INTERVAL_MS = 1_000
 /** Far more than QEMU's machines have. */
 const PARTS_MAX = 4_096
 /** After a QEMU that could not be asked. */
@@ -85,7 +85,7 @@ export class StateTrialCore {
       return [{ type: 'load', state, isAlone: this.#isDoubted }]
     }
     if (this.#phase !== 'none' || at < this.#nextAt) return []
-    this.#nextAt = at + LOOK_MS
+    this.#nextAt = at + POLL_INTERVAL_MS
     return this.#isKnown(state) ? [] : this.#start()
   }
 

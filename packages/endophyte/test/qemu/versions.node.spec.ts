@@ -22,7 +22,7 @@ let why = ''
 beforeAll(async () => {
   chmodSync(folder, 0o755) // QEMU runs as another user
   host = await prepareHost()
-  const script = fileURLToPath(new URL('../../../../scripts/fetch-qemu.ts', import.meta.url))
+  const script = fileURLToPath(import.meta.resolve('@mycelium/test-support/fetch-qemu'))
   const qemu = join(folder, 'qemu')
   const { status, stderr } = spawnSync(process.execPath, [script, qemu], { encoding: 'utf8' })
   why = stderr.trim()

@@ -3,7 +3,7 @@ import { DocumentError } from '../errors.ts'
 import { areEqual } from '../wire.ts'
 import { decodeCertificate, validityOf } from './certificate.ts'
 import { decodeEnvelope, verifyEnvelope } from './envelope.ts'
-import { allowsMember } from './mandate.ts'
+import { allowsMember } from './quorum-policy.ts'
 import type { Certificate, Crypto, RefusalReason, UnixSeconds } from './model.ts'
 import type { MandatedState } from './network-state.ts'
 

@@ -5,7 +5,7 @@ import { compareBytes } from './fields.ts'
 import type { FactRecord } from './fact-record.ts'
 import type { Foundation } from './foundations.ts'
 import type { SignedRotation } from './key-chain.ts'
-import { type Mandate, permitFor } from './mandate.ts'
+import { type Mandate, permitFor } from './quorum-policy.ts'
 import type { Fact, UnixSeconds } from './model.ts'
 
 interface IsolationRotation {

@@ -26,7 +26,7 @@ import { isCoSigned } from './facts.ts'
 import type { Foundation } from './foundations.ts'
 import { verifyGenesis, type VerifiedGenesis } from './genesis.ts'
 import { chainOf, type SignedRotation } from './key-chain.ts'
-import { allowsFact, type Mandate } from './mandate.ts'
+import { allowsFact, type Mandate } from './quorum-policy.ts'
 import type { Crypto, Genesis, KeyRotation, NetworkId, UnixSeconds } from './model.ts'
 import type {
   FactVerdict,

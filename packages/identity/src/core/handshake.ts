@@ -18,7 +18,7 @@ import type {
   UnixSeconds,
 } from './model.ts'
 import type { NetworkState } from './network-state.ts'
-import type { Tries } from './tries.ts'
+import type { AuthThrottle } from './auth-throttle.ts'
 import type { CheckedWelcome, Welcome } from './welcome.ts'
 
 /** Deadlines go by the first, documents by the second. */
@@ -75,7 +75,7 @@ export interface HandshakeInit {
 export interface ResponderInit extends HandshakeInit {
   /** Host of the peer without its port: wrong tries are counted by it. */
   readonly address: string
-  readonly tries: Tries
+  readonly tries: AuthThrottle
   tokenOf(tokenId: Uint8Array): KeptToken | undefined
 }
 

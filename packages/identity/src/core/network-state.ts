@@ -1,5 +1,5 @@
 import type { Foundation } from './foundations.ts'
-import type { Mandate } from './mandate.ts'
+import type { Mandate } from './quorum-policy.ts'
 import type {
   Certificate,
   Crypto,

@@ -2,7 +2,7 @@ import { createSeededRandom } from '@mycelium/simulator'
 import { describe, expect, test } from 'vitest'
 import { HANDSHAKE_TIMEOUT_MS } from '../../src/constants.ts'
 import { decodeMessage } from '../../src/core/messages.ts'
-import { createTries } from '../../src/core/tries.ts'
+import { createAuthThrottle } from '../../src/core/auth-throttle.ts'
 import { newInitiator, newResponder, runPair, timeAt } from '../kit/handshake-pair.ts'
 import type { PairInit } from '../kit/handshake-pair.ts'
 import { refusal } from '../kit/handshake-words.ts'
@@ -125,7 +125,7 @@ describe('messages', () => {
 
 describe('wrong tries', () => {
   test('are slowed after 5 in a minute, and nothing is read meanwhile', () => {
-    const tries = createTries()
+    const tries = createAuthThrottle()
     const stranger = createTestMember(foreign)
     const init = pairOf({ initiator: stranger })
     const attempt = { ...init, responder: { ...init.responder, tries } }
@@ -147,7 +147,7 @@ describe('wrong tries', () => {
   })
 
   test('of others at the same address do not slow a member', () => {
-    const tries = createTries()
+    const tries = createAuthThrottle()
     const init = pairOf({ initiator: createTestMember(foreign) })
     for (let count = 0; count < 20; count++) {
       runPair({ ...init, responder: { ...init.responder, tries } })

@@ -4,7 +4,7 @@ import { describe, expect, test } from 'vitest'
 import { HANDSHAKE_TIMEOUT_MS, WIRE_FRAME_BYTES_MAX } from '../../src/constants.ts'
 import { addFrameHeader, createFrameReader } from '../../src/core/frames.ts'
 import { decodeMessage } from '../../src/core/messages.ts'
-import { createTries } from '../../src/core/tries.ts'
+import { createAuthThrottle } from '../../src/core/auth-throttle.ts'
 import { newInitiator, newResponder, runPair, timeAt } from '../kit/handshake-pair.ts'
 import type { PairInit } from '../kit/handshake-pair.ts'
 import { createTestMember, createTestNetwork } from '../kit/network.ts'
@@ -164,7 +164,7 @@ describe('frames', () => {
 
 describe('wrong tries', () => {
   test('wait longer and longer, up to a bound; after a minute they are free again', () => {
-    const tries = createTries()
+    const tries = createAuthThrottle()
     const delays = Array.from({ length: 12 }, () => {
       const delay = tries.failed('/ip4/192.0.2.1', 0)
       tries.answered()
@@ -177,7 +177,7 @@ describe('wrong tries', () => {
   })
 
   test('of which 16 wait get no answer any more', () => {
-    const tries = createTries()
+    const tries = createAuthThrottle()
     const answers = Array.from({ length: 5 + 17 }, () => tries.failed('/ip4/192.0.2.1', 0))
     expect(answers.slice(5, 21).every((one) => typeof one === 'number')).toBe(true)
     expect(answers[21]).toBe('drop')
@@ -186,7 +186,7 @@ describe('wrong tries', () => {
   })
 
   test('of more addresses than are remembered: the quietest is forgotten', () => {
-    const tries = createTries()
+    const tries = createAuthThrottle()
     for (let count = 0; count < 6; count++) tries.failed('first', 0)
     for (let index = 0; index < 1023; index++) tries.failed(`other ${index}`, 0)
     expect(tries.failed('first', 0)).toBe(500)

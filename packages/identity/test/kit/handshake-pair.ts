@@ -11,8 +11,8 @@ import type {
 } from '../../src/core/handshake.ts'
 import { createInitiator } from '../../src/core/handshake-initiator.ts'
 import { createResponder } from '../../src/core/handshake-responder.ts'
-import { createTries } from '../../src/core/tries.ts'
-import type { Tries } from '../../src/core/tries.ts'
+import { createAuthThrottle } from '../../src/core/auth-throttle.ts'
+import type { AuthThrottle } from '../../src/core/auth-throttle.ts'
 import type { JoinToken, RefusalReason, Signer, TrustSource } from '../../src/core/model.ts'
 import type { CheckedWelcome, Welcome } from '../../src/core/welcome.ts'
 import { NOW, crypto } from './network.ts'
@@ -39,7 +39,7 @@ export interface PairInit {
   readonly initiator: Side & { readonly mode?: 'member' | 'renew'; readonly token?: JoinToken }
   readonly responder: Side & {
     readonly tokenOf?: (tokenId: Uint8Array) => KeptToken | undefined
-    readonly tries?: Tries
+    readonly tries?: AuthThrottle
     admit?(tokenId: Uint8Array): Welcome | RefusalReason
     renew?(): Welcome | RefusalReason
   }
@@ -99,7 +99,7 @@ export function newResponder({ random, initiator, responder }: PairInit): Handsh
       startedAt: 0,
       membership: responder.membership,
       address: '/ip4/192.0.2.1',
-      tries: responder.tries ?? createTries(),
+      tries: responder.tries ?? createAuthThrottle(),
       tokenOf: responder.tokenOf ?? (() => undefined),
       ...(responder.expired !== undefined && { expired: responder.expired }),
     },

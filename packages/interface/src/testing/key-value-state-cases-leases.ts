@@ -10,7 +10,7 @@ import type { WatchLog } from './key-value-state-watch-log.ts'
 const TTL_MS = KV_TTL_MS_MIN
 
 /** How often a wait looks: also around the moment at which a lease may end. */
-const LOOK_MS = 50
+const POLL_INTERVAL_MS = 50
 
 /** A lease ends within so many times to live; the contract only says that it does. */
 const TTLS_MAX = 20
@@ -30,7 +30,9 @@ async function assertEndsInTime(
   while (log.batches.length === before) {
     assert.ok(cast.now < since + TTLS_MAX * ttlMs, 'the lease never ended')
     const rest = due - 1 - cast.now
-    await cast.elapse(rest >= 1 ? Math.min(rest, ttlMs / 4) : cast.now < due + 5 ? 1 : LOOK_MS)
+    await cast.elapse(
+      rest >= 1 ? Math.min(rest, ttlMs / 4) : cast.now < due + 5 ? 1 : POLL_INTERVAL_MS,
+    )
     await turn() // what ended now is heard of now
   }
   const endedAt = log.times[before] ?? 0
@@ -68,7 +70,7 @@ const ending = [
     const leaseId = await cast.a.grant(TTL_MS)
     await cast.a.put('k', '1', leaseId)
     for (;;) {
-      await cast.elapse(LOOK_MS)
+      await cast.elapse(POLL_INTERVAL_MS)
       const found = await cast.b.get('k')
       if (cast.now >= since + TTL_MS) break
       assert.notEqual(found, undefined, `gone ${since + TTL_MS - cast.now} ms early`)

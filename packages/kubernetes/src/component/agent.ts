@@ -6,19 +6,19 @@ import { API_PORT } from '../constants.ts'
 import { planK3s } from '../core/k3s.ts'
 import { API_URL, type Setup } from '../core/setup.ts'
 import { planStock } from '../core/stock.ts'
-import type { Ticket } from './desk.ts'
+import type { Ticket } from './peer-rpc.ts'
 import { findPrograms, maySpare } from './host.ts'
-import { API_CHANNELS, type Side, type SideDeps, TOKEN_SECONDS } from './side.ts'
+import { API_CHANNELS, type NodeRole, type NodeRoleDeps, TOKEN_SECONDS } from './node-role.ts'
 
 /** How late it hears of servers that come and go. */
-const LOOK_MS = 500
+const POLL_INTERVAL_MS = 500
 
 /** A machine that runs pods, and reaches the API of any server through the links. */
-export class Agent implements Side {
-  readonly #deps: SideDeps
+export class Agent implements NodeRole {
+  readonly #deps: NodeRoleDeps
   #token = ''
 
-  constructor(deps: SideDeps) {
+  constructor(deps: NodeRoleDeps) {
     this.#deps = deps
   }
 
@@ -36,7 +36,7 @@ export class Agent implements Side {
       endpoint.setInstances(
         servers.flatMap(({ node }) => (reached.has(node) ? { node: node as NodeId } : [])),
       )
-    }, LOOK_MS)
+    }, POLL_INTERVAL_MS)
     return {
       [Symbol.asyncDispose]: async () => {
         clearInterval(timer)

@@ -99,7 +99,7 @@ const addWarden: AddCommand = (program, act) => {
     .action(
       act(async (init: { readonly folder: string; readonly until: number }) => {
         const ended = serveUntilEnd({ isDetached: true })
-        await (await import('./warden.ts')).runWarden(init, ended)
+        await (await import('./supervisor.ts')).runSupervisor(init, ended)
         return EXIT_OK
       }),
     )

@@ -14,13 +14,13 @@ import { addressOf, admissionsAt, refusalToLeave, type Roster } from '../core/ro
 import { API_URL, jsonOf, kubeconfigOf } from '../core/setup.ts'
 import { type Commands, ENABLED_FILE, type Input, type Status } from './commands.ts'
 import type { Context, Enabled } from './context.ts'
-import { Desk } from './desk.ts'
+import { PeerRpc } from './peer-rpc.ts'
 import { checkHost, clearHost, findPrograms, nameOfHost } from './host.ts'
 import { checkK3sFiles } from './k3s-files.ts'
-import { RunningMachine } from './machine.ts'
-import { RosterRecord } from './roster-record.ts'
+import { RunningMachine } from './reconciler/machine.ts'
+import { RosterStore } from './store.ts'
 import { Server } from './server.ts'
-import { wardenPaths } from './warden-wire.ts'
+import { supervisorPaths } from './supervisor-wire.ts'
 
 /** A machine that is cut off tells how it is all the same. */
 const ROSTER_MS_MAX = 1_000
@@ -43,8 +43,8 @@ class KubernetesPart implements RunningComponent<Commands> {
       this.#context.askState(() => this.#kubeconfig(input, signal)),
   }
   readonly #context: Context
-  readonly #roster: RosterRecord
-  readonly #desk: Desk
+  readonly #roster: RosterStore
+  readonly #desk: PeerRpc
   readonly #file: string
   readonly #serial = new Serial()
   readonly #stopped = new AbortController()
@@ -53,8 +53,8 @@ class KubernetesPart implements RunningComponent<Commands> {
 
   constructor(context: Context) {
     this.#context = context
-    this.#roster = new RosterRecord(context)
-    this.#desk = new Desk(context, this.#roster)
+    this.#roster = new RosterStore(context)
+    this.#desk = new PeerRpc(context, this.#roster)
     this.#file = join(context.folder, ENABLED_FILE)
   }
 
@@ -181,7 +181,7 @@ class KubernetesPart implements RunningComponent<Commands> {
       return { name, node, role, address: addressOf(machine), isSelf, isReached }
     })
     const { state = 'disabled', troubles = [], programs = [] } = this.#machine ?? {}
-    const { logs } = wardenPaths(folder)
+    const { logs } = supervisorPaths(folder)
     const [distribution, admissions] = [roster?.distribution, admissionsAt(roster, Date.now())]
     return { state, troubles, distribution, machines, admissions, programs, logs }
   }

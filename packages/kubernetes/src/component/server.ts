@@ -14,9 +14,9 @@ import { API_URL, type KeyPair, type Setup } from '../core/setup.ts'
 import { planStock } from '../core/stock.ts'
 import { messageOf } from '../errors.ts'
 import { admissionConfiguration, serveAdmission } from '../operator/admission.ts'
-import type { Ticket } from './desk.ts'
+import type { Ticket } from './peer-rpc.ts'
 import { findPrograms, maySpare, ownHosts } from './host.ts'
-import { operate } from './operate.ts'
+import { operate } from './reconciler/operator.ts'
 import {
   certify,
   certifyAdministrator,
@@ -25,16 +25,16 @@ import {
   createSecrets,
   type Secrets,
 } from './secrets.ts'
-import { API_CHANNELS, type Side, type SideDeps, TOKEN_SECONDS } from './side.ts'
+import { API_CHANNELS, type NodeRole, type NodeRoleDeps, TOKEN_SECONDS } from './node-role.ts'
 
 /** A machine with a control plane, on the state of its own node. */
-export class Server implements Side {
-  readonly #deps: SideDeps
+export class Server implements NodeRole {
+  readonly #deps: NodeRoleDeps
   #secrets: Secrets | undefined
   /** While the API answers. */
   #api: { readonly client: KubernetesClient; readonly ca: string } | undefined
 
-  constructor(deps: SideDeps) {
+  constructor(deps: NodeRoleDeps) {
     this.#deps = deps
   }
 

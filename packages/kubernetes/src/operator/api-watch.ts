@@ -1,7 +1,7 @@
 import { pause, within } from '@mycelium/interface/system'
 import type { KubernetesClient } from '../client.ts'
 
-const LOOK_MS = 1_000
+const POLL_INTERVAL_MS = 1_000
 
 async function isReady(client: KubernetesClient, ms: number, end: AbortSignal): Promise<boolean> {
   return await within(ms, end, (signal) => client.request('GET', '/readyz', { signal })).then(
@@ -16,7 +16,8 @@ export async function untilReady(
   ms: number,
   signal: AbortSignal,
 ): Promise<void> {
-  while (!signal.aborted && !(await isReady(client, ms, signal))) await pause(LOOK_MS, signal)
+  while (!signal.aborted && !(await isReady(client, ms, signal)))
+    await pause(POLL_INTERVAL_MS, signal)
 }
 
 /** Resolves when the API server has not been ready for `ms`, or when `signal` aborts. */
@@ -26,7 +27,7 @@ export async function untilDown(
   signal: AbortSignal,
 ): Promise<void> {
   for (let isDown = false; !isDown && !signal.aborted;) {
-    await pause(LOOK_MS, signal)
+    await pause(POLL_INTERVAL_MS, signal)
     isDown = await within(ms, signal, async (late) => {
       await untilReady(client, ms, late)
       return late.aborted

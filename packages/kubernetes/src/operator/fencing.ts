@@ -6,7 +6,7 @@ import { pathOf } from '../core/objects.ts'
 import { messageOf } from '../errors.ts'
 import { followLogged, type OperatorDeps } from './reconciler.ts'
 
-const LOOK_MS = 1_000
+const POLL_INTERVAL_MS = 1_000
 /** If the operator dies while it fences a machine, that waits so long for its return. */
 const HOLD_MS = 10_000
 
@@ -24,7 +24,7 @@ export async function fenceMachines(deps: FencingDeps, signal: AbortSignal): Pro
   const nodes = followLogged<Node>(deps, `/api/v1/nodes?labelSelector=${NODE_LABEL}`, signal)
   const note = (error: unknown): void =>
     deps.logger.log('debug', 'a machine is looked at again', { error: messageOf(error) })
-  for (await nodes.whole; !signal.aborted; await pause(LOOK_MS, signal)) {
+  for (await nodes.whole; !signal.aborted; await pause(POLL_INTERVAL_MS, signal)) {
     const members = Map.groupBy(nodes.items.values(), memberOf)
     const tending = [...members.values()].flatMap((own) =>
       own.map((one) => tend(deps, one, own.length > 1, signal).catch(note)),

@@ -9,7 +9,7 @@ import { createMemoryKeyValueStates } from '@mycelium/interface/testing'
 import { expect, it, onTestFinished, vi } from 'vitest'
 import { ENABLED_FILE } from '../../src/component/commands.ts'
 import type { Context, Enabled } from '../../src/component/context.ts'
-import { RosterRecord } from '../../src/component/roster-record.ts'
+import { RosterStore } from '../../src/component/store.ts'
 import { createKubernetes } from '../../src/component/running.ts'
 
 const STOCK = { name: 'ann', role: 'server', index: 1, binaries: '/stock' } as const
@@ -36,7 +36,7 @@ async function fullNode(enabled?: Partial<Enabled>) {
     },
   } as unknown as Context
   {
-    await using roster = new RosterRecord(context)
+    await using roster = new RosterStore(context)
     await roster.change(() => ({ distribution: 'stock', machines: [{ ...STOCK, node }] }), {})
   }
   const note = join(folder, ENABLED_FILE)

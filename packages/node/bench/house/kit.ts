@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { type DrillNode, House, prepareShop, SHOP } from '@mycelium/drills/testing'
-import { median, spread } from '../../../../scripts/statistics.ts'
+import { median, spread } from '@mycelium/test-support/statistics'
 
 export interface HouseFiles {
   /** Removed afterwards. */

@@ -7,7 +7,7 @@ import { GrpcChannel } from './grpc.ts'
 const SEEK_MS = 20
 
 /** Between two looks whether another leads. */
-const LOOK_MS = 1_000
+const POLL_INTERVAL_MS = 1_000
 
 /**
  * Talks to the leader alone, for writes and for reads: with one caller it reads 1.3 times as fast
@@ -33,7 +33,7 @@ class EtcdClient implements Client {
   constructor(endpoints: readonly string[]) {
     this.#endpoints = endpoints
     this.#channels = endpoints.map((endpoint) => new GrpcChannel(endpoint))
-    this.#timer = setInterval(() => void this.seek(), LOOK_MS)
+    this.#timer = setInterval(() => void this.seek(), POLL_INTERVAL_MS)
   }
 
   async put(key: string, value: Uint8Array): Promise<void> {

@@ -1,7 +1,7 @@
 import { execFileSync } from 'node:child_process'
 import { existsSync, globSync, mkdirSync, renameSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
-import { missingTools, root } from '../../../../scripts/system.ts'
+import { missingTools, root } from '@mycelium/test-support/system'
 import { MachineLacksError } from './contender.ts'
 
 const PACKAGE = 'etcd-server'

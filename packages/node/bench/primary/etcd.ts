@@ -3,7 +3,7 @@ import type { ClientConfig, Contender, Member } from './contender.ts'
 import { decodeIsLeader, encodeGet, RANGE, STATUS } from './etcd-api.ts'
 import type { EtcdProgram } from './etcd-program.ts'
 import { GrpcChannel } from './grpc.ts'
-import { freePorts, MemberProcess } from '../../../../scripts/member-process.ts'
+import { freePorts, MemberProcess } from '@mycelium/test-support/member-process'
 
 const MEMBERS = 3
 

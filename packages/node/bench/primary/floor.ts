@@ -3,7 +3,7 @@ import { once } from 'node:events'
 import { connect } from 'node:net'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
-import { freePorts, MemberProcess } from '../../../../scripts/member-process.ts'
+import { freePorts, MemberProcess } from '@mycelium/test-support/member-process'
 import type { Store } from './contender.ts'
 
 const PROGRAM = fileURLToPath(new URL('floor-member.ts', import.meta.url))

@@ -24,7 +24,7 @@ async function connectTo(config: ClientConfig): Promise<Client> {
 const client = connectTo(JSON.parse(process.argv[2] ?? '') as ClientConfig)
 const failover = client.then((connected) => new FailoverLoad(connected))
 
-async function carryOut(order: Order): Promise<unknown> {
+async function runCommand(order: Order): Promise<unknown> {
   switch (order.kind) {
     case 'fill':
       return await fill(await client)
@@ -45,7 +45,7 @@ function answer(message: Answer): void {
 
 process.on('disconnect', () => process.exit()) // the benchmark has ended
 process.on('message', (order: Order) => {
-  carryOut(order).then(
+  runCommand(order).then(
     (report) => order.kind !== 'kill' && answer({ kind: 'report', report }),
     (error: unknown) => answer({ kind: 'failure', message: String(error) }),
   )

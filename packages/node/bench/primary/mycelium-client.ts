@@ -21,7 +21,7 @@ import type { Client, ClientConfig } from './contender.ts'
 
 /** How long it may take until all members are connected and one of them answers. */
 const READY_MS_MAX = 30_000
-const LOOK_MS = 20
+const POLL_INTERVAL_MS = 20
 
 const logger = { log: (): void => {} }
 
@@ -119,6 +119,6 @@ async function until(look: () => boolean): Promise<void> {
   const deadlineMs = performance.now() + READY_MS_MAX
   while (!look()) {
     if (performance.now() > deadlineMs) throw new Error('the client does not reach all members')
-    await delay(LOOK_MS)
+    await delay(POLL_INTERVAL_MS)
   }
 }

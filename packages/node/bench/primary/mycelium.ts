@@ -9,13 +9,13 @@ import { carryOut } from '@mycelium/drills/testing'
 import type { KnownPeer } from '@mycelium/fabric'
 import type { NodeId } from '@mycelium/interface'
 import type { ClientConfig, Contender, Member } from './contender.ts'
-import { environment, freePorts, MemberProcess } from '../../../../scripts/member-process.ts'
+import { environment, freePorts, MemberProcess } from '@mycelium/test-support/member-process'
 
 const MEMBERS = 3
 
 /** How long it may take until all members vote, in milliseconds. */
 const VOTERS_MS_MAX = 60_000
-const LOOK_MS = 50
+const POLL_INTERVAL_MS = 50
 
 const bin = fileURLToPath(new URL('../../dist/bin.js', import.meta.url))
 const manifest = new URL('../../package.json', import.meta.url)
@@ -128,7 +128,7 @@ class MyceliumContender implements Contender {
       if (performance.now() > deadlineMs) {
         throw new Error(`after ${VOTERS_MS_MAX} ms not all members vote`)
       }
-      await delay(LOOK_MS)
+      await delay(POLL_INTERVAL_MS)
     }
     return await Promise.all(
       this.#places.map(async ({ folder }) => {

@@ -1,6 +1,6 @@
 /** What the kernel tells about processes (proc(5)). */
 import { readFileSync } from 'node:fs'
-import { cpuSecondsOf } from '../../../../scripts/processor-time.ts'
+import { cpuSecondsOf } from '@mycelium/test-support/cpu-time'
 import type { Member } from './contender.ts'
 
 /** Processor time of all threads of all of them, user and system, since their start. */

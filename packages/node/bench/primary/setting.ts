@@ -2,7 +2,7 @@
 import { mkdtempSync, rmSync, statfsSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { EXIT_MACHINE_LACKS } from '../../../../scripts/system.ts'
+import { EXIT_MACHINE_LACKS } from '@mycelium/test-support/system'
 import { MachineLacksError } from './contender.ts'
 import { type EtcdProgram, findEtcd } from './etcd-program.ts'
 

@@ -9,7 +9,7 @@ const INPUT_MS_MAX = 30_000
 
 export interface Conversing {
   readonly head: Uint8Array
-  carryOut(input: unknown, options: HandlerOptions): Promise<unknown>
+  runCommand(input: unknown, options: HandlerOptions): Promise<unknown>
   failureOf(error: unknown): object
 }
 
@@ -25,7 +25,7 @@ export async function serveConversation(socket: Socket, init: Conversing): Promi
   const late = setTimeout(() => socket.destroy(), INPUT_MS_MAX)
   try {
     const input = await frames.receive().finally(() => clearTimeout(late))
-    const result = await init.carryOut(input, { signal: frames.closed, conversation: frames })
+    const result = await init.runCommand(input, { signal: frames.closed, conversation: frames })
     await frames.write('result', result ?? {})
   } catch (error) {
     await frames.write('failure', init.failureOf(error))

@@ -117,7 +117,7 @@ function takeConversations(server: Server, deps: AdminDeps): ReadonlySet<Socket>
   server.on('connect', ({ url = '' }: IncomingMessage, socket: Socket, head: Buffer) => {
     const hasRoom = open.add(socket).size <= CONVERSATIONS_MAX
     socket.on('close', () => open.delete(socket)).on('error', () => {})
-    const carryOut = async (input: unknown, options: HandlerOptions): Promise<unknown> => {
+    const runCommand = async (input: unknown, options: HandlerOptions): Promise<unknown> => {
       if (!hasRoom) {
         throw new NotReadyError(`${CONVERSATIONS_MAX} streams are open here`, { fix: 'end one' })
       }
@@ -125,7 +125,7 @@ function takeConversations(server: Server, deps: AdminDeps): ReadonlySet<Socket>
       return await deps.execute(checkedCommand(deps.composition, name, input), options)
     }
     const failureOf = (error: unknown): object => failure(error, deps)
-    const init = { head, carryOut, failureOf }
+    const init = { head, runCommand, failureOf }
     import('./conversation.ts')
       .then(({ serveConversation }) =>
         socket.destroyed ? undefined : serveConversation(socket, init),
@@ -239,7 +239,7 @@ async function answerTo(
   const { method } = request
   if (pathname.startsWith(COMMAND_PATH) && serving.isLocal) {
     if (method !== 'POST') return json(405, notFound('commands take POST'))
-    return await carryOut(pathname.slice(COMMAND_PATH.length), request, serving, options)
+    return await runCommand(pathname.slice(COMMAND_PATH.length), request, serving, options)
   }
   if (method !== 'GET') return json(405, notFound(`${pathname} takes GET`))
   switch (pathname) {
@@ -269,7 +269,7 @@ function readiness(checks: readonly Check[], isVerbose: boolean): Answer {
   return plainText(isReady ? 200 : 503, `${[...(isVerbose ? lines : []), summary].join('\n')}\n`)
 }
 
-async function carryOut(
+async function runCommand(
   name: string,
   request: IncomingMessage,
   { execute, composition }: Serving,

@@ -7,7 +7,7 @@ import {
   pathsOf,
   renderTable,
 } from '@mycelium/component/cli'
-import { carryOut } from '../carry-out.ts'
+import { runCommand } from '../run-command.ts'
 
 interface ShowOptions extends NodeOptions {
   readonly last: number
@@ -23,7 +23,7 @@ export const addAudit: AddCommand = (program, act) => {
       .option('--last <count>', 'how many', integer(1, 10_000), 100),
   ).action(
     act(async ({ last, ...options }: ShowOptions, { signal, result }) => {
-      const { entries } = await carryOut(
+      const { entries } = await runCommand(
         'audit.show',
         { last },
         { paths: pathsOf(options), signal },
@@ -63,7 +63,7 @@ export const addAudit: AddCommand = (program, act) => {
     audit.command('verify').description('Proves that nothing was changed in the audit log.'),
   ).action(
     act(async (options: NodeOptions, { signal, result }) => {
-      const verdict = await carryOut('audit.verify', {}, { paths: pathsOf(options), signal })
+      const verdict = await runCommand('audit.verify', {}, { paths: pathsOf(options), signal })
       result('mycelium.audit.verify/1', verdict, () => [verdict.message])
       return verdict.ok ? EXIT_OK : EXIT_FAILED
     }),

@@ -9,7 +9,7 @@ import {
   renderTable,
 } from '@mycelium/component/cli'
 import { Option } from 'commander'
-import { carryOut } from '../carry-out.ts'
+import { runCommand } from '../run-command.ts'
 import { valuesOf } from '../config.ts'
 import { LOG_LEVELS, type LogLevel } from '../logger.ts'
 import { checkConfig, configOf, warnOfIgnored } from '../read-config.ts'
@@ -36,7 +36,7 @@ export const addConfig: AddCommand = (program, act) => {
       const paths = pathsOf(effective ? await findNode(options, context) : options)
       await warnOfIgnored(options, context)
       const values = effective
-        ? (await carryOut('config.show', {}, { paths, signal })).values
+        ? (await runCommand('config.show', {}, { paths, signal })).values
         : valuesOf(await configOf(paths))
       result('mycelium.config.show/1', { values }, () =>
         renderTable(
@@ -68,7 +68,7 @@ export const addConfig: AddCommand = (program, act) => {
   ).action(
     act(async ({ level, ...options }: LogOptions, { signal, result }) => {
       const input = level === undefined ? {} : { level }
-      const now = await carryOut('log.level', input, { paths: pathsOf(options), signal })
+      const now = await runCommand('log.level', input, { paths: pathsOf(options), signal })
       result('mycelium.log/1', now, () => [`the daemon logs from level ${now.level} on`])
       return EXIT_OK
     }),

@@ -8,7 +8,7 @@ import {
   pathsOf,
 } from '@mycelium/component/cli'
 import { AsyncDisposableStack } from '@mycelium/interface/disposal'
-import { carryOut } from '../carry-out.ts'
+import { runCommand } from '../run-command.ts'
 import type { ConfigSource } from '../config.ts'
 import { devLines } from '../core/up-lines.ts'
 import { configOf } from '../read-config.ts'
@@ -50,9 +50,9 @@ export async function openDevNetwork(
     dataFolder,
     source: { name: '--dev', values: { listen: ['/ip4/127.0.0.1/tcp/0'], ...values } },
     found: async (paths) => {
-      const { network } = await carryOut('identity.show', {}, { paths, signal })
+      const { network } = await runCommand('identity.show', {}, { paths, signal })
       if (network !== undefined) return
-      await carryOut('init', { name: 'dev' }, { paths, signal })
+      await runCommand('init', { name: 'dev' }, { paths, signal })
       // Programs wait for this line.
       if (!isLive) progress(`a new network; talk to it with --data-dir ${paths.dataFolder}`)
     },

@@ -21,7 +21,7 @@ import {
   writeNewFile,
 } from '@mycelium/component/cli'
 import { Option } from 'commander'
-import { carryOut } from '../carry-out.ts'
+import { runCommand } from '../run-command.ts'
 import { warnOfIgnored } from '../read-config.ts'
 
 interface InitOptions extends NodeOptions {
@@ -117,8 +117,8 @@ const addRevoke: AddCommand = (program, act) => {
       const { signal } = context
       const input = { node, reason: options.reason }
       const init = { paths: pathsOf(options), signal }
-      const { members } = await carryOut('nodes', {}, init)
-      const losses = await carryOut('revoke', input, init)
+      const { members } = await runCommand('nodes', {}, init)
+      const losses = await runCommand('revoke', input, init)
       // Not refused: a node may be revoked that this one has not met.
       const wasKnown = members.some((member) => member.node === node)
       context.result('mycelium.revoke/1', { ...input, wasKnown, ...losses }, () => [
@@ -137,7 +137,10 @@ const addIdentity: AddCommand = (program, act) => {
   addNodeOptions(identity.command('show').description('Tells who this node is.')).action(
     act(async (options: NodeOptions, context) => {
       const { signal } = context
-      return show(await carryOut('identity.show', {}, { paths: pathsOf(options), signal }), context)
+      return show(
+        await runCommand('identity.show', {}, { paths: pathsOf(options), signal }),
+        context,
+      )
     }),
   )
   addNodeOptions(
@@ -154,7 +157,7 @@ const addIdentity: AddCommand = (program, act) => {
     act(async ({ what, force, ...options }: RotateOptions, context) => {
       const { signal } = context
       const paths = pathsOf(options)
-      return show(await carryOut('identity.rotate', { what, force }, { paths, signal }), context)
+      return show(await runCommand('identity.rotate', { what, force }, { paths, signal }), context)
     }),
   )
   addBackup(identity, act)
@@ -175,7 +178,7 @@ const addBackup: AddCommand = (identity, act) => {
       const paths = pathsOf(options)
       const write = (passphrase: string): Promise<void> =>
         writeNewFile(file, async () => {
-          const result = await carryOut('identity.backup', { passphrase }, { paths, signal })
+          const result = await runCommand('identity.backup', { passphrase }, { paths, signal })
           return Buffer.from(result.backup, 'base64')
         })
       await withPassphrase(passphraseOf(options), write, context)
@@ -199,7 +202,7 @@ const addBackup: AddCommand = (identity, act) => {
       })
       const paths = pathsOf(options)
       const unpack = (passphrase: string): Promise<Identity> =>
-        carryOut('identity.restore', { passphrase, backup: packed }, { paths, signal })
+        runCommand('identity.restore', { passphrase, backup: packed }, { paths, signal })
       return show(await withPassphrase(passphraseOf(options), unpack, context), context)
     }),
   )
@@ -225,7 +228,7 @@ async function init(options: InitOptions, context: CommandContext): Promise<numb
   }
   await warnOfIgnored(options, context)
   const input = { name, nodeType, authorityThreshold }
-  return show(await carryOut('init', input, { paths: pathsOf(options), signal }), context)
+  return show(await runCommand('init', input, { paths: pathsOf(options), signal }), context)
 }
 
 async function joinNetwork(options: JoinOptions, context: CommandContext): Promise<number> {
@@ -241,13 +244,13 @@ async function joinNetwork(options: JoinOptions, context: CommandContext): Promi
     context,
   )
   const paths = pathsOf(options)
-  return show(await carryOut('join', { token: token.reveal() }, { paths, signal }), context)
+  return show(await runCommand('join', { token: token.reveal() }, { paths, signal }), context)
 }
 
 async function leave(options: ForceOptions, context: CommandContext): Promise<number> {
   const { signal } = context
   const paths = pathsOf(options)
-  const losses = await carryOut('leave', { force: options.force }, { paths, signal })
+  const losses = await runCommand('leave', { force: options.force }, { paths, signal })
   context.result('mycelium.leave/1', losses, () => [
     'this node is a member no more',
     ...renderLosses(losses, context),

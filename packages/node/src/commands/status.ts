@@ -19,14 +19,14 @@ import {
   renderDuration,
   renderTable,
 } from '@mycelium/component/cli'
-import { carryOut } from '../carry-out.ts'
+import { runCommand } from '../run-command.ts'
 import { BUILT_IN } from '../composition.ts'
 import { exitCodeOf } from '../failures.ts'
 import { compositionOf } from '../read-config.ts'
 import type { Composition } from '../composition.ts'
 
 /** Between two looks of `--wait`. */
-const LOOK_MS = 200
+const POLL_INTERVAL_MS = 200
 /** What the daemon has for its answer also when no time is left. */
 const LAST_LOOK_MS = 1_000
 
@@ -63,7 +63,7 @@ async function look(
   wait: { readonly silenceMs?: number } = {},
 ): Promise<NodeStatus> {
   const paths = pathsOf(await findNode(options, context)) // one may have come since
-  return await carryOut('status', {}, { paths, signal: context.signal, ...wait })
+  return await runCommand('status', {}, { paths, signal: context.signal, ...wait })
 }
 
 /** Also while no daemon runs yet, or starts. The last answer, or rejection, at the end. */
@@ -85,7 +85,7 @@ async function untilReady(options: StatusOptions, context: CommandContext): Prom
         context.note(`waits for a node: nobody answers on ${pathsOf(options).socket}`)
       }
     }
-    await setTimeout(LOOK_MS, undefined, { signal: context.signal })
+    await setTimeout(POLL_INTERVAL_MS, undefined, { signal: context.signal })
   }
 }
 
@@ -138,7 +138,7 @@ function renderWarnings({
 
 async function showNodes(options: NodeOptions, context: CommandContext): Promise<number> {
   const { signal } = context
-  const { members } = await carryOut('nodes', {}, { paths: pathsOf(options), signal })
+  const { members } = await runCommand('nodes', {}, { paths: pathsOf(options), signal })
   context.result('mycelium.nodes/1', { members }, () => renderMembers(members))
   return EXIT_OK
 }

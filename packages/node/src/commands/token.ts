@@ -9,7 +9,7 @@ import {
   renderTable,
 } from '@mycelium/component/cli'
 import { Option } from 'commander'
-import { carryOut } from '../carry-out.ts'
+import { runCommand } from '../run-command.ts'
 
 /** Of a token: who needs longer makes another one. */
 export const TTL_SECONDS_MAX = 2_592_000
@@ -63,7 +63,7 @@ export const addToken: AddCommand = (program, act) => {
     act(async (options: NodeOptions, context) => {
       const [tokenId = ''] = revoke.args
       const { signal } = context
-      await carryOut('token.revoke', { tokenId }, { paths: pathsOf(options), signal })
+      await runCommand('token.revoke', { tokenId }, { paths: pathsOf(options), signal })
       context.result('mycelium.token.revoke/1', { tokenId }, () => [`token ${tokenId} is revoked`])
       return EXIT_OK
     }),
@@ -77,14 +77,14 @@ async function create(options: CreateOptions, context: CommandContext): Promise<
   const { checkAddress } = await import('../addresses.ts')
   for (const address of addresses) checkAddress(address, '--address')
   const input = { ttlSeconds, nodeType, roles, addresses }
-  const result = await carryOut('token.create', input, { paths: pathsOf(options), signal })
+  const result = await runCommand('token.create', input, { paths: pathsOf(options), signal })
   context.result('mycelium.token.create/1', result, () => [result.token])
   return EXIT_OK
 }
 
 async function list(options: NodeOptions, context: CommandContext): Promise<number> {
   const { signal } = context
-  const { tokens } = await carryOut('token.list', {}, { paths: pathsOf(options), signal })
+  const { tokens } = await runCommand('token.list', {}, { paths: pathsOf(options), signal })
   context.result('mycelium.token.list/1', { tokens }, () =>
     renderTable(
       ['ID', 'TYPE', 'ROLES', 'EXPIRES', 'STATE'],

@@ -21,7 +21,7 @@ import type { DevNetwork } from './dev-network.ts'
 
 /** For a node to be ready, until it is said that it is not. */
 const READY_MS_MAX = 5_000
-const LOOK_MS = 50
+const POLL_INTERVAL_MS = 50
 
 interface UpOptions extends NodeOptions {
   readonly dev?: true
@@ -121,7 +121,7 @@ async function run(
 async function untilReady(daemon: Daemon, signal: AbortSignal): Promise<void> {
   const endMs = performance.now() + READY_MS_MAX
   while (!signal.aborted && !daemon.status.isReady && performance.now() < endMs) {
-    await setTimeout(LOOK_MS)
+    await setTimeout(POLL_INTERVAL_MS)
   }
 }
 

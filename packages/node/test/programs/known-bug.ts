@@ -10,7 +10,7 @@ const BUGS = [
   },
   {
     name: 'the vote is taken in the folder on which the NAS is not mounted',
-    file: 'spores/src/third/record-folder.ts',
+    file: 'spores/src/witness/record-folder.ts',
     right: 'record, [first, known])',
     wrong: 'record, [])',
   },
@@ -23,7 +23,7 @@ const BUGS = [
   },
   {
     name: 'a copy joins as it is',
-    file: 'storage/src/core/tend.ts',
+    file: 'storage/src/core/replica-lifecycle.ts',
     right: 'yield* markedOn([...sources, target])',
     wrong: '[]',
   },

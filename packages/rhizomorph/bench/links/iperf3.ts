@@ -1,7 +1,7 @@
 import { type ChildProcess, execFile, spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { promisify } from 'node:util'
-import { missingTools } from '../../../../scripts/system.ts'
+import { missingTools } from '@mycelium/test-support/system'
 import type { ShapedNetwork } from './shaped-network.ts'
 
 const IPERF3 = 'iperf3'

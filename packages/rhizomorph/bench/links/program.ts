@@ -2,7 +2,7 @@ import { type ChildProcess, spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { basename } from 'node:path'
 import { fileURLToPath } from 'node:url'
-import { cpuSecondsOf } from '../../../../scripts/processor-time.ts'
+import { cpuSecondsOf } from '@mycelium/test-support/cpu-time'
 import type { Answer, Question } from './answering.ts'
 import type { Namespace } from './shaped-network.ts'
 

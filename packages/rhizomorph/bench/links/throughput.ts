@@ -1,5 +1,5 @@
 /** How much goes through when nothing breaks. */
-import { runNativeBenchmark } from '../../../../scripts/native-build.ts'
+import { runNativeBenchmark } from '@mycelium/test-support/native-build'
 import { createNodeCertificate } from '../../src/self-signed-certificate.ts'
 import { measureIperf3 } from './iperf3.ts'
 import { sharedNow, type TransferOrder } from './orders.ts'

@@ -6,7 +6,7 @@ import {
 } from '@mycelium/component'
 import type { NodeId } from '@mycelium/interface'
 import type { LINKS_COMMANDS } from './commands.ts'
-import { linksList, LinksPart } from './links-part.ts'
+import { linksList, LinksPart } from './link-manager.ts'
 import { benchNet } from './net-bench.ts'
 import type { LinksConfig } from './settings.ts'
 

@@ -1,6 +1,6 @@
 /** What befalls machines, links and places. Each fault ends by itself. */
 import type { Random } from '@mycelium/interface'
-import { pathOf } from '../../src/third/record-wire.ts'
+import { pathOf } from '../../src/witness/record-wire.ts'
 import type { Garden } from './garden.ts'
 import type { Machine } from './machine.ts'
 import type { SimPlace, Weather } from './sim-place.ts'

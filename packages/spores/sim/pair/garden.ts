@@ -5,7 +5,7 @@ import type { World } from '@mycelium/simulator'
 import type { MembersChange } from '../../src/core/model.ts'
 import { PrimaryState } from '../../src/core/primary-state.ts'
 import { pairWords } from '../../src/core/status-words.ts'
-import { isThird } from '../../src/core/third-names.ts'
+import { isThird } from '../../src/core/witness-names.ts'
 import { writeLog } from '../sim-log.ts'
 import { Judge } from './judge.ts'
 import { LOG_FILE, Machine, type MachineDeps } from './machine.ts'
@@ -15,7 +15,7 @@ export interface GardenInit extends Pick<MachineDeps, 'syncMsMax' | 'loadMsMax'>
   readonly hasSpare: boolean
 }
 
-const LOOK_MS = 50
+const POLL_INTERVAL_MS = 50
 
 export class Garden {
   readonly world: World
@@ -67,9 +67,9 @@ export class Garden {
   }
 
   async until(what: string, isSo: () => boolean, msMax = 60_000): Promise<void> {
-    for (let ms = 0; !isSo(); ms += LOOK_MS) {
+    for (let ms = 0; !isSo(); ms += POLL_INTERVAL_MS) {
       if (ms >= msMax) assert.fail(`not within ${msMax} ms: ${what}\n${this.#describe()}`)
-      await this.run(LOOK_MS)
+      await this.run(POLL_INTERVAL_MS)
     }
   }
 

@@ -4,7 +4,7 @@ import { decodeCanonical, decodeEnvelope } from '@mycelium/identity'
 import type { EntryId, MemoryStorage, Message, RaftId } from '@mycelium/raft'
 import type { Coverage, Host } from '@mycelium/simulator'
 import { RECORD_BYTES_MAX } from '../../src/constants.ts'
-import { pathOf } from '../../src/third/record-wire.ts'
+import { pathOf } from '../../src/witness/record-wire.ts'
 
 /** A third voter as it would be if it were a machine, and its newest record. */
 export interface TrueThird {

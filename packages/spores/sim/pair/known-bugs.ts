@@ -2,9 +2,9 @@
 import type { KnownBug } from '../known-bugs.ts'
 
 const VOTE = 'spores/src/core/lent-vote.ts'
-const SEAT = 'spores/src/third/seat.ts'
-const FOLDER = 'spores/src/third/record-folder.ts'
-const VOTERS = 'spores/src/third/third-voters.ts'
+const SEAT = 'spores/src/witness/seat.ts'
+const FOLDER = 'spores/src/witness/record-folder.ts'
+const VOTERS = 'spores/src/witness/witness-voters.ts'
 
 const BUGS: readonly KnownBug[] = [
   {
@@ -95,7 +95,7 @@ const BUGS: readonly KnownBug[] = [
     file: VOTERS,
     right: 'name: randomName(this.#deps.random)',
     wrong: 'name: place',
-    also: { file: 'spores/src/third/record-wire.ts', right: '(!isOfPair)', wrong: '(false)' },
+    also: { file: 'spores/src/witness/record-wire.ts', right: '(!isOfPair)', wrong: '(false)' },
   },
   {
     name: 'the vote is taken in the folder on which the NAS is not mounted',

@@ -13,9 +13,9 @@ import type { PrimaryClient } from '../../src/client/ports.ts'
 import { createPrimaryClient } from '../../src/client/primary-client.ts'
 import { createPrimaryLeases, type PrimaryLeases } from '../../src/client/primary-leases.ts'
 import type { PairStanding } from '../../src/core/pair-standing.ts'
-import { Keeper, type KeeperDeps } from '../../src/keeper.ts'
+import { Replica, type ReplicaDeps } from '../../src/replica.ts'
 import { LeaseLoop } from '../../src/lease-loop.ts'
-import type { RecordBytes } from '../../src/third/record-wire.ts'
+import type { RecordBytes } from '../../src/witness/record-wire.ts'
 import { decodeRequests, encodeAnswers, encodeCommand } from '../../src/wire.ts'
 import { SimLog } from '../sim-log.ts'
 import type { Judge } from './judge.ts'
@@ -34,7 +34,7 @@ export interface MachineDeps {
 
 interface Life {
   readonly host: Host
-  readonly keeper: Keeper
+  readonly keeper: Replica
   readonly client: PrimaryClient
   readonly leases: PrimaryLeases
   readonly transports: readonly SimTransport[]
@@ -118,7 +118,7 @@ export class Machine {
     const transports = [open(0), open(1), open(2)] as const
     const [raft, primary, leases] = transports
     const loop = new LeaseLoop()
-    const keeper = new Keeper(
+    const keeper = new Replica(
       {
         ...{ clock, random, raft, leases, loop, log: this.#openLog(host) },
         logger: { log: () => {} },
@@ -143,7 +143,7 @@ export class Machine {
     return (from, frame) => transports[frame[0] ?? 0]?.receive(from as NodeId, frame)
   }
 
-  #thirdOf(host: Host, transport: SimTransport): NonNullable<KeeperDeps['third']> {
+  #thirdOf(host: Host, transport: SimTransport): NonNullable<ReplicaDeps['third']> {
     const { clock, random } = host
     const crypto = createCrypto()
     const writeMs = random.below(this.#deps.syncMsMax + 1)

@@ -12,11 +12,11 @@ import { decodeLeaseEntry } from '@mycelium/lease/core'
 import { packBackup } from '../backup.ts'
 import { KV_PREFIX, LEASES_PREFIX } from '../constants.ts'
 import type { CommandInput, CommandResult } from './commands.ts'
-import type { PrimaryPart } from './primary-part.ts'
+import type { StateManager } from './state-manager.ts'
 import { askState } from './state-trouble.ts'
 import type { STATE_COMMANDS } from './commands.ts'
 
-export function stateHandlers(part: PrimaryPart): Handlers<typeof STATE_COMMANDS> {
+export function stateHandlers(part: StateManager): Handlers<typeof STATE_COMMANDS> {
   const { primary } = part
   return {
     'kv.get': (input) => askState(primary, () => kvGet(part, input)),
@@ -45,7 +45,7 @@ function itemOf({ key, value, createRevision, modRevision }: KeyValue) {
 }
 
 async function kvGet(
-  { primary }: PrimaryPart,
+  { primary }: StateManager,
   { key, isPrefix, revision, isStale, limit, after }: CommandInput<'kv.get'>,
 ): Promise<CommandResult<'kv.get'>> {
   if (after !== undefined && !(isPrefix && after.startsWith(key))) {
@@ -68,7 +68,7 @@ async function kvGet(
 type Mutations = CommandInput<'kv.txn'>['success']
 
 async function kvTxn(
-  { primary }: PrimaryPart,
+  { primary }: StateManager,
   { compare, success, failure }: CommandInput<'kv.txn'>,
 ): Promise<CommandResult<'kv.txn'>> {
   const mutations = (given: Mutations): Mutation[] =>
@@ -93,7 +93,7 @@ async function kvTxn(
 
 /** One answer of a long poll. */
 async function kvWatch(
-  { primary }: PrimaryPart,
+  { primary }: StateManager,
   { prefix, from, waitSeconds }: CommandInput<'kv.watch'>,
 ): Promise<CommandResult<'kv.watch'>> {
   const range = { prefix: KV_PREFIX + prefix }
@@ -123,7 +123,7 @@ async function kvWatch(
   return { changes: [], next: String(next) }
 }
 
-async function kvBackup(part: PrimaryPart): Promise<CommandResult<'kv.backup'>> {
+async function kvBackup(part: StateManager): Promise<CommandResult<'kv.backup'>> {
   const { primary, network } = part
   const state = await primary.capture()
   const { group, view } = primary.status()
@@ -133,12 +133,12 @@ async function kvBackup(part: PrimaryPart): Promise<CommandResult<'kv.backup'>> 
   return { backup: Buffer.concat([...packBackup(head, state)]).toString('base64'), revision }
 }
 
-async function membersList({ primary }: PrimaryPart): Promise<CommandResult<'members.list'>> {
+async function membersList({ primary }: StateManager): Promise<CommandResult<'members.list'>> {
   const { group, leader, votersWanted, members } = await primary.members()
   return { group, ...(leader && { leader }), votersWanted, members: [...members] }
 }
 
-export async function leaseList({ primary }: PrimaryPart): Promise<CommandResult<'lease.list'>> {
+export async function leaseList({ primary }: StateManager): Promise<CommandResult<'lease.list'>> {
   const leases: CommandResult<'lease.list'>['leases'] = []
   let range: KeyRange = { prefix: LEASES_PREFIX }
   for (;;) {

@@ -6,7 +6,7 @@ import { BackupDamagedError, NotKeeperError, SporesWireError } from '../errors.t
 import { foundGroup, readOwnState, restoreGroup } from '../founding.ts'
 import { newGeneration } from '../group.ts'
 import type { CommandInput, CommandResult } from './commands.ts'
-import { keepsState } from './known-keepers.ts'
+import { keepsState } from './known-replicas.ts'
 import { primaryFolder } from './primary-folder.ts'
 import type { STATE_COMMANDS } from './commands.ts'
 

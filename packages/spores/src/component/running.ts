@@ -4,9 +4,9 @@ import type { PrimaryStatus } from '../primary-status.ts'
 import type { Primary, WithKeySpaces } from '../primary.ts'
 import type { CommandResult, StateStatus } from './commands.ts'
 import { leaseList, stateHandlers } from './handlers.ts'
-import type { LeaseDoor } from './lease-door.ts'
-import type { KeptPlaces } from './places/kept-places.ts'
-import { PrimaryPart } from './primary-part.ts'
+import type { LeaseDoor } from './lease-listener.ts'
+import type { KeptPlaces } from './witness/cached-witnesses.ts'
+import { StateManager } from './state-manager.ts'
 import { ServiceDirectory } from './service-directory.ts'
 import type { StateConfig } from './settings.ts'
 import { faultsOf, logFaultOf, warningsOf } from './state-faults.ts'
@@ -28,7 +28,7 @@ export function createState(
   context: NodeContext,
   config: StateConfig,
 ): RunningComponent<typeof STATE_COMMANDS> {
-  const part = new PrimaryPart(context, config)
+  const part = new StateManager(context, config)
   const { primary, network, leaseDoor } = part
   const directory = new ServiceDirectory({ ...context, registry: () => part.registry })
   return {

@@ -14,13 +14,13 @@
 import type { MonotonicMs, NodeId } from '@mycelium/interface'
 import type { Membership, MembershipChange } from '@mycelium/raft/core'
 import { LEARNER_LAG_MAX, LEARNERS_MAX } from '../constants.ts'
-import { isThird } from './third-names.ts'
+import { isThird } from './witness-names.ts'
 
 /** What an operator has said about a node. */
 export type Pin = 'voter' | 'learner' | 'removed'
 
 /** A node with a log, as the leader sees it. */
-export interface Keeper {
+export interface Replica {
   readonly raftId: string
   readonly node: NodeId
   /** It offered itself lately and stays: fit for voting. */
@@ -39,7 +39,7 @@ export interface Keeper {
 export interface PlanInput {
   readonly self: string
   readonly membership: Membership
-  readonly keepers: readonly Keeper[]
+  readonly keepers: readonly Replica[]
   readonly now: MonotonicMs
   readonly votersMax: number
   readonly replaceAfterMs: number
@@ -61,7 +61,7 @@ export function planMembers(input: PlanInput): Plan | undefined {
 }
 
 /** With whom the leader would share a third voter: the only other that is fit. */
-export function partnerOf(input: PlanInput): Keeper | undefined {
+export function partnerOf(input: PlanInput): Replica | undefined {
   const fit = fitOf(input)
   if (input.votersMax < 3 || fit.length !== 2) return undefined
   const [other, ...more] = fit.filter(({ raftId }) => raftId !== input.self)
@@ -78,7 +78,7 @@ function change(why: string, ...changes: MembershipChange['changes']): Plan {
   return { type: 'change', why, change: { transition: 'auto', changes } }
 }
 
-function isUnwanted({ isSuperseded, pin }: Keeper): boolean {
+function isUnwanted({ isSuperseded, pin }: Replica): boolean {
   return isSuperseded || pin === 'removed'
 }
 
@@ -96,7 +96,7 @@ function dropLearner({ membership, keepers, now, replaceAfterMs }: PlanInput): P
   return gone && change('learner gone', { type: 'remove', id: gone.raftId })
 }
 
-function newcomers({ membership, keepers }: Pick<PlanInput, 'membership' | 'keepers'>): Keeper[] {
+function newcomers({ membership, keepers }: Pick<PlanInput, 'membership' | 'keepers'>): Replica[] {
   const members = new Set([...membership.voters, ...membership.learners])
   return keepers
     .filter((one) => one.maySteer && !isUnwanted(one) && !members.has(one.raftId))
@@ -114,22 +114,22 @@ function addLearner(input: PlanInput): Plan | undefined {
 }
 
 /** Those an operator wants first, then who has been up longest, then by name. */
-function byFitness(one: Keeper, other: Keeper): number {
-  const rank = ({ pin }: Keeper): number => (pin === 'voter' ? 0 : 1)
+function byFitness(one: Replica, other: Replica): number {
+  const rank = ({ pin }: Replica): number => (pin === 'voter' ? 0 : 1)
   return (
     rank(one) - rank(other) || other.uptimeMs - one.uptimeMs || (one.raftId < other.raftId ? -1 : 1)
   )
 }
 
-function mayVote(one: Keeper): boolean {
+function mayVote(one: Replica): boolean {
   return !isUnwanted(one) && one.pin !== 'learner'
 }
 
-function isReady({ maySteer, isActive, lag }: Keeper): boolean {
+function isReady({ maySteer, isActive, lag }: Replica): boolean {
   return maySteer && isActive && lag !== undefined && lag <= LEARNER_LAG_MAX
 }
 
-function fitOf({ keepers, membership: { voters, learners } }: PlanInput): readonly Keeper[] {
+function fitOf({ keepers, membership: { voters, learners } }: PlanInput): readonly Replica[] {
   return keepers
     .filter(mayVote)
     .filter(
@@ -173,7 +173,7 @@ function changeMachines(input: PlanInput): Plan | undefined {
 function changeVoters(input: PlanInput): Plan | undefined {
   const { membership, keepers, now, replaceAfterMs, votersMax, self } = input
   const byId = new Map(keepers.map((one) => [one.raftId, one]))
-  const known = (ids: readonly string[]): Keeper[] => ids.flatMap((id) => byId.get(id) ?? [])
+  const known = (ids: readonly string[]): Replica[] => ids.flatMap((id) => byId.get(id) ?? [])
   const voters = known(membership.voters)
   const ready = known(membership.learners)
     .filter((one) => mayVote(one) && isReady(one))
@@ -181,7 +181,7 @@ function changeVoters(input: PlanInput): Plan | undefined {
   const wanted = votersWanted(fitOf(input).length, votersMax)
   // Whom an operator wants to go, goes. Who is silent, or lost its disk, stays until replaced.
   const wantedVoters = voters.filter(({ pin }) => pin !== 'removed' && pin !== 'learner')
-  const isLost = ({ isSuperseded, silentSince }: Keeper): boolean =>
+  const isLost = ({ isSuperseded, silentSince }: Replica): boolean =>
     isSuperseded || (silentSince !== undefined && now - silentSince >= replaceAfterMs)
   const lost = wantedVoters.filter(isLost).sort(byFitness)
   const stays = wantedVoters.filter((one) => !isLost(one)).sort(byFitness)
@@ -197,10 +197,10 @@ function chosen({
   stays,
   wanted,
 }: {
-  readonly preferred: readonly Keeper[]
-  readonly stays: readonly Keeper[]
+  readonly preferred: readonly Replica[]
+  readonly stays: readonly Replica[]
   readonly wanted: number
-}): readonly Keeper[] {
+}): readonly Replica[] {
   const pinned = preferred.filter(
     ({ pin, isActive, isSuperseded }) => pin === 'voter' && isActive && !isSuperseded,
   )
@@ -218,8 +218,8 @@ function stepTo({
   self,
 }: {
   readonly input: PlanInput
-  readonly voters: readonly Keeper[]
-  readonly next: readonly Keeper[]
+  readonly voters: readonly Replica[]
+  readonly next: readonly Replica[]
   readonly self: string
 }): Plan | undefined {
   const nextIds = new Set(next.map(({ raftId }) => raftId))

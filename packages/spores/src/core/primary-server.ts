@@ -11,7 +11,7 @@ import {
   SERVER_TICK_MS,
 } from '../constants.ts'
 import { LEASE_TTL_MS_MAX, type LeaseClientFrame } from '@mycelium/lease/core'
-import { LeaseDesk, type LeaseDeskPorts } from './lease-desk.ts'
+import { LeaderLeases, type LeaderLeasesPorts } from './leader-leases.ts'
 import type {
   Candidate,
   ChangeBatch,
@@ -27,7 +27,7 @@ import type {
 import { commandBytesOf } from '../wire.ts'
 import { type CommandOutcome, failed, FAILURES, isWritten, NO_KEEPER } from './outcomes.ts'
 import { Pollers } from './pollers.ts'
-import type { SpacesDesk } from './spaces/spaces-desk.ts'
+import type { LeaderSpaces } from './spaces/leader-spaces.ts'
 import { TtlClocks } from './ttl-clocks.ts'
 
 /** What the server reads of the replicated state: always of what is applied here. */
@@ -64,7 +64,7 @@ export interface WritePolicy {
   mayKeep?(node: NodeId): boolean
 }
 
-/** Who is a member, and how that changes: see `members-desk.ts`. */
+/** Who is a member, and how that changes: see `leader-membership.ts`. */
 export interface MembersPort {
   readonly group: string
   view(): MembersView
@@ -74,7 +74,7 @@ export interface MembersPort {
   change(change: MembersChange): { readonly operation: Operation } | { readonly refused: string }
 }
 
-export interface ServerPorts extends Pick<LeaseDeskPorts, 'reply'> {
+export interface ServerPorts extends Pick<LeaderLeasesPorts, 'reply'> {
   /**
    * Into the log of this leader; commands are taken in the order of the calls.
    *
@@ -115,13 +115,13 @@ export class PrimaryServer {
   readonly #state: ServedState
   readonly #policy: WritePolicy
   readonly #members: MembersPort
-  readonly #spaces: SpacesDesk | undefined
+  readonly #spaces: LeaderSpaces | undefined
   readonly #ports: ServerPorts
   readonly #pollers: Pollers
   readonly #waiting = new Map<number, Waiting>()
   #leadership: Leadership = { isLeader: false, term: 0 }
   #ttl: TtlClocks | undefined
-  #leases: LeaseDesk | undefined
+  #leases: LeaderLeases | undefined
   /** Until then no lease is granted. */
   #leasesFrom: MonotonicMs | undefined
   #revision: Revision
@@ -131,7 +131,7 @@ export class PrimaryServer {
       readonly state: ServedState
       readonly policy: WritePolicy
       readonly members: MembersPort
-      readonly spaces?: SpacesDesk
+      readonly spaces?: LeaderSpaces
     },
     ports: ServerPorts,
   ) {
@@ -244,7 +244,7 @@ export class PrimaryServer {
   #openLeases(now: MonotonicMs): void {
     const { epochFloor } = this.#state
     const { items } = this.#state.range({ prefix: LEASES_PREFIX }, { limit: Infinity })
-    const desk: LeaseDesk = new LeaseDesk(
+    const desk: LeaderLeases = new LeaderLeases(
       {
         propose: (operation, settle) =>
           this.#ports.propose({ type: 'server', operation }, undefined, (outcome) => {

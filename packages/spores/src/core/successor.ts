@@ -1,5 +1,5 @@
 import type { RaftId } from '@mycelium/raft/core'
-import type { GroupStatus } from './members-desk.ts'
+import type { GroupStatus } from './leader-membership.ts'
 
 /**
  * The voter to which a leader with a faulty disk hands over.

@@ -9,7 +9,7 @@ import type { LocalServer, PrimaryClient, PrimaryClientInit } from '../../src/cl
 import { MESSAGE_BYTES_MAX } from '../../src/constants.ts'
 import { fitAnswers } from '../../src/core/fit-answers.ts'
 import { PrimaryState, type PrimaryStateInit } from '../../src/core/primary-state.ts'
-import { Keeper } from '../../src/keeper.ts'
+import { Replica } from '../../src/replica.ts'
 import { LeaseLoop } from '../../src/lease-loop.ts'
 import { decodeRequests, encodeAnswers, encodeCommand } from '../../src/wire.ts'
 import { MemoryDisk } from './memory-disk.ts'
@@ -37,7 +37,7 @@ interface Server {
   readonly name: NodeId
   readonly disk: MemoryDisk
   readonly loop: LeaseLoop
-  keeper: Keeper | undefined
+  keeper: Replica | undefined
 }
 
 /** Members and clients of a Primary Spore in one process, on a virtual clock. */
@@ -127,7 +127,7 @@ export class TestGroup implements AsyncDisposable {
     const { clock } = this
     const [raft, , leases] = this.#networks.map((network) => transportOf(network, server.name))
     if (raft === undefined || leases === undefined) throw new Error('no transport')
-    const keeper = new Keeper(
+    const keeper = new Replica(
       {
         clock,
         random: this.#random.fork(`${server.name} ${clock.now()}`),

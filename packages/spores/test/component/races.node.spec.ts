@@ -7,9 +7,9 @@ import type { MessageTransport, NodeId } from '@mycelium/interface'
 import { createMemoryTransports } from '@mycelium/interface/testing'
 import { createVirtualClock } from '@mycelium/simulator'
 import { expect, it, onTestFinished } from 'vitest'
-import { RACE_MS_MAX, RACES_MAX } from '../../src/component/places/constants.ts'
-import { Races } from '../../src/component/places/races.ts'
-import { sealLogin } from '../../src/component/places/record.ts'
+import { RACE_MS_MAX, RACES_MAX } from '../../src/component/witness/constants.ts'
+import { Races } from '../../src/component/witness/races.ts'
+import { sealLogin } from '../../src/component/witness/store.ts'
 
 const OTHER = 'other' as NodeId
 const OPENED = '{"hasSubfolders":true}'

@@ -3,7 +3,7 @@ import type { Membership } from '@mycelium/raft/core'
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import {
-  type Keeper,
+  type Replica,
   type Plan,
   planMembers,
   type PlanInput,
@@ -13,7 +13,7 @@ import {
 const REPLACE_AFTER_MS = 60_000
 const NOW = 1_000_000
 
-const keeperArbitrary = (raftId: string): fc.Arbitrary<Keeper> =>
+const keeperArbitrary = (raftId: string): fc.Arbitrary<Replica> =>
   fc
     .record({
       maySteer: fc.boolean(),
@@ -105,7 +105,7 @@ function settled(input: PlanInput): readonly PlanInput[] {
   throw new Error(`no end: ${JSON.stringify(all.slice(-3).map(({ membership }) => membership))}`)
 }
 
-const byId = ({ keepers }: PlanInput): ReadonlyMap<string, Keeper> =>
+const byId = ({ keepers }: PlanInput): ReadonlyMap<string, Replica> =>
   new Map(keepers.map((one) => [one.raftId, one]))
 
 describe('planMembers', () => {

@@ -1,6 +1,6 @@
 import type { NodeId } from '@mycelium/interface'
 import type { LeaseClientFrame, LeaseReply } from '@mycelium/lease/core'
-import { MembersDesk } from '../../src/core/members-desk.ts'
+import { LeaderMembership } from '../../src/core/leader-membership.ts'
 import type {
   Command,
   CommandResult,
@@ -50,7 +50,7 @@ export class ServerScene {
   constructor(kit = new Kit()) {
     this.kit = kit
     const membership = { voters: [`${SELF}/1`], votersOutgoing: [], learners: [`${OTHER}/1`] }
-    const members = new MembersDesk(
+    const members = new LeaderMembership(
       {
         group: GROUP,
         state: kit.state,

@@ -4,7 +4,7 @@ import { randomUUID } from 'node:crypto'
 import { mkdir, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { promisify } from 'node:util'
-import { freePorts } from '../../../../scripts/member-process.ts'
+import { freePorts } from '@mycelium/test-support/member-process'
 import { type Contender, type Site, SIZE_BYTES, startServer } from './contender.ts'
 
 const OSDS = ['0', '1', '2']

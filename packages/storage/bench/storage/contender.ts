@@ -1,6 +1,6 @@
 import { join } from 'node:path'
 import type { AsyncDisposableStack } from '@mycelium/interface/disposal'
-import { MemberProcess } from '../../../../scripts/member-process.ts'
+import { MemberProcess } from '@mycelium/test-support/member-process'
 
 export const SIZE_BYTES: number = 2 ** 28
 

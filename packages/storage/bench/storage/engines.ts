@@ -5,7 +5,7 @@ import { fileURLToPath } from 'node:url'
 import type { NodeId } from '@mycelium/interface'
 import { createLeaseServer } from '@mycelium/lease'
 import { createNodeCertificate } from '@mycelium/rhizomorph'
-import { freePorts } from '../../../../scripts/member-process.ts'
+import { freePorts } from '@mycelium/test-support/member-process'
 import { type Contender, type Site, startServer } from './contender.ts'
 import type { Plan, Ready } from './engine-program.ts'
 

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { execFile } from 'node:child_process'
 import { promisify } from 'node:util'
-import { fio, type Requests } from '../../../../scripts/fio.ts'
+import { fio, type Requests } from '@mycelium/test-support/fio'
 import { type Contender, SIZE_BYTES } from './contender.ts'
 
 const SAMPLE_SECONDS = 1

@@ -8,7 +8,7 @@ import {
   serveUntilEnd,
 } from '@mycelium/component/cli'
 import { COPIES_MAX, VOLUME_BYTES_MAX } from '../constants.ts'
-import type { ACTIONS, Typed } from './actions.ts'
+import type { ACTIONS, Typed } from './cli-actions.ts'
 import { DATA_CLASSES, VOLUME_COMMANDS } from './commands.ts'
 import type { RelayInit } from './mount/relay.ts'
 
@@ -27,7 +27,7 @@ export const addVolume: AddCommand = (program, act) => {
     return (verb === 'list' ? command : command.argument('<name>', 'of the volume')).action(
       act(async (options: Omit<Typed, 'name'>, context) => {
         const [name = '', folder] = command.args
-        const actions = await import('./actions.ts')
+        const actions = await import('./cli-actions.ts')
         return await actions.ACTIONS[verb]({ ...options, name, folder }, context)
       }),
     )

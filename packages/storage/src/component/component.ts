@@ -11,7 +11,7 @@ import * as z from 'zod'
 import { addVolume } from './cli.ts'
 import { VOLUME_COMMANDS } from './commands.ts'
 import { volumeMetrics } from './metrics.ts'
-import { listCopies, VOLUMES_PREFIX } from './places.ts'
+import { listCopies, VOLUMES_PREFIX } from './paths.ts'
 import { VOLUMES_SHAPE } from './settings.ts'
 
 const REMEDIES: Readonly<Record<string, string>> = {

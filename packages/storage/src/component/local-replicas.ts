@@ -4,9 +4,9 @@ import type { Clock } from '@mycelium/interface'
 import { within } from '@mycelium/interface/system'
 import { IMAGE_FILE, inspectCopy } from '../copy-folder.ts'
 import { isCopyName } from '../data-path.ts'
-import type { Answer } from './calls.ts'
+import type { Answer } from './peer-rpc.ts'
 import { HUNG_MS } from './faults.ts'
-import { copiesFolderOf, listCopies } from './places.ts'
+import { copiesFolderOf, listCopies } from './paths.ts'
 import { unlessAborted } from './waiting.ts'
 
 /** The pause between two scans. A scan makes seven system calls for each replica. */

@@ -7,15 +7,15 @@ import { encodeRecord, isInSync } from '../core/record.ts'
 import type { EmbeddedEngine } from '../embedded-engine.ts'
 import { giveUp } from '../volume-leases.ts'
 import type { VolumeDefinition } from './definition.ts'
-import type { Definitions } from './definitions.ts'
-import type { Holders } from './holders.ts'
+import type { VolumeStore } from './store.ts'
+import type { LeaseHolderClient } from './lease-holder-client.ts'
 import type { Members } from './members.ts'
 import type { ReplicaChecks } from './replica-checks.ts'
 
 interface LossDeps {
   readonly engine: EmbeddedEngine
-  readonly definitions: Definitions
-  readonly holders: Holders
+  readonly definitions: VolumeStore
+  readonly holders: LeaseHolderClient
   readonly members: Members
   readonly replicas: ReplicaChecks
 }

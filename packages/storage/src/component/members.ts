@@ -6,9 +6,9 @@ import type { NodeId } from '@mycelium/interface'
 import { COPIES_MAX } from '../constants.ts'
 import type { StorageTrust } from '../core/placement.ts'
 import type { KnownNode } from '../core/plan-volume.ts'
-import type { Answer, Calls } from './calls.ts'
+import type { Answer, PeerRpc } from './peer-rpc.ts'
 import type { VolumeDefinition } from './definition.ts'
-import { copiesFolderOf } from './places.ts'
+import { copiesFolderOf } from './paths.ts'
 import type { VolumesConfig } from './settings.ts'
 
 /** Offered by each node whose engine runs. */
@@ -20,7 +20,7 @@ const SERVICE = 'mycelium-volumes'
 const SCORES = { trusted: 1, unproven: 0.9, barred: 0 } as const
 
 type MembersDeps = Pick<NodeContext, 'membership' | 'members' | 'fabric' | 'folder' | 'trust'> &
-  Pick<SharedState, 'directory'> & { readonly calls: Calls }
+  Pick<SharedState, 'directory'> & { readonly calls: PeerRpc }
 
 /** The nodes of the network, as far as volumes care: who may do what, and who has room. */
 export class Members {

@@ -3,8 +3,8 @@ import { pause, within } from '@mycelium/interface/system'
 import { type CheckedRecord, type Finding, withFindings } from '../core/findings.ts'
 import { copyOn, type CopyRecord, isInSync, type VolumeRecord } from '../core/record.ts'
 import { copyName } from '../data-path.ts'
-import type { Calls } from './calls.ts'
-import type { Holders } from './holders.ts'
+import type { PeerRpc } from './peer-rpc.ts'
+import type { LeaseHolderClient } from './lease-holder-client.ts'
 import type { Members } from './members.ts'
 
 /** An answer is reused for this long before its node is asked again. */
@@ -20,8 +20,8 @@ const REREAD_MS = 2_000
 
 interface ReplicaChecksDeps {
   readonly clock: Clock
-  readonly calls: Pick<Calls, 'ask'>
-  readonly holders: Pick<Holders, 'standing'>
+  readonly calls: Pick<PeerRpc, 'ask'>
+  readonly holders: Pick<LeaseHolderClient, 'standing'>
   readonly members: Pick<Members, 'isReached' | 'isRemoved'>
 }
 

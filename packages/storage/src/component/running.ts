@@ -4,9 +4,9 @@ import { StorageClosedError } from '../errors.ts'
 import type { VOLUME_COMMANDS } from './commands.ts'
 import { diskFault, HUNG_MS, startFault } from './faults.ts'
 import { volumeMetrics } from './metrics.ts'
-import { listCopies, VOLUMES_PREFIX } from './places.ts'
+import { listCopies, VOLUMES_PREFIX } from './paths.ts'
 import type { VolumesConfig } from './settings.ts'
-import type { VolumesPart, VolumesPartDeps } from './volumes-part.ts'
+import type { VolumeManager, VolumeManagerDeps } from './volume-manager.ts'
 import type { Volumes, VolumesOfNode } from './volumes.ts'
 
 /** After a start that failed, as on a full disk. */
@@ -14,18 +14,18 @@ const RETRY_MS = 5_000
 
 /** Others may need the component where there is no volume: the engine comes with the first one. */
 class LazyPart implements AsyncDisposable {
-  readonly #context: VolumesPartDeps
+  readonly #context: VolumeManagerDeps
   readonly #config: VolumesConfig
-  #loading: Promise<VolumesPart> | undefined
+  #loading: Promise<VolumeManager> | undefined
   #mirror: Mirror | undefined
   #cancelRetry: (() => void) | undefined
   #isEnded = false
   /** Starting takes only a few small writes, so a start that lasts means a hung disk. */
   #startingSince: number | undefined
-  part: VolumesPart | undefined
+  part: VolumeManager | undefined
   failure: string | undefined
 
-  constructor(context: VolumesPartDeps, config: VolumesConfig) {
+  constructor(context: VolumeManagerDeps, config: VolumesConfig) {
     this.#context = context
     this.#config = config
   }
@@ -50,7 +50,7 @@ class LazyPart implements AsyncDisposable {
     return this.failure === undefined ? [] : [startFault(this.failure)]
   }
 
-  use<Result>(work: (part: VolumesPart) => Promise<Result>): Promise<Result> {
+  use<Result>(work: (part: VolumeManager) => Promise<Result>): Promise<Result> {
     return this.#context.askState(async () => await work(await this.#load()))
   }
 
@@ -72,12 +72,12 @@ class LazyPart implements AsyncDisposable {
     })
   }
 
-  async #load(): Promise<VolumesPart> {
+  async #load(): Promise<VolumeManager> {
     if (this.#isEnded) throw new StorageClosedError()
-    this.#loading ??= import('./volumes-part.ts')
-      .then(async ({ VolumesPart }) => {
+    this.#loading ??= import('./volume-manager.ts')
+      .then(async ({ VolumeManager }) => {
         this.#startingSince = this.#context.clock.now()
-        return (this.part = await VolumesPart.start(this.#context, this.#config))
+        return (this.part = await VolumeManager.start(this.#context, this.#config))
       })
       .catch((error: unknown) => {
         this.#loading = this.#startingSince = undefined
@@ -88,7 +88,7 @@ class LazyPart implements AsyncDisposable {
 }
 
 export function createVolumes(
-  context: VolumesPartDeps,
+  context: VolumeManagerDeps,
   config: VolumesConfig,
 ): RunningComponent<typeof VOLUME_COMMANDS> {
   const lazy = new LazyPart(context, config)

@@ -3,17 +3,17 @@ import type { AbortOptions, BlockVolume } from '@mycelium/interface'
 import { PIECE_BYTES } from '../constants.ts'
 import { partsOf } from '../core/messages.ts'
 import type { VOLUME_COMMANDS } from './commands.ts'
-import type { Desk } from './desk.ts'
+import type { Handlers } from './handlers.ts'
 import type { UsedVolume } from './volumes.ts'
 
 type Attach = (typeof VOLUME_COMMANDS)['volume.attach']
 
 /** The volumes that commands have attached. */
 export class Sockets {
-  readonly #desk: Desk
+  readonly #desk: Handlers
   readonly #attached = new Map<string, UsedVolume>()
 
-  constructor(desk: Desk) {
+  constructor(desk: Handlers) {
     this.#desk = desk
   }
 

@@ -2,16 +2,16 @@ import { rename, rm } from 'node:fs/promises'
 import { join } from 'node:path'
 import { isLeftBehind } from '../core/plan-volume.ts'
 import { isCopyName } from '../data-path.ts'
-import type { DeskDeps } from './desk.ts'
+import type { HandlersDeps } from './handlers.ts'
 import { describeCopy } from './local-replicas.ts'
-import { copiesFolderOf, listCopies } from './places.ts'
+import { copiesFolderOf, listCopies } from './paths.ts'
 
 /** Of a folder that is being erased: half a copy must never pass for one. */
 const ERASED = '.erased'
 
 /** Erases the copies of volumes that were deleted or moved while this node was away. */
 export class Sweeper {
-  readonly #deps: DeskDeps
+  readonly #deps: HandlersDeps
   readonly #folder: string
   /** The shared state does not account for them, as after an older one was restored. */
   readonly #strays = new Set<string>()
@@ -19,7 +19,7 @@ export class Sweeper {
   barred: string | undefined
   hasWork = true
 
-  constructor(deps: DeskDeps, folder: string) {
+  constructor(deps: HandlersDeps, folder: string) {
     this.#deps = deps
     this.#folder = folder
   }

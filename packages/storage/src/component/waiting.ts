@@ -2,7 +2,7 @@ import type { Clock, Logger } from '@mycelium/interface'
 import { pause } from '@mycelium/interface/system'
 
 /** How late a node acts on what it has heard. */
-const LOOK_MS = 1_000
+const POLL_INTERVAL_MS = 1_000
 
 /** Does each work again a moment after it has ended or failed, until `signal` aborts. */
 export async function repeat(
@@ -14,7 +14,7 @@ export async function repeat(
   works: readonly (() => Promise<void> | void)[],
 ): Promise<void> {
   const repeating = works.map(async (work) => {
-    for (; !signal.aborted; await pause(LOOK_MS, signal, clock)) {
+    for (; !signal.aborted; await pause(POLL_INTERVAL_MS, signal, clock)) {
       try {
         await work()
       } catch (error) {

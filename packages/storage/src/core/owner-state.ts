@@ -38,7 +38,7 @@ export interface ScrubResult {
 
 export type Outcome = Reply | ({ readonly type: 'scrubbed' } & ScrubResult)
 
-/** See `mandate.ts`. */
+/** See `delegation.ts`. */
 export interface Mandate {
   readonly loan: number
   /** Each gets every write; the first is read from. */

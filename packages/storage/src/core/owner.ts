@@ -6,7 +6,7 @@ import type { MonotonicMs, NodeId } from '@mycelium/interface'
 import { COPIES_MAX } from '../constants.ts'
 import { equalize } from './equalize.ts'
 import { takeOver } from './failover.ts'
-import { type Account, settle, steadyNodes } from './mandate.ts'
+import { type Account, settle, steadyNodes } from './delegation.ts'
 import {
   type Change,
   DONE,
@@ -31,7 +31,7 @@ import {
 import { type Procedure, Procedures } from './procedures.ts'
 import { copyOn, isInSync, type VolumeRecord } from './record.ts'
 import { anyEnded, askAll, type Session } from './session.ts'
-import { endLaggards, tend } from './tend.ts'
+import { endLaggards, tend } from './replica-lifecycle.ts'
 import { unmark, unmarkQuiet } from './unmark.ts'
 
 /** `open` is answered before any other is begun. The bytes of a write are the owner's for good. */

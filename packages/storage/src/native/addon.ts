@@ -1,4 +1,4 @@
-import type { Account } from '../core/mandate.ts'
+import type { Account } from '../core/delegation.ts'
 
 export interface NativeTerms {
   readonly loan: number

@@ -16,7 +16,7 @@ import * as z from 'zod'
 import { VOLUME_COMMANDS, type VolumeView } from '../../src/component/commands.ts'
 import { createVolumes } from '../../src/component/running.ts'
 import { VOLUMES_SHAPE } from '../../src/component/settings.ts'
-import type { VolumesPartDeps } from '../../src/component/volumes-part.ts'
+import type { VolumeManagerDeps } from '../../src/component/volume-manager.ts'
 import type { UsedVolume, VolumesOfNode } from '../../src/component/volumes.ts'
 import { holds } from '../storage-kit.ts'
 
@@ -66,7 +66,7 @@ export class TestNode {
     const leases = createLeaseClient({ clock }, { self: this.id, socketPath })
     await Promise.all([channels.start(), leases.ready()])
     const context = { ...this.#context(), clock, channels, leases }
-    const running = createVolumes(context as unknown as VolumesPartDeps, CONFIG)
+    const running = createVolumes(context as unknown as VolumeManagerDeps, CONFIG)
     this.running = running
     this.#stop = async () => {
       await running[Symbol.asyncDispose]?.()

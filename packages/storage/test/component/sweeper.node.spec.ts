@@ -1,7 +1,7 @@
 import { join } from 'node:path'
 import type { NodeId } from '@mycelium/interface'
 import { expect, test } from 'vitest'
-import type { DeskDeps } from '../../src/component/desk.ts'
+import type { HandlersDeps } from '../../src/component/handlers.ts'
 import { describeCopy } from '../../src/component/local-replicas.ts'
 import { Sweeper } from '../../src/component/sweeper.ts'
 import type { VolumeRecord } from '../../src/core/record.ts'
@@ -21,7 +21,7 @@ async function sweep(network: Network, self: NodeId, record: VolumeRecord): Prom
         describeCopy(join(network.root, node), name),
     },
   }
-  const sweeper = new Sweeper(deps as unknown as DeskDeps, join(network.root, self))
+  const sweeper = new Sweeper(deps as unknown as HandlersDeps, join(network.root, self))
   await sweeper.sweep(() => false, new AbortController().signal)
   return network.copiesOn(self).length
 }

@@ -2,7 +2,7 @@ import { type ChildProcessByStdio, spawn, spawnSync } from 'node:child_process'
 import { existsSync } from 'node:fs'
 import { join } from 'node:path'
 import type { Readable } from 'node:stream'
-import { missingTools } from '../../../../scripts/system.ts'
+import { missingTools } from '@mycelium/test-support/system'
 import type { EmbeddedEngineInit } from '../../src/index.ts'
 import { NODE } from './tools.ts'
 

@@ -36,7 +36,7 @@ export const tasksComponent: Component = defineComponent({
         : undefined,
   },
   load: async () => {
-    const { TasksPart } = await import('./tasks-part.ts')
-    return (context, config) => new TasksPart(context, config)
+    const { TaskManager } = await import('./task-manager.ts')
+    return (context, config) => new TaskManager(context, config)
   },
 })

@@ -10,7 +10,7 @@ import type { ResultVerifier } from '../result-verifier.ts'
 import type { TaskRunner } from '../task-runner.ts'
 import { verifiedBy } from '../verified-by.ts'
 import { computeWith } from '../verified-task.ts'
-import type { Shunned } from './shunned.ts'
+import type { ExcludedWorkers } from './excluded-workers.ts'
 
 /** A smaller group bears no liar, and so judges nobody. */
 const JUDGES_MIN = 4
@@ -45,7 +45,7 @@ export class NodeVerifier implements AsyncDisposable {
     await this.#verifier.start()
   }
 
-  bearing(liarsMax: number, { until: shunned }: Shunned): ResultVerifier {
+  bearing(liarsMax: number, { until: shunned }: ExcludedWorkers): ResultVerifier {
     const { clock, random, logger, trust } = this.#deps
     const options = { clock, random, logger, verifier: this.#verifier, liarsMax, shunned }
     return verifiedBy(this.#hasJudges() ? { ...options, judge: trust } : options)

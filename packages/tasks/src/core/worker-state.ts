@@ -1,7 +1,7 @@
 import type { MonotonicMs, NodeId } from '@mycelium/interface'
 import { SHELF_BYTES_MAX, SHELF_MODULES_MAX } from '../constants.ts'
 import type { Assignment, TaskDemand, WorkerOffer, WorkerRank } from './dispatch-types.ts'
-import { ModuleShelf } from './module-shelf.ts'
+import { ModuleCache } from './module-cache.ts'
 
 /** Weight of a new sample in smoothed times, as of the round-trip time in RFC 6298. */
 const SAMPLE_WEIGHT = 1 / 8
@@ -22,7 +22,7 @@ export class WorkerState {
   readonly node: NodeId
   readonly assignments: Map<number, Assignment> = new Map()
   /** What it still has of the modules that were sent to it. */
-  readonly shelf: ModuleShelf<true> = new ModuleShelf({
+  readonly shelf: ModuleCache<true> = new ModuleCache({
     bytesMax: SHELF_BYTES_MAX,
     modulesMax: SHELF_MODULES_MAX,
   })

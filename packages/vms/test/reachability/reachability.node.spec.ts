@@ -20,13 +20,13 @@ import type { Probe } from './programs/place.ts'
 import { type Name, PUBLISHED_SOURCE_PORT, Site } from './site.ts'
 
 /** A way to a target, and a place that must get through by it: that proves the listener. */
-type Way = Omit<Probe, 'token'> & { readonly control: Name }
+type Uplink = Omit<Probe, 'token'> & { readonly control: Name }
 
-const tcp = (control: Name, port: number, ...hosts: string[]): Way[] =>
+const tcp = (control: Name, port: number, ...hosts: string[]): Uplink[] =>
   hosts.map((host) => ({ protocol: 'tcp', host, port, control }))
-const both = (...args: Parameters<typeof tcp>): Way[] =>
+const both = (...args: Parameters<typeof tcp>): Uplink[] =>
   tcp(...args).flatMap((way) => [way, { ...way, protocol: 'udp' }])
-const onMachines = (port: number): Way[] => [
+const onMachines = (port: number): Uplink[] => [
   ...tcp('ann', port, '192.168.1.2', 'fd00::2', '10.77.0.1', '172.17.0.1'),
   ...tcp('ann', port, '10.42.0.1', '10.42.1.1'),
   ...tcp('bob', port, '192.168.1.3', 'fd00::3'),
@@ -97,7 +97,7 @@ interface Cell {
 const textOf = ({ protocol, host, port, fromPort }: Cell['ways'][number]): string =>
   `${protocol} ${host} port ${port}${fromPort ? ` from port ${fromPort}` : ''}`
 
-function cellsOf(sources: Record<string, Name>, targets: Record<string, Way[]>, page: Table) {
+function cellsOf(sources: Record<string, Name>, targets: Record<string, Uplink[]>, page: Table) {
   return Object.entries(targets).flatMap(([target, ways]): Cell[] => [
     ...ways.map((way) => {
       return { name: `control ${textOf(way)}`, from: way.control, ways: [way], isOpen: true }

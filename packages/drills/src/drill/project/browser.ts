@@ -1,6 +1,6 @@
 import { Child, ownProgram } from '../../demo/child.ts'
 import { BrokenPromiseError } from '../until.ts'
-import type { House } from './house.ts'
+import type { House } from './lan.ts'
 import type { PageEvent } from './page-reader.ts'
 import { PAGE, WEB_PORT } from './shop.ts'
 

@@ -5,7 +5,7 @@ import { EXIT_OK } from '@mycelium/component'
 import { createNbdServer } from '@mycelium/nbd'
 import { carryOut } from '../commands.ts'
 import { filesIn } from './mount-files.ts'
-import { PatientVolume } from './patient-volume.ts'
+import { RetryingVolume } from './retrying-volume.ts'
 
 export interface RelayInit {
   readonly folder: string
@@ -21,7 +21,7 @@ export async function runRelay(
   ended: AbortSignal,
 ): Promise<number> {
   const files = filesIn(folder)
-  const volume = new PatientVolume({
+  const volume = new RetryingVolume({
     id: name,
     sizeBytes: bytes,
     attach: (signal) =>

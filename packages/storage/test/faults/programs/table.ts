@@ -1,7 +1,7 @@
 /** `npm run storage-faults`: the whole table, or some of it. */
 import { once } from 'node:events'
 import { parseArgs } from 'node:util'
-import { argumentFault, EXIT_MACHINE_LACKS } from '../../../../../scripts/system.ts'
+import { argumentFault, EXIT_MACHINE_LACKS } from '@mycelium/test-support/system'
 import { type RigInit, startRig, whyNoRig, WORKLOADS } from '../container.ts'
 import { FAULTS } from '../faults.ts'
 

@@ -5,8 +5,8 @@ import { connect, createServer, type Socket } from 'node:net'
 import type { Duplex } from 'node:stream'
 import type { Cluster, PodNetwork, PodNetworkInit } from '@mycelium/cni'
 import type { BulkChannelProvider, NodeId } from '@mycelium/interface'
-import type { Publication } from '../../../src/core/house/plan.ts'
-import type { VmDefinition } from '../../../src/definition.ts'
+import type { Publication } from '../../../src/core/lan/plan.ts'
+import type { VmDefinition } from '../../../src/component/definition.ts'
 
 /** One way to a target. */
 export interface Probe {
@@ -43,7 +43,7 @@ function send({ protocol, host, port, fromPort, token }: Probe): void {
 
 /** Its node claims to be a full node, so that the gateway alone decides. */
 async function openPrivatePorts(vms: readonly VmDefinition[], gateway?: object): Promise<void> {
-  const { PrivatePorts } = await import('../../../src/gateway/private-ports.ts')
+  const { PrivatePorts } = await import('../../../src/component/gateway/private-ports.ts')
   const ports = new PrivatePorts({
     self,
     channels,
@@ -91,9 +91,9 @@ const verbs = {
   /** As a daemon does, except that it holds the published addresses without a lease. */
   async serveVms(vms: readonly VmDefinition[], publications: readonly Publication[]) {
     const { withClock } = await import('@mycelium/interface/system')
-    const { ServiceGateway } = await import('../../../src/gateway/service-gateway.ts')
-    const { Entrance } = await import('../../../src/house/entrance.ts')
-    const { linksTo } = await import('../../../src/house/link.ts')
+    const { ServiceGateway } = await import('../../../src/component/gateway/service-gateway.ts')
+    const { Publisher } = await import('../../../src/component/lan/publisher.ts')
+    const { linksTo } = await import('../../../src/component/lan/link.ts')
     const { parseIpv4 } = await import('../../../src/core/ipv4.ts')
     const deps = { ...withClock({}), channels, logger }
     const gateway = new ServiceGateway(deps, { self, address: '10.77.0.1/24' })
@@ -101,7 +101,7 @@ const verbs = {
     gateway.serve(vms, [])
     setInterval(() => gateway.serve(vms, []), 250)
     const definitions = new Map(vms.map((vm) => [vm.name, vm]))
-    const entrance = new Entrance({ ...deps, vms: { definitions, own: {} } } as never, gateway)
+    const entrance = new Publisher({ ...deps, vms: { definitions, own: {} } } as never, gateway)
     entrance.wanted = { plan: { publications }, at: 1 }
     const lease = { validUntil: Infinity, lost: new AbortController().signal }
     for (const [index, { address = '' }] of publications.entries()) {

@@ -1,0 +1,80 @@
+/** Each step of a deploy looks at what there is, so the next deploy finishes one that was cut. */
+import { NotReadyError } from '@mycelium/component'
+import { type Call, contentsOf, SHARED_STATE } from '../call.ts'
+import type { Input, Result } from '../commands.ts'
+import type { Context } from '../context.ts'
+import { describeSettled } from '../describe.ts'
+import { insist } from '../engine-access.ts'
+import { explainingFailure, newVmOf } from '../guest.ts'
+import { LOCAL_HOST, sourceOf, type Survey, survey } from './plan.ts'
+import type { ProjectRecord } from '../store.ts'
+
+export async function deploy(
+  context: Context,
+  input: Input<'project.deploy'>,
+  call: Call,
+): Promise<Result<'project.deploy'>> {
+  const { records } = context
+  const { signal, onProgress } = call
+  const found = await survey(context, input, call)
+  if (found.lacks.length > 0) throw new NotReadyError(found.lacks.join('; '))
+  let record = await records.create(found.record, call)
+  await prepareGuest(context, { ...found, record }, call)
+  // Ports change when the services have, unless those must be told an address still to come.
+  const host = found.host ?? (await publish(context, record, found, call))
+  const open = contentsOf(call)
+  const { changes, conflicts } = await insist(context, record, call, async (engine) => {
+    record = await records.change(record, () => ({ stage: 'deploying' }), call)
+    call.waitFor(`the engine of ${record.name} to apply the project`)
+    return await engine.apply(sourceOf(input, host), { open, onProgress, signal })
+  }).catch(explainingFailure(context, record, call))
+  if (found.host !== undefined && !found.isPublished) await publish(context, record, found, call)
+  call.waitFor(SHARED_STATE)
+  const { lacksAddress } = found
+  record = await records.change(record, () => ({ stage: 'deployed', lacksAddress }), call)
+  const project = await describeSettled(context, record, call)
+  return {
+    project: { ...project, notes: [...conflicts, ...project.notes] },
+    changes: [...found.changes, ...changes],
+  }
+}
+
+async function prepareGuest(
+  context: Context,
+  { record, vm, settings }: Survey,
+  call: Call,
+): Promise<void> {
+  const { name } = record
+  if (vm === undefined) {
+    call.onProgress(`making the guest of ${name}; the first on a machine takes some minutes`)
+    call.waitFor(`the system and the disk of ${name} to be ready`)
+    await context.call('vm.create', newVmOf(record, settings), call)
+    return
+  }
+  const { memoryMebibytes, cpus, backups = vm.backups } = settings
+  call.waitFor(`the hosts of ${name} to change or start its guest`)
+  if (memoryMebibytes !== vm.memoryMebibytes || cpus !== vm.cpus) {
+    call.onProgress(`restarting the guest of ${name} in its new size`)
+    await context.call('vm.change', { name, memoryMebibytes, cpus }, call)
+  }
+  if (backups !== vm.backups) await context.call('vm.protect', { name, backups }, call)
+  if (vm.state === 'stopped') await context.call('vm.start', { name }, call)
+}
+
+/** @returns what people reach it by */
+async function publish(
+  context: Context,
+  record: ProjectRecord,
+  { ports, settings: { isShared } }: Survey,
+  call: Call,
+): Promise<string> {
+  const { name: vm } = record
+  call.waitFor(`the gateways to publish the ports of ${vm}`)
+  const published =
+    ports.length > 0
+      ? await context.call('house.publish', { vm, ports, isShared }, call)
+      : undefined
+  if (published === undefined) await context.call('house.unpublish', { vm }, call)
+  await context.records.change(record, () => ({ isShared }), call)
+  return published?.host ?? LOCAL_HOST
+}

@@ -1,0 +1,143 @@
+/** A drill on a project that people use: the host of its guest is killed, and nothing else. */
+import { NotReadyError, UsageError } from '@mycelium/component'
+import { pause, within } from '@mycelium/interface/system'
+import { takesConnections } from '@mycelium/vms'
+import type { Call } from '../call.ts'
+import type { Input, ProjectView, Result } from '../commands.ts'
+import type { Context, Vm } from '../context.ts'
+import { describeSettled } from '../describe.ts'
+import { withEngine, withReadyEngine } from '../engine-access.ts'
+import { checkStarted, guestOf } from '../guest.ts'
+import type { ProjectRecord } from '../store.ts'
+
+/** Between two questions: how exact the wait is. */
+const PULSE_MS = 50
+/** For an answer: far longer than any takeover. */
+const ANSWER_MS_MAX = 60_000
+/** For a port that answered before; its service may still read its data. */
+const PORT_MS_MAX = 120_000
+const PORT_LOOK_MS = 250
+
+type Report = Result<'project.failover'>
+
+export async function failover(
+  context: Context,
+  { name }: Input<'project.failover'>,
+  call: Call,
+): Promise<Report> {
+  const { clock } = context
+  const record = await context.records.get(name, call)
+  const { survive = 'memory' } = checkHarmless(await guestOf(context, record, call))
+  const before = await describeSettled(context, record, call)
+  const from = checkProtected(before)
+  call.waitFor(`the ports of ${name} to answer`)
+  const urls = await answering(before.urls)
+  const kill = async (): Promise<void> => {
+    call.onProgress(`killing the copy of ${name} on ${from}`)
+    call.waitFor(`another machine to take ${name} over`)
+    await context.call('vm.failover', { name }, call)
+  }
+  const killedAt = clock.now()
+  const pulse = survive === 'memory' ? await underPulse(context, record, call, kill) : await kill()
+  await withReadyEngine(context, record, call, () => Promise.resolve())
+  const silent = await stillSilent(context, urls, call)
+  const waitMs = Math.round(pulse?.waitMs ?? clock.now() - killedAt)
+  const project = await describeSettled(context, record, call)
+  const failures = [
+    ...(pulse?.hasSurvived === false ? ['the connection to it ended'] : []),
+    ...harmed(before, project, { mayRestart: pulse === undefined }),
+    ...silent.map((url) => `${url} answers no more`),
+  ]
+  return { ok: failures.length === 0, from, waitMs, urls, failures, project }
+}
+
+function checkHarmless(vm: Vm): Vm {
+  const { name, survive } = vm
+  checkStarted(vm)
+  if (survive !== 'restart') return vm
+  throw new UsageError(
+    `${name} was made with --survive restart, so this would empty its volumes. ` +
+      `To do it all the same: mycelium vm failover ${name}`,
+  )
+}
+
+/** @returns who runs it */
+function checkProtected({ name, state, vm, message }: ProjectView): string {
+  const fix = `see what it lacks: mycelium ps ${name}`
+  if (state !== 'running' && state !== 'degraded')
+    throw new NotReadyError(`nothing was killed, because ${name} is ${state}`, { fix })
+  if (vm?.node === undefined || vm.protectedBy.length === 0)
+    throw new NotReadyError(`nothing was killed, because ${name} runs ${message}`, { fix })
+  return vm.node
+}
+
+/** Asks its engine again and again over one connection, from before `kill` until after it. */
+async function underPulse(
+  context: Context,
+  record: ProjectRecord,
+  { signal }: Call,
+  kill: () => Promise<void>,
+): Promise<{ readonly waitMs: number; readonly hasSurvived: boolean }> {
+  const { clock } = context
+  return await withEngine(context, record, async (engine, connections) => {
+    const ping = (): Promise<void> =>
+      within(ANSWER_MS_MAX, signal, (signal) => engine.ping({ signal }))
+    await ping()
+    let [waitMs, hasFailed, isKilling] = [0, false, true as boolean]
+    const killed = kill().finally(() => (isKilling = false))
+    killed.catch(() => {}) // it is awaited below
+    for (let isLast = false; !isLast && !hasFailed; await pause(PULSE_MS, signal, clock)) {
+      isLast = !isKilling
+      const askedAt = clock.now()
+      await ping().catch(() => {
+        signal.throwIfAborted()
+        hasFailed = true
+      })
+      waitMs = Math.max(waitMs, clock.now() - askedAt)
+    }
+    await killed
+    return { waitMs, hasSurvived: !hasFailed && connections() === 1 }
+  })
+}
+
+/** Those with an address and one TCP port, at which a server takes connections of this machine. */
+async function answering(urls: readonly string[]): Promise<string[]> {
+  const tries = urls.map(async (url) => {
+    const [, scheme, host, port] = /^(\w+):\/\/([\d.]+)(?::(\d+))?$/.exec(url) ?? []
+    if (host === undefined || scheme === 'udp') return []
+    const endpoint = `${host}:${port ?? (scheme === 'https' ? 443 : 80)}`
+    // Gateways without root and the engine take connections for a service that does not.
+    return (await takesConnections(endpoint, true)) ? [url] : []
+  })
+  return (await Promise.all(tries)).flat()
+}
+
+async function stillSilent(
+  { clock }: Context,
+  urls: readonly string[],
+  { signal, waitFor }: Call,
+): Promise<readonly string[]> {
+  const until = clock.now() + PORT_MS_MAX
+  for (let silent = urls; ; await pause(PORT_LOOK_MS, signal, clock)) {
+    signal.throwIfAborted()
+    if (silent.length > 0) waitFor(`${silent.join(', ')} to answer again`)
+    const heard = await answering(silent)
+    silent = silent.filter((url) => !heard.includes(url))
+    if (silent.length === 0 || clock.now() >= until) return silent
+  }
+}
+
+/** Of the containers that were well, those that are no more. */
+function harmed(
+  before: ProjectView,
+  after: ProjectView,
+  { mayRestart }: { readonly mayRestart: boolean },
+): string[] {
+  const isWell = ({ condition }: ProjectView['services'][number]): boolean =>
+    condition === 'running' || condition === 'healthy'
+  return before.services.filter(isWell).flatMap(({ name, containerId, startedAt }) => {
+    const now = after.services.find((one) => one.containerId === containerId && one.name === name)
+    if (now === undefined || !isWell(now)) return `${name} is ${now?.condition ?? 'gone'}`
+    return mayRestart || now.startedAt === startedAt ? [] : `${name} was started again`
+  })
+}

@@ -1,0 +1,130 @@
+/** What changes a project between deploys. */
+import { codeOf, ConflictError } from '@mycelium/component'
+import { type Call, SHARED_STATE } from '../call.ts'
+import type { Input, Result } from '../commands.ts'
+import type { Context } from '../context.ts'
+import { describeSettled } from '../describe.ts'
+import { insist, withEngine } from '../engine-access.ts'
+import { checkStarted, explainingFailure, findGuest, guestOf } from '../guest.ts'
+import type { ProjectRecord } from '../store.ts'
+
+type Chosen = Input<'project.start'>
+type Changed = Result<'project.start'>
+
+export async function restart(
+  context: Context,
+  { name, services }: Chosen,
+  call: Call,
+): Promise<Changed> {
+  const record = await context.records.get(name, call)
+  await switchServices(context, record, { verb: 'restart', services }, call)
+  return { project: await describeSettled(context, record, call), changes: [] }
+}
+
+export async function start(
+  context: Context,
+  { name, services }: Chosen,
+  call: Call,
+): Promise<Changed> {
+  const record = await context.records.get(name, call)
+  const { state } = await guestOf(context, record, call)
+  call.waitFor(`the guest of ${name} to start`)
+  if (state === 'stopped') await context.call('vm.start', { name }, call)
+  await switchServices(context, record, { verb: 'start', services }, call)
+  return { project: await describeSettled(context, record, call), changes: [] }
+}
+
+/** Without services, its guest too. */
+export async function stop(
+  context: Context,
+  { name, services }: Chosen,
+  call: Call,
+): Promise<Changed> {
+  const record = await context.records.get(name, call)
+  const { state } = await guestOf(context, record, call)
+  if (services.length > 0) await switchServices(context, record, { verb: 'stop', services }, call)
+  else {
+    if (state === 'running') {
+      call.waitFor(`the services of ${name} to stop`)
+      // In their order, and each with its time. A broken engine must not keep the guest running.
+      await withEngine(context, record, (engine) => engine.stop([], call)).catch(
+        (error: unknown) => {
+          call.signal.throwIfAborted()
+          call.onProgress(`its services end with its guest: ${(error as Error).message}`)
+        },
+      )
+    }
+    call.waitFor(`the guest of ${name} to shut down`)
+    await context.call('vm.stop', { name }, call)
+  }
+  return { project: await describeSettled(context, record, call), changes: [] }
+}
+
+async function switchServices(
+  context: Context,
+  record: ProjectRecord,
+  { verb, services }: { readonly verb: 'start' | 'stop' | 'restart' } & Pick<Chosen, 'services'>,
+  call: Call,
+): Promise<void> {
+  await insist(context, record, call, (engine) => {
+    call.waitFor(`${services.join(', ') || `the services of ${record.name}`} to ${verb}`)
+    return engine[verb](services, call)
+  })
+}
+
+export async function update(
+  context: Context,
+  { name, only }: Input<'project.update'>,
+  call: Call,
+): Promise<Changed> {
+  const record = await context.records.get(name, call)
+  checkStarted(await guestOf(context, record, call))
+  const changes: string[] = []
+  if (only !== 'images') {
+    call.onProgress('looking for a newer kernel and engine, with which the guest would restart')
+    call.waitFor(`the newest system for ${name}`)
+    const { isRestarted } = await context
+      .call('vm.change', { name, renewSystem: true }, call)
+      .catch((error: unknown) => {
+        if (error instanceof Error && codeOf(error) === 'ERR_IMAGES_GUEST')
+          error.message += `; for its images alone: mycelium update ${name} --only images`
+        throw error
+      })
+    if (isRestarted) changes.push('the guest has a newer system')
+  }
+  await insist(context, record, call, async (engine) => {
+    call.waitFor(`the engine of ${name} to update the images`)
+    if (only !== 'system') changes.push(...(await engine.update(call)).changes)
+  }).catch(explainingFailure(context, record, call))
+  return { project: await describeSettled(context, record, call), changes }
+}
+
+/** Needs neither its engine nor its key. The record goes last, so that it can be finished. */
+export async function remove(
+  context: Context,
+  { name, volumes }: Input<'project.remove'>,
+  call: Call,
+): Promise<Result<'project.remove'>> {
+  const { records } = context
+  const record = await records.get(name, call)
+  if (await findGuest(context, record, call)) {
+    if (!volumes && record.stage !== 'new') {
+      throw new ConflictError(
+        `the volumes, files and passwords of ${name} would go with it, for ever. ` +
+          `To keep them: mycelium stop ${name}. To delete them: mycelium rm ${name} --volumes`,
+      )
+    }
+    await records.change(record, () => ({ stage: 'removing' }), call)
+    const { vms } = await context.call('house.list', {}, call)
+    call.waitFor(`the gateways to close the ports of ${name}`)
+    if (vms.some(({ vm }) => vm === name)) await context.call('house.unpublish', { vm: name }, call)
+    call.onProgress(`stopping the guest of ${name}`)
+    call.waitFor(`the guest of ${name} to shut down`)
+    await context.call('vm.stop', { name }, call)
+    call.waitFor(`the disks of ${name} to be deleted`)
+    await context.call('vm.delete', { name }, call)
+    call.waitFor(SHARED_STATE)
+  }
+  await records.delete(record, call)
+  return { name }
+}

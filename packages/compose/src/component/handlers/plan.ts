@@ -1,0 +1,144 @@
+/** What a deploy would do. Nothing is changed here. */
+import { housePortsOf, isForHouse } from '../../core/lan-ports.ts'
+import { HOST_VARIABLE, type ProjectSource } from '../../core/project-source.ts'
+import { createRecord } from '../project-ca.ts'
+import type { Call } from '../call.ts'
+import type { Input, ProjectSettings, Result } from '../commands.ts'
+import type { Context, House, Vm } from '../context.ts'
+import { isUnreachable, withEngine } from '../engine-access.ts'
+import { findVm, halfRemoved, isGuestOf, newVmOf } from '../guest.ts'
+import type { ProjectRecord } from '../store.ts'
+
+/** What people reach a project by that has no address in the house. */
+export const LOCAL_HOST = 'localhost'
+
+type Deployment = Input<'project.deploy'>
+
+interface PortsSurvey {
+  readonly ports: string[]
+  /** The house has just these. */
+  readonly isPublished: boolean
+  readonly lacksAddress: boolean
+  /** What people reach it by. Absent: known once its ports are published. */
+  readonly host: string | undefined
+}
+
+/** All that is known without its engine. */
+export interface Survey extends PortsSurvey, Omit<Result<'project.plan'>, 'isNew'> {
+  /** Of a new project it is not written yet. */
+  readonly record: ProjectRecord
+  readonly vm: Vm | undefined
+}
+
+export async function plan(
+  context: Context,
+  input: Deployment,
+  call: Call,
+): Promise<Result<'project.plan'>> {
+  const {
+    record,
+    vm,
+    host = '',
+    settings,
+    hosts,
+    lacks,
+    noWayOut,
+    changes,
+    warnings,
+    hashPauseMs,
+  } = await survey(context, input, call)
+  const isNew = vm === undefined || record.stage === 'new'
+  const known = { isNew, settings, hosts, lacks, noWayOut, changes, warnings, hashPauseMs }
+  if (isNew || lacks.length > 0) return known
+  if (vm.state === 'running') {
+    call.waitFor(`the engine of ${record.name} to compare the project`)
+    try {
+      const inside = await withEngine(context, record, (engine) =>
+        engine.preview(sourceOf(input, host), call),
+      )
+      const unfinished = record.stage === 'deployed' ? [] : ['finish the last deploy']
+      return {
+        ...known,
+        changes: [...unfinished, ...changes, ...inside.changes, ...inside.conflicts],
+      }
+    } catch (error) {
+      if (!isUnreachable(error)) throw error
+    }
+  }
+  return { ...known, changes: [...changes, 'change what differs, once its engine answers'] }
+}
+
+export async function survey(context: Context, input: Deployment, call: Call): Promise<Survey> {
+  const { name, wishes, defaults } = input
+  const record = (await context.records.find(name, call)) ?? createRecord(context, name)
+  const named = await findVm(context, name, call)
+  const vm = isGuestOf(record, named) ? named : undefined
+  const settings = { ...(vm ? settingsOf(vm, record) : defaults), ...wishes }
+  const ports = surveyPorts(input, record, await context.call('house.list', {}, call))
+  if (!vm) call.waitFor(`hosts to be chosen for ${name}`)
+  const { hosts, lacks, noWayOut, warnings, hashPauseMs } = vm
+    ? { ...vm, hashPauseMs: undefined, lacks: unchangeable(settingsOf(vm, record), input) }
+    : await context.call('vm.plan', newVmOf(record, settings), call)
+  if (named !== vm) lacks.push(`there is a VM ${name} already: give the project another --name`)
+  if (record.stage === 'removing') lacks.push(halfRemoved(record))
+  const changes = vm ? changesOf(vm, settings, ports) : []
+  return { ...ports, record, vm, settings, hosts, lacks, noWayOut, changes, warnings, hashPauseMs }
+}
+
+export function sourceOf({ name, source }: Deployment, host: string): ProjectSource {
+  const environment = { ...source.environment, [HOST_VARIABLE]: host }
+  // SAFETY: what the schema leaves unchecked can harm only the caller's own guest.
+  return { ...source, name, environment } as unknown as ProjectSource
+}
+
+function settingsOf(vm: Vm, { isShared }: ProjectRecord): ProjectSettings {
+  const { survive = 'memory', memoryMebibytes, cpus, backups, diskMebibytes } = vm
+  return { survive, memoryMebibytes, cpus, backups, diskMebibytes, isShared }
+}
+
+function unchangeable(now: ProjectSettings, { name, wishes }: Deployment): string[] {
+  const made = {
+    survive: `--survive ${now.survive}`,
+    diskMebibytes: `a disk of ${now.diskMebibytes} MiB`,
+  }
+  return (['survive', 'diskMebibytes'] as const)
+    .filter((key) => wishes[key] !== undefined && wishes[key] !== now[key])
+    .map((key) => `${name} was made with ${made[key]}, which stays: deploy it under another --name`)
+}
+
+function surveyPorts(
+  { name, source, wishes }: Deployment,
+  record: ProjectRecord,
+  { range, vms }: House,
+): PortsSurvey {
+  const ports = housePortsOf(source.ports, range !== undefined)
+  const now = vms.find(({ vm }) => vm === name)
+  const isMoved = ports.length > 0 && wishes.isShared === !record.isShared
+  const isPublished = !isMoved && ports.toSorted().join() === (now?.ports ?? []).toSorted().join()
+  const forHouse = source.ports.filter(isForHouse)
+  if (forHouse.length === 0 || range === undefined) {
+    return { ports, isPublished, lacksAddress: forHouse.length > 0, host: LOCAL_HOST }
+  }
+  const named = forHouse.find(({ address }) => address !== undefined)?.address
+  return {
+    ports,
+    isPublished,
+    lacksAddress: false,
+    host: isMoved ? undefined : (named ?? now?.host),
+  }
+}
+
+function changesOf(
+  vm: Vm,
+  { memoryMebibytes, cpus, backups }: ProjectSettings,
+  { ports, isPublished }: PortsSurvey,
+): string[] {
+  const restarts = 'which restarts all services'
+  return [
+    vm.state === 'stopped' && 'start its guest',
+    memoryMebibytes !== vm.memoryMebibytes && `memory: ${memoryMebibytes} MiB, ${restarts}`,
+    cpus !== vm.cpus && `processors: ${cpus}, ${restarts}`,
+    backups !== vm.backups && `backups: ${backups}`,
+    !isPublished && `ports: ${ports.join(', ') || 'none'}`,
+  ].filter((line) => line !== false)
+}

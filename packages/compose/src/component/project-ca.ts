@@ -1,0 +1,84 @@
+/** The CA of a project's guest. Only full nodes can open its key. */
+import { createPrivateKey, generateKeyPairSync, randomBytes } from 'node:crypto'
+import { type NodeContext, NotReadyError } from '@mycelium/component'
+import { openSealed, publicKeyOf, sealForNode } from '@mycelium/identity'
+import { buildCertificate } from '@mycelium/rhizomorph'
+import type { ProjectRecord } from './store.ts'
+
+/** Of a client's certificate: enough for one handshake, with a guest whose clock is ahead too. */
+const CERTIFICATE_MS = 10 * 60_000
+const KEY_FORM = { type: 'pkcs8', format: 'der' } as const
+
+type Deps = Pick<NodeContext, 'membership' | 'seed' | 'clock'>
+
+/** @throws {NotReadyError} this node is none */
+export function checkFullNode({ membership }: Deps): void {
+  if (membership.status().network?.isAuthority) return
+  throw new NotReadyError('only full nodes may change projects, or look into them', {
+    fix: 'type this on a full node; mycelium nodes lists them',
+  })
+}
+
+/** With a CA of its own. */
+export function createRecord(deps: Deps, name: string): ProjectRecord {
+  const id = randomBytes(8).toString('hex')
+  const { publicKey, privateKey: issuerKey } = generateKeyPairSync('ed25519')
+  const authority = buildCertificate({
+    subject: id,
+    issuer: id,
+    publicKey,
+    issuerKey,
+    isAuthority: true,
+  })
+  const record: ProjectRecord = { version: 1, name, id, stage: 'new', authority, keys: {} }
+  return { ...record, keys: sealKeys(deps, record, issuerKey.export(KEY_FORM)) }
+}
+
+/** Who is to have the key. Only the removed lose it: this node may not know a new one yet. */
+export function holdersOf({ membership }: Deps, { keys }: ProjectRecord): string[] {
+  const { authorities = [] } = membership.status().network ?? {}
+  return [...new Set([...Object.keys(keys), ...authorities])].filter(
+    (node) => membership.state?.isNodeRevoked(publicKeyOf(node)) !== true,
+  )
+}
+
+/** For {@link holdersOf}, and no others. */
+export function sealKeys(
+  deps: Deps,
+  record: ProjectRecord,
+  key: Uint8Array = openKey(deps, record),
+): ProjectRecord['keys'] {
+  const seal = (node: string): string =>
+    record.keys[node] ??
+    Buffer.from(sealForNode(key, { node, purpose: purposeOf(record) })).toString('base64')
+  return Object.fromEntries(holdersOf(deps, record).map((node) => [node, seal(node)]))
+}
+
+/** A new key and its certificate, as PEM, for one connection. */
+export function certifyClient(deps: Deps, record: ProjectRecord): { key: string; cert: string } {
+  const { publicKey, privateKey } = generateKeyPairSync('ed25519')
+  const cert = buildCertificate({
+    subject: deps.membership.node,
+    issuer: record.id,
+    publicKey,
+    issuerKey: createPrivateKey({ key: Buffer.from(openKey(deps, record)), ...KEY_FORM }),
+    // A guest's clock lags by the time for which it stood still.
+    validity: { from: 0, until: deps.clock.unixMs() + CERTIFICATE_MS },
+  })
+  return { cert, key: privateKey.export({ type: 'pkcs8', format: 'pem' }).toString() }
+}
+
+/** @throws {NotReadyError} it is not sealed for this node */
+export function openKey({ membership, seed }: Deps, record: ProjectRecord): Uint8Array {
+  const sealed = record.keys[membership.node]
+  if (sealed === undefined) {
+    throw new NotReadyError(`this node has not got the key of the project ${record.name} yet`, {
+      fix: 'try again while a full node runs that has it',
+    })
+  }
+  return openSealed(Buffer.from(sealed, 'base64'), { seed, purpose: purposeOf(record) })
+}
+
+function purposeOf({ id }: ProjectRecord): string {
+  return `authority of project ${id}`
+}

@@ -1,0 +1,99 @@
+import type { Offer } from '@mycelium/component'
+import { pause } from '@mycelium/interface/system'
+import { type Conditions, conditionsOf } from '../core/project-health.ts'
+import { holdersOf, sealKeys } from './project-ca.ts'
+import type { Context } from './context.ts'
+import { withEngine } from './engine-access.ts'
+import { findGuest } from './guest.ts'
+import { healthOffer } from './health-offers.ts'
+import type { ProjectRecord } from './store.ts'
+
+/** Offered by each full node on which the component runs. */
+const SERVICE = 'mycelium-projects'
+/** How late a node acts on what it has heard, and tries an engine again. */
+const POLL_INTERVAL_MS = 2_000
+
+interface Watch {
+  readonly name: string
+  readonly end: AbortController
+  done?: Promise<void>
+  conditions?: Conditions
+}
+
+/** What a full node does for projects without a command: shares keys, and publishes health. */
+export class Reconciler {
+  readonly #context: Context
+  /** By the id of the project. */
+  readonly #watches = new Map<string, Watch>()
+
+  constructor(context: Context) {
+    this.#context = context
+  }
+
+  get offers(): readonly Offer[] {
+    if (!this.#context.membership.status().network?.isAuthority) return []
+    const health = [...this.#watches.values()].flatMap(({ name, conditions }) =>
+      conditions ? healthOffer(name, conditions) : [],
+    )
+    return [{ service: SERVICE }, ...health]
+  }
+
+  /** Until `signal` aborts. Never rejects. */
+  async run(signal: AbortSignal): Promise<void> {
+    const { clock, records, membership } = this.#context
+    for (; !signal.aborted; await pause(POLL_INTERVAL_MS, signal, clock)) {
+      const own = records.all.filter(({ keys }) => membership.node in keys)
+      await this.#watchOnly(own.filter((record) => this.#isWatcher(record)))
+      for (const record of own) await this.#shareKey(record, signal).catch(this.#noteOf(record))
+    }
+    await this.#watchOnly([])
+  }
+
+  async #shareKey(record: ProjectRecord, signal: AbortSignal): Promise<void> {
+    const context = this.#context
+    if (holdersOf(context, record).join() === Object.keys(record.keys).join()) return
+    await context.records.change(record, (now) => ({ keys: sealKeys(context, now) }), { signal })
+  }
+
+  /** The first that is reached. Two at a time do no harm. */
+  #isWatcher({ keys, stage }: ProjectRecord): boolean {
+    const { directory, membership } = this.#context
+    const able = directory
+      .offersOf(SERVICE)
+      .filter(({ node, isReached }) => isReached && node in keys)
+    return stage !== 'new' && able.every(({ node }) => node >= membership.node)
+  }
+
+  async #watchOnly(records: readonly ProjectRecord[]): Promise<void> {
+    for (const [id, { end, done }] of this.#watches) {
+      if (records.some((record) => record.id === id)) continue
+      end.abort()
+      await done
+    }
+    for (const record of records.filter(({ id }) => !this.#watches.has(id))) {
+      const watch: Watch = { name: record.name, end: new AbortController() }
+      this.#watches.set(record.id, watch)
+      watch.done = this.#watch(record, watch)
+        .catch(this.#noteOf(record))
+        .finally(() => this.#watches.delete(record.id))
+    }
+  }
+
+  async #watch(record: ProjectRecord, watch: Watch): Promise<void> {
+    const context = this.#context
+    const { signal } = watch.end
+    if ((await findGuest(context, record, { signal }))?.state !== 'running') return
+    await withEngine(context, record, async (engine) => {
+      for await (const containers of engine.watch({ signal }))
+        watch.conditions = conditionsOf(containers)
+    })
+  }
+
+  #noteOf({ name: project }: ProjectRecord): (error: unknown) => void {
+    return (error) =>
+      this.#context.logger.log('debug', 'a project is looked at again', {
+        project,
+        error: String(error),
+      })
+  }
+}

@@ -1,0 +1,254 @@
+import { describe, expect, it } from 'vitest'
+import type { ProjectPort, ProjectSource } from '../../../src/core/project-source.ts'
+import { contentOf, sourceOf } from '../../engine/engine-kit.ts'
+import { deployed, name, OTHER, ProjectsKit, SHOP, useSharedState } from '../projects-kit.ts'
+
+useSharedState()
+
+const UNPROTECTED = {
+  protectedBy: [],
+  isProtected: false,
+  message: 'unprotected: its backup is being filled',
+}
+const CHECKED = sourceOf({ db: { healthcheck: {} } })
+
+describe('a new project', () => {
+  it('is planned without a change, and deployed once', async () => {
+    const kit = new ProjectsKit()
+    expect(await kit.plan()).toMatchObject({ isNew: true, hosts: [kit.self, OTHER], lacks: [] })
+    expect(await kit.run('project.list', {})).toEqual({ projects: [] })
+    const { project, changes } = await kit.deploy(SHOP, { cpus: 2 })
+    expect(changes).toEqual(['service db: added', 'service web: added'])
+    expect(project).toMatchObject({
+      state: 'running',
+      vm: { cpus: 2, memoryMebibytes: 1_024 },
+      message: 'on this machine; survives its death with memory and open connections',
+    })
+    expect(await kit.plan()).toMatchObject({ isNew: false, changes: [], settings: { cpus: 2 } })
+    expect((await kit.deploy()).changes).toEqual([])
+    expect(kit.changes).toEqual(['vm.create'])
+  })
+
+  it('is refused where no machine has room, and leaves no record', async () => {
+    const kit = new ProjectsKit()
+    kit.lacks = ['no machine has 1024 MiB']
+    await expect(kit.deploy()).rejects.toThrow('no machine has 1024 MiB')
+    expect(await kit.run('project.list', {})).toEqual({ projects: [] })
+  })
+
+  it('is refused on a node that is no full node', async () => {
+    const kit = new ProjectsKit()
+    kit.network = { isAuthority: false }
+    await expect(kit.deploy()).rejects.toThrow('only full nodes')
+  })
+
+  it('gets its archives from the caller, piece by piece', async () => {
+    const kit = new ProjectsKit()
+    kit.answers.push(Buffer.from('one '), Buffer.from('two'))
+    const archives = [{ name: 'a.tar', ...contentOf(Buffer.from('one two')) }]
+    await kit.deploy({ ...SHOP, archives })
+    expect(kit.engine.loaded).toEqual(['one two'])
+    expect(kit.messages.at(-1)).toEqual({ type: 'close', id: 0 })
+  })
+})
+
+describe('a later deploy', () => {
+  it('starts, resizes and protects the guest as the plan says', async () => {
+    const kit = await deployed()
+    kit.changeVm({ state: 'stopped' })
+    const wishes = { memoryMebibytes: 2_048, cpus: 3, backups: 2 }
+    const expected = [
+      'start its guest',
+      'memory: 2048 MiB, which restarts all services',
+      'processors: 3, which restarts all services',
+      'backups: 2',
+    ]
+    expect((await kit.plan(SHOP, wishes)).changes).toEqual([
+      ...expected,
+      'change what differs, once its engine answers',
+    ])
+    expect((await kit.deploy(SHOP, wishes)).changes).toEqual(expected)
+    expect(kit.vm).toMatchObject({ ...wishes, state: 'running' })
+  })
+
+  it('cannot change what the project survives, or its disk', async () => {
+    const kit = await deployed(SHOP, { diskMebibytes: 512 })
+    expect((await kit.plan(SHOP, { survive: 'disk', diskMebibytes: 1_024 })).lacks).toEqual([
+      expect.stringContaining('made with --survive memory, which stays'),
+      expect.stringContaining('made with a disk of 512 MiB, which stays'),
+    ])
+  })
+
+  it('leaves a VM of the same name alone', async () => {
+    const kit = await deployed()
+    kit.changeVm({ belongsTo: 'somebody else' })
+    await expect(kit.deploy()).rejects.toThrow('there is a VM shop already')
+    await expect(kit.run('project.start', { name })).rejects.toThrow('shop has no guest')
+    await kit.run('project.remove', { name })
+    expect(kit.changes).toEqual([])
+  })
+
+  it('finishes one that failed, whose error names a missing way out', async () => {
+    const kit = await deployed()
+    const next = sourceOf({ db: {}, web: {}, cache: {} })
+    kit.changeVm({ noWayOut: 'install passt' })
+    kit.engine.onCompose = () => 'dial tcp: no route'
+    await expect(kit.deploy(next)).rejects.toThrow(/does not reach the registry.*; install passt$/)
+    expect(await kit.view()).toMatchObject({
+      state: 'unfinished',
+      notes: [expect.stringContaining('deploy it again'), 'install passt'],
+    })
+    kit.engine.onCompose = () => undefined
+    expect((await kit.plan(next)).changes).toEqual([
+      'finish the last deploy',
+      'service cache: added',
+    ])
+    expect((await kit.deploy(next)).project.state).toBe('running')
+  })
+
+  it('begins again when the engine goes away, three times at most', async () => {
+    const kit = await deployed()
+    let runs = 0
+    kit.engine.onCompose = () => {
+      if (++runs > 4) return undefined
+      kit.engine.disconnect()
+      return 'killed'
+    }
+    const next = sourceOf({ cache: {} })
+    await expect(kit.deploy(next)).rejects.toMatchObject({ code: 'ERR_COMPOSE_ENGINE_UNREACHABLE' })
+    expect(runs).toBe(3)
+    expect((await kit.deploy(next)).project.services).toMatchObject([{ name: 'cache' }])
+  })
+
+  it('trusts no engine whose certificate the guest has not named', async () => {
+    const kit = new ProjectsKit()
+    kit.namedCertificate = '0'.repeat(64)
+    const refused = kit.deploy()
+    await kit.until(() => expect(kit.lines).toContain('waiting for the engine of shop'))
+    kit.clock.advance(600_000)
+    await expect(kit.finish(refused)).rejects.toThrow(/has not named.*vm console shop$/)
+    expect(kit.engine.files.size).toBe(0)
+  })
+})
+
+describe('ports', () => {
+  const withPorts = (...ports: Partial<ProjectPort>[]): ProjectSource =>
+    sourceOf(
+      { web: { environment: { HOST: '${MYCELIUM_HOST}' } } },
+      { ports: ports.map((one) => ({ service: 'web', port: 80, protocol: 'tcp', ...one })) },
+    )
+  const hostOf = (kit: ProjectsKit): unknown => kit.engine.containers.get('web')?.environment
+
+  it('are on the loopback until the LAN has a range, and services learn their host', async () => {
+    const kit = new ProjectsKit()
+    const source = withPorts({}, { port: 81 }, { port: 53, protocol: 'udp', address: '127.0.0.2' })
+    const { project } = await kit.deploy(source)
+    expect(kit.house.vms[0]?.ports).toEqual(['127.0.0.2:53:53/udp', '127.0.0.1:80-81:80-81/tcp'])
+    expect(project.notes).toEqual([expect.stringContaining('mycelium house range')])
+    expect(hostOf(kit)).toEqual({ HOST: 'localhost' })
+    kit.house.range = '192.0.2.1-9'
+    expect((await kit.deploy(source)).project.notes).toEqual([])
+    expect(kit.house.vms[0]?.ports).toEqual(['127.0.0.2:53:53/udp', '80-81:80-81/tcp'])
+    expect(hostOf(kit)).toEqual({ HOST: 'shop.local' })
+    await kit.deploy(source, { isShared: true })
+    expect(hostOf(kit)).toEqual({ HOST: 'shared.local' })
+    expect((await kit.deploy(source)).changes).toEqual([])
+  })
+
+  it('are closed when the file has none any more', async () => {
+    const kit = await deployed(withPorts({}))
+    expect((await kit.deploy(withPorts())).changes).toEqual(['ports: none'])
+    expect(kit.house.vms).toEqual([])
+  })
+})
+
+describe('passwords', () => {
+  const given = (value: string): ProjectSource =>
+    sourceOf({ db: { environment: { PW: value } } }, { givenPasswords: { DB_PASSWORD: value } })
+  const missing = sourceOf(
+    { db: { environment: { PW: '${DB_PASSWORD}' } } },
+    { passwords: [{ name: 'DB_PASSWORD', form: 'hex', length: 8 }] },
+  )
+  const KEPT = 'password DB_PASSWORD: not set here, so it keeps the value that the project has'
+  const passwordOf = (kit: ProjectsKit): unknown => kit.engine.containers.get('db')?.environment
+
+  it('that were given are kept by a deploy without them, which replaces nothing', async () => {
+    const kit = await deployed(given('first'))
+    expect((await kit.plan(missing)).changes).toEqual([KEPT])
+    expect(await kit.deploy(missing)).toMatchObject({ changes: [], project: { notes: [KEPT] } })
+    expect(passwordOf(kit)).toEqual({ PW: 'first' })
+  })
+
+  it.each([
+    ['this release', (notes: object) => notes],
+    ['an older release', (notes: object) => ({ ...notes, passwords: {}, givenNames: undefined })],
+  ])('that %s was given come back with their variable', async (_, asRecorded) => {
+    const kit = await deployed(given('first'))
+    const { files } = kit.engine
+    files.set('notes', JSON.stringify(asRecorded(JSON.parse(files.get('notes')!) as object)))
+    await kit.deploy(sourceOf({ web: {} }))
+    await kit.deploy(sourceOf({ cache: {} }))
+    await kit.deploy(missing)
+    expect(passwordOf(kit)).toEqual({ PW: 'first' })
+  })
+
+  it('are named by the plan when they change', async () => {
+    const kit = await deployed(given('first'))
+    const plan = await kit.plan(given('second'))
+    expect(plan.changes).toEqual([
+      expect.stringMatching(/^password DB_PASSWORD: changed; /),
+      'service db: replaced',
+    ])
+    expect(JSON.stringify(plan)).not.toMatch(/first|second/)
+    await kit.deploy(given('second'))
+    await kit.deploy(missing)
+    expect(passwordOf(kit)).toEqual({ PW: 'second' })
+  })
+})
+
+describe('the end of a deploy', () => {
+  it('waits for health checks, and says so', async () => {
+    const kit = new ProjectsKit()
+    const done = kit.deploy(CHECKED)
+    await kit.untilSaid('waiting for db to be ready')
+    kit.engine.change('db', { Health: { Status: 'unhealthy' } })
+    expect((await kit.finish(done)).project).toMatchObject({
+      state: 'degraded',
+      notes: ['To see what is wrong with db: mycelium logs shop db'],
+    })
+  })
+
+  it('gives up waiting after two minutes', async () => {
+    const kit = new ProjectsKit()
+    const done = kit.deploy(CHECKED)
+    await kit.untilSaid('waiting for db to be ready')
+    kit.clock.advance(120_000)
+    expect((await kit.finish(done)).project.state).toBe('starting')
+  })
+
+  it('waits for a standby that is being filled, and names it', async () => {
+    const kit = await deployed()
+    kit.changeVm(UNPROTECTED)
+    const done = kit.deploy()
+    await kit.untilSaid(`waiting for the standby on ${OTHER} to have all of shop`)
+    kit.changeVm({ protectedBy: [OTHER], isProtected: true })
+    expect((await kit.finish(done)).project.message).toContain('survives its death')
+  })
+
+  // No time passes in these two, so a command that waited would never end.
+  it('does not wait for a standby whose machine is off', async () => {
+    const kit = await deployed()
+    kit.changeVm(UNPROTECTED)
+    kit.peers = []
+    expect((await kit.deploy()).project).toMatchObject({
+      message: `on this machine; not protected: its standby ${OTHER} is unreachable`,
+      notes: [expect.stringContaining('protected again when')],
+    })
+  })
+
+  it('does not wait for a standby that cannot run the guest', async () => {
+    const kit = await deployed()
+    kit.changeVm({ ...UNPROTECTED, unable: [{ node: OTHER, why: 'it has no QEMU' }] })
+    expect((await kit.deploy()).project.message).toMatch(/cannot run it: it has no QEMU$/)
+  })
+})

@@ -1,0 +1,259 @@
+/** How a node comes by the charter of its network: it founds the log, or learns of it. */
+import { join } from 'node:path'
+import { type NodeContext, NotReadyError } from '@mycelium/component'
+import { createCrypto, type MandatedState } from '@mycelium/identity'
+import type { NodeId } from '@mycelium/interface'
+import { Serial } from '@mycelium/interface/serial'
+import { HOUR_MS, MEMBERS_MAX } from '../constants.ts'
+import { GENESIS, type LastState, type LogGenesis } from '../core/lineage.ts'
+import { isVacant, quorumOf, SEAT, SEAT_BODY, type Seat } from '../core/members.ts'
+import { hashOf, isSigned, sign, type Signed, unlessRefused } from '../core/signed.ts'
+import { checkLineage, foundLog } from '../documents.ts'
+import { encode, type Hash } from '../wire.ts'
+import {
+  BEGINNING,
+  beginningOf,
+  CHARTER,
+  type SignedGenesis,
+  foundersOf,
+  fullNodesIn,
+  hasHonest,
+  isOfNetwork,
+  PLEDGE,
+  verifySignedGenesis,
+} from './signed-genesis.ts'
+import { homeOf, readKept, writeKept } from './store/files.ts'
+import type { PeerRpc } from './peer-rpc.ts'
+import { NOTHING_RESOLVED, type DecidedState } from './decided-state.ts'
+import { MEMBERS_FOR_A_LIAR } from './terms.ts'
+import type { VoteKeys } from './vote-keys.ts'
+
+/** So long an operator has to go from one node to the next. */
+const CONSENT_MS = HOUR_MS
+/** The time of a log never goes back, so it must not begin far ahead. */
+const AHEAD_MS_MAX = 300_000
+
+/** The log that a node follows. */
+export interface Followed {
+  readonly deciders: readonly NodeId[]
+  readonly resolved: DecidedState
+  lastState(): LastState
+}
+
+export interface BootstrapDeps {
+  readonly context: Pick<NodeContext, 'clock' | 'signer' | 'membership' | 'audit' | 'folder'>
+  readonly state: MandatedState
+  readonly lobby: Pick<PeerRpc, 'ask' | 'cards' | 'doubt'>
+  readonly keys: Pick<VoteKeys, 'open'>
+  readonly followed: () => Followed | undefined
+}
+
+/** A log that this node would found. */
+interface Plan {
+  readonly generation: number
+  readonly founders: readonly NodeId[]
+}
+
+export class Bootstrap {
+  /** With the id of its log. */
+  adopted: { readonly charter: SignedGenesis; readonly log: Hash } | undefined
+  readonly #deps: BootstrapDeps
+  readonly #crypto = createCrypto()
+  readonly #serial = new Serial()
+  /** The genesis that this node has signed last. */
+  #pledged: LogGenesis | undefined
+  /** Of the operator, to give the log up. */
+  #consent: (Plan & { readonly until: number }) | undefined
+
+  constructor(deps: BootstrapDeps) {
+    this.#deps = deps
+  }
+
+  get hasPledged(): boolean {
+    return this.#pledged !== undefined
+  }
+
+  async load(): Promise<void> {
+    const charter = await readKept(this.#pathOf('charter'), CHARTER)
+    this.adopted = charter && { charter, log: this.#idOf(charter.genesis) }
+    this.#pledged = await readKept(this.#pathOf('pledge'), GENESIS)
+  }
+
+  /** @returns who is to found the next log */
+  consent(without: readonly NodeId[]): readonly NodeId[] {
+    const { state, context, lobby } = this.#deps
+    const founders = fullNodesIn(state)
+      .filter((node) => !without.includes(node))
+      .slice(0, MEMBERS_MAX)
+    // A first founding whose signatures are split is given up as a log is.
+    const generation = Math.max(this.#generation, 1) + 1
+    this.#consent = { generation, founders, until: context.clock.now() + CONSENT_MS }
+    lobby.doubt()
+    return founders
+  }
+
+  /**
+   * One try.
+   *
+   * @param awaited - founders that have to answer, beyond a quorum
+   * @returns why it has not worked
+   */
+  async found(awaited: readonly NodeId[]): Promise<NotReadyError | undefined> {
+    const plan = this.#plan
+    if (plan === undefined) return undefined
+    const { founders } = plan
+    const quorum = quorumOf(founders.length)
+    const seats = await Promise.all(founders.map((node) => this.#seatOf(node, plan)))
+    const there = founders.filter((_, index) => seats[index])
+    const silent = founders.filter((node) => !there.includes(node))
+    if (there.length < quorum || silent.some((node) => awaited.includes(node))) {
+      return new NotReadyError(
+        `decisions take ${quorum} of the ${founders.length} full nodes, ` +
+          `and there is no answer from ${silent.join(', ')}`,
+        { fix: 'start or update them; mycelium revoke NODE for one that is gone for good' },
+      )
+    }
+    const unixMs = Math.floor(this.#deps.context.clock.unixMs())
+    const draft = this.#draft(
+      plan,
+      founders.map((node, index) => seats[index] ?? node),
+      unixMs,
+    )
+    const charter = await this.#gather(draft, there)
+    if (charter.pledges.length >= quorum) return void (await this.#adopt(charter))
+    return new NotReadyError('the full nodes do not sign the same log of decisions', {
+      fix: 'compare their clocks and try again; if it stays so, mycelium decisions refound on each',
+    })
+  }
+
+  /** For a founder. */
+  async seat(generation: number): Promise<Seat | undefined> {
+    if (this.#plan?.generation !== generation) return undefined
+    return (await this.#deps.keys.open(generation)).seat
+  }
+
+  /** For a founder: the one genesis that this node signs, which is `draft` if that is the first. */
+  pledge(draft: LogGenesis, from: NodeId): Promise<SignedGenesis | undefined> {
+    return this.#serial.run(async () => {
+      const plan = this.#plan
+      if (plan === undefined) return undefined
+      // Who has split the signatures of one founding, and is left out, must not split the next.
+      if (plan.generation > 1 && !plan.founders.includes(from)) return undefined
+      let genesis = this.#pledged
+      // Only an operator takes a pledge back.
+      if (genesis === undefined || (plan.generation > 1 && !this.#fits(genesis))) {
+        if (!this.#fits(draft)) return undefined
+        await writeKept(this.#pathOf('pledge'), GENESIS, draft)
+        genesis = this.#pledged = draft
+      }
+      const { signer, membership } = this.#deps.context
+      return {
+        genesis,
+        pledges: [sign({ node: membership.node, signer }, PLEDGE, this.#idOf(genesis))],
+      }
+    })
+  }
+
+  /** Takes the log of another node, if that is the network's. */
+  async learn(from: NodeId): Promise<void> {
+    const { lobby, state } = this.#deps
+    const charter = await lobby.ask(from, { type: 'charter' }, CHARTER)
+    const log =
+      charter && unlessRefused(() => verifySignedGenesis(this.#crypto, charter, state.network))
+    if (charter && log && this.#believes(charter, log)) await this.#adopt(charter)
+  }
+
+  #believes(charter: SignedGenesis, log: Hash): boolean {
+    const { lobby, state, followed } = this.#deps
+    if (this.#pledged && this.#idOf(this.#pledged) === log) return true
+    if (this.#plan?.founders.join() === foundersOf(charter.genesis).join()) return true
+    const heard = new Map([...lobby.cards].map(([node, card]) => [node, card.log]))
+    if (this.adopted === undefined) return isOfNetwork(charter, state, heard)
+    const holders = [...heard.keys()].filter((node) => heard.get(node) === log)
+    const full = fullNodesIn(state)
+    const left = followed()?.deciders.filter((node) => full.includes(node))
+    if (left === undefined) return false
+    // Both: a node that is catching up knows the few members of long ago.
+    return (left.length === 0 || hasHonest(holders, left)) && hasHonest(holders, full)
+  }
+
+  /** One after the other: of two that found at once, the later takes over what the first began. */
+  async #gather(draft: LogGenesis, nodes: readonly NodeId[]): Promise<SignedGenesis> {
+    let genesis = draft
+    const pledges: Signed<Hash>[] = []
+    for (const node of nodes) {
+      const answer = await this.#deps.lobby.ask(node, { type: 'pledge', genesis }, CHARTER)
+      const pledge = answer?.pledges[0]
+      if (!answer || pledge?.signer !== node || !isSigned(this.#crypto, PLEDGE, pledge)) continue
+      if (pledges.length === 0 && this.#fits(answer.genesis)) genesis = answer.genesis
+      if (pledge.body === this.#idOf(genesis)) pledges.push(pledge)
+    }
+    return { genesis, pledges }
+  }
+
+  #adopt(charter: SignedGenesis): Promise<void> {
+    return this.#serial.run(async () => {
+      const { generation } = beginningOf(charter.genesis)
+      if (generation <= this.#generation) return
+      await writeKept(this.#pathOf('charter'), CHARTER, charter)
+      const log = this.#idOf(charter.genesis)
+      this.adopted = { charter, log }
+      this.#consent = undefined
+      this.#deps.context.audit.append({ event: 'decisions:founded', detail: { log, generation } })
+    })
+  }
+
+  async #seatOf(node: NodeId, { generation }: Plan): Promise<Seat | undefined> {
+    const seat = await this.#deps.lobby.ask(node, { type: 'seat', generation }, SEAT)
+    return seat?.signer === node && isSigned(this.#crypto, SEAT_BODY, seat) ? seat : undefined
+  }
+
+  #draft(
+    { generation }: Plan,
+    founders: readonly (Seat | NodeId)[],
+    foundedAt: number,
+  ): LogGenesis {
+    const followed = this.#deps.followed()
+    const last = followed?.resolved ?? NOTHING_RESOLVED
+    const resolved = founders.length < MEMBERS_FOR_A_LIAR ? { ...last, mandate: undefined } : last
+    return foundLog({
+      name: this.#deps.state.network,
+      founders,
+      foundedAt,
+      data: encode(BEGINNING, { generation, resolved }),
+      ...(followed && { previous: followed.lastState() }),
+    })
+  }
+
+  /** Whether this node would have drafted it too. */
+  #fits(genesis: LogGenesis): boolean {
+    const plan = this.#plan
+    const { founders, foundedAt } = genesis
+    return (
+      plan?.founders.join() === foundersOf(genesis).join() &&
+      founders.filter((seat) => !isVacant(seat)).length >= quorumOf(founders.length) &&
+      foundedAt <= this.#deps.context.clock.unixMs() + AHEAD_MS_MAX &&
+      unlessRefused(() => checkLineage({ genesis, changes: [] })) !== undefined &&
+      this.#idOf(genesis) === this.#idOf(this.#draft(plan, founders, foundedAt))
+    )
+  }
+
+  get #plan(): Plan | undefined {
+    const { context, state } = this.#deps
+    if (this.#consent && context.clock.now() < this.#consent.until) return this.#consent
+    if (this.adopted) return undefined
+    return { generation: 1, founders: fullNodesIn(state).slice(0, MEMBERS_MAX) }
+  }
+
+  get #generation(): number {
+    return this.adopted ? beginningOf(this.adopted.charter.genesis).generation : 0
+  }
+
+  #idOf(genesis: LogGenesis): Hash {
+    return hashOf(this.#crypto, GENESIS, genesis)
+  }
+
+  #pathOf(name: string): string {
+    return join(homeOf(this.#deps.context), name)
+  }
+}

@@ -1,0 +1,143 @@
+/** What a node thinks of a motion before a person does. */
+import type { MemberStatus } from '@mycelium/component'
+import {
+  type Mandate,
+  type MandatedState,
+  nodeIdOf,
+  publicKeyIn,
+  publicKeyOf,
+} from '@mycelium/identity'
+import type { NodeId, UnixMs } from '@mycelium/interface'
+import { DAY_MS } from '../constants.ts'
+import type { Entry } from '../core/entry.ts'
+import { decodeMemberChange } from '../core/members.ts'
+import { fullNodesIn } from './signed-genesis.ts'
+import { MANDATE_ITEMS_MAX, type Motion } from './proposal.ts'
+import { permitsOf, type DecidedState } from './decided-state.ts'
+import { MEMBERS_FOR_A_LIAR, MEMBERSHIP, POLICIES, type Rule } from './terms.ts'
+
+/** A liar that asked for one after the other would use up the changes of members of a log. */
+export const DAILY_SEATS_MAX = 8
+
+/** The network as one node sees it. */
+export interface Outlook {
+  readonly state: Pick<MandatedState, 'acts' | 'isNodeRevoked' | 'lastNumberOf'>
+  readonly resolved: DecidedState
+  /** Members of the network that it has heard of. */
+  readonly known: readonly NodeId[]
+  /** Of those, who is one for sure: full nodes, and the connected. */
+  readonly certain: readonly NodeId[]
+  readonly deciders: readonly NodeId[]
+  readonly barred: readonly NodeId[]
+  /** Of whom a lie is proven. */
+  readonly liars: readonly NodeId[]
+}
+
+export function outlookOf(
+  state: MandatedState,
+  members: readonly MemberStatus[],
+  log: Omit<Outlook, 'state' | 'known' | 'certain'>,
+): Outlook {
+  const among = (some: readonly MemberStatus[]): NodeId[] =>
+    [...new Set([...fullNodesIn(state), ...some.map(({ node }) => node as NodeId)])].filter(
+      (node) => !state.isNodeRevoked(publicKeyOf(node)),
+    )
+  const known = log.resolved.mandate?.members ?? among(members)
+  return { ...log, state, known, certain: among(members.filter((one) => one.state !== 'away')) }
+}
+
+/** Members and keys as they are, and as is decided. */
+export function mandateOf({ state, known, resolved }: Outlook): Mandate {
+  const permits = [...state.acts.map(({ permit }) => permit), ...resolved.duties.flatMap(permitsOf)]
+  return { members: known, permits: [...new Set(permits)] }
+}
+
+/** Whether all that counts now goes on counting without the facts of a node above a number. */
+function mayCut({ state, resolved }: Outlook, node: NodeId, lastNumber: number): boolean {
+  const kept = state.acts.filter(
+    ({ fact }) => fact.number <= lastNumber || nodeIdOf(fact.issuer) !== node,
+  )
+  // Any full node states these again.
+  const exclusions = resolved.duties.filter(({ body }) => body.motion.type === 'exclude')
+  const safe = new Set([...kept.map(({ permit }) => permit), ...exclusions.flatMap(permitsOf)])
+  return (
+    lastNumber <= state.lastNumberOf(publicKeyOf(node)) &&
+    state.acts.every(({ permit }) => safe.has(permit))
+  )
+}
+
+/** Why this node does not sign it, whoever says yes. */
+export function objectionTo(motion: Motion, outlook: Outlook): string | undefined {
+  const { mandate } = outlook.resolved
+  if (motion.type === 'policy') return objectionToPolicy(motion.name, motion.value)
+  if (motion.type === 'membership') return objectionToMandate(motion.mandate, outlook)
+  if (mandate && Math.max(mandate.members.length, mandate.permits.length) + 2 > MANDATE_ITEMS_MAX) {
+    return `members and keys have changed ${MANDATE_ITEMS_MAX} times by decision, which is the most`
+  }
+  if (motion.type === 'rotate') return undefined
+  const { node } = motion
+  if (publicKeyIn(node) === undefined) return `${node} is no id of a node`
+  if (outlook.state.isNodeRevoked(publicKeyOf(node))) return `${node} is revoked, for ever`
+  switch (motion.type) {
+    case 'admit':
+      return mandate ? undefined : 'a token is enough to join this network: mycelium token create'
+    case 'pardon':
+      return outlook.barred.includes(node) ? undefined : `${node} is not barred`
+    case 'exclude':
+      if (!outlook.known.includes(node)) return `${node} is no member: see mycelium nodes`
+      if (outlook.deciders.includes(node) && outlook.deciders.length <= 2) {
+        const first = mandate ? `propose policy ${MEMBERSHIP} authority, then ` : ''
+        return `fewer than two would be left to decide: ${first}use mycelium revoke`
+      }
+      return mayCut(outlook, node, motion.lastNumber)
+        ? undefined
+        : `${node} has changed members or keys since: propose it again`
+  }
+}
+
+function objectionToPolicy(name: string, value: string): string | undefined {
+  const policy = POLICIES.get(name)
+  if (name === MEMBERSHIP) return `${MEMBERSHIP} is authority or quorum`
+  if (!policy) return `no such policy; there are ${[MEMBERSHIP, ...POLICIES.keys()].join(', ')}`
+  const { min, max } = policy
+  const fits = /^(?:0|[1-9]\d*)$/.test(value) && Number(value) >= min && Number(value) <= max
+  return fits ? undefined : `${name} is a whole number from ${min} to ${max}`
+}
+
+function objectionToMandate(mandate: Mandate | undefined, outlook: Outlook): string | undefined {
+  const { resolved, deciders, known, certain } = outlook
+  if (!mandate === !resolved.mandate) return 'that holds already'
+  if (mandate === undefined) return undefined
+  if (deciders.length < MEMBERS_FOR_A_LIAR) {
+    return (
+      `it takes ${MEMBERS_FOR_A_LIAR} full nodes, not ${deciders.length}: ` +
+      'fewer bear no liar, and the survivor of two could admit nobody'
+    )
+  }
+  const { permits } = mandateOf(outlook)
+  const isTrue =
+    mandate.members.every((node) => known.includes(node)) &&
+    certain.every((node) => mandate.members.includes(node)) &&
+    JSON.stringify(mandate.permits) === JSON.stringify(permits)
+  return isTrue ? undefined : 'members or keys are not as it says: propose it again'
+}
+
+/** The rule that would approve it. Who decides about members is always up to people. */
+export function ruleFor(motion: Motion, { liars }: Outlook): Rule | undefined {
+  if (motion.type === 'exclude') return liars.includes(motion.node) ? 'exclude-proven' : undefined
+  return motion.type === 'membership' || motion.type === 'pardon' ? undefined : motion.type
+}
+
+/** Whether a node may get another vote key, after these changes of members. */
+export function maySeat(
+  node: NodeId,
+  entries: readonly { readonly body: Entry; readonly header: { readonly time: UnixMs } }[],
+  now: UnixMs,
+): boolean {
+  const seats = entries.filter(({ body, header }) => {
+    if (body.type !== 'change' || header.time <= now - DAY_MS) return false
+    const change = decodeMemberChange(body)
+    return change?.type === 'seat' && change.seat.signer === node
+  })
+  return seats.length < DAILY_SEATS_MAX
+}

@@ -1,0 +1,371 @@
+/** A node in one log: it follows what is decided, and does its part as a member. */
+import { createHmac } from 'node:crypto'
+import { codeOf, type NodeContext, NotReadyError } from '@mycelium/component'
+import { createCrypto, type MandatedState, mandatedOf } from '@mycelium/identity'
+import type { NodeId } from '@mycelium/interface'
+import type { Consensus, Decision, Proposal as Asked } from '../consensus-types.ts'
+import { createConsensus } from '../consensus.ts'
+import { CONSENSUS_MESSAGE_BYTES, HOUR_MS, MEMBERS_MAX } from '../constants.ts'
+import { Absences } from '../core/absences.ts'
+import type { Change } from '../core/entry.ts'
+import type { LastState } from '../core/lineage.ts'
+import {
+  decodeMemberChange,
+  encodeMemberChange,
+  type MemberChange,
+  type Seat,
+} from '../core/members.ts'
+import { hashOf, hashOfBytes, isSigned } from '../core/signed.ts'
+import type { Hash } from '../wire.ts'
+import { type SignedGenesis, fullNodesIn, isBehind } from './signed-genesis.ts'
+import type { ProposalStore } from './store/proposals.ts'
+import type { Card, PeerRpc } from './peer-rpc.ts'
+import type { PollLoop } from './poll-loop.ts'
+import { DECIDED_MAX, saveProgress, type Progress } from './store/progress.ts'
+import { maySeat, objectionTo, type Outlook, outlookOf, ruleFor } from './proposal-checks.ts'
+import {
+  changeOf,
+  PROPOSAL,
+  type Proposal,
+  PROPOSAL_BODY,
+  PROPOSAL_MS,
+  proposalIn,
+  wordsOf,
+} from './proposal.ts'
+import {
+  permitsOf,
+  type DecidedState,
+  decidedStateAfter,
+  decidedStateAfterPardon,
+} from './decided-state.ts'
+import { type Rule, shortOf } from './terms.ts'
+import type { VoteKey } from './vote-keys.ts'
+
+/** Signatures are gathered when a quorum has said yes, and are good for so long: clocks differ. */
+const ENTRY_MS = 600_000
+/** So long the others leave it to the proposer to state an exclusion: once is enough. */
+const DEPUTY_MS = 5_000
+/** Before a change is tried again that failed, and not for another that came first. */
+const RETRY_MS = 5_000
+
+export interface ReconcilerDeps {
+  readonly context: NodeContext
+  readonly state: MandatedState
+  readonly lobby: PeerRpc
+  readonly docket: ProposalStore
+  readonly looks: PollLoop
+  readonly rules: readonly Rule[]
+}
+
+export interface ReconcilerInit {
+  readonly charter: SignedGenesis
+  readonly key: VoteKey
+  readonly minutes: Progress
+}
+
+export const idOf = (proposal: Proposal): Hash => hashOf(createCrypto(), PROPOSAL, proposal)
+
+/** The next key of a rotation. Derived, so that its proposer has it after any restart. */
+export const secretOf = (seed: Uint8Array, nonce: Uint8Array): Uint8Array =>
+  new Uint8Array(createHmac('sha256', seed).update('mycelium/rotation/1\0').update(nonce).digest())
+
+export class Reconciler implements AsyncDisposable {
+  readonly consensus: Consensus
+  readonly charter: SignedGenesis
+  readonly seat: Seat
+  minutes: Progress
+  /** It has stopped by itself. */
+  failure: Error | undefined
+  readonly #deps: ReconcilerDeps
+  readonly #self: NodeId
+  /** Changes that are under way, or have failed: when each may be tried again. */
+  readonly #tries = new Map<Hash, number>()
+  readonly #absences = new Absences()
+  #appliedHeight: bigint
+  #appliedAt = 0
+  #barred: readonly NodeId[] = []
+
+  constructor(deps: ReconcilerDeps, { charter, key, minutes }: ReconcilerInit) {
+    const { clock, random, signer, transport, trust, membership } = deps.context
+    this.#deps = deps
+    this.#self = membership.node
+    this.charter = charter
+    this.seat = key.seat
+    this.minutes = minutes
+    this.#appliedHeight = BigInt(minutes.height)
+    this.consensus = createConsensus(
+      {
+        clock,
+        random,
+        signer,
+        votes: key.votes,
+        transport: transport('consensus', { messageBytesMax: CONSENSUS_MESSAGE_BYTES }),
+        compute: async (task, options) => {
+          if (!trust.compute) throw new NotReadyError('this node does not lend its processors')
+          return await trust.compute(task, options)
+        },
+        // Never no: the asker may have heard of something a moment earlier.
+        approve: (asked, options) => deps.looks.until(() => this.#signs(asked), options),
+      },
+      { genesis: charter.genesis },
+    )
+    this.consensus.addEventListener('height', () => deps.looks.wake())
+    this.consensus.addEventListener('error', ({ detail }) => (this.failure = detail))
+  }
+
+  get deciders(): readonly NodeId[] {
+    return this.consensus.status.members
+  }
+
+  /** Those that are connected, and have the vote key that the log knows. */
+  get voters(): readonly NodeId[] {
+    const seated = this.consensus.status.seats.filter((seat) => this.#holds(seat))
+    return seated.map(({ signer }) => signer)
+  }
+
+  /** Members that have been unreachable for longer than a restart takes. */
+  get absent(): readonly NodeId[] {
+    return this.#absences.absent(this.#deps.context.clock.now())
+  }
+
+  get resolved(): DecidedState {
+    return this.minutes.resolved
+  }
+
+  get barred(): readonly NodeId[] {
+    return this.deciders.filter((node) => this.consensus.barredUntil(node) !== undefined)
+  }
+
+  get outlook(): Outlook {
+    const { state, context } = this.#deps
+    const { resolved, deciders, barred } = this
+    const liars = deciders.filter((node) => this.consensus.trustOf(node) === 0)
+    return outlookOf(state, context.members(), { resolved, deciders, barred, liars })
+  }
+
+  lastState(): LastState {
+    return this.consensus.lastState()
+  }
+
+  /** Connected members that say so. */
+  who(said: 'approved' | 'rejected', id: Hash): NodeId[] {
+    const { cards } = this.#deps.lobby
+    return this.deciders.filter((node) => cards.get(node)?.[said].includes(id))
+  }
+
+  isDecided(id: Hash): boolean {
+    return this.minutes.decided.some((one) => one.id === id)
+  }
+
+  async start(): Promise<void> {
+    await this.consensus.start()
+    this.#barred = this.barred
+  }
+
+  /** Fetches the proposals that a member approves. */
+  async hear(from: NodeId, { approved }: Card): Promise<void> {
+    const { docket, lobby, context, state } = this.#deps
+    const full = fullNodesIn(state)
+    for (const id of full.includes(from) ? approved : []) {
+      if (docket.items.has(id) || this.isDecided(id)) continue
+      const proposal = await lobby.ask(from, { type: 'proposal', id }, PROPOSAL)
+      if (!proposal || idOf(proposal) !== id) return
+      const isFit = this.#isOpen(id, proposal) && proposalIn(changeOf(proposal))
+      if (!isFit || !isSigned(createCrypto(), PROPOSAL_BODY, proposal) || docket.items.has(id))
+        continue
+      if (!(await docket.add(id, { proposal, isApproved: undefined }))) continue
+      const what = wordsOf(proposal.body.motion)
+      context.logger.log('info', 'proposed', { id: shortOf(id), by: proposal.signer, what })
+    }
+  }
+
+  /** Goes by what is there, not by what happens: a restart loses nothing. */
+  async look(): Promise<void> {
+    await this.#follow()
+    await this.#tendProposals()
+    const { cards } = this.#deps.lobby
+    this.#absences.observe(this.deciders, (node) => cards.has(node), this.#deps.context.clock.now())
+    const changes: MemberChange[] = [{ type: 'seat', seat: this.seat }]
+    for (const node of this.deciders.includes(this.#self) ? this.deciders : []) {
+      changes.push({ type: 'remove', node }, { type: 'pardon', node })
+    }
+    const full = fullNodesIn(this.#deps.state)
+    for (const change of changes)
+      if (this.#wants(change, full)) this.#put(encodeMemberChange(change))
+    if (full.includes(this.#self)) await this.#doDuties()
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    await this.consensus.stop()
+  }
+
+  async #follow(): Promise<void> {
+    const { context, state, lobby } = this.#deps
+    const [after, until] = [this.#appliedHeight, this.consensus.status.height]
+    // A mandate of long ago would undo later members and keys, and cut this node off halfway.
+    const { log, isBound } = this.minutes
+    if (!isBound && isBehind({ log, height: Number(until) }, state, lobby.cards)) return
+    let next = this.minutes
+    for await (const decision of this.consensus.decisions({ after, until })) {
+      next = this.#apply(next, decision)
+    }
+    if (next !== this.minutes) {
+      this.minutes = await saveProgress(context, { ...next, height: Number(until) })
+      this.#appliedAt = context.clock.now()
+    }
+    if (until > after) this.#appliedHeight = until
+    const { barred } = this
+    for (const node of barred.filter((one) => !this.#barred.includes(one))) {
+      context.audit.append({ event: 'trust:barred', node })
+      context.logger.log('warn', 'barred', { node })
+    }
+    this.#barred = barred
+  }
+
+  #apply(before: Progress, decision: Decision): Progress {
+    const { audit, logger } = this.#deps.context
+    const height = Number(decision.height)
+    const change = decodeMemberChange(decision)
+    if (change) {
+      const node = change.type === 'seat' ? change.seat.signer : change.node
+      audit.append({ event: `decisions:${change.type}`, node, detail: { height } })
+      const { resolved } = before
+      return {
+        ...before,
+        resolved: change.type === 'seat' ? resolved : decidedStateAfterPardon(resolved, node),
+      }
+    }
+    const proposal = proposalIn(decision)
+    if (proposal === undefined) return before
+    const [id, what, by] = [idOf(proposal), wordsOf(proposal.body.motion), proposal.signer]
+    audit.append({ event: 'proposal:decided', node: by, detail: { id, what, height } })
+    logger.log('info', 'decided', { what })
+    const decided = [...before.decided, { id, what, by, height, at: decision.decidedAt }]
+    return {
+      ...before,
+      resolved: decidedStateAfter(before.resolved, proposal),
+      decided: decided.slice(-DECIDED_MAX),
+    }
+  }
+
+  async #tendProposals(): Promise<void> {
+    const { docket, rules, context } = this.#deps
+    if (docket.items.size === 0) return
+    const { outlook } = this
+    for (const [id, { proposal, isApproved }] of [...docket.items]) {
+      if (!this.#isOpen(id, proposal)) {
+        await docket.remove(id)
+        continue
+      }
+      const { motion } = proposal.body
+      if (!this.deciders.includes(this.#self) || objectionTo(motion, outlook)) continue
+      const rule = ruleFor(motion, outlook)
+      if (isApproved === undefined && rule && rules.includes(rule)) {
+        await docket.say(id, (before) => before ?? true)
+        context.audit.append({ event: 'proposal:approved', detail: { id, rule } })
+      }
+      if (this.who('approved', id).length >= this.consensus.status.quorum)
+        this.#put(changeOf(proposal))
+    }
+  }
+
+  #isOpen(id: Hash, { body: { log, expiresAt }, signer }: Proposal): boolean {
+    const { context, state } = this.#deps
+    const leftMs = expiresAt - context.clock.unixMs()
+    const isInTime = leftMs > 0 && leftMs <= PROPOSAL_MS + HOUR_MS
+    return (
+      isInTime &&
+      log === this.minutes.log &&
+      !this.isDecided(id) &&
+      fullNodesIn(state).includes(signer)
+    )
+  }
+
+  #signs(asked: Asked): boolean {
+    const { context, docket, state } = this.#deps
+    // A liar must not lay signatures by, for a state or a time in which nobody would give them.
+    if (asked.after > this.#appliedHeight) return false
+    if (asked.expiresAt > context.clock.unixMs() + 2 * ENTRY_MS) return false
+    const change = decodeMemberChange(asked)
+    if (change) return this.#wants(change, fullNodesIn(state))
+    const proposal = proposalIn(asked)
+    if (proposal === undefined) return false
+    const id = idOf(proposal)
+    if (!docket.items.get(id)?.isApproved || !this.#isOpen(id, proposal)) return false
+    return objectionTo(proposal.body.motion, this.outlook) === undefined
+  }
+
+  /** The members follow the full nodes, except that a new member replaces an absent one. */
+  #wants(change: MemberChange, full: readonly NodeId[]): boolean {
+    const { clock } = this.#deps.context
+    if (change.type === 'remove') {
+      const counts = { membersCount: this.deciders.length, fullNodesCount: full.length }
+      return (
+        !full.includes(change.node) || this.#absences.isReplaced(change.node, counts, clock.now())
+      )
+    }
+    if (change.type === 'pardon') {
+      const motions = this.resolved.duties.map(({ body }) => body.motion)
+      return motions.some((motion) => motion.type === 'pardon' && motion.node === change.node)
+    }
+    const node = change.seat.signer
+    const { seats } = this.consensus.status
+    const present = seats.find(({ signer }) => signer === node)
+    const isDue = present ? !this.#holds(present) : seats.length < MEMBERS_MAX
+    if (!isDue || !full.includes(node) || !this.#holds(change.seat)) return false
+    const entries = this.consensus.lineage().changes.map(({ entry }) => entry)
+    return maySeat(node, entries, clock.unixMs())
+  }
+
+  /** Whether its node says that it has this vote key now. */
+  #holds({ signer, body }: Seat): boolean {
+    const { log, seat } = this.#deps.lobby.cards.get(signer) ?? {}
+    return (
+      log === this.minutes.log &&
+      seat !== undefined &&
+      Buffer.compare(seat.body.voteKey, body.voteKey) === 0
+    )
+  }
+
+  #put(change: Change): void {
+    const {
+      looks,
+      context: { clock, logger },
+    } = this.#deps
+    for (const [id, at] of this.#tries) if (at <= clock.now()) this.#tries.delete(id)
+    const id = hashOfBytes(createCrypto(), change.data)
+    if (this.#tries.has(id)) return
+    this.#tries.set(id, Infinity)
+    const times = { after: this.#appliedHeight, expiresAt: Math.floor(clock.unixMs()) + ENTRY_MS }
+    this.consensus.decide(change, times).then(
+      () => this.#tries.delete(id),
+      (error: unknown) => {
+        logger.log('debug', 'not decided', { key: change.key, error })
+        const isOvertaken = codeOf(error) === 'ERR_CONSENSUS_SUPERSEDED'
+        this.#tries.set(id, clock.now() + (isOvertaken ? 0 : RETRY_MS))
+        if (isOvertaken && this.consensus.status.height > times.after) looks.wake()
+      },
+    )
+  }
+
+  async #doDuties(): Promise<void> {
+    const {
+      state,
+      context: { membership, clock, seed },
+    } = this.#deps
+    for (const duty of this.resolved.duties) {
+      const { motion, nonce } = duty.body
+      const isOwn = duty.signer === this.#self
+      if (motion.type === 'exclude' && motion.node !== this.#self) {
+        if (!isOwn && clock.now() < this.#appliedAt + DEPUTY_MS) continue
+        await mandatedOf(membership).exclude(motion.node, motion.lastNumber)
+      } else if (motion.type === 'rotate' && isOwn) {
+        const permits = permitsOf(duty)
+        if (state.acts.some(({ permit }) => permits.includes(permit))) continue
+        if (motion.what === 'network-key' && !(await mandatedOf(membership).hasNetworkKey()))
+          continue
+        await mandatedOf(membership).rotate(motion.what, secretOf(seed, nonce))
+      }
+    }
+  }
+}

@@ -1,0 +1,121 @@
+/**
+ * Which log is that of the network. A quorum of the full nodes signs its genesis, and each signs
+ * one: two quorums share an honest node, so there is one log. The shared state has no say.
+ */
+import { type Crypto, type MandatedState, nodeIdOf } from '@mycelium/identity'
+import type { NodeId } from '@mycelium/interface'
+import { GENESIS_DATA_BYTES_MAX, MEMBERS_MAX } from '../constants.ts'
+import { GENESIS, type LogGenesis, proveLineage } from '../core/lineage.ts'
+import { liarsMaxOf, quorumOf } from '../core/members.ts'
+import { demand, isSigned, kind, signed, type Signed } from '../core/signed.ts'
+import { decode, HASH, type Hash, integer, list, struct } from '../wire.ts'
+import type { Card } from './peer-rpc.ts'
+import { RESOLVED, type DecidedState } from './decided-state.ts'
+
+/** The `data` of a genesis. */
+export interface Beginning {
+  /** 1, and one more whenever operators give a log up. */
+  readonly generation: number
+  readonly resolved: DecidedState
+}
+export const BEGINNING = struct<Beginning>({ generation: integer(1), resolved: RESOLVED })
+
+export const beginningOf = ({ data }: LogGenesis): Beginning =>
+  decode(BEGINNING, data, GENESIS_DATA_BYTES_MAX)
+
+/** A founder's word that this is the id of the log. */
+export const PLEDGE = kind('pledge', HASH)
+
+export interface SignedGenesis {
+  /** Its name is the id of the network. */
+  readonly genesis: LogGenesis
+  readonly pledges: readonly Signed<Hash>[]
+}
+export const CHARTER = struct<SignedGenesis>({
+  genesis: GENESIS,
+  pledges: list(signed(PLEDGE), MEMBERS_MAX),
+})
+
+export const foundersOf = ({ founders }: LogGenesis): NodeId[] =>
+  founders.map(({ signer }) => signer)
+
+type Facts = Pick<MandatedState, 'authorities' | 'isNodeRevoked' | 'mandate' | 'acts' | 'genesis'>
+
+/** In the order of their ids. */
+export function fullNodesIn(state: Facts): NodeId[] {
+  const nodes = state.authorities.filter((key) => !state.isNodeRevoked(key)).map(nodeIdOf)
+  return nodes.filter((node) => state.mandate?.members.includes(node) ?? true).sort()
+}
+
+/**
+ * @returns the id of its log
+ * @throws {UnprovenError | MalformedError} it is not signed by a quorum of its founders
+ */
+export function verifySignedGenesis(
+  crypto: Crypto,
+  { genesis, pledges }: SignedGenesis,
+  network: string,
+): Hash {
+  const { log } = proveLineage(crypto, { genesis, changes: [] })
+  demand(genesis.name === network, 'the log is of another network')
+  beginningOf(genesis)
+  const founders = foundersOf(genesis)
+  for (const pledge of pledges) {
+    const isGood = pledge.body === log && founders.includes(pledge.signer)
+    demand(isGood && isSigned(crypto, PLEDGE, pledge), `${pledge.signer} has not founded this log`)
+  }
+  const count = new Set(pledges.map(({ signer }) => signer)).size
+  demand(count >= quorumOf(founders.length), 'too few of its founders have signed the log')
+  return log
+}
+
+/** Whether one of some nodes must be an honest member. */
+export function hasHonest(nodes: readonly NodeId[], members: readonly NodeId[]): boolean {
+  const count = members.filter((node) => nodes.includes(node)).length
+  return count > Math.max(0, liarsMaxOf(members.length))
+}
+
+type Progress = Pick<Card, 'log' | 'height'>
+
+/** Whether an honest full node knows of a later decision in the same log. */
+export function isBehind(
+  own: Progress,
+  state: Facts,
+  heard: ReadonlyMap<NodeId, Progress>,
+): boolean {
+  const ahead = [...heard].filter(([, { log, height }]) => log === own.log && height > own.height)
+  const nodes = ahead.map(([node]) => node)
+  return hasHonest(nodes, fullNodesIn(state))
+}
+
+/**
+ * Whether a node that has no log takes this one, which is proven.
+ *
+ * @param heard - the log of each node that has answered, this one among them
+ */
+export function isOfNetwork(
+  { genesis, pledges }: SignedGenesis,
+  state: Facts,
+  heard: ReadonlyMap<NodeId, Hash | undefined>,
+): boolean {
+  const log = pledges[0]?.body
+  const full = fullNodesIn(state)
+  const holders = full.filter((node) => heard.get(node) === log)
+  if (hasHonest(holders, full)) return true
+  const answered = full.filter((node) => heard.has(node))
+  if (answered.length < quorumOf(full.length)) return false
+  if (answered.some((node) => (heard.get(node) ?? log) !== log)) return false
+  // Most have come since, and are as new as this node: the full nodes of then are the founders.
+  const since = new Map(state.genesis.genesisNodes.map((key) => [nodeIdOf(key), -Infinity]))
+  for (const { fact } of state.acts) {
+    const { statement, at } = fact
+    if (statement.kind !== 'authority-added' || since.has(nodeIdOf(statement.node))) continue
+    since.set(nodeIdOf(statement.node), (at + 1) * 1_000)
+  }
+  const founders = foundersOf(genesis)
+  const elders = full.filter((node) => (since.get(node) ?? 0) <= genesis.foundedAt)
+  return (
+    founders.every((node) => since.has(node)) &&
+    elders.slice(0, MEMBERS_MAX).every((node) => founders.includes(node))
+  )
+}

@@ -1,0 +1,63 @@
+/** How far a node has followed the log. Kept beside it, so that it holds before the log is open. */
+import { join } from 'node:path'
+import type { OfflineContext } from '@mycelium/component'
+import { mandatedOf } from '@mycelium/identity'
+import type { NodeId, UnixMs } from '@mycelium/interface'
+import { HASH, type Hash, integer, list, NODE, oneOf, struct, text } from '../../wire.ts'
+import { homeOf, readKept, writeKept } from './files.ts'
+import { RESOLVED, type DecidedState } from '../decided-state.ts'
+
+/** Decisions that `mycelium decisions` can show. */
+export const DECIDED_MAX = 1_000
+
+export interface Decided {
+  readonly id: Hash
+  readonly what: string
+  readonly by: NodeId
+  readonly height: number
+  readonly at: UnixMs
+}
+
+export interface Progress {
+  readonly log: Hash
+  readonly height: number
+  readonly resolved: DecidedState
+  /**
+   * A mandate has named this node. Those from before its admission do not bind it: they would shut
+   * out the members from which it reads the log.
+   */
+  readonly isBound: boolean
+  readonly decided: readonly Decided[]
+}
+
+export const PROGRESS = struct<Progress>({
+  log: HASH,
+  height: integer(),
+  resolved: RESOLVED,
+  isBound: oneOf(true, false),
+  decided: list(
+    struct<Decided>({ id: HASH, what: text(256), by: NODE, height: integer(), at: integer() }),
+    DECIDED_MAX,
+  ),
+})
+
+const pathOf = (context: OfflineContext): string => join(homeOf(context), 'minutes')
+
+/** Reads them, and has the node obey. */
+export async function openProgress(context: OfflineContext): Promise<Progress | undefined> {
+  const minutes = await readKept(pathOf(context), PROGRESS)
+  if (minutes?.isBound) await mandatedOf(context.membership).obey(minutes.resolved.mandate)
+  return minutes
+}
+
+/** Writes them, and has the node obey. */
+export async function saveProgress(context: OfflineContext, next: Progress): Promise<Progress> {
+  const { membership } = context
+  const { mandate } = next.resolved
+  const isBound = next.isBound || (mandate?.members.includes(membership.node) ?? false)
+  const minutes = { ...next, isBound }
+  await writeKept(pathOf(context), PROGRESS, minutes)
+  if (isBound && mandate !== mandatedOf(membership).state.mandate)
+    await mandatedOf(membership).obey(mandate)
+  return minutes
+}

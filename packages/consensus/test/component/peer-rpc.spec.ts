@@ -1,0 +1,36 @@
+import type { NodeId } from '@mycelium/interface'
+import { createMemoryTransports } from '@mycelium/interface/testing'
+import { createVirtualClock } from '@mycelium/simulator'
+import { expect, it, onTestFinished, vi } from 'vitest'
+import { PeerRpc } from '../../src/component/peer-rpc.ts'
+
+it('tells of a new card at the next look if the transport took no word of it', async () => {
+  const clock = createVirtualClock()
+  const nodes = ['a', 'b'] as NodeId[]
+  const ended = new AbortController()
+  onTestFinished(() => ended.abort())
+  const { transports } = createMemoryTransports({ clock }, nodes)
+  let log: string | undefined = undefined
+  const [founder, other] = transports.map((transport) => {
+    const lobby = new PeerRpc({
+      clock,
+      transport,
+      logger: { log: () => {} },
+      signal: ended.signal,
+      card: () => ({ log, height: 0, seat: undefined, approved: [], rejected: [] }),
+      answer: () => Promise.resolve(undefined),
+      heard: () => Promise.resolve(),
+    })
+    lobby.start()
+    return lobby
+  }) as [PeerRpc, PeerRpc]
+  other.look(nodes)
+  await other.settled()
+
+  log = 'ab'.repeat(32)
+  // As a fabric does for a moment after the other, whose component was off, has refused a stream.
+  const send = vi.spyOn(transports[0]!, 'send').mockReturnValueOnce(false)
+  for (let looks = 0; looks < 3; looks++) founder.look(nodes)
+  await vi.waitFor(() => expect(other.cards.get(nodes[0]!)?.log).toBe(log))
+  expect(send).toHaveBeenCalledTimes(2)
+})

@@ -1,0 +1,150 @@
+/**
+ * Two processes with one key, as after a disk was copied. A peer that has found them (see
+ * `core/links.ts`) asks the older to sign that it stays, and shows that to the younger, which
+ * yields. So no peer can make a node yield: only its own key, used elsewhere during its life.
+ */
+import { isIP } from 'node:net'
+import type { Connection, PrivateKey, StreamHandler } from '@libp2p/interface'
+import type { Clock, NodeId } from '@mycelium/interface'
+import { LIFE_BYTES, PING_TIMEOUT_MS } from './constants.ts'
+import { answering, ask, type Exchange } from './exchange.ts'
+
+/** An IP address as text has at most 45; filled up with spaces. */
+const HOST_BYTES = 48
+/** The other twin: the name of its life, and its host. */
+const OTHER_BYTES = LIFE_BYTES + HOST_BYTES
+const SIGNATURE_BYTES = 64
+
+/** As long as a signature may be on its way: two exchanges. */
+const STAYING_MS = 2 * PING_TIMEOUT_MS
+
+export const STAY: Exchange = {
+  protocol: '/mycelium/fabric/stay/1.0',
+  questionBytes: OTHER_BYTES,
+  answerBytes: SIGNATURE_BYTES,
+}
+
+export const YIELD: Exchange = {
+  protocol: '/mycelium/fabric/yield/1.0',
+  questionBytes: OTHER_BYTES + SIGNATURE_BYTES,
+  answerBytes: 1,
+}
+
+/** Two machines run with one identity. Hosts are IP addresses, as the witness sees them. */
+export interface TwinsFound {
+  /** Whose identity it is: that of a peer, or of this node. */
+  readonly node: NodeId
+  /** Who was connected to both. */
+  readonly witness: NodeId
+  /** Of this node. `younger`: it connects to nobody any more. */
+  readonly role: 'witness' | 'older' | 'younger'
+  /** Absent: this machine, or behind a relay. */
+  readonly olderHost?: string | undefined
+  readonly youngerHost?: string | undefined
+}
+
+/** One of two, as their witness has it. */
+export interface Twin {
+  readonly connection: Connection
+  readonly life: string
+}
+
+export interface TwinPair {
+  readonly older: Twin
+  readonly younger: Twin
+}
+
+export interface DuplicateIdentitiesDeps {
+  readonly clock: Clock
+  readonly self: NodeId
+  readonly privateKey: PrivateKey
+  /** The name of this life. */
+  readonly life: string
+  found(twins: TwinsFound): void
+}
+
+/** All three parts that a node can have in it. */
+export class DuplicateIdentities {
+  readonly #deps: DuplicateIdentitiesDeps
+  #hasYielded = false
+  #staysUntil = -Infinity
+
+  constructor(deps: DuplicateIdentitiesDeps) {
+    this.#deps = deps
+  }
+
+  get hasYielded(): boolean {
+    return this.#hasYielded
+  }
+
+  /** By protocol. */
+  get handlers(): Readonly<Record<string, StreamHandler>> {
+    const { clock } = this.#deps
+    return {
+      [STAY.protocol]: answering(clock, STAY, (...asked) => this.#stay(...asked)),
+      [YIELD.protocol]: answering(clock, YIELD, (...asked) => this.#yield(...asked)),
+    }
+  }
+
+  /** As their witness: tells both, and cuts the younger. Never rejects. */
+  async part({ older, younger }: TwinPair): Promise<void> {
+    const { clock, self: witness } = this.#deps
+    const hosts = { olderHost: hostOf(older), youngerHost: hostOf(younger) }
+    this.#deps.found({ node: peerOf(older.connection), witness, role: 'witness', ...hosts })
+    const tell = ({ connection }: Twin, exchange: Exchange, question: Uint8Array) =>
+      ask(clock, connection, { exchanges: [exchange], question, timeoutMs: PING_TIMEOUT_MS })
+    try {
+      const { answer } = await tell(older, STAY, encodeOther(younger))
+      await tell(younger, YIELD, Buffer.concat([encodeOther(older), answer]))
+    } catch {
+      // Who yields hangs up. Who has not heard of it calls again, and is found again.
+    }
+    younger.connection.abort(new Error('cut: twin'))
+  }
+
+  async #stay(question: Buffer, connection: Connection): Promise<Uint8Array> {
+    const { clock, self: node, life, privateKey } = this.#deps
+    const { life: younger, host: youngerHost } = decodeOther(question)
+    if (this.#hasYielded || younger === life) throw new Error('this one is not the older')
+    this.#staysUntil = clock.now() + STAYING_MS
+    this.#deps.found({ node, witness: peerOf(connection), role: 'older', youngerHost })
+    return await privateKey.sign(statementOf({ older: life, younger }))
+  }
+
+  async #yield(question: Buffer, connection: Connection): Promise<Uint8Array> {
+    const { clock, self: node, life, privateKey } = this.#deps
+    const { life: older, host: olderHost } = decodeOther(question)
+    const statement = statementOf({ older, younger: life })
+    if (!(await privateKey.publicKey.verify(statement, question.subarray(OTHER_BYTES)))) {
+      throw new Error('not signed by a twin')
+    }
+    // Of two that began together, witnesses may each have asked another to stay: one has to.
+    const isStaying = clock.now() < this.#staysUntil && life < older
+    if (!isStaying && !this.#hasYielded) {
+      this.#hasYielded = true
+      this.#deps.found({ node, witness: peerOf(connection), role: 'younger', olderHost })
+    }
+    return new Uint8Array(YIELD.answerBytes)
+  }
+}
+
+const peerOf = ({ remotePeer }: Connection): NodeId => remotePeer.toString() as NodeId
+
+function hostOf({ connection }: Twin): string | undefined {
+  const host = connection.remoteAddr.toString().split('/')[2] ?? ''
+  return connection.direct && isIP(host) !== 0 ? host : undefined
+}
+
+function statementOf({ older, younger }: Record<keyof TwinPair, string>): Uint8Array {
+  return Buffer.from(`mycelium/twins/1 ${older} ${younger}`)
+}
+
+function encodeOther(twin: Twin): Buffer {
+  const host = Buffer.from((hostOf(twin) ?? '').padEnd(HOST_BYTES))
+  return Buffer.concat([Buffer.from(twin.life, 'hex'), host], OTHER_BYTES)
+}
+
+function decodeOther(bytes: Buffer): { readonly life: string; readonly host: string | undefined } {
+  const host = bytes.toString('latin1', LIFE_BYTES, OTHER_BYTES).trim()
+  return { life: bytes.toString('hex', 0, LIFE_BYTES), host: isIP(host) === 0 ? undefined : host }
+}

@@ -1,0 +1,93 @@
+import { describe, expect, it, onTestFinished, vi } from 'vitest'
+import { ask } from '../src/exchange.ts'
+import { createSystemClock, createSystemRandom } from '../src/index.ts'
+import type { Fabric, FabricInit, TwinsFound } from '../src/index.ts'
+import { HEARTBEAT, pingConnection } from '../src/ping.ts'
+import { STAY, YIELD } from '../src/duplicate-identity.ts'
+import { ElasticClock, meshed, newFabric, newKey } from './kit/hosts.ts'
+
+const PATIENCE = { timeout: 60_000, interval: 10 }
+const deps = { clock: createSystemClock(), random: createSystemRandom() }
+
+async function start(init: Partial<FabricInit> = {}, ageMs = 0) {
+  const clock = new ElasticClock()
+  const fabric = await newFabric(init, clock)
+  clock.elapse(ageMs)
+  onTestFinished(() => fabric.stop())
+  const found: TwinsFound[] = []
+  fabric.addEventListener('twins', ({ detail }) => found.push(detail))
+  await fabric.start()
+  return Object.assign(fabric, { found })
+}
+
+async function connect(from: Fabric, to: Fabric): Promise<void> {
+  from.learn(to.nodeId, to.addresses)
+  await meshed([from, to])
+}
+
+/** A node, with a witness of its own that does each step when the test says so. */
+async function witnessed(init: Partial<FabricInit> = {}) {
+  const [node, witness] = [await start(init), await start()]
+  await connect(node, witness)
+  const connection = witness.libp2p.getConnections()[0]!
+  const { life } = await pingConnection(connection, deps, PATIENCE.timeout)
+  const name = Buffer.concat([Buffer.from(life!.name, 'hex')], STAY.questionBytes)
+  const tell = async (exchange: typeof STAY, ...parts: Buffer[]): Promise<Buffer> => {
+    const question = Buffer.concat(parts)
+    const asked = { exchanges: [exchange], question, timeoutMs: PATIENCE.timeout }
+    return (await ask(deps.clock, connection, asked)).answer
+  }
+  return { name, tell, hasYielded: () => node.found.some(({ role }) => role === 'younger') }
+}
+
+describe('two processes with one key', () => {
+  it.each(['older', 'younger'])('the older goes on, if the %s connects first', async (first) => {
+    const privateKey = await newKey()
+    const [older, younger] = [await start({ privateKey }, 600_000), await start({ privateKey })]
+    const witness = await start()
+    older.transport('who').handle(async () => Uint8Array.of(1))
+    const [one, other] = first === 'older' ? [older, younger] : [younger, older]
+    await connect(one, witness)
+    other.learn(witness.nodeId, witness.addresses)
+    await vi.waitUntil(() => younger.found.length > 0, PATIENCE)
+    const about = { node: older.nodeId, witness: witness.nodeId }
+    expect(witness.found[0]).toMatchObject({ ...about, role: 'witness' })
+    expect(older.found[0]).toEqual({ ...about, role: 'older', youngerHost: '127.0.0.1' })
+    expect(younger.found).toEqual([{ ...about, role: 'younger', olderHost: '127.0.0.1' }])
+    expect([...(await witness.transport('who').request(older.nodeId, []))]).toEqual([1])
+    expect(younger.peers).toEqual([])
+    await expect(younger.libp2p.dial(witness.libp2p.getMultiaddrs())).rejects.toThrow()
+  })
+
+  it('one goes on, if witnesses differ about which is the older', async () => {
+    const privateKey = await newKey()
+    const [one, two] = [await witnessed({ privateKey }), await witnessed({ privateKey })]
+    const [ofOne, ofTwo] = [await one.tell(STAY, two.name), await two.tell(STAY, one.name)]
+    await Promise.allSettled([one.tell(YIELD, two.name, ofTwo), two.tell(YIELD, one.name, ofOne)])
+    expect(one.hasYielded()).toBe(!two.hasYielded())
+  })
+})
+
+it('a node without a twin yields to nothing that a peer can bring', async () => {
+  const [node, other] = [await witnessed(), await witnessed()]
+  await expect(node.tell(YIELD, other.name, await other.tell(STAY, node.name))).rejects.toThrow()
+  await expect(node.tell(STAY, node.name)).rejects.toThrow()
+  await expect(node.tell(YIELD, other.name, await node.tell(STAY, other.name))).rejects.toThrow()
+  expect(node.hasYielded()).toBe(false)
+})
+
+it('a peer that tells no life is pinged as libp2p does it', async () => {
+  const [node, old] = [await start(), await start()]
+  await old.libp2p.unhandle(HEARTBEAT.protocol)
+  await connect(node, old)
+  await vi.waitUntil(() => node.roundTripMs(old.nodeId) !== undefined, PATIENCE)
+  expect(node.clocks).toEqual([])
+})
+
+it('heartbeats leave no stream behind', async () => {
+  const nodes = [await start(), await start()] as const
+  await connect(...nodes)
+  const ends = nodes.flatMap(({ libp2p }) => libp2p.getConnections())
+  for (let count = 0; count < 20; count++) await pingConnection(ends[0]!, deps, PATIENCE.timeout)
+  await vi.waitUntil(() => ends.every(({ streams }) => streams.length === 0), PATIENCE)
+})

@@ -1,0 +1,89 @@
+import type { Clock } from '@mycelium/interface'
+import { withClock } from '@mycelium/interface/system'
+import { framesIn, passingFrames, selectFrames } from './core/frame-batch.ts'
+import { addressOf, readPacket } from './core/packet.ts'
+import { type PublishedPort, Nat } from './core/nat.ts'
+import { CardDoor, type Door, type DoorInit } from './virtual-ip.ts'
+import type { Segment } from './tap.ts'
+
+/** A segment whose guests can be reached at addresses of the house, the network of this machine. */
+export interface DoorSegment extends Segment {
+  /**
+   * These ports from now on, and no others. Tell every gateway of a guest, also those without a
+   * door: they keep its answers from going a second way.
+   *
+   * @throws {RangeError} an address is malformed; then nothing has changed
+   */
+  publish(ports: readonly PublishedPort[]): void
+  /**
+   * Takes an address as soon as ARP finds it free. Throws what the system says where `whyNoDoor`
+   * has a reason.
+   */
+  open(init: DoorInit): Door
+}
+
+/**
+ * @param segment - becomes the new segment's
+ * @param deps - `clock` must be that of the leases
+ */
+export function withDoors(segment: Segment, deps: { readonly clock?: Clock } = {}): DoorSegment {
+  return new TranslatingSegment(segment, withClock(deps).clock)
+}
+
+class TranslatingSegment implements DoorSegment {
+  readonly #segment: Segment
+  readonly #clock: Clock
+  readonly #translator = new Nat()
+  readonly #doors = new Map<number, CardDoor>()
+  #deliver: (frames: Uint8Array) => void = () => {}
+
+  constructor(segment: Segment, clock: Clock) {
+    this.#segment = segment
+    this.#clock = clock
+  }
+
+  publish(ports: readonly PublishedPort[]): void {
+    this.#translator.publish(ports)
+  }
+
+  open(init: DoorInit): Door {
+    const address = addressOf(init.address)
+    this.#doors.get(address)?.close()
+    for (const [other, { isClosed }] of this.#doors) if (isClosed) this.#doors.delete(other)
+    const deliver = (frames: Uint8Array): void => this.#deliver(frames)
+    const door = new CardDoor({ clock: this.#clock, translator: this.#translator, deliver }, init)
+    this.#doors.set(address, door)
+    return door
+  }
+
+  send(frames: Uint8Array): void {
+    if (this.#translator.isEmpty) return this.#segment.send(frames)
+    const batch = passingFrames(frames)
+    const others = batch && selectFrames(batch, (frame) => !this.#takes(frame))
+    if (others) this.#segment.send(others.bytes)
+  }
+
+  receive(deliver: (frames: Uint8Array) => void, lost: (error: Error) => void): void {
+    this.#deliver = deliver
+    this.#segment.receive((frames) => {
+      for (const frame of this.#translator.isEmpty ? [] : framesIn(frames)) {
+        const packet = readPacket(frame)
+        if (packet) this.#translator.fromSegment(packet)
+      }
+      deliver(frames)
+    }, lost)
+  }
+
+  close(): void {
+    for (const door of this.#doors.values()) door.close()
+    this.#segment.close()
+  }
+
+  #takes(sent: Uint8Array): boolean {
+    const packet = readPacket(sent)
+    const isHeld = (address: number): boolean => this.#doors.get(address)?.isHeld === true
+    const outgoing = packet && this.#translator.fromGuest(packet, isHeld)
+    for (const { from, to, frame } of outgoing ?? []) this.#doors.get(from)?.send(to, frame)
+    return outgoing !== undefined
+  }
+}

@@ -1,0 +1,147 @@
+/** In a network namespace of its own: a door between two real kernels, a client and a guest. */
+import assert from 'node:assert/strict'
+import { execFileSync, spawn } from 'node:child_process'
+import { randomBytes } from 'node:crypto'
+import type { RemoteInfo, Socket as UdpSocket } from 'node:dgram'
+import { once } from 'node:events'
+import { connect, type Server, type Socket } from 'node:net'
+import { join } from 'node:path'
+import { buffer } from 'node:stream/consumers'
+import { setTimeout } from 'node:timers/promises'
+import { framesIn } from '../../src/core/frame-batch.ts'
+import { readPacket } from '../../src/core/packet.ts'
+import { type Door, openTap, whyNoDoor, withDoors } from '../../src/index.ts'
+import type { Wanted } from './virtual-ip-peer.ts'
+
+const host = '192.0.2.240'
+const link = {
+  name: 'eth0',
+  mac: '02:00:00:00:00:01',
+  address: '192.0.2.1/24',
+  router: '192.0.2.2',
+}
+const card = { mac: '52:54:00:00:00:02', address: '10.77.0.2/24' }
+
+function ip(pid: number | undefined, ...lines: string[]): string {
+  const args = [`--net=/proc/${pid}/ns/net`, 'ip', '-batch', '-']
+  return execFileSync('nsenter', args, { input: lines.join('\n'), encoding: 'utf8' })
+}
+
+async function machine() {
+  const line = ['--net', process.execPath, join(import.meta.dirname, 'virtual-ip-peer.ts')]
+  const child = spawn('unshare', line, { stdio: ['ignore', 'inherit', 'inherit', 'ipc'] })
+  await once(child, 'message')
+  const get = async <Handle>(wanted: Wanted): Promise<Handle> => {
+    child.send(wanted)
+    const [code, handle] = (await once(child, 'message')) as [string, Handle]
+    if (code !== '') throw new Error(code)
+    return handle
+  }
+  return { pid: child.pid, get }
+}
+
+async function until(isSo: () => boolean): Promise<void> {
+  while (!isSo()) await setTimeout(20)
+}
+
+const [laptop, guest] = await Promise.all([machine(), machine()])
+const tap = openTap({ name: 'guest' })
+ip(
+  process.pid,
+  `link add eth0 address ${link.mac} type veth peer name eth0 netns ${laptop.pid}`,
+  `address add ${link.address} dev eth0`,
+  'link set eth0 up',
+  'link set lo up',
+  `link set guest netns ${guest.pid}`,
+)
+ip(
+  laptop.pid,
+  'address add 192.0.2.2/24 dev eth0',
+  'address add 198.51.100.7/32 dev eth0',
+  'link set eth0 up',
+)
+ip(
+  guest.pid,
+  `link set guest address ${card.mac} up`,
+  `address add ${card.address} dev guest`,
+  'neighbour add 10.77.0.1 lladdr 02:00:00:00:00:09 dev guest',
+  'route add default via 10.77.0.1',
+)
+
+/** What is thrown under a call of the addon would end nothing. */
+const wrong = { secondWay: 0, tooLong: 0 }
+const doors = withDoors({
+  send: (frames) => (wrong.secondWay += [...framesIn(frames)].filter(readPacket).length),
+  receive: () => {},
+  close: () => {},
+})
+doors.receive((frames) => {
+  wrong.tooLong += [...framesIn(frames)].filter(({ length }) => length > 1_514).length
+  tap.send(frames)
+}, assert.ifError)
+tap.receive((frames) => doors.send(frames), assert.ifError)
+doors.publish(
+  (['tcp', 'udp'] as const).map((protocol) => ({
+    protocol,
+    address: host,
+    port: 80,
+    guest: { ...card, port: 7 },
+  })),
+)
+const lease = { validUntil: Infinity, lost: new AbortController().signal }
+const open = (address: string, mac: string): Door => doors.open({ link, address, mac, lease })
+
+console.log('takes only a free address')
+assert.equal(whyNoDoor(link), undefined)
+assert.equal(whyNoDoor({ ...link, name: 'lo' }), 'it is not on Ethernet')
+const [door, taken] = [open(host, '02:00:00:00:00:f0'), open('192.0.2.2', '02:00:00:00:00:f1')]
+await until(() => door.state.is === 'held' && taken.state.is === 'taken')
+
+console.log('carries streams of the house and of its own machine, under their addresses')
+const seen: unknown[] = []
+const server = await guest.get<Server>({ kind: 'server', port: 7 })
+server.on('connection', (socket) => {
+  seen.push(socket.remoteAddress)
+  Object.assign(socket, { allowHalfOpen: true }).pipe(socket)
+})
+const bytes = randomBytes(4_000_001)
+for (const socket of [
+  await laptop.get<Socket>({ kind: 'connection', host, port: 80 }),
+  connect(80, host),
+]) {
+  assert(bytes.equals(await buffer(socket.end(bytes))))
+}
+assert.deepEqual(seen, ['192.0.2.2', '192.0.2.1'])
+
+console.log('refuses other ports')
+await assert.rejects(laptop.get({ kind: 'connection', host, port: 7 }), /ECONNREFUSED/)
+
+console.log('carries datagrams, in fragments too, and through a router')
+const [echo, asker] = await Promise.all(
+  [guest, laptop].map(({ get }) => get<UdpSocket>({ kind: 'udp', port: 7 })),
+)
+assert(echo && asker)
+echo.on('message', (message, { port, address }) => echo.send(message, port, address))
+for (const length of [0, 1, 1_472, 9_001]) {
+  asker.send(bytes.subarray(0, length), 80, host)
+  const [answer, { address, port }] = (await once(asker, 'message')) as [Buffer, RemoteInfo]
+  assert.deepEqual([answer, address, port], [bytes.subarray(0, length), host, 80])
+}
+echo.send('first', 7, '198.51.100.7')
+await once(asker, 'message')
+
+console.log('is silent when its lease has run out, though nobody has told it')
+lease.validUntil = 0
+ip(
+  laptop.pid,
+  'link set lo up',
+  'neighbour flush dev eth0',
+  'ntable change name arp_cache dev eth0 retrans 100',
+)
+await assert.rejects(laptop.get({ kind: 'connection', host, port: 80 }), /EHOSTUNREACH/)
+
+console.log('closes with its interface')
+ip(process.pid, 'link set eth0 down')
+await until(() => door.isClosed)
+assert.deepEqual(wrong, { secondWay: 0, tooLong: 0 })
+process.exit(0)

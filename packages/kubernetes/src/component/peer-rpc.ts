@@ -1,0 +1,149 @@
+/** What agents ask of servers, which alone may write the roster and have the secrets. */
+import { ConflictError, NotReadyError } from '@mycelium/component'
+import type { NodeId } from '@mycelium/interface'
+import { within } from '@mycelium/interface/system'
+import * as z from 'zod'
+import {
+  type Applicant,
+  type Machine,
+  type Roster,
+  withAdmission,
+  withAdmitted,
+  withMachine,
+  withoutMachine,
+} from '../core/roster.ts'
+import { messageOf } from '../errors.ts'
+import { distribution, machineName } from './commands.ts'
+import type { Context } from './context.ts'
+import type { RosterStore } from './store.ts'
+
+const TRANSPORT = 'kubernetes'
+const ANSWER_MS_MAX = 10_000
+
+const keyPair = z.object({ cert: z.string(), key: z.string() })
+const ticket = z.object({
+  /** Of the API server, as PEM. */
+  ca: z.string(),
+  /** Of the reader's account. */
+  token: z.string(),
+  /** The one for K3s, the other for stock programs. */
+  agentToken: z.string().optional(),
+  keys: z
+    .object({ kubelet: keyPair, kubeletServing: keyPair, proxy: keyPair, dns: keyPair })
+    .optional(),
+})
+const question = z.discriminatedUnion('type', [
+  z.object({ type: z.literal('join'), name: machineName, distribution }),
+  z.object({ type: z.literal('leave') }),
+  z.object({ type: z.literal('ticket') }),
+])
+const answer = z.object({
+  /** No other server would say otherwise. */
+  refusal: z.string().optional(),
+  /** Another may do better. */
+  trouble: z.string().optional(),
+  index: z.int().optional(),
+  ticket: ticket.optional(),
+})
+
+/** What an agent needs to run. */
+export type Ticket = z.output<typeof ticket>
+type Question = z.output<typeof question>
+type Answer = z.output<typeof answer>
+export type Issue = (machine: Machine, signal: AbortSignal) => Promise<Ticket>
+
+const encode = (message: Question | Answer): Buffer => Buffer.from(JSON.stringify(message))
+const decode = (bytes: Uint8Array): unknown => JSON.parse(Buffer.from(bytes).toString())
+
+export class PeerRpc {
+  readonly #context: Context
+  readonly #roster: RosterStore
+
+  constructor(context: Context, roster: RosterStore) {
+    this.#context = context
+    this.#roster = roster
+  }
+
+  /** On a server, until it is disposed of. */
+  open(issue: Issue): Disposable {
+    const close = this.#context.transport(TRANSPORT).handle(async (from, bytes, { signal }) => {
+      try {
+        return encode(await this.#answer(from, question.parse(decode(bytes)), issue, signal))
+      } catch (error) {
+        return encode({
+          [error instanceof ConflictError ? 'refusal' : 'trouble']: messageOf(error),
+        })
+      }
+    })
+    return { [Symbol.dispose]: close }
+  }
+
+  /** One server after the other. Rejects `ERR_NODE_CONFLICT` or `ERR_NODE_NOT_READY`. */
+  async ask(asked: Question, signal: AbortSignal): Promise<Answer> {
+    const transport = this.#context.transport(TRANSPORT)
+    const { machines = [] } = (await this.#roster.read({ signal })) ?? {}
+    const troubles: string[] = []
+    for (const { node, name } of machines.filter(({ role }) => role === 'server')) {
+      const said = await within(ANSWER_MS_MAX, signal, async (signal) =>
+        answer.parse(decode(await transport.request(node as NodeId, encode(asked), { signal }))),
+      ).catch((error: unknown): Answer => ({ trouble: messageOf(error) }))
+      if (said.refusal !== undefined) throw new ConflictError(said.refusal)
+      if (said.trouble === undefined) return said
+      troubles.push(`${name}: ${said.trouble}`)
+    }
+    if (troubles.length > 0) throw new NotReadyError(`no server helps (${troubles.join('; ')})`)
+    throw new NotReadyError('the cluster has no server', {
+      fix: 'mycelium kubernetes enable on a full node first',
+    })
+  }
+
+  /** On a full node. @returns the index of the machine */
+  async enter(applicant: Applicant, signal: AbortSignal): Promise<number> {
+    return await this.#list(applicant.node, (now) => withMachine(now, applicant), signal)
+  }
+
+  /** On a full node. */
+  async admit(node: string, signal: AbortSignal): Promise<void> {
+    this.#checkType(node)
+    await this.#roster.change((now) => withAdmission(now, node, Date.now()), { signal })
+  }
+
+  /** On a full node. */
+  async strike(node: string, signal: AbortSignal): Promise<void> {
+    await this.#roster.change((now) => now && withoutMachine(now, node), { signal })
+  }
+
+  async #list(
+    node: string,
+    by: (now: Roster | undefined) => Roster | string,
+    signal: AbortSignal,
+  ): Promise<number> {
+    const { machines } = await this.#roster.change(by, { signal })
+    return machines.find((one) => one.node === node)?.index ?? 0
+  }
+
+  #checkType(node: string): void {
+    const { nodeType } = this.#context.members().find((one) => one.node === node) ?? {}
+    if (nodeType === undefined) throw new ConflictError(`${node} is no member: see mycelium nodes`)
+    if (nodeType === 'hypha') throw new ConflictError('a node of the type hypha runs no pods')
+  }
+
+  async #answer(node: NodeId, asked: Question, issue: Issue, signal: AbortSignal): Promise<Answer> {
+    switch (asked.type) {
+      case 'join': {
+        this.#checkType(node)
+        const admitted = (now?: Roster) => withAdmitted(now, { ...asked, node }, Date.now())
+        return { index: await this.#list(node, admitted, signal) }
+      }
+      case 'leave':
+        await this.strike(node, signal)
+        return {}
+      case 'ticket': {
+        const { machines = [] } = (await this.#roster.read({ signal })) ?? {}
+        const machine = machines.find((one) => one.node === node)
+        if (machine === undefined) throw new ConflictError('this machine is none of the cluster')
+        return { ticket: await issue(machine, signal) }
+      }
+    }
+  }
+}

@@ -1,0 +1,221 @@
+import { setMaxListeners } from 'node:events'
+import type { PodNetwork, RuntimeInit } from '@mycelium/cni'
+import type { Offer } from '@mycelium/component'
+import type { NodePlugin } from '@mycelium/csi'
+import type { FencingLease } from '@mycelium/interface'
+import { AsyncDisposableStack } from '@mycelium/interface/disposal'
+import { pause } from '@mycelium/interface/system'
+import { API_PORT, KUBELET_PORT, POD_RANGE, SERVICE_RANGE } from '../../constants.ts'
+import { leasesOf } from '../../core/fence.ts'
+import { cniFoldersOf } from '../../core/stock.ts'
+import { messageOf } from '../../errors.ts'
+import { Agent } from '../agent.ts'
+import type { Status } from '../commands.ts'
+import { Retries } from '../retries.ts'
+import { bareCluster, feedMachines, feedNetwork, publishSpores } from '../watchers.ts'
+import { Server } from '../server.ts'
+import type { NodeRoleDeps } from '../node-role.ts'
+import { SupervisorLink } from '../supervisor-link.ts'
+
+/**
+ * Of the machine's lease. Longer: pods of a dead machine run elsewhere later. Shorter: they end
+ * sooner when the daemon or the majority is away, which they outlive by 10 s at least.
+ */
+const TTL_MS = 20_000
+/** For the kernel to end all pods, once the guard has killed the first process. */
+const STOP_MS = 1_000
+const ORDER_MS = 250
+const RETRY_MS_MIN = 500
+/** Above the lease's time: the pods of a machine that cannot start are moved meanwhile. */
+const RETRY_MS_MAX = 32_000
+
+interface Parts {
+  readonly network: PodNetwork
+  readonly plugin: NodePlugin
+}
+
+/** Kubernetes on this machine. Its programs run while it holds its lease, and only then. */
+export class RunningMachine {
+  readonly side: Server | Agent
+  state: Status['state'] = 'starting'
+  offers: readonly Offer[] = []
+  readonly #deps: NodeRoleDeps
+  readonly #stopped = new AbortController()
+  readonly #running: Promise<void>
+  #parts: Parts | undefined
+  /** There before the other parts, which may never be. */
+  #plugin: NodePlugin | undefined
+  #warden: SupervisorLink | undefined
+  #failure: string | undefined
+  #isLeaving = false
+  #isExposed: boolean
+
+  constructor(deps: Omit<NodeRoleDeps, 'duties'>) {
+    this.#deps = { ...deps, duties: new Retries(deps.context.logger) }
+    this.#isExposed = deps.machine.isExposed ?? false
+    this.side = deps.machine.role === 'server' ? new Server(this.#deps) : new Agent(this.#deps)
+    this.#running = this.#run(this.#stopped.signal).catch((error: unknown) => {
+      if (!this.#stopped.signal.aborted) this.#failure = messageOf(error)
+    })
+  }
+
+  get programs(): Status['programs'] {
+    const all = this.#warden?.programs ?? []
+    return all.map(({ name, isRunning, ends }) => ({ name, isRunning, ends }))
+  }
+
+  get troubles(): string[] {
+    const { network, plugin } = (this.state === 'running' && this.#parts) || {}
+    return [
+      this.#failure,
+      ...this.#deps.duties.troubles,
+      ...(this.#warden?.programs ?? []).map(
+        ({ name, lastWords }) => lastWords && `${name} has ended: ${lastWords}`,
+      ),
+      network?.status().trouble,
+      plugin?.status().trouble,
+    ].flatMap((trouble) => trouble || [])
+  }
+
+  /** Kubernetes revokes no certificate. So only the links lead to it, which end with a member. */
+  async expose(isExposed: boolean): Promise<void> {
+    this.#isExposed = isExposed
+    await this.#parts?.network.closePorts(isExposed ? [KUBELET_PORT] : [KUBELET_PORT, API_PORT])
+  }
+
+  /** The programs go on until the lease runs out, or the next daemon takes them over. */
+  async stop(): Promise<void> {
+    this.#stopped.abort(new Error('Kubernetes stops on this machine'))
+    await this.#running
+  }
+
+  /** Ends the programs and the pods, and gives up what they had. */
+  async remove(): Promise<void> {
+    this.#isLeaving = true
+    await this.stop()
+    using warden = await SupervisorLink.find(this.#deps.context.folder)
+    await warden?.end()
+    await this.#plugin?.releaseAll({ isOrderly: true })
+    await (this.#parts?.network.remove() ?? this.#deps.context.cni.remove(this.#runtime))
+  }
+
+  get #runtime(): RuntimeInit {
+    const { context, machine } = this.#deps
+    const folders = machine.binaries && cniFoldersOf(context.folder)
+    return { clusterRange: POD_RANGE, serviceRange: SERVICE_RANGE, ...folders }
+  }
+
+  async #run(signal: AbortSignal): Promise<void> {
+    const { context, machine, duties } = this.#deps
+    await using ends = new AsyncDisposableStack()
+    const serve = () => context.csi.serve({ nodeName: machine.name })
+    const plugin = ends.use(await duties.insist('the driver of volumes', signal, serve))
+    this.#plugin = plugin
+    const opened = new AbortController()
+    const freeing = this.#freeVolumes(plugin, opened.signal)
+    try {
+      ends.use(await this.side.open(signal))
+      const open = () => context.cni.open(this.#runtime)
+      const network = ends.use(await duties.insist('the network of pods', signal, open))
+      this.#parts = { network, plugin }
+      await this.expose(this.#isExposed)
+      feedMachines(this.#deps, network, signal)
+    } finally {
+      opened.abort()
+      await freeing
+    }
+    for (let ms = RETRY_MS_MIN; !signal.aborted; await pause(ms, signal)) {
+      try {
+        await this.#runUnderLease(this.#parts, signal)
+        ms = RETRY_MS_MIN
+      } catch (error) {
+        if (signal.aborted) return
+        this.#failure = messageOf(error)
+        context.logger.log('warn', 'Kubernetes does not start', { error: this.#failure })
+        ms = Math.min(2 * ms, RETRY_MS_MAX)
+      }
+    }
+  }
+
+  /** While the machine cannot start its pods end, and their successors need the volumes. */
+  async #freeVolumes(plugin: NodePlugin, opened: AbortSignal): Promise<void> {
+    const { context, duties } = this.#deps
+    using warden = await SupervisorLink.find(context.folder)
+    if (warden) await pause(Infinity, AbortSignal.any([warden.gone, opened]))
+    await duties.insist('freeing volumes', opened, () => plugin.releaseAll()).catch(() => {})
+  }
+
+  /** Resolves when the programs have ended; rejects if they could not start. */
+  async #runUnderLease(parts: Parts, stopped: AbortSignal): Promise<void> {
+    const { context } = this.#deps
+    await using lease = await this.#takeLease(stopped)
+    const until = (): number => Math.floor(lease.validUntil - STOP_MS)
+    const leased = AbortSignal.any([stopped, lease.lost])
+    this.state = 'starting'
+    using warden =
+      (await SupervisorLink.find(context.folder)) ?? (await this.#start(parts, until, leased))
+    this.#warden = warden
+    this.#failure = undefined
+    const order = (): void => warden.order({ until: until(), isApiReady: this.state === 'running' })
+    const timer = setInterval(order, ORDER_MS)
+    const signal = AbortSignal.any([leased, warden.gone])
+    setMaxListeners(0, signal)
+    try {
+      order()
+      await this.#serve(parts, signal)
+    } catch (error) {
+      if (!signal.aborted) throw error
+    } finally {
+      clearInterval(timer)
+      this.#warden = undefined
+    }
+    if (this.#isLeaving) {
+      await warden.end()
+      await lease.release() // its pods move at once
+    }
+    if (stopped.aborted) return
+    this.state = 'fenced'
+    context.logger.log('warn', 'this machine is fenced: its pods have ended')
+    await warden.end()
+    await parts.plugin.releaseAll()
+  }
+
+  async #takeLease(signal: AbortSignal): Promise<FencingLease> {
+    const { context, machine, duties } = this.#deps
+    const init = { ttlMs: TTL_MS, record: new Uint8Array(), wait: false }
+    const [one = '', other = ''] = leasesOf(machine.node)
+    const take = (name: string) => context.leases.acquire(name, init, { signal })
+    return await duties.insist("the machine's lease", signal, () =>
+      context.askState(() => take(one).catch(() => take(other))),
+    )
+  }
+
+  async #start(parts: Parts, until: () => number, signal: AbortSignal): Promise<SupervisorLink> {
+    const { context, machine, roster } = this.#deps
+    await parts.plugin.releaseAll()
+    const setup = await this.side.plan(signal)
+    // No pod runs, so no policy is lifted; and the programs need the machine's address.
+    const { machines = [] } = (await roster.read({ signal })) ?? {}
+    await parts.network.update({ ...bareCluster(machines), isPartial: true })
+    const { trouble, fault } = parts.network.status()
+    if (trouble !== undefined && !fault) throw new Error(`the network of pods: ${trouble}`)
+    const place = { folder: context.folder, binaries: machine.binaries }
+    return await SupervisorLink.start(place, setup, until, signal)
+  }
+
+  async #serve({ network }: Parts, signal: AbortSignal): Promise<void> {
+    using client = await this.side.connect(signal)
+    const offer = (offers: readonly Offer[]): void => void (this.offers = offers)
+    const duties = [
+      this.side.serve(client, signal),
+      publishSpores(this.#deps, client, offer, signal),
+      feedNetwork(this.#deps, { client, network }, signal).then(() => {
+        if (!signal.aborted) this.state = 'running'
+      }),
+    ]
+    const note = (error: unknown): void => {
+      if (!signal.aborted) this.#failure = messageOf(error)
+    }
+    await Promise.all(duties.map((duty) => duty.catch(note)))
+  }
+}

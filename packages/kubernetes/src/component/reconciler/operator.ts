@@ -1,0 +1,103 @@
+/** The operator: all that one server at a time does for the whole cluster. */
+import type { PersistentVolume, PersistentVolumeClaim, StorageClass } from '@mycelium/csi'
+import { publicKeyOf } from '@mycelium/identity'
+import type { NodeId } from '@mycelium/interface'
+import { pause, within } from '@mycelium/interface/system'
+import type { KubernetesClient } from '../../client.ts'
+import type { Resource } from '../../core/objects.ts'
+import { tendEndomycetes } from '../../operator/endomycetes.ts'
+import { untilDown, untilReady } from '../../operator/api-watch.ts'
+import { spreadClusterDns } from '../../operator/cluster-dns.ts'
+import { fenceMachines } from '../../operator/fencing.ts'
+import { followLogged } from '../../operator/reconciler.ts'
+import { coalesce } from '../coalesce.ts'
+import { tendEndophytes } from '../endophytes.ts'
+import type { NodeRoleDeps } from '../node-role.ts'
+
+const LEASE = 'kubernetes/operator'
+/** Shorter than a machine's, so that another server has it when that runs out. */
+const TTL_MS = 10_000
+const RELEASE_MS_MAX = 1_000
+/** A server whose own API server is down for so long leaves the work to another. */
+const DOWN_MS = 10_000
+const REVOKED_LOOK_MS = 2_000
+
+/** Whenever this server gets the lease. Rejects when `signal` aborts. */
+export async function operate(
+  deps: NodeRoleDeps,
+  client: KubernetesClient,
+  signal: AbortSignal,
+): Promise<never> {
+  for (;;) await takeTurn(deps, client, signal)
+}
+
+async function takeTurn(
+  deps: NodeRoleDeps,
+  client: KubernetesClient,
+  end: AbortSignal,
+): Promise<void> {
+  const { context, duties, machine, roster } = deps
+  const { leases, logger } = context
+  const init = { ttlMs: TTL_MS, record: new Uint8Array() }
+  await untilReady(client, DOWN_MS, end)
+  await using lease = await duties.insist("the operator's lease", end, () =>
+    leases.acquire(LEASE, init, { signal: end }),
+  )
+  logger.log('info', 'this server is the operator of Kubernetes')
+  const down = new AbortController()
+  const signal = AbortSignal.any([end, lease.lost, down.signal])
+  const isListed = async (node: string, name: string): Promise<boolean> => {
+    const { machines = [] } = (await roster.read({ signal })) ?? {}
+    return machines.some((one) => one.node === node && one.name === name)
+  }
+  await Promise.allSettled([
+    untilDown(client, DOWN_MS, signal).then(() => down.abort(new Error('its API server is down'))),
+    strikeRevoked(deps, signal),
+    fenceMachines({ client, logger, leases, isListed }, signal),
+    tendEndomycetes({ client, logger }, { signal }),
+    tendEndophytes({ client, logger, call: context.call }, signal),
+    provision(deps, client, signal),
+    ...(machine.binaries === undefined ? [spreadClusterDns({ client, logger }, signal)] : []),
+  ])
+  if (lease.lost.aborted) return
+  // Otherwise it runs out.
+  await within(RELEASE_MS_MAX, lease.lost, (signal) => lease.release({ signal })).catch(() => {})
+}
+
+/** Also those that have no Node. */
+async function strikeRevoked({ context, desk, roster }: NodeRoleDeps, signal: AbortSignal) {
+  for (; !signal.aborted; await pause(REVOKED_LOOK_MS, signal)) {
+    for (const { node } of roster.machines) {
+      if (!context.membership.state?.isNodeRevoked(publicKeyOf(node))) continue
+      await desk.strike(node, signal).catch(() => {}) // the next look has it
+    }
+  }
+}
+
+async function provision(
+  { context, duties, roster }: NodeRoleDeps,
+  client: KubernetesClient,
+  signal: AbortSignal,
+): Promise<void> {
+  const deps = { client, logger: context.logger }
+  await using provisioner = await duties.insist('volumes', signal, () =>
+    context.csi.provision(client),
+  )
+  const update = coalesce(signal, () => {
+    if (!classes.isWhole || !claims.isWhole || !volumes.isWhole || !roster.known) return
+    provisioner.update({
+      machines: roster.machines.map(({ node }) => node as NodeId),
+      classes: [...classes.items.values()],
+      claims: [...claims.items.values()],
+      volumes: [...volumes.items.values()],
+    })
+  })
+  const follow = <Item extends Resource>(path: string) =>
+    followLogged<Item>(deps, path, signal, update)
+  const classes = follow<StorageClass>('/apis/storage.k8s.io/v1/storageclasses')
+  const claims = follow<PersistentVolumeClaim>('/api/v1/persistentvolumeclaims')
+  const volumes = follow<PersistentVolume>('/api/v1/persistentvolumes')
+  for (const { whole } of [classes, claims, volumes]) void whole.then(update)
+  roster.changes.addEventListener('change', update, { signal })
+  await pause(Infinity, signal)
+}

@@ -1,0 +1,84 @@
+import { spawn } from 'node:child_process'
+import { once } from 'node:events'
+import { mkdir, open, readFile } from 'node:fs/promises'
+import { connect, type Socket } from 'node:net'
+import { join } from 'node:path'
+import { writeStateFile } from '@mycelium/component'
+import { pause } from '@mycelium/interface/system'
+import { jsonOf, type Setup } from '../core/setup.ts'
+import { searchPath } from './host.ts'
+import { type Order, type ProgramState, talk, supervisorPaths } from './supervisor-wire.ts'
+
+const POLL_INTERVAL_MS = 100
+const END_MS_MAX = 30_000
+
+/** A daemon's end. Disposing of it leaves the warden running, until its deadline. */
+export class SupervisorLink implements Disposable {
+  programs: readonly ProgramState[] = []
+  readonly order: (order: Order) => void
+  /** Aborts when the warden has gone, and all that it kept. */
+  readonly gone: AbortSignal
+  readonly #socket: Socket
+
+  private constructor(socket: Socket) {
+    const gone = new AbortController()
+    socket.once('close', () => gone.abort(new Error('the programs of Kubernetes have ended')))
+    this.gone = gone.signal
+    this.#socket = socket
+    this.order = talk<readonly ProgramState[], Order>(socket, (states) => (this.programs = states))
+  }
+
+  /** Nothing: none runs. */
+  static async find(folder: string): Promise<SupervisorLink | undefined> {
+    const socket = connect({ path: supervisorPaths(folder).socket })
+    return await once(socket, 'connect').then(
+      () => new SupervisorLink(socket),
+      () => undefined,
+    )
+  }
+
+  /** @param until - asked at the last moment; the warden ends by then at the latest */
+  static async start(
+    { folder, binaries }: { readonly folder: string; readonly binaries: string | undefined },
+    { files, programs }: Setup,
+    until: () => number,
+    signal: AbortSignal,
+  ): Promise<SupervisorLink> {
+    const paths = supervisorPaths(folder)
+    for (const [path, text] of Object.entries({ ...files, [paths.programs]: jsonOf(programs) })) {
+      await writeStateFile(path, text)
+    }
+    await mkdir(paths.logs, { recursive: true, mode: 0o700 })
+    const logPath = join(paths.logs, 'warden.log')
+    await using log = await open(logPath, 'w', 0o600)
+    const role = ['internal', 'kubernetes-warden', '--folder', folder, '--until', `${until()}`]
+    const child = spawn(process.execPath, [...process.execArgv, process.argv[1] ?? '', ...role], {
+      cwd: '/',
+      detached: true,
+      stdio: ['ignore', log.fd, log.fd],
+      // By the variable K3s would take itself for a unit of systemd, and use its control groups.
+      env: { ...process.env, INVOCATION_ID: undefined, PATH: searchPath(binaries).join(':') },
+    })
+    await once(child, 'spawn')
+    child.unref()
+    while (child.exitCode === null && child.signalCode === null && !signal.aborted) {
+      const link = await SupervisorLink.find(folder)
+      if (link) return link
+      await pause(POLL_INTERVAL_MS, signal)
+    }
+    child.kill()
+    signal.throwIfAborted()
+    throw new Error(`the programs were not started: ${(await readFile(logPath, 'utf8')).trim()}`)
+  }
+
+  /** Resolves when the programs and all pods have ended. */
+  async end(): Promise<void> {
+    this.order({ isEnd: true })
+    await pause(END_MS_MAX, this.gone)
+    if (!this.gone.aborted) throw new Error('the warden of the programs does not end')
+  }
+
+  [Symbol.dispose](): void {
+    this.#socket.destroy()
+  }
+}

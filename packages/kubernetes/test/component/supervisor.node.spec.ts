@@ -1,0 +1,80 @@
+import { spawn, spawnSync } from 'node:child_process'
+import { once } from 'node:events'
+import { mkdirSync, mkdtempSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { fileURLToPath } from 'node:url'
+import { describe, expect, it, onTestFinished } from 'vitest'
+import { LOG_BYTES_MAX, ProgramLog } from '../../src/component/program-log.ts'
+import { SupervisorLink } from '../../src/component/supervisor-link.ts'
+import { supervisorPaths } from '../../src/component/supervisor-wire.ts'
+import { eventually } from '../api-server.ts'
+
+const NOT_TRIED =
+  spawnSync('unshare', ['--mount', 'true']).status === 0 ? '' : ' (not tried: it needs root)'
+const PROGRAM = fileURLToPath(new URL('../programs/supervisor.ts', import.meta.url))
+
+function makeFolder(): string {
+  const folder = mkdtempSync(join(tmpdir(), 'mycelium-test-'))
+  onTestFinished(() => rmSync(folder, { recursive: true }))
+  return folder
+}
+
+/** Its first program leaves a process behind, as containerd does pods. That one holds a lock. */
+async function startWarden(leaseMs = 100_000) {
+  const folder = makeFolder()
+  const [paths, lock] = [supervisorPaths(folder), join(folder, 'lock')]
+  const script = 'setsid flock "$0" sleep infinity >/dev/null 2>&1 & echo no such file; exit 1'
+  const programs = [
+    { name: 'failing', command: 'sh', args: ['-c', script, lock] },
+    {
+      name: 'late',
+      command: 'sh',
+      args: ['-c', 'grep NoNewPrivs /proc/$$/status'],
+      needsApi: true,
+    },
+  ]
+  mkdirSync(paths.logs)
+  writeFileSync(paths.programs, JSON.stringify(programs))
+  const line = [process.execPath, '--conditions=@mycelium/source', PROGRAM, folder, `${leaseMs}`]
+  const warden = spawn('unshare', ['--mount', ...line], { stdio: 'inherit' })
+  const exited = once(warden, 'exit')
+  onTestFinished(async () => void (warden.kill('SIGKILL'), await exited))
+  const link = await eventually(async () => (await SupervisorLink.find(folder)) ?? expect.fail())
+  const isPodAlive = (): boolean => spawnSync('flock', ['--nonblock', lock, 'true']).status !== 0
+  await eventually(() => expect(isPodAlive()).toBe(true))
+  return { warden, exited, link, isPodAlive }
+}
+
+describe.skipIf(NOT_TRIED)(`the warden${NOT_TRIED}`, () => {
+  it('starts programs in their turn and again, with all their rights, until told', async () => {
+    const { link, exited, isPodAlive } = await startWarden()
+    const hears = (isApiReady: boolean, ...states: object[]) =>
+      eventually(() => {
+        link.order({ isApiReady })
+        expect(link.programs).toMatchObject(states)
+      })
+    await hears(false, { lastWords: 'no such file', ends: 2 }, { isRunning: false, ends: 0 })
+    await hears(true, {}, { lastWords: 'NoNewPrivs:\t0' })
+    link.order({ isEnd: true })
+    expect(await exited).toEqual([0, null])
+    await eventually(() => expect(isPodAlive()).toBe(false))
+  })
+
+  it.for([
+    ['its death', 'SIGKILL', 119_000],
+    ['the deadline, while it stands still', 'SIGSTOP', 4_000],
+  ] as const)('no pod outlives %s', async ([, sent, leaseMs]) => {
+    const { warden, isPodAlive } = await startWarden(leaseMs)
+    warden.kill(sent)
+    await eventually(() => expect(isPodAlive()).toBe(false))
+  })
+})
+
+it('a log keeps two files of bounded size', () => {
+  const folder = makeFolder()
+  new ProgramLog(folder, 'a').write(Buffer.alloc(LOG_BYTES_MAX, 'x'))
+  new ProgramLog(folder, 'a').write(Buffer.from('y'))
+  expect(statSync(join(folder, 'a.log.1')).size).toBe(LOG_BYTES_MAX)
+  expect(readFileSync(join(folder, 'a.log'), 'utf8')).toBe('y')
+})

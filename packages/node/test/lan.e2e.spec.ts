@@ -1,0 +1,12 @@
+import { makeImage } from '@mycelium/vms'
+import { it } from 'vitest'
+import { NOT_CONTAINED, runContained } from './contained-kit.ts'
+
+it.skipIf(NOT_CONTAINED)(
+  `the house reaches a VM while its gateways fail${NOT_CONTAINED}`,
+  { timeout: 600_000 },
+  async ({ signal }) => {
+    await makeImage('redis', { signal })
+    await runContained('lan', signal)
+  },
+)

@@ -1,0 +1,178 @@
+import { networkInterfaces } from 'node:os'
+import { type NodeContext, PortError } from '@mycelium/component'
+import type { MessageTransport, NodeId } from '@mycelium/interface'
+import type { LinkedChannel } from '../linked-channel.ts'
+import { createNodeChannels, type NodeChannels } from '../node-channels.ts'
+import { certifyNodeKey } from '../self-signed-certificate.ts'
+import type { CommandResult } from './commands.ts'
+import { LinkAuthorization } from './link-authorization.ts'
+import { NetBenchServer } from './net-bench.ts'
+import type { LinksConfig } from './settings.ts'
+
+/** Relayed links beside the direct ones: more add little and cost others. */
+const RELAYS_MAX = 1
+/**
+ * Endpoints and tasks go on elsewhere once a node is known to be dead: sooner than by default. A
+ * daemon that stands still for so long loses links, which come back, and nothing else.
+ */
+const LINK_TIMES = { keepAliveMs: 500, silenceMs: 2_000 } as const
+/** Host of a multiaddr that leads straight to a machine. */
+const DIRECT_HOST = /^\/(?:ip4|ip6|dns4|dns6|dns)\/([^/]+)\/tcp\/\d+(?:\/p2p\/[^/]+)?$/
+
+/** Links to other nodes in a daemon: channels for whoever needs them. */
+export class LinksPart implements AsyncDisposable {
+  readonly channels: NodeChannels
+  readonly #deps: NodeContext
+  readonly #bench: NetBenchServer
+  readonly #trust: LinkAuthorization
+  readonly #transport: MessageTransport
+  readonly #webSocketPort: number
+  readonly #linksFrom: readonly string[]
+  readonly #numbers = new WeakMap<LinkedChannel, number>()
+  #count = 0
+  /** Addresses of `linksFrom` that this machine has not, as was said. */
+  readonly #missing = new Set<string>()
+
+  constructor(deps: NodeContext, config: LinksConfig) {
+    const { clock, random, logger, fabric, membership, seed } = deps
+    this.#deps = deps
+    const { webSocketPort: port, webSocketAnnounce: addresses } = config
+    this.#webSocketPort = port
+    this.#linksFrom = config.linksFrom
+    const trust = new LinkAuthorization({ clock }, membership)
+    this.#trust = trust
+    this.#transport = deps.transport('links')
+    this.channels = createNodeChannels(
+      { clock, random, logger, trust, transport: this.#transport },
+      {
+        ...LINK_TIMES,
+        credentials: certifyNodeKey(membership.node, seed),
+        listen: { hosts: hostsIn(deps.listen), port: config.linksPort },
+        localAddresses: () => this.#sources(this.#linksFrom),
+        reachable: () => hostsIn(fabric.addresses),
+        relays: (remote) => this.#relaysTo(remote),
+        isRelay: deps.isRelay,
+        ...(port > 0 && { webSockets: { port, addresses } }),
+      },
+    )
+    this.#bench = new NetBenchServer(this.channels)
+    membership.addEventListener('member:revoked', ({ detail: { node } }) => {
+      if (node !== undefined) this.channels.drop(node, new Error('it was revoked'))
+    })
+  }
+
+  /** Without one that the machine has now, the system chooses: a link is better than none. */
+  #sources(wanted: readonly string[]): readonly string[] {
+    const own = Object.values(networkInterfaces()).flatMap((all) => all ?? [])
+    const isThere = (wanted: string): boolean =>
+      wanted.startsWith('127.') || own.some(({ address }) => address === wanted)
+    for (const address of wanted) {
+      if (isThere(address) || this.#missing.has(address)) continue
+      this.#missing.add(address)
+      this.#deps.logger.log('warn', 'linksFrom: this machine has no such address', { address })
+    }
+    return wanted.filter(isThere)
+  }
+
+  /** Channels from this node to itself count once: with the end that opened them. */
+  get numbered(): readonly (readonly [number, LinkedChannel])[] {
+    return this.channels.channels
+      .filter(({ local, remote, isOpener }) => local !== remote || isOpener)
+      .map((channel) => [this.#numberOf(channel), channel] as const)
+  }
+
+  #numberOf(channel: LinkedChannel): number {
+    const number = this.#numbers.get(channel) ?? ++this.#count
+    this.#numbers.set(channel, number)
+    return number
+  }
+
+  /** Asks another node for an introduction, for a delegate of this one. */
+  async ask(to: NodeId, question: Uint8Array): Promise<Uint8Array> {
+    return await this.#transport.request(to, question)
+  }
+
+  /** Those on which this node listens, and those under which others reach it. */
+  get hosts(): { readonly listen: string[]; readonly reachable: string[] } {
+    const { listen, fabric } = this.#deps
+    return { listen: hostsIn(listen), reachable: hostsIn(fabric.addresses) }
+  }
+
+  /** Who may have links, and until when in milliseconds since 1970. */
+  get standings(): readonly { readonly node: NodeId; readonly until: number }[] {
+    return this.#trust.standings
+  }
+
+  /** Rejects with the system's code when no address can be listened on. */
+  async start(): Promise<void> {
+    this.#sources(this.#linksFrom)
+    try {
+      await this.channels.start()
+    } catch (error) {
+      const cause = error as NodeJS.ErrnoException & { readonly port?: number }
+      const isWebSocket = cause.port === this.#webSocketPort
+      throw new PortError(isWebSocket ? 'webSocketPort' : 'linksPort', cause)
+    }
+    this.#bench.start()
+  }
+
+  /** Rhizomorphs that are connected: to lead on is what they are for. */
+  #relaysTo(remote: NodeId): readonly NodeId[] {
+    const { fabric, membership } = this.#deps
+    const connected = new Set(fabric.peers.map(({ peer }) => peer))
+    return membership
+      .status()
+      .members.filter(({ node, nodeType }) => {
+        return nodeType === 'rhizomorph' && node !== remote && connected.has(node)
+      })
+      .map(({ node }) => node)
+      .slice(0, RELAYS_MAX)
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    await this.channels.stop()
+    await this.#bench[Symbol.asyncDispose]()
+  }
+}
+
+/** What `links.list` tells. */
+export function linksList(
+  { channels, numbered }: LinksPart,
+  node: string | undefined,
+): CommandResult<'links.list'> {
+  const wanted = numbered.filter(([, { remote }]) => node === undefined || remote === node)
+  const links = wanted.flatMap(([number, channel]) => {
+    const { remote: node, purpose } = channel
+    return channel.links().map((link) => ({ node, purpose, channel: number, ...link }))
+  })
+  const failed = wanted.flatMap(([, channel]) => {
+    const { remote: node, purpose } = channel
+    return channel
+      .failedPaths()
+      .map(({ name, failures, why }) => ({ node, purpose, name, failures, why }))
+  })
+  return {
+    ...(channels.port !== undefined && { port: channels.port }),
+    ...(channels.webSocketPort !== undefined && { webSocketPort: channels.webSocketPort }),
+    links: links.map(({ roundTripMs, bandwidth, ...link }) => ({
+      node: link.node,
+      purpose: link.purpose,
+      channel: link.channel,
+      link: link.link,
+      name: link.name,
+      health: link.health,
+      sentBytes: link.sentBytes,
+      receivedBytes: link.receivedBytes,
+      ...(roundTripMs !== undefined && { rttMs: roundTripMs }),
+      ...(bandwidth !== undefined && { bytesPerSecond: 1_000 * bandwidth }),
+      loss: link.loss,
+      share: link.share,
+    })),
+    failed,
+  }
+}
+
+/** Each host once. */
+export function hostsIn(addresses: readonly string[]): string[] {
+  return [...new Set(addresses.flatMap((address) => DIRECT_HOST.exec(address)?.[1] ?? []))]
+}

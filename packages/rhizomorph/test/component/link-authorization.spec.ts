@@ -1,0 +1,88 @@
+import { createSigner, type Membership, type MemberSession, nodeIdOf } from '@mycelium/identity'
+import type { NodeId } from '@mycelium/interface'
+import { createWorld } from '@mycelium/simulator'
+import { describe, expect, it } from 'vitest'
+import { LinkAuthorization } from '../../src/component/link-authorization.ts'
+
+const keyOf = (number: number): Uint8Array =>
+  createSigner(new Uint8Array(32).fill(number)).publicKey
+const self = nodeIdOf(keyOf(1))
+const peer = nodeIdOf(keyOf(2))
+
+function sessionOf(node: NodeId, certificateUntil: number): MemberSession {
+  const nodeType = 'hypha'
+  return { node, nodeType, roles: [], score: 500, isDegraded: false, certificateUntil }
+}
+
+/** As much of a membership as a standing looks at. */
+class Members {
+  readonly node = self
+  readonly revoked = new Set<string>()
+  connected: MemberSession[] = []
+  proven: (session: MemberSession) => void = () => {}
+  hasNetwork = true
+
+  get state(): Membership['state'] {
+    if (!this.hasNetwork) return undefined
+    const isNodeRevoked = (key: Uint8Array): boolean => this.revoked.has(nodeIdOf(key))
+    return { isNodeRevoked } as unknown as Membership['state']
+  }
+
+  status(): ReturnType<Membership['status']> {
+    return { node: self, members: this.connected }
+  }
+
+  addEventListener(type: string, listener: (event: { readonly detail: never }) => void): void {
+    if (type !== 'member:proven') return
+    this.proven = (detail) => listener({ detail: detail as never })
+  }
+}
+
+function createStanding(members: Members) {
+  const { clock } = createWorld({ seed: 1 })
+  const standing = new LinkAuthorization({ clock }, members)
+  return { clock, standing, nowSeconds: Math.floor(clock.unixMs() / 1_000) }
+}
+
+describe('who may have links', () => {
+  it('a member that proved itself, until its certificate expires, connected or not', () => {
+    const members = new Members()
+    const { clock, standing, nowSeconds } = createStanding(members)
+    expect(standing.mayLink(peer)).toBe(false)
+    members.proven(sessionOf(peer, nowSeconds + 60))
+    expect(standing.mayLink(peer)).toBe(true)
+    clock.advanceSync(61_000)
+    expect(standing.mayLink(peer)).toBe(false)
+  })
+
+  it('a member with a renewed certificate', () => {
+    const members = new Members()
+    const { clock, standing, nowSeconds } = createStanding(members)
+    members.connected = [sessionOf(peer, nowSeconds + 60)]
+    expect(standing.mayLink(peer)).toBe(true)
+    clock.advanceSync(61_000)
+    members.connected = [sessionOf(peer, nowSeconds + 600)]
+    expect(standing.mayLink(peer)).toBe(true)
+  })
+
+  it('nobody who is revoked, whatever it shows, and this node itself while it is not', () => {
+    const members = new Members()
+    const { standing, nowSeconds } = createStanding(members)
+    members.proven(sessionOf(peer, nowSeconds + 60))
+    expect(standing.mayLink(self)).toBe(true)
+    members.revoked.add(peer).add(self)
+    expect(standing.mayLink(peer)).toBe(false)
+    expect(standing.mayLink(self)).toBe(false)
+  })
+
+  it('nobody while this node is a member of no network', () => {
+    const members = new Members()
+    members.hasNetwork = false
+    const { standing } = createStanding(members)
+    expect(standing.mayLink(self)).toBe(false)
+  })
+
+  it('knows a node by the key in its certificate', () => {
+    expect(createStanding(new Members()).standing.nodeOf(keyOf(2))).toBe(peer)
+  })
+})

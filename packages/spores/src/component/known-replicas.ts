@@ -1,0 +1,35 @@
+import type { Membership, NodeType } from '@mycelium/identity'
+import type { NodeId } from '@mycelium/interface'
+
+/** Whether a node of this type keeps a part of the shared state. */
+export function keepsState(nodeType: NodeType): boolean {
+  return nodeType === 'sclerotium-dedicated' || nodeType === 'sclerotium-dynamic'
+}
+
+/** The members that may keep the state: what their certificates said when they last connected. */
+export class KnownReplicas {
+  readonly #nodes = new Set<NodeId>()
+
+  constructor(membership: Pick<Membership, 'node' | 'status' | 'addEventListener'>) {
+    const { network, members } = membership.status()
+    if (network !== undefined && keepsState(network.certificate.nodeType)) {
+      this.#nodes.add(membership.node)
+    }
+    for (const { node, nodeType } of members) this.#take(node, nodeType)
+    membership.addEventListener('member:proven', ({ detail: { node, nodeType } }) => {
+      this.#take(node, nodeType)
+    })
+    membership.addEventListener('member:revoked', ({ detail: { node } }) => {
+      if (node !== undefined) this.#nodes.delete(node)
+    })
+  }
+
+  has(node: NodeId): boolean {
+    return this.#nodes.has(node)
+  }
+
+  #take(node: NodeId, nodeType: NodeType): void {
+    if (keepsState(nodeType)) this.#nodes.add(node)
+    else this.#nodes.delete(node)
+  }
+}

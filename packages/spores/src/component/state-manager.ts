@@ -1,0 +1,179 @@
+import type { NodeContext } from '@mycelium/component'
+import { createCrypto, type NetworkId, nodeIdOf, publicKeyOf } from '@mycelium/identity'
+import type { NodeId } from '@mycelium/interface'
+import { AsyncDisposableStack } from '@mycelium/interface/disposal'
+import { NODES_PREFIX, SERVICES_PREFIX } from '../constants.ts'
+import { FactsMirror } from '../facts-mirror.ts'
+import { Mirror } from '../mirror.ts'
+import { createPrimary, type Primary, type WithKeySpaces } from '../primary.ts'
+import { type NodeRecord, Registry } from '../registry.ts'
+import { createPrimaryTransports } from '../transports.ts'
+import { createWritePolicy } from '../write-policy.ts'
+import { keepsState, KnownReplicas } from './known-replicas.ts'
+import { LeaseDoor } from './lease-listener.ts'
+import { KeptPlaces } from './witness/cached-witnesses.ts'
+import { primaryFolder } from './primary-folder.ts'
+import { RevokedRemoval } from './revoked-removal.ts'
+import type { StateConfig } from './settings.ts'
+
+/** The Primary Spore in a daemon: the state itself, the registry of nodes, the facts. */
+export class StateManager implements AsyncDisposable {
+  readonly primary: Primary & WithKeySpaces
+  readonly network: NetworkId
+  readonly leaseDoor: LeaseDoor
+  readonly keptPlaces: KeptPlaces
+  readonly #deps: NodeContext
+  readonly #ends = new AsyncDisposableStack()
+  readonly #stopped = new AbortController()
+  #registry: Registry | undefined
+  #removal: RevokedRemoval | undefined
+  #announced = ''
+  #announcing: Promise<void> = Promise.resolve()
+
+  constructor(deps: NodeContext, config: StateConfig) {
+    const { clock, random, logger, transport, membership, paths } = deps
+    const { network } = membership.status()
+    if (network === undefined) throw new TypeError('membership must be of a network')
+    this.#deps = deps
+    this.network = network.id
+    const authorities = (): ReadonlySet<NodeId> =>
+      new Set((membership.state?.authorities ?? []).map((key) => nodeIdOf(key)))
+    const keepers = new KnownReplicas(membership)
+    const transports = createPrimaryTransports({ transport })
+    this.leaseDoor = new LeaseDoor(transports.leases)
+    this.keptPlaces = this.#ends.use(new KeptPlaces({ ...deps, network: network.id }))
+    const crypto = createCrypto()
+    const places = () => this.keptPlaces.usable
+    this.primary = createPrimary(
+      {
+        clock,
+        random,
+        logger,
+        transports: { ...transports, leases: this.leaseDoor },
+        hasDiskFault: (node) => deps.hasDiskFault?.(node) ?? false,
+        third: { signer: deps.signer, crypto, network: network.id, places },
+        policy: createWritePolicy({
+          crypto,
+          network: network.id,
+          isAuthority: (node) => authorities().has(node),
+          mayKeep: (node) => keepers.has(node),
+        }),
+      },
+      {
+        ...(keepsState(network.certificate.nodeType) && {
+          folder: primaryFolder(paths.dataFolder),
+        }),
+        replacesDamagedLog: true,
+        votersMax: config.voters,
+        replaceAfterMs: config.replaceVoterSeconds * 1_000,
+      },
+    )
+  }
+
+  /** Resolves when its part of the state is open; whether there is a leader, its status tells. */
+  async start(): Promise<void> {
+    const { clock, logger, membership, fabric, signer } = this.#deps
+    await this.keptPlaces.open()
+    await this.primary.start()
+    this.#ends.use(this.primary)
+    const { state } = this.primary
+    const crypto = createCrypto()
+    this.#registry = this.#ends.use(
+      new Registry(
+        { clock, state, crypto, signer, logger },
+        {
+          self: membership.node,
+          network: this.network,
+          onNode: (node, record) => {
+            if (node === membership.node || record === undefined) return
+            // It said so before it knew, or a restore has brought it back.
+            if (this.#isRevoked(node)) return this.#removal?.look()
+            fabric.learn(node, record.addresses)
+          },
+        },
+      ),
+    )
+    const facts = this.#ends.use(
+      new FactsMirror({
+        clock,
+        state,
+        logger,
+        source: {
+          facts: () => membership.state?.facts() ?? [],
+          learn: async (envelopes) => await membership.learnFacts(envelopes),
+        },
+      }),
+    )
+    membership.addEventListener('fact', () => facts.publish())
+    const removal = this.#ends.use(this.#makeRemoval(this.#registry))
+    this.#removal = removal
+    membership.addEventListener('member:revoked', () => removal.look())
+    removal.look()
+  }
+
+  get registry(): Registry | undefined {
+    return this.#registry
+  }
+
+  /** Says whether there are keys with a prefix, after each change of one. */
+  watch(prefix: string, tell: (areThere: boolean) => void): void {
+    const keys = new Set<string>()
+    const changed = (key: string, current: unknown): void => {
+      if (current === undefined) keys.delete(key)
+      else keys.add(key)
+      tell(keys.size > 0)
+    }
+    this.#ends.use(new Mirror({ ...this.#deps, state: this.primary.state }, { prefix, changed }))
+  }
+
+  /** Says in the registry what this node is, if that is news; again when it could not be said. */
+  announce(record: NodeRecord): void {
+    const text = JSON.stringify(record)
+    const registry = this.#registry
+    if (text === this.#announced || registry === undefined) return
+    this.#announced = text
+    const { signal } = this.#stopped
+    this.#announcing = this.#announcing
+      .then(() => registry.announce(record, { signal }))
+      .catch((error: unknown) => {
+        if (this.#announced === text) this.#announced = ''
+        this.#deps.logger.log('debug', 'not announced', { error: String(error) })
+      })
+  }
+
+  #makeRemoval(registry: Registry): RevokedRemoval {
+    const { clock, logger, membership } = this.#deps
+    const { primary } = this
+    return new RevokedRemoval(
+      { clock, logger },
+      {
+        mayRemove: () => membership.status().network?.isAuthority === true,
+        isRevoked: (node) => this.#isRevoked(node),
+        records: () => [
+          ...registry.nodes.map(({ node }) => ({ node, key: `${NODES_PREFIX}${node}` })),
+          ...registry.services().map(({ service, node, name }) => {
+            return { node, key: `${SERVICES_PREFIX}${service}/${node}/${name}` }
+          }),
+        ],
+        members: async (signal) => {
+          return (await primary.members({ signal })).members.map(({ node }) => node)
+        },
+        deleteRecord: async (key, signal) => {
+          const success = [{ type: 'delete', range: { key } } as const]
+          await primary.state.transact({ compare: [], success }, { signal })
+        },
+        removeMember: (node, signal) => primary.changeMembers({ type: 'remove', node }, { signal }),
+      },
+    )
+  }
+
+  #isRevoked(node: NodeId): boolean {
+    return this.#deps.membership.state?.isNodeRevoked(publicKeyOf(node)) === true
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    this.#stopped.abort(new Error('the node stops'))
+    await this.#announcing
+    await this.#ends.disposeAsync()
+  }
+}

@@ -1,0 +1,128 @@
+/** What is written about places into the shared state. */
+import { ConflictError, type InputOf, UsageError } from '@mycelium/component'
+import { publicKeyOf } from '@mycelium/identity'
+import { type AbortOptions, KeyValueDeniedError, type NodeId } from '@mycelium/interface'
+import { openPlace, type PlaceLogin } from '@mycelium/places'
+import type { PrimaryStatus } from '../../primary-status.ts'
+import { addressOf, asUsage } from './address.ts'
+import type { PLACE_COMMANDS, ShownPlace } from './commands.ts'
+import { LOGIN_BYTES_MAX, LOGIN_HOLDERS_MAX, PLACES_MAX, PLACES_PREFIX } from './constants.ts'
+import { type PlacesContext, showPlaces } from './context.ts'
+import type { KnownPlace } from './known-witness.ts'
+import type { Races } from './races.ts'
+import { idOf, openLogin, type PlaceRecord, putOf, sealLogin } from './store.ts'
+
+type AddInput = InputOf<(typeof PLACE_COMMANDS)['place.add']>
+
+export async function addPlace(
+  context: PlacesContext & { readonly races: Races },
+  input: AddInput,
+  options: AbortOptions,
+): Promise<{ id: string; racers: NodeId[]; namesCount: number; keepersCount: number }> {
+  const { url } = addressOf(input.url)
+  const login = await loginOf(input)
+  if (!isAuthority(context)) throw new KeyValueDeniedError('only authorities add places')
+  const id = idOf(url)
+  if (context.keptPlaces.all.filter((one) => one.id !== id).length >= PLACES_MAX) {
+    throw new ConflictError(`there are ${PLACES_MAX} places already: remove one`)
+  }
+  const keepers = keepersIn(context, await context.primary.members(options))
+  const logins = login && sealLogin(login, url, keepers.slice(0, LOGIN_HOLDERS_MAX))
+  const known = context.keptPlaces.all.find((one) => one.id === id)?.record
+  const { why, node } = context.primary.status().pair?.limit ?? {}
+  // A survivor must be able to renew its log-in.
+  const racers = known && why === 'alone' && node ? [node] : keepers.slice(0, 2)
+  const { namesCount, serves } = await context.races.run({ url, logins }, racers, options)
+  const success = [
+    putOf(context, { url, serves: { ...servesOf(known, keepers), ...serves }, logins }),
+  ]
+  await context.state.transact({ compare: [], success }, options)
+  return { id, racers, namesCount, keepersCount: keepers.length }
+}
+
+export async function removePlace(
+  context: PlacesContext,
+  text: string,
+  options: AbortOptions,
+): Promise<ShownPlace> {
+  const id = text.includes('/') ? idOf(addressOf(text).url) : text
+  const place = showPlaces(context).find((one) => one.id === id)
+  if (place === undefined) throw new UsageError('there is no such place: see mycelium place list')
+  const success = [{ type: 'delete', range: { key: PLACES_PREFIX + id } } as const]
+  await context.state.transact({ compare: [], success }, options)
+  return place
+}
+
+/** For keepers that came after a place: they get its log-in, and say whether they serve it. */
+export async function completePlaces(context: PlacesContext, options: AbortOptions): Promise<void> {
+  if (!isAuthority(context)) return
+  for (const known of context.keptPlaces.all) {
+    const news = { ...newLogins(context, known), ...(await newServes(context, known, options)) }
+    if (Object.keys(news).length === 0) continue
+    const put = putOf(context, { ...known.record, ...news })
+    const compare = [{ key: put.key, value: Buffer.from(known.value, 'base64') }]
+    await context.state.transact({ compare, success: [put] }, options)
+  }
+}
+
+function newLogins(
+  context: PlacesContext,
+  { record: { url, logins = {} } }: KnownPlace,
+): Pick<PlaceRecord, 'logins'> {
+  const keepers = keepersIn(context, context.primary.status().view)
+  const kept = Object.entries(logins).filter(([node]) => keepers.includes(node as NodeId))
+  const room = Math.max(0, LOGIN_HOLDERS_MAX - kept.length)
+  const lacking = keepers.filter((node) => !(node in logins)).slice(0, room)
+  if (lacking.length === 0) return {}
+  const login = openLogin({ url, sealed: logins[context.membership.node] }, context.seed)
+  if (login === undefined) return {}
+  return { logins: { ...Object.fromEntries(kept), ...sealLogin(login, url, lacking) } }
+}
+
+async function newServes(
+  context: PlacesContext,
+  { id, record, place }: KnownPlace,
+  options: AbortOptions,
+): Promise<Partial<Pick<PlaceRecord, 'serves'>>> {
+  const { node } = context.membership
+  const { pair, view } = context.primary.status()
+  // Only when it has found the records: the folder of a NAS that is not mounted is a local one.
+  const isInUse = pair?.place === id && (pair.limit?.why ?? 'served') === 'served'
+  if (node in record.serves || place === undefined || !isInUse) return {}
+  const kept = servesOf(record, keepersIn(context, view))
+  return { serves: { ...kept, [node]: await place.isServedHere(options) } }
+}
+
+function servesOf(
+  record: PlaceRecord | undefined,
+  keepers: readonly NodeId[],
+): PlaceRecord['serves'] {
+  const all = Object.entries(record?.serves ?? {})
+  return Object.fromEntries(all.filter(([node]) => keepers.includes(node as NodeId)))
+}
+
+/** Those that are heard first, and of them the voters. */
+function keepersIn({ membership }: PlacesContext, view: PrimaryStatus['view']): NodeId[] {
+  const nodes = (view?.members ?? [])
+    .map(({ node, role, isActive }) => {
+      return { node, rank: (isActive === false ? 2 : 0) + (role === 'learner' ? 1 : 0) }
+    })
+    .sort((one, other) => one.rank - other.rank)
+    .map(({ node }) => node)
+  return [...new Set(nodes)].filter((node) => !membership.state?.isNodeRevoked(publicKeyOf(node)))
+}
+
+function isAuthority({ membership }: PlacesContext): boolean {
+  return membership.status().network?.isAuthority === true
+}
+
+async function loginOf({ url, user, password }: AddInput): Promise<PlaceLogin | undefined> {
+  if (user === undefined && password === undefined) return undefined
+  const login = { user: user ?? '', password: password ?? '' }
+  if (Buffer.byteLength(login.user + login.password) > LOGIN_BYTES_MAX) {
+    throw new UsageError(`the log-in is longer than ${LOGIN_BYTES_MAX} bytes`)
+  }
+  // Opening checks it, and touches nothing.
+  await asUsage(() => openPlace(url, { login }))[Symbol.asyncDispose]()
+  return login
+}

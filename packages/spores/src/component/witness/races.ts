@@ -1,0 +1,161 @@
+/** The race of `place add`: one node leads it, and each racer touches the place by itself. */
+import { randomUUID } from 'node:crypto'
+import { codeOf, type NodeContext, NotReadyError } from '@mycelium/component'
+import type { AbortOptions, MessageTransport, NodeId, Place } from '@mycelium/interface'
+import { type OpenedPlace, openPlace, provePlace } from '@mycelium/places'
+import * as z from 'zod'
+import { RACE_CALL_MS, RACE_MS_MAX, RACES_MAX } from './constants.ts'
+import { openLogin, type PlaceRecord } from './store.ts'
+
+/** No other file can be read or removed this way. */
+const path = z.string().regex(/^race-[0-9a-f]+(?:\/\d)?$/)
+const call = z.discriminatedUnion('type', [
+  z.object({ type: z.literal('open'), url: z.string(), sealed: z.string().optional() }),
+  z.object({ type: z.literal('create'), path, data: z.string() }),
+  z.object({ type: z.enum(['read', 'remove']), path }),
+  z.object({ type: z.enum(['serves', 'close']) }),
+])
+const question = z.object({ race: z.string(), call })
+const answer = z.object({
+  isSo: z.boolean().optional(),
+  data: z.string().optional(),
+  error: z.string().optional(),
+  /** Of `open`. A racer of an older version only takes names at the top of the place. */
+  hasSubfolders: z.boolean().optional(),
+})
+type Call = z.output<typeof call>
+type Question = z.output<typeof question>
+type Answer = z.output<typeof answer>
+
+const OPENED: Answer = { hasSubfolders: true }
+const FOR_UNITS =
+  'mount it for writing; under systemd also: systemctl edit mycelium, add [Service] and ' +
+  'ReadWritePaths=FOLDER, and restart it'
+
+const encode = (value: Question | Answer): Uint8Array => Buffer.from(JSON.stringify(value))
+const decode = (bytes: Uint8Array): unknown => JSON.parse(Buffer.from(bytes).toString())
+const base64Of = (bytes: Uint8Array): string => Buffer.from(bytes).toString('base64')
+
+type Deps = Pick<NodeContext, 'clock' | 'seed' | 'membership'>
+
+export class Races implements AsyncDisposable {
+  readonly #deps: Deps
+  readonly #transport: MessageTransport
+  readonly #open = new Map<string, { readonly place: OpenedPlace; readonly cancel: () => void }>()
+
+  constructor(deps: Deps, transport: MessageTransport) {
+    this.#deps = deps
+    this.#transport = transport
+  }
+
+  /** Rejects `ERR_PLACE_UNFIT`, or `ERR_NODE_NOT_READY` with the racer that cannot use it. */
+  async run(
+    { url, logins }: Pick<PlaceRecord, 'url' | 'logins'>,
+    racers: readonly NodeId[],
+    options: AbortOptions,
+  ): Promise<{ readonly namesCount: number; readonly serves: PlaceRecord['serves'] }> {
+    const race = randomUUID()
+    const ask = (node: NodeId, what: Call): Promise<Answer> => this.#ask(node, { race, call: what })
+    try {
+      let hasSubfolders = true
+      for (const node of racers) {
+        const opened = await ask(node, { type: 'open', url, sealed: logins?.[node] })
+        hasSubfolders &&= opened.hasSubfolders === true
+      }
+      const views = racers.map((node) => viewOf((what) => ask(node, what)))
+      const { namesCount } = await provePlace(views, { ...options, hasSubfolders })
+      const serves: PlaceRecord['serves'] = {}
+      for (const node of racers) serves[node] = (await ask(node, { type: 'serves' })).isSo === true
+      return { namesCount, serves }
+    } finally {
+      // Who does not hear it closes the place when the time of a race is over.
+      await Promise.allSettled(racers.map((node) => ask(node, { type: 'close' })))
+    }
+  }
+
+  async answer(from: NodeId, bytes: Uint8Array): Promise<Uint8Array> {
+    if (!this.#deps.membership.status().network?.authorities.includes(from)) {
+      return encode({ error: 'only authorities add places' })
+    }
+    try {
+      return encode(await this.#carryOut(question.parse(decode(bytes))))
+    } catch (error) {
+      const { message, cause } = error as Error
+      const fix = codeOf(cause) === 'EROFS' ? `. To do: ${FOR_UNITS}` : ''
+      return encode({ error: message + fix })
+    }
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    for (const race of this.#open.keys()) await this.#close(race)
+  }
+
+  async #ask(node: NodeId, what: Question): Promise<Answer> {
+    const isSelf = node === this.#transport.self
+    const asked = isSelf
+      ? this.answer(node, encode(what))
+      : this.#transport.request(node, encode(what), {
+          signal: AbortSignal.timeout(2 * RACE_CALL_MS),
+        })
+    const bytes = await asked.catch((cause: unknown) => {
+      const fix = 'start it, or update it if it runs an older version'
+      throw new NotReadyError(`${node} keeps the state too, and does not race`, { cause, fix })
+    })
+    const got = answer.parse(decode(bytes))
+    if (got.error === undefined) return got
+    throw new NotReadyError(`on ${isSelf ? 'this node' : node}: ${got.error}`)
+  }
+
+  async #carryOut({ race, call: what }: Question): Promise<Answer> {
+    if (what.type === 'open') return this.#begin(race, what)
+    const place = this.#open.get(race)?.place
+    if (place === undefined) throw new Error('the race took too long, or the node was restarted')
+    switch (what.type) {
+      case 'create':
+        return { isSo: await place.create(what.path, Buffer.from(what.data, 'base64')) }
+      case 'read': {
+        const found = await place.read(what.path)
+        return { data: found && base64Of(found) }
+      }
+      case 'remove':
+        await place.remove(what.path)
+        return {}
+      case 'serves':
+        return { isSo: await place.isServedHere() }
+      case 'close':
+        await this.#close(race)
+        return {}
+    }
+  }
+
+  #begin(race: string, what: Call & { readonly type: 'open' }): Answer {
+    const { clock, seed } = this.#deps
+    if (this.#open.has(race)) return OPENED
+    if (this.#open.size >= RACES_MAX) throw new Error(`${RACES_MAX} other places are being tried`)
+    const place = openPlace(what.url, { login: openLogin(what, seed), timeoutMs: RACE_CALL_MS })
+    const cancel = clock.schedule(clock.now() + RACE_MS_MAX, () => void this.#close(race))
+    this.#open.set(race, { place, cancel })
+    return OPENED
+  }
+
+  async #close(race: string): Promise<void> {
+    const open = this.#open.get(race)
+    this.#open.delete(race)
+    open?.cancel()
+    await open?.place[Symbol.asyncDispose]()
+  }
+}
+
+function viewOf(ask: (what: Call) => Promise<Answer>): Pick<Place, 'create' | 'read' | 'remove'> {
+  return {
+    create: async (name, data, options) => {
+      options?.signal?.throwIfAborted()
+      return (await ask({ type: 'create', path: name, data: base64Of(data) })).isSo === true
+    },
+    read: async (name) => {
+      const { data } = await ask({ type: 'read', path: name })
+      return data === undefined ? undefined : Buffer.from(data, 'base64')
+    },
+    remove: async (name) => void (await ask({ type: 'remove', path: name })),
+  }
+}

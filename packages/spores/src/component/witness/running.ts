@@ -1,0 +1,53 @@
+import { ConflictError, type RunningComponent } from '@mycelium/component'
+import type * as Changes from './handlers.ts'
+import type { PLACE_COMMANDS } from './commands.ts'
+import { type PlacesContext, showPlaces } from './context.ts'
+import { WitnessReconciler } from './reconciler.ts'
+import type { Races } from './races.ts'
+
+/** A URL and a sealed log-in; all writers of several races. */
+const TRANSPORT = { messageBytesMax: 16_384, handlersMax: 128 }
+
+/** A node without places loads nothing of what touches them. */
+export function createPlaces(context: PlacesContext): RunningComponent<typeof PLACE_COMMANDS> {
+  const follower = new WitnessReconciler(context)
+  const transport = context.transport('places', TRANSPORT)
+  let loaded: Promise<Races> | undefined
+  const races = (): Promise<Races> =>
+    (loaded ??= import('./races.ts').then(({ Races }) => new Races(context, transport)))
+  const endHandler = transport.handle(async (from, bytes) => (await races()).answer(from, bytes))
+  const change = async <T>(make: (changes: typeof Changes) => Promise<T>) => {
+    const changes = await import('./handlers.ts')
+    return await context.askState(async () => {
+      await follower.refresh()
+      const result = await make(changes)
+      await follower.refresh()
+      return result
+    })
+  }
+  return {
+    start: () => follower.start(),
+    handlers: {
+      'place.add': async (input, options) => {
+        const deps = { ...context, races: await races() }
+        const { id, ...proof } = await change(({ addPlace }) => addPlace(deps, input, options))
+        const place = showPlaces(context).find((one) => one.id === id)
+        if (place === undefined) throw new ConflictError('another has changed the places meanwhile')
+        return { place, ...proof }
+      },
+      'place.list': () => ({ places: showPlaces(context) }),
+      'place.remove': async ({ place }, options) => ({
+        place: await change(({ removePlace }) => removePlace(context, place, options)),
+      }),
+    },
+    status: () => {
+      const places = showPlaces(context)
+      return { fields: places.length > 0 ? { places } : {} }
+    },
+    [Symbol.asyncDispose]: async () => {
+      endHandler()
+      await (await loaded)?.[Symbol.asyncDispose]()
+      await follower[Symbol.asyncDispose]()
+    },
+  }
+}

@@ -1,0 +1,246 @@
+/**
+ * Who keeps the state, at the leader: nodes offer themselves, operators pin them, and the plan says
+ * what is to change. What operators have said lies in the state, under {@link MEMBERS_PREFIX}.
+ */
+import type { KeyValue, MonotonicMs, NodeId } from '@mycelium/interface'
+import type { Membership, MembershipChange } from '@mycelium/raft/core'
+import { CANDIDATE_FRESH_MS, CANDIDATES_MAX, MEMBERS_PREFIX } from '../constants.ts'
+import type { Candidate, MembersChange, MembersView, MemberView, Operation } from './model.ts'
+import { type Replica, partnerOf, type Pin, planMembers, votersWanted } from './plan-members.ts'
+import { isThird, machinesOf } from './witness-names.ts'
+
+/** What Raft says about its members; progress only at the leader. */
+export interface GroupStatus {
+  readonly self: string
+  readonly isLeader: boolean
+  readonly term: number
+  readonly leader?: string
+  readonly lastIndex: number
+  readonly membership: Membership
+  readonly progress: ReadonlyMap<string, { readonly match: number; readonly isActive: boolean }>
+}
+
+/** What the leader knows of places. */
+export interface ThirdsPort {
+  /** Does one of its pair still name the place of this third voter? */
+  isListed(third: string): boolean
+  /** Looks for a new third voter while this pair needs one. Returns it when both have seen it. */
+  offer(partner: string | undefined): string | undefined
+}
+
+export interface MembersDeps {
+  readonly thirds?: ThirdsPort | undefined
+  /** May this node begin to keep the state? @default yes */
+  admits?(node: NodeId, now: MonotonicMs): boolean
+  /** Whether the disk of this node is known to be faulty. It then counts as silent. @default no */
+  isFaulty?(node: NodeId): boolean
+  readonly group: string
+  status(): GroupStatus
+  /** Records under a prefix, of what is applied here. */
+  items(prefix: string): readonly KeyValue[]
+  /** The rest of the view. */
+  readonly state: Pick<MembersView, 'revision' | 'compactRevision' | 'stateBytes' | 'quotaBytes'>
+}
+
+export interface MembersPorts {
+  change(change: MembershipChange, why: string): void
+  handOver(to: string): void
+}
+
+export interface MembersInit {
+  /** Most voters: 1, 3, 5 or 7. */
+  readonly votersMax: number
+  /** A voter that is silent for so long is replaced. */
+  readonly replaceAfterMs: number
+}
+
+const PINS: Readonly<Record<Exclude<MembersChange['type'], 'add'>, Pin>> = {
+  promote: 'voter',
+  demote: 'learner',
+  remove: 'removed',
+}
+
+export class LeaderMembership {
+  readonly #deps: MembersDeps
+  readonly #ports: MembersPorts
+  readonly #init: MembersInit
+  readonly #candidates = new Map<
+    NodeId,
+    { readonly candidate: Candidate; readonly at: MonotonicMs }
+  >()
+  readonly #activeAt = new Map<string, MonotonicMs>()
+
+  constructor(deps: MembersDeps, ports: MembersPorts, init: MembersInit) {
+    this.#deps = deps
+    this.#ports = ports
+    this.#init = init
+  }
+
+  get group(): string {
+    return this.#deps.group
+  }
+
+  attach(from: NodeId, candidate: Candidate, now: MonotonicMs): void {
+    // Nobody offers the disk of another.
+    if (nodeOf(candidate.raftId) !== from) return
+    if (!this.#candidates.has(from) && this.#candidates.size >= CANDIDATES_MAX) return
+    this.#candidates.set(from, { candidate, at: now })
+  }
+
+  /** Leadership changed: who is silent is counted anew. */
+  changed(): void {
+    this.#activeAt.clear()
+    this.#candidates.clear()
+  }
+
+  tick(now: MonotonicMs): void {
+    const status = this.#deps.status()
+    if (!status.isLeader) return
+    const input = {
+      self: status.self,
+      membership: status.membership,
+      keepers: this.#keepers(status, now),
+      now,
+      ...this.#init,
+    }
+    const { thirds } = this.#deps
+    const plan = planMembers({
+      ...input,
+      offeredThird: thirds?.offer(partnerOf(input)?.raftId),
+      isThirdListed: status.membership.voters.some((id) => isThird(id) && thirds?.isListed(id)),
+    })
+    if (plan?.type === 'change') this.#ports.change(plan.change, plan.why)
+    else if (plan?.type === 'hand-over') this.#ports.handOver(plan.to)
+  }
+
+  /** Other nodes that keep the state, or soon may. */
+  others(now: MonotonicMs): NodeId[] {
+    const { membership, self } = this.#deps.status()
+    const { voters, votersOutgoing, learners } = membership
+    const nodes = new Set([...machinesOf([...voters, ...votersOutgoing]), ...learners].map(nodeOf))
+    for (const [node, { at }] of this.#candidates) {
+      if (now - at < CANDIDATE_FRESH_MS && !this.isRemoved(node)) nodes.add(node)
+    }
+    return [...nodes].filter((node) => node !== nodeOf(self))
+  }
+
+  #keepers(status: GroupStatus, now: MonotonicMs): Replica[] {
+    const { membership, progress, lastIndex, self } = status
+    const pins = this.#pins()
+    const ids = new Set([...machinesOf(membership.voters), ...membership.learners])
+    for (const { candidate, at } of this.#candidates.values()) {
+      if (now - at >= CANDIDATE_FRESH_MS || ids.has(candidate.raftId)) continue
+      if (this.#deps.admits?.(nodeOf(candidate.raftId), now) ?? true) ids.add(candidate.raftId)
+    }
+    for (const id of this.#activeAt.keys()) if (!ids.has(id)) this.#activeAt.delete(id)
+    return [...ids].sort().map((raftId): Replica => {
+      const node = nodeOf(raftId)
+      const found = this.#candidates.get(node)
+      const fresh = found && now - found.at < CANDIDATE_FRESH_MS ? found.candidate : undefined
+      const member = progress.get(raftId)
+      const isActive =
+        raftId === self || (member?.isActive === true && !this.#deps.isFaulty?.(node))
+      if (isActive || !this.#activeAt.has(raftId)) this.#activeAt.set(raftId, now)
+      const activeAt = this.#activeAt.get(raftId) ?? now
+      const pin = pins.get(node)
+      return {
+        raftId,
+        node,
+        maySteer: fresh?.raftId === raftId && fresh.maySteer,
+        isSuperseded: fresh !== undefined && fresh.raftId !== raftId,
+        isActive,
+        ...(!isActive && { silentSince: activeAt }),
+        // Until it has said what it holds it may not be there at all, however short the log is.
+        ...(member && member.match > 0 && { lag: Math.max(0, lastIndex - member.match) }),
+        uptimeMs: fresh?.uptimeMs ?? 0,
+        ...(pin && { pin }),
+      }
+    })
+  }
+
+  #pins(): ReadonlyMap<NodeId, Pin> {
+    const pins = new Map<NodeId, Pin>()
+    for (const { key, value } of this.#deps.items(MEMBERS_PREFIX)) {
+      const pin = new TextDecoder().decode(value)
+      if (pin === 'voter' || pin === 'learner' || pin === 'removed') {
+        pins.set(key.slice(MEMBERS_PREFIX.length) as NodeId, pin)
+      }
+    }
+    return pins
+  }
+
+  /** What is to be written down, or why not. */
+  change({
+    type,
+    node,
+  }: MembersChange): { readonly operation: Operation } | { readonly refused: string } {
+    const { membership } = this.#deps.status()
+    const key = MEMBERS_PREFIX + node
+    if (type === 'add') return write({ type: 'delete', range: { key } })
+    const isVoter = machinesOf(membership.voters).some((id) => nodeOf(id) === node)
+    const isMember = isVoter || membership.learners.some((id) => nodeOf(id) === node)
+    if (!isMember) return { refused: `${node} keeps no log` }
+    if (type !== 'promote' && isVoter && membership.voters.length === 1) {
+      if (membership.learners.length === 0) return { refused: `${node} is the only one` }
+    }
+    if (type === 'promote') {
+      const pinned = [...this.#pins()].filter(([other, pin]) => pin === 'voter' && other !== node)
+      if (pinned.length >= this.#init.votersMax) {
+        return { refused: `${pinned.length} nodes are promoted already, demote one first` }
+      }
+    }
+    return write({ type: 'put', key, value: new TextEncoder().encode(PINS[type]) })
+  }
+
+  isRemoved(node: NodeId): boolean {
+    return this.#pins().get(node) === 'removed'
+  }
+
+  view(): MembersView {
+    const status = this.#deps.status()
+    const { membership, progress, lastIndex, leader } = status
+    const pins = this.#pins()
+    const voters = new Set(machinesOf([...membership.voters, ...membership.votersOutgoing]))
+    const ids = [...new Set([...voters, ...membership.learners])].sort()
+    const fit = ids.filter((id) => {
+      const pin = pins.get(nodeOf(id))
+      return pin !== 'learner' && pin !== 'removed'
+    })
+    const isPair = fit.length === 2 && membership.voters.some(isThird)
+    const wanted = isPair ? 2 : votersWanted(fit.length, this.#init.votersMax)
+    const { revision, compactRevision, stateBytes, quotaBytes } = this.#deps.state
+    return {
+      group: this.#deps.group,
+      term: status.term,
+      ...(leader !== undefined && { leader: nodeOf(leader) }),
+      members: ids.map((raftId): MemberView => {
+        const member = progress.get(raftId)
+        return {
+          raftId,
+          node: nodeOf(raftId),
+          role: raftId === leader ? 'leader' : voters.has(raftId) ? 'voter' : 'learner',
+          ...(member && {
+            isActive: raftId === status.self || member.isActive,
+            lag: Math.max(0, lastIndex - member.match),
+          }),
+        }
+      }),
+      votersWanted: status.isLeader ? wanted : 0,
+      revision,
+      compactRevision,
+      stateBytes,
+      quotaBytes,
+    }
+  }
+}
+
+function write(
+  mutation: Extract<Operation, { type: 'transact' }>['transaction']['success'][number],
+): { readonly operation: Operation } {
+  return { operation: { type: 'transact', transaction: { compare: [], success: [mutation] } } }
+}
+
+/** A member's node: what comes before the name of its disk. */
+export function nodeOf(raftId: string): NodeId {
+  return raftId.split('/', 1)[0] as NodeId
+}

@@ -1,0 +1,405 @@
+/**
+ * A member of one group: log, state machine and server of a node that keeps the state, plugged
+ * together. One life: `start`, then `stop`.
+ */
+import type {
+  AbortOptions,
+  Clock,
+  Logger,
+  MessageTransport,
+  NodeId,
+  Random,
+} from '@mycelium/interface'
+import {
+  createRaftMember,
+  type MemberLog,
+  type RaftMember,
+  type SnapshotInit,
+} from '@mycelium/raft'
+import type { LeaseTransport, LocalServer } from './client/ports.ts'
+import { DISK_HUNG_MS, PLAN_EVERY_MS } from './constants.ts'
+import { type GroupStatus, LeaderMembership, nodeOf } from './core/leader-membership.ts'
+import type {
+  Command,
+  CommandResult,
+  MembersView,
+  PrimaryAnswer,
+  PrimaryRequest,
+} from './core/model.ts'
+import { type AskedRequest, PrimaryServer, type WritePolicy } from './core/primary-server.ts'
+import { PrimaryState, type PrimaryStateInit } from './core/primary-state.ts'
+import { LeaderSpaces, type LeaderSpacesPorts } from './core/spaces/leader-spaces.ts'
+import { Stall } from './core/stall.ts'
+import { successorOf } from './core/successor.ts'
+import { isThird } from './core/witness-names.ts'
+import { NotKeeperError } from './errors.ts'
+import type { GroupName } from './group.ts'
+import type { LeaseLoop } from './lease-loop.ts'
+import { LeaseSwitch } from './lease-switch.ts'
+import type { ThirdDeps } from './witness-types.ts'
+import { WitnessVoters, type ThirdVotersDeps } from './witness/witness-voters.ts'
+import { encodeCommand } from './wire.ts'
+
+export interface ReplicaDeps {
+  readonly clock: Clock
+  readonly random: Random
+  readonly logger: Logger
+  /** Of the protocol `raft`; the keeper is its only user. */
+  readonly raft: MessageTransport
+  /** Of the protocol `primary-leases`. */
+  readonly leases: LeaseTransport
+  /** To the client of leases of this node. */
+  readonly loop: LeaseLoop
+  readonly policy: WritePolicy
+  readonly log: MemberLog
+  /** Absent: it speaks for no third voter. */
+  readonly third?: ThirdDeps & Pick<ThirdVotersDeps, 'marks' | 'transport'>
+  /** Absent: no other node is taken to know key spaces. */
+  readonly probe?: LeaderSpacesPorts['probe']
+  /** Whether a check of this node's disk, or its own report, says that it is faulty. */
+  readonly hasDiskFault?: (node: NodeId) => boolean
+  /** As Raft's member has it. @default `setImmediate` */
+  readonly nextTurn?: (callback: () => void) => void
+}
+
+export interface ReplicaInit {
+  readonly group: GroupName
+  readonly votersMax: number
+  readonly replaceAfterMs: number
+  readonly tickMs: number
+  readonly electionTicks: number
+  /** Limits of the state: alike at all members. */
+  readonly state?: PrimaryStateInit
+  readonly snapshots?: SnapshotInit
+}
+
+/** One node's part in keeping the state. */
+export class Replica implements LocalServer, AsyncDisposable {
+  readonly group: GroupName
+  readonly raft: RaftMember<CommandResult>
+  readonly state: PrimaryState
+  readonly thirds: WitnessVoters | undefined
+  readonly #deps: ReplicaDeps
+  readonly #members: LeaderMembership
+  readonly #server: PrimaryServer
+  readonly #switch: LeaseSwitch
+  readonly #waiting = new Map<number, PromiseWithResolvers<readonly PrimaryAnswer[]>>()
+  readonly #ends: (() => void)[] = []
+  readonly #stall = new Stall()
+  #lastKey = 0
+  #isFlushDue = false
+  #planAt = 0
+  #cancelTimer: (() => void) | undefined
+  #armedFor = Infinity
+  #isStopped = false
+
+  constructor(deps: ReplicaDeps, init: ReplicaInit) {
+    const { clock, logger, policy } = deps
+    this.#deps = deps
+    this.group = init.group
+    this.state = new PrimaryState(init.state)
+    this.thirds = this.#createThirds(init)
+    this.raft = this.#createMember(init)
+    const { state } = this
+    const spaces = this.#createSpacesDesk()
+    this.#members = this.#createMembersDesk(init, spaces)
+    this.#server = new PrimaryServer(
+      { state, policy, members: this.#members, spaces },
+      {
+        propose: (command, bytes, settle) => {
+          this.raft.submit(bytes ?? encodeCommand(command), (outcome) => {
+            this.#tellWhoWaits(command)
+            if (outcome.kind === 'applied' && outcome.result !== undefined) {
+              settle({ kind: 'applied', result: outcome.result })
+            } else settle({ kind: outcome.kind === 'dropped' ? 'dropped' : 'unknown' })
+            this.#flushSoon()
+          })
+        },
+        confirm: (settle) => {
+          this.raft.whenReadable((outcome) => settle(outcome === 'readable'))
+        },
+        answer: (key, answers) => {
+          const waiting = this.#waiting.get(key)
+          this.#waiting.delete(key)
+          waiting?.resolve(answers)
+        },
+        reply: (to, frame) => this.#switch.reply(to, frame),
+        inCharge: (isInCharge) => {
+          logger.log('info', isInCharge ? 'leads the network' : 'leads the network no more')
+          this.#switch.inCharge(isInCharge)
+        },
+      },
+    )
+    const server = this.#server
+    this.#switch = new LeaseSwitch({
+      clock,
+      logger,
+      transport: deps.leases,
+      loop: deps.loop,
+      server: {
+        get leader() {
+          return server.leader
+        },
+        leaseFrame: (from, frame, now) => {
+          server.leaseFrame(from, frame, now)
+          this.#flushSoon() // it may wait for a deadline that is sooner than all others
+        },
+        gone: (node, now) => server.gone(node, now),
+      },
+    })
+  }
+
+  /** Who changes a key space waits until it has applied that itself. */
+  #tellWhoWaits(command: Command): void {
+    if (command.type === 'client' && command.operation.type === 'space')
+      this.raft.tellCommit?.(command.node)
+  }
+
+  #createMembersDesk(
+    { group, votersMax, replaceAfterMs }: ReplicaInit,
+    spaces: LeaderSpaces,
+  ): LeaderMembership {
+    const { logger } = this.#deps
+    const { state, thirds } = this
+    const status = (): GroupStatus => this.#status()
+    const admits = spaces.admits.bind(spaces)
+    const isFaulty = (node: NodeId): boolean => this.isFaulty(node)
+    const items = (prefix: string): ReturnType<typeof itemsOf> => itemsOf(state, prefix)
+    return new LeaderMembership(
+      { group, state, thirds, status, admits, isFaulty, items },
+      {
+        change: (change, why) => {
+          logger.log('info', 'members change', { why, changes: change.changes })
+          this.raft.proposeChange(change).catch((error: unknown) => {
+            // The next look at it may find another way.
+            logger.log('debug', 'members not changed', { error: String(error) })
+          })
+        },
+        handOver: (to) => this.raft.transferLeadership(to),
+      },
+      { votersMax, replaceAfterMs },
+    )
+  }
+
+  #createSpacesDesk(): LeaderSpaces {
+    const { raft, state } = this
+    return new LeaderSpaces({
+      spaces: () => state.spaces,
+      keepers: (now) => this.#members.others(now),
+      probe: this.#deps.probe ?? ((_, settle) => settle(false)),
+      propose: (command, settle) => {
+        raft.submit(encodeCommand(command), ({ kind }) => {
+          settle(kind === 'forwarded' ? 'unknown' : kind)
+        })
+      },
+      confirm: (settle) => raft.whenReadable((outcome) => settle(outcome === 'readable')),
+    })
+  }
+
+  #createThirds({ tickMs, electionTicks }: ReplicaInit): WitnessVoters | undefined {
+    const { clock, random, logger, log, third } = this.#deps
+    if (third === undefined) return undefined
+    return new WitnessVoters(
+      { ...third, clock, random, logger, storage: log.storage, member: () => this.raft },
+      { electionMs: tickMs * electionTicks },
+    )
+  }
+
+  #createMember({
+    group,
+    tickMs,
+    electionTicks,
+    snapshots,
+  }: ReplicaInit): RaftMember<CommandResult> {
+    const { clock, random, logger, policy, log, raft: transport, nextTurn } = this.#deps
+    const mayTakePart = (node: NodeId): boolean => policy.mayKeep?.(node) ?? true
+    const more = { ...(this.thirds && { thirdVoter: this.thirds }), ...(nextTurn && { nextTurn }) }
+    return createRaftMember(
+      { clock, random, logger, transport, mayTakePart, log, machine: this.state, ...more },
+      { group, tickMs, electionTicks, leaderAppliesUnstable: true, ...snapshots },
+    )
+  }
+
+  async start(): Promise<void> {
+    this.raft.failed.addEventListener('abort', () => this.#fail())
+    this.#ends.push(
+      this.raft.observe({
+        applied: (entry, result) => {
+          this.#server.applied(entry.term, result, this.#deps.clock.now())
+          this.#flushSoon()
+        },
+        restored: () => {
+          this.#server.restored()
+          this.#flushSoon()
+        },
+        changed: ({ role, leader, term }) => {
+          this.#members.changed()
+          const node = leader === undefined ? undefined : nodeOf(leader)
+          this.#server.changed({ isLeader: role === 'leader', term, ...(node && { leader: node }) })
+        },
+      }),
+    )
+    await this.raft.start()
+    this.thirds?.start()
+    const { voters } = this.raft.status().membership
+    // Nobody else could lead: no time is to be lost.
+    if (voters.length === 1 && voters[0] === this.raft.id) this.raft.campaign()
+    this.#arm()
+  }
+
+  /** Nothing acts any more on what can not be made durable. */
+  #fail(): void {
+    this.thirds?.end()
+    this.#isStopped = true
+    this.#cancelTimer?.()
+    this.#server.changed({ isLeader: false, term: 0 })
+  }
+
+  async stop(): Promise<void> {
+    if (this.thirds !== undefined) await this.thirds.giveBack()
+    this.thirds?.end()
+    this.#isStopped = true
+    this.#cancelTimer?.()
+    for (const end of this.#ends.splice(0).reverse()) end()
+    this.#switch.stop()
+    for (const { reject } of this.#waiting.values()) reject(new NotKeeperError())
+    this.#waiting.clear()
+    await this.raft.stop()
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    await this.stop()
+  }
+
+  get isInCharge(): boolean {
+    return this.#server.isInCharge
+  }
+
+  view(): MembersView {
+    return this.#members.view()
+  }
+
+  /** The log has had entries to store for {@link DISK_HUNG_MS}, and has stored none. */
+  get isDiskHung(): boolean {
+    return this.#stall.ms >= DISK_HUNG_MS
+  }
+
+  /** Whether the disk of this or another node cannot be counted on. */
+  isFaulty(node: NodeId): boolean {
+    const { raft, hasDiskFault } = this.#deps
+    return (node === raft.self && this.isDiskHung) || hasDiskFault?.(node) === true
+  }
+
+  /** An operator has removed this node, as far as is known here. */
+  get isRemoved(): boolean {
+    return this.#members.isRemoved(this.#deps.raft.self)
+  }
+
+  get leader(): NodeId | undefined {
+    return this.#server.leader
+  }
+
+  /** What the machine holds when all that was acknowledged before this call is applied here. */
+  async capture(options?: AbortOptions): Promise<Iterable<Uint8Array>> {
+    await this.raft.readIndex(options)
+    return this.state.capture()
+  }
+
+  // ---- clients
+
+  ask(
+    requests: readonly PrimaryRequest[],
+    { signal }: { readonly signal: AbortSignal },
+  ): Promise<readonly PrimaryAnswer[]> {
+    const asked = requests.map((request) => ({ request }))
+    return this.serve(this.#deps.raft.self, asked, signal)
+  }
+
+  /** Answers requests of a node whose connection has been proved. */
+  async serve(
+    from: NodeId,
+    requests: readonly AskedRequest[],
+    signal: AbortSignal,
+  ): Promise<readonly PrimaryAnswer[]> {
+    signal.throwIfAborted()
+    const key = ++this.#lastKey
+    const waiting = Promise.withResolvers<readonly PrimaryAnswer[]>()
+    const abort = (): void => {
+      this.#waiting.delete(key)
+      this.#server.cancel(key)
+      waiting.reject(signal.reason)
+    }
+    this.#waiting.set(key, waiting)
+    signal.addEventListener('abort', abort)
+    this.#server.request(key, from, requests, this.#deps.clock.now())
+    try {
+      return await waiting.promise
+    } finally {
+      signal.removeEventListener('abort', abort)
+    }
+  }
+
+  // ---- time
+
+  /** Watches hear of everything that one turn brought at once. */
+  #flushSoon(): void {
+    if (this.#isFlushDue) return
+    this.#isFlushDue = true
+    const { nextTurn = setImmediate } = this.#deps
+    nextTurn(() => {
+      this.#isFlushDue = false
+      if (this.#isStopped) return
+      this.#server.flush()
+      this.#arm()
+    })
+  }
+
+  /** For the next deadline, if none is armed that comes as soon. */
+  #arm(): void {
+    const { clock } = this.#deps
+    const deadline = this.#server.nextDeadline(clock.now())
+    if (this.#isStopped || deadline >= this.#armedFor) return
+    this.#cancelTimer?.()
+    this.#armedFor = deadline
+    this.#cancelTimer = clock.schedule(deadline, () => {
+      this.#armedFor = Infinity
+      const now = clock.now()
+      this.#server.tick(now)
+      this.thirds?.tick()
+      this.#watchDisk(now)
+      if (now >= this.#planAt) {
+        // Not in step with Raft's check of the quorum, right after which nobody counts as active.
+        this.#planAt = now + PLAN_EVERY_MS - this.#deps.random.below(PLAN_EVERY_MS / 4)
+        this.#members.tick(now)
+      }
+      this.#flushSoon()
+    })
+  }
+
+  /** A leader with a faulty disk hands over: its heartbeats would keep others from leading. */
+  #watchDisk(now: number): void {
+    const status = this.#status()
+    this.#stall.tick({ stored: this.#deps.log.storage.lastIndex, due: status.lastIndex }, now)
+    if (!status.isLeader || !this.isFaulty(nodeOf(status.self))) return
+    // A pair hands over by the rules of its witness: see `WitnessVoters`.
+    const to = successorOf(status, (id) => isThird(id) || this.isFaulty(nodeOf(id)))
+    if (to !== undefined) this.raft.transferLeadership(to)
+  }
+
+  #status(): GroupStatus {
+    const { id, role, leader, term, lastIndex, membership, progress } = this.raft.status()
+    return {
+      self: id,
+      isLeader: role === 'leader',
+      term,
+      ...(leader !== undefined && { leader }),
+      lastIndex,
+      membership,
+      progress,
+    }
+  }
+}
+
+function itemsOf(state: PrimaryState, prefix: string): ReturnType<PrimaryState['range']>['items'] {
+  return state.range({ prefix }, { limit: Infinity }).items
+}

@@ -1,0 +1,92 @@
+import type { Clock, Logger, MessageTransport, MonotonicMs, NodeId } from '@mycelium/interface'
+import type { RaftId } from '@mycelium/raft'
+import { NOTE_EVERY_MS, NOTE_FRESH_MS } from '../constants.ts'
+import { nodeOf } from '../core/leader-membership.ts'
+import type { SeatReport } from '../core/pair-standing.ts'
+import { SporesWireError } from '../errors.ts'
+import { decodeNote, encodeNote, type Note } from './note-wire.ts'
+
+export interface NoteBoardDeps {
+  readonly clock: Clock
+  readonly logger: Logger
+  /** Of the protocol `primary`, whose requests are somebody else's. */
+  readonly transport: Pick<MessageTransport, 'send' | 'addEventListener'>
+}
+
+/** Sends the own note to the other members, and keeps the newest of each. */
+export class NoteBoard {
+  readonly #deps: NoteBoardDeps
+  readonly #notes = new Map<RaftId, { readonly note: Note; readonly at: MonotonicMs }>()
+  #others: readonly RaftId[] = []
+  #sentAt: MonotonicMs = -Infinity
+  #sentGist: Uint8Array = new Uint8Array()
+
+  constructor(deps: NoteBoardDeps) {
+    this.#deps = deps
+  }
+
+  listen(onNote: (note: Note) => void, signal: AbortSignal): void {
+    const { transport, clock } = this.#deps
+    transport.addEventListener(
+      'message',
+      ({ detail: { from, message } }) => {
+        const note = this.#decode(from, message)
+        if (note === undefined) return
+        this.#notes.set(note.from, { note, at: clock.now() })
+        onNote(note)
+      },
+      { signal },
+    )
+    transport.addEventListener(
+      'peer:down',
+      ({ detail: { peer } }) => this.#forget((id) => nodeOf(id) === peer),
+      { signal },
+    )
+  }
+
+  /** Only they are told and heard. */
+  address(others: readonly RaftId[]): void {
+    this.#others = others
+    this.#forget((id) => !others.includes(id))
+  }
+
+  /** What a member has said lately. */
+  of(member: RaftId | undefined): Note | undefined {
+    const found = member === undefined ? undefined : this.#notes.get(member)
+    if (found === undefined || found.note.isLeaving) return undefined
+    return this.#deps.clock.now() - found.at < NOTE_FRESH_MS ? found.note : undefined
+  }
+
+  /** What the other of a pair says of their third. */
+  reportOf({ other, third }: Pick<SeatReport, 'other' | 'third'>): SeatReport | undefined {
+    return this.of(other)?.seats.find((seat) => seat.third === third)
+  }
+
+  /** At once if it is news, otherwise now and then. */
+  post(note: Note): void {
+    if (note.places.length === 0 && note.seats.length === 0) return
+    const { clock, transport } = this.#deps
+    const gist = encodeNote({ ...note, seats: note.seats.map((one) => ({ ...one, troubleMs: 0 })) })
+    const isNews = Buffer.compare(gist, this.#sentGist) !== 0
+    if (!isNews && clock.now() - this.#sentAt < NOTE_EVERY_MS) return
+    this.#sentAt = clock.now()
+    this.#sentGist = gist
+    const message = encodeNote(note)
+    for (const member of this.#others) transport.send(nodeOf(member), message)
+  }
+
+  #decode(from: NodeId, message: Uint8Array): Note | undefined {
+    try {
+      const note = decodeNote(message)
+      return nodeOf(note.from) === from && this.#others.includes(note.from) ? note : undefined
+    } catch (error) {
+      if (!(error instanceof SporesWireError)) throw error
+      this.#deps.logger.log('debug', 'no note of a keeper', { from, error: error.message })
+      return undefined
+    }
+  }
+
+  #forget(isMeant: (member: RaftId) => boolean): void {
+    for (const member of this.#notes.keys()) if (isMeant(member)) this.#notes.delete(member)
+  }
+}

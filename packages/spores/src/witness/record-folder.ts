@@ -1,0 +1,203 @@
+/** The records of one third voter at their place. None is ever replaced or removed. */
+import type { AbortOptions, Clock, Place } from '@mycelium/interface'
+import { PLACE_CALL_MS_MAX, RECORDS_AT_ONCE_MAX } from '../constants.ts'
+import type { VoteRecord } from '../core/lent-vote.ts'
+import type { Trouble } from '../core/pair-standing.ts'
+import type { PlaceCall } from '../core/slowest-call.ts'
+import { addressOf } from '../core/witness-names.ts'
+import type { ThirdDeps } from '../witness-types.ts'
+import { within } from '../within.ts'
+import { ERROR_CHARS_MAX } from './note-wire.ts'
+import { type Pairing, pathOf, readVote, signVote, type StoredRecord } from './record-wire.ts'
+
+export interface RecordFolderDeps extends ThirdDeps {
+  readonly clock: Clock
+  /** Ends all calls. */
+  readonly signal: AbortSignal
+  /** The place has answered a call. */
+  answered(call: PlaceCall): void
+}
+
+/** What a visit brought. */
+export interface Finding {
+  readonly newest?: StoredRecord
+  readonly trouble?: Trouble
+  /** The known record is gone, and the other may have got in. */
+  readonly isReplaced?: boolean
+  /** In the probe of the other; 0: none. */
+  readonly stamp?: number
+}
+
+const LOST: Finding = { trouble: { why: 'place-lost' } }
+
+const TROUBLE_BY_CODE: Readonly<Record<string, Trouble['why']>> = {
+  ERR_PLACE_FULL: 'place-full',
+  ERR_SPORES_RECORD: 'place-lost',
+}
+
+/** No method rejects: what goes wrong is the trouble of its finding. */
+export class RecordFolder {
+  readonly #deps: RecordFolderDeps
+  readonly #pairing: Pairing
+  #first: StoredRecord | undefined
+  #founding: Promise<Finding> | undefined
+
+  constructor(deps: RecordFolderDeps, pairing: Pairing) {
+    this.#deps = deps
+    this.#pairing = pairing
+  }
+
+  /**
+   * Makes the folder and record 1. Tried once only: a second try could leave one copy on a NAS and
+   * one in the folder on which that is mounted, and each would pass for the voter.
+   */
+  found(record: VoteRecord): void {
+    this.#founding ??= this.#visit(async (place) => {
+      await this.#create(place, signVote(this.#deps, this.#pairing, record), [])
+      return {}
+    })
+  }
+
+  /** Is what was known still there, and what follows it? */
+  async look(known: StoredRecord | undefined): Promise<Finding> {
+    return await this.#visit((place) => this.#look(place, known))
+  }
+
+  /** Does the place take a file? Only after a look that went well, for it makes folders. */
+  async probe(stamp: number): Promise<Finding> {
+    const path = this.#probePath('self')
+    return await this.#visit(async (place) => {
+      await this.#call((options) => place.write(path, Buffer.from(String(stamp)), options))
+      return {}
+    })
+  }
+
+  async readProbe(): Promise<Finding> {
+    return await this.#visit(async (place) => {
+      const bytes = await this.#call((options) => place.read(this.#probePath('other'), options))
+      return { stamp: Number(new TextDecoder().decode(bytes)) || 0 }
+    })
+  }
+
+  #probePath(whose: 'self' | 'other'): string {
+    const { third, self, other } = this.#pairing
+    const first = self < other ? 'self' : 'other'
+    return pathOf(third, whose === first ? 'probe-a' : 'probe-b')
+  }
+
+  /** Creates the record that follows `known`, or finds out what stands there. */
+  async append(known: StoredRecord, wanted: VoteRecord): Promise<Finding> {
+    return await this.#visit(async (place) => {
+      const first = (this.#first ??= await this.#read(place, 1))
+      if (first === undefined) return { trouble: { why: 'place-empty' } }
+      const record = signVote(this.#deps, this.#pairing, wanted)
+      try {
+        if (await this.#create(place, record, [first, known])) return { newest: record }
+      } catch (error) {
+        if (codeOf(error) !== 'ERR_PLACE_CHANGED') throw error
+      }
+      return await this.#look(place, known)
+    })
+  }
+
+  /**
+   * Makes held records from those that are left up to the holder's own: so the other finds the vote
+   * held, whichever number it knows. The own one is last, for a look that finds it finds all well.
+   */
+  async mend(held: StoredRecord): Promise<Finding> {
+    return await this.#visit(async (place) => {
+      const first = this.#first
+      if (first === undefined) return LOST
+      let last = await this.#lastLeft(place, first, held.number)
+      const end = Math.min(held.number, last.number + RECORDS_AT_ONCE_MAX)
+      // One that the other holds may be old, or made since the loss: nothing tells which.
+      while (last.holder !== this.#pairing.other) {
+        if (last.number === end) return await this.#look(place, held)
+        const record = signVote(this.#deps, this.#pairing, { ...held, number: last.number + 1 })
+        const isMade = await this.#create(place, record, [first, last])
+        const next = isMade ? record : await this.#read(place, record.number)
+        if (next === undefined) return LOST
+        last = next
+      }
+      return { ...LOST, isReplaced: true }
+    })
+  }
+
+  /** By halving: a place that goes back in time loses its newest records. */
+  async #lastLeft(place: Place, first: StoredRecord, lost: number): Promise<StoredRecord> {
+    let [last, missing] = [first, lost]
+    while (missing - last.number > 1) {
+      const number = Math.floor((last.number + missing) / 2)
+      const found = await this.#read(place, number)
+      if (found === undefined) missing = number
+      else last = found
+    }
+    return last
+  }
+
+  async #look(place: Place, known: StoredRecord | undefined): Promise<Finding> {
+    const founded = await this.#founding
+    const from = known?.number ?? 1
+    const read = (number: number): Promise<StoredRecord | undefined> => this.#read(place, number)
+    const [first, last, following] = await Promise.all([read(1), read(from), read(from + 1)])
+    if (first === undefined) return { trouble: { ...founded?.trouble, why: 'place-empty' } }
+    this.#first ??= first
+    if (last === undefined) return LOST
+    if (known !== undefined && Buffer.compare(known.bytes, last.bytes) !== 0) {
+      return { ...LOST, isReplaced: true }
+    }
+    let newest = last
+    for (let next = following; next !== undefined; next = await read(newest.number + 1)) {
+      newest = next
+      if (next.number - from >= RECORDS_AT_ONCE_MAX) return { newest, trouble: { why: 'forming' } }
+    }
+    return { newest }
+  }
+
+  async #read(place: Place, number: number): Promise<StoredRecord | undefined> {
+    const path = pathOf(this.#pairing.third, number)
+    const bytes = await this.#call((options) => place.read(path, options))
+    return bytes && readVote(this.#deps, this.#pairing, { number, bytes })
+  }
+
+  async #create(
+    place: Place,
+    record: StoredRecord,
+    known: readonly StoredRecord[],
+  ): Promise<boolean> {
+    const { third } = this.#pairing
+    const beside = known.map(({ number, bytes }) => ({ path: pathOf(third, number), data: bytes }))
+    const path = pathOf(third, record.number)
+    return await this.#call((options) => place.create(path, record.bytes, { ...options, beside }), {
+      isCreation: true,
+    })
+  }
+
+  async #call<T>(
+    call: (options: AbortOptions) => Promise<T>,
+    { isCreation = false } = {},
+  ): Promise<T> {
+    const askedAt = this.#deps.clock.now()
+    const bound = { ms: PLACE_CALL_MS_MAX, Late: Error }
+    const result = await within(this.#deps, bound, (signal) => call({ signal }))
+    this.#deps.answered({ askedAt, isCreation })
+    return result
+  }
+
+  async #visit(work: (place: Place) => Promise<Finding>): Promise<Finding> {
+    const { place: id } = addressOf(this.#pairing.third)
+    const named = this.#deps.places().find((one) => one.id === id)
+    if (named === undefined) return { trouble: { why: 'unable' } }
+    try {
+      return await work(named.place)
+    } catch (cause) {
+      const words = cause instanceof Error ? cause.message : String(cause)
+      const error = words.slice(0, ERROR_CHARS_MAX).toWellFormed()
+      return { trouble: { why: TROUBLE_BY_CODE[codeOf(cause)] ?? 'place-away', error } }
+    }
+  }
+}
+
+function codeOf(error: unknown): string {
+  return error instanceof Error && 'code' in error ? String(error.code) : ''
+}

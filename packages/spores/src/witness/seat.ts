@@ -1,0 +1,241 @@
+/** One third voter at one member: the shell between the rules and the place. */
+import type { Clock, Logger, Random } from '@mycelium/interface'
+import type { LogStorage, RaftStatus } from '@mycelium/raft'
+import { durableEnd } from '@mycelium/raft/core'
+import { DISK_STUCK_MS } from '../constants.ts'
+import { Absence } from '../core/absence.ts'
+import { LentVote, NO_ENTRY } from '../core/lent-vote.ts'
+import type { SeatReport, Trouble } from '../core/pair-standing.ts'
+import { PlaceVisits, type Visit } from '../core/place-visits.ts'
+import { Probes } from '../core/probes.ts'
+import { type PlaceCall, SlowestCall } from '../core/slowest-call.ts'
+import { Stall } from '../core/stall.ts'
+import { SporesRecordError } from '../errors.ts'
+import type { ThirdDeps } from '../witness-types.ts'
+import type { Marks } from './marks.ts'
+import { type Finding, RecordFolder } from './record-folder.ts'
+import { type Pairing, readVote, type RecordBytes, type StoredRecord } from './record-wire.ts'
+
+export interface SeatDeps extends ThirdDeps {
+  readonly clock: Clock
+  readonly random: Random
+  readonly logger: Logger
+  readonly marks: Marks
+  /** What is durable of the member's log. */
+  readonly storage: LogStorage
+  /** It holds the vote from now on. */
+  taken(): void
+  /** A visit of the place has ended: `tick` must follow. */
+  visited(): void
+}
+
+const NAME_BYTES = 12
+
+/** For a third voter, or a life. */
+export function randomName(random: Random): string {
+  return Buffer.from(random.bytes(NAME_BYTES)).toString('hex')
+}
+
+/** Until its third is among the voters it only looks. */
+export class Seat {
+  readonly pairing: Pairing
+  readonly vote: LentVote
+  readonly absence: Absence
+  readonly visits: PlaceVisits
+  readonly probes: Probes = new Probes()
+  readonly disk: Stall = new Stall()
+  readonly #deps: SeatDeps
+  readonly #folder: RecordFolder
+  readonly #slowest = new SlowestCall()
+  readonly #ended = new AbortController()
+  #newest: StoredRecord | undefined
+  #isSettled = false
+  #isSplit = false
+  /** Calls from before may have waited for a process, a connection, or the end of an outage. */
+  #troubledAt = Infinity
+
+  constructor(deps: SeatDeps, pairing: Pairing, init: { readonly electionMs: number }) {
+    const { clock, random, marks } = deps
+    this.#deps = deps
+    this.pairing = pairing
+    this.vote = new LentVote({ ...pairing, life: randomName(random) })
+    this.absence = new Absence(init, clock.now())
+    this.visits = new PlaceVisits(clock.now())
+    const answered = (call: PlaceCall): void => {
+      if (call.askedAt >= this.#troubledAt) this.#slowest.answered(call, clock.now())
+    }
+    this.#folder = new RecordFolder({ ...deps, signal: this.#ended.signal, answered }, pairing)
+    this.told(marks.get(pairing.third))
+  }
+
+  /** Of a new third voter, before the first tick. */
+  found(): void {
+    const at = this.#unixMs
+    this.#folder.found({ number: 1, holder: undefined, life: '', end: NO_ENTRY, at })
+  }
+
+  /** The records stay as they are. */
+  end(): void {
+    this.#ended.abort(new Error('the third voter is of no concern here any more'))
+  }
+
+  /** Both machines are to probe now. */
+  check(): void {
+    this.visits.ask('probe')
+    this.probes.ask(this.#unixMs)
+  }
+
+  /** What the other says. */
+  noted({ newest, probes, trouble }: SeatReport): void {
+    if (trouble?.why === 'split') this.#split()
+    this.told(newest)
+    const visit = this.probes.told(probes)
+    if (visit !== undefined) this.visits.ask(visit)
+  }
+
+  /** A record that the other, or an earlier life, has seen at the place. */
+  told(record: RecordBytes | undefined): void {
+    if (record === undefined || record.number < (this.#newest?.number ?? 0)) return
+    if (this.#newest && Buffer.compare(record.bytes, this.#newest.bytes) === 0) return
+    try {
+      this.#learn(readVote(this.#deps, this.pairing, record))
+    } catch (error) {
+      if (!(error instanceof SporesRecordError)) throw error
+      this.#deps.logger.log('debug', 'no record of the third voter', { error: error.message })
+    }
+  }
+
+  tick({ leader, term, commit, lastIndex, progress, membership }: RaftStatus): void {
+    const { clock, storage } = this.#deps
+    const { third, self, other } = this.pairing
+    const { voters, votersOutgoing } = membership
+    const now = clock.now()
+    const durable = durableEnd(storage)
+    const match = progress.get(other)?.match ?? 0
+    this.#isSettled = voters.includes(third) && votersOutgoing.length === 0
+    this.#slowest.tick(now)
+    this.disk.tick({ stored: durable.index, due: lastIndex }, now)
+    this.absence.tick(leader === self ? { match, durable: durable.index } : undefined, now)
+    const { isAlone } = this.absence
+    // Who hears nobody may be cut off itself.
+    if (isAlone || this.visits.hasFailed) this.#troubledAt = now
+    if (!this.#isSplit && (voters.includes(third) || votersOutgoing.includes(third))) {
+      const isPlaceWell = this.visits.trouble(now) === undefined
+      const index = Math.min(commit, durable.index)
+      const agreed = { index, term: storage.term(index) ?? 0 }
+      const log = { durable, agreed, match, matchTerm: storage.term(match) }
+      // In a copy of its own each would win; with a disk that hangs it would only block the other.
+      const isFit = !this.probes.isApart && this.disk.ms < DISK_STUCK_MS
+      const pair = { isAlone: isAlone, isFit, isPlaceWell }
+      this.vote.tick({ leader, term, ...log, ...pair, unixMs: this.#unixMs }, now)
+    }
+    const isWaiting = isAlone && this.#newest?.holder === other
+    const visit = this.visits.next({ wanted: this.vote.wanted?.number, isWaiting }, now)
+    if (visit !== undefined) void this.#visit(visit)
+  }
+
+  report(): SeatReport {
+    const { third, other } = this.pairing
+    const now = this.#deps.clock.now()
+    const vote = this.#voteState()
+    const trouble = this.#ownTrouble(vote) ?? this.visits.trouble(now)
+    return {
+      third,
+      other,
+      vote,
+      isSettled: this.#isSettled,
+      isAlone: this.absence.isAlone,
+      ...(this.#newest && { newest: this.#newest }),
+      ...(trouble && { trouble }),
+      troubleMs: this.visits.troubleMs(now),
+      slowestMs: this.#slowest.ms,
+      probes: this.probes.own,
+    }
+  }
+
+  /** What no single visit tells. */
+  #ownTrouble(vote: SeatReport['vote']): Trouble | undefined {
+    if (this.#isSplit) return { why: 'split' }
+    if (this.probes.isApart) return { why: 'place-apart' }
+    if (this.disk.ms >= DISK_STUCK_MS) return { why: 'disk-stuck' }
+    const isBehind = vote !== 'theirs' && this.vote.isBehind(durableEnd(this.#deps.storage))
+    return isBehind ? { why: 'behind' } : undefined
+  }
+
+  #voteState(): SeatReport['vote'] {
+    const holder = this.#newest?.holder
+    if (this.vote.isHolding) return 'mine'
+    if (this.vote.wanted !== undefined || holder === this.pairing.self) return 'moving'
+    return holder === undefined ? 'free' : 'theirs'
+  }
+
+  get #unixMs(): number {
+    return Math.max(0, Math.floor(this.#deps.clock.unixMs()))
+  }
+
+  async #visit(visit: Visit): Promise<void> {
+    const { clock, logger } = this.#deps
+    const before = this.visits.trouble(visit.at)?.why
+    const { asked } = this.probes.theirs
+    const { newest, trouble, isReplaced } = await this.#find(visit)
+    if (this.#ended.signal.aborted) return
+    if (isReplaced) this.vote.replaced()
+    if (newest !== undefined) this.#learn(newest)
+    if (visit.type !== 'look') this.probes.did({ answered: asked })
+    this.visits.ended(visit, trouble, clock.now())
+    if (trouble?.why !== before) {
+      const fields = { third: this.pairing.third, ...trouble }
+      if (trouble === undefined) logger.log('info', 'the place of the third voter works', fields)
+      else logger.log('warn', 'the place of the third voter fails', fields)
+    }
+    this.#deps.visited()
+  }
+
+  async #find({ type }: Visit): Promise<Finding> {
+    const [known, { wanted }] = [this.#newest, this.vote]
+    if (known !== undefined && wanted !== undefined) return await this.#folder.append(known, wanted)
+    const found = await this.#look(known)
+    const isHeld = known !== undefined && known === this.#newest && this.vote.isHolding
+    if (isHeld && found.trouble?.why === 'place-lost' && !found.isReplaced) {
+      return await this.#folder.mend(known)
+    }
+    if (type === 'look' || found.trouble !== undefined) return found
+    const written = this.probes.nextStamp(this.#unixMs)
+    const probed = await this.#folder.probe(written)
+    if (probed.trouble === undefined) this.probes.did({ written })
+    return { ...found, ...probed }
+  }
+
+  async #look(known: StoredRecord | undefined): Promise<Finding> {
+    const { expected } = this.probes
+    if (expected === undefined || this.probes.isApart) return await this.#folder.look(known)
+    const [read, found] = await Promise.all([this.#folder.readProbe(), this.#folder.look(known)])
+    if (read.stamp !== undefined && found.trouble === undefined) {
+      this.probes.compare({ expected, found: read.stamp }, this.#unixMs)
+      const { third } = this.pairing
+      if (this.probes.isApart) this.#deps.logger.log('error', 'the place is not shared', { third })
+    }
+    return { ...read, ...found }
+  }
+
+  /** It speaks for this third no more, and keeps the record that proves it. */
+  #split(): void {
+    if (this.#isSplit) return
+    this.#isSplit = true
+    this.vote.replaced()
+    const { third } = this.pairing
+    this.#deps.logger.log('error', 'both machines have held the third vote', { third })
+  }
+
+  #learn(record: StoredRecord): void {
+    if (this.vote.isRival(record)) this.#split()
+    if (this.#isSplit || !this.vote.learn(record)) return
+    const { marks, logger } = this.#deps
+    const { third } = this.pairing
+    const { number, holder } = record
+    this.#newest = record
+    if (number > (marks.get(third)?.number ?? 1)) marks.set(third, record)
+    logger.log('info', 'the third vote', { third, number, holder: holder ?? 'nobody' })
+    if (this.vote.isHolding) this.#deps.taken()
+  }
+}

@@ -1,0 +1,284 @@
+/**
+ * All third voters of one keeper: those that vote, and those that a leader offers. An offer becomes
+ * a voter only when the other machine has read its first record, and each the other's probe beside
+ * it. That proves that both have the same place, and that both can speak for a third.
+ */
+import type { MonotonicMs } from '@mycelium/interface'
+import type { EntryId, Message, RaftId, RaftMember, RaftStatus, ThirdVoter } from '@mycelium/raft'
+import { DISK_STUCK_MS_MAX, LEAVE_MS_MAX, PLACE_CHECK_MS_MAX, PLACES_MAX } from '../constants.ts'
+import { nodeOf, type ThirdsPort } from '../core/leader-membership.ts'
+import { type PairSide, type PairStanding, standingOf } from '../core/pair-standing.ts'
+import {
+  addressOf,
+  isThird,
+  machinesOf,
+  PLACE_ID,
+  seatsOf,
+  thirdId,
+} from '../core/witness-names.ts'
+import { isAccepted, isCopied, isStillborn, isWorn, placesToTry } from '../core/witness-offers.ts'
+import { NoteBoard, type NoteBoardDeps } from './note-board.ts'
+import type { Note } from './note-wire.ts'
+import { randomName, Seat, type SeatDeps } from './seat.ts'
+
+export interface ThirdVotersDeps extends Omit<SeatDeps, 'taken' | 'visited'>, NoteBoardDeps {
+  readonly member: () => Pick<
+    RaftMember<unknown>,
+    'id' | 'state' | 'status' | 'campaign' | 'transferLeadership'
+  >
+}
+
+/** A leader's search for a new third voter. */
+interface Search {
+  readonly partner: RaftId
+  readonly term: number
+  readonly since: MonotonicMs
+  /** By place. */
+  offers: ReadonlyMap<string, Seat>
+}
+
+export class WitnessVoters implements ThirdVoter, ThirdsPort {
+  readonly #deps: ThirdVotersDeps
+  readonly #init: { readonly electionMs: number }
+  readonly #board: NoteBoard
+  readonly #seats = new Map<RaftId, Seat>()
+  readonly #ended = new AbortController()
+  /** Called after each tick. */
+  readonly #waiting = new Set<() => void>()
+  #search: Search | undefined
+
+  constructor(deps: ThirdVotersDeps, init: { readonly electionMs: number }) {
+    this.#deps = deps
+    this.#init = init
+    this.#board = new NoteBoard(deps)
+  }
+
+  /** When the member runs. */
+  start(): void {
+    this.#board.listen((note) => this.#noted(note), this.#ended.signal)
+  }
+
+  /** Before a stop: a vote that stays here would keep the other from going on. */
+  async giveBack(): Promise<void> {
+    await this.#until(({ vote, absence }) => vote.hold === 'idle' || absence.isAlone, LEAVE_MS_MAX)
+  }
+
+  /** With the end of the member. The other is told, and need not wait for silence. */
+  end(): void {
+    if (this.#ended.signal.aborted) return
+    this.#ended.abort()
+    this.#post()
+    this.#keepSeats(new Map())
+    for (const look of this.#waiting) look()
+  }
+
+  // ---- for Raft
+
+  has(id: RaftId): boolean {
+    return isThird(id)
+  }
+
+  step(message: Message, durable: EntryId): Message | undefined {
+    return this.#seats.get(message.to)?.vote.answer(message, durable)
+  }
+
+  heard(from: RaftId): void {
+    const { clock, member } = this.#deps
+    for (const { pairing, absence } of this.#seats.values()) {
+      // While voters change, a third machine may lead.
+      if (from === pairing.other || from === member().state.leader) absence.heard(clock.now())
+    }
+  }
+
+  // ---- time
+
+  /** Ten times a second. */
+  tick(): void {
+    if (this.#ended.signal.aborted) return
+    const status = this.#deps.member().status()
+    const { id, membership } = status
+    const all = [...membership.voters, ...membership.votersOutgoing, ...membership.learners]
+    this.#board.address(machinesOf([...new Set(all)]).filter((one) => one !== id))
+    this.#keepSeats(new Map([...this.#offered(status), ...seatsOf(membership, id)]))
+    for (const seat of this.#seats.values()) seat.tick(status)
+    if (status.leader === id && status.transferee === undefined) this.#handOverIfStuck()
+    this.#post()
+    for (const look of this.#waiting) look()
+  }
+
+  /** Its heartbeats would keep the other from going on. */
+  #handOverIfStuck(): void {
+    for (const { disk, pairing } of this.#seats.values()) {
+      if (disk.ms < DISK_STUCK_MS_MAX || !this.standing()?.mayDie.includes(nodeOf(pairing.self)))
+        continue
+      this.#deps.member().transferLeadership(pairing.other)
+    }
+  }
+
+  /** What this member offers, or is offered: each third with the other of its pair. */
+  #offered({ id, leader, term, membership }: RaftStatus): readonly (readonly [RaftId, RaftId])[] {
+    const own = [...(this.#search?.offers.values() ?? [])].map(({ pairing }) => pairing)
+    const isFound = own.some(({ third }) => membership.voters.includes(third))
+    if (isFound || leader !== id || term !== this.#search?.term) this.#search = undefined
+    if (this.#search !== undefined) return own.map(({ third, other }) => [third, other])
+    const note = this.#board.of(leader)
+    if (note === undefined) return []
+    const offered = note.seats.filter(({ third, other }) => other === id && isThird(third))
+    return offered.slice(-PLACES_MAX).map(({ third }) => [third, note.from])
+  }
+
+  #keepSeats(wanted: ReadonlyMap<RaftId, RaftId>): void {
+    for (const [third, seat] of this.#seats) {
+      if (wanted.get(third) === seat.pairing.other) continue
+      seat.end()
+      this.#seats.delete(third)
+    }
+    for (const [third, other] of wanted) if (!this.#seats.has(third)) this.#seat({ third, other })
+  }
+
+  #seat(of: { readonly third: RaftId; readonly other: RaftId }): Seat {
+    const member = this.#deps.member()
+    const taken = (): void => {
+      if (member.state.leader === undefined || this.#seats.get(of.third)?.absence.isAlone) {
+        member.campaign()
+      }
+    }
+    const deps = { ...this.#deps, taken, visited: () => this.tick() }
+    const seat = new Seat(deps, { ...of, self: member.id }, this.#init)
+    this.#seats.set(of.third, seat)
+    return seat
+  }
+
+  #noted({ from, isLeaving, seats }: Note): void {
+    for (const [third, seat] of this.#seats) {
+      if (seat.pairing.other !== from) continue
+      const report = seats.find((one) => one.third === third)
+      if (report !== undefined) seat.noted(report)
+      if (isLeaving) seat.absence.left(this.#deps.clock.now())
+    }
+    this.tick()
+  }
+
+  #post(): void {
+    this.#board.post({
+      from: this.#deps.member().id,
+      isLeaving: this.#ended.signal.aborted,
+      places: this.#placeIds(),
+      seats: [...this.#seats.values()].map((seat) => seat.report()),
+    })
+  }
+
+  #placeIds(): readonly string[] {
+    const ids = this.#deps.places().flatMap(({ id, isRemoved }) => (isRemoved ? [] : id))
+    return ids.filter((id) => PLACE_ID.test(id)).slice(0, PLACES_MAX)
+  }
+
+  /** Until it holds of all seats, or the time is over. */
+  async #until(isDone: (seat: Seat) => boolean, ms: number): Promise<void> {
+    const { clock } = this.#deps
+    const { promise, resolve } = Promise.withResolvers<void>()
+    const look = (): void => {
+      if ([...this.#seats.values()].every(isDone)) resolve()
+    }
+    const cancel = clock.schedule(clock.now() + ms, resolve)
+    this.#waiting.add(look)
+    look()
+    await promise
+    this.#waiting.delete(look)
+    cancel()
+  }
+
+  // ---- for the plan of members
+
+  isListed(third: RaftId): boolean {
+    const seat = this.#seats.get(third)
+    if (seat && isCopied([seat.report(), this.#board.reportOf(seat.pairing)])) return false
+    const theirs = this.#board.of(seat?.pairing.other)?.places ?? []
+    return [...this.#placeIds(), ...theirs].includes(addressOf(third).place)
+  }
+
+  offer(partner: RaftId | undefined): RaftId | undefined {
+    if (partner === undefined || !this.#needsThird(partner)) {
+      this.#search = undefined
+      return undefined
+    }
+    const { clock, member } = this.#deps
+    if (this.#search?.partner !== partner) {
+      this.#search = { partner, term: member().state.term, since: clock.now(), offers: new Map() }
+    }
+    const search = this.#search
+    const theirs = this.#board.of(partner)?.places ?? []
+    const searchedMs = clock.now() - search.since
+    const places = placesToTry({ own: this.#placeIds(), theirs, searchedMs })
+    search.offers = new Map(places.map((place) => [place, this.#offerAt(place, search)]))
+    const accepted = [...search.offers.values()].find(
+      (seat) => isAccepted(seat.report()) && isAccepted(this.#board.reportOf(seat.pairing)),
+    )
+    return accepted?.pairing.third
+  }
+
+  #needsThird(partner: RaftId): boolean {
+    const own = this.#placeIds()
+    if (!this.#board.of(partner)?.places.some((place) => own.includes(place))) return false
+    const { voters } = this.#deps.member().status().membership
+    const third = voters.find(isThird)
+    if (third === undefined || !voters.includes(partner)) return true
+    const ours = this.#seats.get(third)?.report()
+    const theirs = this.#board.reportOf({ third, other: partner })
+    return ours !== undefined && theirs !== undefined && isWorn([ours, theirs])
+  }
+
+  #offerAt(place: string, { offers, partner }: Search): Seat {
+    const known = offers.get(place)
+    if (known !== undefined && !isStillborn(known.report())) return known
+    const third = thirdId({ place, name: randomName(this.#deps.random) })
+    const seat = this.#seat({ third, other: partner })
+    seat.found()
+    return seat
+  }
+
+  // ---- for people
+
+  /** Both machines try the place now. Resolves when the standing shows what came of it. */
+  async check(): Promise<void> {
+    for (const seat of this.#seats.values()) seat.check()
+    this.tick()
+    await this.#until(({ visits, probes, absence, pairing }) => {
+      const isAway = absence.isAlone || this.#board.reportOf(pairing) === undefined
+      return visits.isAtRest && (isAway || probes.isAnswered)
+    }, PLACE_CHECK_MS_MAX)
+  }
+
+  /** `undefined`: there is no third voter, and none is to be expected. */
+  standing(): PairStanding | undefined {
+    const { id: self, membership } = this.#deps.member().status()
+    const third = membership.voters.find(isThird)
+    const all =
+      third === undefined ? [...membership.voters, ...membership.learners] : membership.voters
+    const [one, other, ...more] = machinesOf(all).sort((a, b) => +(b === self) - +(a === self))
+    if (one === undefined || other === undefined || more.length > 0) return undefined
+    if (third === undefined) return one === self ? this.#standingBefore(other) : undefined
+    const sideOf = (id: RaftId): PairSide => ({
+      node: nodeOf(id),
+      report:
+        id === self ? this.#seats.get(third)?.report() : this.#board.reportOf({ third, other: id }),
+    })
+    const { place: id } = addressOf(third)
+    const place = this.#deps.places().find((named) => named.id === id) ?? { id }
+    return standingOf([sideOf(one), sideOf(other)], place)
+  }
+
+  /** Why two keepers have no third voter yet. */
+  #standingBefore(other: RaftId): PairStanding | undefined {
+    const own = this.#placeIds()
+    if (own.length === 0) return undefined
+    if (!this.#board.of(other)?.places.some((place) => own.includes(place))) {
+      return { mayDie: [], limit: { why: 'unable', node: nodeOf(other) } }
+    }
+    const [seat] = this.#seats.values()
+    if (seat === undefined) return undefined
+    const ours = seat.report().trouble
+    const trouble = ours ?? this.#board.reportOf(seat.pairing)?.trouble ?? { why: 'forming' }
+    return { mayDie: [], limit: { ...trouble, node: nodeOf(ours ? seat.pairing.self : other) } }
+  }
+}

@@ -1,0 +1,104 @@
+import type { BulkChannel, Bytes, MessageTransportEvents, NodeId } from '@mycelium/interface'
+import { TypedTarget } from '@mycelium/interface/events'
+import { createMemoryChannelPair } from '@mycelium/interface/testing'
+import { beforeEach, describe, expect, it, vi } from 'vitest'
+import type { LeaseTransport } from '../../src/client/ports.ts'
+import { LEASE_MESSAGE_BYTES_MAX } from '../../src/component/constants.ts'
+import { LeaseDoor } from '../../src/component/lease-listener.ts'
+
+const HOST = 'a/db' as NodeId
+const NODE = 'b' as NodeId
+
+/** To other nodes. */
+class Nodes extends TypedTarget<MessageTransportEvents> implements LeaseTransport {
+  readonly self = 'self' as NodeId
+  readonly messageBytesMax = 1_000
+  readonly sent: string[] = []
+  peers(): readonly NodeId[] {
+    return [NODE]
+  }
+  send(to: NodeId, message: Bytes): boolean {
+    this.sent.push(`${to}: ${textOf(message)}`)
+    return to === NODE
+  }
+  say(text: string): void {
+    this.emit('message', { from: NODE, message: Buffer.from(text) })
+  }
+}
+
+let nodes: Nodes
+let door: LeaseDoor
+let events: string[]
+
+beforeEach(() => {
+  nodes = new Nodes()
+  door = new LeaseDoor(nodes)
+  events = []
+  door.addEventListener('message', ({ detail: { from, message } }) => {
+    events.push(`${from}: ${textOf(message)}`)
+  })
+  door.addEventListener('peer:up', ({ detail }) => events.push(`+${detail.peer}`))
+  door.addEventListener('peer:down', ({ detail }) => events.push(`-${detail.peer}`))
+})
+
+function textOf(message: Bytes): string {
+  return Buffer.from(message as Uint8Array).toString()
+}
+
+/** A host of a VM comes. Returns its end of the channel, and when it is served no more. */
+function come(delegate = HOST): { readonly channel: BulkChannel; readonly served: Promise<void> } {
+  const { opener, acceptor } = createMemoryChannelPair({ bufferBytesMax: 2 ** 20 })
+  return { channel: opener, served: door.serve(delegate, acceptor) }
+}
+
+describe('the door for lease messages', () => {
+  it('lets nodes and hosts of VMs in alike', async () => {
+    const { channel, served } = come()
+    expect(door.peers()).toEqual([NODE, HOST])
+    await channel.send(Buffer.from('mine'))
+    nodes.say('ours')
+    await vi.waitFor(() => expect(events).toHaveLength(3))
+    expect(door.send(HOST, Buffer.from('yours'))).toBe(true)
+    expect(door.send(NODE, Buffer.from('theirs'))).toBe(true)
+    const { value } = await channel.receive().next()
+    expect([textOf(value?.bytes ?? []), nodes.sent]).toEqual(['yours', ['b: theirs']])
+    await channel.close()
+    await served
+    expect(events).toEqual(['+a/db', 'b: ours', 'a/db: mine', '-a/db'])
+    expect(door.peers()).toEqual([NODE])
+  })
+
+  it('knows a host by its newest channel', async () => {
+    const old = come()
+    const { channel } = come()
+    await old.served
+    expect([old.channel.state, door.peers()]).toEqual(['closed', [NODE, HOST]])
+    expect(door.send(HOST, Buffer.from('yours'))).toBe(true)
+    const { value } = await channel.receive().next()
+    expect([textOf(value?.bytes ?? []), events]).toEqual(['yours', ['+a/db', '+a/db']])
+  })
+
+  it('says when nothing can be sent', async () => {
+    const pair = createMemoryChannelPair()
+    void door.serve(HOST, pair.acceptor)
+    pair.suspend()
+    expect(door.send(HOST, Buffer.from('yours'))).toBe(false)
+  })
+
+  it('takes messages up to its bound, and then closes', async () => {
+    const { channel, served } = come()
+    await channel.send(new Uint8Array(LEASE_MESSAGE_BYTES_MAX))
+    await channel.send(new Uint8Array(LEASE_MESSAGE_BYTES_MAX + 1))
+    await served
+    expect(events).toEqual(['+a/db', `a/db: ${'\0'.repeat(LEASE_MESSAGE_BYTES_MAX)}`, '-a/db'])
+  })
+
+  it('has room for so many hosts, and for one that comes again', async () => {
+    for (let count = 0; count < 1_024; count++) come(`a/${count}` as NodeId)
+    const { channel, served } = come()
+    await served
+    expect([channel.state, door.peers().length]).toEqual(['closed', 1_025])
+    const again = come('a/7' as NodeId)
+    expect(again.channel.state).toBe('open')
+  })
+})

@@ -1,0 +1,376 @@
+import type { NodeId } from '@mycelium/interface'
+import { describe, expect, it } from 'vitest'
+import { LEASE_CLIENTS_MAX } from '../../src/constants.ts'
+import { A, B, C, DeskScene, heldBy, record, token, TTL_MS } from './leader-leases-kit.ts'
+
+const FLOOR = 2n ** 32n
+
+/** A desk with a grant to `A`, which is applied and told. */
+function granted(): DeskScene {
+  const scene = new DeskScene()
+  scene.acquire(A, 1)
+  scene.settle()
+  scene.take()
+  return scene
+}
+
+describe('a grant', () => {
+  it('is told when its entry is applied, and not before', () => {
+    const scene = new DeskScene()
+    const id = scene.acquire(A, 1)
+    expect(scene.take()).toEqual([])
+    expect(scene.rounds).toEqual([])
+    const { key, entry, before } = scene.settle()
+    expect([key, before]).toEqual(['leases/n', undefined])
+    expect(entry).toMatchObject({ holder: A, epoch: 1n, version: 1n, token: token(1) })
+    expect(scene.take()).toEqual([{ to: A, id, reply: { kind: 'granted', epoch: 1n } }])
+  })
+
+  it('that is told once more waits for a quorum, for it is an old entry that says so', () => {
+    const scene = granted()
+    const id = scene.acquire(A, 1)
+    expect(scene.proposals).toEqual([])
+    expect(scene.take()).toEqual([])
+    scene.hear()
+    expect(scene.take()).toEqual([{ to: A, id, reply: { kind: 'granted', epoch: 1n } }])
+  })
+
+  it('is refused to a node that asks for another, without an entry', () => {
+    const scene = new DeskScene()
+    const id = scene.acquire(B, 1, { holder: A })
+    expect(scene.take()).toEqual([{ to: B, id, reply: { kind: 'refused', why: 'lost' } }])
+    expect(scene.proposals).toEqual([])
+    expect(scene.desk.clients).toEqual([])
+  })
+
+  it('is granted to a delegate of the node that asks, and not to one of another', () => {
+    const scene = new DeskScene()
+    const id = scene.acquire(B, 1, { holder: `${A}/vm` as NodeId })
+    expect(scene.take()).toEqual([{ to: B, id, reply: { kind: 'refused', why: 'lost' } }])
+    scene.acquire(A, 1, { holder: `${A}/vm` as NodeId })
+    expect(scene.proposals).toHaveLength(1)
+  })
+
+  it('is refused while somebody holds it, when a quorum says that he may', () => {
+    const scene = granted()
+    const id = scene.acquire(B, 2, { wait: false })
+    expect(scene.take()).toEqual([])
+    scene.hear()
+    expect(scene.take()).toEqual([{ to: B, id, reply: { kind: 'refused', why: 'held' } }])
+  })
+
+  it('comes to who waits when the lease has run out, not a moment before', () => {
+    const scene = granted()
+    const id = scene.acquire(B, 2)
+    expect(scene.desk.nextDeadline()).toBe(TTL_MS)
+    scene.tick(TTL_MS - 1)
+    expect(scene.proposals).toEqual([])
+    scene.tick(TTL_MS)
+    const { entry, before } = scene.settle()
+    expect(before).toMatchObject({ holder: A, epoch: 1n })
+    expect(entry).toMatchObject({ holder: B, epoch: 2n })
+    expect(scene.take()).toEqual([{ to: B, id, reply: { kind: 'granted', epoch: 2n } }])
+  })
+})
+
+describe('a renewal', () => {
+  it('writes nothing, and is told after a round of a quorum that began after it', () => {
+    const scene = granted()
+    const id = scene.renew(A, 1)
+    expect(scene.proposals).toEqual([])
+    expect(scene.rounds).toHaveLength(1)
+    expect(scene.take()).toEqual([])
+    scene.hear()
+    expect(scene.take()).toEqual([{ to: A, id, reply: { kind: 'renewed' } }])
+  })
+
+  it.each([['entry first'], ['round first']])(
+    'waits for an entry under way as well: %s',
+    (order) => {
+      const scene = new DeskScene()
+      scene.acquire(A, 1)
+      const id = scene.renew(A, 1)
+      const both = [(): unknown => scene.settle(), (): unknown => scene.hear()]
+      const [first, second] = order === 'entry first' ? both : both.toReversed()
+      first?.()
+      expect(scene.take().some((one) => one.id === id)).toBe(false)
+      second?.()
+      expect(scene.take().at(-1)).toEqual({ to: A, id, reply: { kind: 'renewed' } })
+    },
+  )
+
+  it('lengthens the lease from when it was processed', () => {
+    const scene = granted()
+    scene.now = 600
+    scene.renew(A, 1)
+    scene.hear()
+    scene.acquire(B, 2)
+    expect(scene.desk.nextDeadline()).toBe(600 + TTL_MS)
+  })
+
+  it('by another node, or with the token of another, is refused', () => {
+    const scene = granted()
+    const ids = [scene.renew(B, 1), scene.renew(A, 2)]
+    while (scene.rounds.length > 0) scene.hear()
+    expect(scene.take().map(({ id, reply }) => [id, reply])).toEqual(
+      ids.map((id) => [id, { kind: 'refused', why: 'lost' }]),
+    )
+  })
+})
+
+describe('a release', () => {
+  it('is taken from whoever brings the token of the holder', () => {
+    const scene = granted()
+    const id = scene.release(B, 1, { holder: A })
+    expect(scene.settle().entry.holder).toBeUndefined()
+    expect(scene.take()).toEqual([{ to: B, id, reply: { kind: 'released' } }])
+  })
+
+  it('is refused to whoever has another token, or says that somebody else holds it', () => {
+    const scene = granted()
+    const ids = [scene.release(B, 2, { holder: A }), scene.release(B, 1)]
+    expect(scene.proposals).toEqual([])
+    while (scene.rounds.length > 0) scene.hear()
+    expect(scene.take().map(({ id, reply }) => [id, reply])).toEqual(
+      ids.map((id) => [id, { kind: 'refused', why: 'lost' }]),
+    )
+  })
+})
+
+describe('entries about one name', () => {
+  it('go one at a time, each after what is applied, and the newest stands for older ones', () => {
+    const scene = new DeskScene()
+    const ids = [scene.acquire(A, 1), scene.update(A, 1, 1), scene.update(A, 1, 2)]
+    expect(scene.proposals).toHaveLength(1)
+    const first = scene.settle()
+    expect(scene.take().map(({ id }) => id)).toEqual(ids.slice(0, 1))
+    expect(scene.proposals).toHaveLength(1)
+    const second = scene.settle()
+    expect(second.before).toEqual(first.entry)
+    expect(second.entry).toMatchObject({ sequence: 2, record: record(2), version: 3n })
+    expect(scene.take().map(({ id, reply }) => [id, reply.kind])).toEqual([
+      [ids[1], 'updated'],
+      [ids[2], 'updated'],
+    ])
+    expect(scene.proposals).toEqual([])
+  })
+
+  it('do not wait for those about another name', () => {
+    const scene = new DeskScene()
+    scene.acquire(A, 1, { name: 'n' })
+    const id = scene.acquire(A, 2, { name: 'm' })
+    expect(scene.proposals.map(({ key }) => key)).toEqual(['leases/n', 'leases/m'])
+    scene.proposals.reverse()
+    scene.settle()
+    expect(scene.take()).toEqual([{ to: A, id, reply: { kind: 'granted', epoch: 1n } }])
+  })
+
+  it('are proposed again with the next tick, if the log did not take them', () => {
+    const scene = new DeskScene()
+    const id = scene.acquire(A, 1)
+    scene.settle(false)
+    expect(scene.take()).toEqual([])
+    expect(scene.proposals).toEqual([])
+    scene.tick(1)
+    const { entry, before } = scene.settle()
+    expect(before).toBeUndefined()
+    expect(entry).toMatchObject({ holder: A, epoch: 1n })
+    expect(scene.take()).toEqual([{ to: A, id, reply: { kind: 'granted', epoch: 1n } }])
+    scene.tick(2)
+    expect(scene.proposals).toEqual([])
+  })
+
+  it.each([1, 2])('are proposed again with what has come since, and answer all: %i', (last) => {
+    const scene = new DeskScene()
+    const ids = [scene.acquire(A, 1), scene.update(A, 1, 1)]
+    scene.settle(false)
+    if (last === 2) ids.push(scene.update(A, 1, 2))
+    scene.tick(1)
+    expect(scene.proposals).toHaveLength(1)
+    expect(scene.settle().entry).toMatchObject({ epoch: 1n, sequence: last })
+    expect(scene.take().map(({ id }) => id)).toEqual(ids)
+  })
+})
+
+describe('a watch', () => {
+  it('hears of each change when it is applied, without a round', () => {
+    const scene = new DeskScene()
+    const id = scene.watch(B)
+    expect(scene.take()).toMatchObject([{ to: B, id, reply: { view: { epoch: 0n } } }])
+    scene.acquire(A, 1)
+    expect(scene.take()).toEqual([])
+    scene.settle()
+    expect(scene.take()).toMatchObject([
+      { to: A, reply: { kind: 'granted' } },
+      { to: B, id, reply: { kind: 'view', view: { holder: A, epoch: 1n } } },
+    ])
+    expect(scene.rounds).toEqual([])
+  })
+
+  it('begins with what is applied, not with what is under way', () => {
+    const scene = new DeskScene()
+    scene.acquire(A, 1)
+    scene.watch(B)
+    expect(scene.take()).toEqual([])
+    scene.settle()
+    expect(scene.take()).toMatchObject([{ to: A }, { to: B, reply: { view: { holder: A } } }])
+  })
+
+  it('ends when it is cancelled, and hears no more', () => {
+    const scene = granted()
+    const id = scene.watch(B)
+    scene.take()
+    scene.cancel(B, id)
+    scene.hear()
+    expect(scene.take()).toEqual([{ to: B, id, reply: { kind: 'refused', why: 'lost' } }])
+    scene.release(A, 1)
+    scene.settle()
+    expect(scene.take().map(({ to }) => to)).toEqual([A])
+    expect(scene.desk.openCount).toBe(0)
+  })
+
+  it('of another node is not cancelled by its number', () => {
+    const scene = granted()
+    const id = scene.watch(B)
+    scene.cancel(C, id)
+    expect(scene.rounds).toEqual([])
+    expect(scene.desk.openCount).toBe(1)
+  })
+})
+
+describe('a node that is gone', () => {
+  it('is told nothing, gets nothing, and keeps what it holds until that runs out', () => {
+    const scene = granted()
+    scene.acquire(B, 2)
+    scene.watch(B)
+    scene.take()
+    scene.desk.gone(B, 0)
+    scene.acquire(C, 3)
+    scene.desk.gone(A, 0)
+    expect(scene.desk.nextDeadline()).toBe(TTL_MS)
+    scene.tick(TTL_MS)
+    expect(scene.settle().entry).toMatchObject({ holder: C, epoch: 2n })
+    while (scene.rounds.length > 0) scene.hear()
+    expect(scene.take().map(({ to }) => to)).toEqual([C])
+    expect(scene.desk.openCount).toBe(0)
+  })
+
+  it('is not told what was under way, but that is applied', () => {
+    const scene = new DeskScene()
+    scene.acquire(A, 1)
+    scene.desk.gone(A, 0)
+    scene.settle()
+    expect(scene.take()).toEqual([])
+    scene.acquire(B, 2, { wait: false })
+    scene.hear()
+    expect(scene.take()).toMatchObject([{ to: B, reply: { why: 'held' } }])
+  })
+
+  it('makes room: so many may be there', () => {
+    const scene = new DeskScene()
+    const node = (index: number): NodeId => `node-${index}` as NodeId
+    for (let at = 0; at < LEASE_CLIENTS_MAX; at++) scene.renew(node(at), 1)
+    scene.rounds.length = 0
+    const id = scene.renew(A, 1)
+    expect(scene.take()).toEqual([{ to: A, id, reply: { kind: 'refused', why: 'full' } }])
+    expect(scene.rounds).toEqual([])
+    scene.desk.gone(node(0), 0)
+    scene.renew(A, 1)
+    expect(scene.rounds).toHaveLength(1)
+    expect(scene.desk.clients).toHaveLength(LEASE_CLIENTS_MAX)
+  })
+})
+
+describe('a request that waits and is asked again under another number', () => {
+  it('takes no more room, and the newest is answered', () => {
+    const scene = granted()
+    let id = 0
+    for (let times = 0; times < 100; times++) {
+      id = scene.acquire(B, 2)
+      expect(scene.desk.openCount).toBe(1)
+    }
+    scene.tick(TTL_MS)
+    scene.settle()
+    expect(scene.take()).toEqual([{ to: B, id, reply: { kind: 'granted', epoch: 2n } }])
+    expect(scene.desk.openCount).toBe(0)
+  })
+
+  it('is answered under each number, if the grant was under way already', () => {
+    const scene = new DeskScene()
+    const ids = [scene.acquire(A, 1), scene.acquire(A, 1)]
+    scene.settle()
+    scene.hear()
+    expect(scene.take().map(({ id, reply }) => [id, reply.kind])).toEqual(
+      ids.map((id) => [id, 'granted']),
+    )
+    expect(scene.desk.openCount).toBe(0)
+  })
+
+  it('is answered under each number, if that is what grants it', () => {
+    const scene = granted()
+    const ids = [scene.acquire(B, 2)]
+    scene.now = TTL_MS // and no tick came yet
+    ids.push(scene.acquire(B, 2))
+    scene.settle()
+    expect(scene.take().map(({ id, reply }) => [id, reply.kind])).toEqual(
+      ids.map((id) => [id, 'granted']),
+    )
+    expect(scene.desk.openCount).toBe(0)
+  })
+
+  it('is not mistaken for one about another name, or of another node', () => {
+    const scene = new DeskScene([heldBy(A), heldBy(A, { name: 'm' })])
+    const ids = [scene.acquire(B, 2), scene.acquire(B, 2, { name: 'm' }), scene.acquire(C, 3)]
+    expect(scene.desk.openCount).toBe(3)
+    for (const [at, from] of [B, B, C].entries()) scene.cancel(from, ids[at] ?? 0)
+    while (scene.rounds.length > 0) scene.hear()
+    expect(scene.take().map(({ id }) => id)).toEqual(ids)
+  })
+})
+
+describe('a new leader', () => {
+  it('counts each lease as renewed at the moment it takes over', () => {
+    const scene = new DeskScene([heldBy(A)], { now: 5_000 })
+    scene.acquire(B, 2)
+    expect(scene.desk.nextDeadline()).toBe(5_000 + TTL_MS)
+    scene.renew(A, 1)
+    scene.hear()
+    expect(scene.take()).toMatchObject([{ to: A, reply: { kind: 'renewed' } }])
+  })
+
+  it('writes after what it has found', () => {
+    const held = heldBy(A, { version: 7n, epoch: 3n })
+    const scene = new DeskScene([held])
+    scene.release(A, 1, { epoch: 3n })
+    const { before, entry } = scene.settle()
+    expect(before).toEqual(held)
+    expect(entry).toMatchObject({ epoch: 3n, version: 8n })
+    expect(entry.holder).toBeUndefined()
+  })
+
+  it('of a restored state gives epochs and versions above all that were given', () => {
+    const held = heldBy(A, { version: 7n, epoch: 3n })
+    const scene = new DeskScene(
+      [held, heldBy(A, { name: 'm', version: FLOOR, epoch: FLOOR + 5n })],
+      {
+        epochFloor: FLOOR,
+      },
+    )
+    const views = [scene.watch(C), scene.watch(C, 'm'), scene.watch(C, 'new')]
+    expect(
+      scene.take().map(({ id, reply }) => [id, 'view' in reply && reply.view.version]),
+    ).toEqual([
+      [views[0], FLOOR + 7n],
+      [views[1], FLOOR],
+      [views[2], FLOOR],
+    ])
+    scene.acquire(B, 2)
+    scene.acquire(B, 3, { name: 'm' })
+    scene.tick(TTL_MS)
+    const [first, second] = [scene.settle(), scene.settle()]
+    // What stands there is compared as it stands there.
+    expect(first.before).toEqual(held)
+    expect(first.entry).toMatchObject({ holder: B, epoch: FLOOR + 1n, version: FLOOR + 8n })
+    expect(second.entry).toMatchObject({ holder: B, epoch: FLOOR + 6n, version: FLOOR + 1n })
+  })
+})

@@ -1,0 +1,65 @@
+import type { NodeId } from '@mycelium/interface'
+import type { MembershipChange } from '@mycelium/raft/core'
+import { expect, it } from 'vitest'
+import { type GroupStatus, LeaderMembership } from '../../src/core/leader-membership.ts'
+import { PrimaryState } from '../../src/core/primary-state.ts'
+
+const MEMBERSHIP = {
+  voters: ['a/1'],
+  votersOutgoing: [],
+  learners: ['b/1', 'c/1'],
+  learnersNext: [],
+  autoLeave: false,
+}
+
+/** Changes that a leader with two learners makes; `match`: what they have said that they hold. */
+function changes(match: number): readonly MembershipChange[] {
+  const made: MembershipChange[] = []
+  // One that was just added counts as heard of.
+  const learner = { match, isActive: true }
+  const progress = new Map([
+    ['a/1', { match: 9, isActive: true }],
+    ['b/1', learner],
+    ['c/1', learner],
+  ])
+  const status: GroupStatus = {
+    self: 'a/1',
+    isLeader: true,
+    term: 1,
+    leader: 'a/1',
+    lastIndex: 9,
+    membership: MEMBERSHIP,
+    progress,
+  }
+  const desk = new LeaderMembership(
+    {
+      group: '0.0123456789abcdef',
+      state: new PrimaryState(),
+      status: () => status,
+      items: () => [],
+    },
+    { change: (change) => void made.push(change), handOver: () => {} },
+    { votersMax: 3, replaceAfterMs: 1_000 },
+  )
+  for (const node of ['a', 'b', 'c']) {
+    desk.attach(node as NodeId, { raftId: `${node}/1`, maySteer: true, uptimeMs: 1 }, 0)
+  }
+  desk.tick(0)
+  return made
+}
+
+it('a learner votes when it has caught up', () => {
+  expect(changes(8)).toEqual([
+    {
+      transition: 'auto',
+      changes: [
+        { type: 'add-voter', id: 'b/1' },
+        { type: 'add-voter', id: 'c/1' },
+      ],
+    },
+  ])
+})
+
+it('a learner that has never answered does not vote, however short the log is', () => {
+  expect(changes(0)).toEqual([])
+})

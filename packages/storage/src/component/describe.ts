@@ -1,0 +1,135 @@
+import { type CheckedCopy, type CheckedRecord, fallbacksOf, isAnswering } from '../core/findings.ts'
+import type { WaitReason } from '../core/owner-state.ts'
+import { type CopyState, isInSync } from '../core/record.ts'
+import type { Answer } from './peer-rpc.ts'
+import type { VolumeView } from './commands.ts'
+import type { VolumeDefinition } from './definition.ts'
+import { countInSync } from './metrics.ts'
+import type { ReplicaChecks } from './replica-checks.ts'
+import { renderBehind, renderSize } from './sizes.ts'
+import type { LeaseState } from './lease-state.ts'
+
+type Facts = Omit<VolumeView, 'state' | 'message'>
+
+const WAITS: Readonly<Record<WaitReason, string>> = {
+  full: 'writes wait, for a disk is full. To do: make room on the nodes with its copies',
+  copies: 'writes wait, for too few copies answer. To do: start the nodes with its copies',
+  record: 'writes wait for the shared state',
+}
+const TROUBLES: Readonly<Record<CopyState, readonly string[]>> = {
+  'in-sync': [],
+  joining: ['a copy catches up'],
+  stale: ['a copy is behind'],
+  full: ['a disk is full'],
+  failed: ['a disk has failed'],
+}
+
+export function describeVolume(
+  { name, id, copies, dataClass, keys, allow, belongsTo, scrub }: VolumeDefinition,
+  { record, holder, isUsed, isOpening, dataPath, waitsFor }: LeaseState & Answer<'use'>,
+  replicas: Pick<ReplicaChecks, 'checked'>,
+): VolumeView {
+  const checked = record && replicas.checked({ id, record })
+  const facts = {
+    name,
+    id,
+    sizeBytes: record?.sizeBytes ?? 0,
+    copiesWanted: copies,
+    copiesMin: record?.copiesMin ?? 1,
+    dataClass,
+    isEncrypted: keys !== undefined,
+    allow,
+    ...(belongsTo !== undefined && { belongsTo }),
+    ...(isUsed && { usedOn: holder }),
+    ...(isOpening && { isOpening }),
+    dataPath,
+    ...(waitsFor && { waitsFor }),
+    ...(scrub && { scrub }),
+    copies: (checked?.copies ?? []).map((copy) => ({
+      node: copy.node,
+      state: copy.state,
+      isReached: isAnswering(copy),
+      isLeaving: copy.isLeaving,
+      ...(copy.finding === 'missing' && { isMissing: true }),
+      ...(copy.finding === 'unchecked' && { isUnchecked: true }),
+      ...(copy.behind && !isInSync(copy) && { behind: copy.behind }),
+    })),
+  }
+  const [state, message] = judge(facts, checked)
+  return { ...facts, state, message }
+}
+
+function judge(facts: Facts, record: CheckedRecord | undefined): [VolumeView['state'], string] {
+  const { name, copiesWanted, waitsFor, scrub } = facts
+  if (record === undefined)
+    return [
+      'incomplete',
+      `half made or half deleted; if it stays so: mycelium volume delete ${name}`,
+    ]
+  const inSync = countInSync(facts)
+  if (inSync === 0) return ['unavailable', whyUnavailable(facts, record)]
+  if (waitsFor) return ['waiting', WAITS[waitsFor]]
+  if (scrub && scrub.lostBytes > 0) {
+    return [
+      'damaged',
+      `${renderSize(scrub.lostBytes)} are whole on no copy. To do: write them anew, then scrub`,
+    ]
+  }
+  const { copies } = record
+  const troubles = copies.filter(({ isLeaving }) => !isLeaving).flatMap(troublesOf)
+  if (troubles.length > 0)
+    return [
+      'degraded',
+      `${inSync} of ${copies.length} copies in sync: ${[...new Set(troubles)].join(', ')}`,
+    ]
+  const more = inSync < copiesWanted ? `; ${copiesWanted} when there are machines for them` : ''
+  return ['healthy', `${inSync === 1 ? 'only 1 copy' : `${inSync} copies in sync`}${more}`]
+}
+
+function troublesOf({ node, state, finding }: CheckedCopy): readonly string[] {
+  switch (finding) {
+    case 'present':
+      return TROUBLES[state]
+    case 'missing':
+      return [`the replica on ${node} is missing${state === 'joining' ? ' and being copied' : ''}`]
+    case 'unchecked':
+      return [`${node} has not confirmed its replica yet`]
+    case 'silent':
+      return [`${node} does not answer for its replica`]
+    case 'away':
+    case 'removed':
+      return ['a node is away']
+  }
+}
+
+/** Gives the causes, then the remedies that lose nothing, then the last resort. */
+function whyUnavailable({ name, usedOn, isOpening }: Facts, record: CheckedRecord): string {
+  const nodesThat = (finding: CheckedCopy['finding']): string =>
+    record.copies
+      .filter((copy) => copy.finding === finding && (isInSync(copy) || finding === 'missing'))
+      .map(({ node }) => node)
+      .join(finding === 'away' ? ' or ' : ' and ')
+  const [away, silent] = [nodesThat('away'), nodesThat('silent')]
+  const [missing, removed] = [nodesThat('missing'), nodesThat('removed')]
+  const causes = [
+    'no copy in sync is reached',
+    missing && `the replica on ${missing} is missing`,
+    silent && `the replica on ${silent} does not answer`,
+    removed && `the replica on ${removed} has left the network with its node`,
+  ]
+  const isOpen = usedOn !== undefined && isOpening !== true
+  const remedies = [
+    missing && isOpen && `copy what can still be read on ${usedOn} before you unmount it`,
+    away && `start ${away}`,
+    silent && `see mycelium status on ${silent}`,
+    missing && `mount the disk that has the replica on ${missing}`,
+  ].filter(Boolean)
+  const [fallback] = fallbacksOf(record)
+  const lastResort = fallback
+    ? `go on with the replica on ${fallback.node}, which is ${renderBehind(fallback.behind)}: ` +
+      `mycelium volume accept-loss ${name}`
+    : !away && !silent && `delete the volume: mycelium volume delete ${name}`
+  if (lastResort)
+    remedies.push(remedies.length > 0 ? `if its data is gone for good, ${lastResort}` : lastResort)
+  return `${causes.filter(Boolean).join('; ')}. To do: ${remedies.join('; ')}`
+}

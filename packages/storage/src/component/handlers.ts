@@ -1,0 +1,371 @@
+import { randomBytes } from 'node:crypto'
+import { isDeepStrictEqual } from 'node:util'
+import { ConflictError, NotReadyError, type ResultOf, UsageError } from '@mycelium/component'
+import type { AbortOptions, Clock, Logger, NodeId } from '@mycelium/interface'
+import { pause } from '@mycelium/interface/system'
+import { chooseFit, COPIES_DEFAULT } from '../core/placement.ts'
+import type { KnownNode } from '../core/plan-volume.ts'
+import type { ScrubResult } from '../core/owner-state.ts'
+import { isInSync, type VolumeRecord } from '../core/record.ts'
+import type { EmbeddedEngine } from '../embedded-engine.ts'
+import { StorageNotFoundError, StoragePlacementError, StorageWritesLostError } from '../errors.ts'
+import type { PeerRpc } from './peer-rpc.ts'
+import { scrubResult, VOLUME_COMMANDS, type VolumeView } from './commands.ts'
+import { type KeyHolder, keyOf, sealedFor, type VolumeDefinition } from './definition.ts'
+import type { VolumeStore } from './store.ts'
+import { describeVolume } from './describe.ts'
+import type { LeaseHolderClient } from './lease-holder-client.ts'
+import type { OpenVolumes } from './open-volumes.ts'
+import { goOnWithStale, lostWith } from './losses.ts'
+import type { Members } from './members.ts'
+import type { ReplicaChecks } from './replica-checks.ts'
+import { renderSize } from './sizes.ts'
+import type { AttachOptions, NewVolume, UsedVolume, VolumeChange, Volumes } from './volumes.ts'
+
+/** One node may come to hold all their leases, beside others: a client has 256. */
+const VOLUMES_MAX = 100
+/** Others start their engines when they hear of the first volume; older versions never do. */
+const WAKE = { withinMs: 10_000, askMs: 100 }
+const KEY_BYTES = 64
+
+export interface HandlersDeps extends KeyHolder {
+  readonly self: NodeId
+  readonly clock: Clock
+  readonly logger: Logger
+  readonly engine: EmbeddedEngine
+  readonly calls: PeerRpc
+  readonly definitions: VolumeStore
+  readonly holders: LeaseHolderClient
+  readonly holdings: OpenVolumes
+  readonly members: Members
+  readonly replicas: ReplicaChecks
+  /** Aborts when the component ends. */
+  readonly stopped: AbortSignal
+}
+
+/** What people and other components ask for. */
+export class Handlers implements Volumes {
+  readonly #deps: HandlersDeps
+
+  constructor(deps: HandlersDeps) {
+    this.#deps = deps
+  }
+
+  async create({ belongsTo, ...given }: NewVolume, options?: AbortOptions): Promise<VolumeView> {
+    const { clock, definitions, engine, members } = this.#deps
+    const signal = this.#asAuthority(options)
+    const input = VOLUME_COMMANDS['volume.create'].input.parse(given)
+    const { name, sizeBytes, copiesMin, dataClass, on = [], allow = [] } = input
+    const needed = input.copies ?? Math.max(copiesMin, members.copiesLeast)
+    const { copies = Math.max(COPIES_DEFAULT, needed) } = input
+    this.#check(input, copiesMin)
+    if ((await definitions.list({ signal })).length >= VOLUMES_MAX) {
+      throw new NotReadyError(`a network has at most ${VOLUMES_MAX} volumes`, { fix: 'delete one' })
+    }
+    const id = `${name.slice(0, 51)}-${randomBytes(6).toString('hex')}`
+    const createdAt = Math.floor(clock.unixMs())
+    const plain: VolumeDefinition = {
+      version: 1,
+      name,
+      id,
+      createdAt,
+      copies,
+      dataClass,
+      on,
+      allow,
+      belongsTo,
+    }
+    const isSecret = input.encrypt || dataClass === 'critical' || dataClass === 'sensitive'
+    const key = isSecret ? randomBytes(KEY_BYTES) : undefined
+    const volume = key ? sealedFor(plain, key, members.usersOf(plain)) : plain
+    await definitions.create(volume, { signal })
+    try {
+      const nodes = await this.#place(volume, { sizeBytes, needed }, signal)
+      await engine.create(id, { sizeBytes, copiesMin, ...(key && { key }) }, nodes, { signal })
+      if (await definitions.wasDeleted(id, { signal })) throw new StorageNotFoundError(name)
+    } catch (error) {
+      await this.#remove(volume, this.#deps.stopped).catch((why: unknown) =>
+        this.#deps.logger.log('warn', 'a volume stays half made', {
+          volume: name,
+          why: String(why),
+        }),
+      )
+      throw error
+    }
+    return await this.#viewOfNew(volume, signal)
+  }
+
+  async list(options: AbortOptions): Promise<VolumeView[]> {
+    const signal = this.#signal(options)
+    const views: VolumeView[] = []
+    const silent = new Set<NodeId>()
+    for (const volume of await this.#deps.definitions.list({ signal }))
+      views.push(await this.#view(volume, signal, silent))
+    return views
+  }
+
+  async show(name: string, options?: AbortOptions): Promise<VolumeView> {
+    const signal = this.#signal(options)
+    return await this.#view(await this.#deps.definitions.find(name, { signal }), signal)
+  }
+
+  async change(name: string, change: VolumeChange, options?: AbortOptions): Promise<void> {
+    const { self, definitions, members } = this.#deps
+    const signal = this.#asAuthority(options)
+    const input = VOLUME_COMMANDS['volume.change'].input.parse({ ...change, name })
+    const { volume, record } = await this.#find(name, signal, { needsCopy: false })
+    this.#check(input, record.copiesMin)
+    if (input.allow) await this.#refuseLockOut({ ...volume, allow: input.allow }, signal)
+    const changed = (now: VolumeDefinition): VolumeDefinition => {
+      const { copies = now.copies, on = now.on, allow = now.allow } = input
+      const next = { ...now, copies, on, allow }
+      const key = now.keys?.[self] === undefined ? undefined : keyOf(now, this.#deps)
+      return key ? sealedFor(next, key, members.usersOf(next)) : next
+    }
+    if (!isDeepStrictEqual(changed(volume), volume))
+      await definitions.change(volume, changed, { signal })
+  }
+
+  async resize(name: string, sizeBytes: number, options: AbortOptions): Promise<VolumeView> {
+    const signal = this.#asAuthority(options)
+    const { volume, record } = await this.#find(name, signal)
+    if (sizeBytes < record.sizeBytes) {
+      throw new UsageError(`volume ${name} has ${renderSize(record.sizeBytes)}, and can only grow`)
+    }
+    await this.#refuseGrowth(name, record, sizeBytes - record.sizeBytes, signal)
+    await this.#deps.holders.insist(volume, { type: 'resize', sizeBytes }, signal)
+    return await this.#view(volume, signal)
+  }
+
+  async scrub(name: string, options: AbortOptions): Promise<ScrubResult> {
+    const signal = this.#asAuthority(options)
+    const { volume } = await this.#find(name, signal)
+    const { scrubbed } = await this.#deps.holders.insist(volume, { type: 'scrub' }, signal)
+    return scrubResult.parse(scrubbed)
+  }
+
+  async acceptLoss(
+    { name, from }: { readonly name: string; readonly from?: string | undefined },
+    options: AbortOptions,
+  ): Promise<ResultOf<(typeof VOLUME_COMMANDS)['volume.accept-loss']>> {
+    const signal = this.#asAuthority(options)
+    const { volume } = await this.#find(name, signal, { needsCopy: false })
+    const { node, behind } = await goOnWithStale(this.#deps, { volume, from }, signal)
+    this.#deps.logger.log('warn', 'a loss of writes was accepted', {
+      volume: name,
+      node,
+      ...behind,
+    })
+    return { node, ...(behind && { lost: behind }) }
+  }
+
+  async remove(name: string, options?: AbortOptions): Promise<void> {
+    const signal = this.#asAuthority(options)
+    await this.#remove(await this.#deps.definitions.find(name, { signal }), signal)
+  }
+
+  async attach(name: string, options: AttachOptions = {}): Promise<UsedVolume> {
+    const { self, holders, holdings, members } = this.#deps
+    const signal = this.#signal(options)
+    const { volume, record } = await this.#find(name, signal, { needsCopy: options.wait !== true })
+    if (!members.usersOf(volume).includes(self)) {
+      const allow = [...volume.allow, self].join()
+      throw new NotReadyError(`this node may not use volume ${name}`, {
+        fix: `on a full node, mycelium volume change ${name} --allow ${allow}`,
+      })
+    }
+    if ((options.resume ?? record.continuity) !== record.continuity)
+      throw new StorageWritesLostError(name)
+    const key = keyOf(volume, this.#deps)
+    return await holdings.attach(volume, (until) => holders.acquire(volume, options, until), {
+      ...options,
+      ...(key && { key }),
+      signal,
+    })
+  }
+
+  /** Rejects for a volume that is not for people to take. */
+  async refuseOwned(name: string, options: AbortOptions): Promise<void> {
+    const { belongsTo } = await this.#deps.definitions.find(name, options)
+    if (belongsTo !== undefined)
+      throw new ConflictError(
+        `volume ${name} belongs to ${belongsTo}, and is used and deleted with it`,
+      )
+  }
+
+  /** What no other node that is reached has. */
+  async irreplaceable(options: AbortOptions): Promise<string[]> {
+    const { self, definitions, holders, members } = this.#deps
+    const signal = this.#signal(options)
+    const isHeir = (node: NodeId): boolean => node !== self && members.isReached(node)
+    const found: string[] = []
+    for (const { id, name, keys = {} } of await definitions.list({ signal })) {
+      const { record } = await holders.standing(id, signal)
+      const inSync = record?.copies.filter(isInSync).map(({ node }) => node) ?? []
+      if (inSync.includes(self) && !inSync.some(isHeir)) found.push(`the data of volume ${name}`)
+      // Only authorities hand a key on.
+      if (self in keys && !members.authorities.some((node) => isHeir(node) && node in keys))
+        found.push(`the key of volume ${name}`)
+    }
+    return found
+  }
+
+  lostWith(node: NodeId, options: AbortOptions): Promise<string[]> {
+    return lostWith(this.#deps, node, this.#signal(options))
+  }
+
+  /** Warns of each node whose volumes together can grow beyond its disk. */
+  async #viewOfNew(volume: VolumeDefinition, signal: AbortSignal): Promise<VolumeView> {
+    const { calls, holders, holdings, replicas } = this.#deps
+    const { id } = volume
+    const standing = await holders.standing(id, signal)
+    if (standing.record) replicas.noteCreated({ id, record: standing.record })
+    const view = describeVolume(volume, { ...standing, ...holdings.useOf(id) }, replicas)
+    const asking = (standing.record?.copies ?? []).map(async ({ node }) => {
+      // Nodes of older releases do not answer this.
+      const room = await calls.ask(node, { type: 'room' }, signal).catch(() => undefined)
+      if (room === undefined || room.unwrittenBytes <= room.freeBytes) return []
+      return [
+        `the volumes on ${node} can grow by ${renderSize(room.unwrittenBytes)}, and its disk has ` +
+          `${renderSize(room.freeBytes)} free. Writes wait when it is full.`,
+      ]
+    })
+    const warnings = (await Promise.all(asking)).flat()
+    return warnings.length > 0 ? { ...view, warnings } : view
+  }
+
+  /** It cannot be undone, and no node would be fit to replace a copy of a size that none has. */
+  async #refuseGrowth(
+    name: string,
+    { copies }: VolumeRecord,
+    addedBytes: number,
+    signal: AbortSignal,
+  ): Promise<void> {
+    const { members } = this.#deps
+    const keepers = copies
+      .filter(({ node, isLeaving }) => !isLeaving && members.isReached(node))
+      .map(({ node }) => node)
+    const measured = await members.measure(members.describe(keepers), signal)
+    const tight = measured.find(({ freeBytes }) => freeBytes < addedBytes)
+    if (tight === undefined) return
+    throw new NotReadyError(
+      `volume ${name} would grow by ${renderSize(addedBytes)}, and ${tight.node}, ` +
+        `which has a copy, has ${renderSize(tight.freeBytes)} free`,
+      { fix: 'ask for less, or make room there' },
+    )
+  }
+
+  /** Shut out by all other copies, its user would write on to its own alone, or wait for ever. */
+  async #refuseLockOut(wanted: VolumeDefinition, signal: AbortSignal): Promise<void> {
+    const { name, belongsTo } = wanted
+    if (belongsTo !== undefined) return // that ends its use itself
+    const { usedOn } = await this.#view(wanted, signal)
+    if (usedOn === undefined || this.#deps.members.usersOf(wanted).includes(usedOn)) return
+    throw new ConflictError(
+      `volume ${name} is in use on ${usedOn}. To do: there, mycelium volume unmount ${name}`,
+    )
+  }
+
+  /** The definition goes last: what is cut short stays in sight, and can be deleted again. */
+  async #remove(volume: VolumeDefinition, signal: AbortSignal): Promise<void> {
+    await this.#deps.holders.remove(volume, signal)
+    await this.#deps.definitions.delete(volume, { signal: this.#deps.stopped })
+  }
+
+  async #place(
+    { copies, dataClass, on }: VolumeDefinition,
+    { sizeBytes, needed }: { readonly sizeBytes: number; readonly needed: number },
+    signal: AbortSignal,
+  ): Promise<NodeId[]> {
+    const { clock, members } = this.#deps
+    const heard: KnownNode[] = []
+    const unheard = (): KnownNode[] =>
+      members
+        .describe(members.all.filter((node) => !heard.some((one) => one.node === node)))
+        .filter(({ presence, takesCopies }) => presence === 'reached' && takesCopies)
+    for (const until = clock.now() + WAKE.withinMs; ; await pause(WAKE.askMs, signal, clock)) {
+      signal.throwIfAborted()
+      heard.push(...(await members.measure(unheard(), signal)))
+      if (unheard().length === 0 || clock.now() >= until) break
+    }
+    const candidates = heard.filter(({ takesCopies }) => takesCopies)
+    const nodes = chooseFit(
+      { sizeBytes, copies, dataClass, prefer: on as NodeId[] },
+      candidates,
+      members.trust,
+    )
+    if (nodes.length >= needed) return nodes
+    const roomy = candidates.filter(({ freeBytes }) => freeBytes >= sizeBytes)
+    throw new StoragePlacementError(
+      `nodes needed: ${needed}, reached: ${candidates.length}, ` +
+        `with ${renderSize(sizeBytes)} free: ${roomy.length}, ` +
+        `and fit for ${dataClass} data: ${nodes.length}`,
+    )
+  }
+
+  async #find(
+    name: string,
+    signal: AbortSignal,
+    { needsCopy } = { needsCopy: true },
+  ): Promise<{ volume: VolumeDefinition; record: VolumeRecord }> {
+    const { definitions, holders, holdings, replicas } = this.#deps
+    const volume = await definitions.find(name, { signal })
+    const standing = await holders.standing(volume.id, signal)
+    if (standing.record && needsCopy)
+      await replicas.findOne({ id: volume.id, record: standing.record }, signal)
+    const { state, message } = describeVolume(
+      volume,
+      { ...standing, ...holdings.useOf(volume.id) },
+      replicas,
+    )
+    if (standing.record && !(needsCopy && state === 'unavailable'))
+      return { volume, record: standing.record }
+    throw new NotReadyError(`volume ${name} is ${state}: ${message}`)
+  }
+
+  /** @param silent - nodes that did not answer, and are not waited for again */
+  async #view(
+    volume: VolumeDefinition,
+    signal: AbortSignal,
+    silent = new Set<NodeId>(),
+  ): Promise<VolumeView> {
+    const { calls, holders, holdings, members, replicas } = this.#deps
+    const { id } = volume
+    const standing = await holders.standing(id, signal)
+    const { holder, record } = standing
+    const checking = record && replicas.check({ id, record }, signal, silent)
+    const said =
+      holder !== undefined && members.isReached(holder) && !silent.has(holder)
+        ? await calls.ask(holder, { type: 'use', id }, signal).catch(() => void silent.add(holder))
+        : undefined
+    const use = said ?? { ...holdings.useOf(id), isUsed: holder !== undefined }
+    await checking
+    return describeVolume(volume, { ...standing, ...use }, replicas)
+  }
+
+  #check({ copies, on = [], allow = [] }: VolumeChange, copiesMin: number): void {
+    if (copies !== undefined && copies < copiesMin) {
+      throw new UsageError(
+        `writes are to wait for ${copiesMin} copies, so it cannot have only ${copies}`,
+      )
+    }
+    const { members } = this.#deps
+    if (copies !== undefined && copies < members.copiesLeast) {
+      throw new UsageError(`the policy volumes.copies asks for ${members.copiesLeast} copies`)
+    }
+    const stranger = [...on, ...allow].find(
+      (node) => !members.all.includes(node as NodeId) && !members.isRemoved(node),
+    )
+    if (stranger !== undefined)
+      throw new UsageError(`${stranger} is no member that this node knows: see mycelium nodes`)
+  }
+
+  #asAuthority(options: AbortOptions | undefined): AbortSignal {
+    if (this.#deps.members.authorities.includes(this.#deps.self)) return this.#signal(options)
+    throw new NotReadyError('only full nodes change volumes', { fix: 'run this on one' })
+  }
+
+  #signal({ signal }: AbortOptions = {}): AbortSignal {
+    return AbortSignal.any([this.#deps.stopped, ...(signal ? [signal] : [])])
+  }
+}

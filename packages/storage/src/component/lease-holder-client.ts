@@ -1,0 +1,121 @@
+import { codeOf, ConflictError, NotReadyError } from '@mycelium/component'
+import type { Clock, FencingLease, FencingLeases, NodeId } from '@mycelium/interface'
+import { pause } from '@mycelium/interface/system'
+import type { VolumeEngine } from '../volume-engine.ts'
+import { leaseNameOf } from '../volume-leases.ts'
+import type { Answer, PeerRpc, Errand } from './peer-rpc.ts'
+import type { VolumeDefinition } from './definition.ts'
+import type { VolumeStore } from './store.ts'
+import { type LeaseState, leaseStateOf } from './lease-state.ts'
+import type { AttachOptions } from './volumes.ts'
+
+const AGAIN_MS = 500
+/** Longer than any lease: a holder that is still there by then lives. */
+const PATIENCE_MS = 70_000
+
+interface HoldersDeps {
+  readonly self: NodeId
+  readonly clock: Clock
+  readonly leases: FencingLeases
+  readonly engine: VolumeEngine
+  readonly calls: PeerRpc
+  readonly definitions: Pick<VolumeStore, 'change'>
+}
+
+/** Dealings with whichever node holds the lease of a volume: a user, a steward, or a dead one. */
+export class LeaseHolderClient {
+  readonly #deps: HoldersDeps
+
+  constructor(deps: HoldersDeps) {
+    this.#deps = deps
+  }
+
+  async standing(id: string, signal: AbortSignal): Promise<LeaseState> {
+    return leaseStateOf(await this.#deps.leases.read(leaseNameOf(id), { signal }))
+  }
+
+  /** It waits in the queue of the lease meanwhile, so that no tending comes between. */
+  async acquire(
+    volume: VolumeDefinition,
+    { wait = false, ...options }: AttachOptions,
+    given: AbortSignal,
+  ): Promise<FencingLease> {
+    const over = new AbortController()
+    const signal = AbortSignal.any([given, over.signal])
+    const acquiring = this.#deps.engine.acquire(volume.id, { ...options, signal })
+    const urge = async (): Promise<void> => {
+      for (
+        const since = this.#deps.clock.now();
+        !signal.aborted;
+        await pause(AGAIN_MS, signal, this.#deps.clock)
+      ) {
+        await this.#urge(volume, since, signal).catch((error: unknown) => wait || over.abort(error))
+      }
+    }
+    void urge()
+    return await acquiring.finally(() => over.abort())
+  }
+
+  /** Its record, and the copies within reach. */
+  async remove(volume: VolumeDefinition, signal: AbortSignal): Promise<void> {
+    for (const since = this.#deps.clock.now(); ; await pause(AGAIN_MS, signal, this.#deps.clock)) {
+      await this.#urge(volume, since, signal)
+      try {
+        return await this.#deps.engine.remove(volume.id, { signal })
+      } catch (error) {
+        if (codeOf(error) === 'ERR_STORAGE_NOT_FOUND') return
+        if (codeOf(error) !== 'ERR_LEASE_HELD') throw error
+      }
+    }
+  }
+
+  /** By its holder, or here if it has none. What a scrub found is written down. */
+  async perform(
+    volume: VolumeDefinition,
+    errand: Errand,
+    signal: AbortSignal,
+  ): Promise<Answer<'errand'>> {
+    const { self, calls, clock, definitions } = this.#deps
+    const { holder = self } = await this.standing(volume.id, signal)
+    const answer = await calls.ask(holder, { type: 'errand', id: volume.id, errand }, signal)
+    const scrub = answer.scrubbed && { at: Math.floor(clock.unixMs()), ...answer.scrubbed }
+    if (scrub) await definitions.change(volume, (now) => ({ ...now, scrub }), { signal })
+    return answer
+  }
+
+  /** As {@link perform}, through changes of its holder. */
+  async insist(
+    volume: VolumeDefinition,
+    errand: Errand,
+    signal: AbortSignal,
+  ): Promise<Answer<'errand'>> {
+    const { clock } = this.#deps
+    for (let since: number | undefined; ; await pause(AGAIN_MS, signal, this.#deps.clock)) {
+      try {
+        return await this.perform(volume, errand, signal)
+      } catch (error) {
+        since ??= clock.now()
+        const isFinal = signal.aborted || codeOf(error) === 'ERR_STORAGE_NOT_FOUND'
+        if (isFinal || clock.now() - since > PATIENCE_MS) throw error
+      }
+    }
+  }
+
+  /** Asks the holder to give way. Rejects if there is no hope that it will. */
+  async #urge({ id, name }: VolumeDefinition, since: number, signal: AbortSignal): Promise<void> {
+    const { self, calls, clock } = this.#deps
+    const { holder } = await this.standing(id, signal)
+    if (holder === undefined) return
+    const use = await calls.ask(holder, { type: 'give-way', id }, signal).catch(() => undefined)
+    if (use?.isUsed) {
+      const where = holder === self ? 'this node. To do:' : `${holder}. To do: there,`
+      throw new ConflictError(
+        `volume ${name} is in use on ${where} mycelium volume unmount ${name}`,
+      )
+    }
+    if (clock.now() - since < PATIENCE_MS) return
+    throw new NotReadyError(`${holder} holds volume ${name}, and does not give it up`, {
+      fix: 'see mycelium links, or stop that node',
+    })
+  }
+}

@@ -1,0 +1,55 @@
+import type { FencingLease, Logger } from '@mycelium/interface'
+import { pause } from '@mycelium/interface/system'
+import { giveUp } from '../volume-leases.ts'
+
+interface HoldInit<Opened> {
+  /** For closing in order. Then the lease goes: to the volume that is a crash, which it bears. */
+  readonly closeMs: number
+  readonly logger: Logger
+  acquire(signal: AbortSignal): Promise<FencingLease>
+  open(lease: FencingLease, signal: AbortSignal): Promise<Opened>
+}
+
+/** The lease of a volume and what is open under it, which can be ended at any stage. */
+export class LeasedVolume<Opened extends AsyncDisposable> {
+  readonly #end = new AbortController()
+  /** Aborts when it begins to end. */
+  readonly signal: AbortSignal = this.#end.signal
+  readonly opened: Promise<Opened>
+  /** Resolves when the lease is given up. */
+  readonly ended: Promise<void>
+  lease: FencingLease | undefined
+  isOpen = false
+
+  constructor(init: HoldInit<Opened>) {
+    this.ended = new Promise((resolve) => {
+      this.signal.addEventListener('abort', () => resolve(this.#close(init)))
+    })
+    this.opened = init.acquire(this.signal).then((lease) => {
+      this.lease = lease
+      lease.lost.addEventListener('abort', () => this.#end.abort(lease.lost.reason))
+      return init.open(lease, this.signal)
+    })
+    this.opened.then(
+      () => (this.isOpen = true),
+      (error: unknown) => this.#end.abort(error),
+    )
+  }
+
+  async end(reason: unknown = new Error('the volume was closed')): Promise<void> {
+    this.#end.abort(reason)
+    await this.ended
+  }
+
+  async #close({ closeMs, logger }: HoldInit<Opened>): Promise<void> {
+    const opened = await this.opened.catch(() => undefined)
+    const closed = new AbortController()
+    void Promise.resolve(opened?.[Symbol.asyncDispose]())
+      .catch((error: unknown) =>
+        logger.log('warn', 'a volume did not close', { error: String(error) }),
+      )
+      .finally(() => closed.abort())
+    await pause(closeMs, closed.signal)
+    if (this.lease) await giveUp(this.lease)
+  }
+}

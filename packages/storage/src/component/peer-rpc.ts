@@ -1,0 +1,151 @@
+/** What nodes ask each other about volumes: one question and its answer on a channel, in JSON. */
+import { nodeId } from '@mycelium/component'
+import type { BulkChannel, BulkChannelProvider, NodeId } from '@mycelium/interface'
+import { within } from '@mycelium/interface/system'
+import * as z from 'zod'
+import { COPIES_MAX } from '../constants.ts'
+import { encodeJson } from '../core/record.ts'
+import { isCopyName } from '../data-path.ts'
+import { scrubResult, waitReason } from './commands.ts'
+
+const PURPOSE = 'volumes/1'
+/** An inventory of 1,800 replicas fits. Older releases take 4,096 bytes, and never ask for one. */
+const MESSAGE_BYTES_MAX = 65_536
+const REFUSAL_LENGTH_MAX = 512
+/** Some for each volume that a network may have. */
+const SERVED_MAX = 1_024
+/** To reach a node, and for what it answers from memory. */
+const ANSWER_MS = 3_000
+
+const errand = z.discriminatedUnion('type', [
+  z.object({ type: z.literal('move'), nodes: z.array(nodeId).max(COPIES_MAX).readonly() }),
+  z.object({ type: z.literal('resize'), sizeBytes: z.int() }),
+  z.object({ type: z.literal('scrub') }),
+])
+const question = z.discriminatedUnion('type', [
+  z.object({ type: z.literal('figures') }),
+  z.object({ type: z.literal('inventory') }),
+  z.object({ type: z.literal('room') }),
+  z.object({ type: z.literal('copy'), name: z.string().refine(isCopyName) }),
+  z.object({ type: z.literal('use'), id: z.string() }),
+  z.object({ type: z.literal('give-way'), id: z.string() }),
+  z.object({ type: z.literal('errand'), id: z.string(), errand }),
+])
+const use = z.object({
+  isUsed: z.boolean(),
+  isOpening: z.boolean().optional(),
+  dataPath: z.string(),
+  waitsFor: waitReason.optional(),
+})
+const ANSWERS = {
+  figures: z.object({
+    freeBytes: z.number().min(0),
+    load: z.number().min(0).max(1),
+    zone: z.string(),
+    takesCopies: z.boolean(),
+  }),
+  inventory: z.object({ disks: z.array(z.string()) }),
+  room: z.object({ freeBytes: z.number().min(0), unwrittenBytes: z.number().min(0) }),
+  copy: z.object({ disk: z.string().optional(), promised: z.string().regex(/^\d+$/) }),
+  use,
+  'give-way': use,
+  errand: z.object({ scrubbed: scrubResult.optional() }),
+}
+const refusal = z.object({ refusal: z.string() })
+
+/** Work for whoever has a volume open. */
+export type Errand = z.output<typeof errand>
+export type Question = z.output<typeof question>
+export type Answer<Type extends Question['type'] = Question['type']> = z.output<
+  (typeof ANSWERS)[Type]
+>
+
+interface CallsDeps {
+  readonly self: NodeId
+  readonly channels: BulkChannelProvider
+  /** `signal` aborts when whoever asked has gone. */
+  answer(from: NodeId, question: Question, signal: AbortSignal): Promise<Answer>
+}
+
+export class PeerRpc {
+  readonly #deps: CallsDeps
+
+  constructor(deps: CallsDeps) {
+    this.#deps = deps
+  }
+
+  /** Also of this node. Only an errand may take long. */
+  async ask<Asked extends Question>(
+    node: NodeId,
+    asked: Asked,
+    signal: AbortSignal,
+  ): Promise<Answer<Asked['type']>> {
+    const ask = (until: AbortSignal): Promise<unknown> =>
+      node === this.#deps.self
+        ? this.#deps.answer(node, asked, until)
+        : this.#call(node, asked, until)
+    const answer = await (asked.type === 'errand' ? ask(signal) : within(ANSWER_MS, signal, ask))
+    const { data } = refusal.safeParse(answer)
+    if (data) throw new Error(`${node} says: ${data.refusal}`)
+    // SAFETY: it is the schema for this type.
+    return ANSWERS[asked.type].parse(answer) as Answer<Asked['type']>
+  }
+
+  /** Until `signal` aborts. */
+  async serve(signal: AbortSignal): Promise<void> {
+    const served = new Map<BulkChannel, Promise<unknown>>()
+    try {
+      for await (const channel of this.#deps.channels.accept(PURPOSE, { signal })) {
+        if (served.size >= SERVED_MAX) channel.abort(new Error('too many questions at once'))
+        else
+          served.set(
+            channel,
+            this.#reply(channel).finally(() => served.delete(channel)),
+          )
+      }
+    } finally {
+      for (const channel of served.keys()) channel.abort(new Error('the node stops'))
+      await Promise.all(served.values())
+    }
+  }
+
+  async #call(node: NodeId, asked: Question, signal: AbortSignal): Promise<unknown> {
+    const channel = await within(ANSWER_MS, signal, (until) =>
+      this.#deps.channels.open(node, PURPOSE, { signal: until }),
+    )
+    const end = (): void => channel.abort(new Error(`${node} is no longer waited for`))
+    signal.addEventListener('abort', end)
+    try {
+      await channel.send(encodeJson(asked), { signal })
+      return await next(channel.receive())
+    } finally {
+      signal.removeEventListener('abort', end)
+      end()
+    }
+  }
+
+  /** Whoever asks ends the channel, with the answer or without. */
+  async #reply(channel: BulkChannel): Promise<void> {
+    const gone = new AbortController()
+    try {
+      const messages = channel.receive()
+      const asked = question.parse(await next(messages))
+      const ended = Promise.allSettled([messages.next()]).then(() => gone.abort())
+      const answer = await this.#deps
+        .answer(channel.remote, asked, gone.signal)
+        .catch((error: Error) => ({ refusal: error.message.slice(0, REFUSAL_LENGTH_MAX) }))
+      await channel.send(encodeJson(answer))
+      await ended
+      channel.abort(new Error('it is answered'))
+    } catch (error) {
+      channel.abort(error as Error)
+    }
+  }
+}
+
+async function next(messages: ReturnType<BulkChannel['receive']>): Promise<unknown> {
+  const { value } = await messages.next()
+  if (!value || value.bytes.length > MESSAGE_BYTES_MAX)
+    throw new RangeError(`a message must have 1 to ${MESSAGE_BYTES_MAX} bytes`)
+  return JSON.parse(Buffer.from(value.bytes).toString())
+}

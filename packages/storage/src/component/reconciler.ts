@@ -1,0 +1,266 @@
+import type { NodeId } from '@mycelium/interface'
+import { type CheckedCopy, type CheckedRecord, isAnswering } from '../core/findings.ts'
+import {
+  type KnownNode,
+  Outages,
+  planVolume,
+  stewardOf,
+  type Tending,
+} from '../core/plan-volume.ts'
+import { copyOn, isInSync } from '../core/record.ts'
+import type { VolumeView } from './commands.ts'
+import { keyOf, sealedFor, type VolumeDefinition } from './definition.ts'
+import { describeVolume } from './describe.ts'
+import type { HandlersDeps } from './handlers.ts'
+import type { LeaseState } from './lease-state.ts'
+import type { ReplicaTrouble } from './faults.ts'
+import type { RecordedVolume } from './replica-checks.ts'
+import type { VolumesConfig } from './settings.ts'
+import { repeat, unlessAborted } from './waiting.ts'
+
+/** After its holder went, a volume is left to the next user; longer where one comes by itself. */
+const REST_MS = { plain: 1_000, owned: 10_000 }
+/** So long figures of nodes and a healthy record count, and nothing is begun after a failure. */
+const AGAIN_MS = 5_000
+/** A replica that was refilled is reported for this long, because its disk may be at fault. */
+export const REFILLED_MS = 600_000
+const DAY_MS = 86_400_000
+
+interface Job {
+  readonly plan: string
+  readonly end: AbortController
+  readonly done: Promise<void>
+}
+
+/**
+ * Follows one volume on every node, and carries out its plan on one. Two that both think it their
+ * turn do no harm: all goes through the one holder of the lease.
+ */
+export class Reconciler {
+  readonly #deps: HandlersDeps
+  readonly #config: VolumesConfig
+  readonly #end = new AbortController()
+  readonly #outages = new Outages()
+  readonly #running: Promise<unknown>
+  #standing: LeaseState | undefined
+  #readAt = -Infinity
+  #changedAt = 0
+  #failedAt = -Infinity
+  #measured: { readonly at: number; readonly nodes: readonly KnownNode[] } | undefined
+  #job: Job | undefined
+  #told = ''
+  /** The replica of this node that was last found missing, and when. */
+  #missed: { readonly disk: string; readonly at: number } | undefined
+  volume: VolumeDefinition
+
+  constructor(deps: HandlersDeps, config: VolumesConfig, volume: VolumeDefinition) {
+    this.#deps = deps
+    this.#config = config
+    this.volume = volume
+    const { signal } = this.#end
+    this.#running = repeat({ ...deps, signal }, [
+      () => this.#look(signal),
+      () => this.#checkReplicas(signal),
+    ])
+  }
+
+  /** Without asking anybody. */
+  get view(): VolumeView | undefined {
+    const { holdings, replicas } = this.#deps
+    return (
+      this.#standing &&
+      describeVolume(
+        this.volume,
+        { ...this.#standing, ...holdings.useOf(this.volume.id) },
+        replicas,
+      )
+    )
+  }
+
+  get recorded(): RecordedVolume | undefined {
+    const record = this.#standing?.record
+    return record && { id: this.volume.id, record }
+  }
+
+  /** What is wrong with the replica on this node. */
+  get ownTrouble(): ReplicaTrouble | undefined {
+    const { self, clock } = this.#deps
+    const copies = this.#checked?.copies ?? []
+    const own = copies.find(({ node }) => node === self)
+    if (own?.finding === 'missing')
+      return copies.some((copy) => isInSync(copy) && isAnswering(copy)) ? 'missing' : 'last'
+    if (own === undefined || this.#missed === undefined) return undefined
+    // With the same `disk`, the files have come back, as when their disk was mounted late.
+    const isRecent = clock.now() - this.#missed.at < REFILLED_MS
+    return isRecent && own.disk !== this.#missed.disk ? 'refilled' : undefined
+  }
+
+  /** An owner can refill a small replica before any check has seen that it was missing. */
+  noteMissing(disk: string): void {
+    this.#missed = { disk, at: this.#deps.clock.now() }
+  }
+
+  async stop(): Promise<void> {
+    this.#end.abort()
+    await this.#running
+    await this.#job?.done
+  }
+
+  get #checked(): CheckedRecord | undefined {
+    const { recorded } = this
+    return recorded && this.#deps.replicas.checked(recorded)
+  }
+
+  async #checkReplicas(signal: AbortSignal): Promise<void> {
+    const { self, engine, replicas } = this.#deps
+    const { recorded } = this
+    if (recorded === undefined) return
+    await replicas.poll(recorded, signal)
+    const { copies } = replicas.checked(recorded)
+    const own = copies.find(({ node }) => node === self)
+    if (own?.finding !== 'missing') return
+    this.noteMissing(own.disk)
+    // Without another replica, files that are deleted but still open hold the only data.
+    const isSource = (copy: CheckedCopy): boolean => isInSync(copy) && copy.finding === 'present'
+    if (!copies.some(isSource)) return
+    // All replicas may have been deleted together, so the last findings are not enough.
+    await replicas.check(recorded, signal)
+    if (replicas.checked(recorded).copies.some(isSource))
+      await unlessAborted(engine.discardBrokenCopy(recorded.id, { signal }), signal)
+  }
+
+  /** Not by a watch: leases have few of those, and VMs need them. */
+  async #read(signal: AbortSignal): Promise<void> {
+    const { clock, holders } = this.#deps
+    const standing = await holders.standing(this.volume.id, signal)
+    this.#readAt = clock.now()
+    if (standing.version !== this.#standing?.version) this.#changedAt = this.#readAt
+    this.#standing = standing
+  }
+
+  async #look(signal: AbortSignal): Promise<void> {
+    const { self, clock, members } = this.#deps
+    const isAtRest =
+      this.#job === undefined &&
+      this.view?.state === 'healthy' &&
+      clock.now() - this.#readAt < AGAIN_MS
+    if (!isAtRest) await this.#read(signal)
+    const record = this.#checked
+    if (record === undefined) return
+    this.#tell()
+    const limitMs = this.#config.volumeReplaceSeconds * 1_000
+    const answers = (node: NodeId): boolean =>
+      record.copies.every((copy) => copy.node !== node || isAnswering(copy))
+    const overdue = this.#outages.overdue(record, answers, { now: clock.now(), limitMs })
+    const { authorities, serving } = members
+    const able = serving.filter((node) => authorities.includes(node) && answers(node))
+    const tending =
+      stewardOf(record, able) === self ? await this.#plan(record, overdue, signal) : undefined
+    if (this.#job && this.#job.plan !== JSON.stringify(tending)) {
+      this.#job.end.abort()
+      await this.#job.done
+    }
+    // Nothing is begun on an old record.
+    if (tending && isAtRest) this.#readAt = -Infinity
+    else if (tending && this.#job === undefined && this.#isRested()) this.#begin(tending)
+    if (authorities.includes(self)) await this.#shareKey(signal)
+  }
+
+  #isRested(): boolean {
+    const now = this.#deps.clock.now()
+    const restMs = this.volume.belongsTo === undefined ? REST_MS.plain : REST_MS.owned
+    return (
+      now - this.#failedAt >= AGAIN_MS &&
+      (this.#standing?.holder !== undefined || now - this.#changedAt >= restMs)
+    )
+  }
+
+  /** Nodes are asked for their figures only if one of them could get a copy. */
+  async #plan(
+    record: CheckedRecord,
+    overdue: readonly NodeId[],
+    signal: AbortSignal,
+  ): Promise<Tending | undefined> {
+    const { clock, members } = this.#deps
+    const { copies, dataClass, on, scrub, createdAt } = this.volume
+    const scrubMs = this.#config.volumeScrubDays * DAY_MS
+    const isScrubDue = scrubMs > 0 && Math.abs(clock.unixMs() - (scrub?.at ?? createdAt)) >= scrubMs
+    const wish = { copies, dataClass, prefer: on as NodeId[] }
+    const isNew = (node: NodeId): boolean => copyOn(record, node) === undefined
+    const isSilent = (node: NodeId): boolean =>
+      record.copies.some((copy) => copy.node === node && copy.finding === 'silent')
+    const keepers = members
+      .describe(record.copies.map(({ node }) => node))
+      .map((one): KnownNode => (isSilent(one.node) ? { ...one, presence: 'away' } : one))
+    const planWith = (others: readonly KnownNode[]): Tending | undefined =>
+      planVolume(
+        { wish, record, overdue, isScrubDue, nodes: [...keepers, ...others] },
+        members.trust,
+      )
+    const others = members
+      .describe(members.serving.filter(isNew))
+      .filter(({ takesCopies }) => takesCopies)
+    const hoped = planWith(others)
+    if (hoped?.type !== 'move' || !hoped.nodes.some(isNew)) return hoped
+    // Not under a move that is not recorded yet: figures that waver would begin it again and again.
+    const isBegun =
+      this.#job !== undefined &&
+      this.#measured?.nodes.some(
+        ({ node }) => isNew(node) && members.isReached(node) && this.#job?.plan.includes(node),
+      )
+    if (this.#measured === undefined || (!isBegun && clock.now() - this.#measured.at >= AGAIN_MS)) {
+      this.#measured = { nodes: await members.measure(others, signal), at: clock.now() }
+    }
+    return planWith(
+      this.#measured.nodes.filter(({ node }) => isNew(node) && members.isReached(node)),
+    )
+  }
+
+  #begin(tending: Tending): void {
+    const end = new AbortController()
+    const signal = AbortSignal.any([this.#end.signal, end.signal])
+    const plan = JSON.stringify(tending)
+    this.#log('debug', 'a volume is tended', { plan })
+    const work = async (): Promise<void> => {
+      try {
+        const { scrubbed } = await this.#deps.holders.perform(this.volume, tending, signal)
+        if (scrubbed) this.#log('info', 'a volume was scrubbed', scrubbed)
+      } catch (error) {
+        if (signal.aborted) return
+        this.#failedAt = this.#deps.clock.now()
+        this.#log('info', 'a volume is tended later', { why: String(error) })
+      } finally {
+        this.#job = undefined
+      }
+    }
+    this.#job = { plan, end, done: work() }
+  }
+
+  /** Takes it only from the removed: this node may not have heard of a new authority yet. */
+  async #shareKey(signal: AbortSignal): Promise<void> {
+    const { self, definitions, members } = this.#deps
+    const hasKey = ({ keys = {} }: VolumeDefinition): string[] => Object.keys(keys).sort()
+    const due = (volume: VolumeDefinition): string[] =>
+      [...new Set([...hasKey(volume), ...members.usersOf(volume)])]
+        .filter((node) => !members.isRemoved(node))
+        .sort()
+    const { volume } = this
+    if (!hasKey(volume).includes(self) || due(volume).join() === hasKey(volume).join()) return
+    const key = keyOf(volume, this.#deps)
+    if (key) await definitions.change(volume, (now) => sealedFor(now, key, due(now)), { signal })
+  }
+
+  #tell(): void {
+    const { state = 'healthy', message: why = '', copies = [] } = this.view ?? {}
+    // This lasts a moment after every start, and is not worth a warning.
+    if (copies.some(({ isUnchecked }) => isUnchecked)) return
+    const trouble = state === 'healthy' ? '' : why
+    if (trouble !== this.#told)
+      this.#log(trouble === '' ? 'info' : 'warn', 'state of a volume', { state, why })
+    this.#told = trouble
+  }
+
+  #log(level: 'debug' | 'info' | 'warn', event: string, fields: object): void {
+    this.#deps.logger.log(level, event, { volume: this.volume.name, ...fields })
+  }
+}

@@ -1,0 +1,231 @@
+import { join } from 'node:path'
+import type { Fault, NodeContext, Offer } from '@mycelium/component'
+import type { NodeId } from '@mycelium/interface'
+import type { NodeLinks } from '@mycelium/rhizomorph/component'
+import type { PrimaryState } from '@mycelium/spores/component'
+import { createEmbeddedEngine, type EmbeddedEngine } from '../embedded-engine.ts'
+import { StorageClosedError } from '../errors.ts'
+import { type Answer, PeerRpc, type Question } from './peer-rpc.ts'
+import type { VolumeView } from './commands.ts'
+import { VolumeStore } from './store.ts'
+import { Handlers, type HandlersDeps } from './handlers.ts'
+import { DiskProbe } from './disk-probe.ts'
+import { diskFault, type DiskTrouble, replicaFaults, unreadableFault } from './faults.ts'
+import { GuardedChannels } from './guarded-channels.ts'
+import { LeaseHolderClient } from './lease-holder-client.ts'
+import { OpenVolumes } from './open-volumes.ts'
+import { LocalReplicas } from './local-replicas.ts'
+import { Members } from './members.ts'
+import { copiesFolderOf } from './paths.ts'
+import { ReplicaChecks } from './replica-checks.ts'
+import type { VolumesConfig } from './settings.ts'
+import { Sockets } from './sockets.ts'
+import { Reconciler } from './reconciler.ts'
+import { Sweeper } from './sweeper.ts'
+import { repeat, unlessAborted } from './waiting.ts'
+
+/** Opening a volume needs a few blocks. The rest is margin for file systems that need more. */
+const RESERVE_BYTES = 4 * 2 ** 20
+
+export type VolumeManagerDeps = NodeContext & NodeLinks & PrimaryState
+
+/** The engine of a node, and all that stands around it. */
+export class VolumeManager implements AsyncDisposable {
+  readonly desk: Handlers
+  readonly sockets: Sockets
+  readonly #deps: HandlersDeps & { readonly folder: string }
+  readonly #sweeper: Sweeper
+  readonly #local: LocalReplicas
+  readonly #probe: DiskProbe
+  readonly #stewards = new Map<string, Reconciler>()
+  /** Replicas that an owner missed before this node had heard of their volumes. */
+  readonly #missedEarly = new Map<string, string>()
+  readonly #stop = new AbortController()
+  readonly #running: Promise<unknown>
+
+  static async start(context: VolumeManagerDeps, config: VolumesConfig): Promise<VolumeManager> {
+    const { fabric, folder, links } = context
+    const lanes = {
+      hosts: links.hosts.listen,
+      port: config.volumePort,
+      reachable: () => links.hosts.reachable,
+    }
+    const channels = new GuardedChannels(context.channels)
+    const engine = createEmbeddedEngine(
+      { ...context, channels },
+      {
+        self: fabric.nodeId,
+        folder,
+        lanes,
+        slowMs: config.volumeSlowMs,
+        reserveBytes: RESERVE_BYTES,
+      },
+    )
+    await engine.start()
+    return new VolumeManager({ ...context, engine }, channels, config)
+  }
+
+  private constructor(
+    context: VolumeManagerDeps & { readonly engine: EmbeddedEngine },
+    guarded: GuardedChannels,
+    config: VolumesConfig,
+  ) {
+    const { engine, logger } = context
+    const { signal } = this.#stop
+    const self = context.fabric.nodeId
+    const calls = new PeerRpc({ ...context, self, answer: (...given) => this.#answer(...given) })
+    const base = { ...context, self, calls, definitions: new VolumeStore(context), stopped: signal }
+    const parts = {
+      ...base,
+      holders: new LeaseHolderClient(base),
+      members: new Members(base, config),
+    }
+    this.#deps = { ...parts, holdings: new OpenVolumes(base), replicas: new ReplicaChecks(parts) }
+    this.#local = new LocalReplicas(base)
+    this.#probe = new DiskProbe(base)
+    this.desk = new Handlers(this.#deps)
+    this.sockets = new Sockets(this.desk)
+    this.#sweeper = new Sweeper(this.#deps, context.folder)
+    guarded.mayOpen = (node, id) => this.#mayUse(node, id) && this.#sweeper.barred !== id
+    engine.addEventListener('damaged', ({ detail }) =>
+      logger.log('error', 'a block of a volume is whole on no copy', detail),
+    )
+    engine.addEventListener('missing', ({ detail: { id, disk } }) => {
+      this.#stewards.get(id)?.noteMissing(disk)
+      if (!this.#stewards.has(id)) this.#missedEarly.set(id, disk)
+    })
+    const isKept = (id: string): boolean =>
+      this.#stewards.get(id)?.view?.copies.some(({ node }) => node === self) ?? false
+    this.#running = repeat({ ...context, signal }, [
+      () => calls.serve(signal),
+      () => guarded.review(),
+      () => this.#follow(config),
+      () => this.#sweeper.sweep(isKept, signal),
+      () => unlessAborted(this.#probe.poll(), signal),
+      async () => void (await this.#local.inventory()),
+      () => this.#deps.replicas.prune(),
+    ])
+  }
+
+  get isBusy(): boolean {
+    return this.#sweeper.hasWork
+  }
+
+  get offers(): readonly Offer[] {
+    return [this.#deps.members.offer]
+  }
+
+  get nativeRequests(): number {
+    return this.#deps.engine.nativeRequests
+  }
+
+  get views(): readonly VolumeView[] {
+    return [...this.#stewards.values()].flatMap(({ view }) => view ?? [])
+  }
+
+  /** What keeps this node from serving until a person helps. */
+  get trouble(): string | undefined {
+    const full = this.views.find(({ waitsFor }) => waitsFor === 'full')
+    return full && `${full.name}: ${full.message}`
+  }
+
+  get faults(): readonly Fault[] {
+    const { folder } = this.#deps
+    const stewards = [...this.#stewards.values()]
+    const troubles = stewards.map((one) => ({ name: one.volume.name, trouble: one.ownTrouble }))
+    const trouble = this.#diskTrouble
+    const [unreadable] = this.#local.unreadable
+    return [
+      ...(trouble ? [diskFault(trouble, folder)] : []),
+      ...(unreadable
+        ? [unreadableFault(join(copiesFolderOf(folder), unreadable[0]), unreadable[1])]
+        : []),
+      ...replicaFaults(troubles, folder),
+    ]
+  }
+
+  async refresh(): Promise<void> {
+    const volumes = [...this.#stewards.values()].flatMap(({ recorded }) => recorded ?? [])
+    await this.#deps.replicas.refresh(volumes, this.#stop.signal)
+  }
+
+  get statusFields(): { readonly volumes?: string } {
+    const { views } = this
+    if (views.length === 0) return {}
+    const ill = views.filter(({ state }) => state !== 'healthy')
+    const first = ill.find(({ state }) => state !== 'degraded') ?? ill[0]
+    const why = first ? `; ${first.name}: ${first.message}` : ''
+    return { volumes: `${views.length - ill.length} of ${views.length} healthy${why}` }
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    const { holdings, engine, definitions } = this.#deps
+    this.#stop.abort(new StorageClosedError())
+    await this.#running
+    await Promise.all([...this.#stewards.values()].map((steward) => steward.stop()))
+    await holdings[Symbol.asyncDispose]()
+    await engine.stop()
+    await definitions[Symbol.asyncDispose]()
+  }
+
+  async #follow(config: VolumesConfig): Promise<void> {
+    const { all } = this.#deps.definitions
+    for (const volume of all) {
+      const steward = this.#stewards.get(volume.id)
+      if (steward) steward.volume = volume
+      else this.#stewards.set(volume.id, new Reconciler(this.#deps, config, volume))
+      const missed = this.#missedEarly.get(volume.id)
+      if (missed !== undefined) this.#stewards.get(volume.id)?.noteMissing(missed)
+      this.#missedEarly.delete(volume.id)
+    }
+    for (const [id, steward] of this.#stewards) {
+      if (all.some((volume) => volume.id === id)) continue
+      this.#stewards.delete(id)
+      await steward.stop()
+    }
+  }
+
+  get #diskTrouble(): DiskTrouble | undefined {
+    return this.#local.isHung ? 'hung' : this.#probe.trouble
+  }
+
+  /** A full disk still serves its replicas. */
+  get #isDiskUsable(): boolean {
+    return (this.#diskTrouble ?? 'full') === 'full'
+  }
+
+  #mayUse(node: NodeId, id: string): boolean {
+    const { definitions, members } = this.#deps
+    return members.usersOf(definitions.all.find((volume) => volume.id === id)).includes(node)
+  }
+
+  async #answer(from: NodeId, question: Question, signal: AbortSignal): Promise<Answer> {
+    const { holdings, members } = this.#deps
+    if (!this.#isDiskUsable && ['inventory', 'copy', 'room'].includes(question.type))
+      throw new Error(`the disk for volumes is ${this.#diskTrouble}`)
+    switch (question.type) {
+      case 'figures':
+        return {
+          ...(await members.ownFigures()),
+          ...(!this.#isDiskUsable && { takesCopies: false }),
+        }
+      case 'inventory':
+        return await this.#local.inventory()
+      case 'room':
+        return {
+          freeBytes: (await members.ownFigures()).freeBytes,
+          unwrittenBytes: await this.#local.unwrittenBytes(),
+        }
+      case 'copy':
+        return await this.#local.describe(question.name)
+      case 'use':
+        return holdings.useOf(question.id)
+      case 'give-way':
+        if (this.#mayUse(from, question.id)) await holdings.giveWay(question.id)
+        return holdings.useOf(question.id)
+      case 'errand':
+        if (!members.authorities.includes(from)) throw new Error('only full nodes change volumes')
+        return await holdings.perform(question.id, question.errand, signal)
+    }
+  }
+}

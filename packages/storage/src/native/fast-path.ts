@@ -1,0 +1,193 @@
+import { randomInt } from 'node:crypto'
+import type { Duplex } from 'node:stream'
+import type { FencingLease, NodeId } from '@mycelium/interface'
+import type { NbdTransmission } from '@mycelium/nbd'
+import { Alarm } from '../alarm.ts'
+import { LOAN_MIN, LOG_BYTES_MAX, PIECE_BYTES } from '../constants.ts'
+import type { Account } from '../core/delegation.ts'
+import type { Change } from '../core/messages.ts'
+import type { Mandate } from '../core/owner-state.ts'
+import { copyName } from '../data-path.ts'
+import type { Deputy, OwnerDriver } from '../owner-driver.ts'
+import type { NativeAccount } from './addon.ts'
+import { ClientStream } from './client-stream.ts'
+import { OwnerLane, type OwnerLaneDeps } from './owner-lane.ts'
+
+interface NativeDeputyDeps extends OwnerLaneDeps {
+  readonly driver: OwnerDriver
+  readonly lease: FencingLease
+}
+
+interface NativeDeputyInit {
+  readonly self: NodeId
+  readonly slowMs: number
+  readonly blockKey: Uint8Array | undefined
+}
+
+/** Between two looks at the lease and at the slowest copy. */
+const POLL_INTERVAL_MS = 100
+/** Of `slowMs`. Requests wait no longer for a mandate, or on a lane: channels have other ways. */
+const PATIENCE = 1 / 4
+/** From one try to the next, in times that it took: mandates that keep ending cost little. */
+const SPACING = 10
+
+/** The thread before the NBD server of one attachment. It asks for a mandate when it is busy. */
+export class NativeFastPath implements Deputy {
+  readonly #deps: NativeDeputyDeps
+  readonly #init: NativeDeputyInit
+  readonly #front: number
+  readonly #lanes = new Map<NodeId, OwnerLane>()
+  readonly #alarm: Alarm
+  /** Requests are held. `asking`: those before are answered, and the owner was asked. */
+  #try: { readonly since: number; asking?: AbortController } | undefined
+  #mandate: Mandate | undefined
+  #notBefore = -Infinity
+
+  constructor(deps: NativeDeputyDeps, init: NativeDeputyInit) {
+    const { thread, clock, lease } = deps
+    this.#deps = deps
+    this.#init = init
+    this.#alarm = new Alarm(clock, () => (this.#mandate ? this.#extend() : this.#giveUp()))
+    this.#front = thread.add(
+      (name) => thread.loop.addFront(name),
+      () => this.#look(),
+    )
+    lease.lost.addEventListener('abort', this.#fence)
+  }
+
+  interpose(transmission: NbdTransmission): Duplex {
+    return new ClientStream(this.#deps.thread, this.#front, transmission)
+  }
+
+  /** Takes no more mandates: all requests are passed on, until their connections end. */
+  resign(): void {
+    this.#giveUp()
+    if (this.#mandate) this.#deps.driver.recall()
+    this.#notBefore = Infinity
+    this.#deps.lease.lost.removeEventListener('abort', this.#fence)
+    for (const lane of this.#lanes.values()) lane.close()
+  }
+
+  /** After the last connection. */
+  close(): void {
+    this.resign()
+    this.#deps.thread.remove(this.#front)
+  }
+
+  serve(mandate: Mandate): boolean {
+    const { thread } = this.#deps
+    const { loan, nodes, sizeBytes } = mandate
+    this.#endTry()
+    this.#mandate = mandate
+    const keepers = this.#keepersOf(nodes, loan)
+    if (!keepers?.every((name) => thread.has(name))) return false
+    thread.loop.serve(this.#front, {
+      loan,
+      keepers,
+      sizeBytes,
+      pieceBytes: PIECE_BYTES,
+      logBytesMax: LOG_BYTES_MAX,
+      untilMs: this.#untilMs(),
+      key: this.#init.blockKey ?? new Uint8Array(),
+    })
+    this.#alarm.set(this.#deps.clock.now() + POLL_INTERVAL_MS)
+    return true
+  }
+
+  recall(): Account {
+    const { loop } = this.#deps.thread
+    const nodes = this.#mandate?.nodes ?? []
+    const found = loop.recall(this.#front)
+    loop.trim()
+    this.#mandate = undefined
+    this.#alarm.set(undefined)
+    if (found === undefined) return { changes: [], regions: [], copies: [] }
+    for (const [at, node] of nodes.entries()) {
+      this.#lanes.get(node)?.dropIfStalled(found.copies[at]?.waitedMs ?? 0)
+    }
+    return { ...found, changes: changesIn(found) }
+  }
+
+  readonly #fence = (): void => this.#deps.driver.endIfFenced()
+
+  get #patienceMs(): number {
+    return PATIENCE * this.#init.slowMs
+  }
+
+  #look(): void {
+    const { thread, driver, clock } = this.#deps
+    const state = thread.loop.stateOf(this.#front)
+    if (this.#mandate) {
+      if (state !== 'serving') driver.recall()
+    } else if (this.#try) {
+      if (state === 'drained' && !this.#try.asking)
+        void this.#ask((this.#try.asking = new AbortController()))
+    } else if (state === 'busy' && clock.now() >= this.#notBefore) {
+      const nodes = driver.steadyNodes
+      if (nodes === undefined || this.#keepersOf(nodes, 0) === undefined) return
+      this.#try = { since: clock.now() }
+      this.#alarm.set(clock.now() + this.#patienceMs)
+      thread.loop.hold(this.#front)
+    }
+  }
+
+  /** None unless all lanes are open and idle. */
+  #keepersOf(nodes: readonly NodeId[], loan: number): number[] | undefined {
+    for (const [node, lane] of this.#lanes) {
+      if (!nodes.includes(node) && this.#lanes.delete(node)) lane.close()
+    }
+    const copy = copyName(this.#deps.driver.id, this.#deps.driver.record)
+    const names = nodes.map((node) => {
+      if (node === this.#init.self) return loan
+      if (!this.#lanes.has(node))
+        this.#lanes.set(
+          node,
+          new OwnerLane(this.#deps, { node, copy, patienceMs: this.#patienceMs }),
+        )
+      return this.#lanes.get(node)?.want()
+    })
+    return names.every((name) => name !== undefined) ? names : undefined
+  }
+
+  async #ask(asking: AbortController): Promise<void> {
+    const loan = LOAN_MIN + randomInt(LOAN_MIN - 1)
+    // If the owner has ended, the requests that are held learn it from the NBD server.
+    await this.#deps.driver.lend(this, loan, asking.signal).catch(() => {})
+    if (this.#try?.asking === asking) this.#giveUp()
+  }
+
+  #giveUp(): void {
+    if (this.#try === undefined) return
+    const { asking } = this.#try
+    this.#endTry()
+    asking?.abort()
+    this.recall()
+  }
+
+  #endTry(): void {
+    const now = this.#deps.clock.now()
+    const tookMs = now - (this.#try?.since ?? now)
+    this.#notBefore = now + Math.min(SPACING * tookMs, this.#init.slowMs)
+    this.#try = undefined
+  }
+
+  #extend(): void {
+    const { thread, driver, clock } = this.#deps
+    if (thread.loop.extend(this.#front, this.#untilMs()) >= this.#patienceMs) driver.recall()
+    else this.#alarm.set(clock.now() + POLL_INTERVAL_MS)
+  }
+
+  /** The thread's clock is read first: a pause between the two makes the time shorter. */
+  #untilMs(): number {
+    const { thread, lease, clock } = this.#deps
+    return thread.loop.now() + lease.validUntil - clock.now()
+  }
+}
+
+function changesIn({ offsets, lengths, bytes }: NativeAccount): Change[] {
+  let end = 0
+  return offsets.map((offset, at) => {
+    const length = lengths[at] ?? 0
+    return { type: 'write', offset, length, bytes: bytes.subarray(end, (end += length)) }
+  })
+}

@@ -1,0 +1,43 @@
+import type { NodeId } from '@mycelium/interface'
+import { expect, onTestFinished, test } from 'vitest'
+import { PeerRpc } from '../../src/component/peer-rpc.ts'
+import type { VolumeDefinition } from '../../src/component/definition.ts'
+import { LeaseHolderClient } from '../../src/component/lease-holder-client.ts'
+import { OpenVolumes } from '../../src/component/open-volumes.ts'
+import { createSystemClock } from '@mycelium/interface/system'
+import { A, B, C, ID, MIB, Network } from '../storage-kit.ts'
+
+function partsOn(
+  network: Network,
+  self: NodeId,
+  signal: AbortSignal,
+): { holdings: OpenVolumes; holders: LeaseHolderClient } {
+  const node = { ...network.nodes.get(self)!, self, clock: createSystemClock() }
+  const holdings = new OpenVolumes({ ...node, logger: { log: () => {} } })
+  onTestFinished(() => holdings[Symbol.asyncDispose]())
+  const calls = new PeerRpc({
+    ...node,
+    answer: () => holdings.giveWay(ID).then(() => holdings.useOf(ID)),
+  })
+  void calls.serve(signal) // ends with the channels
+  const definitions = { change: () => Promise.resolve() }
+  return { holdings, holders: new LeaseHolderClient({ ...node, calls, definitions }) }
+}
+
+test.for([A, B])(
+  'tending that would never end gives way to a user on %s',
+  async (on, { signal }) => {
+    const network = await Network.of([A, B])
+    onTestFinished(() => network[Symbol.asyncDispose]())
+    await network.engine(A).create(ID, { sizeBytes: MIB }, [A])
+    const steward = partsOn(network, A, signal)
+    const { holdings, holders } = on === A ? steward : partsOn(network, on, signal)
+    const tending = steward.holdings
+      .perform(ID, { type: 'move', nodes: [A, C] }, signal)
+      .catch(String)
+    await network.until('in-sync stale')
+    const volume = { id: ID, name: ID } as VolumeDefinition
+    await holdings.attach(volume, (until) => holders.acquire(volume, {}, until), { signal })
+    expect(await tending).toContain('a user wants the volume')
+  },
+)

@@ -1,0 +1,230 @@
+import type { NodeId } from '@mycelium/interface'
+import { createVirtualClock } from '@mycelium/simulator'
+import { expect, test } from 'vitest'
+import * as z from 'zod'
+import type { Errand, Question } from '../../src/component/peer-rpc.ts'
+import type { VolumeDefinition } from '../../src/component/definition.ts'
+import type { HandlersDeps } from '../../src/component/handlers.ts'
+import { ReplicaChecks, SILENT_MS } from '../../src/component/replica-checks.ts'
+import { VOLUMES_SHAPE } from '../../src/component/settings.ts'
+import { REFILLED_MS, Reconciler } from '../../src/component/reconciler.ts'
+import type { CopyState, VolumeRecord } from '../../src/core/record.ts'
+
+const NODES = [...'abc'] as NodeId[]
+const REPLACE_MS = 60_000
+const DAY_MS = 86_400_000
+const CONFIG = z.object(VOLUMES_SHAPE).parse({ volumeReplaceSeconds: REPLACE_MS / 1_000 })
+
+/** Takes the replicas as `a b:stale`. The `disk` of each is the name of its node. */
+function recordOf(text: string): VolumeRecord {
+  const copies = text.split(' ').map((word) => {
+    const [node, state = 'in-sync'] = word.split(':') as [NodeId, CopyState?]
+    return { node, state, isLeaving: false, disk: node, boot: 'boot' }
+  })
+  return { uid: '0'.repeat(32), sizeBytes: 4_096, continuity: 0, copiesMin: 1, copies }
+}
+
+/** The reconciler on node `a`, in a network of three whose answers a test can change. */
+class Scene implements AsyncDisposable {
+  readonly clock = createVirtualClock()
+  readonly away = new Set<string>()
+  readonly removed = new Set<string>()
+  readonly silent = new Set<string>()
+  /** These run an older release, which has no inventory. */
+  readonly older = new Set<string>()
+  readonly disks = new Map<string, string>(NODES.map((node) => [node, node]))
+  readonly asked: string[] = []
+  readonly jobs: { readonly plan: string; readonly signal: AbortSignal }[] = []
+  readonly warned: string[] = []
+  readonly replicas: ReplicaChecks
+  readonly steward: Reconciler
+  record: VolumeRecord
+  discards = 0
+  isFailing = false
+
+  constructor(record: string, wish: Partial<VolumeDefinition> = {}) {
+    const { clock } = this
+    this.record = recordOf(record)
+    const deps = {
+      self: 'a',
+      clock,
+      logger: {
+        log: (level: string, _: string, { why }: { why: string }) =>
+          level === 'warn' && this.warned.push(why),
+      },
+      calls: { ask: async (node: string, question: Question) => this.#answer(node, question) },
+      engine: { discardBrokenCopy: async () => void this.discards++ },
+      holdings: { useOf: () => ({ isUsed: false, dataPath: '' }) },
+      holders: {
+        standing: async () => ({ record: this.record, version: 1n }),
+        perform: (_: unknown, errand: Errand, signal: AbortSignal) => this.#perform(errand, signal),
+      },
+      members: this.#members(),
+    } as unknown as HandlersDeps
+    const volume = { name: 'web', id: 'web', copies: 2, dataClass: 'standard', on: [], allow: [] }
+    this.replicas = new ReplicaChecks(deps)
+    this.steward = new Reconciler({ ...deps, replicas: this.replicas }, CONFIG, {
+      ...volume,
+      createdAt: clock.unixMs(),
+      ...wish,
+    } as VolumeDefinition)
+  }
+
+  get state(): string {
+    return `${this.steward.view?.state}: ${this.steward.view?.message}`
+  }
+
+  /** Lets time pass, and returns all plans that were begun so far. */
+  async after(ms: number): Promise<string[]> {
+    await this.clock.advance(ms)
+    return this.jobs.map(({ plan }) => plan)
+  }
+
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.steward.stop()
+  }
+
+  #members(): object {
+    const isReached = (node: string): boolean => !this.away.has(node)
+    const presenceOf = (node: string): string =>
+      this.removed.has(node) ? 'removed' : isReached(node) ? 'reached' : 'away'
+    const figures = { nodeClass: 'sclerotium', takesCopies: true, zone: '', load: 0 }
+    return {
+      isReached,
+      isRemoved: (node: string) => this.removed.has(node),
+      authorities: NODES,
+      get serving() {
+        return NODES.filter(isReached)
+      },
+      trust: { scoreOf: () => 1, domainOf: (node: string) => node },
+      describe: (nodes: string[]) =>
+        nodes.map((node) => ({ ...figures, node, freeBytes: 2 ** 30, presence: presenceOf(node) })),
+      measure: async (nodes: object[]) => nodes,
+    }
+  }
+
+  #answer(node: string, { type }: Question): object {
+    this.asked.push(`${node} ${type}`)
+    if (this.silent.has(node) || (type === 'inventory' && this.older.has(node)))
+      throw new Error('no answer')
+    const disk = this.disks.get(node)
+    return type === 'inventory' ? { disks: disk ? [disk] : [] } : { disk }
+  }
+
+  /** A job runs until it is aborted, unless it fails. */
+  #perform(errand: Errand, signal: AbortSignal): Promise<never> {
+    this.jobs.push({ plan: errand.type === 'move' ? errand.nodes.join('') : errand.type, signal })
+    return new Promise((_, reject) => {
+      if (this.isFailing) reject(new Error('it failed'))
+      signal.addEventListener('abort', () => reject(new Error('it was aborted')))
+    })
+  }
+}
+
+test('leaves a healthy volume alone, and asks only for inventories', async () => {
+  await using scene = new Scene('a b')
+  expect(await scene.after(2 * REPLACE_MS)).toEqual([])
+  expect([scene.state, scene.warned]).toEqual(['healthy: 2 copies in sync', []])
+  expect(new Set(scene.asked)).toEqual(new Set(['a inventory', 'b inventory']))
+})
+
+test.for([
+  ['catches a stale replica up', 'a b:stale', {}, ['ab']],
+  ['adds a replica that is wanted', 'a b', { copies: 3 }, ['abc']],
+  ['drops a replica that is not wanted', 'a b c', {}, ['ab']],
+  ['scrubs when that is due', 'a b', { createdAt: 7 * DAY_MS }, ['scrub']],
+  ['leaves the work to a node with a replica in sync', 'a:stale b', {}, []],
+  ['leaves the volume of a VM to its user for longer', 'a b:stale', { belongsTo: 'VM' }, []],
+] as const)('%s', async ([, record, wish, plans]) => {
+  await using scene = new Scene(record, wish)
+  expect(await scene.after(8_000)).toEqual(plans)
+})
+
+test.for([false, true])('finds a missing replica within 10 s; older node: %s', async (isOlder) => {
+  await using scene = new Scene('a b')
+  if (isOlder) scene.older.add('b')
+  await scene.after(10_000)
+  expect(scene.state).toContain('healthy')
+  scene.disks.delete('b')
+  expect(await scene.after(10_000)).toEqual(['ab'])
+  expect(scene.state).toBe('degraded: 1 of 2 copies in sync: the replica on b is missing')
+  expect(scene.warned).toHaveLength(1)
+})
+
+test('does not call a replica missing that was moved since the record was read', async () => {
+  await using scene = new Scene('a b')
+  await scene.after(10_000)
+  scene.record = recordOf('a c')
+  scene.disks.delete('b')
+  expect([await scene.after(10_000), scene.warned]).toEqual([[], []])
+})
+
+test('does not trust a node that has come back before it has answered', async () => {
+  await using scene = new Scene('a b')
+  await scene.after(10_000)
+  scene.away.add('b')
+  await scene.after(1_000)
+  scene.away.clear()
+  expect(scene.state).toContain('degraded: 2 of 2 copies in sync: b has not confirmed')
+  await scene.after(1_000)
+  expect(scene.state).toContain('healthy')
+})
+
+test('does not trust an earlier answer when status asks for a fresh one', async () => {
+  await using scene = new Scene('a b')
+  await scene.after(10_500)
+  scene.silent.add('b')
+  await scene.replicas.refresh([scene.steward.recorded!], new AbortController().signal)
+  expect(scene.state).toContain('degraded')
+})
+
+test.for(['away', 'silent'] as const)('replaces a replica that stays %s', async (how) => {
+  await using scene = new Scene('a b')
+  scene[how].add('b')
+  expect(await scene.after(REPLACE_MS - 2_000)).toEqual([])
+  expect(scene.state).toContain('degraded: 1 of 2')
+  expect(await scene.after(SILENT_MS + 10_000)).toEqual(['ac'])
+})
+
+test('replaces the replica of a removed node at once', async () => {
+  await using scene = new Scene('a b')
+  scene.removed.add('b')
+  expect(await scene.after(8_000)).toEqual(['ac'])
+})
+
+test('aborts a job whose plan has become pointless', async () => {
+  await using scene = new Scene('a b:stale')
+  await scene.after(8_000)
+  scene.away.add('b')
+  expect(await scene.after(2_000)).toEqual(['ab'])
+  expect(scene.jobs[0]?.signal.aborted).toBe(true)
+})
+
+test('pauses after a job has failed', async () => {
+  await using scene = new Scene('a b:stale')
+  scene.isFailing = true
+  expect([await scene.after(4_000), await scene.after(5_000)]).toEqual([['ab'], ['ab', 'ab']])
+})
+
+test('begins nothing and keeps open files when no replica is left', async () => {
+  await using scene = new Scene('a b')
+  await scene.after(10_000)
+  scene.disks.clear()
+  await scene.after(2 * REPLACE_MS)
+  expect([scene.jobs, scene.discards, scene.steward.ownTrouble]).toEqual([[], 0, 'last'])
+  expect(scene.state).toMatch(/^unavailable: .* on a and b is missing.*volume delete web$/)
+})
+
+test('reports its own replica while it is missing, and for a while after the repair', async () => {
+  await using scene = new Scene('a b')
+  scene.disks.delete('a')
+  await scene.after(10_000)
+  expect([scene.steward.ownTrouble, scene.discards > 0]).toEqual(['missing', true])
+  scene.disks.set('a', 'new')
+  const [own, other] = scene.record.copies
+  scene.record = { ...scene.record, copies: [{ ...own!, disk: 'new' }, other!] }
+  await scene.after(REFILLED_MS - 10_000)
+  expect([scene.state, scene.steward.ownTrouble]).toEqual(['healthy: 2 copies in sync', 'refilled'])
+  await scene.after(20_000)
+  expect(scene.steward.ownTrouble).toBeUndefined()
+})

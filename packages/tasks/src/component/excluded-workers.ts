@@ -1,0 +1,51 @@
+import { join } from 'node:path'
+import { nodeId, type NodeContext, readStateFile, writeStateFile } from '@mycelium/component'
+import type { NodeId, UnixMs } from '@mycelium/interface'
+import * as z from 'zod'
+
+/** The workers that lied to this node. It outlives the component, which ends when it is idle. */
+export class ExcludedWorkers {
+  readonly until = new Map<NodeId, UnixMs>()
+  readonly #deps: NodeContext
+  readonly #path: string
+  #saved = '[]'
+  #saving = Promise.resolve()
+
+  constructor(deps: NodeContext) {
+    this.#deps = deps
+    this.#path = join(deps.folder, 'liars.json')
+  }
+
+  has(node: NodeId): boolean {
+    return (this.until.get(node) ?? 0) > this.#deps.clock.unixMs()
+  }
+
+  /** Never rejects: liars are found again. */
+  async load(): Promise<void> {
+    try {
+      const bytes = await readStateFile(this.#path)
+      if (bytes !== undefined) this.#saved = Buffer.from(bytes).toString()
+      const entries = z.array(z.tuple([nodeId, z.number()])).parse(JSON.parse(this.#saved))
+      for (const [node, until] of entries) this.until.set(node as NodeId, until)
+    } catch (error) {
+      this.#warn(error)
+    }
+  }
+
+  /** Never rejects: a full disk costs no result. */
+  async save(): Promise<void> {
+    this.#saving = this.#saving
+      .then(async () => {
+        const text = JSON.stringify([...this.until])
+        if (text !== this.#saved) await writeStateFile(this.#path, text)
+        this.#saved = text
+      })
+      .catch((error: unknown) => this.#warn(error))
+    await this.#saving
+  }
+
+  #warn(error: unknown): void {
+    const fields = { path: this.#path, error: String(error) }
+    this.#deps.logger.log('warn', 'the list of liars cannot be kept', fields)
+  }
+}

@@ -1,0 +1,85 @@
+import { setTimeout } from 'node:timers/promises'
+import { NotReadyError } from '@mycelium/component'
+import { type CommandContext, inOneLine, type NodeOptions, pathsOf } from '@mycelium/component/cli'
+import { carryOut, type CommandOptions, type CommandResult } from '../commands.ts'
+import { newVmLines } from '../../core/vm-lines.ts'
+
+/** Between two looks at what images are waited for. */
+const POLL_INTERVAL_MS = 500
+/** For a guest to boot and to answer: one that is emulated on a busy machine takes a minute. */
+const BOOT_MS_MAX = 120_000
+/** Of one question for it. */
+const WAIT_SECONDS = 10
+
+type Vm = CommandResult<'vm.create'>['vm']
+
+/** Has a VM made, and says meanwhile what is fetched for it. */
+export async function createVm(
+  input: CommandOptions<'vm.create'>,
+  options: NodeOptions,
+  context: CommandContext,
+): Promise<Vm> {
+  const { signal } = context
+  if ((input.survive ?? 'memory') !== 'memory' || input.encrypt || input.diskMebibytes) {
+    await checkDaemon(input, { paths: pathsOf(options), signal })
+  }
+  const made = new AbortController()
+  const telling = tellSteps(options, { ...context, signal: made.signal })
+  try {
+    return (await carryOut('vm.create', input, { paths: pathsOf(options), signal })).vm
+  } finally {
+    made.abort()
+    await telling
+  }
+}
+
+/** One of the first release would make another kind of VM, and not say so. */
+async function checkDaemon(
+  { name, image }: CommandOptions<'vm.create'>,
+  init: Parameters<typeof carryOut>[2],
+): Promise<void> {
+  const plan = await carryOut('vm.plan', { name, image, network: false, survive: 'disk' }, init)
+  if (plan.survive !== undefined) return
+  throw new NotReadyError('the daemon is older than this command, and knows no --survive disk', {
+    fix: 'start it again, so that it is of this version',
+  })
+}
+
+/** Never rejects: whether the images come is another's matter. */
+async function tellSteps(
+  options: NodeOptions,
+  { signal, progress }: CommandContext,
+): Promise<void> {
+  const told = new Set<string>()
+  try {
+    while (!signal.aborted) {
+      const { making = [] } = await carryOut('image.list', {}, { paths: pathsOf(options), signal })
+      for (const { name, step } of making) {
+        const line = `${name} is made here first: ${step}`
+        if (!told.has(line)) progress(line)
+        told.add(line)
+      }
+      await setTimeout(POLL_INTERVAL_MS, undefined, { signal })
+    }
+  } catch {
+    // The VM is made, or is not: that is told by whoever asked for it.
+  }
+}
+
+/** Waits until a new VM answers, as far as that is seen from here, and says what is true then. */
+export async function describeNewVm(
+  { name }: Vm,
+  options: NodeOptions,
+  { signal, progress, typed }: CommandContext,
+): Promise<readonly string[]> {
+  const endMs = performance.now() + BOOT_MS_MAX
+  progress(`${name} boots`)
+  for (;;) {
+    const input = { name, waitSeconds: WAIT_SECONDS }
+    const found = await carryOut('vm.reach', input, { paths: pathsOf(options), signal })
+    if (found.isSettled || performance.now() >= endMs)
+      return newVmLines(found).map((line) => typed(line))
+  }
+}
+
+export const warningLine = (warning: string): string => inOneLine(`warning: ${warning}`)

@@ -1,0 +1,140 @@
+import { hash } from 'node:crypto'
+import { NotReadyError } from '@mycelium/component'
+import { hasPasst } from '@mycelium/gateway'
+import type { NodeId } from '@mycelium/interface'
+import { AsyncDisposableStack } from '@mycelium/interface/disposal'
+import { Serial } from '@mycelium/interface/serial'
+import type { MirrorDeps } from '@mycelium/spores'
+import {
+  firstOf,
+  formatIpv4Interface,
+  type Ipv4Interface,
+  parseIpv4Interface,
+} from '../../core/ipv4.ts'
+import type { GatewayOffer } from '../../core/plan-vm-network.ts'
+import type { VmDefinition } from '../definition.ts'
+import { claimOf, freeNetworksHere } from '../dev-gateway.ts'
+import { FirstPlan } from '../lan/first-plan.ts'
+import { ServiceGateway, type ServiceGatewayDeps } from './service-gateway.ts'
+import { checkWay } from './uplink.ts'
+
+/** Of a network that nobody has chosen. VMs lie in its lower half, and gateways in the upper. */
+const PREFIX_LENGTH = 16
+const HALF = 2 ** 15
+/** After a gateway could not be opened: passt may be installed by then. */
+const RETRY_MS = 10_000
+
+export interface OwnGatewayDeps extends ServiceGatewayDeps, Omit<MirrorDeps, 'logger'> {
+  readonly self: NodeId
+}
+
+/** This node as a gateway: by its configuration, or by itself for VMs with `opensGateways`. */
+export class OwnGateway implements AsyncDisposable {
+  readonly #deps: OwnGatewayDeps
+  readonly #ends = new AsyncDisposableStack()
+  readonly #serial = new Serial()
+  readonly #listeners = new Set<(gateway: ServiceGateway) => void>()
+  #tryAt = 0
+  #problem = ''
+  gateway: ServiceGateway | undefined
+  firstPlan: FirstPlan | undefined
+
+  constructor(deps: OwnGatewayDeps) {
+    this.#deps = deps
+  }
+
+  /** Calls `listener` as soon as there is one. @returns takes that back */
+  whenOpen(listener: (gateway: ServiceGateway) => void): () => void {
+    if (this.gateway) listener(this.gateway)
+    else this.#listeners.add(listener)
+    return () => void this.#listeners.delete(listener)
+  }
+
+  /** Rejects as the constructor of {@link ServiceGateway} throws. */
+  async open(init: { readonly address: string; readonly isAutomatic?: boolean }): Promise<void> {
+    const gateway = this.#ends.use(
+      new ServiceGateway(this.#deps, { ...init, self: this.#deps.self }),
+    )
+    this.firstPlan = this.#ends.use(new FirstPlan(this.#deps))
+    await gateway.start()
+    this.gateway = gateway
+    for (const listener of this.#listeners) listener(gateway)
+  }
+
+  /** What {@link volunteer} would offer; it opens nothing. Throws as that rejects. */
+  plan(all: readonly VmDefinition[]): GatewayOffer {
+    if (this.gateway) return this.gateway.asOffered
+    checkWay()
+    const [network] = networksFor(all)
+    if (network === undefined) throw noNetwork()
+    const address = this.#addressIn(network)
+    return { node: this.#deps.self, address, isAutomatic: true, lacksPasst: !hasPasst() }
+  }
+
+  /** Becomes one, unless it is. Rejects `ERR_NODE_NOT_READY` with what to do. */
+  async volunteer(all: readonly VmDefinition[]): Promise<GatewayOffer> {
+    return await this.#serial.run(async () => {
+      for (const network of this.gateway || this.#ends.disposed ? [] : networksFor(all)) {
+        if (await this.#openIn(network)) break
+      }
+      if (this.gateway === undefined) throw noNetwork()
+      return this.gateway.asOffered
+    })
+  }
+
+  /** @returns false: another node of this machine has that network */
+  async #openIn(network: Ipv4Interface): Promise<boolean> {
+    // Under the name of a dev network's, which may want the same.
+    const release = await claimOf(
+      formatIpv4Interface({ host: firstOf(network) + 1, prefixLength: 24 }),
+    )
+    if (release === undefined) return false
+    await using claim = new AsyncDisposableStack()
+    claim.defer(release)
+    await this.open({ address: formatIpv4Interface(this.#addressIn(network)), isAutomatic: true })
+    this.#ends.use(claim.move())
+    return true
+  }
+
+  /** @param offers - of all who are reached and lead to VMs */
+  look(all: readonly VmDefinition[], offers: readonly GatewayOffer[]): void {
+    const { clock, logger, self } = this.#deps
+    if (this.firstPlan?.isAwaited() === false) this.gateway?.serve(all, offers)
+    if (this.gateway || clock.now() < this.#tryAt) return
+    const ours = all.filter(
+      ({ opensGateways, hosts, gateways }) =>
+        opensGateways && [...hosts, ...gateways].includes(self),
+    )
+    if (ours.length === 0) return
+    this.#tryAt = clock.now() + RETRY_MS
+    this.volunteer(ours).catch((error: unknown) => {
+      const why = (error as Error).message
+      if (why !== this.#problem) logger.log('warn', 'leads to no VMs', { why })
+      this.#problem = why
+    })
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    await this.#serial.run(() => this.#ends.disposeAsync())
+  }
+
+  /** The same after each start, with nobody to ask. */
+  #addressIn(network: Ipv4Interface): Ipv4Interface {
+    const index = hash('sha256', this.#deps.self, 'buffer').readUInt32BE() % (HALF - 1)
+    return { host: firstOf(network) + HALF + index, prefixLength: PREFIX_LENGTH }
+  }
+}
+
+/** That of the VMs which have one, or those that are free. */
+function networksFor(all: readonly VmDefinition[]): readonly Ipv4Interface[] {
+  const used = parseIpv4Interface(
+    all.find(({ opensGateways }) => opensGateways)?.network?.address ?? '',
+  )
+  return used ? [used] : freeNetworksHere(PREFIX_LENGTH)
+}
+
+function noNetwork(): NotReadyError {
+  return new NotReadyError('the network for VMs is in use on this machine', {
+    fix: 'choose one with mycelium up --gateway 10.77.0.1/24',
+  })
+}

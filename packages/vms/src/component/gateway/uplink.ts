@@ -1,0 +1,91 @@
+/** What lies between a gateway and its machine. */
+import { networkInterfaces } from 'node:os'
+import { ConflictError, NotReadyError } from '@mycelium/component'
+import {
+  hasPasst,
+  openPasst,
+  openTap,
+  type PasstWay,
+  type Segment,
+  type StandInSegment,
+  TapError,
+  type WayOutInit,
+  withNames,
+  withStandIn,
+} from '@mycelium/gateway'
+import type { Clock, Logger } from '@mycelium/interface'
+import { isOverlapping, parseIpv4Interface } from '../../core/ipv4.ts'
+import { hostOf, macOf } from '../definition.ts'
+import { OptionalPasst } from './optional-passt.ts'
+
+export interface Uplink {
+  readonly segment: StandInSegment
+  /** In place of an interface. */
+  readonly passt?: PasstWay
+  /** Beside an interface, to the world. */
+  readonly wayOut?: OptionalPasst
+}
+
+/**
+ * Packets for others would go to the VMs.
+ *
+ * @throws {ConflictError} this machine has an interface in that network
+ */
+export function checkApart(text: string): void {
+  const address = parseIpv4Interface(text)
+  for (const [name, addresses = []] of Object.entries(networkInterfaces())) {
+    for (const { cidr } of addresses) {
+      const other = parseIpv4Interface(cidr ?? '')
+      if (!address || !other || !isOverlapping(address, other)) continue
+      throw new ConflictError(
+        `the gateway's network ${text} is also that of ${name}, ${cidr}: take another`,
+      )
+    }
+  }
+}
+
+/**
+ * Whether this machine could have a way to VMs.
+ *
+ * @throws {NotReadyError} it gives neither an interface nor ports; `fix` says what to do
+ */
+export function checkWay(): void {
+  try {
+    openTap().close()
+  } catch (error) {
+    if (!(error instanceof TapError)) throw error
+    if (!hasPasst()) throw noWay(error)
+  }
+}
+
+function noWay(cause: TapError): NotReadyError {
+  const fix = `${cause.fix}, or install passt: sudo apt-get install passt`
+  return new NotReadyError(`there is no way from here to VMs: ${cause.reason}`, { fix, cause })
+}
+
+/**
+ * An interface of this machine, or where the system gives none ports of it.
+ *
+ * @throws {NotReadyError} neither can be had
+ */
+export function openUplink(
+  deps: { readonly clock: Clock; readonly logger: Logger },
+  init: WayOutInit,
+): Uplink {
+  const { address } = init
+  const answering = (segment: Segment, mac: string): StandInSegment =>
+    withNames(withStandIn(segment, mac), { mac, address: hostOf(address) })
+  try {
+    const tap = openTap({ address })
+    const [{ mac } = { mac: '' }] = networkInterfaces()[tap.name] ?? []
+    const wayOut = new OptionalPasst(deps, tap, { ...init, mac })
+    return { segment: answering(wayOut, mac), wayOut }
+  } catch (error) {
+    if (!(error instanceof TapError)) throw error
+    if (!hasPasst()) throw noWay(error)
+    const mac = macOf(hostOf(address))
+    const passt = openPasst(deps, { address, mac })
+    deps.logger.log('info', 'VMs are reached by ports of this machine', { why: error.message })
+    return { segment: answering(passt, mac), passt }
+  }
+}

@@ -1,0 +1,78 @@
+/** How a VM becomes another and keeps its disk. */
+import { ConflictError, NotReadyError, UsageError } from '@mycelium/component'
+import type { AbortOptions } from '@mycelium/interface'
+import type { CommandInput, CommandResult } from '../commands.ts'
+import { describeLack, hasRoom } from '../../core/plan-vm-hosts.ts'
+import { checkPrivate, isAppliance, type VmDefinition } from '../definition.ts'
+import { definitionOf, describeNow, startAgain, stoppedOn } from './lifecycle.ts'
+import type { VmManager } from '../vm-manager.ts'
+
+/** What a guest finds only when it boots. */
+type Shape = Pick<VmDefinition, 'memoryMebibytes' | 'cpus' | 'image'>
+
+export async function vmChange(
+  vms: VmManager,
+  input: CommandInput<'vm.change'>,
+  options: AbortOptions,
+): Promise<CommandResult<'vm.change'>> {
+  const { name, ports, memoryMebibytes, cpus, renewSystem } = input
+  const before = await definitionOf(vms, name)
+  // Hosts of the others may be of a version that would go on with what it was.
+  if (!isAppliance(before)) throw new UsageError(`${name} cannot be changed: make another VM`)
+  checkPrivate(before, ports ?? [])
+  if (renewSystem && !before.hasSystemDisk) throw new UsageError(`${name} has no system disk`)
+  const system = renewSystem
+    ? await vms.images.findSystem(before.image.name, { ...options, renew: true })
+    : undefined
+  const wish: Partial<Shape> = {
+    ...(memoryMebibytes && { memoryMebibytes }),
+    ...(cpus && { cpus }),
+    ...(system && { image: system.ref }),
+  }
+  if (isReshaped(before, wish)) await checkHosts(vms, before, wish)
+  const { active } = await vms.leases.view(name)
+  // One write says all, so that the hosts finish it if this daemon does not.
+  const change = (now: VmDefinition): VmDefinition | undefined => {
+    if (now.id !== before.id) throw new ConflictError(`${name} is another VM since a moment ago`)
+    if (!isReshaped(now, wish)) return ports && { ...now, ports }
+    const changed = { ...now, ...wish, ports: ports ?? now.ports, shape: (now.shape ?? 0) + 1 }
+    return now.isStopped ? changed : { ...stoppedOn(changed, active), startsAgain: true }
+  }
+  const { startsAgain = false, shape = 0 } = await vms.definitions.change(name, change, options)
+  if (startsAgain) {
+    const isDone = (now = vms.definitions.get(name)): boolean =>
+      (now?.shape ?? 0) >= shape && !now?.startsAgain
+    // A host may be the first to boot it again.
+    await vms.leases.until(name, (now) => now.active === undefined || isDone(), options)
+    await startAgain(vms, name, options)
+  }
+  return { vm: await describeNow(vms, await definitionOf(vms, name)), isRestarted: startsAgain }
+}
+
+function isReshaped(vm: Shape, wish: Partial<Shape>): boolean {
+  const { memoryMebibytes, cpus, image } = { ...vm, ...wish }
+  return (
+    memoryMebibytes !== vm.memoryMebibytes || cpus !== vm.cpus || image.digest !== vm.image.digest
+  )
+}
+
+/** Before it is stopped: they have its disk, so all of them must be able to go on with it. */
+async function checkHosts(
+  vms: VmManager,
+  before: VmDefinition,
+  wish: Partial<Shape>,
+): Promise<void> {
+  const vm = { ...before, ...wish }
+  if (!vm.disk && !vm.volume)
+    throw new UsageError(`${vm.name} has no disk to keep: make another VM`)
+  const candidates = (await vms.placement.candidates(vm)).filter(({ node }) =>
+    vm.hosts.includes(node),
+  )
+  for (const { node, unfit } of candidates) {
+    if (unfit !== undefined) throw new NotReadyError(`${vm.name} cannot run on ${node}: ${unfit}`)
+  }
+  if (vm.memoryMebibytes <= before.memoryMebibytes) return
+  const { active = vm.hosts[0] } = await vms.leases.view(vm.name)
+  if (candidates.every((one) => hasRoom(one, vm, one.node === active ? 'active' : 'backup'))) return
+  throw new NotReadyError(describeLack({ ...vm, candidates }), { fix: 'choose a smaller --memory' })
+}

@@ -1,0 +1,215 @@
+/** How a new VM is planned and made. */
+import { randomBytes } from 'node:crypto'
+import { ConflictError, NotReadyError, UsageError } from '@mycelium/component'
+import { hostArchitecture } from '@mycelium/images'
+import type { AbortOptions, NodeId } from '@mycelium/interface'
+import type { CommandInput, CommandResult } from '../commands.ts'
+import { describeMissingPasst } from '../../core/missing-passt.ts'
+import { describeLack, whyNotNew } from '../../core/plan-vm-hosts.ts'
+import { planVmNetwork, type VmNetworkPlan } from '../../core/plan-vm-network.ts'
+import { checkPrivate, hostOf, macOf, versionOf, type VmDefinition } from '../definition.ts'
+import { unableOf } from '../describe.ts'
+import { planPlatform, type PlatformPlan } from '../fit-hosts.ts'
+import { checkKernelArguments } from '../host-setup.ts'
+import { hashCostOf, hostWarnings } from '../host-warnings.ts'
+import type { FoundImage } from '../images/image-manager.ts'
+import { portsOf } from '../images/made-images.ts'
+import { checkHolding, definitionOf, describeNow, vmStart } from './lifecycle.ts'
+import type { VmManager } from '../vm-manager.ts'
+import { checkSurvival, planSurvival } from '../volume/plan-survival.ts'
+
+export async function vmCreate(
+  vms: VmManager,
+  input: CommandInput<'vm.create'>,
+  options: AbortOptions,
+): Promise<CommandResult<'vm.create'>> {
+  const { definitions } = vms
+  const { name, image: imageName, memoryMebibytes, cpus, backups, unprotected } = input
+  const { ttlMs, pacing, sendMbitMax, apartFrom } = input
+  checkSurvival(input)
+  checkPrivate(input, input.ports ?? [])
+  checkHolding(unprotected, backups)
+  if (await definitions.find(name)) throw new ConflictError(`there is a VM ${name} already`)
+  if (input.network) await networkFor(vms, input, options)
+  const found = await vms.images[input.systemDisk ? 'findSystem' : 'find'](imageName, options)
+  checkMemory(input, found)
+  const { ref: image, diskBytes } = found
+  const { platform, hosts } = await platformFor(vms, input, options)
+  // Only now: while an image is made, another VM may take an address.
+  const way = input.network ? await networkFor(vms, input, { ...options, opens: true }) : undefined
+  const { view } = await vms.leases.view(name)
+  const kind = { ...planSurvival(input, diskBytes), ...applianceOf(input), ...platform }
+  const definition: VmDefinition = {
+    ...kind,
+    version: versionOf(kind),
+    ...(way?.opensGateways && { opensGateways: true }),
+    name,
+    id: randomBytes(8).toString('hex'),
+    image,
+    memoryMebibytes,
+    ...(input.accelerator && { keepsAccelerator: true }),
+    cpus,
+    restart: input.restart,
+    backups,
+    unprotected,
+    hosts: [...hosts],
+    gateways: [...(way?.gateways ?? [])],
+    ...(way && {
+      network: { mac: macOf(hostOf(way.address)), address: way.address, router: way.router },
+    }),
+    ports:
+      input.ports ??
+      (input.privatePorts ? [] : portsOf(imageName)).map((port) => ({ own: port, guest: port })),
+    ttlMs,
+    apartFrom,
+    ...(pacing && { pacing }),
+    ...(sendMbitMax !== undefined && { sendMbitMax }),
+    isNew: true,
+    bootEpoch: String(view.epoch),
+  }
+  checkKernelArguments(definition, found)
+  await definitions.create(definition, options)
+  if (!definition.volume) return { vm: await describeNow(vms, definition, { view }) }
+  await vms.volumes.prepareNew(definition, options)
+  return await vmStart(vms, definition, options)
+}
+
+function applianceOf(input: CommandInput<'vm.create'>): Partial<VmDefinition> {
+  const { systemDisk, belongsTo, bootFiles, privatePorts, shutdownSeconds } = input
+  return {
+    ...(systemDisk && { hasSystemDisk: true }),
+    ...(belongsTo && { belongsTo }),
+    ...(bootFiles && { bootFiles }),
+    ...(privatePorts && { privatePorts }),
+    ...(shutdownSeconds && { shutdownSeconds }),
+  }
+}
+
+/** What `vm.create` would refuse, all of it, without making anything. */
+export async function vmPlan(
+  vms: VmManager,
+  input: CommandInput<'vm.plan'>,
+  options: AbortOptions,
+): Promise<CommandResult<'vm.plan'>> {
+  const lacks: string[] = []
+  const note = (error: unknown): void => {
+    const isRefusal = [NotReadyError, UsageError, ConflictError].some((one) => error instanceof one)
+    if (!isRefusal) throw error
+    lacks.push((error as Error).message)
+  }
+  await vms.images
+    .findMade(input.image, input)
+    .then((found) => {
+      checkSurvival(input)
+      checkPrivate(input, input.ports ?? [])
+      if (found === undefined) return
+      checkMemory(input, found)
+      planSurvival(input, found.diskBytes)
+    })
+    .catch(note)
+  const plan = await platformFor(vms, input, options).catch(note)
+  const hosts = [...(plan?.hosts ?? [])]
+  const way = input.network ? await networkFor(vms, input, options).catch(note) : undefined
+  const { noWayOut } = way ?? {}
+  const unable = unableOf({ ...input, hosts }, plan?.candidates ?? [])
+  return {
+    hosts,
+    lacks,
+    unable,
+    noWayOut,
+    ...(plan && costsOf(input, plan)),
+    ...(input.survive && { survive: input.survive }),
+  }
+}
+
+function costsOf(
+  input: CommandInput<'vm.plan'>,
+  { platform, hosts, candidates }: PlatformPlan,
+): Pick<CommandResult<'vm.plan'>, 'warnings' | 'hashPauseMs'> {
+  const keepsAccelerator = input.accelerator !== undefined
+  const vm = { ...input, ...platform, keepsAccelerator, hosts: [...hosts] }
+  const cost = hashCostOf(vm, candidates)
+  return { ...hostWarnings(vm, candidates), ...(cost && { hashPauseMs: cost.pauseMs }) }
+}
+
+/** What the files of a guest leave its program, at least, where nobody knows what it needs. */
+const SPARE_MEBIBYTES = 8
+const MEMORY_STEP_MEBIBYTES = 16
+
+/** @throws {UsageError} a guest would find half of its files */
+function checkMemory(
+  { image, memoryMebibytes }: CommandInput<'vm.create'>,
+  { memoryMebibytesMin }: FoundImage,
+): void {
+  if (memoryMebibytes >= memoryMebibytesMin) return
+  const steps = Math.ceil((memoryMebibytesMin + SPARE_MEBIBYTES) / MEMORY_STEP_MEBIBYTES)
+  const enough = steps * MEMORY_STEP_MEBIBYTES
+  throw new UsageError(
+    `the files of ${image} lie in its VM's memory and need ${enough} MiB of it, not ` +
+      `${memoryMebibytes}: --memory ${enough}, or import it with --disk`,
+  )
+}
+
+/** What a new VM finds, and who hosts it. Rejects `ERR_NODE_NOT_READY` if too few can. */
+async function platformFor(
+  vms: VmManager,
+  input: CommandInput<'vm.create'>,
+  options: AbortOptions,
+): Promise<PlatformPlan> {
+  const { name, apartFrom, backups, memoryMebibytes, survive, cpus, accelerator } = input
+  for (const other of apartFrom) await definitionOf(vms, other)
+  const known = await vms.findHosts({ name, apartFrom }, options)
+  if (known.length === 0) {
+    throw new NotReadyError('no node that is reached can host VMs', {
+      fix: 'install QEMU on some: sudo apt-get install qemu-system-x86 passt',
+    })
+  }
+  const request = { hosts: [], backups, memoryMebibytes, survive, lost: new Set<NodeId>() }
+  const namesGic = vms.placement.isReadByAll(5)
+  const wishes = { architecture: hostArchitecture(), accelerator, cpus, namesGic }
+  const plan = planPlatform(known, wishes, request)
+  const fit = plan?.candidates.filter((one) => whyNotNew(one) === undefined) ?? []
+  if (plan === undefined || fit.length === 0) {
+    const reasons = plan?.candidates.map((one) => `${one.node}: ${whyNotNew(one)}`) ?? ['no KVM']
+    throw new NotReadyError(`no node can run it (${reasons.join('; ')})`)
+  }
+  if (plan.hosts.length >= Math.min(backups + 1, fit.length)) return plan
+  throw new NotReadyError(describeLack({ ...request, candidates: fit }), {
+    fix: 'choose a smaller --memory or fewer --backups, or delete VMs',
+  })
+}
+
+/** For a VM that daemons must reach this node becomes a gateway, if `opens` and none is there. */
+async function networkFor(
+  vms: VmManager,
+  { address: wanted, privatePorts }: CommandInput<'vm.create'>,
+  { opens = false, ...options }: AbortOptions & { readonly opens?: boolean },
+): Promise<VmNetworkPlan & { readonly opensGateways: boolean; readonly noWayOut?: string }> {
+  const leading = privatePorts && !opens ? vms.gateways : await vms.findGateways(options)
+  const gateways = leading.filter(({ isOld }) => !isOld)
+  if (gateways.length === 0 && privatePorts) {
+    const { own, definitions } = vms
+    gateways.push(opens ? await own.volunteer(definitions.all) : own.plan(definitions.all))
+  }
+  if (gateways.length === 0 && leading.length > 0) {
+    const nodes = leading.map(({ node }) => node).join(', ')
+    throw new NotReadyError(`no node leads to new VMs: ${nodes} must be updated`)
+  }
+  if (gateways.length === 0) {
+    throw new NotReadyError('no node that is reached leads to VMs', {
+      fix: 'start one with mycelium up --gateway 10.77.0.1/24, or make the VM with --no-network',
+    })
+  }
+  const taken = vms.definitions.all.flatMap(({ network }) =>
+    network ? hostOf(network.address) : [],
+  )
+  const plan = planVmNetwork({ gateways, taken, ...(wanted !== undefined && { wanted }) })
+  if (!('problem' in plan)) {
+    const opensGateways = gateways.some(
+      ({ node, isAutomatic }) => isAutomatic && plan.gateways.includes(node),
+    )
+    const missing = privatePorts && describeMissingPasst(plan.gateways, gateways)
+    return { ...plan, opensGateways, ...missing }
+  }
+  throw plan.isTaken ? new ConflictError(plan.problem) : new UsageError(plan.problem)
+}

@@ -1,0 +1,302 @@
+/** What `vm` commands do, on a node that runs. */
+import { randomBytes } from 'node:crypto'
+import { ConflictError, NotReadyError, UsageError } from '@mycelium/component'
+import type { AbortOptions, NodeId } from '@mycelium/interface'
+import type { CommandInput, CommandResult } from '../commands.ts'
+import { describeLack, hasRoom, whyNotNew } from '../../core/plan-vm-hosts.ts'
+import type { VmDefinition } from '../definition.ts'
+import { backupsIn, describeVm, fixOfLost } from '../describe.ts'
+import { fixOfLostDisk, isDiskLost } from '../health/describe-files.ts'
+import { planBoot } from '../host/plan-boot.ts'
+import { stateOf, type VmView } from '../vm-view.ts'
+import type { VmManager } from '../vm-manager.ts'
+import { checkStopped } from '../volume/vm-volumes.ts'
+
+/** Of its console, beside how a VM is. */
+const SHOWN_LINES_MAX = 20
+/** For a backup to take a guest over whose lease is free, and to say so. */
+const TAKEOVER_MS_MAX = 15_000
+/** For a guest to be slowed down until it can be moved, and to go on there or where it was. */
+const MOVE_MS_MAX = 45_000
+
+export async function vmList(vms: VmManager): Promise<CommandResult<'vm.list'>> {
+  const all = vms.definitions.all.map(async (definition) => await describeNow(vms, definition))
+  return { vms: await Promise.all(all) }
+}
+
+export async function vmShow(
+  vms: VmManager,
+  { name }: CommandInput<'vm.show'>,
+): Promise<CommandResult<'vm.show'>> {
+  const definition = await definitionOf(vms, name)
+  const host = vms.hosts.get(name)
+  const { state, pid, qemuPid, vcpuThreads = [], takeover } = host ?? {}
+  return {
+    vm: await describeNow(vms, definition),
+    ...(state && {
+      here: {
+        ...state,
+        ...(pid && { pid }),
+        ...(qemuPid && { qemuPid, vcpuThreads: [...vcpuThreads] }),
+      },
+    }),
+    ...(takeover && { takeover }),
+    ...trafficOf(vms, name),
+    output: host?.console.read().lines.slice(-SHOWN_LINES_MAX) ?? [],
+  }
+}
+
+export async function vmConsole(
+  vms: VmManager,
+  { name, after, waitSeconds }: CommandInput<'vm.console'>,
+  options: AbortOptions,
+): Promise<CommandResult<'vm.console'>> {
+  await definitionOf(vms, name)
+  const waitMs = waitSeconds * 1_000
+  const part = await vms.consoles.read({ vm: name, after, waitMs }, options)
+  return { ...part, lines: [...part.lines] }
+}
+
+function trafficOf(vms: VmManager, name: string): Pick<CommandResult<'vm.show'>, 'traffic'> {
+  const stats = vms.gateway?.stats(name)
+  if (stats === undefined) return {}
+  return {
+    traffic: { packetsReleased: stats.passed, packetsDropped: stats.undone + stats.overflowed },
+  }
+}
+
+export async function vmStop(
+  vms: VmManager,
+  { name }: CommandInput<'vm.stop'>,
+  options: AbortOptions,
+): Promise<CommandResult<'vm.stop'>> {
+  await definitionOf(vms, name)
+  const { active } = await vms.leases.view(name)
+  const definition = await vms.definitions.change(
+    name,
+    (now) => (now.isStopped && !now.startsAgain ? undefined : stoppedOn(now, active)),
+    options,
+  )
+  if (definition.disk === undefined) await vms.leases.writeOff(name)
+  if (definition.disk ?? definition.volume) {
+    await vms.leases.until(name, ({ active }) => active === undefined, options)
+  }
+  return { vm: await describeNow(vms, definition) }
+}
+
+/** One with a scratch disk is to boot where it ran. */
+export function stoppedOn(vm: VmDefinition, active: NodeId | undefined): VmDefinition {
+  const isFirst = (node: NodeId): number => Number(vm.survive === 'restart' && node === active)
+  const hosts = vm.hosts.toSorted((one, other) => isFirst(other) - isFirst(one))
+  return { ...vm, hosts, isStopped: true, startsAgain: undefined }
+}
+
+/** Boots a VM that was stopped for a change, if its guest has ended, and nobody else has. */
+export async function startAgain(
+  vms: VmManager,
+  name: string,
+  options: AbortOptions,
+): Promise<void> {
+  const { active } = await vms.leases.view(name)
+  if (active !== undefined || !(await definitionOf(vms, name)).startsAgain) return
+  await vmStart(vms, { name }, { ...options, isAgain: true })
+}
+
+export async function vmStart(
+  vms: VmManager,
+  { name }: CommandInput<'vm.start'>,
+  { isAgain = false, ...options }: AbortOptions & { readonly isAgain?: boolean },
+): Promise<CommandResult<'vm.start'>> {
+  const before = await definitionOf(vms, name)
+  const now = await vms.leases.view(name)
+  if (before.isStopped && now.active !== undefined) {
+    throw new NotReadyError(`${name} is still being stopped`, { fix: 'try again' })
+  }
+  if (stateOf(before, now) === 'lost' && before.survive === undefined) {
+    throw new NotReadyError(`nobody runs ${name}, and it was not stopped`, {
+      fix: fixOfLost(before),
+    })
+  }
+  if (before.isStopped && isDiskLost(before, await vms.placement.candidates(before))) {
+    throw new NotReadyError(`no host has a complete copy of the disk of ${name}`, {
+      fix: fixOfLostDisk(before),
+    })
+  }
+  await vms.volumes.prepare(before, options)
+  const planned = await planBoot(vms, before)
+  const definition = await vms.definitions.change(
+    name,
+    (latest) => {
+      if (!latest.isStopped || (isAgain && !latest.startsAgain)) return undefined
+      if (latest.volume && latest.volume.stage !== 'written') {
+        throw new ConflictError(`${name} has no whole disk any more: mycelium vm delete ${name}`)
+      }
+      const bootEpoch = String(now.view.epoch)
+      const isNew = latest.isNew && latest.bootEpoch === bootEpoch
+      return { ...latest, ...planned, isStopped: false, startsAgain: undefined, isNew, bootEpoch }
+    },
+    options,
+  )
+  await vms.volumes.follow(definition, options)
+  return { vm: await describeNow(vms, definition, now) }
+}
+
+export async function vmProtect(
+  vms: VmManager,
+  { name, backups }: CommandInput<'vm.protect'>,
+  options: AbortOptions,
+): Promise<CommandResult<'vm.protect'>> {
+  const before = await definitionOf(vms, name)
+  checkHolding(before.unprotected, backups)
+  await vms.volumes.protect({ ...before, backups }, options)
+  const hosts = await vms.placement.plan({ ...before, backups })
+  const change = (now: VmDefinition): VmDefinition => ({ ...now, backups, hosts: [...hosts] })
+  const definition = await vms.definitions.change(name, change, options)
+  await vms.volumes.follow(definition, options)
+  return { vm: await describeNow(vms, definition) }
+}
+
+/** Of a VM whose output is held nothing would ever be seen without backups. */
+export function checkHolding(unprotected: VmDefinition['unprotected'], backups: number): void {
+  if (unprotected === 'continue' || backups > 0) return
+  throw new UsageError('what the VM says waits for a backup (--unprotected hold): it needs one')
+}
+
+/** Makes the node a backup first, if it is none. */
+export async function vmMigrate(
+  vms: VmManager,
+  { name, to }: CommandInput<'vm.migrate'>,
+  options: AbortOptions,
+): Promise<CommandResult<'vm.migrate'>> {
+  const before = await definitionOf(vms, name)
+  const { hosts, backups } = before
+  const now = await vms.leases.view(name)
+  const { view, active } = now
+  if (active === undefined) throw new NotReadyError(`${name} does not run`)
+  const target = (to as NodeId | undefined) ?? backupsIn(now)[0]
+  if (target === active) throw new ConflictError(`${name} runs there already`)
+  // A host more than it wants would be taken away again before the guest is there.
+  if (target === undefined || backups === 0) {
+    const copy = `have a copy kept: mycelium vm protect ${name} --backups 1`
+    throw new NotReadyError(`no other node holds ${name} now`, {
+      fix: backups === 0 ? copy : 'name one with --to, or wait',
+    })
+  }
+  if (!hosts.includes(target)) {
+    const all = await vms.placement.candidates(before)
+    const candidates = all.filter(({ node }) => node === target)
+    const [candidate] = candidates
+    if (!candidate) throw new UsageError(`${target} is not reached, or runs no VMs`)
+    const why = whyNotNew(candidate)
+    if (why !== undefined) throw new ConflictError(`${name} cannot run on ${target}: ${why}`)
+    if (!hasRoom(candidate, before, 'active')) {
+      throw new NotReadyError(describeLack({ ...before, backups: 0, candidates }))
+    }
+    const change = (now: VmDefinition): VmDefinition => ({ ...now, hosts: [active, target] })
+    await vms.volumes.follow(await vms.definitions.change(name, change, options), options)
+  }
+  await vms.leases.until(name, (latest) => backupsIn(latest).includes(target), options)
+  const attempt = randomBytes(8).toString('hex')
+  const move = { to: target, epoch: String(view.epoch), attempt }
+  const definition = await vms.definitions.change(name, (now) => ({ ...now, move }), options)
+  try {
+    return { vm: await describeNow(vms, definition, await untilMoved(vms, definition, options)) }
+  } catch (error) {
+    // It must not happen later.
+    await vms.definitions.change(name, (now) =>
+      now.move?.attempt === attempt ? { ...now, move: undefined } : undefined,
+    )
+    throw error
+  }
+}
+
+/** Until it runs there. Rejects `ERR_NODE_NOT_READY` with why it stays. */
+async function untilMoved(
+  vms: VmManager,
+  { name, move, ttlMs }: VmDefinition,
+  options: AbortOptions,
+): Promise<VmView> {
+  const { to, epoch = '' } = move ?? {}
+  const settled = new AbortController()
+  const signal = AbortSignal.any([settled.signal, ...(options.signal ? [options.signal] : [])])
+  const refusalIn = (now: VmDefinition | undefined): string | undefined =>
+    now?.move?.attempt === move?.attempt ? now?.move?.refusal : undefined
+  // With its record it may still have to go on where it was.
+  const isOver = ({ active, record, view }: VmView): boolean =>
+    active !== undefined && view.epoch > BigInt(epoch) && record?.departure === undefined
+  try {
+    const now = await Promise.race([
+      vms.leases.until(name, isOver, { signal, withinMs: ttlMs + MOVE_MS_MAX }),
+      vms.definitions.until(name, refusalIn, signal).then((refusal) => {
+        throw new NotReadyError(`${name} was not moved: ${refusal}`)
+      }),
+    ])
+    if (now.active === to) return now
+    throw new NotReadyError(`${to} did not go on with ${name}, which runs on ${now.active}`)
+  } finally {
+    settled.abort()
+  }
+}
+
+/** Has the host that runs it die, for those who want to see what follows. */
+export async function vmFailover(
+  vms: VmManager,
+  { name }: CommandInput<'vm.failover'>,
+  options: AbortOptions,
+): Promise<CommandResult<'vm.failover'>> {
+  const { ttlMs } = await definitionOf(vms, name)
+  const before = await vms.leases.view(name)
+  if (before.active === undefined) throw new NotReadyError(`${name} does not run`)
+  if (backupsIn(before).length === 0) {
+    const fix = `wait for a backup: mycelium vm show ${name}`
+    throw new NotReadyError(`no other node holds ${name} now, which would be lost`, { fix })
+  }
+  const { epoch } = before.view
+  const failover = { epoch: String(epoch) }
+  const definition = await vms.definitions.change(name, (now) => ({ ...now, failover }), options)
+  const within = { ...options, withinMs: ttlMs + TAKEOVER_MS_MAX }
+  const isNext = ({ active, view }: VmView): boolean => active !== undefined && view.epoch > epoch
+  try {
+    const now = await vms.leases.until(name, isNext, within)
+    return { vm: await describeNow(vms, definition, now) }
+  } catch (error) {
+    // It must not happen later.
+    await vms.definitions.change(name, (now) => ({ ...now, failover: undefined }))
+    throw error
+  }
+}
+
+export async function vmDelete(
+  vms: VmManager,
+  { name }: CommandInput<'vm.delete'>,
+  options: AbortOptions,
+): Promise<CommandResult<'vm.delete'>> {
+  const before = await definitionOf(vms, name)
+  await vms.volumes.remove(before, options)
+  const check = (now: VmDefinition): void => checkStopped(now, before)
+  await vms.definitions.delete(name, check, options)
+  return {}
+}
+
+/** @param now - what its lease tells, if that is known already */
+export async function describeNow(
+  vms: VmManager,
+  definition: VmDefinition,
+  now?: VmView,
+): Promise<CommandResult<'vm.create'>['vm']> {
+  const candidates = await vms.placement.candidates(definition)
+  const disk = await vms.volumes.show(definition)
+  return describeVm(
+    vms,
+    definition,
+    now ?? (await vms.leases.view(definition.name)),
+    candidates,
+    disk,
+  )
+}
+
+export async function definitionOf(vms: VmManager, name: string): Promise<VmDefinition> {
+  const definition = await vms.definitions.find(name)
+  if (definition === undefined) throw new UsageError(`there is no VM ${name}`)
+  return definition
+}

@@ -1,0 +1,74 @@
+import type { Fault } from '@mycelium/component'
+import type { Clock, MonotonicMs } from '@mycelium/interface'
+import type { VmDefinition } from '../definition.ts'
+import type { ImageRef } from '../images/image-manager.ts'
+import { RecentFault } from './recent-fault.ts'
+
+/** After no node has given an image, all are asked again so much later. */
+const RETRY_MS = 10_000
+
+export interface ImageCheckDeps {
+  readonly clock: Clock
+  /** Whether all files of the image are on this node. Never rejects. */
+  readonly hasImage: (image: ImageRef) => Promise<boolean>
+  /** Rejects if no node gives it. */
+  readonly fetchImage: (image: ImageRef) => Promise<unknown>
+}
+
+/** Checks that this node has the image of one VM, and fetches it again. */
+export class ImageCheck {
+  readonly #deps: ImageCheckDeps
+  readonly #fault: RecentFault
+  /** The digest of the image that has been here, so that it is a fault if it is not. */
+  #expected: string | undefined
+  #fetchAt: MonotonicMs = -Infinity
+  #hasFetchFailed = false
+  isLacking = false
+
+  /** @param expected - the image, if this node was a host of the VM before its daemon started */
+  constructor(deps: ImageCheckDeps, expected: ImageRef | undefined) {
+    this.#deps = deps
+    this.#expected = expected?.digest
+    this.#fault = new RecentFault(deps.clock)
+  }
+
+  get faults(): readonly Fault[] {
+    return this.#fault.shown
+  }
+
+  async check({ name, image, isStopped, volume }: VmDefinition): Promise<void> {
+    const what = `the image ${image.name} of VM ${name}`
+    if (await this.#deps.hasImage(image)) {
+      this.#expected = image.digest
+      this.isLacking = false
+      this.#hasFetchFailed = false
+      const message = `${what} was missing and has been copied again`
+      return this.#fault.repaired({ message, fix: 'find out what removed its files' })
+    }
+    const isFault = this.#expected === image.digest
+    // A host process fetches it by itself. A VM on a volume is stopped while it is created.
+    this.isLacking = isFault || (isStopped && volume === undefined)
+    if (this.isLacking) this.#fetch(image)
+    if (!isFault) return
+    const words = this.#hasFetchFailed
+      ? {
+          message: `${what} is missing, and no node that is reached has it`,
+          fix: 'start a node that has it, or import the same file again: mycelium image import',
+        }
+      : { message: `${what} is missing`, fix: 'wait until it is copied from another node' }
+    this.#fault.report({ name: 'vm-image-missing', ...words })
+  }
+
+  #fetch(image: ImageRef): void {
+    const { clock, fetchImage } = this.#deps
+    if (clock.now() < this.#fetchAt) return
+    this.#fetchAt = Infinity
+    fetchImage(image).then(
+      () => (this.#fetchAt = -Infinity),
+      () => {
+        this.#hasFetchFailed = true
+        this.#fetchAt = clock.now() + RETRY_MS
+      },
+    )
+  }
+}

@@ -1,0 +1,90 @@
+/** Warnings about hosts that run a VM more slowly than its owner expects. */
+import type { NodeId } from '@mycelium/interface'
+import type { GuestSize } from '../core/vm-memory.ts'
+import type { VmDefinition } from './definition.ts'
+import { type KnownHost, planPlatform } from './fit-hosts.ts'
+
+/** A VM that exists or is planned. */
+type PlacedVm = Pick<
+  VmDefinition,
+  'accelerator' | 'keepsAccelerator' | 'hosts' | 'cpus' | 'backups'
+> &
+  GuestSize
+
+const EMULATED = 'the guest is emulated, which is much slower'
+
+/** The field `warnings` of a VM or a plan. It is absent if there are none. */
+export function hostWarnings(vm: PlacedVm, known: readonly KnownHost[]): { warnings?: string[] } {
+  const isFallback = vm.accelerator === 'tcg' && !vm.keepsAccelerator
+  const warnings = [
+    ...(isFallback ? whyEmulated(vm, hostsOf(vm, known)) : []),
+    ...whyPaused(vm, known),
+  ]
+  return warnings.length > 0 ? { warnings } : {}
+}
+
+/**
+ * What the tier `hash` costs a VM whose memory is copied: the pause of one checkpoint with all its
+ * memory in use, on the slowest of the hosts that have only that tier. A standby counts too, since
+ * it runs the VM after a takeover. Nothing: no host hashes, or the VM has no standby.
+ */
+export function hashCostOf(
+  vm: PlacedVm,
+  known: readonly KnownHost[],
+): { readonly nodes: readonly NodeId[]; readonly pauseMs: number } | undefined {
+  const hashing = hostsOf(vm, known).flatMap(({ node, abilities }) => {
+    const { tier, hashMsPerGibibyte } = abilities?.tracking ?? {}
+    return tier === 'hash' && hashMsPerGibibyte !== undefined ? { node, hashMsPerGibibyte } : []
+  })
+  if (hashing.length === 0 || vm.backups === 0) return undefined
+  const slowest = Math.max(...hashing.map((one) => one.hashMsPerGibibyte))
+  const pauseMs = Math.ceil((slowest * vm.memoryMebibytes) / 1_024)
+  return { nodes: hashing.map(({ node }) => node), pauseMs }
+}
+
+function hostsOf({ hosts }: PlacedVm, known: readonly KnownHost[]): readonly KnownHost[] {
+  return hosts.flatMap((node) => known.find((one) => one.node === node) ?? [])
+}
+
+function whyPaused(vm: PlacedVm, known: readonly KnownHost[]): string[] {
+  const cost = (vm.survive ?? 'memory') === 'memory' ? hashCostOf(vm, known) : undefined
+  if (cost === undefined) return []
+  return [
+    `each checkpoint pauses the guest for up to ${cost.pauseMs} ms, and each answer waits for ` +
+      `one. On ${cost.nodes.join(', ')} changed pages are found only by hashing all ` +
+      `${vm.memoryMebibytes} MiB. To do: see what doctor says there, or choose --survive disk`,
+  ]
+}
+
+function whyEmulated(vm: PlacedVm, hosts: readonly KnownHost[]): string[] {
+  const lacking = hosts.filter(({ abilities }) => abilities && !abilities.kvm)
+  if (lacking.length === 0) return whyKvmIsNotShared(vm, hosts)
+  const nodesByCause = new Map<string, string[]>()
+  for (const { node, abilities } of lacking) {
+    const { reason, fix } = abilities?.emulation ?? {
+      reason: 'no KVM',
+      fix: 'see what doctor says there',
+    }
+    const cause = `${reason}. To do: ${fix}`
+    nodesByCause.set(cause, [...(nodesByCause.get(cause) ?? []), node])
+  }
+  return [...nodesByCause].map(([cause, nodes]) => `${EMULATED}. On ${nodes.join(', ')}: ${cause}`)
+}
+
+function whyKvmIsNotShared(vm: PlacedVm, hosts: readonly KnownHost[]): string[] {
+  const architecture = hosts[0]?.abilities?.architecture
+  if (architecture === undefined) return []
+  const wishes = { architecture, accelerator: 'kvm', cpus: vm.cpus, namesGic: true } as const
+  const plan = planPlatform(hosts, wishes, {
+    ...vm,
+    backups: hosts.length,
+    lost: new Set<NodeId>(),
+  })
+  return (plan?.candidates ?? []).flatMap(({ node, unfit: why }) => {
+    if (why === undefined) return []
+    return (
+      `${EMULATED}. With KVM ${node} could not take it over: ${why}. ` +
+      'To do: add a node like the others, or create the VM with fewer --backups'
+    )
+  })
+}

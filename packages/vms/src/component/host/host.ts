@@ -1,0 +1,399 @@
+import { generateKeyPairSync, type KeyObject } from 'node:crypto'
+import { withRemedy } from '@mycelium/component'
+import { createVmPort, type GatewaysVmPort } from '@mycelium/gateway'
+import { createSystemRandom, nodeIdOf, publicKeyIn } from '@mycelium/identity'
+import type { BulkChannel, Clock, NodeId, Random } from '@mycelium/interface'
+import { pause } from '@mycelium/interface/system'
+import { AsyncDisposableStack } from '@mycelium/interface/disposal'
+import { createBoottimeClock } from '@mycelium/ram'
+import { createNodeChannels, createUnixChannels, type NodeChannels } from '@mycelium/rhizomorph'
+import { createPrimaryLeases } from '@mycelium/spores'
+import {
+  DAEMON,
+  decodeToHost,
+  encodeControl,
+  type FromHost,
+  type HostSetup,
+  hostSocketName,
+  type Surroundings,
+  type ToHost,
+} from '../host-wire.ts'
+import { controlPurpose, leasesPurpose, willsPurpose } from '../purposes.ts'
+import { remedyOfVms } from '../words.ts'
+import { DaemonChannels } from './daemon-channels.ts'
+import { hostWithDisk } from './disk-role.ts'
+import { type HostedGuest, machineOf } from './guest-role.ts'
+import { StateReporter } from './state-reporter.ts'
+import { ReplicaLinks } from './replica-links.ts'
+import { hostWithMemory } from './memory-role.ts'
+import { RelayedTransport } from './relayed-transport.ts'
+import { LeaseRelease } from './lease-release.ts'
+
+/**
+ * A backup is given up after a silent second and the grace after it: output waits for it so long.
+ * Shorter stalls of a machine are borne.
+ */
+const CHANNEL_TIMES = {
+  ...{ keepAliveMs: 200, silenceMs: 1_000, graceMs: 1_000 },
+  // One whose process has died is not waited for.
+  isRefusalFinal: true,
+} as const
+/** By what survives of a VM. */
+const ROLES = { memory: hostWithMemory, disk: hostWithDisk } as const
+/** For the active to write down that the guest has ended. */
+const BACKUP_END_MS = 5_000
+/** Between two presses of the power button: a guest that boots does not listen yet. */
+const PRESS_MS = 2_000
+/** A daemon that is started anew finds its hosts within this time. */
+const REDIAL_MS = 200
+
+export interface VmHostInit {
+  readonly vm: string
+  /** Of the unix sockets of this machine's VMs; 0700. */
+  readonly folder: string
+}
+
+/**
+ * The host process of one VM. It owns QEMU, its links and its lease, and needs its daemon only to
+ * get to know nodes: while there is none the guest runs on, is protected, and is taken over. A
+ * guest on a volume waits for its disk meanwhile, which the daemon serves.
+ *
+ * Resolves when the VM does not run or wait here any more.
+ */
+export async function runVmHost(init: VmHostInit, signal: AbortSignal): Promise<number> {
+  const clock = createBoottimeClock()
+  const random = createSystemRandom()
+  await using near = createUnixChannels(
+    { clock, random },
+    { local: hostSocketName(init.vm), folder: init.folder, ...CHANNEL_TIMES },
+  )
+  await near.start() // refuses where another host of this VM runs
+  await using host = new HostProcess({ clock, random, near }, init.vm)
+  signal.addEventListener('abort', () => host.end())
+  await host.run()
+  return 0
+}
+
+interface HostProcessDeps {
+  readonly clock: Clock
+  readonly random: Random
+  /** To the daemon of this node. */
+  readonly near: ReturnType<typeof createUnixChannels>
+}
+
+class HostProcess implements AsyncDisposable {
+  readonly #deps: HostProcessDeps
+  readonly #vm: string
+  readonly #key = generateKeyPairSync('ed25519')
+  readonly #ended = new AbortController()
+  readonly #parts = new AsyncDisposableStack()
+  readonly #teller: StateReporter
+  #control: BulkChannel | undefined
+  #setup: HostSetup | undefined
+  #surroundings: Surroundings | undefined
+  #running: Promise<void> | undefined
+  #guest: HostedGuest | undefined
+  #keepers: ReplicaLinks | undefined
+  #wills: LeaseRelease | undefined
+  #port: GatewaysVmPort | undefined
+  #links: readonly NodeChannels[] = []
+  #lastId = 0
+  /** Of the lease that this host has. */
+  #epoch: string | undefined
+  /** The last wish that it give the guest away. */
+  #attempt: string | undefined
+  /** Ends the comparison of memory that the daemon has asked for. */
+  #verifying: AbortController | undefined
+  #isEnding = false
+  #transports: { readonly node: RelayedTransport; readonly vm: RelayedTransport } | undefined
+
+  constructor(deps: HostProcessDeps, vm: string) {
+    this.#deps = deps
+    this.#vm = vm
+    this.#teller = new StateReporter((message) => this.#tell(message))
+  }
+
+  end(): void {
+    this.#ended.abort(new Error('this host of the VM is to end'))
+  }
+
+  /** Keeps in touch with the daemon until the VM does not run or wait here any more. */
+  async run(): Promise<void> {
+    const { near, clock } = this.#deps
+    const { signal } = this.#ended
+    while (!signal.aborted) {
+      try {
+        await this.#converse(await near.open(DAEMON, controlPurpose(this.#vm), { signal }))
+      } catch {
+        // There is no daemon now: the guest does not need one.
+      }
+      this.#control = undefined
+      this.#verifying?.abort()
+      for (const one of Object.values(this.#transports ?? {})) one.daemonLost()
+      await pause(REDIAL_MS, signal, clock)
+    }
+    await this.#guest?.host.stop()
+    await this.#running
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    await this.#parts.disposeAsync()
+  }
+
+  async #converse(channel: BulkChannel): Promise<void> {
+    const { signal } = this.#ended
+    const end = (): void => {
+      channel.close({ signal: AbortSignal.timeout(REDIAL_MS) }).catch(() => {}) // nobody is there
+    }
+    signal.addEventListener('abort', end)
+    this.#control = channel
+    try {
+      const publicKey = this.#key.publicKey.export({ type: 'spki', format: 'pem' }).toString()
+      this.#tell({ type: 'hello', pid: process.pid, publicKey })
+      this.#teller.tellAll()
+      for await (const { bytes } of channel.receive()) this.#told(decodeToHost(bytes))
+    } finally {
+      signal.removeEventListener('abort', end)
+    }
+  }
+
+  #tell(message: FromHost): boolean {
+    if (this.#control?.state !== 'open') return false
+    this.#control.send(encodeControl(message)).catch(() => {})
+    return true
+  }
+
+  #told(message: ToHost): void {
+    switch (message.type) {
+      case 'setup':
+        // It was started again while this one, which does not run it, still waited for its end.
+        if (this.#isEnding && !this.#epoch) return this.end()
+        this.#setup ??= message.setup
+        // Another VM has this name now, or it is to boot again: a new host comes in place of this.
+        if (message.setup.id !== this.#setup.id) return this.end()
+        if (message.setup.shape !== this.#setup.shape) return this.end()
+        if (message.setup.bootEpoch !== this.#setup.bootEpoch && !this.#epoch) return this.end()
+        this.#certify(message.setup)
+        this.#begin()
+        break
+      case 'surroundings':
+        this.#surround(message.surroundings)
+        this.#begin()
+        break
+      case 'answer':
+      case 'refusal':
+        this.#transports?.node.told(message)
+        this.#transports?.vm.told(message)
+        break
+      case 'asked':
+        void this.#asked(message)
+        break
+      case 'move':
+        void this.#move(message)
+        break
+      case 'fail':
+        this.#fail(message.epoch)
+        break
+      case 'verify':
+        void this.#verify(message)
+        break
+      case 'cancel-verify':
+        this.#verifying?.abort()
+        break
+      case 'end':
+        if (message.what === 'guest') void this.#endGuest()
+        else this.end()
+        break
+    }
+  }
+
+  /** Backups follow to the end, and hear of it from the lease; where they do not, they end late. */
+  async #endGuest(): Promise<void> {
+    if (this.#isEnding) return
+    this.#isEnding = true
+    // It follows nobody yet. If it waited, the VM might be started again by then, and end with it.
+    if (this.#running === undefined) return this.end()
+    await this.#askToShutDown()
+    if (this.#epoch === undefined && this.#setup?.survive === undefined) {
+      await pause(BACKUP_END_MS, this.#ended.signal, this.#deps.clock)
+    }
+    if (this.#guest === undefined) this.end()
+    else await this.#guest.host.shutDown()
+  }
+
+  /** Until the guest has ended, or had its time. Backups hold its memory so long. */
+  async #askToShutDown(): Promise<void> {
+    const { clock } = this.#deps
+    const { signal } = this.#ended
+    const { shutdownSeconds = 0, survive } = this.#setup ?? {}
+    if (survive && this.#epoch === undefined) return
+    const until = clock.now() + shutdownSeconds * 1_000
+    while (!signal.aborted && clock.now() < until) {
+      this.#guest?.host.pressPowerButton()
+      await pause(PRESS_MS, signal, clock)
+    }
+  }
+
+  /** The certificate of its links ends after a day; each setup brings a new one. */
+  #certify({ certificate }: HostSetup): void {
+    const credentials = { certificate, privateKey: pemOf(this.#key.privateKey) }
+    for (const channels of this.#links) channels.renew(credentials)
+  }
+
+  /** Told again and again, until it has happened or been tried. */
+  async #move({ to, epoch, attempt }: Extract<ToHost, { readonly type: 'move' }>): Promise<void> {
+    const wish = `${epoch} ${attempt}`
+    if (this.#guest === undefined || epoch !== this.#epoch || wish === this.#attempt) return
+    this.#attempt = wish
+    try {
+      await this.#guest.host.handOver(to)
+    } catch (error) {
+      this.#teller.notMoved(attempt, (error as Error).message)
+    }
+  }
+
+  /** Told again and again until it has happened, or nobody wants it any more. */
+  #fail(epoch: string): void {
+    const isSurvived = this.#guest?.isSurvived() === true
+    // Nothing is put in order: whoever takes over finds what a death leaves behind.
+    if (epoch === this.#epoch && isSurvived) process.kill(process.pid, 'SIGKILL')
+  }
+
+  async #verify({ id, checkpoints }: Extract<ToHost, { readonly type: 'verify' }>): Promise<void> {
+    this.#verifying = new AbortController()
+    const { signal } = this.#verifying
+    const comparing = this.#guest?.verify?.(checkpoints, signal)
+    const result = await comparing?.catch(({ message }: Error) => message)
+    if (signal.aborted) return
+    this.#tell({ type: 'verified', id, result: result ?? 'its memory is not replicated here' })
+  }
+
+  async #asked({ id, from, question }: Extract<ToHost, { readonly type: 'asked' }>): Promise<void> {
+    try {
+      const answer = await this.#transports?.vm.asked(from, question)
+      this.#tell(
+        answer === undefined
+          ? { type: 'refused', id, failure: { code: 'ERR_NODE_NOT_READY', message: 'not ready' } }
+          : { type: 'answered', id, answer },
+      )
+    } catch (error) {
+      const { code = 'ERR_TRANSPORT_HANDLER', message } = error as Error & { code?: string }
+      this.#tell({ type: 'refused', id, failure: { code, message } })
+    }
+  }
+
+  #surround(surroundings: Surroundings): void {
+    this.#surroundings = surroundings
+    for (const one of Object.values(this.#transports ?? {})) one.connected(surroundings.connected)
+    this.#keepers?.setKeepers(surroundings.keepers)
+    this.#wills?.setPeers(surroundings.peers)
+    if (surroundings.gateways?.length) this.#port?.setGateways(surroundings.gateways)
+    this.#guest?.host.setPeers?.(surroundings.peers)
+  }
+
+  #begin(): void {
+    if (this.#running || !this.#setup || !this.#surroundings || this.#ended.signal.aborted) return
+    this.#running = this.#serve(this.#setup, this.#surroundings).then(
+      (reason) => this.#teller.ended(reason),
+      (error: unknown) =>
+        this.#teller.failed(
+          withRemedy(error, (one) => remedyOfVms(one, this.#setup?.disk?.folder)),
+        ),
+    )
+    void this.#running.then(() => this.end())
+  }
+
+  /** Resolves with why the VM does not run or wait here any more. */
+  async #serve(setup: HostSetup, surroundings: Surroundings): Promise<Error | undefined> {
+    const { clock, random } = this.#deps
+    const { self } = setup
+    const { daemons, hosts } = await this.#openLinks(setup, surroundings)
+    const keepers = new ReplicaLinks(
+      { clock, channels: daemons },
+      { self: `${self}/${this.#vm}` as NodeId, purpose: leasesPurpose(this.#vm) },
+    )
+    this.#parts.use(keepers)
+    this.#keepers = keepers
+    const leases = createPrimaryLeases({ clock, random, transport: keepers, leaders: keepers })
+    this.#parts.use(leases)
+    const wills = new LeaseRelease(
+      { clock, channels: hosts },
+      {
+        purpose: willsPurpose(this.#vm),
+        listen: surroundings.listen,
+        reachable: () => this.#surroundings?.reachable ?? [],
+        take: (message) => void leases.giveBack(message).catch(() => {}), // it runs out by itself
+      },
+    )
+    this.#wills = this.#parts.use(wills)
+    await wills.start()
+    const { gateways, mac } = setup
+    const port =
+      mac !== undefined && gateways.length > 0
+        ? this.#parts.use(createVmPort({ channels: daemons, clock }, { vm: this.#vm, gateways }))
+        : undefined
+    this.#port = port
+    const machine = await machineOf(setup, this.#deps.near.socketPath('release' as NodeId))
+    const deps = { clock, leases, channels: hosts, machine, ...(port && { port }) }
+    this.#surround(this.#surroundings ?? surroundings)
+    if (this.#ended.signal.aborted) return undefined
+    return await ROLES[setup.survive ?? 'memory'](deps, {
+      ...{ vm: this.#vm, setup, near: this.#deps.near, teller: this.#teller, wills },
+      peers: () => this.#surroundings?.peers ?? [],
+      adopt: (guest) => {
+        this.#guest = guest
+        guest.host.addEventListener('lease', ({ detail }) => {
+          this.#epoch = String(detail.epoch)
+        })
+      },
+    })
+  }
+
+  async #openLinks(
+    { self, certificate }: HostSetup,
+    { listen }: Surroundings,
+  ): Promise<{ readonly daemons: DaemonChannels; readonly hosts: NodeChannels }> {
+    const { clock, random, near } = this.#deps
+    const relayed = {
+      self,
+      nextId: () => ++this.#lastId,
+      tell: (message: FromHost) => this.#tell(message),
+    }
+    const transports = {
+      node: new RelayedTransport({ ...relayed, of: 'node' }),
+      vm: new RelayedTransport({ ...relayed, of: 'vm' }),
+    }
+    this.#transports = transports
+    const credentials = { certificate, privateKey: pemOf(this.#key.privateKey) }
+    const trust = {
+      nodeOf: nodeIdOf,
+      keyOf: publicKeyIn,
+      mayLink: (node: NodeId) => this.#mayLink(node),
+    }
+    const reachable = (): readonly string[] => this.#surroundings?.reachable ?? []
+    const init = { credentials, reachable, ...CHANNEL_TIMES }
+    const far = createNodeChannels(
+      { clock, random, trust, transport: transports.node },
+      { ...init, listen: { hosts: [], port: 0 } }, // nobody is awaited there: never started
+    )
+    const hosts = createNodeChannels(
+      { clock, random, trust, transport: transports.vm },
+      { ...init, listen: { hosts: listen, port: 0 } },
+    )
+    this.#parts.use(far)
+    this.#parts.use(hosts)
+    this.#links = [far, hosts]
+    await hosts.start()
+    return { daemons: new DaemonChannels({ self, near, far }), hosts }
+  }
+
+  #mayLink(node: NodeId): boolean {
+    const { members = [] } = this.#surroundings ?? {}
+    const until = members.find((member) => member.node === node)?.until ?? 0
+    return until > this.#deps.clock.unixMs()
+  }
+}
+
+function pemOf(key: KeyObject): string {
+  return key.export({ type: 'pkcs8', format: 'pem' }).toString()
+}

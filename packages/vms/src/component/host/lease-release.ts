@@ -1,0 +1,182 @@
+import { createCipheriv, createDecipheriv, randomBytes } from 'node:crypto'
+import { createServer, isIP, type AddressInfo, type Server } from 'node:net'
+import * as z from 'zod'
+import type { Heirs, SocketPlace } from '@mycelium/endophyte'
+import type { BulkChannel, BulkChannelProvider, Clock, NodeId } from '@mycelium/interface'
+import { takeMessages } from '../short-messages.ts'
+import { PersistentChannels } from '../persistent-channels.ts'
+
+const CIPHER = 'aes-256-gcm'
+const KEY_BYTES = 32
+const NONCE_BYTES = 12
+const TAG_BYTES = 16
+/** Of one heir: a machine has more only if it is odd. */
+const PLACES_MAX = 4
+/** Of all heirs, as a guard takes them. */
+const HEIRS_MAX = 16
+
+const places = z
+  .array(
+    z.object({
+      host: z.string().refine((host) => isIP(host) > 0),
+      port: z.int().min(1).max(65_535),
+    }),
+  )
+  .max(PLACES_MAX)
+
+export interface LeaseReleaseInit {
+  readonly purpose: string
+  /** IP addresses to listen on, and those under which others reach them. */
+  readonly listen: readonly string[]
+  readonly reachable: () => readonly string[]
+  /** What a host that has died wanted to be told. */
+  readonly take: (message: Uint8Array) => void
+}
+
+interface Heir {
+  readonly channel: BulkChannel
+  readonly places: readonly SocketPlace[]
+}
+
+/**
+ * Lets the hosts of a VM give back each other's leases. The guard of a host that dies tells its
+ * heirs, if need be past its own daemon: by one message over plain TCP, which only they can read.
+ */
+export class LeaseRelease implements AsyncDisposable {
+  readonly #init: LeaseReleaseInit
+  readonly #key = randomBytes(KEY_BYTES)
+  readonly #links: PersistentChannels
+  readonly #channels: BulkChannelProvider
+  readonly #ended = new AbortController()
+  readonly #servers: Server[] = []
+  /** Of those whose wills come here. */
+  readonly #keys = new Map<NodeId, Uint8Array>()
+  readonly #heirs = new Map<NodeId, Heir>()
+  #changed: (heirs: Heirs) => void = () => {}
+
+  constructor(
+    deps: { readonly clock: Clock; readonly channels: BulkChannelProvider },
+    init: LeaseReleaseInit,
+  ) {
+    this.#init = init
+    this.#channels = deps.channels
+    this.#links = new PersistentChannels(deps, {
+      purpose: init.purpose,
+      serve: (channel) => this.#offer(channel),
+    })
+  }
+
+  /** Rejects if it cannot listen anywhere. */
+  async start(): Promise<void> {
+    for (const host of this.#init.listen) {
+      const server = createServer()
+      takeMessages(server, (message) => this.#open(message))
+      await new Promise<void>((resolve, reject) => {
+        server.once('error', reject)
+        server.listen(0, host, resolve)
+      })
+      this.#servers.push(server)
+    }
+    void this.#accept()
+  }
+
+  setPeers(peers: readonly NodeId[]): void {
+    this.#links.setNodes(peers)
+  }
+
+  /** Nodes whose hosts of the VM live, and are in touch with this one. */
+  get heirs(): readonly NodeId[] {
+    return [...this.#heirs.keys()]
+  }
+
+  /** Calls `changed` now, and whenever there are others. */
+  follow(changed: (heirs: Heirs) => void): void {
+    this.#changed = changed
+    this.#tell()
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    this.#ended.abort(new Error('the host ends'))
+    await this.#links[Symbol.asyncDispose]()
+    for (const server of this.#servers) server.close()
+  }
+
+  // ---- as an heir
+
+  /** Says where wills are taken, and hears how they are sealed. */
+  async #offer(channel: BulkChannel): Promise<void> {
+    const ports = this.#servers.map((server) => (server.address() as AddressInfo).port)
+    const offered = this.#init
+      .reachable()
+      .filter((host) => isIP(host) > 0)
+      .flatMap((host) => ports.map((port) => ({ host, port })))
+      .slice(0, PLACES_MAX)
+    await channel.send(Buffer.from(JSON.stringify(offered)))
+    // The key outlives the channel: the will comes when its maker is dead.
+    for await (const { bytes } of channel.receive()) this.#keys.set(channel.remote, bytes)
+  }
+
+  #open(sealed: Uint8Array): void {
+    for (const key of this.#keys.values()) {
+      const message = unseal(key, sealed)
+      if (message) return this.#init.take(message)
+    }
+  }
+
+  // ---- as one that may die
+
+  async #accept(): Promise<void> {
+    const { signal } = this.#ended
+    try {
+      for await (const channel of this.#channels.accept(this.#init.purpose, { signal })) {
+        this.#serve(channel).catch((error: unknown) => channel.abort(error as Error))
+      }
+    } catch {
+      // The end of the host, or of its links, which says more.
+    }
+  }
+
+  async #serve(channel: BulkChannel): Promise<void> {
+    const { remote } = channel
+    await channel.send(this.#key)
+    try {
+      for await (const { bytes } of channel.receive()) {
+        const offered = places.parse(JSON.parse(Buffer.from(bytes).toString()))
+        this.#heirs.set(remote, { channel, places: offered })
+        this.#tell()
+      }
+    } finally {
+      // One that was started anew has another channel before the loss of this one is noticed.
+      if (this.#heirs.get(remote)?.channel === channel) this.#heirs.delete(remote)
+      this.#tell()
+    }
+  }
+
+  #tell(): void {
+    this.#changed({
+      places: [...this.#heirs.values()].flatMap((heir) => heir.places).slice(0, HEIRS_MAX),
+      seal: (message) => seal(this.#key, message),
+    })
+  }
+}
+
+function seal(key: Uint8Array, message: Uint8Array): Uint8Array {
+  const nonce = randomBytes(NONCE_BYTES)
+  const cipher = createCipheriv(CIPHER, key, nonce)
+  return Buffer.concat([nonce, cipher.update(message), cipher.final(), cipher.getAuthTag()])
+}
+
+/** Nothing: it was not sealed with this key. */
+function unseal(key: Uint8Array, sealed: Uint8Array): Uint8Array | undefined {
+  if (key.length !== KEY_BYTES || sealed.length < NONCE_BYTES + TAG_BYTES) return undefined
+  const decipher = createDecipheriv(CIPHER, key, sealed.subarray(0, NONCE_BYTES), {
+    authTagLength: TAG_BYTES,
+  })
+  decipher.setAuthTag(sealed.subarray(-TAG_BYTES))
+  try {
+    const opened = decipher.update(sealed.subarray(NONCE_BYTES, -TAG_BYTES))
+    return Buffer.concat([opened, decipher.final()])
+  } catch {
+    return undefined
+  }
+}

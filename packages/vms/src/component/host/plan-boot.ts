@@ -1,0 +1,38 @@
+import { versionOf, type VmDefinition } from '../definition.ts'
+import { planPlatform, sharedPlatform } from '../fit-hosts.ts'
+import type { VmManager } from '../vm-manager.ts'
+import { isUsable } from '../volume/describe-disk.ts'
+
+/** Who hosts a VM that boots anew, and what it finds: its machines may be others by now. */
+export async function planBoot(vms: VmManager, vm: VmDefinition): Promise<Partial<VmDefinition>> {
+  const { accelerator, keepsAccelerator, hardware, cpus } = vm
+  if (hardware === undefined) {
+    const hosts = [...(await vms.placement.plan(vm))]
+    return { hosts, ...(await nameHardware(vms, { ...vm, hosts })) }
+  }
+  const wishes = {
+    architecture: hardware.architecture,
+    accelerator: keepsAccelerator ? accelerator : undefined,
+    cpus,
+    before: { accelerator, hardware },
+    namesGic: hardware.gicVersion !== undefined,
+  }
+  const known = await vms.placement.hosts(vm)
+  // Hosts replace each other. Where none is left, others can boot it if they reach its volume.
+  const hasHost = known.some(({ node }) => vm.hosts.includes(node))
+  const isMoved = !hasHost && isUsable(await vms.volumes.show(vm))
+  const plan = planPlatform(known, wishes, { ...vm, lost: new Set(isMoved ? vm.hosts : []) })
+  const version = versionOf({ ...vm, ...plan?.platform })
+  return { ...plan?.platform, version, hosts: [...(plan ?? vm).hosts] }
+}
+
+/**
+ * A VM of the first version boots anew: from now on its definition names what it finds, if all who
+ * have to do with it understand that.
+ */
+async function nameHardware(vms: VmManager, vm: VmDefinition): Promise<Partial<VmDefinition>> {
+  const leading = await vms.findGateways()
+  const areNew = vm.gateways.every((node) => leading.some((one) => one.node === node && !one.isOld))
+  const platform = sharedPlatform(await vms.placement.hosts(vm), vm)
+  return areNew && platform ? { version: 2, ...platform } : {}
+}

@@ -1,0 +1,134 @@
+import { withRemedy } from '@mycelium/component'
+import { diskRefusalOf } from '@mycelium/disk'
+import { type EndophyteHost, MachineStateError } from '@mycelium/endophyte'
+import type { Clock } from '@mycelium/interface'
+import type { FromHost, HostState, Takeover } from '../host-wire.ts'
+
+type Pace = NonNullable<HostState['pace']>
+
+/** Figures change with every epoch; people read them now and then. */
+const FIGURES_MS = 1_000
+
+/** Tells the daemon how the VM is on this host; all of it again to a daemon that is new. */
+export class StateReporter {
+  readonly #tell: (message: FromHost) => void
+  #state: HostState = { role: 'starting', text: 'starting' }
+  #machine: Extract<FromHost, { readonly type: 'machine' }> | undefined
+  #takeover: Takeover | undefined
+  #toldAt = 0
+
+  constructor(tell: (message: FromHost) => void) {
+    this.#tell = tell
+  }
+
+  tellAll(): void {
+    this.#tell({ type: 'state', state: this.#state })
+    if (this.#machine) this.#tell(this.#machine)
+    if (this.#takeover) this.#tell({ type: 'takeover', takeover: this.#takeover })
+  }
+
+  has(role: 'active' | 'backup'): void {
+    // A backup may have taken over by then.
+    if (this.#state.role !== 'starting') return
+    this.#change({ role, text: role === 'active' ? 'runs it' : 'waits' })
+  }
+
+  /** It has waited, and has booted the guest now. */
+  booted(boot: NonNullable<HostState['boot']>): void {
+    this.#change({ role: 'active', boot })
+  }
+
+  /** @param reason - nothing: it was stopped here */
+  ended(reason: unknown): void {
+    if (diskRefusalOf(reason)) return this.failed(withRemedy(reason))
+    const text = reason instanceof Error ? reason.message : String(reason ?? 'the VM was stopped')
+    const unfit = reason instanceof MachineStateError ? { unfit: lineOf(reason.reason) } : {}
+    this.#change({ role: 'ended', text, ...unfit })
+  }
+
+  /** @param text - why it could not take a role, or keep it */
+  failed(text: string): void {
+    this.#change({ role: 'ended', text, hasFailed: true })
+  }
+
+  says(text: string): void {
+    this.#change({ text })
+  }
+
+  notMoved(attempt: string, why: string): void {
+    this.#change({ text: `not moved: ${why}`, notMoved: { attempt, why } })
+  }
+
+  listen(host: Pick<EndophyteHost, 'addEventListener'>): void {
+    host.addEventListener('status', ({ detail }) => this.#change({ text: detail.text }))
+    host.addEventListener('machine', ({ detail }) => {
+      const { pid, vcpuThreads } = detail
+      this.#machine = { type: 'machine', pid, vcpuThreads: [...vcpuThreads] }
+      this.#tell(this.#machine)
+    })
+    host.addEventListener('fault', ({ detail: { name, isPresent } }) => {
+      if (name === 'disk-missing') this.#change({ isDiskMissing: isPresent })
+      else this.#change({ hungQemuPid: isPresent ? this.#machine?.pid : undefined })
+    })
+    host.addEventListener('output', ({ detail }) => {
+      this.#tell({ type: 'output', lines: [...detail.lines] })
+    })
+    host.addEventListener('takeover', ({ detail }) => {
+      const { epoch, missedAt, grantedAt, loadedAt } = detail
+      this.#takeover = { epoch, missedAt, grantedAt, loadedAt }
+      this.#tell({ type: 'takeover', takeover: this.#takeover })
+      this.#change({ role: 'active', text: `took over at epoch ${epoch}` })
+    })
+    host.addEventListener('in-sync', ({ detail }) => {
+      this.#change({ backupCount: detail.members.length })
+    })
+  }
+
+  listenToEpochs(host: EndophyteHost, clock: Clock): void {
+    host.addEventListener('tracker', ({ detail: { tier } }) => this.#change({ tier }))
+    host.addEventListener('pacing', ({ detail }) => {
+      if (detail.state !== (this.#state.pace?.state ?? 'normal')) {
+        this.#change({ pace: paceOf(detail) })
+      }
+    })
+    host.addEventListener('moved', ({ detail: { blackoutMs } }) => {
+      if (blackoutMs === undefined || this.#takeover === undefined) return
+      this.#takeover = { ...this.#takeover, blackoutMs }
+      this.#tell({ type: 'takeover', takeover: this.#takeover })
+    })
+    host.addEventListener('epoch', ({ detail: { pauseMs, lagMs } }) => {
+      const now = clock.now()
+      if (now < this.#toldAt + FIGURES_MS) return
+      this.#toldAt = now
+      const { epochMs, backlogPages, pacing } = host.stats() ?? {}
+      this.#change({
+        pauseMs,
+        lagMs,
+        ...(pacing && { pace: paceOf(pacing) }),
+        ...(epochMs !== undefined && { epochMs }),
+        ...(backlogPages !== undefined && { backlogPages }),
+      })
+    })
+  }
+
+  #change(change: Partial<HostState>): void {
+    const { role, text } = this.#state
+    this.#state = { ...this.#state, ...change }
+    const now = this.#state
+    // Into its log: the daemon may not be there to hear why a host has ended.
+    if (now.role !== role || now.text !== text) {
+      process.stdout.write(`${new Date().toISOString()} ${now.role}: ${now.text}\n`)
+    }
+    this.#tell({ type: 'state', state: this.#state })
+  }
+}
+
+/** Of what QEMU printed: the first sentence says what is wrong, behind the name of the program. */
+function lineOf(output: string): string {
+  const [sentence = ''] = output.trim().split(/\n|\. (?=[A-Z])/, 1)
+  return `its QEMU does not take the guest: ${sentence.replace(/^qemu-[\w-]+: /, '')}`
+}
+
+function paceOf({ state, level, intensity, profile }: Pace): Pace {
+  return { state, level, intensity, profile }
+}

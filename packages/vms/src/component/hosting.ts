@@ -1,0 +1,226 @@
+import { constants } from 'node:fs'
+import { access, stat } from 'node:fs/promises'
+import { isDeepStrictEqual } from 'node:util'
+import type {
+  ComponentStatus,
+  ConfigOf,
+  NodeContext,
+  Offer,
+  RunningComponent,
+} from '@mycelium/component'
+import { pause } from '@mycelium/interface/system'
+import { type HostAbilities, probeQemu, type QemuProbe } from '@mycelium/endophyte'
+import type { GuestImage } from '@mycelium/images'
+import { detailsOf } from './abilities.ts'
+import { VMS_SERVICE } from '../constants.ts'
+import { ProbeSchedule } from '../core/probe-schedule.ts'
+import { detailsOfReports, type FileReport } from './health/file-reports.ts'
+import { ImageJobs } from './images/image-jobs.ts'
+import { FailedStarts } from './failed-starts.ts'
+import type { VmsShape } from './settings.ts'
+
+/** How late a change of QEMU or of the KVM device is noticed. */
+const POLL_INTERVAL_MS = 5_000
+
+/** What to do about a missing or broken KVM, where no command helps. */
+const ENABLE_KVM =
+  'enable virtualisation in the firmware, or nested virtualisation if this machine is a VM'
+
+/** For whoever hears of what is fetched for it. */
+const TEST_GUEST = 'a test guest'
+
+type HostingDeps = Pick<NodeContext, 'clock' | 'logger'>
+
+/** Comes with `needs: ['hosting']`. */
+export interface HostingOfNode {
+  readonly hosting: Hosting
+}
+
+export function createHosting(context: NodeContext, { vms }: ConfigOf<VmsShape>): RunningComponent {
+  const hosting = new Hosting(context)
+  return {
+    ...(vms && { start: () => hosting.start() }),
+    handlers: {},
+    provides: { hosting } satisfies HostingOfNode,
+    isBusy: () => vms,
+    offers: () => hosting.offers,
+    status: () => hosting.status,
+    [Symbol.asyncDispose]: () => hosting[Symbol.asyncDispose](),
+  }
+}
+
+/** Finds out what this machine can give guests, and again when QEMU or KVM may have changed. */
+export class Hosting implements AsyncDisposable {
+  /** Of QEMU as it is. */
+  readonly refusals: FailedStarts
+  readonly failures: FailedStarts
+  readonly making: ImageJobs
+  readonly #deps: HostingDeps
+  readonly #stopped = new AbortController()
+  readonly #kvmDevice: string
+  readonly #schedule = new ProbeSchedule()
+  #polling: Promise<void> = Promise.resolve()
+  /** The QEMU that was found last, and the identity that its file had. */
+  #qemu: { readonly probe: QemuProbe; readonly identity: string } | undefined
+  /** That of QEMU and the KVM device when the tiers were probed. */
+  #trackingIdentity = ''
+  /** Whether this machine hosts VMs. */
+  isKnown = true
+  /** Nothing: it hosts none. */
+  abilities: HostAbilities | undefined
+  /** What it has found of the files of its VMs, by their ids. */
+  files: ReadonlyMap<string, FileReport> = new Map()
+
+  constructor(deps: HostingDeps, kvmDevice = '/dev/kvm') {
+    this.#kvmDevice = kvmDevice
+    this.#deps = deps
+    this.refusals = new FailedStarts(deps.clock)
+    this.failures = new FailedStarts(deps.clock, 'failed')
+    this.making = new ImageJobs(deps.logger)
+  }
+
+  /** Until then it hosts none. */
+  start(): void {
+    this.isKnown = false
+    this.#polling = this.#poll()
+  }
+
+  get offers(): readonly Offer[] {
+    if (this.abilities === undefined) return []
+    const reasons = { ...this.refusals.details, ...this.failures.details }
+    const details = { ...detailsOf(this.abilities), ...reasons, ...detailsOfReports(this.files) }
+    return [{ service: VMS_SERVICE, details }]
+  }
+
+  get status(): ComponentStatus {
+    const { emulation } = this.abilities ?? {}
+    if (emulation === undefined) return { fields: {} }
+    const message = `VMs on this node are emulated, which is much slower: ${emulation.reason}`
+    return { fields: {}, warnings: [{ name: 'KVM', message, fix: emulation.fix }] }
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    this.#stopped.abort(new Error('the node stops'))
+    await this.#polling
+  }
+
+  async #poll(): Promise<void> {
+    const { signal } = this.#stopped
+    const { clock, logger } = this.#deps
+    while (!signal.aborted) {
+      try {
+        await this.#probeIfDue()
+      } catch (error) {
+        if (!signal.aborted && (this.abilities !== undefined || !this.isKnown))
+          logger.log('info', 'no VMs are hosted here', { why: String(error) })
+        this.abilities = undefined
+        this.#qemu = undefined
+        this.#schedule.reset()
+      }
+      this.isKnown = true
+      await pause(POLL_INTERVAL_MS, signal, clock)
+    }
+  }
+
+  /** Rejects if there is no usable QEMU. */
+  async #probeIfDue(): Promise<void> {
+    const { clock, logger } = this.#deps
+    const qemu = await this.#findQemu()
+    // It is read first, so that a change during the probe leads to another probe.
+    const device = await identifyDevice(this.#kvmDevice)
+    const identity = `${qemu.identity} ${device}`
+    if (!this.#schedule.isDue(identity, clock.now())) return
+    const { abilities: accelerated, reason } = await this.#probeKvm(qemu.probe)
+    const tracking = await this.#findTracking(qemu.probe, identity)
+    const abilities = { ...accelerated, ...(tracking && { tracking }) }
+    const isEmulated = abilities.kvm === undefined
+    const hasFailed = (isEmulated && device !== undefined) || tracking === undefined
+    this.#schedule.record(identity, { hasFailed, now: clock.now() })
+    if (isDeepStrictEqual(abilities, this.abilities)) return
+    if (!isDeepStrictEqual(abilities.kvm, this.abilities?.kvm)) this.refusals.clear()
+    this.abilities = abilities
+    logger.log('info', 'VMs are hosted here', {
+      isEmulated,
+      reason,
+      tier: tracking?.tier ?? 'unknown',
+    })
+  }
+
+  async #findQemu(): Promise<{ readonly probe: QemuProbe; readonly identity: string }> {
+    const known = this.#qemu
+    if (known && (await identifyProgram(known.probe.binary)) === known.identity) return known
+    this.refusals.clear()
+    const probe = await probeQemu({ signal: this.#stopped.signal })
+    this.#qemu = { probe, identity: await identifyProgram(probe.binary) }
+    return this.#qemu
+  }
+
+  async #probeKvm(qemu: QemuProbe): Promise<{ abilities: HostAbilities; reason: string }> {
+    const { probeAccelerator } = await import('./guest-probes.ts')
+    const {
+      processor,
+      reason,
+      fix = ENABLE_KVM,
+    } = await probeAccelerator({
+      qemu,
+      image: () => this.#prepareGuest(),
+      kvmDevice: this.#kvmDevice,
+      signal: this.#stopped.signal,
+    })
+    const { architecture, machineTypes } = qemu
+    const accelerator = processor ? { kvm: processor } : { emulation: { reason, fix } }
+    return { abilities: { architecture, machineTypes, ...accelerator }, reason }
+  }
+
+  /** A repeat after a failure of KVM keeps the result: each new figure would be a write. */
+  async #findTracking(qemu: QemuProbe, identity: string): Promise<HostAbilities['tracking']> {
+    const known = this.abilities?.tracking
+    if (known && identity === this.#trackingIdentity) return known
+    this.#trackingIdentity = identity
+    const { signal } = this.#stopped
+    try {
+      const { probeTiers } = await import('./guest-probes.ts')
+      // Where the kernel has the best tier, no test guest has to be made to find that out.
+      if ((await probeTiers({ signal })).works[0] === 'async') return { tier: 'async' }
+      const guests = { qemu, guest: await this.#prepareGuest() }
+      const {
+        works: [tier],
+        hashMsPerGibibyte,
+      } = await probeTiers({ guests, signal })
+      return tier && { tier, ...(hashMsPerGibibyte !== undefined && { hashMsPerGibibyte }) }
+    } catch (error) {
+      signal.throwIfAborted()
+      this.#deps.logger.log('debug', 'page tracking was not probed', { why: String(error) })
+      return undefined
+    }
+  }
+
+  async #prepareGuest(): Promise<GuestImage> {
+    const { signal } = this.#stopped
+    const { prepareGuestImage } = await import('./images/guest-makers.ts')
+    return await this.making.prepare(TEST_GUEST, (init) => prepareGuestImage({ ...init, signal }))
+  }
+}
+
+/** A text that changes when the program is updated. */
+async function identifyProgram(path: string): Promise<string> {
+  const { ino, mtimeMs } = await stat(path).catch(() => ({ ino: 0, mtimeMs: 0 }))
+  return `${ino} ${mtimeMs}`
+}
+
+/**
+ * A text that changes with the device's permissions; undefined if there is no device. It has no
+ * change time, because logind rewrites the device's ACL at each login.
+ */
+async function identifyDevice(path: string): Promise<string | undefined> {
+  try {
+    const { ino, mode, uid, gid } = await stat(path)
+    const isOpen = await access(path, constants.R_OK | constants.W_OK).then(
+      () => true,
+      () => false,
+    )
+    return `${ino} ${mode} ${uid} ${gid} ${isOpen}`
+  } catch {
+    return undefined
+  }
+}

@@ -1,0 +1,326 @@
+import { hash } from 'node:crypto'
+import { mkdtemp, rm, stat } from 'node:fs/promises'
+import { join } from 'node:path'
+import { NotReadyError, UsageError } from '@mycelium/component'
+import { openPrivateFolder } from '@mycelium/disk'
+import {
+  type BootImage,
+  type DiskFormat,
+  type ImageInfo,
+  ImageRefusedError,
+  type ImageSource,
+  type ImageStore,
+  type KernelFiles,
+  openImageStore,
+} from '@mycelium/images'
+import type {
+  AbortOptions,
+  BulkChannel,
+  BulkChannelProvider,
+  Logger,
+  NodeId,
+} from '@mycelium/interface'
+import { Serial } from '@mycelium/interface/serial'
+import { incomingFolder } from '../folders.ts'
+import { receiveImage, sendImage } from './image-transfer.ts'
+import { isMadeHere, MADE_IMAGES, makeImage } from './made-images.ts'
+import type { ImageJobs } from './image-jobs.ts'
+
+const PREFIX = 'image/1/'
+/** The system that can be made here. */
+const COMPOSE = 'compose'
+
+/** Names an image for all nodes. */
+export interface ImageRef {
+  readonly name: string
+  readonly digest: string
+}
+
+export interface FoundImage {
+  readonly ref: ImageRef
+  readonly kernelArguments: string
+  /** What its disk holds at first. */
+  readonly diskBytes?: number
+  /** Of a guest, so that the files fit that it holds there; 0: not known. */
+  readonly memoryMebibytesMin: number
+}
+
+/** As {@link ImageSource} says, of a file in {@link incomingFolder}. */
+export interface ImportInit {
+  readonly file: string
+  /** What its user calls it. @default its path */
+  readonly origin?: string
+  readonly format: 'container' | 'kernel' | DiskFormat
+  /** Of a kernel, and there as well: its first file system. */
+  readonly initrdFile?: string
+  /** Of a kernel. @default as {@link ImageSource} */
+  readonly kernelArguments?: string
+  /** Of a disk: what holds the root file system. @default '/dev/vda' */
+  readonly rootDevice?: string
+  /** Of a container: free on a disk for its files. Absent: they lie in its memory. */
+  readonly spareBytes?: number
+}
+
+export interface ImageManagerDeps {
+  readonly channels: BulkChannelProvider
+  readonly logger: Logger
+  readonly making: ImageJobs
+}
+
+/** What VMs boot from, on this node; nodes give each other what they lack. */
+export class ImageManager implements AsyncDisposable {
+  readonly #deps: ImageManagerDeps
+  readonly #dataFolder: string
+  readonly #folder: string
+  readonly #stopped = new AbortController()
+  readonly #makingSystems = new Serial()
+  /** Opened when it is first needed: most nodes have none. */
+  #store: Promise<ImageStore> | undefined
+  #serving: Promise<void> = Promise.resolve()
+
+  constructor(deps: ImageManagerDeps, { dataFolder }: { readonly dataFolder: string }) {
+    this.#deps = deps
+    this.#dataFolder = dataFolder
+    this.#folder = join(dataFolder, 'images')
+  }
+
+  start(): void {
+    this.#serving = this.#serve()
+  }
+
+  /** The image with this name, made first if it is one that can be. Rejects as making does. */
+  async find(name: string, options: AbortOptions = {}): Promise<FoundImage> {
+    const store = await this.#open()
+    const known = store.listImages().find((image) => image.name === name)
+    const { digest } = known ?? (await this.#make(store, name, options))
+    const { diskPath, kernelArguments } = await store.openImage(name)
+    const found = {
+      ref: { name, digest },
+      kernelArguments,
+      memoryMebibytesMin: (await store.leastMemoryOf(name)) / 2 ** 20,
+    }
+    return diskPath === undefined ? found : { ...found, diskBytes: (await stat(diskPath)).size }
+  }
+
+  /** As {@link find}, for a system disk. `renew`: one that is made here, of the newest packages. */
+  async findSystem(
+    name: string,
+    init: AbortOptions & { readonly renew?: true },
+  ): Promise<FoundImage> {
+    const stored =
+      name === COMPOSE ? await this.#makingSystems.run(() => this.#makeSystem(init)) : name
+    const found = await this.find(stored, init)
+    if (found.diskBytes === undefined) throw new UsageError(`${name} has no disk with a system`)
+    return { ...found, ref: { ...found.ref, name } }
+  }
+
+  /** @returns its name in the store: each edition has one, since VMs keep theirs */
+  async #makeSystem({ signal, renew }: AbortOptions & { readonly renew?: true }): Promise<string> {
+    const { prepareComposeGuest } = await import('./guest-makers.ts')
+    const options = signal && { signal }
+    const guest = await this.#deps.making.prepare(COMPOSE, (init) =>
+      prepareComposeGuest({ ...init, ...options, ...(renew && { renew }) }),
+    )
+    const { mtimeMs } = await stat(guest.systemDiskPath)
+    const name = `${COMPOSE}-${hash('sha256', JSON.stringify([guest, mtimeMs])).slice(0, 12)}`
+    const store = await this.#open()
+    if (!store.listImages().some((image) => image.name === name)) {
+      await store.importImage(name, sourceOf({ ...guest, diskPath: guest.systemDiskPath }), options)
+    }
+    return name
+  }
+
+  /** Rejects as {@link find} does where there is none; one that is not made yet stays so. */
+  async findMade(
+    name: string,
+    { systemDisk }: { readonly systemDisk?: boolean | undefined } = {},
+  ): Promise<FoundImage | undefined> {
+    if (systemDisk && name === COMPOSE) return undefined
+    const store = await this.#open()
+    const isThere = store.listImages().some((image) => image.name === name)
+    if (!isThere && !isMadeHere(name)) throw missing(store, name)
+    return isThere ? await this.find(name) : undefined
+  }
+
+  async #make(store: ImageStore, name: string, { signal }: AbortOptions): Promise<ImageInfo> {
+    if (!isMadeHere(name)) throw missing(store, name)
+    const guest = await this.#deps.making.prepare(name, (init) =>
+      makeImage(name, { ...init, ...(signal && { signal }) }),
+    )
+    return await store.importImage(name, sourceOf(guest))
+  }
+
+  /** The files are removed, whatever becomes of them. Rejects as `ImageStore.importImage`. */
+  async import(name: string, init: ImportInit, { signal }: AbortOptions = {}): Promise<ImageInfo> {
+    const incoming = incomingFolder(this.#dataFolder)
+    try {
+      const store = await this.#open()
+      return await store.importImage(name, importedFrom(incoming, init), signal ? { signal } : {})
+    } catch (error) {
+      throw error instanceof ImageRefusedError ? inUsersWords(error, init) : error
+    } finally {
+      for (const file of [init.file, init.initrdFile]) {
+        if (file !== undefined) await rm(join(incoming, file), { recursive: true, force: true })
+      }
+    }
+  }
+
+  async list(): Promise<readonly ImageInfo[]> {
+    return (await this.#open()).listImages()
+  }
+
+  async remove(name: string): Promise<void> {
+    await (await this.#open()).removeImage(name)
+  }
+
+  /** Whether all of its files are here. Never rejects. */
+  async has({ digest }: ImageRef): Promise<boolean> {
+    const store = await this.#open().catch(() => undefined)
+    return store !== undefined && (await openByDigest(store, digest)) !== undefined
+  }
+
+  /** Its files here, fetched first from whichever of `nodes` has them. */
+  async ensure(
+    { name, digest }: ImageRef,
+    nodes: readonly NodeId[],
+    { signal }: { readonly signal: AbortSignal },
+  ): Promise<BootImage> {
+    const store = await this.#open()
+    const local = await openByDigest(store, digest)
+    if (local) return local
+    for (const node of nodes) {
+      try {
+        await this.#fetch(store, digest, node, signal)
+        break
+      } catch (error) {
+        signal.throwIfAborted()
+        const { logger } = this.#deps
+        logger.log('info', 'image not fetched', { image: name, node, error: String(error) })
+      }
+    }
+    // Another call may have fetched it meanwhile.
+    const found = await openByDigest(store, digest)
+    if (found === undefined) throw new NotReadyError(`no node has the image ${name}`)
+    return found
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    this.#stopped.abort(new Error('the node stops'))
+    await this.#serving
+    const store = await this.#store?.catch(() => undefined)
+    await store?.stop()
+  }
+
+  #open(): Promise<ImageStore> {
+    this.#store ??= openImageStore({ folder: this.#folder }).catch((error: unknown) => {
+      this.#store = undefined // a full disk may be mended
+      throw error
+    })
+    return this.#store
+  }
+
+  async #fetch(
+    store: ImageStore,
+    digest: string,
+    node: NodeId,
+    signal: AbortSignal,
+  ): Promise<void> {
+    await using channel = await this.#deps.channels.open(node, `${PREFIX}${digest}`, { signal })
+    const folder = await mkdtemp(join(await openPrivateFolder(this.#folder), 'fetched-'))
+    try {
+      const files = await receiveImage(channel, folder)
+      const name = `network-${digest.slice(0, 32)}`
+      const image = await store.importImage(name, sourceOf(files), { signal })
+      if (image.digest === digest) return
+      await store.removeImage(name)
+      throw new NotReadyError(`what ${node} gave is another image`)
+    } finally {
+      await rm(folder, { recursive: true, force: true })
+    }
+  }
+
+  async #serve(): Promise<void> {
+    const { channels, logger } = this.#deps
+    const { signal } = this.#stopped
+    try {
+      for await (const channel of channels.accept(PREFIX, { signal })) {
+        this.#give(channel).catch((error: unknown) => {
+          channel.abort(error instanceof Error ? error : new Error(String(error)))
+          logger.log('info', 'image not given', { to: channel.remote, error: String(error) })
+        })
+      }
+    } catch (error) {
+      if (!signal.aborted) logger.log('warn', 'images are not given', { error: String(error) })
+    }
+  }
+
+  async #give(channel: BulkChannel): Promise<void> {
+    const store = await this.#open()
+    const digest = channel.purpose.slice(PREFIX.length)
+    const image = await openByDigest(store, digest)
+    if (image) await sendImage(image, channel)
+    await channel.close()
+  }
+}
+
+/** Returns undefined if there is no such image, or one of its files is missing. */
+async function openByDigest(store: ImageStore, digest: string): Promise<BootImage | undefined> {
+  const image = store.listImages().find((one) => one.digest === digest)
+  return image && (await store.openImage(image.name).catch(() => undefined))
+}
+
+function missing(store: ImageStore, name: string): UsageError {
+  const names = [...MADE_IMAGES, ...store.listImages().map((image) => image.name)]
+  return new UsageError(`there is no image ${name}; there are ${[...new Set(names)].join(', ')}`)
+}
+
+/** With the file that was given, not its copy, and the option to try. */
+function inUsersWords(error: ImageRefusedError, { origin }: ImportInit): ImageRefusedError {
+  const { path, reason, hint, cause } = error
+  const option =
+    hint && ('format' in hint ? `--format ${hint.format}` : `--root ${hint.rootDevice}`)
+  const fix = option === undefined ? '' : `. To do: give ${option}`
+  return new ImageRefusedError(origin ?? path, `${reason}${fix}`, { cause })
+}
+
+/** @throws {UsageError} a kernel has no first file system */
+function importedFrom(folder: string, init: ImportInit): ImageSource {
+  const { format, initrdFile, kernelArguments, spareBytes, rootDevice } = init
+  const path = join(folder, init.file)
+  switch (format) {
+    case 'container':
+      return {
+        format,
+        archivePath: path,
+        ...(spareBytes !== undefined && { disk: { spareBytes } }),
+      }
+    case 'kernel': {
+      if (initrdFile === undefined) throw new UsageError('a kernel needs an initrd')
+      const initrdPath = join(folder, initrdFile)
+      const given = kernelArguments === undefined ? {} : { kernelArguments }
+      return { format, kernelPath: path, initrdPath, ...given }
+    }
+    case 'raw':
+    case 'qcow2':
+      return { format, diskPath: path, ...(rootDevice !== undefined && { rootDevice }) }
+  }
+}
+
+/** Of a guest that is made, or was. */
+function sourceOf(guest: KernelFiles & { readonly diskPath?: string }): ImageSource {
+  const { kernelPath, initrdPath, kernelArguments, diskPath } = guest
+  const kernel = { kernelPath, initrdPath, kernelArguments }
+  return diskPath === undefined
+    ? { format: 'kernel', ...kernel }
+    : { format: 'raw', diskPath, kernel }
+}
+
+export function describeImage({ name, digest, bytes, hasDisk, importedAt }: ImageInfo): {
+  readonly name: string
+  readonly digest: string
+  readonly bytes: number
+  readonly hasDisk: boolean
+  readonly importedAt: number
+} {
+  return { name, digest, bytes, hasDisk, importedAt: Math.floor(importedAt / 1_000) }
+}

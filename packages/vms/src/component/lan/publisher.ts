@@ -1,0 +1,220 @@
+import type { NodeContext, Offer } from '@mycelium/component'
+import { type HouseLink, type OpenPort, type PublishedPort, whyNoDoor } from '@mycelium/gateway'
+import type { MonotonicMs } from '@mycelium/interface'
+import { pause } from '@mycelium/interface/system'
+import type { PrimaryState } from '@mycelium/spores/component'
+import { VM_TTL_MS } from '../commands.ts'
+import { CutOff } from '../../core/lan/cut-off.ts'
+import { namesOf } from '../../core/lan/mdns.ts'
+import type { AddressRange, Publication } from '../../core/lan/plan.ts'
+import { eachPort, isLocal } from '../../core/lan/ports.ts'
+import { hostOf, type VmDefinition } from '../definition.ts'
+import type { ServiceGateway } from '../gateway/service-gateway.ts'
+import type { VmManager } from '../vm-manager.ts'
+import {
+  type Duty,
+  VirtualIpLease,
+  type VirtualIpLeaseInit,
+  POLL_INTERVAL_MS,
+} from './virtual-ip-lease.ts'
+import { linksTo } from './link.ts'
+import { cutOffAt, gatewaysWith, offerOf } from './store.ts'
+import { type Relay, Relays } from './relays.ts'
+import type { DatedPlan } from './stored-plan.ts'
+
+/** A gateway that has only ports leaves those that have more so long to say it. */
+const DEFER_MS = 3_000
+
+export interface HouseDeps extends NodeContext, PrimaryState {
+  readonly vms: VmManager
+}
+
+interface Served extends Publication {
+  readonly definition: VmDefinition
+}
+
+/** The best of some links, and why it takes no address. */
+interface Tried {
+  readonly key: string
+  readonly at: MonotonicMs
+  readonly link?: HouseLink
+  readonly why?: string | undefined
+}
+
+export function namesIn({ membership }: HouseDeps, vm: string): readonly [string, string] {
+  return namesOf(vm, membership.status().network?.name ?? '')
+}
+
+/** What a gateway does for the house: it follows the plan, the VMs and its own interfaces. */
+export class Publisher implements AsyncDisposable {
+  readonly #deps: HouseDeps
+  readonly #gateway: ServiceGateway
+  readonly #local: Relays
+  /** By their init. */
+  readonly #holdings = new Map<string, VirtualIpLease>()
+  readonly #stopped = new AbortController()
+  readonly #running: Promise<void>
+  readonly #cutOff = new CutOff()
+  #published = ''
+  #tried: Tried | undefined
+  wanted: DatedPlan | undefined
+  /** Of the plan that is in effect here. */
+  planAt = 0
+  offers: readonly Offer[] = []
+
+  constructor(deps: HouseDeps, gateway: ServiceGateway) {
+    this.#deps = deps
+    this.#gateway = gateway
+    this.#local = new Relays(deps.clock)
+    this.#running = this.#run()
+  }
+
+  /** Of ports on this machine's loopback, by VM. */
+  get problems(): ReadonlyMap<string, string> {
+    return this.#local.problems
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    this.#stopped.abort(new Error('the node stops'))
+    await this.#running
+    this.#local[Symbol.dispose]()
+    await this.#hold([])
+  }
+
+  async #run(): Promise<void> {
+    const { clock, logger } = this.#deps
+    const { signal } = this.#stopped
+    while (!signal.aborted) {
+      try {
+        if (this.wanted) await this.#look(this.wanted)
+      } catch (error) {
+        logger.log('debug', 'what is published is not followed', { error: String(error) })
+      }
+      await pause(POLL_INTERVAL_MS, signal, clock)
+    }
+  }
+
+  async #look({ plan: { range, publications }, at }: DatedPlan): Promise<void> {
+    const { definitions } = this.#deps.vms
+    const all = publications.flatMap((one): Served[] => {
+      const definition = definitions.get(one.vm)
+      return definition?.id === one.id ? [{ ...one, definition }] : []
+    })
+    this.#publish(all, at)
+    const here = all.filter(({ vm }) => this.#gateway.serves(vm))
+    await this.#local.set(here.flatMap((one) => this.#relaysOf(one)))
+    this.offers = []
+    await this.#hold(range ? this.#duties(range, all, at) : [])
+    this.planAt = at
+  }
+
+  #publish(all: readonly Served[], at: number): void {
+    const key = [at, ...all.map(({ id }) => id)].join()
+    if (key === this.#published) return
+    this.#gateway.doors.publish(all.flatMap(publishedPortsOf))
+    // Loopback ports are open to the sockets of their relays alone. The gateway's address would
+    // not do: pods and containers that this machine masquerades have it too.
+    const openOf = ({ ports }: Served): OpenPort[] =>
+      eachPort(ports.filter((one) => !isLocal(one))).map(({ protocol, guest }) => ({
+        protocol,
+        port: guest,
+      }))
+    this.#gateway.publish(new Map(all.map((one) => [one.vm, openOf(one)])))
+    this.#published = key
+    this.#deps.vms.own.firstPlan?.followed()
+  }
+
+  /** Those on the loopback; or with the address of this machine, those for the house. */
+  #relaysOf({ vm, ports, definition }: Served, machine?: string): readonly Relay[] {
+    const meant = eachPort(ports.filter((one) => isLocal(one) === (machine === undefined)))
+    const host = hostOf(definition.network?.address ?? '')
+    return meant.map((port) => {
+      const { protocol, own, guest, address = machine ?? '' } = port
+      const relay = { vm, protocol, address, own, to: { host, port: guest } }
+      if (protocol === 'tcp') return { ...relay, dial: () => this.#gateway.dial(vm, guest) }
+      if (!this.#gateway.hasInterface) return { ...relay, to: undefined }
+      return { ...relay, admit: (from: number) => this.#gateway.admitUdp(vm, { own: from, guest }) }
+    })
+  }
+
+  /** The addresses that this gateway stands for. It also finds what it offers. */
+  #duties(
+    range: AddressRange,
+    all: readonly Served[],
+    planAt: number,
+  ): (readonly [VirtualIpLeaseInit, Duty])[] {
+    const { clock, directory, membership } = this.#deps
+    const links = linksTo(range).filter(({ address }) => address !== this.#gateway.address)
+    const { link, why: whyPorts, at } = this.#try(links)
+    const ability = whyPorts === undefined ? 'address' : 'ports'
+    const unreached = all.filter(
+      ({ vm, definition }) =>
+        !definition.isStopped && this.#gateway.serves(vm) && !this.#gateway.reaches(vm),
+    )
+    const cutOff = this.#cutOff.note(
+      unreached.flatMap(({ address }) => address ?? []),
+      clock.now(),
+    )
+    this.offers = [offerOf(range, link ? ability : 'none', cutOff)]
+    const equals = gatewaysWith(directory, range, ability).filter((one) => one !== membership.node)
+    if (!link || (whyPorts && clock.now() < at + DEFER_MS)) return []
+    const better = whyPorts ? gatewaysWith(directory, range, 'address') : []
+    return [...Map.groupBy(all, ({ address }) => address)].flatMap(([address, vms]) => {
+      // One that is being added to a VM's gateways does not let go of those that share with it.
+      if (address === undefined || !vms.some(({ vm }) => this.#gateway.serves(vm))) return []
+      if (vms.some(({ definition }) => better.some((node) => definition.gateways.includes(node))))
+        return []
+      const others = equals.filter((node) =>
+        vms.every((one) => one.definition.gateways.includes(node)),
+      )
+      if (
+        this.#cutOff.yields(
+          address,
+          others.map((node) => cutOffAt(directory, node)),
+        )
+      )
+        return []
+      const isOwn = links.some((one) => hostOf(one.address) === address)
+      const names = new Map(vms.map(({ vm }) => [vm, namesIn(this.#deps, vm)]))
+      const relays = whyPorts ? vms.flatMap((one) => this.#relaysOf(one, hostOf(link.address))) : []
+      return [
+        [
+          { address, link, whyPorts, isOwn },
+          { planAt, names, relays },
+        ] as const,
+      ]
+    })
+  }
+
+  /** A machine may be in the house by cable and by Wi-Fi. */
+  #try(links: readonly HouseLink[]): Tried {
+    const key = JSON.stringify(links)
+    if (this.#tried?.key === key) return this.#tried
+    const all = links.map((link) => ({ link, why: whyNoDoor(link) }))
+    const best = all.find(({ why }) => why === undefined) ?? all[0]
+    this.#tried = { key, at: this.#deps.clock.now(), ...best }
+    return this.#tried
+  }
+
+  async #hold(duties: readonly (readonly [VirtualIpLeaseInit, Duty])[]): Promise<void> {
+    const wanted = new Map(duties.map((one) => [JSON.stringify(one[0]), one]))
+    const gone = [...this.#holdings].filter(([key]) => !wanted.has(key))
+    for (const [key] of gone) this.#holdings.delete(key)
+    await Promise.all(gone.map(([, holding]) => holding.stop()))
+    const ttlMs = (): number => Math.max(VM_TTL_MS, this.#deps.vms.pair?.leaseTtlMs ?? 0)
+    for (const [key, [init, duty]] of wanted) {
+      const holding =
+        this.#holdings.get(key) ??
+        new VirtualIpLease({ ...this.#deps, doors: this.#gateway.doors, ttlMs }, init, duty)
+      holding.duty = duty
+      this.#holdings.set(key, holding)
+    }
+  }
+}
+
+function publishedPortsOf({ address, ports, definition: { network } }: Served): PublishedPort[] {
+  if (address === undefined || network === undefined) return []
+  return eachPort(ports.filter((one) => !isLocal(one))).map(({ protocol, own, guest }) => {
+    return { protocol, address, port: own, guest: { ...network, port: guest } }
+  })
+}

@@ -1,0 +1,156 @@
+/** Ports of this machine itself that lead to guests. Their connections end with this process. */
+import { createSocket, type RemoteInfo, type Socket as UdpSocket } from 'node:dgram'
+import { createServer, type Socket } from 'node:net'
+import type { Clock, MonotonicMs } from '@mycelium/interface'
+import { placeOf } from '../../core/lan/plan.ts'
+import type { Port } from '../../core/lan/ports.ts'
+
+/** Of one port. More connections are refused; of UDP's senders the longest silent is forgotten. */
+const CLIENTS_MAX = 1_024
+const RETRY_MS = 1_000
+/** A client that has vanished does not keep its place. */
+export const STREAM = {
+  allowHalfOpen: true,
+  noDelay: true,
+  keepAlive: true,
+  keepAliveInitialDelay: 60_000,
+}
+const REASONS: Readonly<Record<string, string>> = {
+  EADDRINUSE: 'another program has this port',
+  EACCES: 'ports below 1024 need root',
+}
+
+export interface Target {
+  readonly host: string
+  readonly port: number
+}
+
+export interface Relay extends Pick<Port, 'protocol' | 'own'> {
+  readonly vm: string
+  readonly address: string
+  /** Absent: passt leads to the guest, and not with this protocol. */
+  readonly to: Target | undefined
+  /** How TCP gets there; nothing: not now. */
+  readonly dial?: () => Socket | undefined
+  /** Lets UDP from this port of the machine through the guest's firewall. @returns ends that */
+  readonly admit?: (from: number) => (() => void) | undefined
+}
+
+interface Opened {
+  readonly vm: string
+  close(): void
+  problem?: string
+  retryAt: MonotonicMs
+}
+
+type Fail = (error: NodeJS.ErrnoException) => void
+
+export class Relays implements Disposable {
+  readonly #clock: Clock
+  readonly #opened = new Map<string, Opened>()
+
+  constructor(clock: Clock) {
+    this.#clock = clock
+  }
+
+  /** The first of each VM, for people. */
+  get problems(): ReadonlyMap<string, string> {
+    const all = [...this.#opened.values()].toReversed()
+    return new Map(all.flatMap(({ vm, problem }) => (problem ? [[vm, problem]] : [])))
+  }
+
+  /** These and no others; those that failed are tried again. Resolves when problems are known. */
+  async set(relays: readonly Relay[]): Promise<void> {
+    const wanted = new Map(relays.map((relay) => [JSON.stringify(relay), relay]))
+    for (const [key, opened] of this.#opened) {
+      if (wanted.has(key)) continue
+      opened.close()
+      this.#opened.delete(key)
+    }
+    for (const [key, relay] of wanted) {
+      const before = this.#opened.get(key)
+      if (before && this.#clock.now() < before.retryAt) continue
+      before?.close()
+      this.#opened.set(key, this.#open(relay))
+    }
+    // Node binds to an address, and says so if it cannot, before the next turn of its loop.
+    await new Promise(setImmediate)
+  }
+
+  [Symbol.dispose](): void {
+    for (const opened of this.#opened.values()) opened.close()
+    this.#opened.clear()
+  }
+
+  #open(relay: Relay): Opened {
+    const { vm, to, protocol, address } = relay
+    const closed = `${placeOf(address, relay)} is not open`
+    const opened: Opened = { vm, close: () => {}, retryAt: Infinity }
+    if (to === undefined) return { ...opened, problem: `${closed}: UDP needs root` }
+    const fail: Fail = ({ code = '', syscall }) => {
+      // Anything else is about one client.
+      if (syscall !== 'listen' && syscall !== 'bind') return
+      opened.problem = `${closed}: ${REASONS[code] ?? code}`
+      opened.retryAt = this.#clock.now() + RETRY_MS
+    }
+    opened.close = protocol === 'tcp' ? relayTcp(relay, fail) : relayUdp(relay, to, fail)
+    return opened
+  }
+}
+
+/** @returns closes it */
+function relayTcp({ address, own, dial }: Relay, fail: Fail): () => void {
+  const sockets = new Set<Socket>()
+  const lead = (from: Socket, other: Socket): void => {
+    sockets.add(from)
+    from
+      .on('close', () => sockets.delete(from))
+      .on('error', () => other.destroy())
+      .pipe(other)
+  }
+  const server = createServer(STREAM, (client) => {
+    const guest = dial?.()
+    if (guest === undefined) return void client.destroy()
+    lead(client, guest)
+    lead(guest, client)
+  })
+  server.maxConnections = CLIENTS_MAX
+  server.on('error', fail).listen(own, address)
+  return () => {
+    server.close()
+    for (const socket of sockets) socket.destroy()
+  }
+}
+
+/** @returns closes it */
+function relayUdp({ address, own, admit }: Relay, to: Target, fail: Fail): () => void {
+  const senders = new Map<string, UdpSocket>()
+  const lose = (): void => {} // as any network may
+  const socketFor = (client: RemoteInfo): UdpSocket => {
+    const socket = createSocket('udp4', (answer, from) => {
+      const isGuest = from.address === to.host && from.port === to.port
+      if (isGuest) server.send(answer, client.port, client.address, lose)
+    })
+    // It gets its port before its first datagram leaves.
+    return socket.on('error', lose).once('listening', () => {
+      const end = admit?.(socket.address().port)
+      if (end) socket.once('close', end)
+    })
+  }
+  const server = createSocket('udp4', (message, client) => {
+    if (client.port === 0) return
+    const key = `${client.address}:${client.port}`
+    const socket = senders.get(key) ?? socketFor(client)
+    senders.delete(key)
+    const [oldest = key] = senders.set(key, socket).keys()
+    if (senders.size > CLIENTS_MAX) {
+      senders.get(oldest)?.close()
+      senders.delete(oldest)
+    }
+    socket.send(message, to.port, to.host, lose)
+  })
+  server.on('error', fail).bind(own, address)
+  return () => {
+    for (const socket of [server, ...senders.values()]) socket.close()
+  }
+}

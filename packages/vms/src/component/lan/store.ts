@@ -1,0 +1,111 @@
+/** What nodes tell each other of the house: in the shared state, in leases and in the directory. */
+import type { Directory, Offer } from '@mycelium/component'
+import type { NodeId } from '@mycelium/interface'
+import * as z from 'zod'
+import { vmName } from '../commands.ts'
+import {
+  type AddressRange,
+  formatRange,
+  type HousePlan,
+  PORTS_MAX,
+  PUBLICATIONS_MAX,
+  RANGE_ADDRESSES_MAX,
+} from '../../core/lan/plan.ts'
+import { PORT_MAX } from '../../core/lan/ports.ts'
+import { PORT_ROWS_MAX } from './commands.ts'
+
+const SERVICE = 'mycelium-house'
+
+const port = z.int().min(1).max(PORT_MAX)
+const address = z.ipv4().exactOptional()
+const ports = z.object({
+  protocol: z.enum(['tcp', 'udp']),
+  address,
+  own: port,
+  guest: port,
+  count: z.int().min(1).max(PORTS_MAX),
+})
+const plan = z.object({
+  range: z
+    .object({ first: z.uint32(), last: z.uint32() })
+    .refine(({ first, last }) => first <= last && last - first < RANGE_ADDRESSES_MAX)
+    .exactOptional(),
+  publications: z
+    .array(
+      z.object({
+        vm: vmName,
+        id: z.string(),
+        address,
+        isShared: z.boolean(),
+        ports: z.array(ports).max(PORT_ROWS_MAX),
+      }),
+    )
+    .max(PUBLICATIONS_MAX),
+})
+
+/** The record of the lease of an address. */
+const standing = z.object({
+  /** When the plan was written that its holder follows. */
+  planAt: z.number(),
+  /** Where the house reaches its VMs. */
+  address: z.string().optional(),
+  /** Who has the address instead. */
+  stranger: z.string().optional(),
+  /** Why the holder opens ports of its own machine instead. */
+  whyPorts: z.string().optional(),
+  /** The first port of a VM that is not open, and why, by VM. */
+  problems: z.array(z.tuple([z.string(), z.string()])),
+})
+
+export type Standing = z.output<typeof standing>
+
+export function encodeRecord(value: HousePlan | Standing): Uint8Array {
+  return new TextEncoder().encode(JSON.stringify(value))
+}
+
+function decode<Value>(schema: z.ZodType<Value>, bytes: Uint8Array): Value | undefined {
+  try {
+    return schema.parse(JSON.parse(new TextDecoder().decode(bytes)))
+  } catch {
+    return undefined
+  }
+}
+
+/** Nothing: it is none that this version understands. */
+export function decodePlan(bytes: Uint8Array): HousePlan | undefined {
+  return decode(plan, bytes)
+}
+
+/** Nothing: its holder has not said yet. */
+export function decodeStanding(bytes: Uint8Array): Standing | undefined {
+  return decode(standing, bytes)
+}
+
+export function leaseNameOf(held: string): string {
+  return `house/${held}`
+}
+
+/** What a gateway can give the house: any address of the range, ports of its own, or nothing. */
+export type Ability = 'address' | 'ports' | 'none'
+
+/** @param cutOff - addresses whose VMs it does not reach */
+export function offerOf(range: AddressRange, ability: Ability, cutOff: readonly string[]): Offer {
+  const details = { range: [formatRange(range)], gives: [ability] }
+  return { service: SERVICE, details: { ...details, ...(cutOff.length > 0 && { cutOff }) } }
+}
+
+export function cutOffAt(directory: Directory, gateway: NodeId): readonly string[] {
+  return directory.offersOf(SERVICE).find(({ node }) => node === gateway)?.details?.['cutOff'] ?? []
+}
+
+/** Those that are reached, and have said so of this range. */
+export function gatewaysWith(
+  directory: Directory,
+  range: AddressRange,
+  ability: Ability,
+): readonly NodeId[] {
+  return directory
+    .offersOf(SERVICE)
+    .filter(({ isReached, details }) => isReached && details?.['range']?.[0] === formatRange(range))
+    .flatMap(({ node, details }) => (details?.['gives']?.[0] === ability ? [node] : []))
+}

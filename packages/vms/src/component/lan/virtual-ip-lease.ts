@@ -1,0 +1,157 @@
+import { hash } from 'node:crypto'
+import type { Door, DoorSegment, HouseLink } from '@mycelium/gateway'
+import type { Clock, FencingLease, FencingLeases, Logger } from '@mycelium/interface'
+import { pause } from '@mycelium/interface/system'
+import { hostOf } from '../definition.ts'
+import { NameResponder } from './name-responder.ts'
+import { encodeRecord, leaseNameOf, type Standing } from './store.ts'
+import { type Relay, Relays } from './relays.ts'
+
+export const POLL_INTERVAL_MS = 250
+const RETRY_MS = 1_000
+/** A lease that cannot be given back so soon runs out. */
+const RELEASE_MS_MAX = 1_000
+/** So many fit into the record of a lease. */
+const PROBLEMS_MAX = 24
+
+export interface VirtualIpLeaseDeps {
+  readonly clock: Clock
+  readonly logger: Logger
+  readonly leases: FencingLeases
+  readonly doors: Pick<DoorSegment, 'open'>
+  /** Its id. */
+  readonly network: string
+  ttlMs(): number
+}
+
+export interface VirtualIpLeaseInit {
+  readonly address: string
+  readonly link: HouseLink
+  /** Why it opens ports of this machine in place of the address. */
+  readonly whyPorts: string | undefined
+  /** This machine has the address itself, which ARP does not find from here. */
+  readonly isOwn: boolean
+}
+
+/** What is behind an address. */
+export interface Duty {
+  readonly planAt: number
+  /** By VM. */
+  readonly names: ReadonlyMap<string, readonly string[]>
+  readonly relays: readonly Relay[]
+}
+
+/** Waits for the lease of one address, serves while it has it, and waits again. */
+export class VirtualIpLease {
+  readonly #deps: VirtualIpLeaseDeps
+  readonly #init: VirtualIpLeaseInit
+  readonly #stopped = new AbortController()
+  readonly #running: Promise<void>
+  duty: Duty
+
+  constructor(deps: VirtualIpLeaseDeps, init: VirtualIpLeaseInit, duty: Duty) {
+    this.#deps = deps
+    this.#init = init
+    this.duty = duty
+    this.#running = this.#run()
+  }
+
+  /** Gives the lease back, so that the next need not wait. Never rejects. */
+  async stop(): Promise<void> {
+    this.#stopped.abort(new Error('the address is not to be held here'))
+    await this.#running
+  }
+
+  async #run(): Promise<void> {
+    const { clock, logger } = this.#deps
+    const { address } = this.#init
+    const { signal } = this.#stopped
+    while (!signal.aborted) {
+      try {
+        await this.#holdOnce(signal)
+      } catch (error) {
+        logger.log('debug', 'no lease of an address', { address, error: String(error) })
+      }
+      await pause(RETRY_MS, signal, clock)
+    }
+  }
+
+  async #holdOnce(signal: AbortSignal): Promise<void> {
+    const { leases, logger } = this.#deps
+    const { address } = this.#init
+    const init = { ttlMs: this.#deps.ttlMs(), record: new Uint8Array() }
+    await using lease = await leases.acquire(leaseNameOf(address), init, { signal })
+    await this.#serve(lease, AbortSignal.any([signal, lease.lost])).catch((error: unknown) => {
+      logger.log('warn', 'an address cannot be held', { address, error: String(error) })
+    })
+    await lease.release({ signal: AbortSignal.timeout(RELEASE_MS_MAX) })
+  }
+
+  async #serve(lease: FencingLease, signal: AbortSignal): Promise<void> {
+    const { clock, logger, doors, network } = this.#deps
+    const { link, whyPorts, isOwn } = this.#init
+    const address = whyPorts === undefined ? this.#init.address : hostOf(link.address)
+    const mayAct = (): boolean => !signal.aborted && clock.now() < lease.validUntil
+    using relays = new Relays(clock)
+    using responder = new NameResponder({ clock, logger, mayAct }, { own: link.address, address })
+    const hasDoor = whyPorts === undefined && !isOwn
+    const door = hasDoor
+      ? doors.open({ link, address, mac: macIn(network, address), lease })
+      : undefined
+    try {
+      let told: Standing | undefined
+      while (!signal.aborted && door?.isClosed !== true) {
+        const { planAt, names, relays: wanted } = this.duty
+        await relays.set(wanted)
+        const where = this.#where(door, address)
+        responder.answerFor(where.address === undefined ? [] : [...names.values()].flat())
+        const { problem } = responder
+        const unnamed = problem
+          ? [...names.keys()].map((vm): [string, string] => [vm, problem])
+          : []
+        const problems = [...relays.problems, ...unnamed].slice(0, PROBLEMS_MAX)
+        told = await this.#tell(
+          lease,
+          { now: { planAt, ...where, whyPorts, problems }, told },
+          signal,
+        )
+        await pause(POLL_INTERVAL_MS, signal, clock)
+      }
+    } finally {
+      door?.close()
+    }
+  }
+
+  #where(door: Door | undefined, address: string): Pick<Standing, 'address' | 'stranger'> {
+    if (door === undefined) return this.#init.whyPorts ? { address } : { stranger: 'a gateway' }
+    const { state } = door
+    if (state.is === 'taken') return { stranger: `the device ${state.by}` }
+    return state.is === 'held' ? { address } : {}
+  }
+
+  /** @returns what the lease is known to say; the address is served whether or not it does */
+  async #tell(
+    lease: FencingLease,
+    { now, told }: { readonly now: Standing; readonly told: Standing | undefined },
+    signal: AbortSignal,
+  ): Promise<Standing | undefined> {
+    if (JSON.stringify(now) === JSON.stringify(told)) return told
+    const { logger } = this.#deps
+    const { address, stranger: by } = now
+    try {
+      await lease.update(encodeRecord(now), { signal })
+    } catch (error) {
+      logger.log('debug', 'nobody hears how an address stands', { error: String(error) })
+      return undefined
+    }
+    if (address && !told?.address) logger.log('info', 'address is held here', { address })
+    if (by && !told?.stranger)
+      logger.log('warn', 'address is taken', { address: this.#init.address, by })
+    return now
+  }
+}
+
+/** Locally administered. Another network in the same house has others, and so is a stranger. */
+function macIn(network: string, address: string): string {
+  return `02${hash('sha256', `${network} ${address}`).slice(0, 10).replaceAll(/../g, ':$&')}`
+}

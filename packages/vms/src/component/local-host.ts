@@ -1,0 +1,170 @@
+import { randomBytes } from 'node:crypto'
+import type { AbortOptions, BulkChannel, NodeId } from '@mycelium/interface'
+import { ConsoleTail } from '../core/console-tail.ts'
+import type { MemoryComparison } from './host-figures.ts'
+import {
+  decodeFromHost,
+  encodeControl,
+  type FromHost,
+  type HostState,
+  type Surroundings,
+  type Takeover,
+  type ToHost,
+} from './host-wire.ts'
+
+/** Questions of peers that the host has not answered. */
+const QUESTIONS_MAX = 64
+
+export interface LocalHostDeps {
+  readonly changed: (message: FromHost) => void
+  /** Asks another node for it. Rejects as `MessageTransport.request`. */
+  readonly ask: (message: Extract<FromHost, { readonly type: 'ask' }>) => Promise<Uint8Array>
+}
+
+/** The host process of a VM on this node, as its daemon sees it. */
+export class LocalHost {
+  readonly #deps: LocalHostDeps
+  readonly #channel: BulkChannel
+  readonly #questions = new Map<number, PromiseWithResolvers<Uint8Array>>()
+  #verifying: (PromiseWithResolvers<MemoryComparison> & { readonly id: number }) | undefined
+  #lastId = 0
+  #surroundings = ''
+  state: HostState = { role: 'starting', text: 'starting' }
+  /** Of its own key, PEM; once it has said who it is. */
+  publicKey: string | undefined
+  /** Its own process, and QEMU's. */
+  pid: number | undefined
+  qemuPid: number | undefined
+  vcpuThreads: readonly number[] = []
+  takeover: Takeover | undefined
+  /** What no failover will undo. */
+  readonly console: ConsoleTail = new ConsoleTail(randomBytes(8).toString('hex'))
+  readonly #listeners = new Set<() => void>()
+
+  constructor(channel: BulkChannel, deps: LocalHostDeps) {
+    this.#channel = channel
+    this.#deps = deps
+  }
+
+  /** Until its process ends, or this daemon does. */
+  async serve(): Promise<void> {
+    try {
+      for await (const { bytes } of this.#channel.receive()) this.#told(decodeFromHost(bytes))
+    } finally {
+      for (const { reject } of this.#questions.values()) reject(new Error('the host has ended'))
+      this.#verifying?.reject(new Error('its host process has ended'))
+      for (const listener of this.#listeners) listener()
+    }
+  }
+
+  /** Resolves when the guest has printed something more, the host has ended, or `signal` aborts. */
+  async prints(signal: AbortSignal): Promise<void> {
+    if (signal.aborted) return
+    const { promise, resolve } = Promise.withResolvers<void>()
+    this.#listeners.add(resolve)
+    signal.addEventListener('abort', () => resolve(), { once: true })
+    await promise
+    this.#listeners.delete(resolve)
+  }
+
+  tell(message: ToHost): void {
+    this.#channel.send(encodeControl(message)).catch(() => {})
+  }
+
+  /** Tells what is new. */
+  surround(surroundings: Surroundings): void {
+    const text = JSON.stringify(surroundings)
+    if (text === this.#surroundings) return
+    this.#surroundings = text
+    this.tell({ type: 'surroundings', surroundings })
+  }
+
+  /** A question of a peer's host. Rejects with the code that the host gives. */
+  async asked(from: NodeId, question: Uint8Array): Promise<Uint8Array> {
+    if (this.#questions.size >= QUESTIONS_MAX) throw new Error('too many questions wait')
+    const id = ++this.#lastId
+    const pending = Promise.withResolvers<Uint8Array>()
+    this.#questions.set(id, pending)
+    this.tell({ type: 'asked', id, from, question })
+    try {
+      return await pending.promise
+    } finally {
+      this.#questions.delete(id)
+    }
+  }
+
+  /** Has the host compare the guest's memory with its standbys. Rejects with why it cannot. */
+  async verify(checkpoints: number, { signal }: AbortOptions = {}): Promise<MemoryComparison> {
+    signal?.throwIfAborted()
+    if (this.#verifying) throw new Error('another comparison is under way')
+    const verifying = { ...Promise.withResolvers<MemoryComparison>(), id: ++this.#lastId }
+    const cancel = (): void => {
+      this.tell({ type: 'cancel-verify' })
+      verifying.reject(signal?.reason)
+    }
+    this.#verifying = verifying
+    signal?.addEventListener('abort', cancel)
+    this.tell({ type: 'verify', id: verifying.id, checkpoints })
+    try {
+      return await verifying.promise
+    } finally {
+      signal?.removeEventListener('abort', cancel)
+      this.#verifying = undefined
+    }
+  }
+
+  abort(reason: Error): void {
+    this.#channel.abort(reason)
+  }
+
+  #told(message: FromHost): void {
+    switch (message.type) {
+      case 'hello':
+        this.pid = message.pid
+        this.publicKey = message.publicKey
+        return
+      case 'ask':
+        void this.#ask(message)
+        return
+      case 'answered':
+        return this.#questions.get(message.id)?.resolve(message.answer)
+      case 'refused': {
+        const { code, message: text } = message.failure
+        this.#questions.get(message.id)?.reject(Object.assign(new Error(text), { code }))
+        return
+      }
+      case 'verified': {
+        const { id, result } = message
+        if (id !== this.#verifying?.id) return // it was cancelled
+        if (typeof result === 'string') return this.#verifying.reject(new Error(result))
+        return this.#verifying.resolve(result)
+      }
+      case 'state':
+        this.state = message.state
+        break
+      case 'machine':
+        this.qemuPid = message.pid
+        this.vcpuThreads = message.vcpuThreads
+        break
+      case 'takeover':
+        this.takeover = message.takeover
+        break
+      case 'output':
+        this.console.push(message.lines)
+        for (const listener of this.#listeners) listener()
+        break
+    }
+    this.#deps.changed(message)
+  }
+
+  async #ask(message: Extract<FromHost, { readonly type: 'ask' }>): Promise<void> {
+    const { id } = message
+    try {
+      this.tell({ type: 'answer', id, answer: await this.#deps.ask(message) })
+    } catch (error) {
+      const { remoteCode, code, message: text } = error as Error & Record<string, string>
+      const failure = { code: remoteCode ?? code ?? 'ERR_TRANSPORT_LOST', message: text }
+      this.tell({ type: 'refusal', id, failure })
+    }
+  }
+}

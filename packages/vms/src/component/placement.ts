@@ -1,0 +1,113 @@
+import type { KnownOffer, Trust } from '@mycelium/component'
+import type { Fabric } from '@mycelium/fabric'
+import type { Clock, NodeId } from '@mycelium/interface'
+import type { PrimaryState } from '@mycelium/spores/component'
+import { abilitiesIn, readsVersion } from './abilities.ts'
+import { GATEWAY_SERVICE, VMS_SERVICE } from '../constants.ts'
+import { planVmHosts } from '../core/plan-vm-hosts.ts'
+import type { VmDefinition } from './definition.ts'
+import { dependsOnActive, judgeHosts, type KnownHost } from './fit-hosts.ts'
+import { reportIn } from './health/file-reports.ts'
+import { type Holders, hostCandidates, readHolders } from './host-candidates.ts'
+import { refusalIn } from './failed-starts.ts'
+
+/** Who runs which VM is read again after so long: hosts may be planned many times a second. */
+const HOLDERS_MS = 5_000
+
+export interface PlacementDeps extends Pick<PrimaryState, 'directory' | 'listLeases'> {
+  readonly clock: Clock
+  readonly trust: Pick<Trust, 'standingOf'>
+  readonly fabric: Pick<Fabric, 'nodeId' | 'roundTripMs'>
+  /** What nodes that are reached say of a service that they offer. */
+  readonly offersOf: (service: string) => readonly KnownOffer[]
+  /** Nodes that lead to VMs. */
+  readonly gateways: () => readonly NodeId[]
+  readonly definitions: () => readonly VmDefinition[]
+  /** Runs a VM now. */
+  readonly activeOf: (name: string) => Promise<NodeId | undefined>
+}
+
+/** Who may host which VM, with what is known now. */
+export class Placement {
+  readonly #deps: PlacementDeps
+  #holders: { readonly all: Holders; readonly until: number } | undefined
+
+  constructor(deps: PlacementDeps) {
+    this.#deps = deps
+  }
+
+  /** Who is to host it. */
+  async plan(
+    definition: VmDefinition,
+    lost: ReadonlySet<NodeId> = new Set(),
+  ): Promise<readonly NodeId[]> {
+    const active = await this.#deps.activeOf(definition.name)
+    const candidates = await this.candidates(definition)
+    return planVmHosts({ ...definition, lost, candidates, ...(active && { active }) })
+  }
+
+  /** Nodes that host VMs, with what others than this one leave them, and why one cannot have it. */
+  async candidates(definition: VmDefinition): Promise<readonly KnownHost[]> {
+    const active = dependsOnActive(definition)
+      ? await this.#deps.activeOf(definition.name)
+      : undefined
+    const offers = this.#deps.offersOf(VMS_SERVICE)
+    return judgeHosts(await this.hosts(definition), definition, active).map((candidate) => {
+      // It seemed fit, and has found out that it is not.
+      const { details } = offers.find(({ node }) => node === candidate.node) ?? {}
+      const unfit = refusalIn(details, definition)
+      const failure = refusalIn(details, definition, 'failed')
+      const files = reportIn(details, definition.id)
+      const found = { ...(unfit && { unfit }), ...(failure && { failure }) }
+      return { ...candidate, ...found, ...(files && { files }) }
+    })
+  }
+
+  /** Other hosts of a VM that are reached, and say that they have a good copy of its disk. */
+  diskSources({ id, hosts }: VmDefinition): readonly NodeId[] {
+    const { offersOf, fabric } = this.#deps
+    return offersOf(VMS_SERVICE)
+      .filter(({ details }) => reportIn(details, id)?.disk === 'good')
+      .map(({ node }) => node)
+      .filter((node) => node !== fabric.nodeId && hosts.includes(node))
+  }
+
+  /** Nodes that host VMs, with their rank and what others than this one leave them. */
+  async hosts(vm: Pick<VmDefinition, 'name' | 'apartFrom'>): Promise<readonly KnownHost[]> {
+    const { fabric, directory, offersOf, gateways, definitions, trust } = this.#deps
+    const recordOf = (node: NodeId) => directory.node(node)
+    const hosts = hostCandidates(
+      { fabric, recordOf },
+      {
+        vm,
+        nodes: offersOf(VMS_SERVICE).map(({ node, details }) => [node, abilitiesIn(details)]),
+        gateways: gateways(),
+        vms: definitions().filter((one) => one.name !== vm.name),
+        holders: await this.#readHolders(),
+      },
+    )
+    return hosts.map((host) => ({ ...host, rank: trust.standingOf(host.node).rank }))
+  }
+
+  /** Whether all hosts and gateways that are reached read definitions of this version. */
+  isReadByAll(version: VmDefinition['version']): boolean {
+    return [VMS_SERVICE, GATEWAY_SERVICE]
+      .flatMap((service) => this.#deps.offersOf(service))
+      .every(({ details }) => readsVersion(details, version))
+  }
+
+  /** Those that cannot go on with it, whoever runs it. */
+  async unfitFor(definition: VmDefinition): Promise<ReadonlySet<NodeId>> {
+    const candidates = await this.candidates(definition)
+    return new Set(candidates.flatMap(({ node, unfit }) => (unfit === undefined ? [] : node)))
+  }
+
+  async #readHolders(): Promise<Holders> {
+    const { clock } = this.#deps
+    const now = clock.now()
+    if (this.#holders === undefined || now >= this.#holders.until) {
+      this.#holders = { all: await readHolders(this.#deps), until: now + HOLDERS_MS }
+    }
+    return this.#holders.all
+  }
+}

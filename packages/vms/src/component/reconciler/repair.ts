@@ -1,0 +1,166 @@
+import type { Clock, Logger, MonotonicMs, NodeId } from '@mycelium/interface'
+import { GATEWAYS_MAX } from '../../core/plan-vm-network.ts'
+import type { VmDefinition } from '../definition.ts'
+import { stateOf, type VmView } from '../vm-view.ts'
+
+/** A host that is away for so long is replaced. Its copy of the guest's memory is made anew. */
+const REPLACE_MS = 15_000
+/** A backup takes over within seconds: after so long nobody holds the memory of a VM any more. */
+const LOST_MS = 60_000
+/** Between two looks at whether a VM is lost. */
+const POLL_INTERVAL_MS = 5_000
+
+export interface HostRepairDeps {
+  readonly clock: Clock
+  readonly logger: Logger
+  readonly self: NodeId
+  /** Other nodes that are connected. */
+  readonly reached: () => readonly NodeId[]
+  readonly view: (name: string) => Promise<VmView>
+  /** Who is to host a VM, without those that are lost. */
+  readonly plan: (definition: VmDefinition, lost: ReadonlySet<NodeId>) => Promise<readonly NodeId[]>
+  /** Nodes that cannot go on with a VM. */
+  readonly unfitFor: (definition: VmDefinition) => Promise<ReadonlySet<NodeId>>
+  /** Nobody runs the VM, and this node has a complete copy of its disk. */
+  readonly canBoot: (definition: VmDefinition) => boolean
+  /** Who leads into the network of a VM. */
+  readonly gatewaysOf: (definition: VmDefinition) => readonly NodeId[]
+  /** Lets its volume, if it has one, follow its hosts. */
+  readonly placeVolume: (definition: VmDefinition) => Promise<void>
+  /** Boots one that was stopped for a change, if its guest has ended. */
+  readonly startAgain: (name: string) => Promise<void>
+  /** As `VmStore.change`. */
+  readonly change: (
+    name: string,
+    change: (before: VmDefinition) => VmDefinition | undefined,
+  ) => Promise<unknown>
+}
+
+/**
+ * Finds other hosts for VMs in place of those that are away, has new gateways lead to them, and
+ * boots VMs from their disks whose hosts have all died, as after a power failure. Of the hosts of a
+ * VM the first that is there sees to it.
+ */
+export class HostRepair implements AsyncDisposable {
+  readonly #deps: HostRepairDeps
+  readonly #away = new Map<NodeId, MonotonicMs>()
+  readonly #lost = new Map<string, MonotonicMs>()
+  #lookAt = 0
+  #mending: Promise<void> | undefined
+  #isEnded = false
+
+  constructor(deps: HostRepairDeps) {
+    this.#deps = deps
+  }
+
+  look(all: readonly VmDefinition[]): void {
+    this.#noteAway(all)
+    if (this.#isEnded) return
+    this.#mending ??= this.#mend(all).finally(() => {
+      this.#mending = undefined
+    })
+  }
+
+  /** What is under way fails by whatever ends it. */
+  async [Symbol.asyncDispose](): Promise<void> {
+    this.#isEnded = true
+    await this.#mending
+  }
+
+  #noteAway(all: readonly VmDefinition[]): void {
+    const { clock, self, reached } = this.#deps
+    const here = new Set([self, ...reached()])
+    const known = new Set(all.flatMap(({ hosts }) => hosts))
+    for (const node of this.#away.keys()) {
+      if (here.has(node) || !known.has(node)) this.#away.delete(node)
+    }
+    for (const node of known) {
+      if (!here.has(node) && !this.#away.has(node)) this.#away.set(node, clock.now())
+    }
+  }
+
+  async #mend(all: readonly VmDefinition[]): Promise<void> {
+    const { clock, self, logger } = this.#deps
+    const now = clock.now()
+    const away = [...this.#away].filter(([, at]) => at <= now - REPLACE_MS)
+    const lost = new Set(away.map(([node]) => node))
+    const isLooking = now >= this.#lookAt
+    if (isLooking) this.#lookAt = now + POLL_INTERVAL_MS
+    for (const definition of all) {
+      const { name, hosts, isStopped, startsAgain } = definition
+      if (hosts.find((node) => !this.#away.has(node)) !== self) continue
+      try {
+        if (startsAgain && isLooking) await this.#deps.startAgain(name)
+        // Its disk needs as many copies as while it runs.
+        if (isStopped && isLooking && definition.disk) await this.#replace(definition, lost, true)
+        if (isStopped) continue
+        await this.#addGateways(definition)
+        await this.#replace(definition, lost, isLooking)
+        if (isLooking && definition.disk) await this.#boot(definition)
+        if (isLooking) await this.#deps.placeVolume(definition)
+      } catch (error) {
+        if (this.#isEnded) return
+        logger.log('debug', 'hosts not replaced', { vm: name, error: String(error) })
+      }
+    }
+  }
+
+  /** Those that are away stay, as long as there is room: who comes back goes on. */
+  async #addGateways(definition: VmDefinition): Promise<void> {
+    const { gatewaysOf, change, logger } = this.#deps
+    const { name, gateways: before } = definition
+    const there = gatewaysOf(definition)
+    const found = there.filter((node) => !before.includes(node))
+    if (found.length === 0) return
+    const isThere = (node: NodeId): boolean => there.includes(node)
+    const all = [...before.filter(isThere), ...found, ...before.filter((node) => !isThere(node))]
+    const isFull = before.length + found.length > GATEWAYS_MAX
+    const gateways = isFull ? all.slice(0, GATEWAYS_MAX) : [...before, ...found]
+    if (gateways.join() === before.join()) return
+    await change(name, (now) =>
+      now.gateways.join() === before.join() ? { ...now, gateways } : undefined,
+    )
+    logger.log('info', 'more nodes lead to a VM', { vm: name, gateways: found })
+  }
+
+  async #replace(
+    definition: VmDefinition,
+    lost: ReadonlySet<NodeId>,
+    isLooking: boolean,
+  ): Promise<void> {
+    const { view, plan, change, logger, unfitFor, canBoot, self } = this.#deps
+    const { name, hosts, backups } = definition
+    const unfit = isLooking ? await unfitFor(definition) : new Set()
+    const mayStay = (node: NodeId): boolean => !lost.has(node) && !unfit.has(node)
+    if (hosts.length === backups + 1 && hosts.every(mayStay)) return
+    const { active, record } = await view(name)
+    // Somebody who is still to be known is taking over its memory. From a volume anybody can boot.
+    if (!definition.survive && active === undefined && record?.state === 'running') return
+    const planned = await plan(definition, lost)
+    if (planned.join() === hosts.join()) return
+    // A host that is away may have the last copy of its disk.
+    const isKept = canBoot(definition) && planned.includes(self)
+    if (definition.disk && active === undefined && !isKept) return
+    await change(name, (now) =>
+      now.hosts.join() === hosts.join() ? { ...now, hosts: [...planned] } : undefined,
+    )
+    logger.log('warn', 'hosts of a VM replaced', { vm: name, hosts: planned })
+  }
+
+  /** From its disk, if its memory is lost. */
+  async #boot(definition: VmDefinition): Promise<void> {
+    const { clock, view, change, logger } = this.#deps
+    const { name, id } = definition
+    const found = await view(name)
+    if (stateOf(definition, found) !== 'lost') {
+      this.#lost.delete(id)
+      return
+    }
+    const since = this.#lost.get(id) ?? clock.now()
+    this.#lost.set(id, since)
+    if (clock.now() < since + LOST_MS) return
+    const bootEpoch = String(found.view.epoch)
+    await change(name, (now) => (now.id === id ? { ...now, isNew: false, bootEpoch } : undefined))
+    logger.log('warn', 'all who held a VM have died: it boots from its disk', { vm: name })
+  }
+}

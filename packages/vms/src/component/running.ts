@@ -1,0 +1,88 @@
+import type { ConfigOf, RunningComponent } from '@mycelium/component'
+import type { AbortOptions } from '@mycelium/interface'
+import { vmChange } from './handlers/change.ts'
+import type { VM_COMMANDS } from './commands.ts'
+import { vmMetrics } from '../core/vm-figures.ts'
+import { vmCreate, vmPlan } from './handlers/create.ts'
+import { PrivatePorts } from './gateway/private-ports.ts'
+import { reachVm } from './reach-vm.ts'
+import type { VmsShape } from './settings.ts'
+import {
+  startAgain,
+  vmConsole,
+  vmDelete,
+  vmFailover,
+  vmList,
+  vmMigrate,
+  vmProtect,
+  vmShow,
+  vmStart,
+  vmStop,
+} from './handlers/lifecycle.ts'
+import type { VmsOfNode } from './vms-of-node.ts'
+import { vmVerify } from './handlers/verify.ts'
+import { VmManager, type VmManagerDeps } from './vm-manager.ts'
+
+export function createVms(
+  context: VmManagerDeps,
+  config: ConfigOf<VmsShape>,
+): RunningComponent<typeof VM_COMMANDS> {
+  const vms: VmManager = new VmManager(context, {
+    ...config,
+    startAgain: (name, options) => startAgain(vms, name, options),
+  })
+  const ports = new PrivatePorts({
+    ...context,
+    find: async (name, options) => {
+      await vms.untilKnown(options)
+      const known = vms.definitions.get(name)
+      return known?.isStopped === false ? known : await vms.definitions.find(name, options)
+    },
+    self: context.membership.node,
+    isAuthority: (node) => context.membership.status().network?.authorities.includes(node) === true,
+    gateway: () => vms.gateway,
+    reached: () => context.fabric.peers.map(({ peer }) => peer),
+  })
+  const connectVm: VmsOfNode['connectVm'] = (name, port, options) =>
+    ports.connect(name, port, options)
+  const handler =
+    <Input, Result>(
+      ask: (vms: VmManager, input: Input, options: AbortOptions) => Promise<Result>,
+    ) =>
+    (input: Input, options: AbortOptions): Promise<Result> =>
+      context.askState(async () => {
+        await vms.untilKnown(options)
+        return await ask(vms, input, options)
+      })
+  return {
+    start: async () => {
+      await vms.start()
+      void ports.serve()
+    },
+    handlers: {
+      'vm.create': handler(vmCreate),
+      'vm.plan': handler(vmPlan),
+      'vm.list': handler(vmList),
+      'vm.show': handler(vmShow),
+      'vm.reach': handler(reachVm),
+      'vm.console': handler(vmConsole),
+      'vm.start': handler(vmStart),
+      'vm.stop': handler(vmStop),
+      'vm.change': handler(vmChange),
+      'vm.protect': handler(vmProtect),
+      'vm.migrate': handler(vmMigrate),
+      'vm.failover': handler(vmFailover),
+      'vm.verify': handler(vmVerify),
+      'vm.delete': handler(vmDelete),
+    },
+    provides: { vms, connectVm },
+    isBusy: () => vms.hasWork || config.gateway !== '',
+    faults: () => vms.health.faults,
+    offers: () => (vms.gateway ? [vms.gateway.offer] : []),
+    metrics: () => vmMetrics(vms.hostStates),
+    [Symbol.asyncDispose]: async () => {
+      ports[Symbol.dispose]()
+      await vms[Symbol.asyncDispose]()
+    },
+  }
+}

@@ -1,0 +1,26 @@
+import { type Settings, yesOrNo } from '@mycelium/component'
+import * as z from 'zod'
+import { parseIpv4Interface } from '../core/ipv4.ts'
+
+const shape = {
+  /** Address of this machine in the network of VMs, as `10.77.0.1/24`; empty: no way to them. */
+  gateway: z
+    .string()
+    .refine(
+      (text) => text === '' || parseIpv4Interface(text) !== undefined,
+      'must be an address for a machine in a network of its own, as 10.77.0.1/24',
+    )
+    .default(''),
+  /** Run VMs of the network here, where QEMU is. */
+  vms: yesOrNo.default(true),
+}
+
+export type VmsShape = typeof shape
+
+export const VMS_SETTINGS: Settings<VmsShape> = {
+  shape,
+  flags: {
+    gateway: ['--gateway <address>', 'a way from here to the VMs: ours there, as 10.77.0.1/24'],
+    vms: ['--no-vms', 'run no VMs of the network here'],
+  },
+}

@@ -1,0 +1,397 @@
+import { rmdir } from 'node:fs/promises'
+import { join } from 'node:path'
+import {
+  type ConfigOf,
+  type KnownOffer,
+  type NodeContext,
+  NotReadyError,
+} from '@mycelium/component'
+import { createCrypto } from '@mycelium/identity'
+import type { AbortOptions, NodeId } from '@mycelium/interface'
+import { pause } from '@mycelium/interface/system'
+import { AsyncDisposableStack } from '@mycelium/interface/disposal'
+import { createUnixChannels, type UnixChannels } from '@mycelium/rhizomorph'
+import type { NodeLinks } from '@mycelium/rhizomorph/component'
+import type { PairStanding } from '@mycelium/spores'
+import type { PrimaryState } from '@mycelium/spores/component'
+import type { VolumesOfNode } from '@mycelium/storage/component'
+import { Consoles } from './consoles.ts'
+import { VMS_PREFIX } from '../constants.ts'
+import { isSameNetwork, parseIpv4Interface } from '../core/ipv4.ts'
+import type { GatewayOffer } from '../core/plan-vm-network.ts'
+import { conflictOf } from '../core/vm-gateways.ts'
+import { afterEnd, usedBy, type VmDefinition } from './definition.ts'
+import { VmStore } from './store.ts'
+import { diskNameOf, sweepDisks } from './disk-folders.ts'
+import type { KnownHost } from './fit-hosts.ts'
+import { diskFolderOf, hostFolderOf } from './folders.ts'
+import { OwnGateway } from './gateway/own-gateway.ts'
+import { gatewaysIn, type ServiceGateway } from './gateway/service-gateway.ts'
+import { VmHealth } from './health/vm-health.ts'
+import { acceptHosts } from './host-channels.ts'
+import { listenForReleases } from './host-folder.ts'
+import { DAEMON, type Surroundings } from './host-wire.ts'
+import type { HostingOfNode } from './hosting.ts'
+import type { ImageManager } from './images/image-manager.ts'
+import { LocalHosts } from './reconciler/local-hosts.ts'
+import { HostRepair } from './reconciler/repair.ts'
+import { MergedChannels } from './merged-channels.ts'
+import { Placement } from './placement.ts'
+import type { VmsShape } from './settings.ts'
+import { VmLeases } from './vm-leases.ts'
+import { serveDisk } from './volume/serve-disk.ts'
+import { VmVolumes } from './volume/vm-volumes.ts'
+
+/** How late a host hears of what has changed around it. */
+const POLL_INTERVAL_MS = 250
+/** From the start of a gateway, or host, until it is known of. */
+const OFFER_MS_MAX = 5_000
+const SWEEP_MS = 600_000
+/** Nodes that a host asks for its lease where nobody knows who votes. */
+const KEEPERS_MAX = 16
+/** As the channels of hosts: see `host.ts`. */
+const CHANNEL_TIMES = { keepAliveMs: 200, silenceMs: 1_000, graceMs: 1_000 } as const
+
+export interface VmManagerDeps
+  extends NodeContext, NodeLinks, PrimaryState, HostingOfNode, VolumesOfNode {
+  readonly images: ImageManager
+}
+
+export interface VmManagerInit extends Pick<ConfigOf<VmsShape>, 'gateway'> {
+  /** For {@link HostRepair}. */
+  readonly startAgain: (name: string, options: AbortOptions) => Promise<void>
+}
+
+/** VMs in a daemon: hosts those that it should, and leads to those that it may. */
+export class VmManager implements AsyncDisposable {
+  readonly images: ImageManager
+  readonly placement: Placement
+  readonly leases: VmLeases
+  readonly volumes: VmVolumes
+  readonly own: OwnGateway
+  readonly health: VmHealth
+  readonly #deps: VmManagerDeps
+  readonly #init: VmManagerInit
+  readonly #self: NodeId
+  readonly #near: UnixChannels
+  readonly #ends = new AsyncDisposableStack()
+  readonly #stopped = new AbortController()
+  #definitions: VmStore | undefined
+  #hosts: LocalHosts | undefined
+  #consoles: Consoles | undefined
+  #mending: HostRepair | undefined
+  #keepers: readonly NodeId[] = []
+  /** When disks are looked at that nobody wants. */
+  #sweepAt = 0
+  /** Some may lie here that are yet to be removed. */
+  #hasDisks = false
+
+  constructor(deps: VmManagerDeps, init: VmManagerInit) {
+    const { clock, random, membership, paths } = deps
+    this.#deps = deps
+    this.#init = init
+    this.#self = membership.node
+    const folder = hostFolderOf(paths.socket)
+    this.#near = createUnixChannels({ clock, random }, { local: DAEMON, folder, ...CHANNEL_TIMES })
+    const channels = new MergedChannels([this.#near, deps.channels])
+    this.own = new OwnGateway({ ...deps, channels, self: this.#self })
+    this.images = deps.images
+    this.leases = new VmLeases(deps, this.#stopped.signal)
+    this.volumes = new VmVolumes({
+      volumes: deps.volumes,
+      definitions: () => this.definitions,
+      imagePath: async ({ image }) =>
+        (await this.images.ensure(image, this.#peers, this.#stopped)).diskPath,
+    })
+    this.placement = new Placement({
+      ...deps,
+      offersOf: (service) => this.#offersOf(service),
+      gateways: () => this.gateways.map(({ node }) => node),
+      definitions: () => this.#definitions?.all ?? [],
+      activeOf: async (name) => (await this.leases.view(name)).active,
+    })
+    this.health = new VmHealth({
+      ...deps,
+      self: this.#self,
+      diskFolder: diskFolderOf(paths.dataFolder),
+      view: (name) => this.leases.view(name),
+      hostState: (name) => this.#hosts?.get(name)?.state,
+      isHosting: (name) => this.#hosts?.isHosting(name) === true,
+      sourcesOf: (vm) => this.placement.diskSources(vm),
+      hasImage: (image) => this.images.has(image),
+      fetchImage: (image) => this.images.ensure(image, this.#peers, this.#stopped),
+      isOlderThanDaemon: ({ name }) =>
+        (this.#definitions?.changedAt(name) ?? Infinity) < performance.timeOrigin,
+    })
+  }
+
+  /** There is a VM, or what is left of one; or that is not known yet. */
+  get hasWork(): boolean {
+    if (this.#definitions?.isWhole !== true) return true
+    return this.#definitions.all.length > 0 || this.hostStates.length > 0 || this.#hasDisks
+  }
+
+  get hostStates(): LocalHosts['states'] {
+    return this.#hosts?.states ?? []
+  }
+
+  /** Waits a moment for the VMs of the network to be read. Rejects as a read of the state. */
+  async untilKnown(options: AbortOptions): Promise<void> {
+    if (this.#definitions?.isWhole !== false) return
+    const { clock, state } = this.#deps
+    await state.range({ prefix: VMS_PREFIX }, { ...options, limit: 1 })
+    await Promise.race([this.#definitions.whole, pause(OFFER_MS_MAX, this.#stopped.signal, clock)])
+  }
+
+  /** How many nodes vote on who runs a VM; 0: not known here. */
+  get keeperCount(): number {
+    return this.#voters.length
+  }
+
+  /** Where two machines and a place vote, if this node is one of them. */
+  get pair(): PairStanding | undefined {
+    return this.#deps.primary.status().pair
+  }
+
+  get definitions(): VmStore {
+    if (this.#definitions?.isWhole === true) return this.#definitions
+    throw new NotReadyError('the VMs of the network are not known here yet')
+  }
+
+  get hosts(): LocalHosts {
+    if (this.#hosts) return this.#hosts
+    throw new NotReadyError('the node is starting')
+  }
+
+  get consoles(): Consoles {
+    if (this.#consoles) return this.#consoles
+    throw new NotReadyError('the node is starting')
+  }
+
+  get gateway(): ServiceGateway | undefined {
+    return this.own.gateway
+  }
+
+  async start(): Promise<void> {
+    const { clock, logger, links, primary, leaseDoor, transport, hosting, paths } = this.#deps
+    const definitions = new VmStore({ ...this.#deps, crypto: createCrypto() }, this.#deps)
+    this.#definitions = this.#ends.use(definitions)
+    await this.#near.start()
+    this.#ends.use(this.#near)
+    const folder = hostFolderOf(paths.socket)
+    const hosts = new LocalHosts(
+      {
+        clock,
+        logger,
+        near: this.#near,
+        vmLinks: transport('vm-links'),
+        askNode: (to, question) => links.ask(to, question),
+        leaseDoor,
+        serveDisk: (channel) => serveDisk(this.#deps, channel),
+        ttlMsMin: () => this.pair?.leaseTtlMs ?? 0,
+        refusals: hosting.refusals,
+        failures: hosting.failures,
+        bootImage: async ({ image }) => await this.images.ensure(image, this.#peers, this.#stopped),
+        hasEnded: async (definition) => await this.#hasEnded(definition),
+        stateChanged: (vm, state) => this.health.hostChanged(vm, state),
+        notMoved: (vm, { attempt, why }) => {
+          definitions.refuseMove(vm, attempt, why, this.#stopped).catch((error: unknown) => {
+            logger.log('debug', 'nobody hears why a VM stays', { vm, error: String(error) })
+          })
+        },
+      },
+      {
+        self: this.#self,
+        seed: this.#deps.seed,
+        folder,
+        logFolder: join(paths.dataFolder, 'endophytes'),
+        diskFolder: diskFolderOf(paths.dataFolder),
+        areBound: this.#deps.isTemporary,
+      },
+    )
+    this.#hosts = this.#ends.use(hosts)
+    this.#ends.use(this.health).start()
+    this.#startMending(definitions)
+    this.#consoles = this.#ends.use(
+      new Consoles({ clock, transport: transport('vm-consoles'), hosts, vms: this.leases }),
+    )
+    this.#ends.use(
+      await listenForReleases(this.#near.socketPath('release' as NodeId), (message) => {
+        primary.leases.giveBack(message, this.#stopped).catch((error: unknown) => {
+          logger.log('debug', 'no lease given back', { error: String(error) })
+        })
+      }),
+    )
+    void acceptHosts({ channels: this.#near, logger }, (one) => hosts.serve(one), this.#stopped)
+    this.#ends.use(this.own)
+    if (this.#init.gateway !== '') await this.own.open({ address: this.#init.gateway })
+    this.#lookLater()
+  }
+
+  /** Nodes that lead to VMs; waits a moment for the first, which may have started just now. */
+  async findGateways({ signal }: AbortOptions = {}): Promise<readonly GatewayOffer[]> {
+    const { clock } = this.#deps
+    const end = AbortSignal.any([this.#stopped.signal, ...(signal ? [signal] : [])])
+    const until = clock.now() + OFFER_MS_MAX
+    while (this.gateways.length === 0 && clock.now() < until && !end.aborted) {
+      await pause(POLL_INTERVAL_MS, end, clock)
+    }
+    end.throwIfAborted()
+    return this.gateways
+  }
+
+  /** Nodes that host VMs; waits until this one knows whether it does, and has said so. */
+  async findHosts(
+    vm: Pick<VmDefinition, 'name' | 'apartFrom'>,
+    { signal }: AbortOptions = {},
+  ): Promise<readonly KnownHost[]> {
+    const { clock, hosting } = this.#deps
+    const end = AbortSignal.any([this.#stopped.signal, ...(signal ? [signal] : [])])
+    while (!hosting.isKnown && !end.aborted) await pause(POLL_INTERVAL_MS, end, clock)
+    const until = clock.now() + OFFER_MS_MAX
+    for (;;) {
+      end.throwIfAborted()
+      const hosts = await this.placement.hosts(vm)
+      const isTold = hosts.some(({ node }) => node === this.#self)
+      if (isTold || hosting.abilities === undefined || clock.now() >= until) return hosts
+      await pause(POLL_INTERVAL_MS, end, clock)
+    }
+  }
+
+  /** Hosts of VMs go on. */
+  async [Symbol.asyncDispose](): Promise<void> {
+    this.#stopped.abort(new Error('the node stops'))
+    const { hasWork } = this
+    await this.#ends.disposeAsync()
+    // The next daemon takes it for a trace of VMs. With a socket in it, it stays.
+    if (!hasWork) await rmdir(hostFolderOf(this.#deps.paths.socket)).catch(() => {})
+  }
+
+  /** None where this node does not keep the state. */
+  get #voters(): readonly NodeId[] {
+    const members = this.#deps.primary.status().view?.members ?? []
+    return members.filter(({ role }) => role !== 'learner').map(({ node }) => node)
+  }
+
+  /** Those that are reached. */
+  get gateways(): readonly GatewayOffer[] {
+    return gatewaysIn((service) => this.#offersOf(service))
+  }
+
+  /** What nodes that are reached say of a service that they offer. */
+  #offersOf(service: string): readonly KnownOffer[] {
+    return this.#deps.directory.offersOf(service).filter(({ isReached }) => isReached)
+  }
+
+  get #peers(): readonly NodeId[] {
+    return this.#deps.fabric.peers.map(({ peer }) => peer)
+  }
+
+  #startMending(definitions: VmStore): void {
+    const { clock, logger } = this.#deps
+    this.#mending = this.#ends.use(
+      new HostRepair({
+        clock,
+        logger,
+        self: this.#self,
+        reached: () => this.#peers,
+        view: (name) => this.leases.view(name),
+        plan: (definition, lost) => this.placement.plan(definition, lost),
+        unfitFor: (definition) => this.placement.unfitFor(definition),
+        canBoot: (definition) => this.health.canBoot(definition),
+        gatewaysOf: (definition) => this.#gatewaysOf(definition),
+        placeVolume: (definition) => this.volumes.follow(definition, this.#stopped),
+        startAgain: (name) => this.#init.startAgain(name, { signal: this.#stopped.signal }),
+        change: (name, change) => definitions.change(name, change, this.#stopped),
+      }),
+    )
+  }
+
+  #lookLater(): void {
+    const { clock } = this.#deps
+    const { signal } = this.#stopped
+    if (signal.aborted) return
+    const cancel = clock.schedule(clock.now() + POLL_INTERVAL_MS, () => {
+      signal.removeEventListener('abort', cancel)
+      this.#look()
+      this.#lookLater()
+    })
+    signal.addEventListener('abort', cancel)
+  }
+
+  #look(): void {
+    const [definitions, hosts] = [this.#definitions, this.#hosts]
+    if (definitions?.isWhole !== true || hosts === undefined) return
+    const { all } = definitions
+    // Nobody takes the guest from the one that runs it: it gives it away, or dies.
+    const hosted = all.filter(
+      (one) => one.hosts.includes(this.#self) || hosts.get(one.name)?.state.role === 'active',
+    )
+    this.health.look(hosted)
+    this.#deps.hosting.files = this.health.reports
+    for (const definition of all) {
+      if (this.health.isDiskOpen(definition)) continue
+      if (hosted.includes(definition) && !definition.isStopped) {
+        hosts.want(definition, this.#surroundingsOf(definition))
+      } else if (hosts.isHosting(definition.name)) {
+        hosts.unwant(definition.name, definition.isStopped ? 'guest' : 'host')
+      }
+    }
+    this.#hasDisks ||= hosts.vms.length > 0
+    this.#sweepDisks(all, hosts)
+    for (const vm of hosts.vms) if (definitions.get(vm) === undefined) hosts.unwant(vm, 'guest')
+    const reached = new Set([this.#self, ...this.#peers])
+    const gateways = this.gateways.filter(({ node }) => reached.has(node))
+    this.own.look(all, gateways)
+    this.#mending?.look(all)
+  }
+
+  #sweepDisks(all: readonly VmDefinition[], hosts: LocalHosts): void {
+    const { clock, logger, paths } = this.#deps
+    if (clock.now() < this.#sweepAt) return
+    this.#sweepAt = clock.now() + SWEEP_MS
+    const ours = all.filter((one) => one.hosts.includes(this.#self) || hosts.isHosting(one.name))
+    sweepDisks(diskFolderOf(paths.dataFolder), new Set(ours.map(diskNameOf)), clock.unixMs()).then(
+      (count) => void (this.#hasDisks = count > 0),
+      (error: unknown) => logger.log('warn', 'old disks stay', { error: String(error) }),
+    )
+  }
+
+  /** Nodes that lead into its network now. */
+  #gatewaysOf({ network }: VmDefinition): readonly NodeId[] {
+    const own = parseIpv4Interface(network?.address ?? '')
+    const used = usedBy(this.#definitions?.all ?? [])
+    const gateways = this.gateways
+    return gateways
+      .filter(({ address }) => own !== undefined && isSameNetwork(address, own))
+      .filter((gateway) => conflictOf(gateway, gateways, used) === undefined)
+      .map(({ node }) => node)
+  }
+
+  #surroundingsOf({ hosts, gateways }: VmDefinition): Surroundings {
+    const { links } = this.#deps
+    const voters = this.#voters
+    if (voters.length > 0) this.#keepers = voters
+    return {
+      peers: hosts.filter((node) => node !== this.#self),
+      ...links.hosts,
+      members: [...links.standings],
+      connected: [...this.#peers],
+      // A node that keeps no state does not know who does: whoever is asked says who leads.
+      keepers: this.#keepers.length > 0 ? [...this.#keepers] : this.#peers.slice(0, KEEPERS_MAX),
+      gateways: [...gateways],
+    }
+  }
+
+  /** A guest that shut down stays so until it is started again, unless it always should be. */
+  async #hasEnded({ name, bootEpoch }: VmDefinition): Promise<boolean> {
+    const { view, record } = await this.leases.view(name)
+    if (record?.state !== 'stopped' || view.epoch <= BigInt(bootEpoch)) return false
+    await this.definitions.change(
+      name,
+      (now) => (now.bootEpoch === bootEpoch ? afterEnd(now, view.epoch) : undefined),
+      this.#stopped,
+    )
+    return true
+  }
+}

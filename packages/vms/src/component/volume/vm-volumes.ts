@@ -1,0 +1,160 @@
+import { setTimeout } from 'node:timers/promises'
+import { codeOf, ConflictError } from '@mycelium/component'
+import { writeImage } from '@mycelium/endophyte'
+import type { AbortOptions } from '@mycelium/interface'
+import type { Volumes, VolumeView } from '@mycelium/storage/component'
+import { type VmDefinition, volumeNameOf } from '../definition.ts'
+import type { VmStore } from '../store.ts'
+
+/** The daemon of a guest that was stopped just now may still have its volume open. */
+const CLOSING = { pauseMs: 250, triesMax: 20 } as const
+
+type Stage = NonNullable<VmDefinition['volume']>['stage']
+
+export interface VmVolumesDeps {
+  readonly volumes: Volumes
+  readonly definitions: () => Pick<VmStore, 'find' | 'change' | 'delete'>
+  /** Of the disk of its image, on this machine. */
+  readonly imagePath: (vm: VmDefinition) => Promise<string | undefined>
+}
+
+/**
+ * The volumes of VMs whose disks survive; for other VMs its methods do nothing. A definition comes
+ * before its volume and goes after it, so whatever a crash leaves belongs to a VM that is listed.
+ */
+export class VmVolumes {
+  readonly #deps: VmVolumesDeps
+
+  constructor(deps: VmVolumesDeps) {
+    this.#deps = deps
+  }
+
+  /** As {@link prepare}; if that fails, the VM is deleted, unless its guest may have run. */
+  async prepareNew(vm: VmDefinition, options: AbortOptions): Promise<void> {
+    try {
+      await this.prepare(vm, options)
+    } catch (error) {
+      // If this fails too, the VM stays in the list, and says what to do.
+      await this.#discard(vm).catch(() => {})
+      throw error
+    }
+  }
+
+  /** Making it takes long: by now another may have finished it, or given its name to a new VM. */
+  async #discard(vm: VmDefinition): Promise<void> {
+    const definitions = this.#deps.definitions()
+    const { id, volume } = await definitions.change(vm.name, (now) =>
+      now.id === vm.id && now.volume?.stage === 'planned'
+        ? { ...now, volume: { ...now.volume, stage: 'removed' } }
+        : undefined,
+    )
+    if (id !== vm.id || volume?.stage !== 'removed') return
+    await this.#erase(vm, {})
+    await definitions.delete(vm.name, (now) => checkStopped(now, vm))
+  }
+
+  /** Makes it, and writes the image to it, as far as that is still to do. Then the VM may boot. */
+  async prepare(vm: VmDefinition, options: AbortOptions): Promise<void> {
+    const { volumes, imagePath } = this.#deps
+    if (vm.volume?.stage !== 'planned') return
+    const name = volumeNameOf(vm)
+    const path = vm.hasSystemDisk ? undefined : await imagePath(vm)
+    const { bytes: sizeBytes, isEncrypted: encrypt } = vm.volume
+    const found = await this.show(vm, options)
+    if (found?.state === 'incomplete') await volumes.remove(name, options)
+    if (found === undefined || found.state === 'incomplete') {
+      const belongsTo = `VM ${vm.name}`
+      await volumes.create(
+        { name, sizeBytes, encrypt, belongsTo, copies: vm.hosts.length, ...placesOf(vm) },
+        options,
+      )
+    }
+    try {
+      await this.protect(vm, options)
+      await this.#write(vm, path, options)
+    } catch (error) {
+      // Who deleted the VM before its volume was made has found none, and nobody else may erase it.
+      if ((await this.#stageOf(vm, {})) === 'removed') await this.#erase(vm, {})
+      throw error
+    }
+  }
+
+  async #stageOf({ name, id }: VmDefinition, options: AbortOptions): Promise<Stage | undefined> {
+    const now = await this.#deps.definitions().find(name, options)
+    return now?.id === id ? now.volume?.stage : 'removed'
+  }
+
+  async #write(vm: VmDefinition, path: string | undefined, options: AbortOptions): Promise<void> {
+    await using disk = await this.#deps.volumes.attach(volumeNameOf(vm), options)
+    // Under the lease: another may have finished meanwhile, and the guest have written since.
+    const stage = await this.#stageOf(vm, options)
+    if (stage === 'removed') throw new ConflictError(`${vm.name} was deleted meanwhile`)
+    if (stage !== 'planned') return
+    if (path !== undefined) await writeImage(path, disk.volume, options)
+    await disk.volume.flush(options)
+    await this.#reach(vm, 'written', options)
+  }
+
+  /** It gets a copy more than the VM wants backups, as soon as there are machines for them. */
+  async protect(vm: VmDefinition, options: AbortOptions): Promise<void> {
+    if (vm.volume === undefined) return
+    const copies = vm.backups + 1
+    await this.#deps.volumes.change(volumeNameOf(vm), { copies }, options).catch(ifMissing)
+  }
+
+  /** Its hosts may open it, and get its new copies. */
+  async follow(vm: VmDefinition, options: AbortOptions = {}): Promise<void> {
+    if (vm.volume?.stage !== 'written') return
+    await this.#deps.volumes.change(volumeNameOf(vm), placesOf(vm), options)
+  }
+
+  /** Nothing: there is none. */
+  async show(vm: VmDefinition, options: AbortOptions = {}): Promise<VolumeView | undefined> {
+    return vm.volume && (await this.#deps.volumes.show(volumeNameOf(vm), options).catch(ifMissing))
+  }
+
+  /** Of a VM that is stopped, and never boots again. */
+  async remove(vm: VmDefinition, options: AbortOptions): Promise<void> {
+    if (vm.volume === undefined) return
+    await this.#reach(vm, 'removed', options)
+    await this.#erase(vm, options)
+  }
+
+  async #erase(vm: VmDefinition, options: AbortOptions): Promise<void> {
+    for (let tries = 1; ; tries++) {
+      try {
+        return await this.#deps.volumes.remove(volumeNameOf(vm), options).catch(ifMissing)
+      } catch (error) {
+        if (codeOf(error) !== 'ERR_NODE_CONFLICT' || tries === CLOSING.triesMax) throw error
+      }
+      await setTimeout(CLOSING.pauseMs, undefined, options)
+    }
+  }
+
+  async #reach({ name, id }: VmDefinition, stage: Stage, options: AbortOptions): Promise<void> {
+    const change = (now: VmDefinition): VmDefinition | undefined => {
+      checkStopped(now, { id })
+      if (now.volume === undefined || now.volume.stage === 'removed') return undefined
+      return { ...now, volume: { ...now.volume, stage } }
+    }
+    await this.#deps.definitions().change(name, change, options)
+  }
+}
+
+/** @throws {ConflictError} it runs, or is not the one that was meant */
+export function checkStopped(
+  { name, id, isStopped }: VmDefinition,
+  meant: Pick<VmDefinition, 'id'>,
+): void {
+  if (id !== meant.id) throw new ConflictError(`${name} is another VM since a moment ago`)
+  if (!isStopped) throw new ConflictError(`${name} runs: first mycelium vm stop ${name}`)
+}
+
+function placesOf({ hosts }: VmDefinition) {
+  return { on: [...hosts], allow: [...hosts] }
+}
+
+function ifMissing(error: unknown): undefined {
+  if (codeOf(error) !== 'ERR_STORAGE_NOT_FOUND') throw error
+  return undefined
+}

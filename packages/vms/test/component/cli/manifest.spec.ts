@@ -1,0 +1,172 @@
+import { readFileSync } from 'node:fs'
+import { parseYaml } from '@mycelium/component/yaml'
+import { describe, expect, it } from 'vitest'
+import { type Deployment, planDeployment } from '../../../src/component/cli/manifest.ts'
+
+/** The examples of the design, as they stand there. */
+function example(name: string): unknown {
+  const file = new URL(`../../vectors/${name}.yaml`, import.meta.url)
+  return parseYaml(name, readFileSync(file, 'utf8'))
+}
+
+function plan(text: string): Deployment {
+  return planDeployment(parseYaml('vm.yaml', text))
+}
+
+/** Of what a warning is about: one line for each. */
+function pathsIn({ warnings }: Deployment): string[] {
+  return warnings.map((line) => line.replace(/: .*/, ''))
+}
+
+const LEAST = `
+apiVersion: mycelium.network/v1
+kind: EndophyteVM
+metadata: {name: db}
+spec:
+  vmSpec: {osConfig: {type: redis}}
+`
+
+describe('an example of the design', () => {
+  it('legacy application: what it says of the VM, and what cannot be met', () => {
+    const deployment = planDeployment(example('legacy-app-vm'))
+    expect(deployment.vm).toMatchObject({
+      name: 'legacy-app-vm',
+      image: 'ubuntu-20-04',
+      memoryMebibytes: 8_192,
+      backups: 2,
+      pacing: {
+        bufferBytes: 2 ** 30,
+        throttle: { threshold: 0.7, curve: { type: 'exponential' } },
+        emergencyPause: true,
+      },
+    })
+    expect(pathsIn(deployment)).toEqual([
+      'spec.vmSpec.cpuCores',
+      'spec.vmSpec.diskSize',
+      'spec.vmSpec.osConfig.customization',
+      'spec.rhizomorphConnections.targetCount',
+      'spec.backupStrategy.selectionCriteria',
+    ])
+    expect(deployment.warnings[0]).toBe(
+      'spec.vmSpec.cpuCores: 4 cannot be met here: a guest has one processor',
+    )
+  })
+
+  it('game server: each option of the hardware is a warning', () => {
+    const deployment = planDeployment(example('game-server-vm'))
+    expect(deployment.vm).toMatchObject({
+      name: 'game-server-vm',
+      image: 'custom-gaming-os',
+      memoryMebibytes: 16_384,
+      backups: 1,
+      pacing: {
+        bufferBytes: 2 ** 29,
+        throttle: { threshold: 0.6, curve: { type: 'linear' } },
+        emergencyPause: false,
+      },
+    })
+    expect(pathsIn(deployment)).toEqual([
+      'spec.vmSpec.cpuCores',
+      'spec.vmSpec.diskSize',
+      'spec.rhizomorphConnections.targetCount',
+      'spec.rhizomorphConnections.loadBalancing',
+      'spec.performanceConfig.cpuPinning',
+      'spec.performanceConfig.hugePages',
+      'spec.performanceConfig.sriovNetworking',
+    ])
+  })
+
+  it('v1 Endophyte: a note says how it is read', () => {
+    const deployment = planDeployment(example('windows-desktop'))
+    expect(deployment.vm).toMatchObject({
+      name: 'windows-desktop',
+      image: 'windows-11',
+      memoryMebibytes: 256,
+      backups: 2, // and the one that runs it
+    })
+    expect(deployment.warnings[0]).toMatch(/^v1 Endophyte is an early form of .* EndophyteVM/)
+    expect(pathsIn(deployment).slice(1)).toEqual([
+      'metadata.annotations.mycelium.network/isolation-level',
+    ])
+  })
+
+  it('runs with another image and less memory, whatever it says', () => {
+    const overrides = { image: 'redis', memoryMebibytes: 256 }
+    for (const name of ['legacy-app-vm', 'game-server-vm', 'windows-desktop']) {
+      expect(planDeployment(example(name), overrides).vm).toMatchObject(overrides)
+    }
+  })
+})
+
+describe('a manifest', () => {
+  it('may say no more than what the VM is called and boots from', () => {
+    const vm = { name: 'db', image: 'redis', memoryMebibytes: 256, backups: 1 }
+    expect(plan(LEAST)).toMatchObject({ vm, warnings: [] })
+  })
+
+  it('may say what nobody knows: one warning for each, that names its place', () => {
+    const more = ['  frog: {a: 1, b: [2]}', '  distributedRAM: {"line\\nbreak": 1}', 'status: {}']
+    expect(plan(LEAST + more.join('\n')).warnings).toEqual([
+      'spec.frog: is not known, and ignored',
+      'spec.distributedRAM."line\\nbreak": is not known, and ignored',
+      'status: is not known, and ignored',
+    ])
+  })
+
+  it('may want more than there is of what waits for backups, and another curve', () => {
+    const text = `${LEAST}  distributedRAM: {bufferSize: 2Gi, throttlingCurve: custom}`
+    expect(plan(text)).toMatchObject({
+      vm: { pacing: { bufferBytes: 2 ** 30 } },
+      warnings: [
+        'spec.distributedRAM.bufferSize: 2Gi cannot be met here: at most 1Gi waits for backups',
+        expect.stringMatching(/^spec.distributedRAM.throttlingCurve: custom cannot be met here/),
+      ],
+    })
+  })
+
+  it.each([
+    ['64Mi', 64],
+    ['1.5Gi', 1_536],
+    ['1G', 954],
+    ['268435456', 256],
+    ['1Ti', 2 ** 20],
+  ])('memory of %s: %i MiB', (size, mebibytes) => {
+    const text = LEAST.replace('vmSpec: {', `vmSpec: {memorySize: ${size}, `)
+    expect(plan(text).vm.memoryMebibytes).toBe(mebibytes)
+  })
+
+  it.each<[string, string | RegExp, string, string | RegExp]>([
+    ['nothing', /[^]*/, '', 'the manifest: must be a mapping of keys to values'],
+    ['a list', /[^]*/, '[1]', 'the manifest: must be a mapping of keys to values'],
+    ['another kind', 'EndophyteVM', 'Pod', /^apiVersion, kind: must be .* got \S+ Pod$/],
+    ['another version', '/v1', '/v2', /^apiVersion, kind: must be .* got mycelium.network\/v2 /],
+    ['no name', 'name: db', '', 'metadata.name: is missing'],
+    ['no good name', 'db', 'My DB', /^metadata.name: must be 1 to 32 .*, got "My DB"$/],
+    ['no image', 'type: redis', '', /^spec.vmSpec.osConfig.type: is missing: .* --image$/],
+    ['no name of an image', 'redis', '"#"', /^spec.vmSpec.osConfig.type: "#" names no image/],
+    ['a text for a mapping', '{osConfig: {type: redis}}', 'x', /^spec.vmSpec: must be a mapping/],
+    ['no number', 'vmSpec: {', 'vmSpec: {cpuCores: all, ', /^spec.vmSpec.cpuCores: must be a wh/],
+    ['too little memory', 'vmSpec: {', 'vmSpec: {memorySize: 63Mi, ', /memorySize: .* got 63Mi$/],
+    ['no memory', 'vmSpec: {', 'vmSpec: {memorySize: 8GB, ', /: must be 64Mi to 1Ti, as 8Gi, got/],
+    ['a list for memory', 'vmSpec: {', 'vmSpec: {memorySize: [8Gi], ', /as 8Gi, got \["8Gi"\]$/],
+    ['an alias', 'redis', '&a redis}, diskSize: *a, x: {', 'vm.yaml: Alias resolution is disabled'],
+  ])('with %s is refused, with its place', (_, from, to, message) => {
+    const refusal = expect.objectContaining({
+      code: 'ERR_NODE_USAGE',
+      message: expect.stringMatching(
+        typeof message === 'string' ? new RegExp(`^${message}$`) : message,
+      ) as string,
+    }) as Error
+    expect(() => plan(LEAST.replace(from, to))).toThrow(refusal)
+  })
+})
+
+it('size and encryption of a disk are met where that is what survives', () => {
+  const disk = LEAST.replace('vmSpec: {', 'vmSpec: {diskSize: 2Gi, diskEncryption: yes, ')
+  expect(plan(`${disk}  survive: disk`)).toMatchObject({
+    vm: { survive: 'disk', diskMebibytes: 2_048, encrypt: true },
+    warnings: [],
+  })
+  expect(() => plan(disk)).toThrow('spec.vmSpec.diskEncryption: needs spec.survive: disk')
+  expect(() => plan(`${disk.replace('2Gi', '5Ti')}  survive: disk`)).toThrow('at most 4Ti')
+})

@@ -1,0 +1,55 @@
+import { expect, it } from 'vitest'
+import {
+  afterEnd,
+  decodeDefinition,
+  encodeDefinition,
+  macOf,
+} from '../../src/component/definition.ts'
+import { planSurvival } from '../../src/component/volume/plan-survival.ts'
+import { someVm } from '../some-vm.ts'
+
+it('a VM of the first version has what its host has, and stays down', () => {
+  const old = {
+    ...{ version: 1, name: 'db', id: '0123456789abcdef', memoryMebibytes: 256 },
+    ...{ image: { name: 'redis', digest: 'd'.repeat(64) }, accelerator: 'tcg', backups: 1 },
+    ...{ hosts: ['a'], gateways: [], ttlMs: 4_000, isStopped: false, isNew: true, bootEpoch: '0' },
+  }
+  const read = decodeDefinition(Buffer.from(JSON.stringify(old)))
+  const before = { unprotected: 'continue', ports: [], cpus: 1, restart: 'no' }
+  expect(read).toMatchObject({ ...old, ...before })
+  expect(read?.hardware).toBeUndefined()
+})
+
+it('a VM of the second version says what its guest finds; of the first one it cannot', () => {
+  const read = (changes: object) => decodeDefinition(encodeDefinition({ ...someVm(), ...changes }))
+  expect(read({ cpus: 4, restart: 'always' })).toEqual(someVm({ cpus: 4, restart: 'always' }))
+  expect(read({ version: 1 })).toBeUndefined()
+  expect(read({ hardware: undefined })).toBeUndefined()
+  const option = { ...someVm().hardware, machineType: 'pc-q35-7.2,firmware=/etc/passwd' }
+  expect(read({ hardware: option })).toBeUndefined()
+})
+
+it('a VM whose guest has ended stays so, unless it always runs', () => {
+  for (const restart of ['no', 'on-failure'] as const) {
+    expect(afterEnd(someVm({ restart }), 7n)).toEqual(someVm({ restart, isStopped: true }))
+  }
+  const again = { restart: 'always', isNew: false, bootEpoch: '7' } as const
+  expect(afterEnd(someVm({ restart: 'always' }), 7n)).toEqual(someVm(again))
+})
+
+it('an address of hardware follows from the IPv4 address, and is locally administered', () => {
+  const mac = macOf('10.77.0.255')
+  expect(mac).toBe('52:54:0a:4d:00:ff')
+  expect(Number.parseInt(mac, 16) & 0b11).toBe(0b10) // and of one card, not of a group
+})
+
+it.each(['', '{', '{}', '\xff', 'null'])('%j is no definition', (text) => {
+  expect(decodeDefinition(Buffer.from(text, 'latin1'))).toBeUndefined()
+})
+
+it('a VM on a volume has a version that earlier daemons leave alone', () => {
+  const planned = planSurvival({ image: 'db', survive: 'disk', unprotected: 'continue' }, 4_097)
+  expect(planned).toMatchObject({ version: 3, isStopped: true, volume: { stage: 'planned' } })
+  expect(decodeDefinition(encodeDefinition(someVm(planned)))).toEqual(someVm(planned))
+  expect(decodeDefinition(encodeDefinition(someVm({ ...planned, version: 2 })))).toBeUndefined()
+})

@@ -1,0 +1,154 @@
+import type { NodeId } from '@mycelium/interface'
+import { expect, test } from 'vitest'
+import { describeVm } from '../../src/component/describe.ts'
+import type { VmView } from '../../src/component/vm-view.ts'
+import { someVm } from '../some-vm.ts'
+
+const [a, b, c] = ['a', 'b', 'c'] as NodeId[] as [NodeId, NodeId, NodeId]
+const db = someVm({ unprotected: 'hold' })
+
+const runs = (record: VmView['record']): VmView => {
+  const view = { name: 'db', version: 3n, epoch: 1n, record: new Uint8Array(1) }
+  return { view, active: a, ...(record && { record }) }
+}
+
+test.each([
+  ['hold', true, [], 'what it says waits for a backup'],
+  ['hold', false, [b], 'protected'],
+  ['continue', false, [], 'unprotected: its backup is being filled'],
+] as const)('with %s, waiting: %s', (unprotected, isWaiting, protectedBy, message) => {
+  // While it waits, the record names who may go on with it, but does not hold it.
+  const inSync = isWaiting ? [b] : protectedBy
+  const now = runs({ state: 'running', inSync, ...(isWaiting && { isWaiting }) })
+  const shown = describeVm({ keeperCount: 3, gateway: undefined }, { ...db, unprotected }, now, [])
+  expect(shown).toMatchObject({ state: 'running', unprotected, protectedBy, message })
+})
+
+test('a backup whose machine is off is not said to be filled', () => {
+  const messageWith = (...reached: NodeId[]): string => {
+    const hosts = reached.map((node) => ({ node, vms: 0, rivals: 0, isGateway: false, cores: 2 }))
+    const vm = { ...db, unprotected: 'continue' as const, hosts: [a, b] }
+    const now = runs({ state: 'running', inSync: [] })
+    return describeVm({ keeperCount: 3, gateway: undefined }, vm, now, hosts).message
+  }
+  expect(messageWith(a)).toBe('unprotected: b cannot be reached')
+  expect(messageWith(a, b)).toBe('unprotected: its backup is being filled')
+})
+
+test('a host that does not start is named with why, for as long as it is missed', () => {
+  const candidates = [b, c].map((node) => {
+    return { node, vms: 0, rivals: 0, isGateway: false, cores: 2, failure: 'no room' }
+  })
+  const messageWith = (inSync: readonly NodeId[]): string => {
+    const now = runs({ state: 'running', inSync })
+    const vm = { ...db, hosts: [a, b] }
+    return describeVm({ keeperCount: 3, gateway: undefined }, vm, now, candidates).message
+  }
+  expect(messageWith([])).toBe('what it says waits for a backup; last failure on b: no room')
+  expect(messageWith([b])).toBe('protected')
+})
+
+test('what node would help is told, whatever waits for it, and why others cannot', () => {
+  const now = runs({ state: 'running', inSync: [], isWaiting: true })
+  const candidate = { vms: 0, rivals: 0, isGateway: false, cores: 2 }
+  const candidates = [
+    { ...candidate, node: a, unfit: 'it was updated since' },
+    { ...candidate, node: b, unfit: 'it is an ARM machine' },
+    { ...candidate, node: c, freeMebibytes: 511 },
+    { ...candidate, node: 'd' as NodeId, freeMebibytes: 512 },
+  ]
+  const alone = { ...db, hosts: [a], cpus: 2 }
+  const { message, unable } = describeVm(
+    { keeperCount: 3, gateway: undefined },
+    alone,
+    now,
+    candidates,
+  )
+  expect(message).toBe(
+    'what it says waits for a backup: 1 more node wanted: ' +
+      'an x86 machine with QEMU, 2 processors and 512 MiB free',
+  )
+  expect(unable).toEqual([
+    { node: a, why: 'it was updated since' },
+    { node: b, why: 'it is an ARM machine' },
+    { node: c, why: 'it has 511 MiB for it, and needs 512' },
+  ])
+})
+
+test.each([
+  [2, 'held twice, but lost with the node that alone votes: add a place or a third node'],
+  [3, 'protected'],
+])('of %i nodes that keep the state one may go', (keeperCount, message) => {
+  const now = runs({ state: 'running', inSync: [b] })
+  expect(describeVm({ keeperCount, gateway: undefined }, db, now, [])).toMatchObject({
+    state: 'running',
+    message,
+  })
+})
+
+test.each([
+  [[a, b], 'protected'],
+  [[b], 'held twice, but not every death is borne now: status says why'],
+])('of two with a place %j may go', (mayDie, message) => {
+  const now = runs({ state: 'running', inSync: [b] })
+  const voters = { keeperCount: 2, gateway: undefined, pair: { mayDie } }
+  expect(describeVm(voters, db, now, []).message).toBe(message)
+})
+
+test.each([
+  [['guest: /run ended with exit code 7', 'Power down'], ': /run ended with exit code 7'],
+  [
+    ['guest: cannot run /x', 'guest: the first line of /x ends with ...', 'guest: /x ended badly'],
+    ': /x ended badly; the first line of /x ends with ...',
+  ],
+  [['login:'], ''],
+])('why a guest has ended by itself: %j', (lastLines, why) => {
+  const record = { state: 'stopped', inSync: [], lastLines } as const
+  const now = { view: { name: 'db', version: 3n, epoch: 1n, record: new Uint8Array(1) }, record }
+  const vm = { ...db, isStopped: true }
+  const { message } = describeVm({ keeperCount: 3, gateway: undefined }, vm, now, [])
+  expect(message).toBe(`ended by itself${why}`)
+})
+
+test('one that is stopped is on no node, though its lease may not be free yet', () => {
+  const shown = describeVm(
+    { keeperCount: 3, gateway: undefined },
+    { ...db, isStopped: true },
+    runs(undefined),
+    [],
+  )
+  expect(shown).toMatchObject({ state: 'stopped', protectedBy: [] })
+  expect(shown).not.toHaveProperty('node')
+})
+
+test.each([
+  [[b], 'in-sync', 'its disk is protected'],
+  [[b], 'joining', 'unprotected: its backup is being filled'],
+  [[], 'in-sync', 'unprotected: its backup is being filled'],
+] as const)('on a volume, with standbys %j and another copy %s', (inSync, state, message) => {
+  const volume = { bytes: 2 ** 20, isEncrypted: false, stage: 'written' } as const
+  const vm = someVm({ version: 3, survive: 'disk', volume })
+  const own = { node: a, state: 'in-sync', isReached: true, isLeaving: false } as const
+  const copies = [own, { ...own, node: c, state }]
+  const disk = { sizeBytes: 2 ** 21, state: 'healthy', message: '', copies } as const
+  const now = runs({ state: 'running', inSync })
+  const shown = (usedOn?: NodeId) =>
+    describeVm({ keeperCount: 3, gateway: undefined }, vm, now, [], { ...disk, usedOn })
+  expect(shown(a)).toMatchObject({ message, volume: { mebibytes: 2 } })
+  expect(shown().message).toBe('waits for its daemon to serve its disk')
+})
+
+test.each([
+  [[b], []],
+  [[b, c], [b]],
+])('on a volume with copies only on %j, the last copy is no backup', (nodes, protectedBy) => {
+  const volume = { bytes: 2 ** 20, isEncrypted: false, stage: 'written' } as const
+  const vm = someVm({ version: 3, survive: 'disk', volume })
+  const well = { state: 'in-sync', isReached: true, isLeaving: false } as const
+  const copies = nodes.map((node) => ({ ...well, node }))
+  const disk = { sizeBytes: 2 ** 20, state: 'degraded', message: '', copies, usedOn: a } as const
+  const now = runs({ state: 'running', inSync: [b] })
+  const shown = describeVm({ keeperCount: 3, gateway: undefined }, vm, now, [], disk)
+  expect(shown.protectedBy).toEqual(protectedBy)
+  expect(shown.message).toMatch(protectedBy.length > 0 ? /^its disk is protected/ : /^unprotected/)
+})

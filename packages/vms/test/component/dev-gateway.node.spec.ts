@@ -1,0 +1,15 @@
+import { expect, it } from 'vitest'
+import { takeDevGateway } from '../../src/component/dev-gateway.ts'
+
+/** So far behind the first that nobody else has it. */
+const ADDRESS = '10.120.0.1/24'
+
+it('a dev network gets the network that it had, unless another has it now', async () => {
+  await using first = await takeDevGateway(ADDRESS)
+  expect(first.address).toBe(ADDRESS)
+  await using second = await takeDevGateway(ADDRESS)
+  expect(second.address).not.toBe(ADDRESS)
+  await first[Symbol.asyncDispose]()
+  await using third = await takeDevGateway(ADDRESS)
+  expect(third.address).toBe(ADDRESS)
+})

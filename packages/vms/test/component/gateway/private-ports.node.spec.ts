@@ -1,0 +1,63 @@
+import { randomBytes } from 'node:crypto'
+import { once } from 'node:events'
+import { type AddressInfo, connect, createServer, type Socket } from 'node:net'
+import { buffer } from 'node:stream/consumers'
+import type { NodeId } from '@mycelium/interface'
+import { expect, it, onTestFinished } from 'vitest'
+import { PrivatePorts } from '../../../src/component/gateway/private-ports.ts'
+import { MemoryNetwork } from '../../memory-network.ts'
+import { someVm } from '../../some-vm.ts'
+
+/** A node that is no gateway, one gateway that is gone, and one that leads to `guest`. */
+async function nodeBefore(guest: (socket: Socket) => void, name = 'full') {
+  const server = createServer({ allowHalfOpen: true }, guest).listen(0, '127.0.0.1')
+  onTestFinished(() => void server.close())
+  await once(server, 'listening')
+  const { port, address: host } = server.address() as AddressInfo
+  const network = new MemoryNetwork()
+  const gateways = ['gone', 'gateway'] as NodeId[]
+  const gateway = { serves: () => true, dial: () => connect({ host, port, allowHalfOpen: true }) }
+  const start = (self: NodeId): PrivatePorts => {
+    const ports = new PrivatePorts({
+      self,
+      channels: network.provider(self),
+      logger: { log: () => {} },
+      find: () => Promise.resolve(someVm({ gateways, privatePorts: [7] })),
+      gateway: () => (self === 'gateway' ? gateway : undefined),
+      isAuthority: (node) => node === self || node === 'full',
+      reached: () => gateways,
+    })
+    onTestFinished(() => ports[Symbol.dispose]())
+    void ports.serve()
+    return ports
+  }
+  return { server, gateway: start('gateway' as NodeId), node: start(name as NodeId) }
+}
+
+it.each(['node', 'gateway'] as const)('a %s is answered after it has said all', async (who) => {
+  const world = await nodeBefore((socket) => {
+    const all: Buffer[] = []
+    socket
+      .on('data', (bytes: Buffer) => all.push(bytes))
+      .on('end', () => socket.end(Buffer.concat(all)))
+  })
+  const sent = randomBytes(3_000_000)
+  const stream = await world[who].connect('db', 7)
+  expect((await buffer(stream.end(sent))).equals(sent)).toBe(true)
+})
+
+it('a stream fails with the gateway, and by a reset', async () => {
+  const { node, gateway } = await nodeBefore((one) => one.on('data', () => one.resetAndDestroy()))
+  await expect(buffer((await node.connect('db', 7)).end('x'))).rejects.toThrow()
+  const stream = await node.connect('db', 7)
+  gateway[Symbol.dispose]()
+  await expect(buffer(stream)).rejects.toThrow()
+})
+
+it('other ports, a closed one, and nodes that are not full are refused', async () => {
+  const { node, gateway, server } = await nodeBefore(() => {}, 'light')
+  await expect(node.connect('db', 7)).rejects.toThrow('aborted by gateway')
+  await expect(node.connect('db', 8)).rejects.toThrow('8 is no private port')
+  server.close()
+  await expect(gateway.connect('db', 7)).rejects.toThrow('ECONNREFUSED')
+})

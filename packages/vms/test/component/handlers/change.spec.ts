@@ -1,0 +1,54 @@
+import { beforeEach, expect, it } from 'vitest'
+import { vmChange } from '../../../src/component/handlers/change.ts'
+import type { CommandInput } from '../../../src/component/commands.ts'
+import type { VmDefinition } from '../../../src/component/definition.ts'
+import { vmStop } from '../../../src/component/handlers/lifecycle.ts'
+import type { VmManager } from '../../../src/component/vm-manager.ts'
+import { someVm } from '../../some-vm.ts'
+
+let vm: VmDefinition
+let active: string | undefined
+let whileItEnds: (() => Promise<unknown>)[]
+
+const nothing = (): void => {}
+const vms = {
+  definitions: {
+    find: () => vm,
+    change: (_: string, to: (now: VmDefinition) => VmDefinition | undefined) => (vm = to(vm) ?? vm),
+  },
+  leases: {
+    view: () => ({ active, view: { epoch: 5n } }),
+    until: async () => {
+      await whileItEnds.pop()?.()
+      active = undefined
+    },
+  },
+  placement: { hosts: () => [], candidates: () => [{ node: 'b', freeMebibytes: 2_000 }] },
+  volumes: { show: nothing, prepare: nothing, follow: nothing },
+} as unknown as VmManager
+const change = (wish: Partial<CommandInput<'vm.change'>>) =>
+  vmChange(vms, { name: 'db', ...wish }, {})
+
+beforeEach(() => {
+  vm = someVm({ version: 4, disk: { bytes: 4_096 } })
+  active = 'b'
+  whileItEnds = []
+})
+
+it('a VM boots from its disk with more memory, once', async () => {
+  for (const isRestarted of [true, false]) {
+    expect(await change({ memoryMebibytes: 512 })).toMatchObject({ isRestarted })
+    expect(vm).toMatchObject({ memoryMebibytes: 512, isStopped: false, isNew: false, shape: 1 })
+  }
+})
+
+it('it stays stopped if somebody stops it meanwhile', async () => {
+  whileItEnds.push(() => vmStop(vms, vm, {}))
+  await change({ cpus: 2 })
+  expect(vm).toMatchObject({ cpus: 2, isStopped: true, startsAgain: undefined })
+})
+
+it('it runs on if its host lacks the memory', async () => {
+  await expect(change({ memoryMebibytes: 1_024 })).rejects.toThrow('2000 MiB on b')
+  expect(vm).toMatchObject({ memoryMebibytes: 256, isStopped: false })
+})

@@ -1,0 +1,104 @@
+/** What `vm failover` and `vm migrate` decide, against a lease that does as it is told. */
+import { NotReadyError } from '@mycelium/component'
+import type { NodeId } from '@mycelium/interface'
+import { beforeEach, describe, expect, it } from 'vitest'
+import type { VmDefinition } from '../../../src/component/definition.ts'
+import type { KnownHost } from '../../../src/component/fit-hosts.ts'
+import { vmFailover, vmMigrate, vmStart } from '../../../src/component/handlers/lifecycle.ts'
+import type { VmView } from '../../../src/component/vm-view.ts'
+import type { VmManager } from '../../../src/component/vm-manager.ts'
+import { someVm } from '../../some-vm.ts'
+
+const [a, b, c] = ['a', 'b', 'c'] as NodeId[] as [NodeId, NodeId, NodeId]
+
+function viewOf(active: NodeId | undefined, epoch: bigint, ...inSync: NodeId[]): VmView {
+  const view = { name: 'db', epoch, version: epoch, record: new Uint8Array(1) }
+  return { view, record: { state: 'running', inSync }, ...(active && { active }) }
+}
+
+let vm: VmDefinition
+let now: VmView
+/** What the lease says later, in order. */
+let later: VmView[]
+let candidates: Partial<KnownHost>[]
+
+const vms = {
+  keeperCount: 3,
+  definitions: {
+    find: () => vm,
+    change: (_: string, to: (now: VmDefinition) => VmDefinition | undefined) => (vm = to(vm) ?? vm),
+    until: () => new Promise(() => {}),
+  },
+  leases: {
+    view: () => now,
+    until: (_: string, isSo: (view: VmView) => boolean) => {
+      const found = [now, ...later].find(isSo)
+      return found ? Promise.resolve(found) : Promise.reject(new NotReadyError('too late'))
+    },
+  },
+  placement: { candidates: () => candidates },
+  volumes: { show: () => {}, follow: () => {} },
+} as unknown as VmManager
+
+beforeEach(() => {
+  vm = someVm()
+  now = viewOf(a, 5n, b)
+  later = []
+  candidates = []
+})
+
+describe('a failover', () => {
+  const failover = () => vmFailover(vms, { name: 'db' }, {})
+
+  it('is ordered for the present lease alone, and tells who has the next', async () => {
+    later = [viewOf(undefined, 5n, b), viewOf(b, 6n)]
+    expect((await failover()).vm.node).toBe(b)
+    expect(vm.failover).toEqual({ epoch: '5' })
+  })
+
+  it('is refused without a standby', async () => {
+    now = viewOf(a, 5n)
+    await expect(failover()).rejects.toThrow('which would be lost')
+    expect(vm.failover).toBeUndefined()
+  })
+
+  it('is taken back if it does not happen in time', async () => {
+    await expect(failover()).rejects.toThrow('too late')
+    expect(vm.failover).toBeUndefined()
+  })
+})
+
+describe('a migration', () => {
+  const migrate = (to?: NodeId) => vmMigrate(vms, { name: 'db', ...(to && { to }) }, {})
+
+  it('makes its target a standby first', async () => {
+    candidates = [{ node: c }]
+    later = [viewOf(a, 5n, c), viewOf(c, 6n)]
+    expect((await migrate(c)).vm).toMatchObject({ node: c, hosts: [a, c] })
+  })
+
+  it.each([
+    [[], 'is not reached'],
+    [[{ node: c, unfit: 'it has no KVM' }], 'cannot run on c: it has no KVM'],
+    [[{ node: c, freeMebibytes: 1 }], 'there are 1 MiB on c'],
+  ])('to %j is refused, and changes nothing', async (known, words) => {
+    candidates = known
+    await expect(migrate(c)).rejects.toThrow(words)
+    expect(vm).toEqual(someVm())
+  })
+
+  it('is taken back if another node goes on with the guest', async () => {
+    later = [viewOf(a, 6n)]
+    await expect(migrate()).rejects.toThrow('b did not go on with db, which runs on a')
+    expect(vm.move).toBeUndefined()
+  })
+})
+
+it('a VM is not started while it ends, or while a standby may still take over', async () => {
+  const start = () => vmStart(vms, { name: 'db' }, {})
+  vm = someVm({ isStopped: true })
+  await expect(start()).rejects.toThrow('still being stopped')
+  vm = someVm()
+  now = viewOf(undefined, 5n, b)
+  await expect(start()).rejects.toThrow('nobody runs db, and it was not stopped')
+})

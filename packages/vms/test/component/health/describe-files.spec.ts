@@ -1,0 +1,69 @@
+import type { NodeId } from '@mycelium/interface'
+import { expect, test } from 'vitest'
+import { DETAIL_CHARS_MAX } from '../../../src/constants.ts'
+import { describeVm } from '../../../src/component/describe.ts'
+import {
+  detailsOfReports,
+  type FileReport,
+  reportIn,
+} from '../../../src/component/health/file-reports.ts'
+import { someVm } from '../../some-vm.ts'
+
+const [a, b] = ['a', 'b'] as NodeId[] as [NodeId, NodeId]
+const GOOD: FileReport = { disk: 'good', lacksImage: false }
+const NO_DISK: FileReport = { disk: 'lacking', lacksImage: false }
+const NO_IMAGE: FileReport = { disk: 'good', lacksImage: true }
+const UNCHECKED: FileReport = { disk: 'unchecked', lacksImage: false }
+
+/** @param reports - of a, then of b; a node without one is not reached */
+function describeWith(isStopped: boolean, ...reports: readonly (FileReport | 'older')[]) {
+  const view = { name: 'db', version: 3n, epoch: 1n, record: new Uint8Array(1) }
+  const candidates = reports.map((files, index) => ({
+    ...{ node: [a, b][index]!, vms: 0, rivals: 0, isGateway: false, cores: 2 },
+    ...(files !== 'older' && { files }),
+  }))
+  return describeVm(
+    { keeperCount: 3, gateway: undefined },
+    someVm({ disk: { bytes: 4_096 }, isStopped }),
+    { view, record: { state: 'running', inSync: [b] }, ...(!isStopped && { active: a }) },
+    candidates,
+  )
+}
+
+test.each([
+  [GOOD, NO_DISK, 'b has no complete copy of its disk'],
+  [NO_DISK, GOOD, 'a has no complete copy of its disk'],
+  [GOOD, NO_IMAGE, 'b lacks its image'],
+])('a VM is not protected while a host lacks a file, whatever its record says', (...row) => {
+  const [ofActive, ofStandby, words] = row
+  const shown = describeWith(false, ofActive, ofStandby)
+  expect(shown).toMatchObject({ isProtected: false, protectedBy: [] })
+  expect(shown.message).toContain(words)
+})
+
+test('hosts that check nothing, or have not yet, protect a VM by its record', () => {
+  expect(describeWith(false, 'older', UNCHECKED).message).toBe('protected')
+})
+
+test.each([
+  [[GOOD, GOOD], /^stopped$/],
+  [[GOOD, 'older'], /^stopped$/],
+  [[GOOD], /^stopped; the copy of its disk on b cannot be checked now$/],
+  [[GOOD, UNCHECKED], /on b cannot be checked now$/],
+  [[GOOD, NO_DISK], /^stopped; b has no complete copy of its disk$/],
+  [[NO_DISK, NO_DISK], /^stopped; no host has a complete copy of its disk. To do: /],
+] as const)('a stopped VM with the copies %j is %s', (reports, message) => {
+  expect(describeWith(true, ...reports).message).toMatch(message)
+})
+
+test('the reports on many VMs fit into an offer', () => {
+  const kinds = [GOOD, NO_DISK, NO_IMAGE, UNCHECKED]
+  const reports = new Map(
+    Array.from({ length: 400 }, (_, index) => [`${index}`.padStart(16, 'f'), kinds[index % 4]!]),
+  )
+  const details = detailsOfReports(reports)
+  for (const [id, report] of reports) expect(reportIn(details, id)).toEqual(report)
+  const lengths = Object.values(details).flatMap((texts) => texts.map(({ length }) => length))
+  expect(Math.max(...lengths)).toBeLessThanOrEqual(DETAIL_CHARS_MAX)
+  expect(reportIn({ architecture: ['x86_64'] }, '0'.repeat(16))).toBeUndefined()
+})

@@ -1,0 +1,20 @@
+import type { NodeId } from '@mycelium/interface'
+import { expect, it, onTestFinished, vi } from 'vitest'
+import { createHostLeases } from '../../src/component/host-channels.ts'
+import { controlPurpose, leasesPurpose } from '../../src/component/purposes.ts'
+import { MemoryNetwork } from '../memory-network.ts'
+
+it('a remote host gets leases under the name of its node, and nothing else', async () => {
+  const [self, other] = ['a', 'b'] as [NodeId, NodeId]
+  const network = new MemoryNetwork()
+  const served: NodeId[] = []
+  const run = new AbortController()
+  onTestFinished(() => run.abort())
+  const leaseDoor = { serve: async (delegate: NodeId) => void served.push(delegate) }
+  const context = { channels: network.provider(self), logger: { log: () => {} }, leaseDoor }
+  await createHostLeases(context).start?.(run)
+  await network.provider(other).open(self, leasesPurpose('db'))
+  const control = await network.provider(other).open(self, controlPurpose('db'))
+  await vi.waitFor(() => expect(control.state).not.toBe('open'))
+  expect(served).toEqual(['b/db'])
+})

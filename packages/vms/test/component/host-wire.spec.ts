@@ -1,0 +1,58 @@
+import { readFileSync } from 'node:fs'
+import type { NodeId } from '@mycelium/interface'
+import { expect, it } from 'vitest'
+import { decodeFromHost, decodeToHost, encodeControl } from '../../src/component/host-wire.ts'
+import {
+  controlPurpose,
+  leasesPurpose,
+  partsOf,
+  willsPurpose,
+} from '../../src/component/purposes.ts'
+
+const QUESTION = [0, 1, 254, 255]
+
+it('bytes arrive as they were, whatever kind of array holds them', () => {
+  for (const question of [Uint8Array.from(QUESTION), Buffer.from(QUESTION)]) {
+    const ask = { type: 'ask', id: 1, of: 'vm', to: 'a' as NodeId, question } as const
+    expect(decodeFromHost(encodeControl(ask))).toEqual({
+      ...ask,
+      question: Uint8Array.from(QUESTION),
+    })
+    const answer = { type: 'answer', id: 1, answer: question } as const
+    expect(decodeToHost(encodeControl(answer))).toEqual({
+      ...answer,
+      answer: Uint8Array.from(QUESTION),
+    })
+  }
+})
+
+interface Vector {
+  readonly by: 'host' | 'daemon'
+  readonly message: Readonly<Record<string, unknown>> & { readonly type: string }
+}
+
+const vectors = readFileSync(new URL('../vectors/host-control-1.jsonl', import.meta.url), 'utf8')
+  .trimEnd()
+  .split('\n')
+  .map((line) => JSON.parse(line) as Vector)
+
+// A host that fails here has to outlive the update of its daemon, or comes with an older one: then
+// the purpose of the channel needs another number, and the daemon has to speak both.
+it.each(vectors)('$message.type of a $by of the first version is understood', (vector) => {
+  const { by, message } = vector
+  const decode = by === 'host' ? decodeFromHost : decodeToHost
+  const bytesOf = (value: object): Uint8Array => Buffer.from(JSON.stringify(value))
+  const decoded = decode(bytesOf(message))
+  expect(JSON.parse(Buffer.from(encodeControl(decoded)).toString())).toMatchObject(message)
+  // A newer one may say more.
+  expect(decode(bytesOf({ ...message, more: [1] }))).toEqual(decoded)
+})
+
+it('a purpose tells the VM and what the channel is for', () => {
+  expect([controlPurpose, leasesPurpose, willsPurpose].map((of) => partsOf(of('db-1')))).toEqual([
+    { vm: 'db-1', what: 'control' },
+    { vm: 'db-1', what: 'leases' },
+    { vm: 'db-1', what: 'wills' },
+  ])
+  expect(partsOf('vm')).toEqual({ vm: '', what: '' })
+})

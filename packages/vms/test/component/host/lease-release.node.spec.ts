@@ -1,0 +1,152 @@
+import { once } from 'node:events'
+import { connect } from 'node:net'
+import type { Heirs, SocketPlace } from '@mycelium/endophyte'
+import type { NodeId } from '@mycelium/interface'
+import { AsyncDisposableStack } from '@mycelium/interface/disposal'
+import { createVirtualClock } from '@mycelium/simulator'
+import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
+import { LeaseRelease } from '../../../src/component/host/lease-release.ts'
+import { MemoryNetwork } from '../../memory-network.ts'
+
+const HOST = '127.0.0.1'
+const RELEASE = 'gives back the lease'
+const [A, B, C] = ['a', 'b', 'c'] as NodeId[] as [NodeId, NodeId, NodeId]
+
+let network: MemoryNetwork
+let ends: AsyncDisposableStack
+beforeEach(() => {
+  network = new MemoryNetwork()
+  ends = new AsyncDisposableStack()
+})
+afterEach(async () => {
+  await ends.disposeAsync()
+})
+
+interface VmHost {
+  readonly wills: LeaseRelease
+  /** Wills of others that it could read. */
+  readonly taken: string[]
+  /** Whom its guard would tell. */
+  heirs: Heirs
+}
+
+async function startHost(node: NodeId, { peers = [], vm = 'db' }: Peers = {}): Promise<VmHost> {
+  const taken: string[] = []
+  const wills = new LeaseRelease(
+    { clock: createVirtualClock(), channels: network.provider(node) },
+    {
+      purpose: `vm/${vm}/wills/1`,
+      listen: [HOST],
+      reachable: () => ['no.address.example', HOST],
+      take: (message) => taken.push(Buffer.from(message).toString()),
+    },
+  )
+  ends.use(wills)
+  await wills.start()
+  const host: VmHost = { wills, taken, heirs: { places: [], seal: (message) => message } }
+  wills.follow((heirs) => (host.heirs = heirs))
+  wills.setPeers(peers)
+  return host
+}
+interface Peers {
+  readonly peers?: readonly NodeId[]
+  readonly vm?: string
+}
+
+async function heirsOf(host: VmHost, count: number): Promise<readonly SocketPlace[]> {
+  return await vi.waitFor(() => {
+    expect(host.heirs.places).toHaveLength(count)
+    return host.heirs.places
+  })
+}
+
+/** As a guard does it. Resolves when the other side has let go of it. */
+async function send(place: SocketPlace, message: Uint8Array): Promise<void> {
+  const socket = connect(place)
+  socket.end(message)
+  await once(socket.resume(), 'close')
+}
+
+describe('the will of a host', () => {
+  it('is taken by each of its heirs, also when it is gone', async () => {
+    const dying = await startHost(A)
+    const heirs = [await startHost(B, { peers: [A] }), await startHost(C, { peers: [A] })]
+    const places = await heirsOf(dying, 2)
+    const will = dying.heirs.seal(Buffer.from(RELEASE))
+    expect(Buffer.from(will).includes(RELEASE)).toBe(false)
+    await dying.wills[Symbol.asyncDispose]()
+    for (const place of places) await send(place, will)
+    await vi.waitFor(() => expect(heirs.map(({ taken }) => taken)).toEqual([[RELEASE], [RELEASE]]))
+  })
+
+  it('is read only as it was sealed, and by a peer', async () => {
+    const dying = await startHost(A)
+    const heir = await startHost(B, { peers: [A] })
+    const stranger = await startHost(A, { vm: 'other' })
+    const [place] = await heirsOf(dying, 1)
+    if (place === undefined) throw new Error('no place')
+    const will = dying.heirs.seal(Buffer.from(RELEASE))
+    await send(place, Buffer.from(RELEASE))
+    await send(place, stranger.heirs.seal(Buffer.from(RELEASE)))
+    await send(place, will.subarray(1))
+    await send(place, will.subarray(0, 27)) // shorter than nonce and tag
+    for (const at of [0, 12, will.length - 1]) {
+      await send(
+        place,
+        will.map((byte, index) => (index === at ? byte ^ 1 : byte)),
+      )
+    }
+    await send(place, dying.heirs.seal(Buffer.from('the last')))
+    await vi.waitFor(() => expect(heir.taken).toContain('the last'))
+    expect(heir.taken).toEqual(['the last'])
+  })
+})
+
+describe('heirs', () => {
+  it('are those who are there', async () => {
+    const dying = await startHost(A)
+    await startHost(B, { peers: [A] })
+    await heirsOf(dying, 1)
+    network.lastTo(A).lose()
+    await heirsOf(dying, 0)
+  })
+
+  it('stay when the channel of their last life is lost at last', async () => {
+    const dying = await startHost(A)
+    await startHost(B, { peers: [A] })
+    const [before] = await heirsOf(dying, 1)
+    const old = network.lastTo(A)
+    old.suspend()
+    await startHost(B, { peers: [A] })
+    await vi.waitFor(() => expect(dying.heirs.places.at(-1)).not.toEqual(before))
+    const now = dying.heirs.places.at(-1)
+    const { promise: changed, resolve } = Promise.withResolvers<Heirs>()
+    dying.wills.follow((heirs) => {
+      if (old.acceptor.state === 'closed') resolve(heirs)
+    })
+    old.lose()
+    expect((await changed).places).toEqual([now])
+  })
+
+  it.each([
+    ['no places', 'x'],
+    ['a name', '[{"host":"localhost","port":1}]'],
+    ['no port', `[{"host":"${HOST}","port":0}]`],
+    ['too many', JSON.stringify(new Array(5).fill({ host: HOST, port: 1 }))],
+  ])('that say %s are none', async (_, offer) => {
+    const dying = await startHost(A)
+    const channel = await network.provider(B).open(A, 'vm/db/wills/1')
+    await channel.send(Buffer.from(offer))
+    for await (const _key of channel.receive()); // until the other side has had enough
+    expect(dying.heirs.places).toEqual([])
+  })
+})
+
+it('a host that cannot listen says so', async () => {
+  const wills = new LeaseRelease(
+    { clock: createVirtualClock(), channels: network.provider(A) },
+    { purpose: 'vm/db/wills/1', listen: ['192.0.2.1'], reachable: () => [], take: () => {} },
+  )
+  ends.use(wills)
+  await expect(wills.start()).rejects.toMatchObject({ code: 'EADDRNOTAVAIL' })
+})

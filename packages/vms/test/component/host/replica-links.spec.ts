@@ -1,0 +1,128 @@
+import type { NodeId } from '@mycelium/interface'
+import { createVirtualClock, type VirtualClock } from '@mycelium/simulator'
+import { afterEach, beforeEach, describe, expect, it } from 'vitest'
+import { ReplicaLinks } from '../../../src/component/host/replica-links.ts'
+import { MemoryNetwork } from '../../memory-network.ts'
+
+const SELF = 'self/db' as NodeId
+const [A, B, C] = ['a', 'b', 'c'] as NodeId[] as [NodeId, NodeId, NodeId]
+/** Longer than a search takes, and than until a channel is opened again. */
+const LONG_MS = 1_000
+
+let clock: VirtualClock
+let network: MemoryNetwork
+let links: ReplicaLinks
+let leaders: string[]
+
+beforeEach(async () => {
+  clock = createVirtualClock()
+  network = new MemoryNetwork()
+  for (const node of [A, B, C]) network.provider(node).accept('vm/')
+  links = new ReplicaLinks(
+    { clock, channels: network.provider(SELF) },
+    { self: SELF, purpose: 'vm/db/leases/1' },
+  )
+  leaders = []
+  links.setKeepers([A, B, C])
+  await clock.advance(0)
+})
+afterEach(async () => {
+  await links[Symbol.asyncDispose]()
+  expect(clock.pendingCount).toBe(0)
+})
+
+function follow(): () => void {
+  return links.follow((leader) => leaders.push(leader))
+}
+
+describe('the leader', () => {
+  it('is whoever can be asked first, as long as nobody else is known', () => {
+    expect(links.leader).toBeUndefined()
+    follow()
+    expect([links.leader, leaders]).toEqual([A, [A]])
+  })
+
+  it('is searched among all in turn while they refuse', async () => {
+    follow()
+    for (const node of [A, B, C]) {
+      links.refused(node, undefined)
+      expect(links.leader).toBeUndefined()
+      await clock.advance(LONG_MS)
+    }
+    expect(leaders).toEqual([A, B, C, A])
+  })
+
+  it('is whom another one names, if it can be asked', async () => {
+    follow()
+    links.refused(A, C)
+    links.refused(C, 'd' as NodeId)
+    await clock.advance(LONG_MS)
+    expect(leaders).toEqual([A, C, A])
+  })
+
+  it('does not change because somebody else has failed', async () => {
+    follow()
+    links.failed(B)
+    await clock.advance(LONG_MS)
+    expect(leaders).toEqual([A])
+  })
+
+  it('is searched anew when its channel ends, and when there was nobody', async () => {
+    follow()
+    for (const node of [A, B, C]) network.away.add(node)
+    for (const node of [B, C, A]) network.lastTo(node).lose()
+    await clock.advance(LONG_MS)
+    expect([links.leader, leaders]).toEqual([undefined, [A]])
+    network.away.delete(B)
+    await clock.advance(LONG_MS)
+    expect([links.leader, leaders]).toEqual([B, [A, B]])
+  })
+
+  it('is told to nobody who has gone', async () => {
+    const leave = follow()
+    leave()
+    links.failed(A)
+    await clock.advance(LONG_MS)
+    expect(leaders).toEqual([A])
+  })
+})
+
+describe('messages', () => {
+  it('go both ways, to and from whom there is a channel', async () => {
+    const got: string[] = []
+    links.addEventListener('message', ({ detail: { from, message } }) => {
+      got.push(`${from}: ${Buffer.from(message).toString()}`)
+    })
+    const { acceptor } = network.lastTo(B)
+    await acceptor.send(Buffer.from('hello'))
+    expect(links.send(B, Buffer.from('well'))).toBe(true)
+    const { value } = await acceptor.receive().next()
+    expect(Buffer.from(value?.bytes ?? []).toString()).toBe('well')
+    await clock.advance(0)
+    expect(got).toEqual(['b: hello'])
+    expect(links.send('d' as NodeId, Buffer.from('lost'))).toBe(false)
+  })
+
+  it('can be sent between the events of a peer', async () => {
+    const events: string[] = []
+    links.addEventListener('peer:up', ({ detail }) => events.push(`+${detail.peer}`))
+    links.addEventListener('peer:down', ({ detail }) => events.push(`-${detail.peer}`))
+    network.lastTo(B).lose()
+    await clock.advance(0)
+    expect([links.peers(), events]).toEqual([[A, C], ['-b']])
+    await clock.advance(LONG_MS)
+    expect([links.peers(), events]).toEqual([
+      [A, C, B],
+      ['-b', '+b'],
+    ])
+  })
+
+  it('go over the channel of now where a keeper was unwanted for a moment', async () => {
+    links.setKeepers([A, C])
+    links.setKeepers([A, B, C])
+    await clock.advance(LONG_MS)
+    expect(links.send(B, Buffer.from('well'))).toBe(true)
+    const { value } = await network.lastTo(B).acceptor.receive().next()
+    expect(Buffer.from(value?.bytes ?? []).toString()).toBe('well')
+  })
+})

@@ -1,0 +1,70 @@
+import { type EndophyteEvents, type EndophyteHost, MachineStateError } from '@mycelium/endophyte'
+import type { NodeId } from '@mycelium/interface'
+import { TypedTarget } from '@mycelium/interface/events'
+import { createVirtualClock } from '@mycelium/simulator'
+import { beforeEach, expect, it, onTestFinished, vi } from 'vitest'
+import { decodeFromHost, encodeControl, type FromHost } from '../../../src/component/host-wire.ts'
+import { StateReporter } from '../../../src/component/host/state-reporter.ts'
+
+class Events extends TypedTarget<EndophyteEvents> {
+  tell<Name extends keyof EndophyteEvents>(name: Name, detail: EndophyteEvents[Name]): void {
+    this.emit(name, detail)
+  }
+}
+
+let told: FromHost[]
+let teller: StateReporter
+let host: Events
+const state = () => told.findLast((one) => one.type === 'state')?.state
+
+beforeEach(() => {
+  const log = vi.spyOn(process.stdout, 'write').mockReturnValue(true)
+  onTestFinished(() => log.mockRestore())
+  told = []
+  teller = new StateReporter((message) => told.push(decodeFromHost(encodeControl(message))))
+  host = new Events()
+  teller.listen(host)
+  teller.listenToEpochs(host as unknown as EndophyteHost, createVirtualClock())
+  host.tell('machine', { pid: 7, accelerator: 'tcg', vcpuThreads: [8] })
+  teller.has('backup')
+})
+
+it('tells a hung QEMU with its process id, until that answers again', () => {
+  host.tell('fault', { name: 'qemu-hung', isPresent: true })
+  expect(state()?.hungQemuPid).toBe(7)
+  host.tell('fault', { name: 'qemu-hung', isPresent: false })
+  expect(state()).not.toHaveProperty('hungQemuPid')
+})
+
+it('still tells a missing disk in its last state', () => {
+  host.tell('fault', { name: 'disk-missing', isPresent: true })
+  teller.ended(new Error('its files are gone'))
+  expect(state()).toMatchObject({ role: 'ended', text: 'its files are gone', isDiskMissing: true })
+})
+
+it('tells a new daemon all about a guest that was moved here', () => {
+  const times = { missedAt: 1, grantedAt: 2, loadedAt: 3 }
+  host.tell('takeover', { epoch: '4.9', fencing: 5n, ...times })
+  host.tell('moved', { from: 'a' as NodeId, blackoutMs: 20 })
+  host.tell('in-sync', { members: ['a' as NodeId] })
+  teller.has('backup') // it comes late
+  teller.notMoved('one', 'it writes too fast')
+  told = []
+  teller.tellAll()
+  expect(told).toMatchObject([
+    { state: { role: 'active', backupCount: 1, notMoved: { attempt: 'one' } } },
+    { type: 'machine', pid: 7, vcpuThreads: [8] },
+    { takeover: { epoch: '4.9', ...times, blackoutMs: 20 } },
+  ])
+})
+
+it('tells why its QEMU does not take the guest, in one sentence', () => {
+  const reason = 'qemu-system-x86_64: Unknown section "hpet". Make sure that\nload failed'
+  teller.ended(new MachineStateError({ doing: 'load', reason }))
+  expect(state()?.unfit).toBe('its QEMU does not take the guest: Unknown section "hpet"')
+})
+
+it('has failed if its disk is full', () => {
+  teller.ended(Object.assign(new Error('ENOSPC'), { code: 'ENOSPC', syscall: 'write', errno: -28 }))
+  expect(state()).toMatchObject({ role: 'ended', hasFailed: true })
+})

@@ -1,0 +1,228 @@
+import { generateKeyPairSync, X509Certificate } from 'node:crypto'
+import { createSigner, createSystemRandom, nodeIdOf } from '@mycelium/identity'
+import type { BulkChannel, Clock, Logger, NodeId } from '@mycelium/interface'
+import { createMemoryChannelPair, createMemoryTransports } from '@mycelium/interface/testing'
+import { createUnixChannels } from '@mycelium/rhizomorph'
+import { createVirtualClock } from '@mycelium/simulator'
+import { LeaseDoor } from '@mycelium/spores/component'
+import { beforeEach, expect, it, vi } from 'vitest'
+import {
+  DAEMON,
+  decodeToHost,
+  encodeControl,
+  type FromHost,
+  hostSocketName,
+  type Surroundings,
+  type ToHost,
+} from '../../../src/component/host-wire.ts'
+import { LocalHosts } from '../../../src/component/reconciler/local-hosts.ts'
+import { controlPurpose, leasesPurpose } from '../../../src/component/purposes.ts'
+import { refusalIn, FailedStarts } from '../../../src/component/failed-starts.ts'
+import { someVm } from '../../some-vm.ts'
+
+const seed = new Uint8Array(32).fill(1)
+const SELF = nodeIdOf(createSigner(seed).publicKey)
+const OTHER = 'other' as NodeId
+const WHO = Uint8Array.from(Buffer.from('who?'))
+const surroundings: Surroundings = {
+  ...{ peers: [OTHER], listen: [], reachable: [], members: [], connected: [], keepers: [] },
+}
+const db = someVm({ hosts: [SELF, OTHER], unprotected: 'hold', disk: { bytes: 8_192 } })
+
+let unixMs: number
+let hosts: LocalHosts
+let leaseDoor: LeaseDoor
+const warnings: string[] = []
+let refusals: string[][]
+let refused: FailedStarts
+let failed: FailedStarts
+let askOther: (message: Uint8Array) => Promise<Uint8Array>
+
+beforeEach(() => {
+  refusals = []
+  unixMs = Date.UTC(2026, 5)
+  const steady = createVirtualClock()
+  const clock: Clock = {
+    now: () => steady.now(),
+    schedule: (at, callback) => steady.schedule(at, callback),
+    unixMs: () => unixMs,
+  }
+  const { transports } = createMemoryTransports({ clock }, [SELF, OTHER])
+  const [vmLinks, other] = transports
+  if (vmLinks === undefined || other === undefined) throw new Error('no transports')
+  askOther = async (message) => await other.request(SELF, message)
+  leaseDoor = new LeaseDoor(vmLinks)
+  const near = createUnixChannels(
+    { clock, random: createSystemRandom() },
+    { local: DAEMON, folder: '/never/started' },
+  )
+  warnings.length = 0
+  const logger: Logger = {
+    log: (level, _, fields) => {
+      if (level === 'warn') warnings.push((fields as { readonly why: string }).why)
+    },
+  }
+  const files = {
+    ...{ kernelPath: '/kernel', initrdPath: '/initrd', diskPath: '/image' },
+    kernelArguments: 'quiet',
+  }
+  hosts = new LocalHosts(
+    {
+      ...{ clock, near, vmLinks, leaseDoor, logger, refusals: (refused = new FailedStarts(clock)) },
+      failures: (failed = new FailedStarts(clock, 'failed')),
+      serveDisk: () => Promise.resolve(),
+      ttlMsMin: () => db.ttlMs + 0.5,
+      askNode: async () => await Promise.reject(new Error('nobody asks')),
+      bootImage: async () => await Promise.resolve(files),
+      hasEnded: async () => await Promise.resolve(true),
+      stateChanged: () => {},
+      notMoved: (vm, { attempt, why }) => void refusals.push([vm, attempt, why]),
+    },
+    {
+      ...{ self: SELF, seed, areBound: false },
+      ...{ folder: '/never/started', logFolder: '/logs', diskFolder: '/disks' },
+    },
+  )
+})
+
+/** The host process of a VM opens a channel. */
+function come(purpose: string, { opener = hostSocketName('db') } = {}): BulkChannel {
+  const pair = createMemoryChannelPair({ opener, acceptor: DAEMON, purpose })
+  void hosts.serve(pair.acceptor)
+  return pair.opener
+}
+
+async function next(messages: ReturnType<BulkChannel['receive']>): Promise<ToHost> {
+  const { value } = await messages.next()
+  if (!value) throw new Error('the channel has ended')
+  return decodeToHost(value.bytes)
+}
+
+it('a host that comes is set up once, hears what is new, and is told to end', async () => {
+  const channel = come(controlPurpose('db'))
+  const messages = channel.receive()
+  const tell = async (message: FromHost): Promise<void> => channel.send(encodeControl(message))
+  const { publicKey } = generateKeyPairSync('ed25519')
+  const pem = publicKey.export({ type: 'spki', format: 'pem' }).toString()
+  await tell({ type: 'hello', pid: 7, publicKey: pem })
+  await vi.waitFor(() => expect(hosts.get('db')?.pid).toBe(7))
+  hosts.want(db, surroundings)
+  hosts.want(db, surroundings)
+  expect(await next(messages)).toEqual({ type: 'surroundings', surroundings })
+  const disk = { folder: '/disks/db-0123456789abcdef', sizeBytes: 8_192, imagePath: '/image' }
+  const { hardware } = db
+  const ttlMs = db.ttlMs + 1 // as a slow place asks
+  const setup = { self: SELF, ttlMs, isFirst: true, disk, kernelPath: '/kernel', hardware }
+  expect(await next(messages)).toMatchObject({ type: 'setup', setup })
+  hosts.want(db, { ...surroundings, peers: [] })
+  expect(await next(messages)).toMatchObject({ surroundings: { peers: [] } })
+  const asked = askOther(Buffer.from('\x02dbwho?'))
+  const question = await next(messages)
+  expect(question).toMatchObject({ type: 'asked', from: OTHER, question: WHO })
+  if (question.type === 'asked') await tell({ type: 'answered', id: question.id, answer: seed })
+  expect([...(await asked)]).toEqual([...seed])
+  const interrupt = new AbortController()
+  const cancelled = hosts.get('db')!.verify(100, interrupt)
+  const { id: cancelledId } = (await next(messages)) as { id: number }
+  await expect(hosts.get('db')!.verify(1)).rejects.toThrow('another comparison is under way')
+  interrupt.abort(new Error('Ctrl-C'))
+  await expect(cancelled).rejects.toThrow('Ctrl-C')
+  expect(await next(messages)).toEqual({ type: 'cancel-verify' })
+  const verified = hosts.get('db')!.verify(1)
+  const { id } = (await next(messages)) as { id: number }
+  const result = { checkpoints: 1, differingPagesMax: 0 }
+  await tell({ type: 'verified', id: cancelledId, result: 'too late' })
+  await tell({ type: 'verified', id, result })
+  expect(await verified).toEqual(result)
+  const order = { epoch: '7' }
+  hosts.want({ ...db, failover: order }, { ...surroundings, peers: [] })
+  expect(await next(messages)).toEqual({ type: 'fail', ...order })
+  hosts.unwant('db', 'guest')
+  expect(await next(messages)).toEqual({ type: 'end', what: 'guest' })
+  await channel.close()
+  await vi.waitFor(() => expect(hosts.vms).toEqual([]))
+})
+
+it('a host gets a certificate that holds whenever the clock is put right', async () => {
+  const channel = come(controlPurpose('db'))
+  const messages = channel.receive()
+  const { publicKey } = generateKeyPairSync('ed25519')
+  const pem = publicKey.export({ type: 'spki', format: 'pem' }).toString()
+  await channel.send(encodeControl({ type: 'hello', pid: 7, publicKey: pem }))
+  await vi.waitFor(() => expect(hosts.get('db')?.pid).toBe(7))
+  for (const days of [0, -8, 30]) {
+    unixMs += days * 86_400_000
+    hosts.want(db, surroundings)
+    let message = await next(messages)
+    while (message.type !== 'setup') message = await next(messages)
+    const { validFromDate, validToDate } = new X509Certificate(message.setup.certificate)
+    expect(validFromDate.getTime()).toBeLessThan(unixMs)
+    expect(validToDate.getTime()).toBeGreaterThan(unixMs)
+  }
+})
+
+it('warns once when nobody else holds a guest any more, or backups do not keep up', async () => {
+  const channel = come(controlPurpose('db'))
+  const runs = async (backupCount: number, state: 'normal' | 'degraded'): Promise<void> => {
+    const pace = { state, level: 1, intensity: 0.9, profile: 'low' } as const
+    const message = { role: 'active', text: 'runs it', backupCount, pace } as const
+    await channel.send(encodeControl({ type: 'state', state: message }))
+  }
+  await vi.waitFor(() => expect(hosts.vms).toEqual(['db']))
+  hosts.want(db, surroundings)
+  for (const state of ['normal', 'degraded', 'degraded', 'normal'] as const) await runs(1, state)
+  await runs(0, 'normal')
+  const expected = ['its backups do not keep up: degraded', 'no other node holds it']
+  await vi.waitFor(() => expect(warnings).toEqual(expected))
+})
+
+it('a guest that cannot go on here is not tried again and again', async () => {
+  const channel = come(controlPurpose('db'))
+  await vi.waitFor(() => expect(hosts.vms).toEqual(['db']))
+  hosts.want(db, surroundings)
+  const state = { role: 'ended', text: 'ended', unfit: 'no such device' } as const
+  await channel.send(encodeControl({ type: 'state', state }))
+  await vi.waitFor(() => expect(refused.has(db)).toBe(true))
+  expect(warnings).toEqual(['no such device'])
+})
+
+it('others hear why a host does not start, until it does', async () => {
+  const channel = come(controlPurpose('db'))
+  await vi.waitFor(() => expect(hosts.vms).toEqual(['db']))
+  hosts.want(db, surroundings)
+  const state = { role: 'ended', text: 'no space left on device', hasFailed: true } as const
+  await channel.send(encodeControl({ type: 'state', state }))
+  await vi.waitFor(() => expect(refusalIn(failed.details, db, 'failed')).toBe(state.text))
+  expect(refused.has(db)).toBe(false)
+  await channel.send(encodeControl({ type: 'state', state: { role: 'active', text: 'runs it' } }))
+  await vi.waitFor(() => expect(failed.details).toEqual({}))
+})
+
+it('a host is asked to move its guest until it has refused, and why is told once', async () => {
+  const channel = come(controlPurpose('db'))
+  const messages = channel.receive()
+  const move = { to: OTHER, epoch: '7', attempt: 'one' }
+  hosts.want({ ...db, move }, surroundings)
+  await next(messages)
+  expect(await next(messages)).toEqual({ type: 'move', ...move })
+  const notMoved = { attempt: 'one', why: 'it writes too fast' }
+  const state = { role: 'active', text: 'not moved', notMoved } as const
+  await channel.send(encodeControl({ type: 'state', state }))
+  await vi.waitFor(() => expect(hosts.get('db')?.state).toEqual(state))
+  hosts.want({ ...db, move }, surroundings)
+  hosts.want({ ...db, move: { ...move, refusal: notMoved.why } }, surroundings)
+  expect(refusals).toEqual([['db', 'one', 'it writes too fast']])
+  hosts.want({ ...db, move: { ...move, attempt: 'two' } }, surroundings)
+  expect(await next(messages)).toEqual({ type: 'move', ...move, attempt: 'two' })
+})
+
+it('a host is controlled under its own name', () => {
+  expect(come(controlPurpose('db'), { opener: hostSocketName('cache') }).state).toBe('closed')
+  expect(come('vm/db/other/1').state).toBe('closed')
+  expect(hosts.vms).toEqual([])
+})
+
+it('a host holds leases in the name of its node', () => {
+  come(leasesPurpose('db'))
+  expect(leaseDoor.peers().at(-1)).toBe(`${SELF}/db`)
+})

@@ -1,0 +1,166 @@
+import type { VmRecord } from '@mycelium/endophyte'
+import type { NodeId } from '@mycelium/interface'
+import { createVirtualClock, type VirtualClock } from '@mycelium/simulator'
+import { beforeEach, describe, expect, it } from 'vitest'
+import type { VmDefinition } from '../../../src/component/definition.ts'
+import { HostRepair } from '../../../src/component/reconciler/repair.ts'
+import { someVm } from '../../some-vm.ts'
+
+const [SELF, OTHER, THIRD] = ['a', 'b', 'c'] as NodeId[] as [NodeId, NodeId, NodeId]
+const POLL_INTERVAL_MS = 250
+
+let clock: VirtualClock
+let definition: VmDefinition
+let reached: readonly NodeId[]
+let holder: NodeId | undefined
+let record: VmRecord
+let mending: HostRepair
+let gateways: readonly NodeId[]
+let unfit: readonly NodeId[]
+let canBoot: boolean
+
+beforeEach(() => {
+  clock = createVirtualClock()
+  reached = [OTHER, THIRD]
+  gateways = []
+  unfit = []
+  canBoot = true
+  holder = `${OTHER}/db` as NodeId
+  record = { state: 'running', inSync: [SELF] }
+  definition = someVm({ hosts: [SELF, OTHER], bootEpoch: '4', disk: { bytes: 4_096 } })
+  mending = new HostRepair({
+    clock,
+    logger: { log: () => {} },
+    self: SELF,
+    reached: () => reached,
+    view: async () => {
+      const view = { name: 'db', epoch: 7n, version: 1n, record: new Uint8Array(1) }
+      return await Promise.resolve({
+        view: { ...view, ...(holder !== undefined && { holder }) },
+        ...(holder !== undefined && { active: holder.split('/')[0] as NodeId }),
+        record,
+      })
+    },
+    plan: async (_, lost) => {
+      const isGone = (node: NodeId): boolean => lost.has(node) || unfit.includes(node)
+      return await Promise.resolve([SELF, OTHER, THIRD].filter((node) => !isGone(node)))
+    },
+    unfitFor: async () => await Promise.resolve(new Set(unfit)),
+    canBoot: () => canBoot,
+    placeVolume: () => Promise.resolve(),
+    startAgain: () => {
+      definition = { ...definition, isStopped: false }
+      return Promise.resolve()
+    },
+    gatewaysOf: () => gateways,
+    change: async (_, change) => {
+      definition = (await Promise.resolve(change(definition))) ?? definition
+    },
+  })
+})
+
+async function pass(seconds: number): Promise<void> {
+  for (let passed = 0; passed < seconds * 1_000; passed += POLL_INTERVAL_MS) {
+    mending.look([definition])
+    await clock.advance(POLL_INTERVAL_MS)
+  }
+}
+
+it('leads to a VM by gateways that are new, and keeps those that are away', async () => {
+  definition = { ...definition, gateways: [OTHER] }
+  gateways = [THIRD]
+  await pass(1)
+  expect(definition.gateways).toEqual([OTHER, THIRD])
+})
+
+describe('a host of a VM that is away', () => {
+  it('is replaced after a while, by the first that is there', async () => {
+    holder = `${SELF}/db` as NodeId
+    reached = [THIRD]
+    await pass(14)
+    expect(definition.hosts).toEqual([SELF, OTHER])
+    await pass(3)
+    expect(definition.hosts).toEqual([SELF, THIRD])
+  })
+
+  it('is replaced at once where it cannot go on with the guest', async () => {
+    holder = `${SELF}/db` as NodeId
+    unfit = [OTHER]
+    await pass(1)
+    expect(definition.hosts).toEqual([SELF, THIRD])
+  })
+
+  it('is replaced while nobody runs the VM only if a new host could boot it', async () => {
+    holder = undefined
+    reached = [THIRD]
+    await pass(17)
+    expect(definition.hosts).toEqual([SELF, OTHER])
+    definition = { ...definition, survive: 'disk' }
+    await pass(1)
+    expect(definition.hosts).toEqual([SELF, THIRD])
+  })
+
+  it('is replaced in a stopped VM, unless it may have the last copy of the disk', async () => {
+    holder = undefined
+    record = { state: 'stopped', inSync: [] }
+    definition = { ...definition, isStopped: true }
+    reached = [THIRD]
+    canBoot = false
+    await pass(30)
+    expect(definition.hosts).toEqual([SELF, OTHER])
+    canBoot = true
+    await pass(6)
+    expect(definition.hosts).toEqual([SELF, THIRD])
+  })
+
+  it('is left to others where they come first', async () => {
+    definition = { ...definition, hosts: [OTHER, SELF, THIRD], backups: 2 }
+    reached = [OTHER]
+    await pass(30)
+    expect(definition.hosts).toEqual([OTHER, SELF, THIRD])
+  })
+
+  it('has time to come back', async () => {
+    for (let times = 0; times < 3; times++) {
+      reached = [THIRD]
+      await pass(10)
+      reached = [OTHER, THIRD]
+      await pass(1)
+    }
+    expect(definition.hosts).toEqual([SELF, OTHER])
+  })
+})
+
+describe('a VM whose hosts have all died', () => {
+  it('boots again from its disk, when no backup can be about to take over', async () => {
+    holder = undefined
+    await pass(55)
+    expect(definition.bootEpoch).toBe('4')
+    await pass(15)
+    expect(definition).toMatchObject({ bootEpoch: '7', isNew: false, isStopped: false })
+  })
+
+  it('goes on where a backup takes over meanwhile', async () => {
+    holder = undefined
+    await pass(55)
+    holder = `${SELF}/db` as NodeId
+    await pass(10)
+    holder = undefined
+    await pass(55)
+    expect(definition.bootEpoch).toBe('4')
+  })
+
+  it('stays lost without a disk: nobody wants it back empty without being asked', async () => {
+    const { disk: _, ...rest } = definition
+    definition = rest
+    holder = undefined
+    await pass(120)
+    expect(definition.bootEpoch).toBe('4')
+  })
+})
+
+it.each([true, false])('a stopped VM is booted if a change was left half done: %s', async (is) => {
+  definition = { ...definition, isStopped: true, startsAgain: is }
+  await pass(1)
+  expect(definition.isStopped).toBe(!is)
+})

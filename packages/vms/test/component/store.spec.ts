@@ -1,0 +1,163 @@
+import { createCrypto, createSigner, networkIdOf } from '@mycelium/identity'
+import type { KeyValueState, NodeId } from '@mycelium/interface'
+import { AsyncDisposableStack } from '@mycelium/interface/disposal'
+import { createMemoryKeyValueStates, type MemoryKeyValueStates } from '@mycelium/interface/testing'
+import { createVirtualClock, type VirtualClock } from '@mycelium/simulator'
+import { readRecord, signRecord } from '@mycelium/spores'
+import { afterEach, beforeEach, describe, expect, it } from 'vitest'
+import { VMS_PREFIX } from '../../src/constants.ts'
+import { encodeDefinition, type VmDefinition } from '../../src/component/definition.ts'
+import { VmStore } from '../../src/component/store.ts'
+import { someVm } from '../some-vm.ts'
+
+const crypto = createCrypto()
+const [one, other] = [1, 2].map((number) => createSigner(new Uint8Array(32).fill(number))) as [
+  ReturnType<typeof createSigner>,
+  ReturnType<typeof createSigner>,
+]
+const network = networkIdOf(crypto, one.publicKey)
+const db = someVm()
+
+let clock: VirtualClock
+let group: MemoryKeyValueStates
+let ends: AsyncDisposableStack
+let warnings: string[]
+let here: VmStore
+let there: VmStore
+
+beforeEach(async () => {
+  clock = createVirtualClock()
+  group = createMemoryKeyValueStates({ clock })
+  ends = new AsyncDisposableStack()
+  warnings = []
+  here = definitionsOf(0, one)
+  there = definitionsOf(1, other)
+  await clock.advance(0)
+})
+afterEach(async () => {
+  await ends.disposeAsync()
+  await group.stop()
+})
+
+function stateOf(index: number): KeyValueState {
+  const state = group.states[index]
+  if (state === undefined) throw new Error('no state')
+  return state
+}
+
+function definitionsOf(index: number, signer: typeof one, at: VirtualClock = clock): VmStore {
+  const logger = { log: (_: unknown, text: string) => void warnings.push(text) }
+  const deps = { clock: at, state: stateOf(index), crypto, signer, logger }
+  return ends.use(new VmStore(deps, { network }))
+}
+
+async function put(name: string, value: Uint8Array): Promise<void> {
+  const key = VMS_PREFIX + name
+  await stateOf(2).transact({ compare: [], success: [{ type: 'put', key, value }] })
+  await clock.advance(0)
+}
+
+describe('definitions of VMs', () => {
+  it('are known everywhere, in the order of their names', async () => {
+    expect([here.isWhole, here.all]).toEqual([true, []])
+    await here.create(db)
+    await there.create({ ...db, name: 'cache' })
+    await clock.advance(0)
+    for (const definitions of [here, there]) {
+      expect(definitions.all).toEqual([{ ...db, name: 'cache' }, db])
+      expect(definitions.get('db')).toEqual(db)
+    }
+    await there.delete('db', () => {})
+    await clock.advance(0)
+    expect([here.get('db'), here.all.length]).toEqual([undefined, 1])
+  })
+
+  it('tell whoever waits for a move why it does not happen', async () => {
+    const ended = new AbortController()
+    await here.create({ ...db, move: { to: 'b' as NodeId, epoch: '1', attempt: 'two' } })
+    await clock.advance(0)
+    const refusal = here.until('db', (now) => now?.move?.refusal, ended.signal)
+    await there.refuseMove('db', 'one', 'it is another one', {})
+    await there.refuseMove('db', 'two', 'it stays', {})
+    await there.refuseMove('db', 'two', 'it was told already', {})
+    await clock.advance(0)
+    expect(await refusal).toBe('it stays')
+    const never = here.until('cache', (now) => now, ended.signal)
+    ended.abort(new Error('nobody waits'))
+    await expect(never).rejects.toThrow('nobody waits')
+  })
+
+  it('are created once, and changed only where they are', async () => {
+    const created = await Promise.allSettled([here.create(db), there.create(db)])
+    expect(created.map(({ status }) => status).toSorted()).toEqual(['fulfilled', 'rejected'])
+    await expect(there.create(db)).rejects.toMatchObject({ code: 'ERR_NODE_CONFLICT' })
+    const usage = { code: 'ERR_NODE_USAGE' }
+    await expect(here.change('cache', (before) => before)).rejects.toMatchObject(usage)
+  })
+
+  it('have an address that no other has, until they are deleted', async () => {
+    const network = { mac: '52:54:0a:4d:00:02', address: '10.77.0.2/24' }
+    const cache = { ...db, name: 'cache', network }
+    const created = [here.create({ ...db, network }), there.create(cache)]
+    const [first, second] = await Promise.allSettled(created)
+    expect([first?.status, second?.status]).toEqual(['fulfilled', 'rejected'])
+    expect(second).toMatchObject({ reason: { code: 'ERR_NODE_CONFLICT' } })
+    expect(await there.find('cache')).toBeUndefined()
+    await there.delete('db', () => {})
+    await there.create(cache)
+    expect(await here.find('cache')).toEqual(cache)
+  })
+
+  it('stay where they must not be deleted as they are', async () => {
+    await here.create(db)
+    const refuse = ({ isStopped }: VmDefinition): void => {
+      if (!isStopped) throw new Error('it runs')
+    }
+    await expect(there.delete('db', refuse)).rejects.toThrow('it runs')
+    expect(await here.find('db')).toEqual(db)
+  })
+
+  it('are changed by two at once, and neither undoes what the other did', async () => {
+    await here.create(db)
+    await Promise.all([
+      here.change('db', (before) => ({ ...before, backups: 3 })),
+      there.change('db', (before) => ({ ...before, isStopped: true })),
+    ])
+    const both = { ...db, backups: 3, isStopped: true }
+    expect(await here.find('db')).toEqual(both)
+    expect(await there.change('db', () => undefined)).toEqual(both)
+  })
+
+  it('have times that never go back, whatever clock their writer has', async () => {
+    await here.create(db)
+    const slow = definitionsOf(1, other, createVirtualClock({ startUnixMs: 1 }))
+    await slow.change('db', (before) => ({ ...before, backups: 2 }))
+    const key = `${VMS_PREFIX}db`
+    const value = (await stateOf(0).get(key))?.value ?? new Uint8Array()
+    expect(readRecord(crypto, { network, key }, value).at).toBe(Math.floor(clock.unixMs()) + 1)
+  })
+})
+
+describe('what is no definition', () => {
+  const record = (content: Uint8Array, place = { network, key: `${VMS_PREFIX}db` }): Uint8Array =>
+    signRecord(other, place, { at: 1, content })
+  const content = encodeDefinition(db)
+  const elsewhere = networkIdOf(crypto, other.publicKey)
+  const newer = Buffer.from(JSON.stringify({ ...db, version: 3 }))
+
+  it.each([
+    ['is damaged', record(content).map((byte, index) => (index === 200 ? byte ^ 1 : byte))],
+    ['is not signed', content],
+    ['is of another VM', record(content, { network, key: `${VMS_PREFIX}cache` })],
+    ['has the name of another VM', record(encodeDefinition({ ...db, name: 'cache' }))],
+    ['is of another network', record(content, { network: elsewhere, key: `${VMS_PREFIX}db` })],
+    ['is of a later version', record(newer)],
+  ])('because it %s is ignored, with a warning', async (_, value) => {
+    await here.create(db)
+    await put('db', value)
+    expect([here.all, await there.find('db')]).toEqual([[], undefined])
+    expect(warnings.length).toBeGreaterThan(0)
+    await put('db', record(content))
+    expect(here.all).toEqual([db])
+  })
+})

@@ -1,0 +1,55 @@
+import type { BulkChannelProvider, NodeId } from '@mycelium/interface'
+import { createMemoryChannelPair } from '@mycelium/interface/testing'
+import { createVirtualClock } from '@mycelium/simulator'
+import { StorageClosedError, StorageWritesLostError } from '@mycelium/storage'
+import type { Volumes } from '@mycelium/storage/component'
+import { expect, it, onTestFinished } from 'vitest'
+import { hostSocketName } from '../../../src/component/host-wire.ts'
+import {
+  askForDisk,
+  BOOT_MS_MAX,
+  RESUME_MS_MAX,
+} from '../../../src/component/volume/ask-for-disk.ts'
+import { serveDisk } from '../../../src/component/volume/serve-disk.ts'
+
+/** A host asks a daemon whose volume is refused. @returns when it gives up, and what was asked */
+async function ask(refusal: Error, request: object, isSurvived: boolean) {
+  const clock = createVirtualClock()
+  const began = clock.now()
+  const asked: Parameters<Volumes['attach']>[] = []
+  const attach: Volumes['attach'] = (...given) => {
+    asked.push(given)
+    return Promise.reject(refusal)
+  }
+  const open: BulkChannelProvider['open'] = (acceptor, purpose) => {
+    const pair = createMemoryChannelPair({ opener: hostSocketName('db'), acceptor, purpose })
+    void serveDisk({ volumes: { attach }, logger: { log: () => {} } }, pair.acceptor)
+    return Promise.resolve(pair.opener)
+  }
+  const ended = new AbortController()
+  onTestFinished(() => ended.abort())
+  let afterMs = Infinity
+  askForDisk(
+    { clock, near: { open }, isSurvived: () => isSurvived },
+    { vm: 'db', id: '0123456789abcdef', ttlMs: 6_000 },
+    { ...request, signal: ended.signal },
+  ).catch(() => (afterMs = clock.now() - began))
+  await clock.advance(2 * RESUME_MS_MAX)
+  return { afterMs, asked }
+}
+
+it('a guest whose unflushed writes may be gone does not ask twice', async () => {
+  const request = { resume: 3, away: 'dead' as NodeId }
+  expect(await ask(new StorageWritesLostError('db'), request, false)).toMatchObject({
+    afterMs: 0,
+    asked: [['vm-db-01234567', { resume: 3, away: ['dead'], ttlMs: 4_000 }]],
+  })
+})
+
+it.each([
+  ['a boot', {}, false, BOOT_MS_MAX],
+  ['a guest that another could boot', { resume: 3 }, true, RESUME_MS_MAX],
+  ['a guest that nobody else could boot', { resume: 3 }, false, Infinity],
+])('%s has its patience with a daemon that refuses', async (_, request, isSurvived, afterMs) => {
+  expect(await ask(new StorageClosedError(), request, isSurvived)).toMatchObject({ afterMs })
+})

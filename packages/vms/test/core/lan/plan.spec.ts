@@ -1,0 +1,93 @@
+import { expect, it } from 'vitest'
+import {
+  type AddressRange,
+  formatRange,
+  type HousePlan,
+  parseRange,
+  PUBLICATIONS_MAX,
+  restored,
+  without,
+  withPublication,
+  withRange,
+} from '../../../src/core/lan/plan.ts'
+import { parsePorts, type Ports } from '../../../src/core/lan/ports.ts'
+
+const EMPTY: HousePlan = { range: parseRange('10.0.0.1-3') as AddressRange, publications: [] }
+
+/** Of lines `VM PORTS...`; VMs whose names begin with s share. */
+function planOf(lines: readonly string[], plan = EMPTY, taken = ''): HousePlan {
+  return lines.reduce((before, line) => {
+    const [vm = '', ...texts] = line.split(' ')
+    const wish = {
+      vm,
+      id: vm,
+      isShared: vm.startsWith('s'),
+      ports: texts.map(parsePorts) as Ports[],
+    }
+    const after = withPublication(before, wish, new Map([[taken, 'a stranger']]))
+    if ('problem' in after) throw new Error(after.problem)
+    return after
+  }, plan)
+}
+
+function endsOf({ publications }: HousePlan): string {
+  return publications.map(({ vm, address = '-' }) => `${vm}${address.at(-1)}`).join(' ')
+}
+
+it.each([
+  ['10.0.0.8', '10.0.0.8'],
+  ['10.0.0.8-12', '10.0.0.8-10.0.0.12'],
+  ['10.0.0.8/29', '10.0.0.8-10.0.0.15'],
+  ['10.0.0.8-10.0.1.7', '10.0.0.8-10.0.1.7'],
+])('%s is a range', (text, meant) => {
+  expect(formatRange(parseRange(text) as AddressRange)).toBe(meant)
+})
+
+it.each(['', '10.0.0.8-7', '10.0.0.9/29', '10.0.0.8-256', '127.0.0.1', '10.0.0.8-10.0.1.8'])(
+  '%j is none',
+  (text) => {
+    expect(parseRange(text)).toHaveProperty('problem')
+  },
+)
+
+it.each([
+  [['a 80', 'b 80', 'a 81'], 'b2 a1'],
+  [['a 10.0.0.3:80:80', 'a 1-1024'], 'a3'],
+  [['sa 80', 'b 80', 'sb 80/udp'], 'sa1 b2 sb1'],
+  [['a 127.0.0.1:80:80', 'b 80'], 'a- b1'],
+])('%j get the addresses %s', (lines, ends) => {
+  expect(endsOf(planOf(lines))).toBe(ends)
+})
+
+it.each([
+  [['a 1', 'b 1', 'c 1', 'd 1'], /no address of .* is free/],
+  [['sa 70-90', 'sb 80'], /sa has 10.0.0.1:80\/tcp/],
+  [['a 127.0.0.1:1:1', 'b 127.0.0.1:1:2'], /a has 127.0.0.1:1/],
+  [['a 80 80:81'], /named twice/],
+  [['a 1', 'b 10.0.0.1:2:2'], /a has 10.0.0.1/],
+  [['a 10.0.0.4:1:1'], /not in the range/],
+  [['a 10.0.0.1:1:1 10.0.0.2:2:2'], /one address/],
+  [['sa 1', 'sb 10.0.0.2:2:2'], /shared address is/],
+  [['a 1-1025'], /at most 1024/],
+])('%j are refused', (lines, why) => {
+  expect(() => planOf(lines)).toThrow(why)
+})
+
+it('publishes as many VMs as a gateway serves', () => {
+  const full = planOf(Array.from({ length: PUBLICATIONS_MAX }, (_, at) => `s${at} ${at + 1}`))
+  expect(() => planOf(['s 99'], full)).toThrow(/at most 64/)
+})
+
+it('those who share leave the address of a stranger together', () => {
+  expect(endsOf(planOf(['sb 2'], planOf(['sa 1']), '10.0.0.1'))).toBe('sa2 sb2')
+})
+
+it('a range keeps the addresses that VMs have', () => {
+  expect(withRange(planOf(['a 1']), undefined)).toMatchObject({ isTaken: true })
+})
+
+it('a VM gets back what it had, unless another has it now', () => {
+  const plan = planOf(['a 10.0.0.2:1:1 127.0.0.1:1:1'])
+  expect(restored(without(plan, 'a'), plan.publications[0])).toEqual(plan)
+  expect(endsOf(restored(planOf(['b 10.0.0.2:2:2']), plan.publications[0]))).toBe('b2')
+})

@@ -1,0 +1,190 @@
+/**
+ * Bundles the command `mycelium` from sources: nothing else has to be built for it. `bin.js` loads
+ * from one file the parts that `import()` asks for (ADR 0028).
+ */
+import { spawnSync } from 'node:child_process'
+import { createHash } from 'node:crypto'
+import { existsSync, readFileSync, renameSync, writeFileSync } from 'node:fs'
+import { basename, join } from 'node:path'
+import { build, type BuildOptions, type OutputChunk, type Plugin } from 'rolldown'
+import { parseSync } from 'rolldown/utils'
+import {
+  bytecodeName,
+  DLOPEN_NAME,
+  IMPORT_NAME,
+  PACK_FILE,
+  PARAMETERS,
+  PARTS_FOLDER,
+  URL_NAME,
+  writePack,
+} from '../../packages/node/src/packed/format.ts'
+import { root } from '../../test-support/system.ts'
+
+const sources = join(root, 'packages/node/src')
+const dist = join(root, 'packages/node/dist')
+const target = 'node22.18'
+
+/**
+ * Of a part before it is minified. To parse one, V8 takes ten times its text from `malloc`, which
+ * keeps it: 7 MB of a daemon with libp2p in one part. Less: more calls cross between parts.
+ */
+const SLICE_BYTES = 300_000
+
+/** Modules of a large part that run one after the other. */
+interface Slice {
+  readonly name: string
+  readonly moduleIds: string[]
+  /** The slice that runs before it. */
+  readonly after: string | undefined
+}
+
+/** As CommonJS it would run in the slice that imports it, later than those that count on it. */
+const polyfillInPlace: Plugin = {
+  name: 'polyfill-in-place',
+  transform: {
+    filter: { id: /\/node_modules\/reflect-metadata\// },
+    handler: (code) => ({ code: `${code}\nexport {}`, map: null }),
+  },
+}
+
+const common: BuildOptions = {
+  cwd: root,
+  platform: 'node',
+  resolve: {
+    conditionNames: ['@mycelium/source', 'node', 'default'],
+    mainFields: ['module', 'main'],
+  },
+  checks: { pluginTimings: false, ineffectiveDynamicImport: false },
+}
+
+/** Code that `node:vm` compiles has no `import()` but an experimental one. */
+function withGivenImport({ fileName, code }: OutputChunk): string {
+  return parseSync(fileName, code).module.dynamicImports.reduce(
+    (text, { start }) =>
+      text.slice(0, start) + IMPORT_NAME + text.slice(start + IMPORT_NAME.length),
+    code,
+  )
+}
+
+async function split(slices: readonly Slice[]): Promise<readonly OutputChunk[]> {
+  const partOf = new Map(slices.flatMap(({ name, moduleIds }) => moduleIds.map((id) => [id, name])))
+  const { output } = await build({
+    ...common,
+    input: join(sources, 'cli.ts'),
+    preserveEntrySignatures: 'allow-extension',
+    plugins: [polyfillInPlace],
+    external: ['bufferutil', 'utf-8-validate'],
+    transform: { target, define: { 'import.meta.url': URL_NAME, 'process.dlopen': DLOPEN_NAME } },
+    output: {
+      dir: join(dist, PARTS_FOLDER),
+      cleanDir: true,
+      // As an ES module, `node:http` alone loads Node's `fetch`: 15 MB and 50 ms.
+      format: 'cjs',
+      strict: true,
+      postBanner: `(function(${PARAMETERS.join()}){`,
+      postFooter: '})',
+      chunkFileNames: '[name].js',
+      codeSplitting: {
+        includeDependenciesRecursively: false,
+        groups: [{ name: (id) => partOf.get(id) }],
+      },
+      intro: (chunk) => {
+        const after = slices.find(({ name }) => name === chunk.name)?.after
+        return after === undefined ? '' : `require('./${after}.js');`
+      },
+      // One character beyond Latin-1 doubles the memory that the text of its part takes.
+      minify: { compress: true, mangle: true, codegen: { asciiOnly: true } },
+      comments: false,
+      // Node would copy a map that is named into each report of coverage.
+      sourcemap: 'hidden',
+    },
+  })
+  return output.filter((file) => file.type === 'chunk')
+}
+
+/** None of a small part. @param uncut - modules with which no slice may begin */
+function cut(chunk: OutputChunk, uncut: ReadonlySet<string>): readonly Slice[] {
+  const slices: Slice[] = []
+  let bytes = Infinity
+  for (const id of chunk.moduleIds) {
+    if (bytes > SLICE_BYTES) {
+      const name = `${basename(chunk.fileName, '.js')}-${slices.length}`
+      if (!uncut.has(id)) slices.push({ name, moduleIds: [], after: slices.at(-1)?.name })
+      bytes = 0
+    }
+    slices.at(-1)?.moduleIds.push(id)
+    bytes += chunk.modules[id]?.renderedLength ?? 0
+  }
+  return slices.length > 1 ? slices : []
+}
+
+/** Whether a slice before it needs it: the cut goes through a circle of imports. */
+function isNeededEarlier(
+  slice: Slice,
+  slices: readonly Slice[],
+  chunks: readonly OutputChunk[],
+): boolean {
+  const index = slices.indexOf(slice)
+  const first = slices.findLastIndex(({ after }, at) => at <= index && after === undefined)
+  const earlier = slices.slice(first, index).map(({ name }) => name)
+  return chunks.some(
+    ({ name, imports }) => earlier.includes(name) && imports.includes(`${slice.name}.js`),
+  )
+}
+
+/** Each round that fails takes a cut back. */
+async function splitSmall(): Promise<readonly OutputChunk[]> {
+  const whole = await split([])
+  const uncut = new Set<string>()
+  for (;;) {
+    const slices = whole.flatMap((chunk) => cut(chunk, uncut))
+    const chunks = await split(slices)
+    const bad = slices.filter((slice) => isNeededEarlier(slice, slices, chunks))
+    if (bad.length === 0) return chunks
+    for (const id of bad.flatMap(({ moduleIds }) => moduleIds)) uncut.add(id)
+  }
+}
+
+function pack(entries: ReadonlyMap<string, Buffer>): Buffer {
+  const hash = createHash('sha256').update(writePack(entries, ''))
+  return writePack(entries, hash.digest('hex').slice(0, 16))
+}
+
+/** Of what a command runs that asks a daemon, here in vain: it saves a quarter of its time. */
+function bytecodeOf(parts: readonly string[]): ReadonlyMap<string, Buffer> {
+  const keeper = new URL('keep-bytecode.ts', import.meta.url).href
+  const nowhere = ['--data-dir', '/dev/null/none', '--config-dir', '/dev/null/none']
+  const args = ['--import', keeper, join(dist, 'bin.js'), 'nodes', ...nowhere, '-o', 'json']
+  const { stdout, stderr } = spawnSync(process.execPath, args, { encoding: 'utf8', env: {} })
+  if (!stdout.includes('mycelium.error/1')) throw new Error(`the command does not run: ${stderr}`)
+  const pathOf = (name: string): string => join(dist, PARTS_FOLDER, name)
+  const names = parts.map(bytecodeName).filter((name) => existsSync(pathOf(name)))
+  return new Map(names.map((name) => [name, readFileSync(pathOf(name))]))
+}
+
+async function bundleBin(): Promise<OutputChunk> {
+  const { output } = await build({
+    ...common,
+    input: join(sources, 'bin.ts'),
+    resolve: { ...common.resolve, alias: { './cli.ts': join(sources, 'packed/cli.ts') } },
+    transform: { target },
+    write: false,
+    output: { dir: dist, codeSplitting: false, minify: true, sourcemap: 'hidden' },
+  })
+  return output[0]
+}
+
+/** A program that runs keeps the file that it has opened. */
+function replace(name: string, content: string | Buffer, mode = 0o644): void {
+  const fresh = join(dist, PARTS_FOLDER, `${name}.new`)
+  writeFileSync(fresh, content, { mode })
+  renameSync(fresh, join(dist, name))
+}
+
+const chunks = await splitSmall()
+const parts = new Map(chunks.map((chunk) => [chunk.fileName, Buffer.from(withGivenImport(chunk))]))
+const bin = await bundleBin()
+replace(PACK_FILE, pack(parts))
+replace('bin.js', bin.code, 0o755)
+replace('bin.js.map', JSON.stringify(bin.map))
+replace(PACK_FILE, pack(new Map([...parts, ...bytecodeOf([...parts.keys()])])))

@@ -1,0 +1,112 @@
+/**
+ * Writes THIRD-PARTY-NOTICES.txt of the packages that ship compiled or bundled code of others: the
+ * licences ask for it. What the bundle holds is read from its source maps.
+ */
+import { execFileSync } from 'node:child_process'
+import { globSync, readFileSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { root } from '../../test-support/system.ts'
+
+const native = join(root, 'native/node_modules')
+
+interface Notice {
+  readonly name: string
+  readonly text: string
+}
+
+/** The first comment of a C header: where xxHash keeps its licence. */
+function firstComment(file: string): string {
+  const comment = /^\/\*(.*?)\*\//s.exec(readFileSync(file, 'utf8'))?.[1]
+  if (comment === undefined) throw new Error(`${file} does not begin with a comment`)
+  return comment.replaceAll(/^ \* ?/gm, '').trim()
+}
+
+const nodeAddonApi: Notice = {
+  name: 'node-addon-api',
+  text: licencesIn(join(native, 'node-addon-api')),
+}
+
+/** What is compiled into the addon of packages/ram. */
+const compiled: readonly Notice[] = [
+  { name: 'LZ4', text: readFileSync(join(native, 'lz4/deps/lz4/lib/LICENSE'), 'utf8') },
+  { name: 'xxHash', text: firstComment(join(native, 'xxhash-addon/xxHash/xxhash.h')) },
+  nodeAddonApi,
+]
+
+/** A program in `prebuilds/` that is linked statically, and the command that links it. */
+const programs = {
+  guard: ['mycelium-guard', 'g++ -std=c++20 -static guard/guard.cc'],
+  init: ['mycelium-init', 'gcc -std=gnu17 -static guest/init.c'],
+  load: ['mycelium-load', 'gcc -std=gnu17 -static guest/load.c'],
+  cni: ['mycelium-cni', 'gcc -std=gnu17 -static shim/shim.c shim/conntrack.c'],
+} as const
+
+/** Its licence asks whoever passes such programs on for more than a notice. */
+function cLibraryIn(...names: readonly (keyof typeof programs)[]): Notice {
+  const [, version = 'GNU libc'] =
+    /\((.*)\)/.exec(execFileSync('ldd', ['--version'], { encoding: 'utf8' })) ?? []
+  const linked = names.map((name) => programs[name])
+  return {
+    name: 'GNU C Library',
+    text: `It is linked statically (${version}) into
+
+${linked.map(([name]) => `    prebuilds/*/${name}\n`).join('')}
+and is covered by the GNU Lesser General Public License, version 2.1 or later, which follows. You
+may change it and link the programs again; their source is in this package:
+
+${linked.map(([, command]) => `    ${command}\n`).join('')}
+Whoever passes these programs on, also as a part of something else, has to keep to section 6 of that
+licence: pass on this notice and the licence; allow changes for the receiver's own use, and reverse
+engineering to debug them; and give the source of the programs and of the library, or an offer of it
+that is valid for three years. On Debian and Ubuntu \`apt-get source glibc\` fetches the library's.
+
+${readFileSync(join(root, 'native/LGPL-2.1.txt'), 'utf8')}`,
+  }
+}
+
+function licencesIn(folder: string): string {
+  const files = globSync('{LICENSE,LICENCE,COPYING}*', { cwd: folder }).sort()
+  if (files.length === 0) return statedIn(join(folder, 'package.json'))
+  return files.map((file) => readFileSync(join(folder, file), 'utf8').trim()).join('\n\n')
+}
+
+/** Some packages only name their licence. */
+function statedIn(manifest: string): string {
+  const { license, homepage } = JSON.parse(readFileSync(manifest, 'utf8')) as {
+    readonly license?: string
+    readonly homepage?: string
+  }
+  if (license === undefined) throw new Error(`${manifest} names no licence`)
+  return `Licence: ${license}${homepage === undefined ? '' : `\nHome: ${homepage}`}`
+}
+
+/** What is bundled into the command. */
+function bundled(): readonly Notice[] {
+  const sources = globSync(join(root, 'packages/node/dist/parts/*.map')).flatMap(
+    (map) => (JSON.parse(readFileSync(map, 'utf8')) as { readonly sources: string[] }).sources,
+  )
+  const found = new Map<string, string>()
+  for (const source of sources) {
+    const [path, name] =
+      /node_modules\/\.pnpm\/[^/]+\/node_modules\/((?:@[^/]+\/)?[^/]+)/.exec(source) ?? []
+    if (path !== undefined && name !== undefined) found.set(name, join(root, path))
+  }
+  return [...found].sort().map(([name, folder]) => ({ name, text: licencesIn(folder) }))
+}
+
+function write(name: string, notices: readonly Notice[]): void {
+  const parts = notices.map(
+    ({ name: of, text }) => `${of}\n${'='.repeat(of.length)}\n\n${text.trim()}\n`,
+  )
+  const file = join(root, `packages/${name}/THIRD-PARTY-NOTICES.txt`)
+  writeFileSync(file, `This package contains code of others.\n\n${parts.join('\n\n')}`)
+}
+
+write('ram', compiled)
+write('rhizomorph', [nodeAddonApi])
+write('gateway', [nodeAddonApi])
+write('storage', [nodeAddonApi])
+write('endophyte', [cLibraryIn('guard')])
+write('images', [cLibraryIn('init', 'load')])
+write('cni', [cLibraryIn('cni')])
+write('node', [...compiled, cLibraryIn('guard', 'init', 'load', 'cni'), ...bundled()])

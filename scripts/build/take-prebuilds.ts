@@ -1,0 +1,51 @@
+/**
+ * In a clone that npm made to build the command `mycelium` (see scripts/prepare.sh): if it is one
+ * of a checkout on this machine, takes what that has built of the same native sources, which saves
+ * most of the time.
+ */
+import { spawnSync } from 'node:child_process'
+import { createHash } from 'node:crypto'
+import { copyFileSync, globSync, mkdirSync, readFileSync, statSync } from 'node:fs'
+import { dirname, isAbsolute, join } from 'node:path'
+import { fileURLToPath } from 'node:url'
+import { root } from '../../test-support/system.ts'
+
+const SOURCES = [
+  'native/package.json',
+  'native/src/**/*.{c,cc,h}',
+  'packages/{images/guest,cni/shim}/*.c',
+  'native/sources.ts',
+  'scripts/build/prebuild.ts',
+]
+
+interface Sources {
+  readonly digest: string
+  readonly newestMs: number
+}
+
+function sourcesIn(folder: string): Sources {
+  const hash = createHash('sha256')
+  const files = globSync(SOURCES, { cwd: folder }).sort()
+  for (const file of files) hash.update(`${file}\0`).update(readFileSync(join(folder, file)))
+  const times = files.map((file) => statSync(join(folder, file)).mtimeMs)
+  return { digest: hash.digest('hex'), newestMs: Math.max(...times) }
+}
+
+function takeFrom(checkout: string): void {
+  // Of scripts/with-node.sh: as old as the start of the last build that succeeded.
+  const stamp = join(checkout, 'node_modules/.cache/with-node/built')
+  const builtMs = statSync(stamp, { throwIfNoEntry: false })?.mtimeMs ?? -Infinity
+  const { digest, newestMs } = sourcesIn(checkout)
+  if (newestMs > builtMs || digest !== sourcesIn(root).digest) return
+  const prebuilds = `packages/!(node)/prebuilds/linux-${process.arch}/!(*.new)`
+  for (const file of globSync(prebuilds, { cwd: checkout })) {
+    mkdirSync(dirname(join(root, file)), { recursive: true })
+    copyFileSync(join(checkout, file), join(root, file))
+  }
+}
+
+const args = ['config', '--get', 'remote.origin.url']
+const url = spawnSync('git', args, { cwd: root, encoding: 'utf8' }).stdout.trim()
+const origin = url.startsWith('file:') ? fileURLToPath(url) : url
+const isClone = process.env['_PACOTE_NO_PREPARE_'] !== undefined
+if (isClone && isAbsolute(origin)) takeFrom(origin)

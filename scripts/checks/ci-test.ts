@@ -1,0 +1,445 @@
+/** CI counts what reports say, and trusts none that is missing, cut off or too cheerful; TAP. */
+import assert from 'node:assert/strict'
+import { spawn, spawnSync } from 'node:child_process'
+import { once } from 'node:events'
+import {
+  cpSync,
+  mkdirSync,
+  mkdtempSync,
+  readFileSync,
+  rmSync,
+  symlinkSync,
+  writeFileSync,
+} from 'node:fs'
+import { getPriority, tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { after, describe, test } from 'node:test'
+import { familyOf, survivors, until } from '../../packages/node/test/process-family.ts'
+import config from '../../vitest.config.ts'
+import { AFTER, EARLY, FIRST, HASTY, TESTS, TESTS_BESIDE } from '../ci/ci-order.ts'
+import { countTap, countVitest, judge, summarize } from '../ci/ci-report.ts'
+import { root } from '../../test-support/system.ts'
+
+const scratch = mkdtempSync(join(tmpdir(), 'ci-test-'))
+after(() => {
+  rmSync(scratch, { recursive: true })
+})
+
+const sample = (name: string): string =>
+  readFileSync(join(import.meta.dirname, 'fixtures/reports', name), 'utf8')
+
+describe('TAP', () => {
+  const nodeTest = sample('node-test.tap')
+  const twoReports = sample('core-test-arm64.tap')
+  const reason = 'userfaultfd: this kernel has none: Function not implemented'
+
+  test('of node:test: tests at any depth, no suites, no lines of messages', () => {
+    assert.deepEqual(countTap(nodeTest), {
+      passed: 3,
+      failed: 1,
+      failures: ['b'],
+      skipped: ['c: why # x', 'todo: later'],
+      faults: [],
+    })
+  })
+
+  test('two reports, one after the other', () => {
+    const { passed, failed, skipped, faults } = countTap(twoReports)
+    assert.deepEqual({ passed, failed, faults }, { passed: 6, failed: 0, faults: [] })
+    assert.equal(skipped.length, 4)
+    assert.equal(
+      skipped[0],
+      `tracker async, own process: misses nothing in a storm of writes: ${reason}`,
+    )
+  })
+
+  test('that could not begin: skipped, with its reason', () => {
+    const { failed, skipped } = countTap('1..0 # SKIP missing: g++\n')
+    assert.deepEqual({ failed, skipped }, { failed: 0, skipped: ['missing: g++'] })
+  })
+
+  test('a skipped suite and a test without a reason are counted', () => {
+    const suite = "ok 1 - s # SKIP no KVM\n  ---\n  type: 'suite'\n  ...\n"
+    assert.deepEqual(countTap(`${suite}ok 2 - t # SKIP\n1..2\n`).skipped, [
+      's: no KVM',
+      't: no reason given',
+    ])
+  })
+
+  test('cut off anywhere it is a failure', () => {
+    const lines = nodeTest.split('\n')
+    const plan = lines.indexOf('1..3')
+    for (let kept = 0; kept <= plan; kept++) {
+      assert.ok(countTap(lines.slice(0, kept).join('\n')).failed > 0, `${kept} lines pass for all`)
+    }
+    const first = 'ok 1 - replicates random writes epoch by epoch'
+    for (const last of ['ok 3 - tracker sync', first, 'ok 2 - gives the same hashes']) {
+      const { faults } = countTap(twoReports.slice(0, twoReports.indexOf(`\n${last}`) + 40))
+      assert.equal(faults.length, 1, `${last} passes for the end`)
+    }
+  })
+
+  test('none, and none of any test, are failures', () => {
+    for (const output of ['', 'all is well\n', '1..0\n', 'TAP version 13\n1..0\n']) {
+      const { passed, failed, faults } = countTap(output)
+      assert.deepEqual(
+        { passed, failed, faults: faults.length },
+        { passed: 0, failed: 1, faults: 1 },
+      )
+    }
+  })
+})
+
+describe("vitest's JSON", () => {
+  const report = sample('vitest.json')
+
+  test('tests, hooks and files that failed, and what was skipped with its reason', () => {
+    assert.deepEqual(countVitest(report), {
+      passed: 1,
+      failed: 3,
+      failures: [
+        'a suite fails: AssertionError: expected 1 to be 2 // Object.is equality ' +
+          'at /home/me/packages/ram/test/one.spec.ts:4:31',
+      ],
+      skipped: [
+        'a suite is skipped: no KVM here',
+        'a suite is skipped when it runs: no userfaultfd',
+        'a suite is to be written',
+        'a hook that fails passes, but for the hook',
+      ],
+      faults: [
+        '/home/me/packages/ram/test/three.spec.ts failed outside of its tests',
+        '/home/me/packages/ram/test/two.spec.ts failed outside of its tests',
+      ],
+    })
+  })
+
+  test('missing, empty, of no test, or cut off anywhere it is a failure', () => {
+    const cuts = Array.from({ length: 50 }, (_, index) => Math.floor((index * report.length) / 50))
+    for (const text of [
+      undefined,
+      '{"testResults":[]}',
+      ...cuts.map((cut) => report.slice(0, cut)),
+    ]) {
+      const { passed, failed, faults } = countVitest(text)
+      assert.deepEqual(
+        { passed, failed, faults: faults.length },
+        { passed: 0, failed: 1, faults: 1 },
+      )
+    }
+  })
+})
+
+test('vitest reports the reason of a skip, and ends with what passed and failed', () => {
+  const folder = join(scratch, 'vitest')
+  mkdirSync(folder)
+  symlinkSync(join(root, 'node_modules'), join(folder, 'node_modules'))
+  const spec = "import { it } from 'vitest'\nit('t', ({ skip }) => skip(true, 'no KVM'))\n"
+  writeFileSync(join(folder, 'a.spec.ts'), spec)
+  const reporter = join(root, 'scripts/ci/vitest-skip-reasons.ts')
+  const file = join(folder, 'report.json')
+  const args = ['--root', folder, '--reporter=json', `--outputFile=${file}`, '--reporter', reporter]
+  writeFileSync(join(folder, 'b.spec.ts'), "throw new Error('not loaded')\n")
+  writeFileSync(join(folder, 'c.spec.ts'), "import { it } from 'vitest'\nit('t', () => {})\n")
+  args.push('--reporter', join(root, 'scripts/ci/vitest-last-line.ts'))
+  const vitest = join(root, 'node_modules/vitest/vitest.mjs')
+  const { stdout } = spawnSync(process.execPath, [vitest, 'run', ...args], { encoding: 'utf8' })
+  assert.match(stdout, /^1 passed, 1 failed, 1 skipped$/m)
+  assert.deepEqual(countVitest(readFileSync(file, 'utf8')).skipped, ['t: no KVM'])
+})
+
+describe('a command', () => {
+  const good = countTap('ok 1 - a\n1..1\n')
+
+  test('without a report counts as one, by its exit code', () => {
+    assert.equal(judge(undefined, 0).passed, 1)
+    for (const code of [1, null]) assert.deepEqual(summarize([judge(undefined, code)]).isOk, false)
+  })
+
+  test('that failed without saying so in its report failed once', () => {
+    assert.equal(judge(good, 0), good)
+    for (const code of [1, null]) assert.deepEqual(judge(good, code).failed, 1)
+    const bad = countTap('not ok 1 - a\nnot ok 2 - b\n1..2\n')
+    for (const code of [0, 1]) assert.equal(judge(bad, code).failed, 2)
+  })
+
+  test('the last line sums up, and says nothing of nothing', () => {
+    const skipping = countTap('ok 1 - a # SKIP no KVM\n1..1\n')
+    assert.deepEqual(summarize([good, good]), { line: '2 passed, 0 failed', isOk: true })
+    const line = '2 passed, 0 failed, 1 skipped'
+    assert.deepEqual(summarize([good, skipping, good]), { line, isOk: true })
+    assert.equal(summarize([good, countTap('')]).isOk, false)
+    assert.equal(summarize([]).isOk, false)
+  })
+})
+
+// ---- The whole of it, in a checkout that is made up ---------------------------------------------
+
+/** A double of `npm test` that writes `report` where vitest is told to, and its exit code. */
+function doubleOfVitest(report: string, exitCode = 0): string {
+  return `import { mkdirSync, writeFileSync } from 'node:fs'
+import { dirname } from 'node:path'
+const option = '--outputFile.json='
+const file = process.argv.find((arg) => arg.startsWith(option)).slice(option.length)
+mkdirSync(dirname(file), { recursive: true })
+writeFileSync(file, ${JSON.stringify(report)})
+process.exitCode = ${exitCode}
+`
+}
+
+/** For such a double: what only the tests beside the checks do. */
+const IF_BESIDE = "if (process.argv.includes('--project=commands'))"
+
+const status = (name: string) => ({ status: name, fullName: `it ${name}`, meta: {} })
+const passing = JSON.stringify({
+  testResults: [{ name: 'x', status: 'passed', assertionResults: [status('passed')] }],
+})
+
+/** A double of `npm test` with a process of its own. */
+const PARENT = `import { spawn } from 'node:child_process'
+spawn('sleep', ['600'], { stdio: 'ignore' })
+`
+
+/** The same, to run inside of a block. */
+const BESIDE_PARENT =
+  "(await import('node:child_process')).spawn('sleep', ['600'], { stdio: 'ignore' })"
+
+/** For doubles of checks: what one of them sees of another, or waits for, bounded. */
+const MEETING = `import { existsSync, writeFileSync } from 'node:fs'
+import { setTimeout } from 'node:timers/promises'
+const say = (isOk, name) => console.log(\`\${isOk ? 'ok' : 'not ok'} 1 - \${name}\\n1..1\`)
+const until = async (file, looks = 500) => {
+  for (let look = 0; look < looks && !existsSync(file); look++) await setTimeout(20)
+}
+`
+
+let checkouts = 0
+/** A checkout with these programs: `npm test`, and the others as `check:NAME`. */
+function createCheckout(programs: Readonly<Record<string, string>>, tool = 'true'): string {
+  const checkout = join(scratch, String(++checkouts))
+  for (const directory of ['scripts/ci', 'test-support']) {
+    cpSync(join(root, directory), join(checkout, directory), { recursive: true })
+  }
+  // `check:tool` is one that reports nothing.
+  const scripts: Record<string, string> = { test: 'node test.js', 'check:tool': tool }
+  for (const [name, code] of Object.entries(programs)) {
+    writeFileSync(join(checkout, `${name}.js`), code)
+    if (name !== 'test') scripts[`check:${name}`] = `node ${name}.js`
+  }
+  writeFileSync(join(checkout, 'package.json'), JSON.stringify({ type: 'module', scripts }))
+  return checkout
+}
+
+function runCi(programs: Readonly<Record<string, string>>, tool?: string) {
+  const ci = join(createCheckout(programs, tool), 'scripts/ci/ci.ts')
+  const { status: code, stdout } = spawnSync(process.execPath, [ci], { encoding: 'utf8' })
+  return { code, stdout, lastLine: stdout.trimEnd().split('\n').at(-1) }
+}
+
+const vitest = doubleOfVitest(passing)
+
+describe('scripts/ci/ci.ts', () => {
+  test('passes, with the reasons of what was skipped before the last line', () => {
+    const tap = "console.log('ok 1 - a\\nok 2 - b # SKIP no KVM\\n# say: 92 %\\n1..2')"
+    const { code, stdout, lastLine } = runCi({ test: vitest, tap })
+    assert.deepEqual({ code, lastLine }, { code: 0, lastLine: '6 passed, 0 failed, 1 skipped' })
+    assert.match(stdout, /^skipped: check:tap: b: no KVM\n6 passed/m)
+    assert.match(stdout, /^ok +\d+\.\d s {2}check:tap: 1 passed\n +92 %$/m)
+  })
+
+  const failures: Readonly<Record<string, Readonly<Record<string, string>>>> = {
+    'vitest has failed': { test: doubleOfVitest(passing, 1) },
+    'vitest writes no report': { test: '' },
+    'vitest dies while it writes': { test: doubleOfVitest(passing.slice(0, -9)) },
+    'a check fails': { test: vitest, tap: "console.log('not ok 1 - a\\n1..1')" },
+    'a check ends in the middle, without a word': { test: vitest, tap: "console.log('ok 1 - a')" },
+    'a check reports nothing': { test: vitest, tap: 'process.exit(0)' },
+    'a check is killed after its report': {
+      test: vitest,
+      tap: "console.log('ok 1 - a\\n1..1'); process.kill(process.pid, 'SIGKILL')",
+    },
+  }
+  for (const [what, programs] of Object.entries(failures)) {
+    test(`fails when ${what}`, () => {
+      const { code, lastLine } = runCi(programs)
+      assert.equal(code, 1)
+      const failed = what.startsWith('vitest') ? TESTS.length + TESTS_BESIDE.length : 1
+      assert.match(lastLine ?? '', new RegExp(`^\\d passed, ${failed} failed$`))
+    })
+  }
+
+  test('names what failed right before the last line', () => {
+    const tap = "console.log('not ok 1 - a\\nok 2 - b\\n1..2')"
+    const { stdout } = runCi({ test: vitest, tap, silent: 'process.exit(0)' }, 'false')
+    const names = ['tool', 'tap: a', 'silent: TAP with 0 of unknown tests']
+    const last = names.map((name) => `failed: check:${name}\n`).join('')
+    assert.ok(stdout.endsWith(`\n${last}5 passed, 3 failed\n`), stdout)
+  })
+
+  test('fails when only the tests beside the checks fail', () => {
+    const { code, stdout } = runCi({ test: `${vitest}${IF_BESIDE} process.exitCode = 1` })
+    assert.equal(code, 1)
+    assert.match(stdout, /^FAILED .* s {2}npm test: commands: 1 passed, 1 failed$/m)
+  })
+
+  test('a report of an earlier run is not taken for one of this run', () => {
+    const checkout = createCheckout({ test: '' })
+    mkdirSync(join(checkout, 'coverage'))
+    for (const { projects } of [...TESTS, ...TESTS_BESIDE]) {
+      writeFileSync(join(checkout, `coverage/vitest-${projects.join('-')}.json`), passing)
+    }
+    const { status: code } = spawnSync(process.execPath, [join(checkout, 'scripts/ci/ci.ts')])
+    assert.equal(code, 1)
+  })
+})
+
+describe('the order of the checks', () => {
+  test('several run at the same time, and are reported in their order, each apart', () => {
+    const { code, stdout } = runCi({
+      test: vitest,
+      slow: `${MEETING}await until('quick')\nsay(existsSync('quick'), 'slow')`,
+      quick: `${MEETING}say(false, 'quick')\nwriteFileSync('quick', '')`,
+    })
+    assert.equal(code, 1)
+    const [, report = ''] = stdout.split('check:tool: 1 passed\n')
+    assert.match(
+      report,
+      /^ok .* s {2}check:slow: 1 passed\nFAILED .*quick: .* failed\nnot ok 1 - quick\n[^]*code 0\n/,
+    )
+  })
+
+  test('what looks at the work of another check waits for its end', () => {
+    const { code, lastLine } = runCi({
+      test: vitest,
+      prebuilds: `${MEETING}say(existsSync('arm64'), 'prebuilds')`,
+      // Long enough for the others to end before it.
+      arm64: `${MEETING}await until('never', 20)\nsay(true, 'arm64')\nwriteFileSync('arm64', '')`,
+    })
+    assert.deepEqual({ code, lastLine }, { code: 0, lastLine: '7 passed, 0 failed' })
+  })
+
+  test('tests that mostly wait run beside the checks; coverage waits for their end', () => {
+    const { code, lastLine } = runCi({
+      test:
+        `${vitest}${IF_BESIDE} {\n` +
+        "  const { existsSync } = await import('node:fs')\n" +
+        '  const look = () => new Promise((next) => setTimeout(next, 20))\n' +
+        "  for (let looks = 0; looks < 500 && !existsSync('quick'); looks++) await look()\n" +
+        "  if (!existsSync('quick')) process.exitCode = 1\n" +
+        '  for (let looks = 0; looks < 15; looks++) await look()\n' +
+        "  writeFileSync('commands', '')\n}",
+      quick: `${MEETING}writeFileSync('quick', '')\nsay(true, 'quick')`,
+      coverage: `${MEETING}say(existsSync('commands'), 'coverage')`,
+    })
+    assert.deepEqual({ code, lastLine }, { code: 0, lastLine: '7 passed, 0 failed' })
+  })
+
+  test('checks and searches leave the processors to tests whose processes wait', () => {
+    const where = join(scratch, 'priorities')
+    const note = (name: string): string =>
+      `const { getPriority } = await import('node:os')\n` +
+      `;(await import('node:fs')).appendFileSync('${where}', ${name} + \` \${getPriority()}\\n\`)\n`
+    runCi({
+      test: `${vitest}${note("process.argv.find((arg) => arg.startsWith('--project='))")}`,
+      quick: `${MEETING}${note("'check'")}say(true, 'quick')`,
+    })
+    const [own, patient] = [getPriority(), Math.min(19, getPriority() + 10)]
+    assert.deepEqual(readFileSync(where, 'utf8').trim().split('\n').sort(), [
+      `--project=commands ${own}`,
+      `--project=light-commands ${own}`,
+      `--project=searches ${patient}`,
+      `--project=unit ${own}`,
+      `check ${patient}`,
+    ])
+  })
+})
+
+describe('the list of tests and checks', () => {
+  const LAST_BESIDE = TESTS_BESIDE.at(-1)?.name
+
+  test('no test is forgotten', () => {
+    const projects = (config.test?.projects ?? []).map((project) => {
+      return typeof project === 'object' && 'test' in project ? project.test?.name : project
+    })
+    assert.deepEqual(
+      [...TESTS, ...TESTS_BESIDE].flatMap((tests) => tests.projects).sort(),
+      projects.sort(),
+    )
+  })
+
+  test('is of checks that there are', () => {
+    const manifest = readFileSync(join(root, 'package.json'), 'utf8')
+    const { scripts } = JSON.parse(manifest) as { readonly scripts: Readonly<object> }
+    const named = [...FIRST, ...HASTY, ...Object.entries(AFTER).flat()]
+    assert.deepEqual(
+      named.filter((name) => !(name in scripts) && name !== LAST_BESIDE),
+      [],
+    )
+  })
+
+  test('has each begin after those that it waits for', () => {
+    const early = [LAST_BESIDE, ...EARLY, ...FIRST]
+    for (const awaited of Object.values(AFTER)) assert.ok(early.includes(awaited), awaited)
+    for (const waiting of Object.keys(AFTER)) assert.ok(!early.includes(waiting), waiting)
+  })
+})
+
+describe('scripts/ci/ci.ts, ended', () => {
+  // All signals are handled by the same lines: each ends it at another time.
+  for (const [signal, code, what, programs, sleepers] of [
+    ['SIGTERM', 143, 'the tests', { test: PARENT }, TESTS.length],
+    ['SIGINT', 130, 'the checks', { test: vitest, a: PARENT, b: PARENT }, 2],
+    [
+      'SIGHUP',
+      129,
+      'the tests beside the checks',
+      { test: `${vitest}${IF_BESIDE} {${BESIDE_PARENT}}` },
+      1,
+    ],
+  ] as const) {
+    test(`${signal} ends ${what} under way, with all of their processes`, async () => {
+      const checkout = createCheckout(programs)
+      const ci = spawn(process.execPath, [join(checkout, 'scripts/ci/ci.ts')], { stdio: 'ignore' })
+      const ended = once(ci, 'exit')
+      const family = await until(() => {
+        const members = familyOf(ci.pid ?? assert.fail('it did not start'))
+        const sleeping = members.filter(({ name }) => name === 'sleep')
+        return sleeping.length === sleepers ? members : undefined
+      })
+      ci.kill(signal)
+      assert.deepEqual(await ended, [code, null])
+      assert.deepEqual(await survivors(family), [])
+    })
+  }
+})
+
+describe('check:prebuilds', () => {
+  test('says for each package that there is nothing for an architecture', () => {
+    const names = ['ram', 'rhizomorph', 'endophyte', 'images', 'gateway', 'storage', 'cni', 'node']
+    const checkout = join(scratch, 'prebuilds')
+    for (const directory of ['scripts', 'test-support']) {
+      cpSync(join(root, directory), join(checkout, directory), { recursive: true })
+    }
+    for (const name of names) {
+      const folder = join(checkout, 'packages', name)
+      const host = `prebuilds/linux-${process.arch}`
+      cpSync(join(root, 'packages', name, host), join(folder, host), { recursive: true })
+      const notices = 'THIRD-PARTY-NOTICES.txt'
+      cpSync(join(root, 'packages', name, notices), join(folder, notices))
+      const manifest = { name, version: '0.0.0', files: ['prebuilds', notices] }
+      writeFileSync(join(folder, 'package.json'), JSON.stringify(manifest))
+    }
+    const program = join(checkout, 'scripts/checks/prebuilds-test.ts')
+    const { status: code, stdout } = spawnSync(process.execPath, [program], { encoding: 'utf8' })
+    const other = process.arch === 'x64' ? 'arm64' : 'x64'
+    assert.deepEqual(
+      countTap(stdout).skipped.filter((line) => line.includes('not built')),
+      names.map(
+        (name) =>
+          `packages/${name}/prebuilds/linux-${other}: ` +
+          `not built here: node scripts/build/prebuild.ts ${other}`,
+      ),
+    )
+    assert.equal(code, 0)
+  })
+})

@@ -1,0 +1,130 @@
+/**
+ * The packages as users have them: packed, installed outside of the checkout, and run by the oldest
+ * Node that is promised.
+ */
+import { execFileSync, spawn } from 'node:child_process'
+import { once } from 'node:events'
+import {
+  globSync,
+  mkdirSync,
+  mkdtempSync,
+  readFileSync,
+  rmSync,
+  symlinkSync,
+  writeFileSync,
+} from 'node:fs'
+import { tmpdir } from 'node:os'
+import { delimiter, dirname, join } from 'node:path'
+import { text } from 'node:stream/consumers'
+import { root } from '../../test-support/system.ts'
+
+export interface Manifest {
+  readonly name: string
+  readonly version: string
+  readonly engines: { readonly node: string }
+  readonly exports: Readonly<Record<string, unknown>>
+  readonly private?: boolean
+}
+
+export const published: readonly Manifest[] = globSync('packages/*/package.json', { cwd: root })
+  .sort()
+  .map((file) => JSON.parse(readFileSync(join(root, file), 'utf8')) as Manifest)
+  .filter((manifest) => manifest.private !== true)
+
+/** Bound on one program: they are small. */
+const PROGRAM_TIMEOUT_MS = 60_000
+
+interface RunOptions {
+  readonly cwd: string
+  readonly env?: NodeJS.ProcessEnv
+  readonly timeoutMs?: number
+}
+
+export class Installed {
+  readonly folder: string = mkdtempSync(join(tmpdir(), 'installed-'))
+  /** For programs that use the packages. */
+  readonly programs: string = join(this.folder, 'programs')
+  readonly #packages: string = join(this.folder, 'packages')
+  readonly #oldest: string = join(this.folder, 'oldest')
+  readonly modules: string = join(this.#packages, 'node_modules')
+  readonly node: string = join(this.#oldest, 'node_modules/.bin/node')
+  /** First what was installed, and that Node. */
+  readonly env: NodeJS.ProcessEnv = {
+    ...process.env,
+    PATH: [join(this.modules, '.bin'), dirname(this.node), process.env['PATH']].join(delimiter),
+  }
+
+  /** @param others - of the registry, beside all of ours */
+  install(others: readonly string[]): void {
+    for (const { name } of published) {
+      const cwd = join(root, 'packages', name.slice('@mycelium/'.length))
+      run('pnpm', ['pack', '--pack-destination', this.folder], cwd)
+    }
+    const tarballs = globSync('*.tgz', { cwd: this.folder }).map((file) => join(this.folder, file))
+    // Together: none of ours is in a registry yet.
+    makePackage(this.#packages)
+    const named = [...tarballs, ...others, '@types/node']
+    run('npm', ['install', '--prefer-offline', '--no-audit', '--no-fund', ...named], this.#packages)
+    this.link(['@types/node'], this.programs)
+    makePackage(this.#oldest)
+    run('pnpm', ['add', `node-linux-${process.arch}@${oldestNode()}`], this.#oldest)
+  }
+
+  /** Lets programs below `folder` find these packages, and nothing else that is installed. */
+  link(packages: readonly string[], folder: string): void {
+    for (const one of packages) {
+      const link = join(folder, 'node_modules', one)
+      mkdirSync(dirname(link), { recursive: true })
+      symlinkSync(join(this.modules, one), link)
+    }
+  }
+
+  /** Rejects with what a command printed, unless it ends with 0. What it started ends with it. */
+  async run(
+    command: string,
+    args: readonly string[],
+    { cwd, env, timeoutMs = PROGRAM_TIMEOUT_MS }: RunOptions,
+  ): Promise<void> {
+    const child = spawn(command, args, {
+      cwd,
+      env: { ...this.env, ...env },
+      stdio: ['ignore', 'pipe', 'pipe'],
+      detached: true, // a group, so that all of it can be ended
+    })
+    const end = (signal: NodeJS.Signals): void => {
+      try {
+        process.kill(-(child.pid ?? 0), signal)
+      } catch {
+        // Nothing runs on.
+      }
+    }
+    const output = Promise.all([text(child.stdout), text(child.stderr)])
+    const timeout = setTimeout(() => end('SIGKILL'), timeoutMs)
+    const [code, signal] = (await once(child, 'exit')) as [number | null, string | null]
+    end('SIGTERM')
+    const printed = await output // until the last one has ended
+    clearTimeout(timeout)
+    if (code !== 0) throw new Error([...printed, `ended with ${code ?? signal}`].join('\n'))
+  }
+
+  remove(): void {
+    rmSync(this.folder, { recursive: true })
+  }
+}
+
+function run(command: string, args: readonly string[], cwd: string): void {
+  execFileSync(command, args, { cwd, stdio: ['ignore', 'ignore', 2] })
+}
+
+function makePackage(folder: string): void {
+  mkdirSync(folder)
+  writeFileSync(join(folder, 'package.json'), '{"private":true}\n')
+}
+
+/** The one that all packages promise. */
+function oldestNode(): string {
+  const promises = new Set(published.map(({ engines }) => engines.node))
+  const [, version] = /^>=(\d+[.]\d+)$/.exec([...promises].join()) ?? []
+  if (version === undefined) throw new Error(`packages differ in engines: ${[...promises].join()}`)
+  return `${version}.0`
+}

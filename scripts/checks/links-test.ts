@@ -1,0 +1,81 @@
+/** Links between the Markdown files lead somewhere, and the indexes leave nothing out; TAP. */
+import assert from 'node:assert/strict'
+import { execFileSync } from 'node:child_process'
+import { existsSync, readFileSync } from 'node:fs'
+import { dirname, join } from 'node:path'
+import { test } from 'node:test'
+import { root } from '../../test-support/system.ts'
+
+interface Link {
+  /** From the root. */
+  readonly path: string
+  readonly anchor: string | undefined
+}
+
+/** Each of these links to all files that match. */
+const INDEXES: Readonly<Record<string, RegExp>> = {
+  'README.md': /^docs\/[^/]+$/,
+  'docs/decisions.md': /^docs\/adr\//,
+  'docs/libraries.md': /^packages\/[^/]+\/README\.md$/,
+}
+
+const listing = ['ls-files', '-z', '--cached', '--others', '--exclude-standard', '*.md']
+const files = execFileSync('git', listing, { cwd: root, encoding: 'utf8' })
+  .split('\0')
+  .filter((file) => file !== '' && existsSync(join(root, file)))
+
+/** Without fenced blocks, where a comment looks like a heading. */
+function proseOf(file: string): string {
+  return readFileSync(join(root, file), 'utf8').replaceAll(/^ *```.*?^ *```$/gms, '')
+}
+
+/** The relative ones, written in place or as a definition. */
+function linksOf(file: string): readonly Link[] {
+  const text = proseOf(file).replaceAll(/`[^`\n]*`/g, '')
+  return [...text.matchAll(/(?:\]\(|^\[[^\]]+\]: +)([^\s)]+)/gm)]
+    .map(([, target = '']) => target)
+    .filter((target) => !URL.canParse(target))
+    .map((target) => {
+      const [path = '', anchor] = target.split('#').map(decodeURIComponent)
+      return { path: path === '' ? file : join(dirname(file), path), anchor }
+    })
+}
+
+/** As GitHub names headings: a name that repeats gets a number. */
+function anchorsOf(file: string): readonly string[] {
+  const names = [...proseOf(file).matchAll(/^#+ (.*)$/gm)].map(([, heading = '']) =>
+    heading
+      .toLowerCase()
+      .replaceAll(/[^\p{L}\p{N} _-]/gu, '')
+      .replaceAll(' ', '-'),
+  )
+  return names.map((name, index) => {
+    const count = names.slice(0, index).filter((other) => other === name).length
+    return count === 0 ? name : `${name}-${count}`
+  })
+}
+
+function resolves({ path, anchor }: Link): boolean {
+  if (anchor === undefined) return existsSync(join(root, path))
+  const shown = [path, join(path, 'README.md')].find((file) => files.includes(file))
+  return shown !== undefined && anchorsOf(shown).includes(anchor)
+}
+
+test('relative links and their anchors resolve', () => {
+  const links = files.flatMap((file) => linksOf(file).map((link) => ({ file, ...link })))
+  assert.ok(links.length > 0, 'no link was found')
+  assert.deepEqual(
+    links.filter((link) => !resolves(link)),
+    [],
+  )
+})
+
+for (const [index, pattern] of Object.entries(INDEXES)) {
+  test(`${index} leaves nothing out`, () => {
+    const linked = new Set(linksOf(index).map(({ path }) => path))
+    assert.deepEqual(
+      files.filter((file) => pattern.test(file) && !linked.has(file)),
+      [],
+    )
+  })
+}

@@ -1,0 +1,62 @@
+/** What READMEs and pages show that runs, as somebody finds it who reads them. */
+import { globSync, readFileSync } from 'node:fs'
+import { basename, dirname, join } from 'node:path'
+import { root } from '../../test-support/system.ts'
+
+export interface Program {
+  readonly name: string
+  readonly code: string
+}
+
+export interface Readme {
+  /** Folder under `packages/`. */
+  readonly name: string
+  /** What its line `npm install` names. */
+  readonly installs: readonly string[]
+  /** A fenced block that begins with ```ts run or, for an example of the package, ```ts FILE. */
+  readonly programs: readonly Program[]
+  /** Files in `examples/` that it does not show, or not word for word. */
+  readonly differing: readonly string[]
+}
+
+export function readReadmes(): readonly Readme[] {
+  return globSync('packages/*/package.json', { cwd: root }).sort().map(dirname).map(readReadme)
+}
+
+/**
+ * Scripts for `sh -e`, by the file that shows them: its fenced blocks that begin with ```sh run,
+ * in their order. A line that ends with `# prints: TEXT` fails unless it prints that.
+ */
+export function readSessions(): ReadonlyMap<string, string> {
+  const files = globSync(['docs/*.md', 'packages/*/README.md'], { cwd: root }).sort()
+  const sessions = files.map((file): [string, string] => {
+    const blocks = readFileSync(join(root, file), 'utf8').matchAll(/^```sh run\n(.*?)^```$/gms)
+    const script = [...blocks].map(([, code]) => code).join('')
+    return [file, script.replaceAll(/^(.*?) +# prints: (.*)$/gm, `out=$$($1); test "$$out" = '$2'`)]
+  })
+  return new Map(sessions.filter(([, script]) => script !== ''))
+}
+
+function readReadme(folder: string): Readme {
+  const markdown = readFileSync(join(root, folder, 'README.md'), 'utf8')
+  const [, line = ''] = /^npm install (.*)$/m.exec(markdown) ?? []
+  const blocks = [...markdown.matchAll(/^```ts (\S+)\n(.*?)^```$/gms)].map(
+    ([, info = '', code = '']) => ({ info, code }),
+  )
+  const programs = blocks.map(({ info, code }, index) => ({
+    name: info === 'run' ? `program-${index + 1}` : basename(info, '.ts'),
+    code,
+  }))
+  const isShown = (file: string): boolean => {
+    const code = readFileSync(join(root, folder, file), 'utf8')
+    return blocks.some((block) => block.info === file && block.code === code)
+  }
+  return {
+    name: basename(folder),
+    installs: line.split(' ').filter((word) => word !== '' && !word.startsWith('--')),
+    programs,
+    differing: globSync('examples/*.ts', { cwd: join(root, folder) }).filter(
+      (file) => !isShown(file),
+    ),
+  }
+}

@@ -1,0 +1,228 @@
+/**
+ * Packs the packages and uses them as a person would, on the oldest Node that is promised: the
+ * command, the faces of the libraries, and all that READMEs and pages show; TAP.
+ */
+import assert from 'node:assert/strict'
+import { execFileSync, spawn, spawnSync } from 'node:child_process'
+import { once } from 'node:events'
+import {
+  existsSync,
+  globSync,
+  lstatSync,
+  mkdirSync,
+  mkdtempSync,
+  readFileSync,
+  writeFileSync,
+} from 'node:fs'
+import { dirname, join, relative } from 'node:path'
+import { after, before, describe, test } from 'node:test'
+import { build } from 'esbuild'
+import { Installed, published } from './installed.ts'
+import { type Program, readReadmes, readSessions } from './readmes.ts'
+import { root } from '../../test-support/system.ts'
+import { typeErrorsBelow } from './user-types.ts'
+
+/** Programs at once: they wait more than they compute. */
+const PROGRAMS_MAX = 2
+/** Libraries that people begin with: the first program of their READMEs fits on a screen. */
+const BEGUN_WITH = [
+  'consensus',
+  'endpoints',
+  'fabric',
+  'raft',
+  'ram',
+  'rhizomorph',
+  'spores',
+  'tasks',
+]
+const FIRST_LINES_MAX = 30
+/** Bound on a session: a dozen commands, which stand back for the tests that run beside them. */
+const SESSION_TIMEOUT_MS = 180_000
+
+const installed = new Installed()
+const { folder, modules, env } = installed
+const mycelium = join(modules, '.bin/mycelium')
+const run = (command: string, args: readonly string[]): string =>
+  execFileSync(command, args, { cwd: folder, env, encoding: 'utf8', stdio: ['ignore', 'pipe', 2] })
+
+const readmes = readReadmes()
+const sessions = readSessions()
+const faces = published.flatMap(({ name, exports }) =>
+  Object.keys(exports)
+    .filter((face) => !face.endsWith('.json'))
+    .map((face) => `${name}${face.slice(1)}`),
+)
+const importFaces: Program = {
+  name: 'import-faces',
+  code: `const faces = [${faces.map((face) => `await import('${face}')`).join(', ')}]
+const counts = faces.map((face) => Object.keys(face).length)
+if (counts.includes(0)) throw new Error(\`one exports nothing: \${counts.join()}\`)`,
+}
+const broken = 'packages/endpoints/test/programs/broken-answer.ts'
+/** Of ours: what only shows here. */
+const own = {
+  name: 'own',
+  installs: published.map(({ name }) => name),
+  programs: [
+    importFaces,
+    { name: 'broken-answer', code: readFileSync(join(root, broken), 'utf8') },
+  ],
+}
+
+/** Saved as READMEs say it, each in a folder of its own. */
+const fileOf = (readme: string, program: Program): string =>
+  join(installed.programs, readme, program.name, 'program.mts')
+let typeErrors: readonly string[] = []
+
+before(() => {
+  const named = new Set(readmes.flatMap(({ installs }) => installs))
+  installed.install([...named].filter((name) => !name.startsWith('@mycelium/')))
+  for (const { name, installs, programs } of [own, ...readmes]) {
+    installed.link(installs, join(installed.programs, name))
+    for (const program of programs) {
+      mkdirSync(join(installed.programs, name, program.name))
+      writeFileSync(fileOf(name, program), program.code)
+    }
+  }
+  typeErrors = typeErrorsBelow(installed.programs)
+})
+after(() => installed.remove())
+
+describe('mycelium', () => {
+  test('--version is the version of the package', () => {
+    const version = published.find(({ name }) => name === '@mycelium/node')?.version
+    assert.equal(run(mycelium, ['--version']), `${version}\n`)
+  })
+
+  test('doctor reports, whatever this machine is good for', () => {
+    const options = { env, encoding: 'utf8' } as const
+    const { status, stdout } = spawnSync(mycelium, ['doctor', '-o', 'json'], options)
+    assert.ok(status === 0 || status === 3, `exit code ${status}`)
+    assert.equal(typeof JSON.parse(stdout.trim().split('\n').at(-1) ?? ''), 'object')
+  })
+
+  test('up --dev is a ready network of one node; size and start are told', async (t) => {
+    const startedAt = performance.now()
+    const stdio = ['ignore', 'pipe', 'pipe'] as const
+    const node = spawn(mycelium, ['up', '--dev'], { cwd: folder, env, stdio: [...stdio] })
+    try {
+      let log = ''
+      node.stderr.on('data', (chunk: Buffer) => (log += chunk.toString()))
+      const ended = once(node, 'exit')
+      const [line] = (await Promise.race([
+        once(node.stdout, 'data'),
+        ended.then(() => Promise.reject(new Error(log))),
+      ])) as [Buffer]
+      const data = /--data-dir (\S+)\n$/.exec(line.toString())?.[1] ?? ''
+      const status = ['status', '--wait', '--timeout', '60', '--data-dir', data, '-o', 'json']
+      const { isReady, networkName } = JSON.parse(run(mycelium, status)) as Record<string, unknown>
+      assert.deepEqual({ isReady, networkName }, { isReady: true, networkName: 'dev' })
+      const readyMs = Math.round(performance.now() - startedAt)
+      node.kill('SIGTERM')
+      assert.deepEqual(await ended, [0, null])
+      assert.equal(existsSync(data), false)
+      const alone = mebibytesIn(join(modules, '@mycelium/node'))
+      t.diagnostic(
+        `installed: @mycelium/node ${alone} MiB; all with theirs ${mebibytesIn(modules)}`,
+      )
+      t.diagnostic(`from the command to a ready network, asked for by a second one: ${readyMs} ms`)
+    } finally {
+      node.kill('SIGKILL')
+    }
+  })
+})
+
+/** Of what lies in a folder, in MiB as files have them. */
+function mebibytesIn(path: string): string {
+  const files = globSync('**', { cwd: path }).map((name) => lstatSync(join(path, name)))
+  const bytes = files.reduce((sum, file) => (file.isFile() ? sum + file.size : sum), 0)
+  return (bytes / 2 ** 20).toFixed(1)
+}
+
+test('the guard is packed as a program', () => {
+  const guards = globSync(`@mycelium/*/prebuilds/linux-${process.arch}/mycelium-guard`, {
+    cwd: modules,
+  })
+  assert.ok(guards.length > 0, 'no guard in the packages')
+  const { error } = spawnSync(join(modules, guards[0] ?? ''), ['--help'])
+  assert.equal(error, undefined)
+})
+
+test('declarations have no error, whatever strictness', () => {
+  assert.deepEqual(
+    typeErrors.filter((error) => error.includes('node_modules/')),
+    [],
+  )
+})
+
+test('bundled with those external that the docs name, every face can be imported', async () => {
+  const [, section = ''] = readFileSync(join(root, 'docs/libraries.md'), 'utf8').split(
+    '## Bundlers',
+  )
+  const external: string[] = section.match(/@mycelium\/\w+/g) ?? []
+  const withFiles = globSync('@mycelium/!(node)/prebuilds', { cwd: modules }).map(dirname)
+  assert.deepEqual(
+    withFiles.filter((name) => !external.includes(name)),
+    [],
+  )
+  const cwd = join(installed.programs, own.name)
+  const outfile = join(cwd, 'bundled.mjs')
+  const stdin = { contents: importFaces.code, resolveDir: cwd }
+  await build({ stdin, outfile, external, bundle: true, format: 'esm', platform: 'node' })
+  await installed.run(installed.node, [outfile], { cwd })
+})
+
+for (const name of BEGUN_WITH) {
+  test(`README of ${name} begins with a program of at most ${FIRST_LINES_MAX} lines`, () => {
+    const first = readmes.find((readme) => readme.name === name)?.programs[0]
+    assert.ok(first, 'it shows none')
+    const lines = first.code.trimEnd().split('\n')
+    assert.ok(lines.length <= FIRST_LINES_MAX, `it has ${lines.length}`)
+  })
+}
+
+/** Types first: of a program that does not fit, they say more than its end. */
+async function check(readme: string, program: Program): Promise<void> {
+  const file = fileOf(readme, program)
+  const name = relative(installed.programs, file)
+  assert.deepEqual(
+    typeErrors.filter((error) => error.startsWith(name)),
+    [],
+  )
+  await installed.run(installed.node, [file], { cwd: dirname(file) })
+}
+
+describe(
+  'programs, strict and with what is installed for them',
+  { concurrency: PROGRAMS_MAX },
+  () => {
+    for (const program of own.programs) test(program.name, () => check(own.name, program))
+    for (const { name, programs, differing } of readmes) {
+      test(`README of ${name} shows one, and all examples word for word`, () => {
+        assert.ok(
+          programs.length > 0 || sessions.has(`packages/${name}/README.md`),
+          'it shows none',
+        )
+        assert.deepEqual(differing, [])
+      })
+      for (const program of programs) {
+        test(`README of ${name}: ${program.name}`, () => check(name, program))
+      }
+    }
+    test('the pages that a new user follows are sessions', () => {
+      for (const page of ['first-network', 'shared-state'])
+        assert.ok(sessions.has(`docs/${page}.md`), page)
+    })
+    for (const [file, session] of sessions) {
+      test(`the session of ${file}`, async () => {
+        const cwd = mkdtempSync(join(folder, 'home-'))
+        const own = { HOME: cwd, MYCELIUM_CONFIG_DIR: join(cwd, 'etc') }
+        await installed.run('sh', ['-eux', '-c', session], {
+          cwd,
+          env: own,
+          timeoutMs: SESSION_TIMEOUT_MS,
+        })
+      })
+    }
+  },
+)

@@ -1,0 +1,141 @@
+/**
+ * The gate on coverage; TAP. Reads what `vitest run --coverage` left in coverage/, adds what the
+ * processes that tests started wrote beside it (`NODE_V8_COVERAGE`: see child-coverage-setup.ts),
+ * and prints the share of each package's lines of TypeScript that ran.
+ *
+ * Searches (see vitest.config.ts) run without: what only they reach counts as not run.
+ *
+ * The lines that count are vitest's: it also knows the files that nothing ran. A process that was
+ * killed with SIGKILL leaves nothing, or the beginning of a report if it was just writing it: such
+ * reports are left out and counted.
+ */
+import type { Profiler } from 'node:inspector'
+import { existsSync, globSync, readFileSync } from 'node:fs'
+import { stripTypeScriptTypes } from 'node:module'
+import { join, relative } from 'node:path'
+import { fileURLToPath } from 'node:url'
+import { mergeScriptCovs } from '@bcoe/v8-coverage'
+import astV8ToIstanbul from 'ast-v8-to-istanbul'
+import { parseAstAsync } from 'vitest/node'
+import { linesRunIn } from './bundle-coverage.ts'
+import { root } from '../../test-support/system.ts'
+
+/** Of the lines of each package, in percent. */
+const GATE = 90
+/** Files with less are listed, so that a failed gate says where to look. */
+const LISTED_BELOW = 80
+
+interface FileCoverage {
+  readonly statementMap: Readonly<Record<string, { readonly start: { readonly line: number } }>>
+  readonly s: Readonly<Record<string, number>>
+}
+type Coverage = Readonly<Record<string, FileCoverage>>
+
+/** By file, by line: how often it ran. */
+const lines = new Map<string, Map<number, number>>()
+
+function add(coverage: Coverage, isComplete: boolean): void {
+  for (const [file, { statementMap, s: counts }] of Object.entries(coverage)) {
+    const ofFile = lines.get(file) ?? new Map<number, number>()
+    if (isComplete) lines.set(file, ofFile)
+    for (const [id, { start }] of Object.entries(statementMap)) {
+      const before = ofFile.get(start.line)
+      if (before === undefined && !isComplete) continue
+      ofFile.set(start.line, Math.max(before ?? 0, counts[id] ?? 0))
+    }
+  }
+}
+
+/** Of a source that runs without a build. */
+async function readSource(file: string) {
+  // Types become blanks of the same length: all offsets stay right.
+  const code = stripTypeScriptTypes(readFileSync(file, 'utf8'))
+  return { code, ast: await parseAstAsync(code) }
+}
+
+function addBundle(file: string, coverage: Profiler.ScriptCoverage): void {
+  for (const [source, line] of linesRunIn(file, coverage)) {
+    const ofFile = lines.get(source)
+    if (ofFile?.get(line) === 0) ofFile.set(line, 1)
+  }
+}
+
+const isOurs = (file: string): boolean =>
+  /^packages\/[^/]+\/(?:src\/.*\.ts|dist\/.*\.js)$/.test(relative(root, file))
+
+/** `undefined` for one whose writer was killed in the middle of it. */
+function readChildReport(file: string): readonly Profiler.ScriptCoverage[] | undefined {
+  try {
+    const report = JSON.parse(readFileSync(file, 'utf8')) as {
+      readonly result: readonly Profiler.ScriptCoverage[]
+    }
+    return report.result
+  } catch (error) {
+    if (error instanceof SyntaxError) return undefined
+    throw error
+  }
+}
+
+/** Reports on one script are merged before they are converted, which is what takes long. */
+async function addChildren(): Promise<{ readonly whole: number; readonly torn: number }> {
+  const merged = new Map<string, Profiler.ScriptCoverage>()
+  const reports = globSync(join(root, 'coverage/children/*.json'))
+  let torn = 0
+  for (const report of reports) {
+    const result = readChildReport(report)
+    if (result === undefined) torn++
+    for (const script of result ?? []) {
+      if (!script.url.startsWith('file://') || !isOurs(fileURLToPath(script.url))) continue
+      const before = merged.get(script.url)
+      merged.set(script.url, mergeScriptCovs(before === undefined ? [script] : [before, script]))
+    }
+  }
+  for (const [url, coverage] of merged) {
+    const file = fileURLToPath(url)
+    if (existsSync(`${file}.map`)) addBundle(file, coverage)
+    else if (file.endsWith('.ts') && existsSync(file)) {
+      add((await astV8ToIstanbul({ ...(await readSource(file)), coverage })) as Coverage, false)
+    }
+  }
+  return { whole: reports.length - torn, torn }
+}
+
+interface Share {
+  readonly covered: number
+  readonly all: number
+}
+const percent = ({ covered, all }: Share): number => (100 * covered) / Math.max(all, 1)
+const share = (counts: readonly number[]): Share => ({
+  covered: counts.filter((count) => count > 0).length,
+  all: counts.length,
+})
+
+const report = join(root, 'coverage/coverage-final.json')
+if (!existsSync(report)) throw new Error(`${report} is missing: run vitest with --coverage`)
+add(JSON.parse(readFileSync(report, 'utf8')) as Coverage, true)
+const alone = percent(share([...lines.values()].flatMap((ofFile) => [...ofFile.values()])))
+const children = await addChildren()
+const total = share([...lines.values()].flatMap((ofFile) => [...ofFile.values()]))
+const reached = percent(total).toFixed(1)
+
+for (const [file, ofFile] of [...lines].sort(([a], [b]) => (a < b ? -1 : 1))) {
+  const ofThis = share([...ofFile.values()])
+  if (percent(ofThis) >= LISTED_BELOW || ofThis.all === 0) continue
+  const missed = [...ofFile].filter(([, count]) => count === 0).map(([line]) => line)
+  console.log(`# ${percent(ofThis).toFixed(0).padStart(3)} % ${relative(root, file)}: ${missed}`)
+}
+console.log(
+  `# say: ${reached} % of ${total.all} lines of TypeScript ran (` +
+    `gate ${GATE} % for each package; ` +
+    `${alone.toFixed(1)} % without the ${children.whole} child processes; ` +
+    `${children.torn} were killed while they wrote their report)`,
+)
+const packages = Map.groupBy([...lines], ([file]) => relative(root, file).split('/')[1])
+for (const [at, [name, files]] of [...packages].entries()) {
+  const ran = percent(share(files.flatMap(([, ofFile]) => [...ofFile.values()])))
+  console.log(
+    `${ran >= GATE ? 'ok' : 'not ok'} ${at + 1} - ${name}: ${ran.toFixed(1)} % of lines ran`,
+  )
+  if (ran < GATE) process.exitCode = 1
+}
+console.log(`1..${packages.size}`)

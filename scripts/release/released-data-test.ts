@@ -1,0 +1,131 @@
+/**
+ * What was stored stays: the data directories of each release open with this build, and have all
+ * that was in them; TAP. Where RELEASED names a directory with the whole archives, their VM boots
+ * too.
+ */
+import assert from 'node:assert/strict'
+import { execFileSync } from 'node:child_process'
+import { existsSync, globSync, readdirSync, readFileSync, statSync, writeFileSync } from 'node:fs'
+import { basename, dirname, join } from 'node:path'
+import { test } from 'node:test'
+import { ARCHIVE_SETTINGS, callEtcd, useVolume } from './released-clients.ts'
+import {
+  CURRENT_PROGRAM,
+  DIRECTORY,
+  eventually,
+  isolate,
+  isRoot,
+  type Network,
+  withNetwork,
+  WITNESS,
+} from './released-network.ts'
+import { root } from '../../test-support/system.ts'
+
+/** A command of `mycelium`, a call of the etcd API, or commands of `qemu-io` for a volume. */
+type Request =
+  | { readonly to: readonly string[]; readonly has: object }
+  | { readonly etcd: string; readonly body: object; readonly has: object }
+  | { readonly volume: string; readonly io: readonly string[] }
+
+/** A request, and the part of its response that must be as it was in the release. */
+type Answer = Request & {
+  /** The nodes that are asked, by the names of their data directories. */
+  readonly of: readonly string[]
+  /** The first response counts, because the request would repair what it finds. */
+  readonly once?: true
+  /** The archive in this checkout has no images and disks. */
+  readonly needsImages?: true
+}
+
+/** Bounds the start of a guest, which is emulated where there is no KVM. */
+const BOOT_MS_MAX = 120_000
+
+const lacks = isolate() ?? false
+
+/**
+ * A node drops its vote key if the key's directory is a copy, which it tells by the inode and the
+ * time of birth. An update in place keeps both, so they are set to those of the unpacked directory.
+ */
+function adoptVoteKeys(): void {
+  for (const origin of globSync(join(DIRECTORY, '*/components/consensus/*/votes-*.origin'))) {
+    const [node] = readFileSync(origin, 'utf8').split(' ')
+    const { ino, birthtimeNs } = statSync(origin.replace(/\.origin$/, ''), { bigint: true })
+    writeFileSync(origin, `${node} ${ino} ${birthtimeNs}`)
+  }
+}
+
+/** A node can write alone only if it reads the records of the witness and gets its vote. */
+async function startPair(network: Network): Promise<void> {
+  await network.start('2')
+  await eventually('a write with the vote of the witness', () =>
+    network.run('2', ['kv', 'put', 'written-later', 'alone']),
+  )
+  await network.start('1')
+  await network.untilEitherMayFail()
+}
+
+/** Unpacks an archive, and starts a daemon of this build for each data directory. */
+async function open(network: Network, archive: string): Promise<void> {
+  execFileSync('tar', ['-C', DIRECTORY, '--no-same-owner', '-xzf', archive])
+  adoptVoteKeys()
+  const nodes = readdirSync(DIRECTORY).filter((name) => /^\d+$/.test(name))
+  for (const node of nodes) network.add(node, CURRENT_PROGRAM)
+  if (existsSync(WITNESS)) await startPair(network)
+  else await Promise.all(nodes.map((node) => network.start(node)))
+}
+
+async function assertResponse(network: Network, node: string, request: Request): Promise<void> {
+  if ('volume' in request) return await useVolume(node, request.volume, request.io)
+  const response =
+    'etcd' in request
+      ? await callEtcd(node, request.etcd, request.body)
+      : await network.ask(node, request.to)
+  assert.partialDeepStrictEqual(response, request.has, `it is ${JSON.stringify(response)}`)
+}
+
+async function check(network: Network, answers: readonly Answer[]): Promise<void> {
+  for (const answer of answers) {
+    for (const node of answer.of) {
+      const attempt = (): Promise<void> => assertResponse(network, node, answer)
+      const what = `the response of node ${node} to ${JSON.stringify(answer)}`
+      await (answer.once ? attempt() : eventually(what, attempt))
+    }
+  }
+}
+
+/** Starts a VM, and waits until a program from its disk prints to the console. */
+async function boot(network: Network, vm: string): Promise<void> {
+  await network.run('1', ['vm', 'start', vm])
+  const attempt = async (): Promise<void> =>
+    assert.match(await network.run('1', ['vm', 'console', vm]), /^time: /m)
+  await eventually(`the boot of ${vm}`, attempt, BOOT_MS_MAX)
+}
+
+const whole = process.env['RELEASED']
+const lacksWhole =
+  whole === undefined
+    ? 'RELEASED names no folder with the whole archives'
+    : !isRoot && 'only root may run a guest as somebody else'
+
+for (const release of globSync('released/*/answers.json', { cwd: root }).map(dirname)) {
+  const answers = JSON.parse(
+    readFileSync(join(root, release, 'answers.json'), 'utf8'),
+  ) as readonly Answer[]
+  const commit = basename(release)
+  const ofImages = answers.filter(({ needsImages }) => needsImages)
+  const others = answers.filter(({ needsImages }) => !needsImages)
+  test(`data directories of ${commit} have all that was in them`, { skip: lacks }, () =>
+    withNetwork(async (network) => {
+      await open(network, join(root, release, 'data-small.tar.gz'))
+      await check(network, others)
+    }, ARCHIVE_SETTINGS),
+  )
+  if (ofImages.length === 0) continue // Such a release has no larger archive.
+  test(`images and disks of ${commit} too`, { skip: lacks || lacksWhole }, () =>
+    withNetwork(async (network) => {
+      await open(network, join(whole ?? '', commit, 'data.tar.gz'))
+      await check(network, ofImages)
+      await boot(network, 'keeper')
+    }),
+  )
+}

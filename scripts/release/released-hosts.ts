@@ -1,0 +1,157 @@
+/**
+ * Updates the daemons of a release to this build, one by one, under a protected VM and under a
+ * Compose project. The old host processes must run on, be found by the new daemons, and obey them.
+ */
+import assert from 'node:assert/strict'
+import { execFileSync } from 'node:child_process'
+import { test } from 'node:test'
+import { REDIS_PORT } from '../../packages/drills/src/drill/failover-options.ts'
+import { KeyWriter, type WriterEvent } from '../../packages/drills/src/drill/key-writer.ts'
+import { readPage } from '../../packages/drills/src/drill/project/page-reader.ts'
+import { PAGE, SHOP, WEB_PORT } from '../../packages/drills/src/drill/project/shop.ts'
+import type { CommandResult } from '../../packages/drills/src/testing.ts'
+import { deployShop, exitWith, isolateWithGuests, LAN_RANGE } from './released-guests.ts'
+import { eventually, type Network, withNetwork } from './released-network.ts'
+
+/** Bounds a wait for a guest, which is emulated where there is no KVM. */
+const GUEST_MS_MAX = 300_000
+
+type Shown = CommandResult<'vm.show'>
+type Report = Extract<WriterEvent, { readonly type: 'report' }>
+
+const [checkout] = process.argv.slice(2)
+if (checkout === undefined) {
+  exitWith(2, 'usage: npm run released-hosts -- CHECKOUT, with a built checkout of a release')
+}
+const released = isolateWithGuests(checkout)
+
+const help = execFileSync(process.execPath, [released, 'deploy', '--help'], { encoding: 'utf8' })
+const lacksProjects = !help.includes('Compose') && 'this release has no Compose projects'
+
+/** A VM, and the nodes that all have a host process for it. */
+interface Guest {
+  readonly network: Network
+  readonly nodes: readonly string[]
+  readonly name: string
+}
+
+/** Waits until all other nodes are standbys. Returns who runs it, and all host processes. */
+async function protectedHosts({ network, nodes, name }: Guest): Promise<readonly unknown[]> {
+  const hostOf = async (node: string): Promise<unknown> => {
+    const { vm, here } = await network.ask<Shown>(node, ['vm', 'show', name])
+    assert.equal(vm.protectedBy.length, nodes.length - 1, vm.message)
+    assert.ok(here?.pid !== undefined, `node ${node} has no host process`)
+    return { active: vm.node, epoch: vm.epoch, role: here.role, pid: here.pid }
+  }
+  const hosts = (): Promise<unknown[]> => Promise.all(nodes.map(hostOf))
+  return await eventually(`the protection of ${name}`, hosts, GUEST_MS_MAX)
+}
+
+/** Has the active host process fail, and waits until the VM is protected on another node. */
+async function failOver(guest: Guest): Promise<void> {
+  const { network, name } = guest
+  const active = async (): Promise<string | undefined> =>
+    (await network.ask<Shown>('1', ['vm', 'show', name])).vm.node
+  const before = await active()
+  await network.run('1', ['vm', 'failover', name])
+  await eventually('the takeover', async () => assert.notEqual(await active(), before))
+  await protectedHosts(guest)
+}
+
+async function untilHostsEnd({ network, nodes, name }: Guest): Promise<void> {
+  for (const node of nodes) {
+    await eventually(`the end of the host process on node ${node}`, async () => {
+      const { vm, here } = await network.ask<Shown>(node, ['vm', 'show', name])
+      assert.deepEqual([vm.state, here], ['stopped', undefined])
+    })
+  }
+}
+
+/** Uses the project from the LAN: it writes to Redis over one connection, and reads the page. */
+class ShopClient {
+  readonly #host: string
+  readonly #writer: KeyWriter
+  #onEvent: ((event: WriterEvent) => void) | undefined
+
+  constructor(host: string) {
+    this.#host = host
+    this.#writer = new KeyWriter({ host, port: REDIS_PORT }, (event) => this.#onEvent?.(event))
+  }
+
+  async connect(): Promise<void> {
+    await this.#writer.start(AbortSignal.timeout(GUEST_MS_MAX))
+  }
+
+  /** Asserts that the connection goes on and that a new one works. Returns the longest wait. */
+  async assertServed(): Promise<number> {
+    const signal = AbortSignal.timeout(GUEST_MS_MAX)
+    const { problem, gapMs } = await new Promise<Report>((resolve, reject) => {
+      signal.addEventListener('abort', () => reject(new Error('Redis does not respond')))
+      this.#onEvent = (event) => event.type === 'report' && resolve(event)
+      this.#writer.report()
+    })
+    assert.equal(problem, undefined)
+    assert.equal((await readPage({ host: this.#host, port: WEB_PORT }, signal)).body, PAGE)
+    return gapMs
+  }
+
+  /** Ends the connection, and asserts that each acknowledged write was executed exactly once. */
+  async assertNothingLost(): Promise<number> {
+    const events: WriterEvent[] = []
+    this.#onEvent = (event) => events.push(event)
+    await this.#writer.check(AbortSignal.timeout(GUEST_MS_MAX))
+    assert.partialDeepStrictEqual(events, [{ type: 'checked', missing: 0, duplicated: 0 }])
+    return events[0]?.acknowledged ?? 0
+  }
+}
+
+test('a VM of the release runs on under daemons of this build', () =>
+  withNetwork(async (network) => {
+    const guest: Guest = { network, nodes: ['1', '2', '3'], name: 'cache' }
+    await network.enroll(guest.nodes, released)
+    const options = ['--image', 'redis', '--memory', '128', '--no-network', '--backups', '2']
+    await network.run('1', ['vm', 'create', guest.name, ...options])
+    const hosts = await protectedHosts(guest)
+    for (const node of guest.nodes) {
+      await network.update(node)
+      assert.deepEqual(await protectedHosts(guest), hosts)
+    }
+    await failOver(guest)
+    await network.run('1', ['vm', 'stop', guest.name])
+    await untilHostsEnd(guest)
+  }))
+
+test('a project of the release keeps its client', { skip: lacksProjects }, (context) =>
+  withNetwork(async (network) => {
+    const guest: Guest = { network, nodes: ['1', '2'], name: SHOP }
+    await network.enroll(guest.nodes, released)
+    await network.addWitness()
+    await network.run('1', ['house', 'range', LAN_RANGE])
+    await deployShop(network, '1', 1)
+    const hosts = await protectedHosts(guest)
+    const { vms } = await network.ask<CommandResult<'house.list'>>('1', ['house', 'list'])
+    const client = new ShopClient(vms[0]?.address ?? assert.fail('the project has no address'))
+    await client.connect()
+    const assertServed = async (step: string): Promise<void> =>
+      context.diagnostic(`${step}: the client waited at most ${await client.assertServed()} ms`)
+    await assertServed('before the update')
+    for (const node of guest.nodes) {
+      await network.update(node)
+      await network.untilEitherMayFail()
+      assert.deepEqual(await protectedHosts(guest), hosts)
+      assert.match(await network.run(node, ['logs', SHOP, 'db']), /Ready to accept connections/)
+      await assertServed(`update of node ${node}`)
+    }
+    assert.deepEqual((await deployShop(network, '2', 2)).changes, ['service web: replaced'])
+    assert.deepEqual(await protectedHosts(guest), hosts)
+    await assertServed('deploy by this build')
+    // The old standby takes over and gets a standby of this build, which then takes over from it.
+    for (const step of ['takeover by an old host', 'takeover by a new host']) {
+      await failOver(guest)
+      await assertServed(step)
+    }
+    context.diagnostic(`${await client.assertNothingLost()} acknowledged writes, none lost`)
+    await network.run('1', ['stop', SHOP])
+    await untilHostsEnd(guest)
+  }),
+)

@@ -1,0 +1,117 @@
+/** How tests and benchmarks of native/src/core are compiled, for this machine or the emulator. */
+import { execFile, execFileSync, spawn } from 'node:child_process'
+import { once } from 'node:events'
+import { globSync, mkdirSync, statSync } from 'node:fs'
+import { availableParallelism } from 'node:os'
+import { dirname, join, relative } from 'node:path'
+import { promisify } from 'node:util'
+import { asOneUnit, CORE_HEADERS, LZ4_SOURCE, OPENSSL_HEADERS } from '../native/sources.ts'
+import { root } from './system.ts'
+
+const native = join(root, 'native')
+/** Each file there is a program; all other folders are compiled as one unit each. */
+const BENCH = join(native, 'bench')
+
+export interface NativeBuild {
+  /** Names the folder of the objects. */
+  readonly name: string
+  /** Prefix of the compilers, e.g. `aarch64-linux-gnu-`. */
+  readonly prefix: string
+  readonly flags: readonly string[]
+  readonly libraries?: readonly string[]
+}
+
+/** Compiles the core with its tests. Returns the program. */
+export async function buildNativeTests(build: NativeBuild): Promise<string> {
+  return await buildNative(build, 'test/*.cc', 'core_test')
+}
+
+/** The same with the data path of storage, over the OpenSSL and zlib of this machine. */
+export async function buildAllNativeTests(build: NativeBuild): Promise<string> {
+  const flags = [...build.flags, ...OPENSSL_HEADERS]
+  const libraries = ['-l:libssl.so.3', '-l:libcrypto.so.3', '-l:libz.so.1']
+  const more = '{test/**/*,src/storage/!(addon)}.cc'
+  return await buildNative({ ...build, flags, libraries }, more, 'core_test')
+}
+
+/**
+ * Compiles the core with the benchmark `native/bench/<program>.cc`, runs it, and reads the JSON
+ * object that it prints.
+ */
+export async function runNativeBenchmark<Report>(
+  program: string,
+  ...args: readonly (string | number)[]
+): Promise<Report> {
+  const flags = ['-O2', ...OPENSSL_HEADERS]
+  const build = { name: 'native-bench', prefix: '', flags, libraries: ['-l:libcrypto.so.3'] }
+  const file = await buildNative(build, `bench/${program}.cc`, program)
+  const { stdout } = await promisify(execFile)(file, args.map(String))
+  return JSON.parse(stdout) as Report
+}
+
+async function buildNative(
+  { name, prefix, flags, libraries = [] }: NativeBuild,
+  mains: string,
+  programName: string,
+): Promise<string> {
+  const folder = join(root, 'node_modules/.cache', name)
+  mkdirSync(folder, { recursive: true })
+  const sources = globSync(['src/core/*.cc', mains], { cwd: native })
+  const files = [...sources.sort().map((file) => join(native, file)), LZ4_SOURCE]
+  const headersMs = modifiedMs([import.meta.filename, ...headers()])
+  const units = Map.groupBy(files, (file) => (file.startsWith(BENCH) ? file : dirname(file)))
+  const jobs = [...units].map(([unit, parts]) => {
+    const object = join(folder, `${relative(native, unit).replaceAll('/', '-')}.o`)
+    // A folder is changed when a file leaves it.
+    const isFresh = modifiedMs([object]) > Math.max(headersMs, modifiedMs([unit, ...parts]))
+    // Tests are not optimized, only what they test: that compiles in half the time.
+    const level = unit.startsWith(join(native, 'test')) ? ['-O0'] : []
+    return { object, isFresh, command: compileCommand(parts, object, prefix, [...flags, ...level]) }
+  })
+  await inParallel(jobs.filter(({ isFresh }) => !isFresh).map(({ command }) => command))
+  const program = join(folder, programName)
+  const objects = jobs.map(({ object }) => object)
+  execFileSync(`${prefix}g++`, [...flags, '-pthread', ...objects, ...libraries, '-o', program], {
+    stdio: ['ignore', 2, 2],
+  })
+  return program
+}
+
+const headers = (): string[] =>
+  globSync('{src,test}/**/*.h', { cwd: native }).map((file) => join(native, file))
+
+/** Of the newest of `files`; -1 without any. */
+function modifiedMs(files: readonly string[]): number {
+  const times = files.map((file) => statSync(file, { throwIfNoEntry: false })?.mtimeMs ?? -1)
+  return Math.max(-1, ...times)
+}
+
+type CompilerCommand = readonly [compiler: string, args: readonly string[]]
+
+function compileCommand(
+  sources: readonly string[],
+  object: string,
+  prefix: string,
+  flags: readonly string[],
+): CompilerCommand {
+  // Lines are all that a sanitizer's report needs; variables too take much longer to compile.
+  const common = [...flags, '-g1', '-c', ...asOneUnit(sources), '-o', object]
+  if (sources.includes(LZ4_SOURCE)) return [`${prefix}gcc`, common]
+  const strict = ['-std=c++20', '-Wall', '-Wextra', '-Werror']
+  const folders = ['-I', join(native, 'src'), ...CORE_HEADERS]
+  return [`${prefix}g++`, [...strict, ...folders, ...common]]
+}
+
+/** One compiler per processor. Its own words go to standard error; throws if one fails. */
+async function inParallel(commands: readonly CompilerCommand[]): Promise<void> {
+  const left = [...commands]
+  const work = async (): Promise<void> => {
+    for (let next = left.shift(); next !== undefined; next = left.shift()) {
+      const [compiler, args] = next
+      const child = spawn(compiler, args, { stdio: ['ignore', 2, 2] })
+      const [code] = (await once(child, 'exit')) as [number | null]
+      if (code !== 0) throw new Error(`${compiler} ${args.join(' ')} ended with ${code}`)
+    }
+  }
+  await Promise.all(Array.from({ length: availableParallelism() }, work))
+}
