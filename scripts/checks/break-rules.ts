@@ -312,7 +312,8 @@ process.once('exit', () => {
 })
 // Among them all that other checks write meanwhile: it may be gone before it is copied.
 const left = new Set(['.git', 'node_modules', 'coverage', 'docs', 'build', 'linux-arm64'])
-const isCopied = (path: string): boolean => !left.has(basename(path)) && !path.endsWith('.tgz')
+const isCopied = (path: string): boolean =>
+  path === join(root, 'scripts/build') || (!left.has(basename(path)) && !path.endsWith('.tgz'))
 cpSync(root, scratch, { recursive: true, filter: isCopied })
 // Not links into our own node_modules: pnpm would write through them.
 execFileSync('pnpm', ['install', '--frozen-lockfile', '--prefer-offline', '--silent'], {

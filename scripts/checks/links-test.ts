@@ -14,9 +14,9 @@ interface Link {
 
 /** Each of these links to all files that match. */
 const INDEXES: Readonly<Record<string, RegExp>> = {
-  'README.md': /^docs\/[^/]+$/,
-  'docs/decisions.md': /^docs\/adr\//,
-  'docs/libraries.md': /^packages\/[^/]+\/README\.md$/,
+  'README.md': /^docs\/[^/]+\/[^/]+$/,
+  'docs/explanation/decisions.md': /^docs\/explanation\/adr\//,
+  'docs/reference/libraries.md': /^packages\/[^/]+\/README\.md$/,
 }
 
 const listing = ['ls-files', '-z', '--cached', '--others', '--exclude-standard', '*.md']

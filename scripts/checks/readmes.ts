@@ -28,7 +28,7 @@ export function readReadmes(): readonly Readme[] {
  * in their order. A line that ends with `# prints: TEXT` fails unless it prints that.
  */
 export function readSessions(): ReadonlyMap<string, string> {
-  const files = globSync(['docs/*.md', 'packages/*/README.md'], { cwd: root }).sort()
+  const files = globSync(['docs/*/*.md', 'packages/*/README.md'], { cwd: root }).sort()
   const sessions = files.map((file): [string, string] => {
     const blocks = readFileSync(join(root, file), 'utf8').matchAll(/^```sh run\n(.*?)^```$/gms)
     const script = [...blocks].map(([, code]) => code).join('')

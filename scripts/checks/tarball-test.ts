@@ -156,7 +156,7 @@ test('declarations have no error, whatever strictness', () => {
 })
 
 test('bundled with those external that the docs name, every face can be imported', async () => {
-  const [, section = ''] = readFileSync(join(root, 'docs/libraries.md'), 'utf8').split(
+  const [, section = ''] = readFileSync(join(root, 'docs/reference/libraries.md'), 'utf8').split(
     '## Bundlers',
   )
   const external: string[] = section.match(/@mycelium\/\w+/g) ?? []
@@ -210,7 +210,7 @@ describe(
       }
     }
     test('the pages that a new user follows are sessions', () => {
-      for (const page of ['first-network', 'shared-state'])
+      for (const page of ['tutorials/first-network', 'reference/shared-state'])
         assert.ok(sessions.has(`docs/${page}.md`), page)
     })
     for (const [file, session] of sessions) {

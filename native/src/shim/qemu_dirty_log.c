@@ -6,7 +6,7 @@
  * bitmap. So the shim takes the place of the client for displays, which the guest's RAM otherwise
  * does not have, and calls the functions that QEMU's display modules call. A QEMU that was built
  * with modules exports them. They are no stable interface: whoever sets the variable must know
- * that this QEMU has them as they are declared here. docs/adr/0054 has the reasons. */
+ * that this QEMU has them as they are declared here. ADR 54 has the reasons. */
 #include <errno.h>
 #include <stdbool.h>
 #include <stdint.h>

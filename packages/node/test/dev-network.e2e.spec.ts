@@ -1,4 +1,4 @@
-/** The dev network of docs/first-network.md, typed at a terminal as it stands there. */
+/** The dev network of docs/tutorials/first-network.md, typed at a terminal as it stands there. */
 import { type ChildProcess, spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { chmodSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs'

@@ -29,7 +29,7 @@ const count = (number: number): string => number.toLocaleString('en-US')
 const root = join(import.meta.dirname, '../../..')
 const read = (path: string): string => readFileSync(join(root, path), 'utf8')
 const page = (name: string): string => read(`docs/${name}.md`)
-const pages = globSync(['README.md', 'packages/node/README.md', 'docs/*.md'], { cwd: root })
+const pages = globSync(['README.md', 'packages/node/README.md', 'docs/*/*.md'], { cwd: root })
   .map(read)
   .join('\n')
 
@@ -40,12 +40,12 @@ function blocksOf(language: string): string[] {
 }
 
 it('classes and the table of errors agree', () => {
-  const rows = [...page('errors-and-limits').matchAll(/^\| `(ERR_\w+)` +\| `(\w+)` +\|/gm)].map(
-    ([, code, name]) => ({
-      code,
-      name,
-    }),
-  )
+  const rows = [
+    ...page('reference/errors-and-limits').matchAll(/^\| `(ERR_\w+)` +\| `(\w+)` +\|/gm),
+  ].map(([, code, name]) => ({
+    code,
+    name,
+  }))
   const sources = globSync('packages/*/src/**/errors.ts', { cwd: root }).map(read).join('')
   const kinds = [...sources.matchAll(/name: '(\w+)',\s+code: '(ERR_NODE_\w+)'/g)]
   expect(rows).not.toEqual([])
@@ -57,7 +57,7 @@ it('every code that has an exit code is in the table of some package', () => {
     .flatMap(({ exitCodes = {} }) => Object.keys(exitCodes))
     .filter((code) => code.startsWith('ERR_'))
   const tables = [
-    page('errors-and-limits'),
+    page('reference/errors-and-limits'),
     ...globSync('packages/*/README.md', { cwd: root }).map(read),
   ]
   expect(codes.length).toBeGreaterThan(5)
@@ -70,9 +70,9 @@ it('every code that has an exit code is in the table of some package', () => {
 })
 
 it('the pages have the exit codes of errors of the shared state', () => {
-  const rows = [...page('errors-and-limits').matchAll(/^\| `(ERR_KV_\w+)` \| (\d) \|/gm)].map(
-    ([, ...row]) => row,
-  )
+  const rows = [
+    ...page('reference/errors-and-limits').matchAll(/^\| `(ERR_KV_\w+)` \| (\d) \|/gm),
+  ].map(([, ...row]) => row)
   expect(rows.length).toBeGreaterThan(5)
   for (const [code, exitCode] of rows) {
     const error = Object.assign(new Error('what'), { code })
@@ -125,7 +125,7 @@ it('every configuration that the pages show is valid', () => {
 })
 
 it('the limits on their page are the constants', () => {
-  const [, chapter = ''] = page('errors-and-limits').split('\n## Limits\n')
+  const [, chapter = ''] = page('reference/errors-and-limits').split('\n## Limits\n')
   const [table = ''] = chapter.split('\n## ')
   const rows = [...table.matchAll(/^\| (.+) \| (.+) \|$/gm)].slice(2).map(([, ...row]) => row)
   expect(rows).toEqual([
@@ -167,13 +167,14 @@ it('the limits on their page are the constants', () => {
 it('the pages say how much memory a guest needs', async () => {
   const help = await helpOf('drill', 'memory')
   const least = /--memory <MiB> +the guest's memory, (\d+) or more/.exec(help)?.[1]
-  expect(page('drills')).toContain(
+  expect(page('how-to/drills')).toContain(
     `at least ${least} and ${GUEST_OVERHEAD_MIB} more than the working set |`,
   )
 })
 
 it('the pages have what a dev network proposes, in words that work there', () => {
-  const [, block = ''] = /```sh\n(mycelium up --dev\n.*?)```/s.exec(page('first-network')) ?? []
+  const [, block = ''] =
+    /```sh\n(mycelium up --dev\n.*?)```/s.exec(page('tutorials/first-network')) ?? []
   const [proposed] = FIRST_VM
   expect(block).toContain(`\n${proposed} `)
   expect(read('README.md')).toContain(`\n${proposed.replace('mycelium', 'npm run mycelium --')} `)
@@ -201,12 +202,14 @@ it('the pages have every command, in the words of its help', async () => {
       told.push(`| \`${[...path, ...operands].join(' ')}\` | ${text.replaceAll('\n', ' ')} |`)
     }
   }
-  const [, rest = ''] = page('command-line').split('\n| command | what it does |\n| --- | --- |\n')
+  const [, rest = ''] = page('reference/command-line').split(
+    '\n| command | what it does |\n| --- | --- |\n',
+  )
   expect(rest.split('\n\n')[0]?.split('\n')).toEqual(told)
 })
 
 it('the pages have every key of the configuration, with its default', () => {
-  const [, rest = ''] = page('configuration').split(
+  const [, rest = ''] = page('reference/configuration').split(
     '\n| key | default | what it is |\n| --- | --- | --- |\n',
   )
   const rows = [...(rest.split('\n\n')[0] ?? '').matchAll(/^\| `(\w+)` \| `(.*?)` \|/gm)]
@@ -241,7 +244,7 @@ it('the pages say which commands need a daemon, and which need that none runs', 
     ].sort()
   }
   const [, daemon = '', offline = ''] =
-    /^\| must run \|(.*)\n\| must not run \|(.*)/m.exec(page('command-line')) ?? []
+    /^\| must run \|(.*)\n\| must not run \|(.*)/m.exec(page('reference/command-line')) ?? []
   const named = (text: string): string[] =>
     [...text.matchAll(/`(.*?)`/g)].map(([, name = '']) => name)
   expect(named(daemon)).toEqual(wanting('daemon'))

@@ -1,7 +1,7 @@
 /**
  * Epochs of a guest that writes little come seldom. Nobody has seen what it did since the last one,
  * or that would have had an epoch at once; but each costs a pause, and the pages that any kernel
- * writes again and again. Measured in docs/adr/0038-compose-guest.md of the repository.
+ * writes again and again. ADR 38 has the measurement.
  */
 import type { MonotonicMs } from '@mycelium/interface'
 

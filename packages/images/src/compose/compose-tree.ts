@@ -54,7 +54,7 @@ const DRIVERS = new Set(['acpi', 'block', 'char', 'input', 'net', 'virtio'])
 const OWN = 'usr/lib/mycelium'
 
 const ENGINE_SETTINGS = {
-  // Each health check starts the runtime: docs/adr/0038-compose-guest.md. Builds need runc.
+  // Each health check starts the runtime (ADR 38). Builds need runc.
   'default-runtime': 'crun',
   runtimes: { crun: { path: '/usr/bin/crun' } },
   'exec-opts': ['native.cgroupdriver=cgroupfs'],

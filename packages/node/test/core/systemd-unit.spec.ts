@@ -26,7 +26,10 @@ describe('unit of systemd', () => {
   })
 
   it('has no restriction that the documented drop-in for Kubernetes leaves in force', () => {
-    const page = readFileSync(new URL('../../../../docs/kubernetes.md', import.meta.url), 'utf8')
+    const page = readFileSync(
+      new URL('../../../../docs/how-to/kubernetes.md', import.meta.url),
+      'utf8',
+    )
     const dropIn = /^```ini\n([^`]*)/m.exec(page)?.[1]?.split('\n')
     const restrictions = /^(?:NoNew|Private|Protect|Restrict|Lock|Capability|SystemCall)\w+/gm
     const lifted = unit

@@ -1,5 +1,5 @@
 /**
- * Measures who reaches what, and compares that with the table in docs/security.md.
+ * Measures who reaches what, and compares that with the table in docs/explanation/security.md.
  *
  * The gateway, its firewalls, published addresses and loopback relays, passt, the pod network and
  * its rules are the real ones. These stand in:
@@ -74,7 +74,10 @@ type Table = Record<string, Record<string, boolean>>
 
 /** @param isForwarding - the administrator has turned `ip_forward` on */
 function readPage(isForwarding: boolean): Table {
-  const page = readFileSync(new URL('../../../../docs/security.md', import.meta.url), 'utf8')
+  const page = readFileSync(
+    new URL('../../../../docs/explanation/security.md', import.meta.url),
+    'utf8',
+  )
   const [lines = ''] = /^\| from \\ to \|[^]*?\n\n/m.exec(page) ?? []
   const [[, ...columns] = [], , ...rows] = lines
     .trim()
@@ -121,95 +124,101 @@ function cellsOf(sources: Record<string, Name>, targets: Record<string, Uplink[]
 const mayRun = spawnSync('unshare', ['--net', 'nft', 'list', 'ruleset']).status === 0 && hasPasst()
 const NOT_TRIED = mayRun ? '' : ' (not tried: needs root, nftables and passt)'
 
-describe.skipIf(!mayRun)(`who reaches what is as docs/security.md says${NOT_TRIED}`, () => {
-  let site: Site
-  let round = 0
+describe.skipIf(!mayRun)(
+  `who reaches what is as docs/explanation/security.md says${NOT_TRIED}`,
+  () => {
+    let site: Site
+    let round = 0
 
-  const tokenOf = (cell: Cell, way: Cell['ways'][number], at: number): string =>
-    `${at} ${cell.name} ${textOf(way)}`
-  const arrivals = (cell: Cell, at: number) =>
-    cell.ways.filter((way) => site.heard.has(tokenOf(cell, way, at)))
-  /** Each protocol has got through by some way. */
-  const isReached = (cell: Cell): boolean => {
-    const arrived = new Set(arrivals(cell, round).map(({ protocol }) => protocol))
-    return cell.ways.every(({ protocol }) => arrived.has(protocol))
-  }
-  const probe = (cells: readonly Cell[]) =>
-    Promise.all(
-      cells.map((cell) => {
-        const probes = cell.ways.map((way) => ({ ...way, token: tokenOf(cell, way, round) }))
-        return site.at[cell.from].ask('probe', probes)
-      }),
-    )
-
-  /**
-   * Each round probes all cells at once, and ends when all open ones are reached. So the probes of
-   * a closed cell have had several times as long as the slowest of those needed.
-   *
-   * @returns the cells that are not as expected
-   */
-  async function measure(cells: readonly Cell[]): Promise<string[]> {
-    const missing = () => cells.filter((cell) => cell.isOpen !== false && !isReached(cell))
-    const rounds = Array.from({ length: ROUNDS }, (_, at) => round + 1 + at)
-    for (round of rounds) {
-      await probe(cells)
-      const again = setInterval(() => void probe(missing()), 500) // datagrams may be lost
-      await vi
-        .waitUntil(() => missing().length === 0, { timeout: 60_000, interval: 20 })
-        .catch(() => {}) // the result names them
-      clearInterval(again)
-      if (missing().length > 0) break
+    const tokenOf = (cell: Cell, way: Cell['ways'][number], at: number): string =>
+      `${at} ${cell.name} ${textOf(way)}`
+    const arrivals = (cell: Cell, at: number) =>
+      cell.ways.filter((way) => site.heard.has(tokenOf(cell, way, at)))
+    /** Each protocol has got through by some way. */
+    const isReached = (cell: Cell): boolean => {
+      const arrived = new Set(arrivals(cell, round).map(({ protocol }) => protocol))
+      return cell.ways.every(({ protocol }) => arrived.has(protocol))
     }
-    await Promise.all(Object.values(site.at).map((place) => place.ask('endProbes')))
-    const opened = cells
-      .filter(({ isOpen }) => isOpen !== true)
-      .flatMap((cell) =>
-        rounds.flatMap((at) => arrivals(cell, at).map((way) => `${cell.name} by ${textOf(way)}`)),
+    const probe = (cells: readonly Cell[]) =>
+      Promise.all(
+        cells.map((cell) => {
+          const probes = cell.ways.map((way) => ({ ...way, token: tokenOf(cell, way, round) }))
+          return site.at[cell.from].ask('probe', probes)
+        }),
       )
-    return [...missing().map(({ name }) => `not reached: ${name}`), ...new Set(opened)]
-  }
 
-  function measureWithout(): Promise<string[]> {
-    const fromGuest = { name: 'a LAN in the range of pods', ways: LAN_IN_POD_RANGE, isOpen: true }
-    return measure([...cellsOf(SOURCES, TARGETS, readPage(false)), { ...fromGuest, from: 'blog' }])
-  }
+    /**
+     * Each round probes all cells at once, and ends when all open ones are reached. So the probes of
+     * a closed cell have had several times as long as the slowest of those needed.
+     *
+     * @returns the cells that are not as expected
+     */
+    async function measure(cells: readonly Cell[]): Promise<string[]> {
+      const missing = () => cells.filter((cell) => cell.isOpen !== false && !isReached(cell))
+      const rounds = Array.from({ length: ROUNDS }, (_, at) => round + 1 + at)
+      for (round of rounds) {
+        await probe(cells)
+        const again = setInterval(() => void probe(missing()), 500) // datagrams may be lost
+        await vi
+          .waitUntil(() => missing().length === 0, { timeout: 60_000, interval: 20 })
+          .catch(() => {}) // the result names them
+        clearInterval(again)
+        if (missing().length > 0) break
+      }
+      await Promise.all(Object.values(site.at).map((place) => place.ask('endProbes')))
+      const opened = cells
+        .filter(({ isOpen }) => isOpen !== true)
+        .flatMap((cell) =>
+          rounds.flatMap((at) => arrivals(cell, at).map((way) => `${cell.name} by ${textOf(way)}`)),
+        )
+      return [...missing().map(({ name }) => `not reached: ${name}`), ...new Set(opened)]
+    }
 
-  function measureWith(page: Table): Promise<string[]> {
-    const sources = { ...SOURCES, pod: 'job' } as const
-    const targets = { ...TARGETS, ...KUBERNETES_TARGETS }
-    expect(Object.keys(page).sort()).toEqual(Object.keys(sources).sort())
-    expect(Object.keys(page['pod'] ?? {})).toEqual(Object.keys(targets))
-    return measure(cellsOf(sources, targets, page))
-  }
+    function measureWithout(): Promise<string[]> {
+      const fromGuest = { name: 'a LAN in the range of pods', ways: LAN_IN_POD_RANGE, isOpen: true }
+      return measure([
+        ...cellsOf(SOURCES, TARGETS, readPage(false)),
+        { ...fromGuest, from: 'blog' },
+      ])
+    }
 
-  const forwarding = (): Promise<string> => site.at.ann.run('sysctl -n net.ipv4.ip_forward')
+    function measureWith(page: Table): Promise<string[]> {
+      const sources = { ...SOURCES, pod: 'job' } as const
+      const targets = { ...TARGETS, ...KUBERNETES_TARGETS }
+      expect(Object.keys(page).sort()).toEqual(Object.keys(sources).sort())
+      expect(Object.keys(page['pod'] ?? {})).toEqual(Object.keys(targets))
+      return measure(cellsOf(sources, targets, page))
+    }
 
-  beforeAll(async () => {
-    site = new Site()
-    await site.start()
-  })
-  afterAll(() => site[Symbol.asyncDispose]())
+    const forwarding = (): Promise<string> => site.at.ann.run('sysctl -n net.ipv4.ip_forward')
 
-  it('without Kubernetes', async () => {
-    expect(await measureWithout()).toEqual([])
-  })
+    beforeAll(async () => {
+      site = new Site()
+      await site.start()
+    })
+    afterAll(() => site[Symbol.asyncDispose]())
 
-  it('with Kubernetes, which is enabled while the guests and their passts run', async () => {
-    await site.enableKubernetes()
-    expect(await measureWith(readPage(false))).toEqual([])
-  })
+    it('without Kubernetes', async () => {
+      expect(await measureWithout()).toEqual([])
+    })
 
-  it('after a daemon that was killed and restarted has disabled it', async () => {
-    await site.disableKubernetes()
-    expect(await forwarding()).toBe('0')
-    expect(await measureWithout()).toEqual([])
-  })
+    it('with Kubernetes, which is enabled while the guests and their passts run', async () => {
+      await site.enableKubernetes()
+      expect(await measureWith(readPage(false))).toEqual([])
+    })
 
-  it('with Kubernetes on a gateway whose administrator has turned forwarding on', async () => {
-    await site.at.ann.run('sysctl net.ipv4.ip_forward=1')
-    await site.enableKubernetes()
-    expect(await measureWith(readPage(true))).toEqual([])
-    await site.disableKubernetes()
-    expect(await forwarding()).toBe('1')
-  })
-})
+    it('after a daemon that was killed and restarted has disabled it', async () => {
+      await site.disableKubernetes()
+      expect(await forwarding()).toBe('0')
+      expect(await measureWithout()).toEqual([])
+    })
+
+    it('with Kubernetes on a gateway whose administrator has turned forwarding on', async () => {
+      await site.at.ann.run('sysctl net.ipv4.ip_forward=1')
+      await site.enableKubernetes()
+      expect(await measureWith(readPage(true))).toEqual([])
+      await site.disableKubernetes()
+      expect(await forwarding()).toBe('1')
+    })
+  },
+)
