@@ -129,38 +129,38 @@ it('the limits on their page are the constants', () => {
   const [table = ''] = chapter.split('\n## ')
   const rows = [...table.matchAll(/^\| (.+) \| (.+) \|$/gm)].slice(2).map(([, ...row]) => row)
   expect(rows).toEqual([
-    ['path of the admin socket', `${SOCKET_BYTES_MAX} bytes`],
-    ['a request to it', `${BODY_BYTES_MAX / 2 ** 20} MiB`],
-    ['a key of `kv`', `${count(KEY_BYTES_MAX)} bytes of UTF-8`],
-    ['a value of `kv put`, the file of `kv txn`', `${count(VALUE_BYTES_MAX)} bytes`],
-    ['a file of `kv restore`', `${BACKUP_BYTES_MAX / 2 ** 20} MiB`],
-    ['a file of the configuration, a manifest', `${FILE_BYTES_MAX / 2 ** 10} KiB`],
-    ['how long a token may be used', `${TTL_SECONDS_MAX / 86_400} days`],
-    ['other members whose addresses are kept', count(PEERS_MAX)],
+    ['admin socket path', `${SOCKET_BYTES_MAX} bytes`],
+    ['admin request body', `${BODY_BYTES_MAX / 2 ** 20} MiB`],
+    ['`kv` key', `${count(KEY_BYTES_MAX)} bytes of UTF-8`],
+    ['`kv put` value or `kv txn` file', `${count(VALUE_BYTES_MAX)} bytes`],
+    ['`kv restore` file', `${BACKUP_BYTES_MAX / 2 ** 20} MiB`],
+    ['configuration file or manifest', `${FILE_BYTES_MAX / 2 ** 10} KiB`],
+    ['join token lifetime', `${TTL_SECONDS_MAX / 86_400} days`],
+    ['peers in the address book', count(PEERS_MAX)],
     [
-      'log lines of a daemon that wait for a slow reader',
-      `${WAITING_LOG_BYTES_MAX / 2 ** 20} MiB; what comes on top is dropped and counted`,
+      'daemon log output buffered for a slow reader',
+      `${WAITING_LOG_BYTES_MAX / 2 ** 20} MiB; further lines are dropped and counted`,
     ],
     [
-      'console of a VM that the node which runs it keeps',
-      `${count(CONSOLE_LINES_MAX)} lines, and ${CONSOLE_BYTES_MAX / 1_024} KiB; ` +
-        'who follows too slowly learns how many lines it missed',
+      'VM console history on the active node',
+      `${count(CONSOLE_LINES_MAX)} lines and ${CONSOLE_BYTES_MAX / 1_024} KiB; ` +
+        'a slow reader is told how many lines it missed',
     ],
-    ['lines of its log that a daemon keeps for `support-bundle`', count(LOG_LINES_KEPT)],
-    ['entries of the audit log in a support bundle', count(AUDIT_ENTRIES_MAX)],
+    ['log lines in a support bundle', count(LOG_LINES_KEPT)],
+    ['audit entries in a support bundle', count(AUDIT_ENTRIES_MAX)],
     [
-      'failures in a row until a node goes on alone',
-      `${FAILURES_MAX}, with at most ${RETRY_MS_MAX / 1_000} s between two tries`,
+      'consecutive failures of a startup step before the fallback phase',
+      `${FAILURES_MAX}, with at most ${RETRY_MS_MAX / 1_000} s between attempts`,
     ],
-    ['any one wait of the demo', `${PATIENCE_MS / 60_000} minutes`],
+    ['any single wait in the demo', `${PATIENCE_MS / 60_000} minutes`],
     [
-      'events that wait for a slow `--log`',
+      'events buffered for a slow `--log` file',
       `${WAITING_BYTES_MAX / 2 ** 20} MiB; ` +
-        'what comes on top is dropped and counted in its last line',
+        'further events are dropped and counted in the last line',
     ],
-    ['folders of killed demos that one demo removes', `${SWEPT_MAX}`],
-    ['time for a child process to end in order', `${STOP_MS_MAX / 1000} s, then it is killed`],
-    ['how long an orphan may live, unless it is `up`', `${PARENT_POLL_MS} ms`],
+    ['leftover directories of killed demos that one demo removes', `${SWEPT_MAX}`],
+    ['graceful shutdown of a child process', `${STOP_MS_MAX / 1000} s, then it is killed`],
+    ['lifetime of an orphaned process, except `up`', `${PARENT_POLL_MS} ms`],
   ])
 })
 
