@@ -13,6 +13,26 @@ import { root } from '../../test-support/system.ts'
 
 type Command = ReturnType<typeof createProgram>
 
+const RELEASED_LINES = globSync('released/*/surface/node.txt', { cwd: root }).flatMap((file) =>
+  readFileSync(join(root, file), 'utf8').split('\n'),
+)
+
+/** The values that the help lists for an option, and the released ones that still parse. */
+function choicesOf(name: string, option: Command['options'][number]): readonly string[] {
+  if (option.argChoices === undefined) return []
+  const prefix = `${name} may be `
+  const released = RELEASED_LINES.filter((line) => line.startsWith(prefix))
+  const parses = (value: string): boolean => {
+    try {
+      option.parseArg?.(value, undefined)
+      return true
+    } catch {
+      return false
+    }
+  }
+  return [...option.argChoices, ...released.map((line) => line.slice(prefix.length))].filter(parses)
+}
+
 /** Of the command and of all below it. What helps people to read them is no promise. */
 function* linesOfCommand(path: string, command: Command): Iterable<SurfaceLine> {
   yield { text: path }
@@ -33,8 +53,10 @@ function* linesOfCommand(path: string, command: Command): Iterable<SurfaceLine> 
       if (flag === undefined || flag === '--help' || flag === '-h') continue
       const name = `${path} ${flag}`
       yield { text: `${name}${value}` }
-      if (option.mandatory) yield needed(name)
-      for (const choice of option.argChoices ?? []) yield { text: `${name} may be ${choice}` }
+      // The new flag of a renamed option is no new demand: the former flag, in `short`, meets it.
+      const isNewName = flag === option.long && option.short?.startsWith('--') === true
+      if (option.mandatory && !isNewName) yield needed(name)
+      for (const choice of choicesOf(name, option)) yield { text: `${name} may be ${choice}` }
       if (option.defaultValue === undefined) continue
       yield { text: `${name} is by default ${JSON.stringify(option.defaultValue)}` }
     }

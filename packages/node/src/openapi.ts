@@ -19,8 +19,8 @@ export function openApiDocument(version: string, { commands, components }: Compo
     get: {
       summary,
       responses: {
-        200: { description: 'yes', ...text },
-        503: { description: 'no', ...text },
+        200: { description: 'The check passed', ...text },
+        503: { description: 'The check failed', ...text },
       },
     },
   })
@@ -29,18 +29,18 @@ export function openApiDocument(version: string, { commands, components }: Compo
     info: {
       title: 'mycelium admin interface',
       version,
-      description: 'Whoever may use this socket may do everything on this node, as root may.',
+      description: 'Access to this socket is equivalent to root access on this node.',
     },
     paths: {
       ...paths,
-      '/livez': probe('Does the daemon live?'),
-      '/readyz': probe('Does it serve? With ?verbose each check on a line.'),
+      '/livez': probe('Check that the daemon is alive'),
+      '/readyz': probe('Check that the node is ready; ?verbose lists each check'),
       '/metrics': {
         get: {
-          summary: 'OpenMetrics',
+          summary: 'Get metrics in OpenMetrics format',
           responses: {
             200: {
-              description: 'all metrics',
+              description: 'All metrics',
               content: { [METRICS_TYPE]: { schema: { type: 'string' } } },
             },
           },
@@ -76,11 +76,11 @@ function operationOf(name: string, { summary, authority, input, output }: Comman
     tags: [authority],
     requestBody: { required: true, ...json(z.toJSONSchema(input, { io: 'input' })) },
     responses: {
-      200: { description: 'done', ...json(z.toJSONSchema(output)) },
-      400: { description: 'the request makes no sense', ...error },
-      409: { description: 'somebody else holds or changed what was asked for', ...error },
-      500: { description: 'it was tried and did not succeed', ...error },
-      503: { description: 'not ready, or the other side cannot be reached', ...error },
+      200: { description: 'The command succeeded', ...json(z.toJSONSchema(output)) },
+      400: { description: 'The request is invalid', ...error },
+      409: { description: 'The resource is held or was changed by someone else', ...error },
+      500: { description: 'The command failed', ...error },
+      503: { description: 'The node is not ready, or a peer is unreachable', ...error },
     },
   }
 }

@@ -15,6 +15,7 @@ import { upOf } from './commands/up.ts'
 import { BUILT_IN, NODE } from './composition.ts'
 import { optionsLast, type OrderedWords, withOptionsEnded } from './core/option-order.ts'
 import { messageOf, oneLine } from './failures.ts'
+import { arrangeHelp, HELP } from './help.ts'
 import { version } from './version.ts'
 import type { Composition } from './composition.ts'
 
@@ -25,16 +26,16 @@ export function createProgram(
   composition: Composition = BUILT_IN,
 ): Command {
   const program = new Command('mycelium')
-    .description('Services and virtual machines that survive the death of their host.')
+    .description('Run containers and virtual machines that survive the failure of their host')
     .version(version())
     .addOption(
-      new Option('-o, --output <format>', 'form of the result')
+      new Option('-o, --output <format>', 'output format')
         .choices(['table', 'json', 'yaml'])
         .default('table'),
     )
-    .option('--verbose', 'show where an error came from')
+    .option('--verbose', 'print stack traces for errors')
     .exitOverride()
-    .configureHelp({ showGlobalOptions: true })
+    .configureHelp(HELP)
     .configureOutput({
       writeOut: (text) => {
         untilEnd() // notices whether it could be written
@@ -55,6 +56,7 @@ export function createProgram(
       throw new UsageError(`the component ${name}: ${messageOf(cause)}`, { cause })
     }
   }
+  arrangeHelp(program)
   return program
 }
 

@@ -33,10 +33,10 @@ export type NodeShape = typeof shape
 export const NODE_SETTINGS: Settings<NodeShape> = {
   shape,
   flags: {
-    listen: ['--listen <multiaddr>', 'where; may be given several times'],
-    announce: ['--announce <multiaddr>', 'what others are told instead'],
-    peers: ['--peer <multiaddr>', 'a member to begin with, as .../p2p/<id>'],
-    mdns: ['--mdns', 'look for members on the local network'],
+    listen: ['--listen <multiaddr>', 'listen on this address (repeatable)'],
+    announce: ['--announce <multiaddr>', 'advertise this address instead (repeatable)'],
+    peers: ['--peer <multiaddr>', 'bootstrap from this node, as .../p2p/<id> (repeatable)'],
+    mdns: ['--mdns', 'discover nodes on the LAN with mDNS'],
   },
   separators: { components: /[,;]/ },
   pathsIn: ({ keyPassphraseFile, components }) => [

@@ -34,7 +34,7 @@ describe('the command line', () => {
       ['no last entry', () => ['audit', 'show', '--last', '0'], /whole number from 1 to 10000/],
       ['an unknown level', () => ['log', '--level', 'loud'], /choices are trace, debug, info/],
       ['an unknown key', () => ['identity', 'rotate', '--what', 'x'], /choices are certificate, /],
-      ['an unknown type', () => ['init', '--name', 'x', '--type', 'frog'], /sclerotium-dedicated/],
+      ['an unknown type', () => ['init', '--name', 'x', '--type', 'frog'], /full, light, client/],
       [
         'ports that are none',
         () => ['vm', 'create', 'x', '--image', 'redis', '--ports', '80,frog', ...at('down')],

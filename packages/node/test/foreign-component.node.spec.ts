@@ -39,7 +39,7 @@ it('brings its command, route, setting, check and metric', async () => {
     ask(socket, { method: 'POST', path: `/v1/commands/${name}`, body: JSON.stringify(input) })
 
   await must('init', '--name', 'garden', ...at)
-  expect(await must('--help', ...at)).toMatch(/^ {2}toy /m)
+  expect(await must('--help', ...at)).toMatch(/^Third-party components:\n {2}toy /m)
   expect(await must('toy', 'where', ...at)).toBe(`folder  ${place.path('n/components/toy')}\n`)
   expect(await must('config', 'show', ...at)).toMatch(/^toyGreeting +"ahoy" .*config.yaml$/m)
   const stop = await up()

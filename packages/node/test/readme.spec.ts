@@ -166,7 +166,7 @@ it('the limits on their page are the constants', () => {
 
 it('the pages say how much memory a guest needs', async () => {
   const help = await helpOf('drill', 'memory')
-  const least = /--memory <MiB> +the guest's memory, (\d+) or more/.exec(help)?.[1]
+  const least = /--memory <MiB> +guest memory, at least (\d+)/.exec(help)?.[1]
   expect(page('how-to/drills')).toContain(
     `at least ${least} and ${GUEST_OVERHEAD_MIB} more than the working set |`,
   )
@@ -187,8 +187,13 @@ async function helpOf(...path: string[]): Promise<string> {
   return help
 }
 
+/** The commands under all headings of a help text, in its order. */
 const commandsIn = (help: string): string[] =>
-  [...(help.split(/^Commands:$/m)[1] ?? '').matchAll(/^ {2}(\S+)/gm)]
+  help
+    .split(/^(?=[A-Z][\w -]*:$)/m)
+    .slice(1)
+    .filter((section) => !/^(?:Arguments|(?:Global )?Options|Examples):/.test(section))
+    .flatMap((section) => [...section.matchAll(/^ {2}(\S+)/gm)])
     .map(([, name = '']) => name)
     .filter((name) => name !== 'help')
 
@@ -226,6 +231,8 @@ const GROUPS = new RegExp(
 )
 
 const TYPED: Readonly<Record<string, string>> = {
+  house: 'lan',
+  place: 'witness',
   'project.failover': 'drill failover NAME',
   'project.list': 'ps',
   'project.plan': 'deploy',

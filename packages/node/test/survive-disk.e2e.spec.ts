@@ -124,11 +124,11 @@ describe.skipIf(why !== '')(`a VM whose disk survives${why}`, { timeout: TEST_MS
   })
 
   it('without backups is not moved, and says what would help', async () => {
-    await run('vm protect box --backups 0')
+    await run('vm protect box --standbys 0')
     const other = await must('init', '--name', 'other', '--data-dir', place.path('b'), '-o', 'json')
     const { node } = JSON.parse(other) as { readonly node: string }
     expect((await type(`vm migrate box --to ${node}`)).stderr).toContain(
-      'vm protect box --backups 1',
+      'vm protect box --standbys 1',
     )
   })
 

@@ -18,8 +18,8 @@ export function addNodeOptions(command: Command): Command {
 /** Of a command that is about this machine's own node unless another is named. */
 export function addPlaceOptions(command: Command): Command {
   return command
-    .option('--data-dir <folder>', 'state of the node, and its socket')
-    .option('--config-dir <folder>', 'config.yaml and config.d/*.yaml')
+    .option('--data-dir <dir>', "directory for the node's state and admin socket")
+    .option('--config-dir <dir>', 'directory with config.yaml and config.d/*.yaml')
 }
 
 /** Is it for whichever node runs, a dev network too? */

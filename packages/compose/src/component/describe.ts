@@ -186,7 +186,7 @@ function notesOf(
 function noAddress({ range }: House): string {
   const steps =
     range === undefined
-      ? 'set addresses aside and deploy again: mycelium house range 192.168.1.240-249'
+      ? 'set addresses aside and deploy again: mycelium lan range 192.168.1.240-249'
       : 'deploy it again.'
   return `For the whole house to reach it, ${steps}`
 }

@@ -18,83 +18,92 @@ export const addConsensus: AddCommand = (program, act) => {
   const onNode = (name: keyof typeof actions, command: Command): void =>
     bind(act, name, addNodeOptions(command))
   addProposals(program, (command) => onNode('propose', command))
-  for (const [name, word] of [
-    ['approve', 'yes'],
-    ['reject', 'no'],
+  for (const [name, verb] of [
+    ['approve', 'Approve'],
+    ['reject', 'Reject'],
   ] as const) {
-    const command = program.command(name).description(`Says ${word} to a proposal, for this node.`)
-    onNode('vote', command.argument('<id>', 'as mycelium decisions shows it'))
+    const command = program.command(name).description(`${verb} a proposal on behalf of this node`)
+    onNode('vote', command.argument('<id>', 'proposal ID, as shown by mycelium decisions'))
   }
-  const decisions = program.command('decisions').description('What the full nodes decide together.')
+  const decisions = program
+    .command('decisions')
+    .description('Show proposals and decisions, or recover the quorum')
   onNode(
     'listDecisions',
     addDefaultCommand(decisions, 'list')
-      .description('Lists the policies in force, open proposals and the newest decisions.')
-      .option('--last <count>', 'how many decisions', integer(1, 1_000), 20),
+      .description('List active policies, open proposals and recent decisions')
+      .option('--last <count>', 'number of decisions to show', integer(1, 1_000), 20),
   )
   onNode(
     'refound',
     decisions
       .command('refound')
-      .description('Begins a new log where a quorum is lost for good. Run it on each that is left.')
-      .option('--without <nodes...>', 'the full nodes that are lost')
-      .option('--yes', 'they are lost for good, and not only cut off'),
+      .description('Start a new log after permanent quorum loss; run on every remaining node')
+      .option('--without <nodes...>', 'IDs of the lost full nodes')
+      .option('--yes', 'confirm that they are permanently lost, not just unreachable'),
   )
   onNode(
     'showTrust',
     program
       .command('trust')
-      .description('Explains the trust in a node: every change, with its certificate.')
-      .argument('<node>', 'its id, as mycelium nodes shows it'),
+      .description("Show a node's trust history, with certificates")
+      .argument('<node>', 'node ID, as shown by mycelium nodes'),
   )
-  const evidence = program.command('evidence').description('Proofs that a node has lied.')
+  const evidence = program
+    .command('evidence')
+    .description('List, export and check evidence of Byzantine faults')
   onNode(
     'listEvidence',
-    addDefaultCommand(evidence, 'list').description('Lists the evidence that the log holds.'),
+    addDefaultCommand(evidence, 'list').description('List the evidence in the decision log'),
   )
   onNode(
     'exportEvidence',
     evidence
       .command('export')
-      .description('Gives a piece of evidence as a text that anybody can check.')
-      .argument('<id>', 'as mycelium evidence list shows it')
-      .argument('[file]', 'a new file; none or -: standard output'),
+      .description('Export evidence as text that anyone can verify')
+      .argument('<id>', 'evidence ID, as shown by mycelium evidence list')
+      .argument('[file]', 'new file to write; omit it or give - for standard output'),
   )
   bind(
     act,
     'checkEvidence',
     evidence
       .command('check')
-      .description('Says what a file of evidence proves. It needs no node and no network.')
-      .argument('<file>', '- is standard input')
-      .option('--log <id>', 'fail unless it is of this log, as mycelium decisions shows it'),
+      .description('Verify an evidence file offline and show what it proves')
+      .argument('<file>', 'evidence file; - for standard input')
+      .option(
+        '--log <id>',
+        'require the evidence to come from this log, as shown by mycelium decisions',
+      ),
   )
 }
 
 function addProposals(program: Command, add: (command: Command) => void): void {
-  const propose = program.command('propose').description('Puts a change to the full nodes.')
+  const propose = program
+    .command('propose')
+    .description('Propose a change for the full nodes to vote on')
   const about = (name: string, description: string): Command =>
-    propose.command(name).description(description).argument('<node>', 'its id')
+    propose.command(name).description(description).argument('<node>', 'node ID')
   add(
     propose
       .command('policy')
-      .description('Proposes a rule for the whole network.')
-      .argument('<name>', [MEMBERSHIP, ...POLICIES.keys()].join(', '))
-      .argument('<value>', `the least number that is allowed; ${MEMBERSHIP}: authority or quorum`),
+      .description('Propose a network-wide policy')
+      .argument('<name>', `policy name: ${[MEMBERSHIP, ...POLICIES.keys()].join(', ')}`)
+      .argument('<value>', `minimum allowed value; for ${MEMBERSHIP}: authority or quorum`),
   )
   add(
-    about('admit', 'Proposes that a node may join, where membership is by quorum.').option(
+    about('admit', 'Propose admitting a node, when membership is by quorum').option(
       '--light',
-      'not as a full node',
+      'admit it as a light node, not a full node',
     ),
   )
-  add(about('exclude', 'Proposes to end the membership of a node.'))
-  add(about('pardon', 'Proposes that a barred node gets work again.'))
+  add(about('exclude', 'Propose removing a node from the network'))
+  add(about('pardon', 'Propose giving work to a barred node again'))
   add(
     propose
       .command('rotate')
-      .description('Proposes a new key for the network.')
-      .argument('<key>', ROTATED.join(' or ')),
+      .description('Propose rotating a network key')
+      .argument('<key>', `key to rotate: ${ROTATED.join(' or ')}`),
   )
 }
 

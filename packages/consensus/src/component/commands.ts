@@ -62,7 +62,7 @@ const READING = { authority: 'read', where: 'daemon' } as const
 /** What a node can be asked about decisions, trust and evidence. */
 export const CONSENSUS_COMMANDS = {
   propose: {
-    summary: 'Puts a change to the full nodes, with the approval of this one.',
+    summary: "Propose a change to the full nodes, with this node's approval",
     ...VOTING,
     input: z.lazy(() =>
       z.object({
@@ -81,13 +81,13 @@ export const CONSENSUS_COMMANDS = {
     ),
   },
   approve: {
-    summary: 'Says yes to a proposal, for this node.',
+    summary: 'Approve a proposal on behalf of this node',
     ...VOTING,
     input: byId,
   },
-  reject: { summary: 'Says no to a proposal, for this node.', ...VOTING, input: byId },
+  reject: { summary: 'Reject a proposal on behalf of this node', ...VOTING, input: byId },
   'decisions.list': {
-    summary: 'Lists the policies in force, open proposals and the newest decisions.',
+    summary: 'List active policies, open proposals and recent decisions',
     ...READING,
     input: z.lazy(() => z.object({ last: z.int().min(1).max(1_000).default(20) })),
     output: z.lazy(() =>
@@ -101,14 +101,14 @@ export const CONSENSUS_COMMANDS = {
     ),
   },
   'decisions.refound': {
-    summary: 'Agrees to a new log on the last state, where a quorum is lost for good.',
+    summary: 'Agree to start a new log from the last state after permanent quorum loss',
     ...VOTING,
     input: z.lazy(() => z.object({ without: z.array(nodeId).max(1_024).default([]) })),
     /** `status`: of the new log; absent: more of `founders` have to agree. */
     output: z.lazy(() => z.object({ founders: z.array(nodeId), status: logStatus.optional() })),
   },
   trust: {
-    summary: 'Explains the trust in a node: every change, with its certificate.',
+    summary: "Show a node's trust history, with certificates",
     ...READING,
     silenceMs: FOUNDING_SILENCE_MS,
     input: z.lazy(() => z.object({ node: nodeId })),
@@ -135,7 +135,7 @@ export const CONSENSUS_COMMANDS = {
     ),
   },
   'evidence.list': {
-    summary: 'Lists the evidence against nodes that the log holds.',
+    summary: 'List the evidence in the decision log',
     ...READING,
     input: nothing,
     output: z.lazy(() =>
@@ -147,7 +147,7 @@ export const CONSENSUS_COMMANDS = {
     ),
   },
   'evidence.export': {
-    summary: 'Gives a piece of evidence as a text that anybody can check.',
+    summary: 'Export evidence as text that anyone can verify',
     ...READING,
     input: byId,
     output: z.lazy(() => z.object({ log: z.string(), text: z.string() })),

@@ -25,9 +25,9 @@ interface DemoOptions {
 export const addDemo: AddCommand = (program, act) => {
   program
     .command('demo')
-    .description('Kills the machine under a Redis server, whose client does not notice.')
-    .option('--kills <count>', 'how often', integer(0, 1_000), 2)
-    .option('--seconds <count>', 'of work before each', integer(1, 86_400), 3)
+    .description('Watch a Redis VM survive the failure of its host')
+    .option('--kills <count>', 'number of host failures', integer(0, 1_000), 2)
+    .option('--seconds <count>', 'seconds of load before each failure', integer(1, 86_400), 3)
     .action(act(demo))
 }
 

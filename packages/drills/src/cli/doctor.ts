@@ -11,9 +11,7 @@ import { carryOut } from '../node-client.ts'
 /** Adds `mycelium doctor`. */
 export const addDoctor: AddCommand = (program, act) => {
   addPlaceOptions(
-    program
-      .command('doctor')
-      .description('Checks what this machine needs to host VMs, and says what to do.'),
+    program.command('doctor').description('Check whether this machine can host VMs'),
   ).action(act(runDoctor))
 }
 

@@ -6,35 +6,44 @@ import type { DemoOptions } from '../demo/options.ts'
 export function addMemoryDrill(drill: Command, act: Act): void {
   drill
     .command('memory')
-    .description('Kills the host of a guest that checks its own memory, and compares every page.')
-    .option('--memory <MiB>', "the guest's memory, 72 or more", integer(72), 256)
-    .option('--cpus <count>', "the guest's processors, all of which write", integer(1, 16), 1)
-    .option('--interval <ms>', 'from one checkpoint to the next', integer(10, 60_000), 100)
+    .description('Kill the host of a self-checking guest and compare every memory page')
+    .option('--memory <MiB>', 'guest memory, at least 72', integer(72), 256)
+    .option('--cpus <count>', 'number of guest CPUs, all of which write', integer(1, 16), 1)
+    .option('--interval <ms>', 'time between checkpoints', integer(10, 60_000), 100)
     .option(
       '--load <pages>',
-      'pages of 4 KiB that the guest writes per checkpoint, at most its working set',
+      '4 KiB pages that the guest writes per checkpoint, at most its working set',
       integer(0),
       2000,
     )
-    .option('--working-set <MiB>', 'memory over which the guest spreads them', integer(1), 64)
-    .option('--seconds <count>', 'of replication before each kill', integer(1, 86_400), 3)
-    .option('--kills <count>', 'how often the active host dies', integer(0, 1_000), 2)
-    .option('--seed <number>', "of the guest's writes and the moments of the kills", integer(0), 1)
-    .option('--log <file>', 'everything that the hosts tell, as lines of JSON')
+    .option('--working-set <MiB>', 'amount of memory that the guest writes to', integer(1), 64)
+    .option('--seconds <count>', 'seconds of replication before each kill', integer(1, 86_400), 3)
+    .option('--kills <count>', 'number of times to kill the active host', integer(0, 1_000), 2)
+    .option(
+      '--seed <number>',
+      "random seed for the guest's writes and the timing of kills",
+      integer(0),
+      1,
+    )
+    .option('--log <file>', 'write all host events to this file as JSON lines')
     .addOption(
       new Option(
         '--tier <name>',
-        'how dirty pages are found (default: the best that works); doctor says which work here',
+        'dirty page tracking method; see mycelium doctor (default: the best that works)',
       ).choices(['async', 'sync', 'log', 'hash', 'shadow']),
     )
     .addOption(
-      new Option('--corrupt <tick>', 'when the guest damages a page of its own')
+      new Option('--corrupt <tick>', 'make the guest corrupt one of its pages at this tick')
         .argParser(integer(1))
         .hideHelp(),
     )
-    .addOption(new Option('--hang <tick>', 'when the guest hangs').argParser(integer(1)).hideHelp())
     .addOption(
-      new Option('--compression <name>', 'of pages on their way')
+      new Option('--hang <tick>', 'make the guest hang at this tick')
+        .argParser(integer(1))
+        .hideHelp(),
+    )
+    .addOption(
+      new Option('--compression <name>', 'compression for replicated pages')
         .choices(['none', 'lz4', 'zstd'])
         .default('none'),
     )

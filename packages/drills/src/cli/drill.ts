@@ -9,6 +9,7 @@ import {
   integer,
   type NodeOptions,
   pathsOf,
+  RenamedOption,
 } from '@mycelium/component/cli'
 import { failOverProject } from '@mycelium/compose/component'
 import { type Command, InvalidArgumentError, Option } from 'commander'
@@ -48,7 +49,6 @@ import { VOLUME_DEATHS } from '../drill/volume-options.ts'
 import { describeVolume } from '../drill/volume-report.ts'
 import { addMemoryDrill } from './drill-memory.ts'
 
-const KINDS = Object.keys(DEATHS) as readonly Death[]
 const OF_OWN_VM = [
   'two',
   'survive',
@@ -64,26 +64,22 @@ const OF_OWN_VM = [
 
 /** Adds `mycelium drill`. */
 export const addDrill: AddCommand = (program, act) => {
-  const drill = program
-    .command('drill')
-    .description('Breaks things on purpose, and proves that they heal.')
+  const drill = program.command('drill').description('Inject failures and verify recovery')
   drill
     .command('network')
-    .description('Forms a network of daemons on this machine, attacks it, and kills some of it.')
-    .option('--nodes <count>', 'how many', integer(NODES_MIN, NODES_MAX), 5)
+    .description('Start a local test network, attack it and kill some of its nodes')
+    .option('--nodes <count>', 'number of nodes', integer(NODES_MIN, NODES_MAX), 5)
     .addOption(slack())
     .action(act(network))
   addState(drill, act)
   drill
     .command('majority')
-    .description('Kills most of a network under a database, which boots again with all it flushed.')
+    .description('Kill most nodes under a database and check that flushed data survives')
     .addOption(slack())
     .action(act(contained('majority', describeMajority)))
   drill
     .command('service')
-    .description(
-      'Kills links, a relay and a machine under a download from a service, and its WebSocket.',
-    )
+    .description('Kill links, a relay and a machine during a download and a WebSocket session')
     .addOption(slack())
     .action(act(contained('service', describeService)))
   addMemoryDrill(drill, act)
@@ -95,38 +91,44 @@ export const addDrill: AddCommand = (program, act) => {
 
 function addHealth(drill: Command, act: Act): void {
   const each = (flags: string, what: string, known: object): Option =>
-    new Option(flags, `${what}: ${Object.keys(known).join(', ')}`)
+    new Option(flags, `${what}: ${namesOf(known)}`)
       .argParser(listOf(known))
       .default(Object.keys(known), 'each of them')
   drill
     .command('health')
-    .description('Injects silent faults into daemons, and checks that every node names them.')
-    .addOption(each('--faults <list>', 'which ones', HEALTH_FAULTS))
-    .addOption(each('--roles <list>', 'on which node', ROLES))
+    .description('Inject silent faults and check that every node reports them')
+    .addOption(each('--faults <list>', 'faults to inject', HEALTH_FAULTS))
+    .addOption(each('--roles <list>', 'roles of the nodes to inject them into', ROLES))
     .addOption(slack())
     .action(act(contained('health', describeHealth)))
 }
 
 function addState(drill: Command, act: Act): void {
   const ofTwo = (flags: string, words: string): Option =>
-    new Option(flags, `of --two: ${words}`).implies({ two: true }).conflicts('nodes')
+    new Option(flags, `with --two: ${words}`).implies({ two: true }).conflicts('nodes')
   drill
     .command('state')
-    .description('Kills, freezes and cuts off keepers of the shared state while clients use it.')
-    .addOption(new Option('--nodes <count>', 'how many').choices(['3', '5']).default('3'))
-    .addOption(new Option('--two', 'two machines, and a place as third voter').conflicts('nodes'))
-    .addOption(ofTwo('--faults <count>', 'how many').argParser(integer(1, 10_000)).default(12))
+    .description('Kill, pause and partition shared state voters under client load')
+    .addOption(new Option('--nodes <count>', 'number of nodes').choices(['3', '5']).default('3'))
+    .addOption(new Option('--two', 'use two machines and a witness').conflicts('nodes'))
     .addOption(
-      ofTwo('--kinds <list>', 'of faults, in turn')
+      ofTwo('--faults <count>', 'number of faults').argParser(integer(1, 10_000)).default(12),
+    )
+    .addOption(
+      ofTwo('--kinds <list>', 'fault kinds, used in turn')
         .argParser(listOf(PAIR_FAULTS))
         .default(Object.keys(PAIR_FAULTS), Object.keys(PAIR_FAULTS).join()),
     )
     .addOption(
-      ofTwo('--place <list>', 'how the place is, in turn')
+      new RenamedOption('--witness <list>', 'with --two: witness conditions, used in turn', {
+        formerFlag: '--place',
+      })
+        .implies({ two: true })
+        .conflicts('nodes')
         .argParser(listOf(WEATHERS))
         .default(WEATHERS_IN_TURN, WEATHERS_IN_TURN.join()),
     )
-    .option('--history <file>', 'what clients saw, as lines of JSON; must not exist yet')
+    .option('--history <file>', 'write the client history to this new file as JSON lines')
     .addOption(slack())
     .action(act(state))
 }
@@ -134,43 +136,57 @@ function addState(drill: Command, act: Act): void {
 function addFailover(drill: Command, act: Act): void {
   const command = drill
     .command('failover')
-    .description('Protects a VM with Redis in it, and lets the machines die that run it.')
-    .argument('[project]', 'one of your own instead: its running copy is killed, once')
-    .option('--running', 'in the network of this node, instead of one of its own')
+    .description('Kill the hosts of a protected Redis VM and check each failover')
+    .argument('[project]', 'test this project instead, by killing its active instance once')
+    .option('--running', "use this node's network instead of a test network")
     .addOption(
       new Option(
         '--two',
-        'two machines and a place vote, and either dies, whichever leads',
+        'use two machines and a witness, and fail the leader or the follower',
       ).conflicts(['running', 'backups', 'qemu']),
     )
     .addOption(
-      new Option('--survive <what>', 'disk: PostgreSQL on a volume, which boots again')
+      new Option(
+        '--survive <what>',
+        'what survives a failure; disk tests PostgreSQL rebooting from a volume',
+      )
         .choices(['memory', 'disk'])
         .default('memory'),
     )
-    .option('--kills <count>', 'how many', integer(0, 10_000), 5)
+    .option('--kills <count>', 'number of failures', integer(0, 10_000), 5)
     .addOption(
-      new Option('--deaths <list>', `kinds, one after the other: ${KINDS.join(', ')}`)
+      new Option('--deaths <list>', `failure kinds, used in turn: ${namesOf(DEATHS)}`)
         .argParser(listOf(DEATHS))
-        .default(undefined, 'all that one backup, or a running network, is there for'),
+        .default(undefined, 'all that one standby, or a running network, can tolerate'),
     )
-    .option('--seconds <count>', 'of work before each', integer(1, 86_400), 3)
-    .option('--backups <count>', 'machines that hold a copy', integer(1, 4), 1)
+    .option('--seconds <count>', 'seconds of load before each failure', integer(1, 86_400), 3)
     .addOption(
-      new Option('--ttl <ms>', "of the VM's lease")
+      new RenamedOption('--standbys <count>', 'number of standby machines', {
+        formerFlag: '--backups',
+      })
+        .argParser(integer(1, 4))
+        .default(1),
+    )
+    .addOption(
+      new Option('--ttl <ms>', "duration of the VM's lease")
         .argParser(integer(500, 60_000))
-        .default(undefined, 'that of vm create')
+        .default(undefined, 'as for vm create')
         .conflicts('running'),
     )
-    .option('--delay <ms>', 'from one machine to another, one way', integer(0, 1_000), 0)
-    .option('--mbit <count>', 'that each can send, where there is a delay', integer(1, 1_000), 100)
+    .option('--delay <ms>', 'one-way network delay between machines', integer(0, 1_000), 0)
+    .option(
+      '--mbit <count>',
+      'bandwidth of each machine in Mbit/s; applies with --delay',
+      integer(1, 1_000),
+      100,
+    )
     .addOption(
       new Option(
-        '--qemu <folders>',
-        'with other versions of it, as a,b: machines take these and the installed one in turn',
+        '--qemu <dirs>',
+        'directories of other QEMU versions (a,b), used in turn with the installed one',
       )
         .argParser((text) => text.split(',').map((folder) => resolve(folder)))
-        .default([], 'all have the one that is installed'),
+        .default([], 'only the installed version'),
     )
     .addOption(slack())
   addPlaceOptions(command).action(
@@ -178,8 +194,9 @@ function addFailover(drill: Command, act: Act): void {
       const [name] = command.args
       if (name === undefined) return await failover(options, context)
       const isGiven = (key: string): boolean => command.getOptionValueSource(key) === 'cli'
-      const odd = OF_OWN_VM.find(isGiven)
-      if (odd) throw new UsageError(`--${odd} is for the drill's own VM, not for ${name}`)
+      const key = OF_OWN_VM.find(isGiven)
+      const odd = command.options.find((option) => option.attributeName() === key)
+      if (odd) throw new UsageError(`--${odd.name()} is for the drill's own VM, not for ${name}`)
       return await failOverProject(name, await findNode(options, context), context)
     }),
   )
@@ -189,15 +206,15 @@ function addProject(drill: Command, act: Act): void {
   const known = Object.fromEntries(DEATHS_OF_PROJECT.map((death) => [death, DEATHS[death]]))
   drill
     .command('project')
-    .description('Deploys a Compose project on two machines, and lets them die while it is in use.')
-    .option('--kills <count>', 'how many', integer(0, 10_000), 3)
+    .description('Deploy a Compose project on two machines and fail them under load')
+    .option('--kills <count>', 'number of failures', integer(0, 10_000), 3)
     .addOption(
-      new Option('--deaths <list>', `kinds, one after the other: ${DEATHS_OF_PROJECT.join(', ')}`)
+      new Option('--deaths <list>', `failure kinds, used in turn: ${namesOf(known)}`)
         .argParser(listOf(known))
         .default(DEATHS_OF_PROJECT, 'each of them'),
     )
-    .option('--seconds <count>', 'of work before each', integer(1, 86_400), 3)
-    .option('--no-power-cut', 'leave out the end, at which both machines lose power')
+    .option('--seconds <count>', 'seconds of load before each failure', integer(1, 86_400), 3)
+    .option('--no-power-cut', 'skip the final step, in which both machines lose power')
     .addOption(slack())
     .action(act(contained('project', describeProject)))
 }
@@ -206,16 +223,16 @@ function addVolume(drill: Command, act: Act): void {
   const kinds = Object.keys(VOLUME_DEATHS)
   drill
     .command('volume')
-    .description('Lets the owner and the copies of a volume die while its disk is in use.')
-    .option('--two', 'two machines, and a place as third voter')
-    .option('--kills <count>', 'how many', integer(1, 10_000), kinds.length)
+    .description('Fail the owner and the replicas of a volume under load')
+    .option('--two', 'use two machines and a witness')
+    .option('--kills <count>', 'number of failures', integer(1, 10_000), kinds.length)
     .addOption(
-      new Option('--deaths <list>', `kinds, one after the other: ${kinds.join(', ')}`)
+      new Option('--deaths <list>', `failure kinds, used in turn: ${namesOf(VOLUME_DEATHS)}`)
         .argParser(listOf(VOLUME_DEATHS))
         .default(kinds, 'each of them'),
     )
-    .option('--ttl <ms>', "of the volume's lease", integer(3_000, 30_000), 3_500)
-    .option('--seed <number>', 'of writes, victims and moments', integer(0), 1)
+    .option('--ttl <ms>', "duration of the volume's lease", integer(3_000, 30_000), 3_500)
+    .option('--seed <number>', 'random seed for writes, targets and timing', integer(0), 1)
     .addOption(slack())
     .action(act(contained('volume', describeVolume)))
 }
@@ -236,7 +253,7 @@ async function failover(options: FailoverOptions, context: CommandContext): Prom
   }
   const init = { ...options, deaths }
   if (deaths.includes('both') && options.backups < 2) {
-    throw new UsageError('--deaths both needs --backups 2: one more must live')
+    throw new UsageError('--deaths both needs --standbys 2: one more must live')
   }
   if (running) checkRunning(init)
   else if (options.dataDir ?? options.configDir) {
@@ -252,7 +269,7 @@ async function failover(options: FailoverOptions, context: CommandContext): Prom
 async function reboot(options: FailoverOptions, context: CommandContext): Promise<number> {
   const { deaths = DEATHS_OF_DISK, running, two, ttl, delay, qemu, dataDir, configDir } = options
   if (running || two || ttl || delay > 0 || qemu.length > 0 || (dataDir ?? configDir)) {
-    throw new UsageError('--survive disk takes only --kills, --deaths, --seconds and --backups')
+    throw new UsageError('--survive disk takes only --kills, --deaths, --seconds and --standbys')
   }
   if (deaths.some((death) => !DEATHS_OF_DISK.includes(death))) {
     throw new UsageError(`--survive disk has deaths ${DEATHS_OF_DISK.join(', ')}`)
@@ -271,19 +288,28 @@ function checkRunning({ deaths, delay, qemu }: FailoverInit): void {
   if (delay > 0) throw new UsageError('--delay is for machines of its own, without --running')
 }
 
+/** The name that users type for a key. Reports keep the released key `backup`. */
+function nameOf(key: string): string {
+  return key === 'backup' ? 'standby' : key
+}
+
+function namesOf(known: object): string {
+  return Object.keys(known).map(nameOf).join(', ')
+}
+
 /** Reads names of `known`, with commas between them. */
 function listOf(known: object): (text: string) => readonly string[] {
   return (text) => {
-    const names = text.split(',').map((name) => name.trim())
+    const keys = new Map(Object.keys(known).map((key) => [nameOf(key), key]))
+    const names = text.split(',').map((name) => keys.get(name.trim()) ?? name.trim())
     const unknown = names.find((name) => !Object.hasOwn(known, name))
     if (unknown === undefined) return names
-    const all = Object.keys(known).join(', ')
-    throw new InvalidArgumentError(`There is no "${unknown}"; there are ${all}.`)
+    throw new InvalidArgumentError(`There is no "${unknown}"; there are ${namesOf(known)}.`)
   }
 }
 
 function slack(): Option {
-  return new Option('--slack <factor>', 'by which what is promised is stretched')
+  return new Option('--slack <factor>', 'multiply the promised time limits by this factor')
     .argParser(factor)
     .default(1)
     .hideHelp()

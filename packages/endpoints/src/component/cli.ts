@@ -34,36 +34,41 @@ interface OpenOptions extends NodeOptions {
 export const addEndpoint: AddCommand = (program, act) => {
   const endpoint = program
     .command('endpoint')
-    .description('Local addresses of services that run anywhere in the network.')
+    .description('Manage local endpoints for services in the network')
   const open = endpoint
     .command('open')
-    .description('Opens an address here for a service, until it is closed or this node stops.')
-    .argument('<service>', 'its name, as the configuration of its nodes has it')
-    .requiredOption('--listen <address>', 'HOST:PORT, port 0: any; or unix:/PATH')
-    .option('--http', 'HTTP/1.1: each request by itself, and again elsewhere where that is safe')
+    .description('Open a local address for a service until it is closed or this node stops')
+    .argument('<service>', 'service name, as configured on the nodes that offer it')
+    .requiredOption('--listen <address>', 'HOST:PORT (port 0 picks a free one) or unix:/PATH')
+    .option('--http', 'balance each HTTP/1.1 request separately, and retry it elsewhere when safe')
     .addOption(
-      new Option('--strategy <name>', 'which instance is next')
+      new Option('--strategy <name>', 'load balancing strategy')
         .choices(ENDPOINT_STRATEGIES)
         .default('round-robin'),
     )
     .addOption(
-      new Option('--policy <name>', 'when an instance goes, or none is there')
+      new Option('--policy <name>', 'what to do when an instance goes away or none is available')
         .choices(ENDPOINT_POLICIES)
         .default('wait'),
     )
-    .option('--timeout <seconds>', 'how long drain and wait last', integer(1, 3_600), 10)
+    .option(
+      '--timeout <seconds>',
+      'time limit of the drain and wait policies',
+      integer(1, 3_600),
+      10,
+    )
   addNodeOptions(open).action(
     act(async (options: OpenOptions, context) => {
       return await openEndpoint(options, context, checkArgument(open.args[0] ?? '', serviceName))
     }),
   )
   addNodeOptions(
-    addDefaultCommand(endpoint, 'list').description('Lists the endpoints of this node.'),
+    addDefaultCommand(endpoint, 'list').description("List this node's endpoints"),
   ).action(act(listEndpoints))
   const close = endpoint
     .command('close')
-    .description('Closes an endpoint and what goes through it.')
-    .argument('<id>', 'as list shows it')
+    .description('Close an endpoint and its connections')
+    .argument('<id>', 'endpoint ID, as shown by mycelium endpoint list')
   addNodeOptions(close).action(
     act(async (options: NodeOptions, context) => {
       const id = close.args[0] ?? ''

@@ -14,11 +14,19 @@ const carryOut = clientOf(ETCD_COMMANDS)
 
 type Verb = (options: NodeOptions, context: CommandContext, args: string[]) => Promise<void>
 
+const DESCRIPTIONS = {
+  status: "Show the etcd API's addresses, storage use and clients",
+  admit: 'Issue a client certificate for the etcd API of all nodes',
+  revoke: "Revoke an etcd client's access and close its connections",
+}
+
 /** Adds `mycelium etcd`. */
 export const addEtcd: AddCommand = (program, act) => {
-  const etcd = program.command('etcd').description('The shared state for clients of etcd.')
+  const etcd = program
+    .command('etcd')
+    .description('Manage access to the shared state through the etcd API')
   const add = (verb: 'status' | 'admit' | 'revoke', run: Verb): typeof etcd => {
-    const command = etcd.command(verb).description(ETCD_COMMANDS[`etcd.${verb}`].summary)
+    const command = etcd.command(verb).description(DESCRIPTIONS[verb])
     return addNodeOptions(command).action(
       act(async (options: NodeOptions, context) => {
         await run(options, context, command.args)
@@ -28,9 +36,9 @@ export const addEtcd: AddCommand = (program, act) => {
   }
   add('status', status)
   add('admit', admit)
-    .argument('<name>', 'of the client')
-    .argument('<folder>', 'a new one, for ca.crt, client.crt and client.key')
-  add('revoke', revoke).argument('<name>', 'of the client')
+    .argument('<name>', 'client name')
+    .argument('<directory>', 'new directory for ca.crt, client.crt and client.key')
+  add('revoke', revoke).argument('<name>', 'client name')
 }
 
 const status: Verb = async (options, context) => {

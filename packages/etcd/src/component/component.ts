@@ -10,7 +10,12 @@ export const etcdComponent: Component = defineComponent({
   isWantedAtStart: ({ etcdListen }) => etcdListen !== '',
   settings: {
     shape: ETCD_SHAPE,
-    flags: { etcdListen: ['--etcd-listen <address>', 'serve the etcd API there, as 0.0.0.0:2379'] },
+    flags: {
+      etcdListen: [
+        '--etcd-listen <address>',
+        'serve the etcd API on this address, such as 0.0.0.0:2379',
+      ],
+    },
   },
   commands: ETCD_COMMANDS,
   cli: addEtcd,

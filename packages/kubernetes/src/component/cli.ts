@@ -30,16 +30,26 @@ const STATES = {
   fenced: 'This machine is fenced: it runs no pods until the network gives it its lease again.',
 }
 
+const DESCRIPTIONS: Readonly<Record<keyof Commands, string>> = {
+  'kubernetes.enable': "Add this machine to the network's Kubernetes cluster",
+  'kubernetes.admit': 'Allow a node that is not a full node to join as an agent within a day',
+  'kubernetes.status': 'Show Kubernetes status here and which other machines run it',
+  'kubernetes.disable': "Stop this machine's pods and remove it from the cluster",
+  'kubernetes.kubeconfig': 'Print a kubeconfig for a cluster administrator',
+}
+
 /** Adds `mycelium kubernetes`, and the role of the process that watches over its programs. */
 export const addKubernetes: AddCommand = (program, act) => {
-  const group = program.command('kubernetes').description('Kubernetes on these machines.')
+  const group = program
+    .command('kubernetes')
+    .description("Run a Kubernetes cluster on the network's machines")
   const add = <Name extends keyof Commands>(
     name: Name,
     command: Command,
     inputOf: (options: Options, words: readonly string[]) => OptionsOf<Commands[Name]>,
     lines: (result: ResultOf<Commands[Name]>, typed: (text: string) => string) => readonly string[],
   ): void => {
-    addNodeOptions(command.description(KUBERNETES_COMMANDS[name].summary)).action(
+    addNodeOptions(command.description(DESCRIPTIONS[name])).action(
       act(async (options: Options, context) => {
         const init = { paths: pathsOf(options), signal: context.signal }
         const result = await clientOf(KUBERNETES_COMMANDS)(
@@ -56,10 +66,13 @@ export const addKubernetes: AddCommand = (program, act) => {
     'kubernetes.enable',
     group
       .command('enable')
-      .option('--name <name>', 'of its Node; by default the name of the host')
-      .option('--agent', 'no control plane, though this is a full node')
-      .option('--expose', 'other computers may reach the API of this server, at port 6443')
-      .option('--binaries <folder>', 'the stock programs in it, instead of K3s'),
+      .option('--name <name>', 'Kubernetes node name (default: the host name)')
+      .option('--agent', 'run no control plane, even on a full node')
+      .option('--expose', "let other computers reach this server's API on port 6443")
+      .option(
+        '--binaries <dir>',
+        'run the upstream Kubernetes binaries in this directory instead of K3s',
+      ),
     ({ name, agent, expose, binaries }) => ({
       name,
       isAgent: agent,
@@ -70,20 +83,24 @@ export const addKubernetes: AddCommand = (program, act) => {
   )
   add(
     'kubernetes.admit',
-    group.command('admit').argument('<node>', 'its id, as mycelium nodes shows it'),
+    group.command('admit').argument('<node>', 'node ID, as shown by mycelium nodes'),
     (_, [node = '']) => ({ node }),
     linesOf,
   )
   add('kubernetes.status', addDefaultCommand(group, 'status'), () => ({}), linesOf)
   add(
     'kubernetes.disable',
-    group.command('disable').option('--erase', 'on the last machine: delete all objects too'),
+    group
+      .command('disable')
+      .option('--erase', 'on the last machine, also delete all cluster objects'),
     ({ erase }) => ({ isErasing: erase }),
     linesOf,
   )
   add(
     'kubernetes.kubeconfig',
-    group.command('kubeconfig').option('--server <url>', 'how kubectl reaches this machine'),
+    group
+      .command('kubeconfig')
+      .option('--server <url>', 'URL at which kubectl reaches this machine'),
     ({ server }) => ({ server }),
     ({ kubeconfig }) => kubeconfig.trimEnd().split('\n'),
   )
@@ -95,7 +112,11 @@ const addWarden: AddCommand = (program, act) => {
     .command('kubernetes-warden')
     .exitOverride()
     .requiredOption('--folder <path>')
-    .requiredOption('--until <ms>', 'since the boot', integer(1, Number.MAX_SAFE_INTEGER))
+    .requiredOption(
+      '--until <ms>',
+      'deadline, measured from boot',
+      integer(1, Number.MAX_SAFE_INTEGER),
+    )
     .action(
       act(async (init: { readonly folder: string; readonly until: number }) => {
         const ended = serveUntilEnd({ isDetached: true })

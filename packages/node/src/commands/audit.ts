@@ -15,12 +15,12 @@ interface ShowOptions extends NodeOptions {
 
 /** Adds `mycelium audit show|verify`. */
 export const addAudit: AddCommand = (program, act) => {
-  const audit = program.command('audit').description('What happened on this node.')
+  const audit = program.command('audit').description("Show and verify this node's audit log")
   addNodeOptions(
     audit
       .command('show')
-      .description('Shows the newest entries of the audit log.')
-      .option('--last <count>', 'how many', integer(1, 10_000), 100),
+      .description('Show the latest audit log entries')
+      .option('--last <count>', 'number of entries to show', integer(1, 10_000), 100),
   ).action(
     act(async ({ last, ...options }: ShowOptions, { signal, result }) => {
       const { entries } = await runCommand(
@@ -60,7 +60,7 @@ export const addAudit: AddCommand = (program, act) => {
     }),
   )
   addNodeOptions(
-    audit.command('verify').description('Proves that nothing was changed in the audit log.'),
+    audit.command('verify').description('Verify that the audit log has not been altered'),
   ).action(
     act(async (options: NodeOptions, { signal, result }) => {
       const verdict = await runCommand('audit.verify', {}, { paths: pathsOf(options), signal })

@@ -9,8 +9,10 @@ const NAMES = ['mycelium', 'myc']
 export const addCompletion: AddCommand = (program, act) => {
   const command = program
     .command('completion')
-    .description('Prints a script by which a shell completes commands and options.')
-    .addArgument(new Argument('<shell>', 'which').choices(['bash', 'zsh', 'fish']))
+    .description('Print a shell completion script')
+    .addArgument(
+      new Argument('<shell>', 'shell to print the script for').choices(['bash', 'zsh', 'fish']),
+    )
   command.action(
     act((_options: object, { print }) => {
       const [shell = 'bash'] = command.args
@@ -27,11 +29,14 @@ function treeOf(command: Command): CommandTree {
     name: command.name(),
     summary: command.description(),
     options: help.visibleOptions(command).flatMap(({ long, short, required: hasValue }) => {
-      return long == null ? [] : [{ name: long, ...(short != null && { short }), hasValue }]
+      if (long == null) return []
+      // A renamed option has its former long flag in `short`.
+      if (short?.startsWith('--')) return [long, short].map((name) => ({ name, hasValue }))
+      return [{ name: long, ...(short != null && { short }), hasValue }]
     }),
     commands: help
       .visibleCommands(command)
       .filter((one) => one.name() !== 'help')
-      .map(treeOf),
+      .flatMap((one) => [one.name(), ...one.aliases()].map((name) => ({ ...treeOf(one), name }))),
   }
 }

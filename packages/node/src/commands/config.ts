@@ -24,12 +24,14 @@ interface LogOptions extends NodeOptions {
 
 /** Adds `mycelium config show|validate` and `mycelium log`. */
 export const addConfig: AddCommand = (program, act) => {
-  const config = program.command('config').description('How this node is configured.')
+  const config = program
+    .command('config')
+    .description("Show and validate this node's configuration")
   addPlaceOptions(
     config
       .command('show')
-      .description('Tells what files, environment and defaults say.')
-      .option('--effective', 'what the running daemon goes by, with its flags'),
+      .description('Show the configuration from files, environment and defaults')
+      .option('--effective', 'show the values that the running daemon uses, including its flags'),
   ).action(
     act(async ({ effective, ...options }: ShowOptions, context) => {
       const { signal, result } = context
@@ -48,7 +50,7 @@ export const addConfig: AddCommand = (program, act) => {
     }),
   )
   addPlaceOptions(
-    config.command('validate').description('Checks the configuration; prints what is wrong.'),
+    config.command('validate').description('Check the configuration and print any errors'),
   ).action(
     act(async (options: NodeOptions, { result, note }) => {
       await warnOfIgnored(options, { note })
@@ -63,8 +65,8 @@ export const addConfig: AddCommand = (program, act) => {
   addNodeOptions(
     program
       .command('log')
-      .description('Tells or changes what the running daemon logs.')
-      .addOption(new Option('--level <level>', 'from now on').choices(LOG_LEVELS)),
+      .description("Show or change the daemon's log level")
+      .addOption(new Option('--level <level>', 'set the log level').choices(LOG_LEVELS)),
   ).action(
     act(async ({ level, ...options }: LogOptions, { signal, result }) => {
       const input = level === undefined ? {} : { level }

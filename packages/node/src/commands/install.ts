@@ -34,8 +34,8 @@ export const addInstall: AddCommand = (program, act) => {
   addPlaceOptions(
     program
       .command('install')
-      .description('Makes the node start with the machine.')
-      .option('--systemd', 'as a unit of systemd')
+      .description('Install the node as a service that starts at boot')
+      .option('--systemd', 'install a systemd unit')
       .option('--print', 'print the unit instead of writing it'),
   ).action(act(install))
 }

@@ -1,7 +1,6 @@
 import { readFile } from 'node:fs/promises'
 import {
   EXIT_OK,
-  NODE_TYPES,
   type NodeCommands,
   type NodeTypeName,
   type ResultOf,
@@ -23,6 +22,7 @@ import {
 import { Option } from 'commander'
 import { runCommand } from '../run-command.ts'
 import { warnOfIgnored } from '../read-config.ts'
+import { nodeTypeOption } from './node-type-option.ts'
 
 interface InitOptions extends NodeOptions {
   readonly name: string
@@ -42,7 +42,7 @@ interface BackupOptions extends NodeOptions {
   readonly passphraseFile?: string
 }
 
-const FORCE = 'even if the only copy or key of a volume is lost by it'
+const FORCE = 'continue even if a volume loses its only replica or key'
 
 interface ForceOptions extends NodeOptions {
   readonly force?: boolean
@@ -57,16 +57,12 @@ export const addMembership: AddCommand = (program, act) => {
   addPlaceOptions(
     program
       .command('init')
-      .description('Creates a network with this node as its first member.')
-      .requiredOption('--name <name>', 'of the network, for people')
-      .addOption(
-        new Option('--type <type>', 'of this node')
-          .choices(NODE_TYPES)
-          .default('sclerotium-dedicated'),
-      )
+      .description('Create a network with this node as its first member')
+      .requiredOption('--name <name>', 'display name of the network')
+      .addOption(nodeTypeOption('type of this node'))
       .option(
         '--authority-threshold <count>',
-        'how many authorities must sign what admits a node',
+        'number of authority signatures required to admit a node',
         integer(1, 16),
         1,
       ),
@@ -74,9 +70,9 @@ export const addMembership: AddCommand = (program, act) => {
   const join = addPlaceOptions(
     program
       .command('join')
-      .description('Makes this node a member of the network that issued a token.')
-      .option('--token-file <file>', 'where the token stands; - for standard input')
-      .argument('[token]'),
+      .description('Join a network with a token')
+      .option('--token-file <file>', 'read the token from this file; - for standard input')
+      .argument('[token]', 'not accepted, because other users can read it; use --token-file'),
   )
   join.action(
     act(async (options: JoinOptions, context) => {
@@ -92,7 +88,7 @@ export const addMembership: AddCommand = (program, act) => {
   addNodeOptions(
     program
       .command('leave')
-      .description('Ends the membership of this node.')
+      .description('Remove this node from the network')
       .option('--force', FORCE),
   ).action(act(leave))
   addRevoke(program, act)
@@ -103,10 +99,13 @@ const addRevoke: AddCommand = (program, act) => {
   const command = addNodeOptions(
     program
       .command('revoke')
-      .description('Ends the membership of a node, everywhere.')
-      .argument('<node>', 'its id, as nodes shows it')
+      .description('Remove a node from the network')
+      .argument('<node>', 'node ID, as shown by mycelium nodes')
       .addOption(
-        new Option('--reason <reason>', 'compromised also changes the isolation key')
+        new Option(
+          '--reason <reason>',
+          'reason for the removal; compromised also rotates the isolation key',
+        )
           .choices(['left', 'removed', 'compromised'])
           .default('removed'),
       ),
@@ -133,8 +132,10 @@ const addRevoke: AddCommand = (program, act) => {
 }
 
 const addIdentity: AddCommand = (program, act) => {
-  const identity = program.command('identity').description('Who this node is.')
-  addNodeOptions(identity.command('show').description('Tells who this node is.')).action(
+  const identity = program
+    .command('identity')
+    .description("Show, rotate, back up and restore this node's identity")
+  addNodeOptions(identity.command('show').description("Show this node's identity")).action(
     act(async (options: NodeOptions, context) => {
       const { signal } = context
       return show(
@@ -146,9 +147,9 @@ const addIdentity: AddCommand = (program, act) => {
   addNodeOptions(
     identity
       .command('rotate')
-      .description('Gives this node a new certificate or key, or the network a new key.')
+      .description("Rotate this node's certificate or key, or a network key")
       .addOption(
-        new Option('--what <key>', 'which')
+        new Option('--what <key>', 'certificate or key to rotate')
           .choices(['certificate', 'node-key', 'network-key', 'isolation-key'])
           .default('certificate'),
       )
@@ -167,9 +168,12 @@ const addBackup: AddCommand = (identity, act) => {
   const backup = addNodeOptions(
     identity
       .command('backup')
-      .description('Writes the identity of this node to a file, encrypted with a passphrase.')
-      .option('--passphrase-file <file>', 'where the passphrase stands; - for standard input')
-      .argument('<file>', 'must not exist yet'),
+      .description("Write this node's identity to a passphrase-encrypted file")
+      .option(
+        '--passphrase-file <file>',
+        'read the passphrase from this file; - for standard input',
+      )
+      .argument('<file>', 'file to write; must not exist'),
   )
   backup.action(
     act(async (options: BackupOptions, context) => {
@@ -189,9 +193,12 @@ const addBackup: AddCommand = (identity, act) => {
   const restore = addPlaceOptions(
     identity
       .command('restore')
-      .description('Makes this node who a backup says.')
-      .option('--passphrase-file <file>', 'where the passphrase stands; - for standard input')
-      .argument('<file>', 'of identity backup'),
+      .description("Restore this node's identity from a backup")
+      .option(
+        '--passphrase-file <file>',
+        'read the passphrase from this file; - for standard input',
+      )
+      .argument('<file>', 'file written by mycelium identity backup'),
   )
   restore.action(
     act(async (options: BackupOptions, context) => {

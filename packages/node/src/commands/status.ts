@@ -41,13 +41,13 @@ export const addStatus: AddCommand = (program, act) => {
   addNodeOptions(
     program
       .command('status')
-      .description('Tells on one screen how this node and its network are.')
-      .option('--wait', 'until the node is ready')
-      .option('--timeout <seconds>', 'how long --wait waits', integer(1, 86_400), 60),
+      .description('Show node and network status')
+      .option('--wait', 'wait until the node is ready')
+      .option('--timeout <seconds>', 'time limit for --wait', integer(1, 86_400), 60),
   ).action(act(showStatus))
-  addNodeOptions(
-    program.command('nodes').description('Lists the members of the network that this node knows.'),
-  ).action(act(showNodes))
+  addNodeOptions(program.command('nodes').description('List the nodes of the network')).action(
+    act(showNodes),
+  )
 }
 
 async function showStatus(options: StatusOptions, context: CommandContext): Promise<number> {

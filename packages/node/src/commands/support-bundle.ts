@@ -12,8 +12,8 @@ export const addSupportBundle: AddCommand = (program, act) => {
   const command = addNodeOptions(
     program
       .command('support-bundle')
-      .description('Writes what helps whoever helps you into a .tar.gz, without any secret.')
-      .argument('<file>', 'must not exist yet'),
+      .description('Write diagnostics to a .tar.gz file, without secrets')
+      .argument('<file>', 'file to write; must not exist'),
   )
   command.action(
     act(async (options: NodeOptions, { signal, progress, result }) => {

@@ -1,4 +1,4 @@
-import { EXIT_OK, NODE_TYPES, type NodeTypeName } from '@mycelium/component'
+import { EXIT_OK, type NodeTypeName } from '@mycelium/component'
 import {
   type AddCommand,
   addNodeOptions,
@@ -8,8 +8,8 @@ import {
   pathsOf,
   renderTable,
 } from '@mycelium/component/cli'
-import { Option } from 'commander'
 import { runCommand } from '../run-command.ts'
+import { nodeTypeOption } from './node-type-option.ts'
 
 /** Of a token: who needs longer makes another one. */
 export const TTL_SECONDS_MAX = 2_592_000
@@ -26,38 +26,34 @@ const collect = (text: string, before: string[]): string[] => [...before, text]
 
 /** Adds `mycelium token create|list|revoke`. */
 export const addToken: AddCommand = (program, act) => {
-  const token = program.command('token').description('Tokens with which nodes join.')
+  const token = program.command('token').description('Manage join tokens')
   addNodeOptions(
     token
       .command('create')
-      .description('Prints a token with which one node may join, once.')
+      .description('Create and print a single-use join token')
       .option(
         '--ttl <time>',
-        'how long it may be used, as 30m or 2d',
+        'how long the token is valid, such as 30m or 2d',
         duration(TTL_SECONDS_MAX),
         HOUR_SECONDS,
       )
-      .addOption(
-        new Option('--type <type>', 'of the node that joins')
-          .choices(NODE_TYPES)
-          .default('sclerotium-dedicated'),
-      )
-      .option('--role <role>', 'that it gets; may be given several times', collect, [])
+      .addOption(nodeTypeOption('type of the joining node'))
+      .option('--role <role>', 'grant this role to the joining node (repeatable)', collect, [])
       .option(
         '--address <multiaddr>',
-        'where it finds this node; may be given several times (default: where this node listens)',
+        'address at which to reach this node; repeatable (default: its listen addresses)',
         collect,
         [],
       ),
   ).action(act(create))
   addNodeOptions(
-    token.command('list').description('Lists the tokens of this node, without their secrets.'),
+    token.command('list').description("List this node's join tokens, without their secrets"),
   ).action(act(list))
   const revoke = addNodeOptions(
     token
       .command('revoke')
-      .description('Takes back a token that was not used.')
-      .argument('<id>', 'as token list shows it'),
+      .description('Revoke an unused join token')
+      .argument('<id>', 'token ID, as shown by mycelium token list'),
   )
   revoke.action(
     act(async (options: NodeOptions, context) => {

@@ -32,12 +32,12 @@ interface UpOptions extends NodeOptions {
 /** Adds `mycelium up`, with the flags of all settings that have one. */
 export function upOf({ settings }: Composition): AddCommand {
   return (program, act) => {
-    const command = program.command('up').description('Runs the node until SIGTERM or Ctrl-C.')
+    const command = program.command('up').description('Run the node until Ctrl-C or SIGTERM')
     const flags = settings.flatMap(flagsOf)
     for (const [, option] of flags) command.addOption(option)
     command.option(
       '--dev',
-      'a complete network of one node, gone at the end (unless --data-dir is given)',
+      'run a one-node network that is deleted on exit, unless --data-dir is given',
     )
     addPlaceOptions(command).action(
       act(async (options: UpOptions, context) => {

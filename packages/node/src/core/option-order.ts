@@ -2,7 +2,17 @@
 
 /** A program, or one of its commands, which may have some of its own; commander's fit. */
 export interface CommandNames {
-  readonly commands: readonly (CommandNames & { name(): string })[]
+  readonly commands: readonly (CommandNames & NamedCommand)[]
+}
+
+export interface NamedCommand {
+  name(): string
+  aliases(): readonly string[]
+}
+
+/** True if `word` is the command's name or one of its aliases. */
+export function isNamed(command: NamedCommand, word: string): boolean {
+  return command.name() === word || command.aliases().includes(word)
 }
 
 export interface OrderedWords {
@@ -30,7 +40,7 @@ export function optionsLast(
   let at = 0
   for (; at < args.length; at++) {
     const word = args[at] ?? ''
-    const found = commands.find((one) => one.name() === word)
+    const found = commands.find((one) => isNamed(one, word))
     if (found !== undefined) {
       path.push(word)
       commands = found.commands
@@ -38,7 +48,7 @@ export function optionsLast(
       options.push(word)
       const next = args[at + 1]
       if (next === undefined || !valued.has(word)) continue
-      if (bare.has(word) && commands.some((one) => one.name() === next)) continue
+      if (bare.has(word) && commands.some((one) => isNamed(one, next))) continue
       options.push(next)
       at++
     } else break

@@ -1,10 +1,10 @@
 /** Commands in what is printed, in the form in which whoever reads it can type them. Pure. */
+import { isNamed, type NamedCommand } from './option-order.ts'
 
 /** A program, or one of its commands; commander's fit. */
-export interface TypedCommand {
+export interface TypedCommand extends NamedCommand {
   readonly commands: readonly TypedCommand[]
   readonly options: readonly { readonly long?: string | null | undefined }[]
-  name(): string
 }
 
 /** Of this project's checkout, where the command is a script. */
@@ -37,7 +37,7 @@ export function typedForm(
   return text.replaceAll(/(?<![\w./@:-])mycelium((?: [a-z]+)+| --help)/g, (all, words: string) => {
     let command = program
     for (const word of words.trim().split(' ')) {
-      const below = command.commands.find((one) => one.name() === word)
+      const below = command.commands.find((one) => isNamed(one, word))
       if (below === undefined) break
       command = below
     }

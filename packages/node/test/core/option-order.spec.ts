@@ -3,6 +3,7 @@ import { type CommandNames, optionsLast, withOptionsEnded } from '../../src/core
 
 const command = (name: string, ...commands: CommandNames['commands']) => ({
   name: () => name,
+  aliases: () => [],
   commands,
 })
 const program = command('mycelium', command('status'), command('vm', command('create')))

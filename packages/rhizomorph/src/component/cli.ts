@@ -32,17 +32,17 @@ interface BenchOptions extends NodeOptions {
 export const addLinks: AddCommand = (program, act) => {
   const links = program
     .command('links')
-    .description('Lists the links to other nodes, with what goes over each in a second.')
-    .argument('[peer]', 'the id of a node, as nodes shows it; all')
+    .description('List links to other nodes and their throughput')
+    .argument('[peer]', 'node ID, as shown by mycelium nodes (default: all nodes)')
   addNodeOptions(links).action(
     act(async (options: NodeOptions, context) => await showLinks(options, context, links.args[0])),
   )
-  const bench = program.command('bench').description('Measures a running network.')
+  const bench = program.command('bench').description('Benchmark a running network')
   const net = bench
     .command('net')
-    .description('Measures each link to a node and all together, beside a plain TCP connection.')
-    .argument('<peer>', 'the id of the node, as nodes shows it')
-    .option('--seconds <number>', 'for each measurement', integer(1, 10), 2)
+    .description('Measure the links to a node, singly and combined, against plain TCP')
+    .argument('<peer>', 'node ID, as shown by mycelium nodes')
+    .option('--seconds <number>', 'duration of each measurement', integer(1, 10), 2)
   addNodeOptions(net).action(
     act(async (options: BenchOptions, context) => {
       return await benchNet(options, context, net.args[0] ?? '')

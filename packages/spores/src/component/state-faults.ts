@@ -18,7 +18,7 @@ const LOG_MISSING: Fault = {
     'voter, first save the state, which is still in its memory: mycelium kv backup FILE',
 }
 
-const REPLACE_WITNESS = 'or add another with mycelium place add, and remove this one'
+const REPLACE_WITNESS = 'or add another with mycelium witness add, and remove this one'
 
 const WITNESS_FIXES: Partial<Readonly<Record<PairLimit, string>>> = {
   'place-away': `make the place reachable from that machine, ${REPLACE_WITNESS}`,

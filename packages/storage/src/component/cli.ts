@@ -9,22 +9,35 @@ import {
 } from '@mycelium/component/cli'
 import { COPIES_MAX, VOLUME_BYTES_MAX } from '../constants.ts'
 import type { ACTIONS, Typed } from './cli-actions.ts'
-import { DATA_CLASSES, VOLUME_COMMANDS } from './commands.ts'
+import { DATA_CLASSES } from './commands.ts'
 import type { RelayInit } from './mount/relay.ts'
 
 type Command = Parameters<AddCommand>[0]
 
-const SIZE = 'as 500M, 10G or 1.5T; only what is written takes room'
+const SIZE = 'volume size, such as 500M, 10G or 1.5T; only written data uses space'
+
+const DESCRIPTIONS: Readonly<Record<keyof typeof ACTIONS, string>> = {
+  create: 'Create a volume with replicas on several nodes',
+  list: "List the network's volumes",
+  show: 'Show a volume and its replicas',
+  resize: 'Grow a volume',
+  change: "Change a volume's replicas and which nodes may use it",
+  scrub: 'Read all replicas of a volume and repair damaged data',
+  'accept-loss': 'Continue from a stale replica after the last in-sync one is lost',
+  delete: 'Delete a volume and all its data',
+  mount: 'Mount a volume, or expose it as a block device or an NBD socket',
+  unmount: 'Unmount a volume so that another node can use it',
+}
 
 const nodes = (list: string): string[] =>
   list === '' ? [] : list.split(',').map((node) => checkArgument(node.trim(), nodeId))
 
 /** Adds `mycelium volume`. */
 export const addVolume: AddCommand = (program, act) => {
-  const volume = program.command('volume').description('Disks with copies on several machines.')
-  const add = (verb: keyof typeof ACTIONS, description: string): Command => {
-    const command = addNodeOptions(volume.command(verb).description(description))
-    return (verb === 'list' ? command : command.argument('<name>', 'of the volume')).action(
+  const volume = program.command('volume').description('Manage replicated volumes')
+  const add = (verb: keyof typeof ACTIONS): Command => {
+    const command = addNodeOptions(volume.command(verb).description(DESCRIPTIONS[verb]))
+    return (verb === 'list' ? command : command.argument('<name>', 'volume name')).action(
       act(async (options: Omit<Typed, 'name'>, context) => {
         const [name = '', folder] = command.args
         const actions = await import('./cli-actions.ts')
@@ -32,41 +45,39 @@ export const addVolume: AddCommand = (program, act) => {
       }),
     )
   }
-  const plain = (verb: Exclude<keyof typeof ACTIONS, 'mount' | 'unmount'>): Command =>
-    add(verb, VOLUME_COMMANDS[`volume.${verb}`].summary)
-  addWishes(plain('create').requiredOption('--size <size>', SIZE))
+  addWishes(add('create').requiredOption('--size <size>', SIZE))
     .option(
       '--copies-min <count>',
-      'with fewer in sync, writes wait (default: 1)',
+      'pause writes while fewer replicas are in sync (default: 1)',
       integer(1, COPIES_MAX),
     )
     .addOption(
       volume
-        .createOption('--class <class>', 'which nodes may keep it')
+        .createOption(
+          '--class <class>',
+          'data class, which limits the nodes that may store the volume',
+        )
         .choices(DATA_CLASSES)
         .default('standard'),
     )
-    .option('--encrypt', 'copies hold only ciphertext')
-  plain('list')
-  plain('show')
-  plain('resize').requiredOption('--size <size>', SIZE)
-  addWishes(plain('change'))
-  plain('scrub')
-  plain('accept-loss').option(
+    .option('--encrypt', 'encrypt the volume, so that replicas hold only ciphertext')
+  add('list')
+  add('show')
+  add('resize').requiredOption('--size <size>', SIZE)
+  addWishes(add('change'))
+  add('scrub')
+  add('accept-loss').option(
     '--from <node>',
-    'the node with that replica (default: the most recent one)',
+    'node whose replica to use (default: the most recent replica)',
     (node) => checkArgument(node, nodeId),
   )
-  plain('delete')
-  add('mount', 'Makes a volume a folder of this machine, a block device or an NBD socket.')
-    .argument('[folder]', 'an empty one; a new volume gets a file system')
-    .option('--device', 'as a block device')
-    .option('--socket', 'as an NBD socket, for QEMU and libnbd')
-    .option('--wait', 'until no other node uses it')
-  add('unmount', 'Ends a mount, so that another node can have the volume.').option(
-    '--force',
-    'also while nothing can be written: what waits is lost',
-  )
+  add('delete')
+  add('mount')
+    .argument('[directory]', 'empty directory to mount on; a new volume is formatted first')
+    .option('--device', 'expose the volume as a block device')
+    .option('--socket', 'expose the volume as an NBD socket, for QEMU and libnbd')
+    .option('--wait', 'wait until no other node uses the volume')
+  add('unmount').option('--force', 'unmount even while writes are blocked; pending writes are lost')
   addRelay(program, act)
 }
 
@@ -89,7 +100,15 @@ const addRelay: AddCommand = (program, act) => {
 
 function addWishes(command: Command): Command {
   return command
-    .option('--copies <count>', 'how many nodes keep it; at first up to 3', integer(1, COPIES_MAX))
-    .option('--on <nodes>', 'preferred for new copies, with commas', nodes)
-    .option('--allow <nodes>', 'all who may use it beside full nodes, with commas', nodes)
+    .option(
+      '--copies <count>',
+      'number of replicas; a new volume gets up to 3 by default',
+      integer(1, COPIES_MAX),
+    )
+    .option('--on <nodes>', 'comma-separated nodes to prefer for new replicas', nodes)
+    .option(
+      '--allow <nodes>',
+      'comma-separated list of all nodes that may use it besides full nodes',
+      nodes,
+    )
 }

@@ -31,26 +31,24 @@ interface TaskOptions extends NodeOptions {
 
 /** Adds `mycelium task run`. */
 export const addTask: AddCommand = (program, act) => {
-  const task = program.command('task').description('Computation by other nodes.')
+  const task = program.command('task').description('Run WebAssembly tasks on other nodes')
   const run = task
     .command('run')
-    .description('Has a WebAssembly module computed by a node that lends its processors.')
-    .argument('<module>', 'a file; it imports nothing: see the tasks package')
-    .option('--input <file>', 'what it gets; - is standard input; none: nothing')
-    .option('--result <file>', 'where its output goes; else it is printed in base64')
+    .description('Run a WebAssembly module on a node that offers CPU time')
+    .argument('<module>', 'WebAssembly file without imports; see the tasks package')
     .option(
-      '--timeout <seconds>',
-      'how long it may take on one node',
-      integer(1, TASK_SECONDS_MAX),
-      10,
+      '--input <file>',
+      'read the input from this file; - for standard input (default: no input)',
     )
-    .option('--requires <list>', 'what the node must be able to do, as ffmpeg@6', (list) =>
+    .option('--result <file>', 'write the output to this file (default: print it in base64)')
+    .option('--timeout <seconds>', 'time limit on each node', integer(1, TASK_SECONDS_MAX), 10)
+    .option('--requires <list>', 'capabilities that the node must have, such as ffmpeg@6', (list) =>
       list.split(',').map((text) => checkArgument(text.trim(), taskCapability)),
     )
-    .option('--verify', 'three nodes compute it, and two must agree')
+    .option('--verify', 'run on three nodes and require two matching results')
     .option(
       '--liars <count>',
-      'verifies it against so many liars, by twice as many nodes and one',
+      'tolerate this many Byzantine nodes (f) by running on 2f + 1 nodes',
       integer(1, LIARS_MAX),
     )
   addNodeOptions(run).action(

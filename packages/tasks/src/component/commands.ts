@@ -23,7 +23,7 @@ export const taskCapabilities = textList(taskCapability, 64)
 /** What a node can be asked to have computed. */
 export const TASKS_COMMANDS = {
   'task.run': {
-    summary: 'Has a WebAssembly module computed by a node that lends its processors.',
+    summary: 'Run a WebAssembly module on a node that offers CPU time',
     authority: 'operate',
     where: 'daemon',
     input: z.lazy(() =>

@@ -84,7 +84,7 @@ function whyKvmIsNotShared(vm: PlacedVm, hosts: readonly KnownHost[]): string[] 
     if (why === undefined) return []
     return (
       `${EMULATED}. With KVM ${node} could not take it over: ${why}. ` +
-      'To do: add a node like the others, or create the VM with fewer --backups'
+      'To do: add a node like the others, or create the VM with fewer --standbys'
     )
   })
 }

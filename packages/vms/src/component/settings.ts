@@ -20,7 +20,10 @@ export type VmsShape = typeof shape
 export const VMS_SETTINGS: Settings<VmsShape> = {
   shape,
   flags: {
-    gateway: ['--gateway <address>', 'a way from here to the VMs: ours there, as 10.77.0.1/24'],
-    vms: ['--no-vms', 'run no VMs of the network here'],
+    gateway: [
+      '--gateway <address>',
+      'act as a gateway with this address in the VM subnet, such as 10.77.0.1/24',
+    ],
+    vms: ['--no-vms', 'do not host VMs on this node'],
   },
 }

@@ -1,15 +1,26 @@
 import { type AddCommand, addNodeOptions, integer } from '@mycelium/component/cli'
 import { type Command, Option } from 'commander'
-import { type Commands, PROJECT_COMMANDS, UPDATED_PARTS } from '../commands.ts'
+import { UPDATED_PARTS } from '../commands.ts'
 import type { ACTIONS, Options } from './day-to-day-actions.ts'
 
-const PROJECT = ['<project>', 'its name'] as const
-const SERVICES = ['[services...]', 'only these'] as const
+const PROJECT = ['<project>', 'project name'] as const
+const SERVICES = ['[services...]', 'limit the command to these services'] as const
+
+const DESCRIPTIONS = {
+  ps: 'List projects and the status of their services',
+  logs: "Show the logs of a project's services",
+  exec: "Run a command in a project's service",
+  restart: 'Restart a project or some of its services',
+  stop: 'Stop a project or some services, keeping the data',
+  start: 'Start a project or some of its services',
+  update: "Update a project's images, kernel and container engine",
+  rm: 'Remove a project and all its data',
+}
 
 /** Adds the commands for projects that there are. */
 export const addDayToDay: AddCommand = (program, act) => {
-  const add = (word: keyof typeof ACTIONS, name: keyof Commands): Command => {
-    const command = program.command(word).description(PROJECT_COMMANDS[name].summary)
+  const add = (word: keyof typeof ACTIONS): Command => {
+    const command = program.command(word).description(DESCRIPTIONS[word])
     return addNodeOptions(command).action(
       act(async (options: Options, context) => {
         const { ACTIONS } = await import('./day-to-day-actions.ts')
@@ -17,32 +28,39 @@ export const addDayToDay: AddCommand = (program, act) => {
       }),
     )
   }
-  add('ps', 'project.list').argument('[project]', 'only this one')
-  add('logs', 'project.logs')
+  add('ps').argument('[project]', 'show only this project')
+  add('logs')
     .argument(...PROJECT)
     .argument(...SERVICES)
-    .option('-f, --follow', 'go on with what they print from now on')
-    .option('-n, --tail <lines>', 'only the last of each', integer(0, Number.MAX_SAFE_INTEGER))
-  add('exec', 'project.exec')
+    .option('-f, --follow', 'keep printing new output')
+    .option(
+      '-n, --tail <lines>',
+      'show only this many recent lines of each service',
+      integer(0, Number.MAX_SAFE_INTEGER),
+    )
+  add('exec')
     .argument(...PROJECT)
-    .argument('<service>', 'in which it runs')
-    .argument('<command...>', 'a program and its arguments')
-    .option('-T, --no-terminal', 'give it no terminal, though this is one')
-    .option('-u, --user <user>', 'as this user')
-    .option('-w, --workdir <folder>', 'in this folder')
+    .argument('<service>', 'service to run the command in')
+    .argument('<command...>', 'program and its arguments')
+    .option('-T, --no-terminal', 'do not allocate a terminal')
+    .option('-u, --user <user>', 'run as this user')
+    .option('-w, --workdir <dir>', 'run in this working directory')
     // Fingers type Docker's -it, which is what happens anyway.
     .addOption(new Option('-i').hideHelp())
     .addOption(new Option('-t').hideHelp())
   for (const word of ['restart', 'stop', 'start'] as const)
-    add(word, `project.${word}`)
+    add(word)
       .argument(...PROJECT)
       .argument(...SERVICES)
-  add('update', 'project.update')
+  add('update')
     .argument(...PROJECT)
     .addOption(
-      new Option('--only <part>', 'a newer system restarts all services').choices(UPDATED_PARTS),
+      new Option(
+        '--only <part>',
+        'update only this part; a system update restarts all services',
+      ).choices(UPDATED_PARTS),
     )
-  add('rm', 'project.remove')
+  add('rm')
     .argument(...PROJECT)
-    .option('--volumes', 'yes, delete its volumes, files and passwords')
+    .option('--volumes', 'confirm that its volumes, files and passwords are deleted')
 }

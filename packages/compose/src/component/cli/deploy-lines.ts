@@ -129,7 +129,7 @@ export function choiceLines(
     ]),
     ...rows(
       'at a death',
-      backups === 0 ? ['--backups 0: no other machine can go on with it'] : describe(survive),
+      backups === 0 ? ['--standbys 0: no other machine can go on with it'] : describe(survive),
     ),
     ...others.flatMap((one) => rows('or', describe(one))),
     ...rows('best fit', [`--survive ${selection.survive}: ${selection.why}`]),

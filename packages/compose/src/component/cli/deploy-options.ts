@@ -1,5 +1,5 @@
 /** What `deploy` and `run` share. */
-import { addNodeOptions, integer, type NodeOptions } from '@mycelium/component/cli'
+import { addNodeOptions, integer, type NodeOptions, RenamedOption } from '@mycelium/component/cli'
 import { type Command, InvalidArgumentError, Option } from 'commander'
 import { type Survival, SURVIVALS } from '../../core/read/survival-costs.ts'
 
@@ -22,34 +22,50 @@ export interface ProjectOptions extends NodeOptions {
 }
 
 export function addProjectOptions(command: Command): Command {
-  const survive = new Option('--survive <what>', 'the death of its machine; --plan tells the costs')
+  const survive = new Option(
+    '--survive <what>',
+    'what survives a host failure; --plan shows the cost of each mode',
+  )
   return addNodeOptions(
     command
-      .option('--plan', 'only tell what would be done, which model fits, and what is missing')
-      .option('--name <name>', 'of the project (default: from its file, folder or image)')
+      .option(
+        '--plan',
+        'show the plan, the suitable --survive mode and what is missing; change nothing',
+      )
+      .option('--name <name>', 'project name (default: derived from the file, directory or image)')
       .addOption(survive.choices(SURVIVALS))
       .option(
         '--disk <size>',
-        'for images, files and volumes, in MiB or as 40g',
+        'disk size for images, files and volumes, in MiB or with a unit (40g)',
         mebibytes(256, 4_194_304),
       )
-      .option('--backups <count>', 'nodes that hold a copy and can go on with it', integer(0, 4))
+      .addOption(
+        new RenamedOption('--standbys <count>', 'number of standby nodes that can take over', {
+          formerFlag: '--backups',
+        }).argParser(integer(0, 4)),
+      )
       .option(
         '--ttl <ms>',
-        'so long a host that is silent may count as alive',
+        'lease duration: how long an unresponsive host counts as alive',
         integer(500, 60_000),
       )
-      .option('--shared', 'its ports are on the one address of the house that VMs share')
-      .option('--archive <file>', 'images, as docker save writes them; may be repeated', repeated)
-      .option('--login <user@registry>', 'to pull with (default: as docker login has kept it)')
-      .option('--password-file <file>', 'of that log-in (default: it is asked for)')
-      .option('--plain-http', 'pull from its registry without TLS; never from Docker Hub')
+      .option('--shared', 'publish ports on the LAN address that VMs share')
+      .option('--archive <file>', 'load images from a docker save archive (repeatable)', repeated)
+      .option(
+        '--login <user@registry>',
+        'registry user for pulls (default: credentials from docker login)',
+      )
+      .option(
+        '--password-file <file>',
+        'read the registry password from this file (default: prompt)',
+      )
+      .option('--plain-http', 'pull from the registry without TLS; never applies to Docker Hub')
       .option(
         '--insecure-registry <host>',
-        'the same for one of several; may be repeated',
+        'pull from this registry without TLS (repeatable)',
         repeated,
       )
-      .option('--no-plain-http', 'require TLS again where an earlier deploy did not'),
+      .option('--no-plain-http', 'require TLS again after an earlier deploy turned it off'),
   )
 }
 

@@ -6,21 +6,25 @@ import { addProjectOptions, mebibytes, repeated } from './deploy-options.ts'
 export const addDeploy: AddCommand = (program, act) => {
   const deploy = program
     .command('deploy')
-    .description('Runs a Compose project or the VM of a manifest, or changes what differs.')
-    .argument('[path]', 'a file or a folder; with --plan an image too (default: this folder)')
+    .description('Deploy or update a Compose project or a VM manifest')
+    .argument('[path]', 'file or directory; with --plan also an image (default: current directory)')
     .option(
       '-f, --file <file>',
-      'the same, without asking; more are merged; - is standard input',
+      'deploy this file without asking; repeat to merge files; - for standard input',
       repeated,
     )
-    .option('-y, --yes', 'do not ask')
-    .option('--profile <name>', 'run its services too; may be repeated', repeated)
-    .option('--env-file <file>', 'variables, in place of .env; may be repeated', repeated)
-    .option('--memory <size>', 'of the guest, in MiB or as 2g', mebibytes(64, 1_048_576))
-    .option('--cpus <count>', 'processors of the guest', integer(1, 255))
+    .option('-y, --yes', 'do not ask for confirmation')
+    .option('--profile <name>', 'also run the services of this profile (repeatable)', repeated)
+    .option(
+      '--env-file <file>',
+      'read variables from this file instead of .env (repeatable)',
+      repeated,
+    )
+    .option('--memory <size>', 'guest memory, in MiB or with a unit (2g)', mebibytes(64, 1_048_576))
+    .option('--cpus <count>', 'number of guest CPUs', integer(1, 255))
   addProjectOptions(deploy)
-    .option('--image <name>', 'what a VM boots from, whatever its manifest says')
-    .option('--no-network', 'a VM without a network: it is seen by its console alone')
+    .option('--image <name>', 'boot the VM from this image instead of the one in its manifest')
+    .option('--no-network', 'give the VM no network, only a console')
     .action(
       act(async (options: DeployOptions, context) => {
         const { deployPath } = await import('./deploy-action.ts')

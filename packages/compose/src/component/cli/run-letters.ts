@@ -1,12 +1,16 @@
 /** Options of `docker run` that are one key of a Compose service. Those without help are hidden. */
 export const LETTERS: readonly (readonly [flags: string, key: string, help?: string])[] = [
-  ['-p, --publish <ports>', 'ports[]', 'as 8080:80; may be repeated'],
-  ['-v, --volume <mount>', 'volumes[]', 'as files:/data or ./site:/site:ro; may be repeated'],
-  ['--restart <policy>', 'restart', 'no, always, unless-stopped or on-failure[:COUNT]'],
-  ['-u, --user <user>', 'user', 'whom it runs as'],
-  ['-w, --workdir <folder>', 'working_dir', 'where it begins'],
-  ['--entrypoint <program>', 'entrypoint[]', "in place of the image's"],
-  ['--health-cmd <command>', 'healthcheck.test', 'tells whether it is well'],
+  ['-p, --publish <ports>', 'ports[]', 'publish a port, such as 8080:80 (repeatable)'],
+  ['-v, --volume <mount>', 'volumes[]', 'mount NAME:/PATH or ./DIR:/PATH[:ro] (repeatable)'],
+  [
+    '--restart <policy>',
+    'restart',
+    'restart policy: no, always, unless-stopped or on-failure[:COUNT]',
+  ],
+  ['-u, --user <user>', 'user', 'run as this user'],
+  ['-w, --workdir <dir>', 'working_dir', 'run in this working directory'],
+  ['--entrypoint <program>', 'entrypoint[]', "override the image's entrypoint"],
+  ['--health-cmd <command>', 'healthcheck.test', 'command that checks the container health'],
   ['--health-interval <time>', 'healthcheck.interval'],
   ['--health-timeout <time>', 'healthcheck.timeout'],
   ['--health-start-period <time>', 'healthcheck.start_period'],

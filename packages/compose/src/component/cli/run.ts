@@ -8,14 +8,26 @@ import type { RunOptions } from './run-service.ts'
 export const addRun: AddCommand = (program, act) => {
   const run = program
     .command('run')
-    .description('Runs an image as a project of one service, with the options of docker run.')
-    .argument('<image>', 'of a registry, or an archive as ./app.tar')
-    .argument('[command...]', "in place of the image's; options stand before the image")
-    .option('-e, --env <name[=value]>', 'a variable; without a value, that of this shell', repeated)
-    .option('--env-file <file>', 'lines of the same; may be repeated', repeated)
-    .option('-m, --memory <size>', 'limit of the container, as 512m', mebibytes(6, 1_000_000))
-    .option('--guest-memory <size>', '(default: enough for that limit)', mebibytes(64, 1_048_576))
-    .option('--cpus <count>', 'limit of the container, as 1.5; the guest has enough', processors)
+    .description('Run a container image, with the options of docker run')
+    .argument('<image>', 'image in a registry, or an archive such as ./app.tar')
+    .argument('[command...]', "command that replaces the image's; put options before the image")
+    .option(
+      '-e, --env <name[=value]>',
+      'set a variable; without a value, copy it from this shell (repeatable)',
+      repeated,
+    )
+    .option('--env-file <file>', 'read variables from this file (repeatable)', repeated)
+    .option('-m, --memory <size>', 'container memory limit, such as 512m', mebibytes(6, 1_000_000))
+    .option(
+      '--guest-memory <size>',
+      "guest memory (default: enough for the container's limit)",
+      mebibytes(64, 1_048_576),
+    )
+    .option(
+      '--cpus <count>',
+      'container CPU limit, such as 1.5; the guest is sized to fit',
+      processors,
+    )
   for (const [flags, key, help] of LETTERS) {
     const option = new Option(flags, help).hideHelp(help === undefined)
     run.addOption(key.endsWith('[]') ? option.argParser(repeated) : option)
@@ -23,7 +35,7 @@ export const addRun: AddCommand = (program, act) => {
   for (const flags of ['--mount <fields>', '--ulimit <limit>'])
     run.addOption(new Option(flags).argParser(repeated).hideHelp())
   for (const flags of ['-d, --detach', '--rm']) run.addOption(new Option(flags).hideHelp())
-  run.option('--replace', 'change the project of this name; its volumes stay')
+  run.option('--replace', 'replace the project of the same name and keep its volumes')
   addProjectOptions(run).action(
     act(async (options: RunOptions, context) => {
       const { runImage } = await import('./run-action.ts')

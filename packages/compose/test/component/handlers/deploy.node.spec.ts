@@ -144,7 +144,7 @@ describe('ports', () => {
     const source = withPorts({}, { port: 81 }, { port: 53, protocol: 'udp', address: '127.0.0.2' })
     const { project } = await kit.deploy(source)
     expect(kit.house.vms[0]?.ports).toEqual(['127.0.0.2:53:53/udp', '127.0.0.1:80-81:80-81/tcp'])
-    expect(project.notes).toEqual([expect.stringContaining('mycelium house range')])
+    expect(project.notes).toEqual([expect.stringContaining('mycelium lan range')])
     expect(hostOf(kit)).toEqual({ HOST: 'localhost' })
     kit.house.range = '192.0.2.1-9'
     expect((await kit.deploy(source)).project.notes).toEqual([])

@@ -25,13 +25,13 @@ interface GetOptions extends NodeOptions {
 export const addGet: AddCommand = (kv, act) => {
   const get = kv
     .command('get')
-    .description('Prints the value of a key, or the keys and values with a prefix.')
-    .argument('<key>')
-    .option('--prefix', 'all keys that begin so')
-    .option('--revision <number>', 'as it was then', integer(1, Number.MAX_SAFE_INTEGER))
-    .option('--stale', 'what this node knows, without asking whether it is the newest')
-    .option('--limit <count>', 'at most so many keys', integer(1, 10_000), 1_000)
-    .option('--after <key>', 'with --prefix: from the first key after this one')
+    .description("Print a key's value, or all keys and values with a prefix")
+    .argument('<key>', 'key, or key prefix with --prefix')
+    .option('--prefix', 'read all keys with this prefix')
+    .option('--revision <number>', 'read at this revision', integer(1, Number.MAX_SAFE_INTEGER))
+    .option('--stale', "read this node's local state, which may be out of date")
+    .option('--limit <count>', 'maximum number of keys', integer(1, 10_000), 1_000)
+    .option('--after <key>', 'with --prefix: start after this key')
   addNodeOptions(get).action(
     act((options: GetOptions, context) => showKeys(get.args[0] ?? '', options, context)),
   )

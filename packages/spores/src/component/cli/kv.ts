@@ -55,39 +55,46 @@ interface RestoreOptions extends NodeOptions {
 
 /** Adds `mycelium kv get|put|del|watch|txn|backup|restore`. */
 export const addKv: AddCommand = (program, act) => {
-  const kv = program.command('kv').description('Keys of the state that the network shares.')
+  const kv = program.command('kv').description('Read and write keys in the shared state')
   kv.hook('preAction', (_, command) => {
     checkArguments(command)
   })
   addGet(kv, act)
   const put = kv
     .command('put')
-    .description('Sets the value of a key.')
-    .argument('<key>')
-    .argument('[value]')
-    .option('--file <file>', 'where the value stands; - for standard input')
+    .description("Set a key's value")
+    .argument('<key>', 'key to set')
+    .argument('[value]', 'new value, unless --file is given')
+    .option('--file <file>', 'read the value from this file; - for standard input')
   addNodeOptions(put).action(act((options: PutOptions, context) => putKey(put, options, context)))
   const del = kv
     .command('del')
-    .description('Deletes a key, or all keys with a prefix.')
-    .argument('<key>')
-    .option('--prefix', 'all keys that begin so')
+    .description('Delete a key, or all keys with a prefix')
+    .argument('<key>', 'key, or key prefix with --prefix')
+    .option('--prefix', 'delete all keys with this prefix')
   addNodeOptions(del).action(
     act((options: DeleteOptions, context) => deleteKeys(del, options, context)),
   )
   const watch = kv
     .command('watch')
-    .description('Prints changes of the keys with a prefix, until Ctrl-C.')
-    .argument('[prefix]', 'all keys if it is missing', '')
-    .option('--from <revision>', 'also what was since then', integer(1, Number.MAX_SAFE_INTEGER))
+    .description('Print changes to keys with a prefix until Ctrl-C')
+    .argument('[prefix]', 'key prefix (default: all keys)', '')
+    .option(
+      '--from <revision>',
+      'also print past changes, starting from this revision',
+      integer(1, Number.MAX_SAFE_INTEGER),
+    )
   addNodeOptions(watch).action(
     act((options: WatchOptions, context) => watchKeys(watch, options, context)),
   )
   addNodeOptions(
     kv
       .command('txn')
-      .description('Compares and changes several keys, all or none.')
-      .requiredOption('--file <file>', 'what, as JSON; - for standard input'),
+      .description('Compare and change several keys atomically')
+      .requiredOption(
+        '--file <file>',
+        'read the transaction from this JSON file; - for standard input',
+      ),
   ).action(act(transact))
   addBackup(kv, act)
 }
@@ -95,8 +102,8 @@ export const addKv: AddCommand = (program, act) => {
 const addBackup: AddCommand = (kv, act) => {
   const backup = kv
     .command('backup')
-    .description('Writes the whole state to a file.')
-    .argument('<file>', 'must not exist yet')
+    .description('Write the whole shared state to a file')
+    .argument('<file>', 'file to write; must not exist')
   addNodeOptions(backup).action(
     act(async (options: NodeOptions, context) => {
       const [file = ''] = backup.args
@@ -122,10 +129,15 @@ const addBackup: AddCommand = (kv, act) => {
   )
   const restore = kv
     .command('restore')
-    .description('Begins the state anew on this node, when most of its keepers are lost for good.')
-    .argument('[file]', 'a backup')
-    .addOption(new Option('--from-disk', 'with what this node has itself, instead of a backup'))
-    .option('--yes', 'the others are lost: what they had that this state lacks is to be forgotten')
+    .description('Restore the shared state on this node after permanent quorum loss')
+    .argument('[file]', 'file written by mycelium kv backup')
+    .addOption(
+      new Option('--from-disk', "restore from this node's own replica instead of a backup"),
+    )
+    .option(
+      '--yes',
+      'confirm that the other voters are lost, and discard writes that only they had',
+    )
   addPlaceOptions(restore).action(
     act((options: RestoreOptions, context) => restoreState(restore, options, context)),
   )

@@ -12,23 +12,27 @@ import {
 import { carryOut } from '../commands.ts'
 
 const CHANGES = {
-  add: 'Lets a node keep the state again, and vote if it is needed.',
-  promote: 'Prefers a node as voter.',
-  demote: 'Lets a node keep the state, but not vote.',
-  remove: 'Ends that a node keeps the state; it stays a member of the network.',
+  add: 'Let a node replicate the shared state again, and vote if needed',
+  promote: 'Prefer a node as a voter',
+  demote: 'Make a node a learner, which replicates but does not vote',
+  remove: 'Stop replicating the shared state to a node; it stays in the network',
 } as const
 
 /** Adds `mycelium members` and `mycelium lease list`. */
 export const addMembers: AddCommand = (program, act) => {
-  const members = program.command('members').description('Who keeps the shared state.')
+  const members = program
+    .command('members')
+    .description('Manage the voters and learners of the shared state')
   addNodeOptions(
-    addDefaultCommand(members, 'list').description('Lists the nodes that keep the shared state.'),
+    addDefaultCommand(members, 'list').description(
+      'List the voters and learners of the shared state',
+    ),
   ).action(act(showMembers))
   for (const [change, description] of Object.entries(CHANGES)) {
     const command = members
       .command(change)
       .description(description)
-      .argument('<node>', 'its id, as nodes shows it')
+      .argument('<node>', 'node ID, as shown by mycelium nodes')
     addNodeOptions(command).action(
       act(async (options: NodeOptions, context) => {
         const [node = ''] = command.args
@@ -47,8 +51,8 @@ export const addMembers: AddCommand = (program, act) => {
       }),
     )
   }
-  const lease = program.command('lease').description('Leases: who may act, one at a time.')
-  addNodeOptions(lease.command('list').description('Lists the fencing leases.')).action(
+  const lease = program.command('lease').description('Inspect fencing leases')
+  addNodeOptions(lease.command('list').description('List the fencing leases')).action(
     act(showLeases),
   )
 }

@@ -18,27 +18,31 @@ interface AddOptions extends NodeOptions {
   readonly anonymous?: true
 }
 
-/** Adds `mycelium place`. */
+/** Adds `mycelium witness`, which was released as `place`. */
 export const addPlace: AddCommand = (program, act) => {
   const place = program
-    .command('place')
-    .description('A folder or bucket with the third vote, so that either of two machines may die.')
+    .command('witness')
+    .alias('place')
+    .description('Manage witnesses, the tie-breakers for two machines')
   addNodeOptions(
-    addDefaultCommand(place, 'list').description('Lists the places, the preferred one first.'),
+    addDefaultCommand(place, 'list').description('List witnesses, the preferred one first'),
   ).action(act(list))
   const adding = place
     .command('add')
-    .description('Proves that a place lets one of two win, and uses it. Again: a new log-in.')
+    .description('Test and add a witness, or update its credentials')
     .argument('<url>', '/mnt/nas/garden, s3://BUCKET/garden?endpoint=URL or davs://HOST/garden')
-    .option('--login-file <file>', 'with USER:PASSWORD or KEY:SECRET; -: standard input')
-    .addOption(new Option('--anonymous', 'the server asks for no log-in').conflicts('loginFile'))
+    .option(
+      '--login-file <file>',
+      'read USER:PASSWORD or KEY:SECRET from this file; - for standard input',
+    )
+    .addOption(new Option('--anonymous', 'connect without credentials').conflicts('loginFile'))
   addNodeOptions(adding).action(
     act((options: AddOptions, context) => add(adding.args[0] ?? '', options, context)),
   )
   const removing = place
     .command('remove')
-    .description('Forgets a place. Its files stay.')
-    .argument('<place>', 'its id or URL')
+    .description('Remove a witness, leaving its files in place')
+    .argument('<witness>', 'witness ID or URL')
   addNodeOptions(removing).action(
     act((options: NodeOptions, context) => remove(removing.args[0] ?? '', options, context)),
   )

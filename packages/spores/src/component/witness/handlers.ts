@@ -47,7 +47,7 @@ export async function removePlace(
 ): Promise<ShownPlace> {
   const id = text.includes('/') ? idOf(addressOf(text).url) : text
   const place = showPlaces(context).find((one) => one.id === id)
-  if (place === undefined) throw new UsageError('there is no such place: see mycelium place list')
+  if (place === undefined) throw new UsageError('there is no such place: see mycelium witness list')
   const success = [{ type: 'delete', range: { key: PLACES_PREFIX + id } } as const]
   await context.state.transact({ compare: [], success }, options)
   return place

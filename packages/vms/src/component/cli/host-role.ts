@@ -9,7 +9,7 @@ export const addHostRole: AddCommand = (program, act) => {
     .exitOverride()
     .requiredOption('--folder <path>')
     .requiredOption('--vm <name>')
-    .option('--parent <pid>', 'its daemon, with which it ends', integer(1))
+    .option('--parent <pid>', 'process ID of the daemon; the host exits with it', integer(1))
     .action(
       act(async ({ parent, ...init }: VmHostInit & { readonly parent?: number }) => {
         // Otherwise its daemon may end, and the guest runs on.

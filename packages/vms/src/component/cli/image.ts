@@ -31,35 +31,34 @@ type Image = CommandResult<'image.list'>['images'][number]
 
 /** Adds `mycelium image import|pull|list|remove`. */
 export const addImage: AddCommand = (program, act) => {
-  const image = program.command('image').description('What VMs boot from.')
+  const image = program.command('image').description('Manage the images that VMs boot from')
   const imported = image
     .command('import')
-    .description(
-      'Makes an image for VMs of what docker save wrote, of the disk of a machine, or of a kernel.',
-    )
-    .argument('<name>', '1 to 64 of a-z, 0-9 and -, the first a letter')
-    .argument(
-      '<file>',
-      'as of: docker save nginx > nginx.tar; also packed, a folder, or - for a pipe',
-    )
+    .description('Import a docker save archive, a disk image or a kernel as a VM image')
+    .argument('<name>', 'image name: 1 to 64 of a-z, 0-9 and -, starting with a letter')
+    .argument('<file>', 'file (may be compressed) or directory to import; - for standard input')
     .addOption(diskOption())
     .addOption(
-      new Option('--format <format>', 'of the file; it is never guessed')
+      new Option('--format <format>', 'file format; it is never detected automatically')
         .choices(['container', 'raw', 'qcow2', 'kernel'])
         .default('container'),
     )
-    .option('--root <device>', 'of a disk: its root file system (default: /dev/vda, all of it)')
-    .option('--initrd <file>', 'of a kernel: its first file system')
-    .option('--append <words>', 'of a kernel: its command line (default: one with a console)')
+    .option(
+      '--root <device>',
+      'for a disk: root file system device (default: /dev/vda, the whole disk)',
+    )
+    .option('--initrd <file>', 'for a kernel: initial RAM file system')
+    .option(
+      '--append <words>',
+      'for a kernel: command line (default: one that enables the console)',
+    )
   addNodeOptions(imported).action(
     act(async (options: ImportOptions, context) => {
       return await importImage(imported.args, options, context)
     }),
   )
   addPull(image, act)
-  addNodeOptions(
-    addDefaultCommand(image, 'list').description('Lists the images of this node.'),
-  ).action(
+  addNodeOptions(addDefaultCommand(image, 'list').description("List this node's images")).action(
     act(async (options: NodeOptions, { signal, result, typed }) => {
       const { images } = await carryOut('image.list', {}, { paths: pathsOf(options), signal })
       result('mycelium.image.list/1', { images }, () =>
@@ -70,8 +69,8 @@ export const addImage: AddCommand = (program, act) => {
   )
   const removed = image
     .command('remove')
-    .description('Removes an image from this node; VMs that have it go on.')
-    .argument('<name>')
+    .description('Remove an image from this node; VMs that use it keep running')
+    .argument('<name>', 'image name')
   addNodeOptions(removed).action(
     act(async (options: NodeOptions, { signal, result }) => {
       const name = checkArgument(removed.args[0] ?? '', imageName)
@@ -85,23 +84,29 @@ export const addImage: AddCommand = (program, act) => {
 function diskOption(): Option {
   return new Option(
     '--disk <MiB>',
-    'of a container: keep its files on a disk with so much free (default: in memory)',
+    'for a container: put its files on a disk with this much free (default: in memory)',
   ).argParser(integer(16, 1_048_576))
 }
 
 function addPull(image: Command, act: Act): void {
   const pull = image
     .command('pull')
-    .description('Makes an image for VMs of a container in a registry.')
-    .argument('<name>', 'as for docker pull: nginx, registry.example/team/shop:1.2')
-    .option('--as <name>', 'of the image here (default: the last part of its path)')
+    .description('Pull a container image from a registry as a VM image')
+    .argument('<name>', 'image reference, such as nginx or registry.example/team/shop:1.2')
+    .option('--as <name>', 'local image name (default: the last part of its path)')
     .addOption(diskOption())
-    .option('--user <user>', 'to log in as (default: as docker login or podman login has kept it)')
+    .option(
+      '--user <user>',
+      'registry user (default: credentials from docker login or podman login)',
+    )
     .option(
       '--password-file <file>',
-      'with the password or token; - is standard input (default: ask)',
+      'read the password or token from this file; - for standard input (default: prompt)',
     )
-    .option('--plain-http', 'without TLS: others on the way can read and change all of it')
+    .option(
+      '--plain-http',
+      'pull without TLS, so that anyone on the path can read and alter the traffic',
+    )
   addNodeOptions(pull).action(
     act(async (options: PullOptions, context) => {
       const { pullAndImport } = await import('./image-pull.ts')

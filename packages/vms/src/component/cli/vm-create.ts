@@ -23,6 +23,7 @@ import {
   vmPorts,
 } from '../commands.ts'
 import { createVm, describeNewVm, warningLine } from './new-vm.ts'
+import { standbysOption } from './standbys-option.ts'
 
 /** While its backups do not keep up. */
 const BEST_EFFORT = { emergencyPause: false, outputCommit: 'best-effort' } as const
@@ -51,50 +52,61 @@ interface CreateOptions extends NodeOptions {
 export function addCreate(vm: Command, act: Act): void {
   const create = vm
     .command('create')
-    .description('Makes a VM, and starts it on the nodes that have the fewest, gateways last.')
-    .argument('<name>', '1 to 32 of a-z, 0-9 and -, the first a letter')
-    .requiredOption('--image <name>', 'what it boots from; redis and postgres are made here')
+    .description('Create a VM and start it on the nodes with the fewest VMs, gateways last')
+    .argument('<name>', 'VM name: 1 to 32 of a-z, 0-9 and -, starting with a letter')
+    .requiredOption('--image <name>', 'image to boot; redis and postgres are built on demand')
     .option(
       '--memory <MiB>',
-      'of the guest; who runs it needs up to 3 times as much',
+      'guest memory; the active host needs up to 3 times as much',
       integer(64, 1_048_576),
       256,
     )
-    .option('--cpus <count>', 'processors, up to what its nodes have', integer(1, 255), 1)
-    .addOption(
-      new Option('--accelerator <name>', 'tcg is slower, and the same on all machines')
-        .choices(['kvm', 'tcg'])
-        .default(undefined, 'kvm, where nodes for all copies share it'),
+    .option(
+      '--cpus <count>',
+      'number of guest CPUs, at most as many as its hosts have',
+      integer(1, 255),
+      1,
     )
-    .option('--backups <count>', 'nodes that hold a copy and can go on with it', integer(0, 4), 1)
+    .addOption(
+      new Option(
+        '--accelerator <name>',
+        'QEMU accelerator; tcg is slower but the same on all machines',
+      )
+        .choices(['kvm', 'tcg'])
+        .default(undefined, 'kvm if enough nodes support it'),
+    )
+    .addOption(standbysOption().default(1))
     .addOption(
       new Option(
         '--unprotected <policy>',
-        'while no other node has it: what it says is let out or held',
+        'whether to release or hold output while no standby is in sync',
       )
         .choices(UNPROTECTED_POLICIES)
         .default('continue'),
     )
-    .option('--address <address>', 'as 10.77.0.2 (default: the next free one of a gateway)')
-    .option('--no-network', 'without a network: it is seen by its console alone')
+    .option(
+      '--address <address>',
+      'IP address, such as 10.77.0.2 (default: the next free one of a gateway)',
+    )
+    .option('--no-network', 'give the VM no network, only a console')
     .option(
       '--ports <list>',
-      'of it, as 6379,8080:80: led to from 6379 and 8080 of a gateway without root',
+      'ports that a gateway without root forwards to the VM, such as 6379,8080:80',
     )
-    .option('--mbit <count>', 'of what it may send, in Mbit/s', integer(1, 100_000))
-    .option(
-      '--best-effort',
-      'it is never halted: what it says may be seen, and undone by a failover',
-    )
+    .option('--mbit <count>', 'limit outgoing traffic, in Mbit/s', integer(1, 100_000))
+    .option('--best-effort', 'never pause the VM; clients may see output that a failover undoes')
     .addOption(
-      new Option('--restart <policy>', 'of its program when it has ended')
+      new Option('--restart <policy>', "when to restart the VM's program after it exits")
         .choices(restartPolicy.options)
         .default('no'),
     )
-    .option('--apart-from <vms>', 'names, as a,b: on machines without those, if there are enough')
+    .option(
+      '--apart-from <vms>',
+      'comma-separated VMs whose machines to avoid, if there are enough others',
+    )
     .option(
       '--ttl <ms>',
-      'so long a host that is silent may count as alive',
+      'lease duration: how long an unresponsive host counts as alive',
       integer(500, 60_000),
       VM_TTL_MS,
     )
@@ -118,17 +130,20 @@ function addSurvival(create: Command): void {
     .addOption(
       new Option(
         '--survive <what>',
-        'a death of its host; disk: it boots again from what it flushed',
+        'what survives a host failure; disk reboots the VM from its flushed data',
       )
         .choices(SURVIVALS)
         .default('memory'),
     )
     .option(
       '--disk <MiB>',
-      'with --survive disk: its size (default: as in the image)',
+      'with --survive disk: disk size (default: as in the image)',
       integer(1, DISK_MEBIBYTES_MAX),
     )
-    .option('--encrypt', 'with --survive disk: its copies hold only ciphertext')
+    .option(
+      '--encrypt',
+      'with --survive disk: encrypt the disk, so that replicas hold only ciphertext',
+    )
 }
 
 /** What is wanted, and how the node is reached. */

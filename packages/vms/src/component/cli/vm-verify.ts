@@ -19,11 +19,11 @@ export function addVerify(vm: Command, act: Act): void {
   const { usual, max } = VERIFIED_CHECKPOINTS
   const verify = vm
     .command('verify')
-    .description('Compares the memory of a VM that runs here with its standbys, page by page.')
-    .argument('<name>')
+    .description("Compare a local VM's memory with its standbys, page by page")
+    .argument('<name>', 'VM name')
     .option(
       '--checkpoints <count>',
-      'how many to compare; each pauses the VM while all of its memory is read',
+      'number of checkpoints to compare; each pauses the VM to read all its memory',
       integer(1, max),
       usual,
     )

@@ -8,7 +8,6 @@ import {
   checkArgument,
   type CommandContext,
   inOneLine,
-  integer,
   type NodeOptions,
   pathsOf,
   renderTable,
@@ -22,6 +21,7 @@ import {
   vmName,
 } from '../commands.ts'
 import { warningLine } from './new-vm.ts'
+import { standbysOption } from './standbys-option.ts'
 import { addCreate } from './vm-create.ts'
 import { addVerify } from './vm-verify.ts'
 
@@ -42,17 +42,15 @@ type ChangeName = 'vm.start' | 'vm.stop' | 'vm.protect' | 'vm.migrate' | 'vm.fai
 
 /** Adds `mycelium vm` with its subcommands. */
 export const addVm: AddCommand = (program, act) => {
-  const vm = program
-    .command('vm')
-    .description('Virtual machines that survive the death of their host.')
+  const vm = program.command('vm').description('Manage highly available virtual machines')
   addCreate(vm, act)
-  addNodeOptions(addDefaultCommand(vm, 'list').description('Lists the VMs of the network.')).action(
+  addNodeOptions(addDefaultCommand(vm, 'list').description("List the network's VMs")).action(
     act(list),
   )
   const show = vm
     .command('show')
-    .description('Tells how a VM is, and what its host on this node knows of it.')
-    .argument('<name>')
+    .description("Show a VM's status, with details from its host on this node")
+    .argument('<name>', 'VM name')
   addNodeOptions(show).action(
     act(async (options: NodeOptions, context) => {
       const name = checkArgument(show.args[0] ?? '', vmName)
@@ -64,9 +62,9 @@ export const addVm: AddCommand = (program, act) => {
   )
   const console = vm
     .command('console')
-    .description('Prints what a VM said and no failover will undo, wherever it runs.')
-    .argument('<name>')
-    .option('--follow', 'and what comes, across failovers, until Ctrl-C')
+    .description("Print a VM's committed console output, wherever it runs")
+    .argument('<name>', 'VM name')
+    .option('--follow', 'keep printing new output, across failovers, until Ctrl-C')
   addNodeOptions(console).action(
     act(async (options: ConsoleOptions, context) => {
       const name = checkArgument(console.args[0] ?? '', vmName)
@@ -120,10 +118,10 @@ async function list(
 
 function addChanges(vm: Command, act: Act): void {
   for (const [verb, description] of [
-    ['start', 'Boots a VM that was stopped.'],
-    ['stop', 'Stops a VM on all its hosts; its memory is gone.'],
+    ['start', 'Boot a stopped VM'],
+    ['stop', 'Stop a VM on all its hosts and discard its memory'],
   ] as const) {
-    const command = vm.command(verb).description(description).argument('<name>')
+    const command = vm.command(verb).description(description).argument('<name>', 'VM name')
     addNodeOptions(command).action(
       act(async (options: NodeOptions, context) => {
         const name = checkArgument(command.args[0] ?? '', vmName)
@@ -133,9 +131,9 @@ function addChanges(vm: Command, act: Act): void {
   }
   const protect = vm
     .command('protect')
-    .description('Changes how many other nodes hold a copy of a VM, while it runs.')
-    .argument('<name>')
-    .requiredOption('--backups <count>', 'nodes that can go on with it', integer(0, 4))
+    .description('Change the number of standbys of a running VM')
+    .argument('<name>', 'VM name')
+    .addOption(standbysOption().makeOptionMandatory())
   addNodeOptions(protect).action(
     act(async ({ backups, ...options }: ProtectOptions, context) => {
       const name = checkArgument(protect.args[0] ?? '', vmName)
@@ -144,11 +142,9 @@ function addChanges(vm: Command, act: Act): void {
   )
   const migrate = vm
     .command('migrate')
-    .description(
-      'Moves a running VM to another node, unnoticed; with --survive disk it boots there.',
-    )
-    .argument('<name>')
-    .option('--to <node>', 'which (default: one that holds a copy)')
+    .description('Live-migrate a VM to another node; with --survive disk it reboots there')
+    .argument('<name>', 'VM name')
+    .option('--to <node>', 'target node (default: a standby)')
   addNodeOptions(migrate).action(
     act(async ({ to, ...options }: NodeOptions & { readonly to?: string }, context) => {
       const name = checkArgument(migrate.args[0] ?? '', vmName)
@@ -158,8 +154,8 @@ function addChanges(vm: Command, act: Act): void {
   )
   const failover = vm
     .command('failover')
-    .description('Has the host of a VM die, so that a backup takes over: to try its clients.')
-    .argument('<name>')
+    .description("Kill a VM's active host so that a standby takes over, to test clients")
+    .argument('<name>', 'VM name')
   addNodeOptions(failover).action(
     act(async (options: NodeOptions, context) => {
       const name = checkArgument(failover.args[0] ?? '', vmName)
@@ -168,8 +164,8 @@ function addChanges(vm: Command, act: Act): void {
   )
   const remove = vm
     .command('delete')
-    .description('Removes a VM that is stopped, with its disk.')
-    .argument('<name>')
+    .description('Delete a stopped VM and its disk')
+    .argument('<name>', 'VM name')
   addNodeOptions(remove).action(
     act(async (options: NodeOptions, context) => {
       const name = checkArgument(remove.args[0] ?? '', vmName)

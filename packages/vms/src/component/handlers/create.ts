@@ -175,7 +175,7 @@ async function platformFor(
   }
   if (plan.hosts.length >= Math.min(backups + 1, fit.length)) return plan
   throw new NotReadyError(describeLack({ ...request, candidates: fit }), {
-    fix: 'choose a smaller --memory or fewer --backups, or delete VMs',
+    fix: 'choose a smaller --memory or fewer --standbys, or delete VMs',
   })
 }
 

@@ -177,7 +177,7 @@ export async function vmMigrate(
   if (target === active) throw new ConflictError(`${name} runs there already`)
   // A host more than it wants would be taken away again before the guest is there.
   if (target === undefined || backups === 0) {
-    const copy = `have a copy kept: mycelium vm protect ${name} --backups 1`
+    const copy = `have a copy kept: mycelium vm protect ${name} --standbys 1`
     throw new NotReadyError(`no other node holds ${name} now`, {
       fix: backups === 0 ? copy : 'name one with --to, or wait',
     })

@@ -88,7 +88,7 @@ export class DiskCheck {
     const message = `the disk of VM ${name} is missing in ${this.#disk.folder}`
     if (this.#deps.hostState(name)?.role === 'active') {
       const wait = 'it moves to a standby as soon as one has its disk'
-      const add = `give it a standby (mycelium vm protect ${name} --backups 1), or save its data`
+      const add = `give it a standby (mycelium vm protect ${name} --standbys 1), or save its data`
       return {
         message: `${message}; the running VM still has the removed files open`,
         fix: `do not stop ${name}: ${hosts.length > 1 ? wait : add}`,

@@ -17,19 +17,29 @@ interface Options extends NodeOptions {
 }
 
 const SET_ASIDE = 'No addresses are set aside. Name some that your router gives to nobody:'
-const FIRST_STEP = [SET_ASIDE, '  mycelium house range 192.168.1.240-249']
-const PUBLISH = 'Give a VM one of them: mycelium house publish VM -p 80:80'
+const FIRST_STEP = [SET_ASIDE, '  mycelium lan range 192.168.1.240-249']
+const PUBLISH = 'Give a VM one of them: mycelium lan publish VM -p 80:80'
 
-/** Adds `mycelium house`. */
+const DESCRIPTIONS: Readonly<Record<keyof Commands, string>> = {
+  'house.list': 'List the LAN address range and the published VMs',
+  'house.range': 'Reserve a range of LAN addresses for VMs',
+  'house.publish': 'Publish exactly these ports of a VM on the LAN',
+  'house.unpublish': "Close a VM's published ports and release its virtual IP",
+}
+
+/** Adds `mycelium lan`, which was released as `house`. */
 export const addHouse: AddCommand = (program, act) => {
-  const house = program.command('house').description('How the local network reaches VMs.')
+  const house = program
+    .command('lan')
+    .alias('house')
+    .description('Publish VMs on the LAN under virtual IP addresses')
   const add = <Name extends keyof Commands>(
     name: Name,
     command: Command,
     inputOf: (argument: string, options: Options) => OptionsOf<Commands[Name]>,
     lines: (result: ResultOf<Commands[Name]>) => readonly string[],
   ): void => {
-    addNodeOptions(command.description(HOUSE_COMMANDS[name].summary)).action(
+    addNodeOptions(command.description(DESCRIPTIONS[name])).action(
       act(async (options: Options, context) => {
         const input = inputOf(command.args[0] ?? '', options)
         const init = { paths: pathsOf(options), signal: context.signal }
@@ -52,19 +62,21 @@ export const addHouse: AddCommand = (program, act) => {
   )
   add(
     'house.range',
-    house.command('range').argument('<addresses>', 'as 192.168.1.240-249, or none'),
+    house
+      .command('range')
+      .argument('<addresses>', 'address range, such as 192.168.1.240-249, or none'),
     (range) => ({ range }),
     rangeLines,
   )
   const publish = house
     .command('publish')
-    .argument('<vm>', 'its name')
+    .argument('<vm>', 'VM name')
     .requiredOption(
       '-p, --publish <ports>',
-      'as in Docker, and as often: 80, 8080:80, 53:53/udp, 127.0.0.1:5432:5432',
+      'ports as in Docker (repeatable): 80, 8080:80, 53:53/udp, 127.0.0.1:5432:5432',
       (text: string, before: string[] = []) => [...before, text],
     )
-    .option('--shared', 'on the one address that VMs share, not on one of its own')
+    .option('--shared', 'use the virtual IP that VMs share instead of a dedicated one')
   add(
     'house.publish',
     publish,
@@ -73,7 +85,7 @@ export const addHouse: AddCommand = (program, act) => {
   )
   add(
     'house.unpublish',
-    house.command('unpublish').argument('<vm>', 'its name'),
+    house.command('unpublish').argument('<vm>', 'VM name'),
     (vm) => ({ vm }),
     ({ vm }) => [`${vm} has no published ports any more.`],
   )

@@ -132,7 +132,7 @@ class House implements AsyncDisposable {
     { vm }: Input<'house.unpublish'>,
     options: AbortOptions,
   ): Result<'house.unpublish'> {
-    const unknown = { problem: `${vm} is not published: mycelium house lists what is` }
+    const unknown = { problem: `${vm} is not published: mycelium lan lists what is` }
     await this.#change((plan) => (publicationOf(plan, vm) ? without(plan, vm) : unknown), options)
     return { vm }
   }

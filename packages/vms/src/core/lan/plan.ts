@@ -70,7 +70,7 @@ export function withRange(
   const outside = publications.find(({ address }) => address && !all.includes(address))
   if (outside === undefined) return { ...(range && { range }), publications }
   const { vm, address } = outside
-  return { problem: `${vm} has ${address}. To do: mycelium house unpublish ${vm}`, isTaken: true }
+  return { problem: `${vm} has ${address}. To do: mycelium lan unpublish ${vm}`, isTaken: true }
 }
 
 export function without(plan: HousePlan, name: string): HousePlan {
@@ -118,7 +118,7 @@ function chooseAddress(
     return {
       problem:
         'no addresses are set aside. To do: name some that your router gives to nobody, as in ' +
-        'mycelium house range 192.168.1.240-249',
+        'mycelium lan range 192.168.1.240-249',
     }
   }
   const others = publications.filter(({ vm }) => vm !== wish.vm)

@@ -1,0 +1,22 @@
+import { NODE_TYPES, type NodeTypeName } from '@mycelium/component'
+import { InvalidArgumentError, Option } from 'commander'
+
+/** The documented node types, with the values that certificates and JSON output use for them. */
+const TYPES: ReadonlyMap<string, NodeTypeName> = new Map([
+  ['full', 'sclerotium-dedicated'],
+  ['light', 'rhizomorph'],
+  ['client', 'hypha'],
+])
+
+/** Creates `--type`. It also accepts the stored values, which are the released names. */
+export function nodeTypeOption(description: string): Option {
+  const names = [...TYPES.keys()]
+  return new Option('--type <type>', description)
+    .choices(names)
+    .default(TYPES.get('full'), '"full"')
+    .argParser((text) => {
+      const type = TYPES.get(text) ?? NODE_TYPES.find((stored) => stored === text)
+      if (type !== undefined) return type
+      throw new InvalidArgumentError(`Allowed choices are ${names.join(', ')}.`)
+    })
+}

@@ -1,0 +1,131 @@
+/** The layout of `--help`: command groups, their order, and examples. */
+import { type Command, Help, type HelpConfiguration } from 'commander'
+
+/** The built-in commands under their headings, in the order in which the help lists them. */
+const GROUPS: Readonly<Record<string, readonly string[]>> = {
+  'Get started:': ['init', 'join', 'up', 'status', 'demo', 'doctor'],
+  'Applications:': [
+    'deploy',
+    'run',
+    'ps',
+    'logs',
+    'exec',
+    'start',
+    'stop',
+    'restart',
+    'update',
+    'rm',
+  ],
+  'Resources:': ['vm', 'image', 'volume', 'lan', 'endpoint', 'task', 'kubernetes'],
+  'Network:': ['nodes', 'token', 'links', 'witness', 'identity', 'leave', 'revoke'],
+  'Shared state:': ['kv', 'members', 'lease', 'etcd'],
+  'Governance:': ['propose', 'approve', 'reject', 'decisions', 'trust', 'evidence'],
+  'Operations:': [
+    'install',
+    'config',
+    'log',
+    'audit',
+    'support-bundle',
+    'drill',
+    'bench',
+    'completion',
+    'help',
+  ],
+}
+
+/** The heading of all other commands, which come from third-party components. It is listed last. */
+const OTHER_GROUP = 'Third-party components:'
+
+type Example = readonly [purpose: string, args: string]
+
+/** Examples by command path. The empty path is the top-level help. */
+const EXAMPLES: Readonly<Record<string, readonly Example[]>> = {
+  '': [
+    ['Try a temporary one-node network', 'up --dev'],
+    ['Deploy the Compose project in the current directory', 'deploy'],
+    ['Run a container and publish its port', 'run --name web -p 8080:80 nginx'],
+  ],
+  init: [['Create a network named garden', 'init --name garden']],
+  join: [
+    ['Join with a token that "token create" printed on a member', 'join --token-file token.txt'],
+  ],
+  up: [
+    ['Run this node as a gateway to the VMs', 'up --gateway 10.77.0.1/24'],
+    ['Try a temporary one-node network', 'up --dev'],
+  ],
+  deploy: [
+    ['Show what deploying the current directory would do', 'deploy --plan'],
+    ['Deploy a Compose file with two standbys', 'deploy -f compose.yaml --standbys 2'],
+  ],
+  run: [
+    ['Run a web server and publish its port', 'run --name web -p 8080:80 nginx'],
+    ['Run Redis with a volume', 'run --name cache -v data:/data redis'],
+  ],
+  'vm create': [
+    ['Run Redis in a VM whose memory survives a host failure', 'vm create cache --image redis'],
+    [
+      'Run PostgreSQL in a VM that reboots from a replicated disk',
+      'vm create db --image postgres --survive disk',
+    ],
+  ],
+  'volume create': [
+    [
+      'Create an encrypted volume with two replicas',
+      'volume create data --size 10G --copies 2 --encrypt',
+    ],
+  ],
+  lan: [
+    ['Reserve addresses that your router does not hand out', 'lan range 192.168.1.240-249'],
+    ['Publish port 80 of the VM named web', 'lan publish web -p 80:80'],
+  ],
+  'witness add': [
+    ['Use a directory that both machines mount from a NAS', 'witness add /mnt/nas/garden'],
+    ['Use a WebDAV server', 'witness add davs://nas.example/garden --login-file login.txt'],
+  ],
+  propose: [
+    ['Require at least two replicas of each volume', 'propose policy volumes.copies 2'],
+    ['Let a quorum of full nodes decide on membership', 'propose policy membership quorum'],
+  ],
+}
+
+/** The help settings that all commands inherit. Lists of commands show only their names. */
+export const HELP: HelpConfiguration = {
+  showGlobalOptions: true,
+  subcommandTerm: (command) => command.name(),
+  subcommandDescription: (command) =>
+    command.name() === 'help'
+      ? 'Show help for a command'
+      : command.summary() || command.description(),
+}
+
+/** Groups the top-level help and adds the examples. Call it after all commands have been added. */
+export function arrangeHelp(program: Command): void {
+  const standard = new Help()
+  const names = Object.values(GROUPS).flat()
+  const rankOf = (command: Command): number => {
+    const index = names.indexOf(command.name())
+    return index === -1 ? names.length : index
+  }
+  const commands = standard.visibleCommands(program).sort((a, b) => rankOf(a) - rankOf(b))
+  for (const command of commands) {
+    const group = Object.entries(GROUPS).find(([, members]) => members.includes(command.name()))
+    command.helpGroup(group?.[0] ?? (command.helpGroup() || OTHER_GROUP))
+  }
+  program.configureHelp({
+    ...HELP,
+    visibleCommands: () => commands,
+    // By default, Commander orders the groups by when their first command was added.
+    groupItems: (_added, visible, groupOf) => standard.groupItems(visible, visible, groupOf),
+  })
+  addExamples(program, [])
+}
+
+function addExamples(command: Command, path: readonly string[]): void {
+  const key = path.join(' ')
+  const examples = Object.hasOwn(EXAMPLES, key) ? EXAMPLES[key] : undefined
+  if (examples !== undefined) {
+    const blocks = examples.map(([purpose, args]) => `  # ${purpose}\n  mycelium ${args}`)
+    command.addHelpText('after', `\nExamples:\n${blocks.join('\n\n')}`)
+  }
+  for (const inner of command.commands) addExamples(inner, [...path, inner.name()])
+}
