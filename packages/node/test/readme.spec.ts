@@ -97,7 +97,7 @@ it('tables of options have all of their command, with the defaults', async () =>
       option,
       byDefault: text.replaceAll('`', '').trim(),
     }))
-    expect(rows, command).toEqual(told)
+    expect.soft(rows, command).toEqual(told)
   }
 })
 

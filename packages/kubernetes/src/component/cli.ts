@@ -66,11 +66,11 @@ export const addKubernetes: AddCommand = (program, act) => {
     'kubernetes.enable',
     group
       .command('enable')
-      .option('--name <name>', 'Kubernetes node name (default: the host name)')
+      .option('--name <name>', 'Kubernetes node name, instead of the host name')
       .option('--agent', 'run no control plane, even on a full node')
       .option('--expose', "let other computers reach this server's API on port 6443")
       .option(
-        '--binaries <dir>',
+        '--binaries <folder>',
         'run the upstream Kubernetes binaries in this directory instead of K3s',
       ),
     ({ name, agent, expose, binaries }) => ({

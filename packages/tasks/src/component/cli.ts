@@ -36,11 +36,8 @@ export const addTask: AddCommand = (program, act) => {
     .command('run')
     .description('Run a WebAssembly module on a node that offers CPU time')
     .argument('<module>', 'WebAssembly file without imports; see the tasks package')
-    .option(
-      '--input <file>',
-      'read the input from this file; - for standard input (default: no input)',
-    )
-    .option('--result <file>', 'write the output to this file (default: print it in base64)')
+    .option('--input <file>', 'read the task input from this file; - for standard input')
+    .option('--result <file>', 'write the output to this file instead of printing it in base64')
     .option('--timeout <seconds>', 'time limit on each node', integer(1, TASK_SECONDS_MAX), 10)
     .option('--requires <list>', 'capabilities that the node must have, such as ffmpeg@6', (list) =>
       list.split(',').map((text) => checkArgument(text.trim(), taskCapability)),

@@ -95,6 +95,23 @@ export function addCreate(vm: Command, act: Act): void {
     )
     .option('--mbit <count>', 'limit outgoing traffic, in Mbit/s', integer(1, 100_000))
     .option('--best-effort', 'never pause the VM; clients may see output that a failover undoes')
+  addFailureOptions(create)
+  addNodeOptions(create).action(
+    act(async (given: CreateOptions, context) => {
+      const name = checkArgument(create.args[0] ?? '', vmName)
+      const { input, options } = readCreateOptions(name, given)
+      const made = await createVm(input, options, context)
+      for (const warning of made.warnings ?? []) context.note(warningLine(warning))
+      await noteSharing(made, input.apartFrom ?? [], options, context)
+      const lines = context.isForPeople ? await describeNewVm(made, options, context) : []
+      context.result('mycelium.vm.create/1', { vm: made }, () => lines)
+      return EXIT_OK
+    }),
+  )
+}
+
+function addFailureOptions(create: Command): void {
+  create
     .addOption(
       new Option('--restart <policy>', "when to restart the VM's program after it exits")
         .choices(restartPolicy.options)
@@ -110,23 +127,6 @@ export function addCreate(vm: Command, act: Act): void {
       integer(500, 60_000),
       VM_TTL_MS,
     )
-  addSurvival(create)
-  addNodeOptions(create).action(
-    act(async (given: CreateOptions, context) => {
-      const name = checkArgument(create.args[0] ?? '', vmName)
-      const { input, options } = readCreateOptions(name, given)
-      const made = await createVm(input, options, context)
-      for (const warning of made.warnings ?? []) context.note(warningLine(warning))
-      await noteSharing(made, input.apartFrom ?? [], options, context)
-      const lines = context.isForPeople ? await describeNewVm(made, options, context) : []
-      context.result('mycelium.vm.create/1', { vm: made }, () => lines)
-      return EXIT_OK
-    }),
-  )
-}
-
-function addSurvival(create: Command): void {
-  create
     .addOption(
       new Option(
         '--survive <what>',
