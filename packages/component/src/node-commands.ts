@@ -24,7 +24,7 @@ const losses = z.lazy(() =>
 /** What every node answers, whichever components it has. */
 export const NODE_COMMANDS = {
   init: {
-    summary: 'Creates a network with this node as its first member.',
+    summary: 'Create a network with this node as its first member',
     authority: 'admin',
     where: 'offline',
     isAudited: true,
@@ -38,7 +38,7 @@ export const NODE_COMMANDS = {
     output: identity,
   },
   'token.create': {
-    summary: 'Makes a token with which one node may join, once.',
+    summary: 'Create a single-use join token',
     authority: 'admin',
     where: 'either',
     isAudited: true,
@@ -53,14 +53,14 @@ export const NODE_COMMANDS = {
     output: z.lazy(() => z.object({ token: z.string(), tokenId: hex16, expiresAt: unixSeconds })),
   },
   'token.list': {
-    summary: 'Lists the tokens of this node.',
+    summary: "List this node's join tokens",
     authority: 'read',
     where: 'either',
     input: nothing,
     output: z.lazy(() => z.object({ tokens: z.array(token) })),
   },
   'token.revoke': {
-    summary: 'Takes a token back that was not used.',
+    summary: 'Revoke an unused join token',
     authority: 'admin',
     where: 'either',
     isAudited: true,
@@ -68,7 +68,7 @@ export const NODE_COMMANDS = {
     output: nothing,
   },
   join: {
-    summary: 'Makes this node a member of the network that issued a token.',
+    summary: 'Join a network with a token',
     authority: 'admin',
     where: 'offline',
     isAudited: true,
@@ -77,7 +77,7 @@ export const NODE_COMMANDS = {
     output: identity,
   },
   status: {
-    summary: 'Tells how this node and its network are.',
+    summary: 'Show node and network status',
     authority: 'read',
     where: 'daemon',
     waitsFor: 'the status of the node',
@@ -85,14 +85,14 @@ export const NODE_COMMANDS = {
     output: status,
   },
   nodes: {
-    summary: 'Lists the members of the network.',
+    summary: 'List the nodes of the network',
     authority: 'read',
     where: 'daemon',
     input: nothing,
     output: z.lazy(() => z.object({ members: z.array(member) })),
   },
   revoke: {
-    summary: 'Ends the membership of a node, everywhere.',
+    summary: 'Remove a node from the network',
     authority: 'admin',
     where: 'daemon',
     isAudited: true,
@@ -100,7 +100,7 @@ export const NODE_COMMANDS = {
     output: losses,
   },
   leave: {
-    summary: 'Ends the membership of this node.',
+    summary: 'Remove this node from the network',
     authority: 'admin',
     where: 'either',
     isAudited: true,
@@ -111,14 +111,14 @@ export const NODE_COMMANDS = {
     output: losses,
   },
   'identity.show': {
-    summary: 'Tells who this node is.',
+    summary: "Show this node's identity",
     authority: 'read',
     where: 'either',
     input: nothing,
     output: identity,
   },
   'identity.rotate': {
-    summary: 'Gives this node a new certificate or key, or the network a new key.',
+    summary: "Rotate this node's certificate or key, or a network key",
     authority: 'admin',
     where: 'either',
     isAudited: true,
@@ -136,7 +136,7 @@ export const NODE_COMMANDS = {
     output: z.lazy(() => identity.unwrap().extend({ nextNode: nodeId.optional() })),
   },
   'identity.backup': {
-    summary: 'Packs the identity of this node, encrypted with a passphrase.',
+    summary: "Export this node's identity, encrypted with a passphrase",
     authority: 'admin',
     where: 'either',
     isAudited: true,
@@ -147,21 +147,21 @@ export const NODE_COMMANDS = {
     output: z.lazy(() => z.object({ backup: z.string() })),
   },
   'identity.restore': {
-    summary: 'Makes this node who a backup says.',
+    summary: "Restore this node's identity from a backup",
     authority: 'admin',
     where: 'offline',
     input: z.lazy(() => z.object({ passphrase: z.string().min(1).max(1_024), backup: z.string() })),
     output: identity,
   },
   'audit.show': {
-    summary: 'Shows the newest entries of the audit log.',
+    summary: 'Show the latest audit log entries',
     authority: 'read',
     where: 'either',
     input: z.lazy(() => z.object({ last: z.int().min(1).max(10_000).default(100) })),
     output: z.lazy(() => z.object({ entries: z.array(auditEntry) })),
   },
   'audit.verify': {
-    summary: 'Proves that nothing was changed in the audit log.',
+    summary: 'Verify that the audit log has not been altered',
     authority: 'read',
     where: 'either',
     waitsFor: 'the audit log to be read',
@@ -176,7 +176,7 @@ export const NODE_COMMANDS = {
     ),
   },
   'log.level': {
-    summary: 'Tells or changes what is logged.',
+    summary: "Show or change the daemon's log level",
     authority: 'operate',
     where: 'daemon',
     isAudited: true,
@@ -186,14 +186,14 @@ export const NODE_COMMANDS = {
     output: z.lazy(() => z.object({ level: z.string() })),
   },
   'log.show': {
-    summary: 'Shows the newest lines of the log.',
+    summary: 'Show the latest log lines',
     authority: 'read',
     where: 'daemon',
     input: z.lazy(() => z.object({ last: z.int().min(1).max(10_000).default(100) })),
     output: z.lazy(() => z.object({ lines: z.array(z.string()) })),
   },
   'config.show': {
-    summary: 'Tells the configuration in force, and where each value comes from.',
+    summary: 'Show the effective configuration and the source of each value',
     authority: 'read',
     where: 'either',
     input: nothing,

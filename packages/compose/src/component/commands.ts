@@ -101,7 +101,7 @@ const OPERATION = { ...STREAMED, authority: 'operate', input: chosen, output: ch
 /** What a node can be asked to do about projects. `messages.ts` has what they stream. */
 export const PROJECT_COMMANDS = {
   'project.list': {
-    summary: 'Tells how projects and their services are.',
+    summary: 'List projects and the status of their services',
     authority: 'read',
     where: 'daemon',
     waitsFor: 'the guests of the projects to answer',
@@ -111,7 +111,7 @@ export const PROJECT_COMMANDS = {
     output: z.lazy(() => z.object({ projects: z.array(project) })),
   },
   'project.plan': {
-    summary: 'Tells what a deploy would change, and what it would refuse.',
+    summary: 'Show what a deploy would change or reject',
     authority: 'read',
     where: 'daemon',
     isStreamed: true,
@@ -134,14 +134,14 @@ export const PROJECT_COMMANDS = {
   },
   'project.deploy': {
     ...STREAMED,
-    summary: 'Makes a project, or changes what differs.',
+    summary: 'Create a project, or apply changes to it',
     authority: 'admin',
     input: deployment,
     output: changed,
   },
   'project.logs': {
     ...STREAMED,
-    summary: 'Prints what the services of a project have printed.',
+    summary: "Show the logs of a project's services",
     authority: 'operate',
     input: z.lazy(() =>
       chosen
@@ -152,7 +152,7 @@ export const PROJECT_COMMANDS = {
   },
   'project.exec': {
     ...STREAMED,
-    summary: 'Runs a command in a service of a project.',
+    summary: "Run a command in a project's service",
     authority: 'admin',
     input: z.lazy(() =>
       z.object({
@@ -166,17 +166,17 @@ export const PROJECT_COMMANDS = {
     ),
     output: z.lazy(() => z.object({ exitCode: z.int() })),
   },
-  'project.restart': { ...OPERATION, summary: 'Restarts the services of a project, or some.' },
-  'project.stop': { ...OPERATION, summary: 'Stops a project, or some services. Data stays.' },
-  'project.start': { ...OPERATION, summary: 'Starts a project, or some services.' },
+  'project.restart': { ...OPERATION, summary: 'Restart a project or some of its services' },
+  'project.stop': { ...OPERATION, summary: 'Stop a project or some services, keeping the data' },
+  'project.start': { ...OPERATION, summary: 'Start a project or some of its services' },
   'project.update': {
     ...OPERATION,
-    summary: 'Gives a project newer images, and a newer kernel and engine. Data stays.',
+    summary: "Update a project's images, kernel and container engine",
     input: z.lazy(() => z.object({ name, only: z.enum(UPDATED_PARTS).optional() })),
   },
   'project.failover': {
     ...STREAMED,
-    summary: 'Kills the copy of a project that runs, and tells what its clients saw.',
+    summary: "Kill a project's active instance and report what its clients saw",
     authority: 'admin',
     input: z.lazy(() => z.object({ name })),
     output: z.lazy(() =>
@@ -195,7 +195,7 @@ export const PROJECT_COMMANDS = {
   },
   'project.remove': {
     ...STREAMED,
-    summary: 'Removes a project with all its data.',
+    summary: 'Remove a project and all its data',
     authority: 'admin',
     input: z.lazy(() => z.object({ name, volumes: z.boolean().default(false) })),
     output: z.lazy(() => z.object({ name })),

@@ -40,7 +40,7 @@ const endpoint = z.lazy(() =>
 /** What a node can be asked about endpoints. */
 export const ENDPOINTS_COMMANDS = {
   'endpoint.open': {
-    summary: 'Opens a local address for a service that runs anywhere in the network.',
+    summary: 'Open a local address for a service anywhere in the network',
     authority: 'operate',
     where: 'daemon',
     isAudited: true,
@@ -57,14 +57,14 @@ export const ENDPOINTS_COMMANDS = {
     output: z.lazy(() => z.object({ id: z.string(), address: z.string(), instances: z.int() })),
   },
   'endpoint.list': {
-    summary: 'Lists the endpoints of this node.',
+    summary: "List this node's endpoints",
     authority: 'read',
     where: 'daemon',
     input: nothing,
     output: z.lazy(() => z.object({ endpoints: z.array(endpoint) })),
   },
   'endpoint.close': {
-    summary: 'Closes an endpoint.',
+    summary: 'Close an endpoint and its connections',
     authority: 'operate',
     where: 'daemon',
     isAudited: true,

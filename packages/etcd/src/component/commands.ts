@@ -10,7 +10,7 @@ const client = z.lazy(() =>
 /** What a node can be asked about the etcd API. */
 export const ETCD_COMMANDS = {
   'etcd.status': {
-    summary: 'Shows where the etcd API is served, how full it is, and who may use it.',
+    summary: "Show the etcd API's addresses, storage use and clients",
     authority: 'read',
     where: 'daemon',
     input: nothing,
@@ -26,7 +26,7 @@ export const ETCD_COMMANDS = {
     ),
   },
   'etcd.admit': {
-    summary: 'Makes a certificate with which a client uses the etcd API of any node.',
+    summary: 'Issue a client certificate for the etcd API of all nodes',
     authority: 'admin',
     where: 'daemon',
     isAudited: true,
@@ -37,7 +37,7 @@ export const ETCD_COMMANDS = {
     output: z.lazy(() => z.object({ ca: z.string(), cert: z.string(), key: z.string() })),
   },
   'etcd.revoke': {
-    summary: 'Shuts a client out of the etcd API, and ends its connections.',
+    summary: "Revoke an etcd client's access and close its connections",
     authority: 'admin',
     where: 'daemon',
     isAudited: true,

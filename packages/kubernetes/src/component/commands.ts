@@ -47,7 +47,7 @@ const status = z.lazy(() =>
 /** What a node can be asked about Kubernetes. */
 export const KUBERNETES_COMMANDS = {
   'kubernetes.enable': {
-    summary: "Makes this machine one of the network's Kubernetes cluster.",
+    summary: "Add this machine to the network's Kubernetes cluster",
     authority: 'admin',
     where: 'daemon',
     isAudited: true,
@@ -65,7 +65,7 @@ export const KUBERNETES_COMMANDS = {
     output: status,
   },
   'kubernetes.admit': {
-    summary: 'Lets a member that is no full node become an agent, within a day.',
+    summary: 'Allow a node that is not a full node to join as an agent within a day',
     authority: 'admin',
     where: 'daemon',
     isAudited: true,
@@ -74,14 +74,14 @@ export const KUBERNETES_COMMANDS = {
     output: status,
   },
   'kubernetes.status': {
-    summary: 'Tells how Kubernetes is on this machine, and which others run it.',
+    summary: 'Show Kubernetes status here and which other machines run it',
     authority: 'read',
     where: 'daemon',
     input: nothing,
     output: status,
   },
   'kubernetes.disable': {
-    summary: 'Ends the pods of this machine, and takes it out of the cluster.',
+    summary: "Stop this machine's pods and remove it from the cluster",
     authority: 'admin',
     where: 'daemon',
     isAudited: true,
@@ -92,7 +92,7 @@ export const KUBERNETES_COMMANDS = {
     output: status,
   },
   'kubernetes.kubeconfig': {
-    summary: 'Gives the configuration of kubectl for an administrator of the cluster.',
+    summary: 'Print a kubeconfig for a cluster administrator',
     authority: 'admin',
     where: 'daemon',
     isAudited: true,

@@ -46,7 +46,7 @@ const link = z.lazy(() =>
 /** What a node can be asked about its links. */
 export const LINKS_COMMANDS = {
   'links.list': {
-    summary: 'Lists the channels to other nodes and the links that carry them.',
+    summary: 'List channels to other nodes and the links that carry them',
     authority: 'read',
     where: 'daemon',
     input: z.lazy(() => z.object({ node: nodeId.optional() })),
@@ -62,7 +62,7 @@ export const LINKS_COMMANDS = {
     ),
   },
   'bench.net': {
-    summary: 'Measures the links to another node.',
+    summary: 'Measure the links to another node',
     authority: 'admin',
     where: 'daemon',
     input: z.lazy(() => z.object({ node: nodeId, seconds: z.int().min(1).max(10).default(2) })),

@@ -80,7 +80,7 @@ const mutation = z.lazy(() =>
 /** What a node can be asked about the shared state. */
 export const STATE_COMMANDS = {
   'kv.get': {
-    summary: 'Reads one key of the shared state, or all with a prefix.',
+    summary: 'Read a key of the shared state, or all keys with a prefix',
     authority: 'read',
     where: 'daemon',
     waitsFor: 'a majority of the voters',
@@ -101,7 +101,7 @@ export const STATE_COMMANDS = {
     ),
   },
   'kv.txn': {
-    summary: 'Compares and changes keys of the shared state, all or none.',
+    summary: 'Compare and change keys of the shared state atomically',
     authority: 'operate',
     where: 'daemon',
     waitsFor: 'a majority of the voters',
@@ -115,7 +115,7 @@ export const STATE_COMMANDS = {
     output: z.lazy(() => z.object({ succeeded: z.boolean(), revision: digits })),
   },
   'kv.watch': {
-    summary: 'Waits for changes of keys with a prefix.',
+    summary: 'Wait for changes to keys with a prefix',
     authority: 'read',
     where: 'daemon',
     waitsFor: 'changes',
@@ -140,7 +140,7 @@ export const STATE_COMMANDS = {
     ),
   },
   'kv.backup': {
-    summary: 'Packs the shared state.',
+    summary: 'Export the whole shared state',
     authority: 'admin',
     where: 'daemon',
     // It is packed as a whole before its first byte goes out.
@@ -150,7 +150,7 @@ export const STATE_COMMANDS = {
     output: z.lazy(() => z.object({ backup: z.string(), revision: digits })),
   },
   'kv.restore': {
-    summary: 'Begins the shared state anew, after the loss of a majority for good.',
+    summary: 'Restore the shared state after permanent quorum loss',
     authority: 'admin',
     where: 'offline',
     isAudited: true,
@@ -175,7 +175,7 @@ export const STATE_COMMANDS = {
     ),
   },
   'members.list': {
-    summary: 'Lists the nodes that keep the shared state.',
+    summary: 'List the voters and learners of the shared state',
     authority: 'read',
     where: 'daemon',
     waitsFor: 'the leader',
@@ -198,7 +198,7 @@ export const STATE_COMMANDS = {
     ),
   },
   'members.change': {
-    summary: 'Says what a node is to be among those that keep the shared state.',
+    summary: 'Add, promote, demote or remove a member of the shared state',
     authority: 'admin',
     where: 'daemon',
     isAudited: true,
@@ -209,7 +209,7 @@ export const STATE_COMMANDS = {
     output: nothing,
   },
   'lease.list': {
-    summary: 'Lists the fencing leases.',
+    summary: 'List the fencing leases',
     authority: 'read',
     where: 'daemon',
     waitsFor: 'a majority of the voters',

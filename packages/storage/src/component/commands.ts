@@ -87,7 +87,7 @@ const CHANGES = {
 /** What a node can be asked about volumes. */
 export const VOLUME_COMMANDS = {
   'volume.create': {
-    summary: 'Makes a volume, with copies on several nodes.',
+    summary: 'Create a volume with replicas on several nodes',
     ...CHANGES,
     input: z.lazy(() =>
       z.object({
@@ -101,31 +101,31 @@ export const VOLUME_COMMANDS = {
     output: view,
   },
   'volume.list': {
-    summary: 'Lists the volumes of the network.',
+    summary: "List the network's volumes",
     ...READS,
     input: nothing,
     output: z.lazy(() => z.object({ volumes: z.array(view) })),
   },
   'volume.show': {
-    summary: 'Shows a volume and its copies.',
+    summary: 'Show a volume and its replicas',
     ...READS,
     input: named,
     output: view,
   },
   'volume.change': {
-    summary: 'Changes how many copies a volume has, and who may use it.',
+    summary: "Change a volume's replicas and which nodes may use it",
     ...CHANGES,
     input: z.lazy(() => z.object(changeable())),
     output: view,
   },
   'volume.resize': {
-    summary: 'Makes a volume larger.',
+    summary: 'Grow a volume',
     ...CHANGES,
     input: z.lazy(() => z.object({ name: volumeName, sizeBytes })),
     output: view,
   },
   'volume.scrub': {
-    summary: 'Reads all copies of a volume, and mends what is damaged.',
+    summary: 'Read all replicas of a volume and repair damaged data',
     ...CHANGES,
     waitsFor: 'all replicas to be read and compared',
     silenceMs: WEEK_MS,
@@ -133,20 +133,20 @@ export const VOLUME_COMMANDS = {
     output: scrubResult,
   },
   'volume.accept-loss': {
-    summary: 'Goes on with a stale replica when the last one in sync is lost.',
+    summary: 'Continue from a stale replica after the last in-sync one is lost',
     ...CHANGES,
     input: z.lazy(() => z.object({ name: volumeName, from: nodeId.optional() })),
     /** Without `lost`, an older release recorded the replica, and the size is not known. */
     output: z.lazy(() => z.object({ node: nodeId, lost: behind.optional() })),
   },
   'volume.delete': {
-    summary: 'Deletes a volume with all its data.',
+    summary: 'Delete a volume and all its data',
     ...CHANGES,
     input: named,
     output: nothing,
   },
   'volume.attach': {
-    summary: 'Serves a volume on an NBD socket, until this daemon ends or loses the lease.',
+    summary: 'Serve a volume on an NBD socket until the daemon stops or loses the lease',
     ...CHANGES,
     silenceMs: WEEK_MS,
     input: z.lazy(() =>
@@ -172,7 +172,7 @@ export const VOLUME_COMMANDS = {
     ),
   },
   'volume.detach': {
-    summary: 'Ends what volume.attach began.',
+    summary: 'Stop serving a volume that volume.attach exposed',
     ...CHANGES,
     input: named,
     output: z.lazy(() => z.object({ wasAttached: z.boolean() })),

@@ -179,7 +179,7 @@ const newVm = z.lazy(() =>
 /** What a node can be asked to do about VMs. */
 export const VM_COMMANDS = {
   'vm.create': {
-    summary: 'Makes a VM that survives the death of its host, and starts it.',
+    summary: 'Create and start a highly available VM',
     authority: 'admin',
     where: 'daemon',
     isAudited: true,
@@ -190,7 +190,7 @@ export const VM_COMMANDS = {
     output: z.object({ vm }),
   },
   'vm.plan': {
-    summary: 'Tells who would host a new VM, and for what reasons none can be made.',
+    summary: 'Show which nodes would host a new VM, or why it cannot be created',
     authority: 'read',
     where: 'daemon',
     input: newVm,
@@ -213,14 +213,14 @@ export const VM_COMMANDS = {
     ),
   },
   'vm.list': {
-    summary: 'Lists the VMs of the network.',
+    summary: "List the network's VMs",
     authority: 'read',
     where: 'daemon',
     input: nothing,
     output: z.lazy(() => z.object({ vms: z.array(vm) })),
   },
   'vm.show': {
-    summary: 'Tells how a VM is, and what its host on this node knows of it.',
+    summary: "Show a VM's status, with details from its host on this node",
     authority: 'read',
     where: 'daemon',
     input: z.object({ name: vmName }),
@@ -237,7 +237,7 @@ export const VM_COMMANDS = {
     ),
   },
   'vm.reach': {
-    summary: 'Waits until a VM answers programs of this machine.',
+    summary: 'Wait until a VM is reachable from this machine',
     authority: 'read',
     where: 'daemon',
     input: z.lazy(() => z.object({ name: vmName, waitSeconds: z.int().min(0).max(10).default(0) })),
@@ -253,7 +253,7 @@ export const VM_COMMANDS = {
     ),
   },
   'vm.console': {
-    summary: 'Gives what a VM printed and no failover will undo, wherever it runs.',
+    summary: "Get a VM's committed console output, wherever it runs",
     authority: 'read',
     where: 'daemon',
     waitsFor: 'output of the VM',
@@ -280,7 +280,7 @@ export const VM_COMMANDS = {
     ),
   },
   'vm.start': {
-    summary: 'Boots a VM that was stopped.',
+    summary: 'Boot a stopped VM',
     authority: 'operate',
     where: 'daemon',
     isAudited: true,
@@ -291,7 +291,7 @@ export const VM_COMMANDS = {
     output: z.object({ vm }),
   },
   'vm.stop': {
-    summary: 'Stops a VM on all its hosts.',
+    summary: 'Stop a VM on all its hosts',
     authority: 'operate',
     where: 'daemon',
     isAudited: true,
@@ -302,7 +302,7 @@ export const VM_COMMANDS = {
     output: z.object({ vm }),
   },
   'vm.change': {
-    summary: 'Changes a VM of a component. For all but ports it shuts down and boots again.',
+    summary: 'Update a VM that a component owns; any change except ports reboots it',
     authority: 'admin',
     where: 'daemon',
     isAudited: true,
@@ -321,7 +321,7 @@ export const VM_COMMANDS = {
     output: z.lazy(() => z.object({ vm, isRestarted: z.boolean() })),
   },
   'vm.protect': {
-    summary: 'Changes how many other nodes hold a copy of a VM.',
+    summary: 'Change the number of standbys of a VM',
     authority: 'operate',
     where: 'daemon',
     isAudited: true,
@@ -329,7 +329,7 @@ export const VM_COMMANDS = {
     output: z.object({ vm }),
   },
   'vm.migrate': {
-    summary: 'Moves a running VM to another node, without its clients noticing.',
+    summary: 'Live-migrate a VM to another node',
     authority: 'operate',
     where: 'daemon',
     isAudited: true,
@@ -340,7 +340,7 @@ export const VM_COMMANDS = {
     output: z.object({ vm }),
   },
   'vm.failover': {
-    summary: 'Has the host of a running VM die, so that a backup takes over.',
+    summary: "Kill a VM's active host so that a standby takes over",
     authority: 'operate',
     where: 'daemon',
     isAudited: true,
@@ -351,7 +351,7 @@ export const VM_COMMANDS = {
     output: z.object({ vm }),
   },
   'vm.verify': {
-    summary: 'Compares the memory of a VM that runs on this node with its standbys, page by page.',
+    summary: "Compare a local VM's memory with its standbys, page by page",
     authority: 'operate',
     where: 'daemon',
     isAudited: true,
@@ -371,7 +371,7 @@ export const VM_COMMANDS = {
     output: z.lazy(() => memoryComparison.extend({ name: z.string(), tier: z.string() })),
   },
   'vm.delete': {
-    summary: 'Removes a VM that is stopped.',
+    summary: 'Delete a stopped VM',
     authority: 'admin',
     where: 'daemon',
     isAudited: true,

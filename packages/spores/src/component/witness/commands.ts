@@ -18,7 +18,7 @@ export type ShownPlace = z.output<typeof shownPlace>
 /** What a node can be asked about places. Handlers check the texts: a complaint would show them. */
 export const PLACE_COMMANDS = {
   'place.add': {
-    summary: 'Proves that a place lets one of two machines win, and lets it have the third vote.',
+    summary: 'Test and add a witness, or update its credentials',
     authority: 'admin',
     where: 'daemon',
     isAudited: true,
@@ -42,14 +42,14 @@ export const PLACE_COMMANDS = {
     ),
   },
   'place.list': {
-    summary: 'Lists the places, the preferred one first.',
+    summary: 'List witnesses, the preferred one first',
     authority: 'read',
     where: 'daemon',
     input: nothing,
     output: z.lazy(() => z.object({ places: z.array(shownPlace) })),
   },
   'place.remove': {
-    summary: 'Forgets a place, given by its id or URL. Its files stay.',
+    summary: 'Remove a witness by ID or URL, leaving its files in place',
     authority: 'admin',
     where: 'daemon',
     isAudited: true,

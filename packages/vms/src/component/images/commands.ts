@@ -22,7 +22,7 @@ const incomingFile = z.string().regex(/^[\w-]{1,64}$/)
 /** What a node can be asked about what VMs boot from. */
 export const IMAGE_COMMANDS = {
   'image.import': {
-    summary: 'Makes an image for VMs of what docker save wrote, or of a disk.',
+    summary: 'Import a docker save archive or a disk image as a VM image',
     authority: 'admin',
     where: 'daemon',
     isAudited: true,
@@ -52,7 +52,7 @@ export const IMAGE_COMMANDS = {
     output: z.object({ image }),
   },
   'image.list': {
-    summary: 'Lists the images of this node.',
+    summary: "List this node's images",
     authority: 'read',
     where: 'daemon',
     input: nothing,
@@ -65,7 +65,7 @@ export const IMAGE_COMMANDS = {
     ),
   },
   'image.remove': {
-    summary: 'Removes an image from this node; VMs that have it go on.',
+    summary: 'Remove an image from this node; VMs that use it keep running',
     authority: 'admin',
     where: 'daemon',
     isAudited: true,

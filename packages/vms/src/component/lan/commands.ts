@@ -32,14 +32,14 @@ export type Published = z.output<typeof published>
 /** What a node can be asked about the way from the house to VMs. */
 export const HOUSE_COMMANDS = {
   'house.list': {
-    summary: 'Lists where the local network reaches VMs.',
+    summary: 'List the LAN address range and the published VMs',
     authority: 'read',
     where: 'daemon',
     input: nothing,
     output: z.lazy(() => z.object({ range: z.string().optional(), vms: z.array(published) })),
   },
   'house.range': {
-    summary: 'Sets addresses of the local network aside for VMs.',
+    summary: 'Reserve a range of LAN addresses for VMs',
     authority: 'admin',
     where: 'daemon',
     isAudited: true,
@@ -47,7 +47,7 @@ export const HOUSE_COMMANDS = {
     output: z.lazy(() => z.object({ range: z.string().optional(), isHere: z.boolean() })),
   },
   'house.publish': {
-    summary: 'Opens these ports of a VM to the local network, and no others.',
+    summary: 'Publish exactly these ports of a VM on the LAN',
     authority: 'admin',
     where: 'daemon',
     isAudited: true,
@@ -62,7 +62,7 @@ export const HOUSE_COMMANDS = {
     output: published,
   },
   'house.unpublish': {
-    summary: 'Closes the published ports of a VM, and gives its address back.',
+    summary: "Close a VM's published ports and release its virtual IP",
     authority: 'admin',
     where: 'daemon',
     isAudited: true,
