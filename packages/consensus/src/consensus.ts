@@ -147,7 +147,7 @@ export class Member extends TypedTarget<Api.ConsensusEvents> implements Api.Cons
       }
       this.#checkRunning()
     }
-    throw errorOf(outcome, entry.key)
+    throw droppedProposalError(outcome, entry.key)
   }
 
   async *decisions(options: Api.DecisionsOptions = {}): AsyncGenerator<Api.Decision> {
@@ -187,7 +187,8 @@ export class Member extends TypedTarget<Api.ConsensusEvents> implements Api.Cons
     this.#checkRunning()
     const item = this.#prove({ type: 'evidence', data: encodeEvidence(evidence) })
     const outcome = await this.#submit(item, options)
-    if ('reason' in outcome && outcome.reason === 'busy') throw errorOf(outcome, MEMBERS_KEY)
+    if ('reason' in outcome && outcome.reason === 'busy')
+      throw droppedProposalError(outcome, MEMBERS_KEY)
     return !('reason' in outcome)
   }
 
@@ -269,7 +270,7 @@ export class Member extends TypedTarget<Api.ConsensusEvents> implements Api.Cons
   async #order(sealed: Omit<Sealed, 'sealProof'>, options: AbortOptions): Promise<Uint8Array> {
     const item = this.#prove({ type: 'seal', data: encode(SEAL_ENTRY, sealed) })
     const outcome = await this.#submit(item, options)
-    if ('reason' in outcome) throw errorOf(outcome, MEMBERS_KEY)
+    if ('reason' in outcome) throw droppedProposalError(outcome, MEMBERS_KEY)
     return encode(DECISION_CERTIFICATE, outcome)
   }
 
@@ -328,7 +329,7 @@ export class Member extends TypedTarget<Api.ConsensusEvents> implements Api.Cons
   }
 }
 
-function errorOf({ reason, rejectedBy }: Dropped, key: string): Error {
+function droppedProposalError({ reason, rejectedBy }: Dropped, key: string): Error {
   switch (reason) {
     case 'superseded':
       return new SupersededError(key)

@@ -15,7 +15,7 @@ import type { ComponentHost } from './component-host.ts'
 import type { EffectiveConfig } from './config.ts'
 import { differenceOf, isOff } from './core/warnings.ts'
 import type { DiskWatch } from './disk-watch.ts'
-import { messageOf } from './failures.ts'
+import { messageWithRemedy } from './failures.ts'
 import type { FaultExchange } from './fault-exchange.ts'
 import type { NodeParts } from './node-parts.ts'
 import type { PeerExchange } from './peer-exchange.ts'
@@ -98,7 +98,7 @@ export class DaemonView {
         message: `${state.phase}: ${hold ?? state.message}`,
       },
       ...running.components.checks(),
-      { name: 'audit', ok: !failure, message: failure ? messageOf(failure) : 'written' },
+      { name: 'audit', ok: !failure, message: failure ? messageWithRemedy(failure) : 'written' },
     ]
   }
 

@@ -23,13 +23,13 @@ export function exitCodeOf(error: unknown, { words }: Composition = BUILT_IN): n
 }
 
 /** With what to do, where a component knows it. */
-export function messageOf(error: unknown, { words }: Composition = BUILT_IN): string {
+export function messageWithRemedy(error: unknown, { words }: Composition = BUILT_IN): string {
   return withRemedy(error, (one) => words.map(({ remedyOf }) => remedyOf?.(one)).find(Boolean))
 }
 
 /** The same without tokens, in one line. */
 export function oneLine(error: unknown, composition: Composition = BUILT_IN): string {
-  return withoutTokens(messageOf(error, composition))
+  return withoutTokens(messageWithRemedy(error, composition))
     .replace(/^error: /, '')
     .replaceAll(/\s*\n\s*/g, ' ')
     .trim()

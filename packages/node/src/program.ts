@@ -14,7 +14,7 @@ import { addToken } from './commands/token.ts'
 import { upOf } from './commands/up.ts'
 import { BUILT_IN, NODE } from './composition.ts'
 import { optionsLast, type OrderedWords, withOptionsEnded } from './core/option-order.ts'
-import { messageOf, oneLine } from './failures.ts'
+import { messageWithRemedy, oneLine } from './failures.ts'
 import { version } from './version.ts'
 import type { Composition } from './composition.ts'
 
@@ -52,7 +52,7 @@ export function createProgram(
     try {
       add(program, act)
     } catch (cause) {
-      throw new UsageError(`the component ${name}: ${messageOf(cause)}`, { cause })
+      throw new UsageError(`the component ${name}: ${messageWithRemedy(cause)}`, { cause })
     }
   }
   return program

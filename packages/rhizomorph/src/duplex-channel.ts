@@ -20,7 +20,7 @@ import { Session } from './core/session.ts'
 import { FRAGMENT_BYTES_MAX, LINKS_MAX, SENDS_WAITING_MAX } from './core/session-constants.ts'
 import { windowBytes } from './core/session-lanes.ts'
 import type { SessionEffect, SessionEnd, SessionInput, SessionState } from './core/session-types.ts'
-import { errorOf } from './end-error.ts'
+import { endErrorOf } from './end-error.ts'
 import { FlushQueue } from './flush-queue.ts'
 import type {
   FailedPathStats,
@@ -446,7 +446,7 @@ export class DuplexChannel extends TypedTarget<LinkedChannelEvents> implements L
   // ---- the end
 
   #finish(end: SessionEnd, unreleased: readonly SendTicket[]): void {
-    const error = errorOf(end, this, this.#wasOpen)
+    const error = endErrorOf(end, this, this.#wasOpen)
     this.#end = end
     const failed = end.by === 'loss' || end.by === 'refusal' || end.by === 'peer-abort'
     const refusal = failed ? error : undefined

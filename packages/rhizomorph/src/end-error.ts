@@ -8,7 +8,7 @@ import {
 import type { SessionEnd } from './core/session-types.ts'
 
 /** The error that users of a channel see; none when it ended as it should. */
-export function errorOf(
+export function endErrorOf(
   end: SessionEnd,
   { remote, purpose }: { readonly remote: NodeId; readonly purpose: string },
   wasOpen: boolean,

@@ -61,7 +61,7 @@ export async function describe(
       ...(published?.notes ?? []),
       ...(runs && record.lacksAddress ? [noAddress(house)] : []),
     ],
-    message: vm ? messageOf(context, vm) : 'it has no guest',
+    message: vm ? guestStatusMessage(context, vm) : 'it has no guest',
   }
 }
 
@@ -152,7 +152,7 @@ async function askEngine(
   }
 }
 
-function messageOf(context: Context, vm: Vm): string {
+function guestStatusMessage(context: Context, vm: Vm): string {
   const { state, node, backups, hosts, survive = 'memory', message } = vm
   if (state === 'stopped') return 'its data stays'
   if (state !== 'running') return `its guest: ${message}`

@@ -37,14 +37,14 @@ export function findCpuGroup(groups: string, mounts: string): CpuGroupPlace | un
       : type === 'cgroup2'
     const [root, place] = before.split(' ').slice(3, 5)
     if (!isIt || root === undefined || place === undefined) continue
-    const below = within(path, root)
+    const below = pathBelow(path, root)
     if (below !== undefined) return { version, folder: place + below }
   }
   return undefined
 }
 
 /** `path` as seen from `root`, as '' or '/...'. In a container only a part of the tree is there. */
-function within(path: string, root: string): string | undefined {
+function pathBelow(path: string, root: string): string | undefined {
   const base = root === '/' ? '' : root
   if (path !== base && !path.startsWith(`${base}/`)) return undefined
   const below = path.slice(base.length)

@@ -13,7 +13,7 @@ import type {
 import {
   checkedTransaction,
   checkKey,
-  checkRange,
+  checkKeyRange,
   checkReadOptions,
   checkTtl,
   checkWatchOptions,
@@ -40,7 +40,7 @@ export class MemoryKeyValueState implements KeyValueState {
   }
 
   async range(range: KeyRange, options: ReadOptions = {}): Promise<RangePage> {
-    checkRange(range)
+    checkKeyRange(range)
     checkReadOptions(options)
     const read = (): RangePage => this.#group.model.range(range, options)
     return await this.#link.call(read, { kind: 'read', signal: options.signal })
@@ -56,7 +56,7 @@ export class MemoryKeyValueState implements KeyValueState {
     range: KeyRange,
     options: WatchOptions = {},
   ): AsyncGenerator<WatchBatch, void, undefined> {
-    checkRange(range)
+    checkKeyRange(range)
     checkWatchOptions(options)
     const { from, signal } = options
     signal?.throwIfAborted()

@@ -21,7 +21,7 @@ import type { AbortOptions } from '@mycelium/interface'
 import { checkedCommand } from '../checked-command.ts'
 import type { NodeCommand } from '../composition.ts'
 import { METRICS_TYPE, renderMetrics } from '../core/metrics.ts'
-import { exitCodeOf, messageOf } from '../failures.ts'
+import { exitCodeOf, messageWithRemedy } from '../failures.ts'
 import type { Composition } from '../composition.ts'
 
 /** Of a request. The largest is a backup of an identity. */
@@ -212,7 +212,7 @@ async function serve(
 
 function failure(thrown: unknown, { composition }: AdminDeps): { status: number; error: Failure } {
   const error = firstOf(thrown)
-  const message = messageOf(error, composition)
+  const message = messageWithRemedy(error, composition)
   const causes = messagesOf(error).slice(1)
   const exitCode = exitCodeOf(error, composition)
   const [, status = 500] = EXIT_CODE_STATUSES.find(([known]) => known === exitCode) ?? []

@@ -34,7 +34,7 @@ export function checkKey(key: string): number {
 }
 
 /** Bytes of the key, the prefix or the bounds. Throws as {@link checkKey} does. */
-export function checkRange(range: KeyRange): number {
+export function checkKeyRange(range: KeyRange): number {
   if ('key' in range) return checkKey(range.key)
   if ('prefix' in range) return checkText('prefix', range.prefix, KEY_BYTES_MAX)
   const startBytes = checkText('start', range.start, RANGE_BOUND_BYTES_MAX)
@@ -107,7 +107,7 @@ function checkMutation(mutation: Mutation): number {
       if (mutation.leaseId !== undefined) checkNumber('leaseId', mutation.leaseId, 0n)
       return checkKey(mutation.key) + checkValue(mutation.value)
     case 'delete':
-      return checkRange(mutation.range)
+      return checkKeyRange(mutation.range)
   }
 }
 

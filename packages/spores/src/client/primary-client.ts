@@ -19,7 +19,7 @@ import { MEMBER_NAME_BYTES_MAX, POLLS_UNDER_WAY, WATCHES_MAX } from '../constant
 import type { Operation, OperationResult, PrimaryAnswer, PrimaryRequest } from '../core/model.ts'
 import {
   checkKey,
-  checkRange,
+  checkKeyRange,
   checkReadOptions,
   checkTransaction,
   checkTtl,
@@ -84,7 +84,7 @@ export class GroupClient implements PrimaryClient {
   }
 
   async range(range: KeyRange, options: ReadOptions = {}): Promise<RangePage> {
-    const bytes = checkRange(range)
+    const bytes = checkKeyRange(range)
     const { limit = RANGE_LIMIT_DEFAULT } = options
     return await this.#read({ range: { ...range }, limit }, bytes, options)
   }
@@ -135,7 +135,7 @@ export class GroupClient implements PrimaryClient {
     range: KeyRange,
     options: WatchOptions = {},
   ): AsyncGenerator<WatchBatch, void, undefined> {
-    const bytes = checkRange(range)
+    const bytes = checkKeyRange(range)
     checkWatchOptions(options)
     const { from, signal } = options
     this.#caller.throwIfClosed()

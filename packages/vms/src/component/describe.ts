@@ -84,7 +84,7 @@ export function describeVm(
     epoch: String(view.epoch),
     message: (
       diskMessage(definition, state, disk) ??
-      messageOf({
+      vmStatusMessage({
         ...{ name, state, backups, unprotected, survive },
         ...(definition.disk && { disk: definition.disk }),
         protectedBy: protectedBy.length,
@@ -177,7 +177,7 @@ function whyEnded(lastLines: readonly string[]): string {
   return `ended by itself: ${why}${hint === undefined ? '' : `; ${hint}`}`
 }
 
-function messageOf(
+function vmStatusMessage(
   vm: Pick<VmDefinition, 'name' | 'disk'> & {
     readonly state: VmState
     readonly backups: number
