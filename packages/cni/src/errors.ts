@@ -17,6 +17,3 @@ export class Refusal extends Error {
     this.cniCode = CODES[kind]
   }
 }
-
-export const messageOf = (error: unknown): string =>
-  error instanceof Error ? error.message : String(error)

@@ -2,9 +2,10 @@
 import { existsSync } from 'node:fs'
 import { join } from 'node:path'
 import { readPrivateFile, removeFile, replaceFile } from '@mycelium/disk'
+import { messageOf } from '@mycelium/interface/errors'
 import type { Attachment } from './core/attachment.ts'
 import type { Machine } from './core/cluster.ts'
-import { CniSystemError, messageOf } from './errors.ts'
+import { CniSystemError } from './errors.ts'
 
 const FILE = 'pods.json'
 const VERSION = 1

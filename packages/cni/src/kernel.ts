@@ -1,11 +1,12 @@
 /** Interfaces, routes and rules of this machine. All of it but the tunnel outlives the process. */
+import { messageOf } from '@mycelium/interface/errors'
 import { CABLE_PREFIX, MAC, MTU, NETWORK_NAME } from './constants.ts'
 import { type AddressPlan, gatewayOf } from './core/address-plan.ts'
 import { type Attachment, cableOf } from './core/attachment.ts'
 import { formatAddress, formatRange, isIn, parseAddress, type Range } from './core/ipv4.ts'
 import { KERNEL_PROBES, NO_RULES } from './core/rule-set.ts'
 import { type FlowOwners, staleFlows } from './core/udp-flows.ts'
-import { CniSystemError, messageOf } from './errors.ts'
+import { CniSystemError } from './errors.ts'
 import { run } from './programs.ts'
 import type { ShimRequest } from './wire.ts'
 

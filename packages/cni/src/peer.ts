@@ -1,8 +1,8 @@
 import type { BulkChannel, NodeId } from '@mycelium/interface'
+import { messageOf } from '@mycelium/interface/errors'
 import { pause } from '@mycelium/interface/system'
 import { RETRY_MS } from './constants.ts'
 import { Backlog } from './core/backlog.ts'
-import { messageOf } from './errors.ts'
 import type { PodNetworkDeps } from './pod-network-types.ts'
 
 /** Each message is a batch of frames, as a TAP interface gives it. */

@@ -1,8 +1,8 @@
 import { framesIn, openTap, readBatch, selectFrames, type Tap } from '@mycelium/gateway'
 import type { NodeId } from '@mycelium/interface'
+import { messageOf } from '@mycelium/interface/errors'
 import { MTU, NETWORK_NAME } from './constants.ts'
 import type { AddressPlan } from './core/address-plan.ts'
-import { messageOf } from './errors.ts'
 import { Peer, PURPOSE } from './peer.ts'
 import type { PodNetworkDeps, PodNetworkStatus } from './pod-network-types.ts'
 

@@ -2,9 +2,10 @@
  * Between the shim and the daemon. A request is five variables of the CNI specification, each ended
  * by a zero byte, then the configuration. An answer is `0` or `1`, then what the shim prints.
  */
+import { messageOf } from '@mycelium/interface/errors'
 import { type HostPort, isPort, protocolOf } from './core/attachment.ts'
 import { parseAddress } from './core/ipv4.ts'
-import { messageOf, Refusal } from './errors.ts'
+import { Refusal } from './errors.ts'
 
 /** As shim.c tells them. containerd asks for the loopback in the oldest. */
 const VERSIONS = ['0.3.1', '0.4.0', '1.0.0']

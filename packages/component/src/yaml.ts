@@ -1,3 +1,4 @@
+import { messageOf } from '@mycelium/interface/errors'
 import { parseAllDocuments, stringify } from 'yaml'
 import { decodeText } from './core/typed-text.ts'
 import { UsageError } from './errors.ts'
@@ -27,7 +28,7 @@ export function parseYaml(path: string, text: string): unknown {
     if (others.length > 0) throw new Error('has several documents, and only one is read')
     return value
   } catch (cause) {
-    const [line = ''] = (cause instanceof Error ? cause.message : String(cause)).split('\n')
+    const [line = ''] = messageOf(cause).split('\n')
     throw new UsageError(`${path}: ${line.replace(/:$/, '')}`, { cause })
   }
 }

@@ -1,4 +1,4 @@
-import { KnownError } from '@mycelium/interface/errors'
+import { KnownError, messageOf } from '@mycelium/interface/errors'
 import { type Finding, findingLine, inReadingOrder } from './core/read/outline.ts'
 
 /** Something in a project's files cannot work. The message has a line for each such thing. */
@@ -49,7 +49,7 @@ export class EngineUnreachableError extends KnownError<typeof EngineUnreachableE
   } as const
 
   constructor(cause: unknown) {
-    const why = cause instanceof Error ? cause.message : String(cause)
+    const why = messageOf(cause)
     super(`the project's engine does not answer (${why}): try again`, { cause })
   }
 }

@@ -1,4 +1,5 @@
 import type { Clock, Logger } from '@mycelium/interface'
+import { messageOf } from '@mycelium/interface/errors'
 import { Serial } from '@mycelium/interface/serial'
 import { pause } from '@mycelium/interface/system'
 import { DRIVER, RETRY_MS, RETRY_MS_MAX } from './constants.ts'
@@ -65,7 +66,7 @@ export class TaskProvisioner implements Provisioner {
           for (const step of unwanted.aborted ? [] : task.steps) await this.#take(step, task.volume)
         })
       } catch (error) {
-        const message = error instanceof Error ? error.message : String(error)
+        const message = messageOf(error)
         if (message !== told && !unwanted.aborted && (await this.#warn(task, message)))
           told = message
       }

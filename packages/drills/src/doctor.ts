@@ -6,6 +6,7 @@ import { probeAccelerator, probeQemu, probeTiers } from '@mycelium/endophyte'
 import { hasPasst } from '@mycelium/gateway'
 import { prepareGuestImage } from '@mycelium/images'
 import type { AbortOptions } from '@mycelium/interface'
+import { messageOf } from '@mycelium/interface/errors'
 import { examine, type DoctorFacts, type DoctorReport, type Finding } from './core/doctor.ts'
 import { createDemoFolder } from './demo/folder.ts'
 import { whyNotContained } from './drill/contained.ts'
@@ -107,7 +108,7 @@ async function attempt<Value>(work: () => Promise<Value>): Promise<Finding<Value
   try {
     return { value: await work() }
   } catch (error) {
-    const problem = error instanceof Error ? error.message : String(error)
+    const problem = messageOf(error)
     const { fix } = error as { readonly fix?: unknown }
     return typeof fix === 'string' ? { problem: withoutFix(problem, fix), fix } : { problem }
   }

@@ -7,13 +7,13 @@ import type {
   NodeId,
   VmPort,
 } from '@mycelium/interface'
+import { errorOf, messageOf } from '@mycelium/interface/errors'
 import { type BackupStatus, createPrimary, type RamPrimary } from '@mycelium/ram'
 import { readBootId } from '@mycelium/storage'
 import { GUARD_LEAD_MS, PROTECTED_CHECKS_MIN, RELEASE_MS_MAX } from './constants.ts'
 import { decodeVmRecord, type VmDeparture } from './core/vm-record.ts'
 import type { DiskSource } from './disk/disk-source.ts'
 import { EpochLoop, type LastEpoch } from './epoch-loop.ts'
-import { errorOf } from './error-of.ts'
 import {
   DiskError,
   GuestEndedError,
@@ -291,7 +291,7 @@ export class ActiveVm {
       if (!this.#dialer.isPeer(remote)) throw new NotInSyncError(`${remote} is no peer any more`)
       this.#primary?.attach(memory)
     } catch (error) {
-      const text = `${remote} does not follow the disk of the guest: ${errorOf(error).message}`
+      const text = `${remote} does not follow the disk of the guest: ${messageOf(error)}`
       if (!signal.aborted) this.#lines.say(text, `backup ${remote}`)
       throw error
     } finally {
@@ -302,7 +302,7 @@ export class ActiveVm {
   /** @returns whether a backup goes on from before the guest can notice it */
   #diskFailed(cause: unknown): boolean {
     if (!this.#isProtected) {
-      this.#lines.say(`the disk of the guest fails: ${errorOf(cause).message}`, 'disk')
+      this.#lines.say(`the disk of the guest fails: ${messageOf(cause)}`, 'disk')
       return false
     }
     this.#endByDisk(cause)
@@ -310,7 +310,7 @@ export class ActiveVm {
   }
 
   #endByDisk(cause: unknown): void {
-    const { message } = errorOf(cause)
+    const message = messageOf(cause)
     this.#finish(new DiskError(`the disk of the guest fails here: ${message}`, { cause }))
   }
 

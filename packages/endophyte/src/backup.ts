@@ -6,6 +6,7 @@ import type {
   MonotonicMs,
   VmPort,
 } from '@mycelium/interface'
+import { errorOf } from '@mycelium/interface/errors'
 import type { HeldLease } from '@mycelium/lease'
 import {
   type AppliedEpoch,
@@ -24,7 +25,6 @@ import {
 } from './core/state-difference.ts'
 import { decodeVmRecord, encodeVmRecord, type VmRecord } from './core/vm-record.ts'
 import type { DiskReplica } from './disk/disk-replica.ts'
-import { errorOf } from './error-of.ts'
 import { GuestEndedError, NotInSyncError, OtherMachineError, StateError } from './errors.ts'
 import { giveBack } from './give-back.ts'
 import type { EndophyteEvents, HeldLeases, MachineFault, VmConfig } from './host-types.ts'

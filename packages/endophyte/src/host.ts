@@ -1,4 +1,5 @@
 import type { NodeId } from '@mycelium/interface'
+import { errorOf } from '@mycelium/interface/errors'
 import { TypedTarget } from '@mycelium/interface/events'
 import type { Region } from '@mycelium/ram'
 import { ActiveVm } from './active.ts'
@@ -7,7 +8,6 @@ import { holdsAll, type LastLease } from './core/disk-state.ts'
 import type { QemuRole } from './core/qemu-command.ts'
 import { decodeVmRecord, encodeVmRecord } from './core/vm-record.ts'
 import type { LastEpoch } from './epoch-loop.ts'
-import { errorOf } from './error-of.ts'
 import { GuestEndedError, NotInSyncError, NotMovedError } from './errors.ts'
 import { giveBack } from './give-back.ts'
 import type {

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict'
 import { setImmediate as nextTurn } from 'node:timers/promises'
 import type { Clock, FencingLease, NodeId, VmPort } from '@mycelium/interface'
+import { messageOf } from '@mycelium/interface/errors'
 import { RELEASE_MS_MAX, UPDATE_RETRY_MS } from './constants.ts'
 import { type CapturedLines, OutputGate } from './core/output-gate.ts'
 import {
@@ -280,7 +281,7 @@ export class OutputCommit {
       await lease.update(encodeVmRecord(record), { signal })
     } catch (error) {
       if (signal.aborted) return
-      const text = error instanceof Error ? error.message : String(error)
+      const text = messageOf(error)
       lines.say(`the record was not updated, trying again: ${text}`, 'record')
       await sleep(clock, UPDATE_RETRY_MS, signal)
       this.protect({ type: 'update-failed' })

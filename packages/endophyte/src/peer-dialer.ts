@@ -1,4 +1,5 @@
 import type { BulkChannel, BulkChannelProvider, Clock, NodeId } from '@mycelium/interface'
+import { errorOf } from '@mycelium/interface/errors'
 import { RECONNECT_MS } from './constants.ts'
 import { sleep } from './sleep.ts'
 
@@ -56,7 +57,7 @@ export class PeerDialer {
         channel = await channels.open(peer, purpose, { signal })
         await attach(channel)
       } catch (error) {
-        channel?.abort(error instanceof Error ? error : new Error(String(error)))
+        channel?.abort(errorOf(error))
         // Unreachable, or not ready yet: it is asked again, as long as it is a peer.
         await sleep(clock, RECONNECT_MS, signal)
       }

@@ -8,6 +8,7 @@ import {
   isGuestReady,
 } from '@mycelium/images'
 import type { AbortOptions } from '@mycelium/interface'
+import { messageOf } from '@mycelium/interface/errors'
 import { isBootOverdue, runQueueMsIn } from './core/boot-limit.ts'
 import {
   acceleratedPlatform,
@@ -96,7 +97,7 @@ export function explainFailure(
       fix: `sudo groupadd -fr kvm && sudo chgrp kvm ${device} && sudo chmod 660 ${device}`,
     }
   }
-  const why = output !== '' ? output : error instanceof Error ? error.message : String(error)
+  const why = output !== '' ? output : messageOf(error)
   return { reason: `${device} exists but does not run a guest: ${why}` }
 }
 

@@ -1,4 +1,5 @@
 import type { Clock } from '@mycelium/interface'
+import { errorOf } from '@mycelium/interface/errors'
 import type { DeviceState } from './core/state-difference.ts'
 import { StateTrialCore, type StateTrialEffect, type StateTrialInput } from './core/state-trial.ts'
 import { MachineStateError } from './errors.ts'
@@ -103,7 +104,7 @@ export class StateTrials {
     if (error instanceof MachineStateError) {
       return await this.#step({ type: 'refused', reason: error.reason })
     }
-    this.#deps.failed(error instanceof Error ? error : new Error(String(error)))
+    this.#deps.failed(errorOf(error))
     await this.#step({ type: 'failed' })
   }
 }

@@ -6,6 +6,7 @@ import {
   VmPortFencedError,
   type VmPortEvents,
 } from '@mycelium/interface'
+import { errorOf } from '@mycelium/interface/errors'
 import { TypedTarget } from '@mycelium/interface/events'
 import { AGREEMENT_MS_MAX, FLUSH_MS_MAX, RECONNECT_MS, RECONNECT_MS_MAX } from './constants.ts'
 import { passingFrames } from './core/frame-batch.ts'
@@ -164,7 +165,7 @@ export class ChannelVmPort extends TypedTarget<VmPortEvents> implements Gateways
         this.#changed()
       }
     } catch (error) {
-      channel.abort(error instanceof Error ? error : new Error(String(error)))
+      channel.abort(errorOf(error))
       throw error
     } finally {
       this.#channels.delete(channel)

@@ -1,4 +1,5 @@
 import type { BulkChannel } from '@mycelium/interface'
+import { errorOf } from '@mycelium/interface/errors'
 import { UNDERWAY_BYTES_MAX } from './constants.ts'
 
 /** Sends over a channel without ever waiting for it. */
@@ -25,7 +26,7 @@ export class FrameSender {
     }
     this.#channel.send(parts, { onReleased }).catch((error: unknown) => {
       // It is over already, or so full that not even this fits. Whoever returns is told all anew.
-      this.#channel.abort(error instanceof Error ? error : new Error(String(error)))
+      this.#channel.abort(errorOf(error))
     })
     return true
   }

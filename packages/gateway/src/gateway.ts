@@ -1,4 +1,5 @@
 import type { BulkChannel } from '@mycelium/interface'
+import { errorOf } from '@mycelium/interface/errors'
 import { VMS_MAX } from './constants.ts'
 import { type FrameBatch, passingFrames, selectFrames } from './core/frame-batch.ts'
 import { NoPortError } from './errors.ts'
@@ -127,7 +128,7 @@ export class SegmentGateway implements Gateway {
       await served.serve(channel)
       await channel.close()
     } catch (error) {
-      channel.abort(error instanceof Error ? error : new Error(String(error)))
+      channel.abort(errorOf(error))
       const { remote: host, purpose } = channel
       if (!signal.aborted) this.#log('gateway-host-failed', { host, purpose, error })
     } finally {

@@ -1,4 +1,4 @@
-import { KnownError } from '@mycelium/interface/errors'
+import { KnownError, messageOf } from '@mycelium/interface/errors'
 
 /** By their numbers (gRPC, "Status codes and their use"). */
 export const STATUSES = [
@@ -36,7 +36,7 @@ export class GrpcError extends KnownError<typeof GrpcError> {
   /** What was thrown, as a caller is told: all that is no `GrpcError` is `UNKNOWN`. */
   static of(cause: unknown): GrpcError {
     if (cause instanceof GrpcError) return cause
-    const message = cause instanceof Error ? cause.message : String(cause)
+    const message = messageOf(cause)
     return new GrpcError('UNKNOWN', message, { cause })
   }
 }

@@ -8,6 +8,7 @@ import type {
   TypedEventTarget,
 } from '@libp2p/interface'
 import type { Clock, Logger, NodeId, Random } from '@mycelium/interface'
+import { messageOf } from '@mycelium/interface/errors'
 import { HANDSHAKE_PROTOCOL } from './connection-encrypter.ts'
 import {
   HANDSHAKE_TIMEOUT_MS,
@@ -431,7 +432,7 @@ export class Libp2pMembershipService implements MembershipService {
   }
 
   #log(event: string, what: string, error: unknown): void {
-    const why = error instanceof Error ? error.message : String(error)
+    const why = messageOf(error)
     this.#deps.logger.log('debug', event, { what, why })
   }
 }

@@ -34,6 +34,16 @@ export abstract class KnownError<Class extends KnownErrorClass> extends CodedErr
   }
 }
 
+/** Returns the message of a caught value. A value that is not an `Error` is converted to text. */
+export function messageOf(error: unknown): string {
+  return error instanceof Error ? error.message : String(error)
+}
+
+/** Returns a caught value as an `Error`. Any other value becomes the message of a new one. */
+export function errorOf(error: unknown): Error {
+  return error instanceof Error ? error : new Error(String(error))
+}
+
 function kindOf(error: Error): KnownErrorClass['kind'] {
   // The prototype of `KnownError` itself has none, and is asked by whoever inspects it.
   return (error.constructor as Partial<KnownErrorClass>).kind ?? { name: 'KnownError', code: '' }

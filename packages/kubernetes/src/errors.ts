@@ -1,4 +1,4 @@
-import { KnownError } from '@mycelium/interface/errors'
+import { KnownError, messageOf } from '@mycelium/interface/errors'
 
 /** The API server answered with an error. */
 export class KubernetesRefusedError extends KnownError<typeof KubernetesRefusedError> {
@@ -27,8 +27,4 @@ export class KubernetesUnreachableError extends KnownError<typeof KubernetesUnre
 /** Of HTTP, if the API server has refused. */
 export function statusOf(error: unknown): number | undefined {
   return error instanceof KubernetesRefusedError ? error.status : undefined
-}
-
-export function messageOf(error: unknown): string {
-  return error instanceof Error ? error.message : String(error)
 }

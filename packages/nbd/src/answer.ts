@@ -1,4 +1,5 @@
 import { type BlockVolume, CodedError } from '@mycelium/interface'
+import { messageOf } from '@mycelium/interface/errors'
 import { ALLOCATION_ID } from './core/handshake.ts'
 import type { Refusal, Request } from './core/requests.ts'
 import type { ServedVolume } from './served-volume.ts'
@@ -43,7 +44,7 @@ export async function answer(
       served.leave()
     }
   } catch (cause) {
-    const message = cause instanceof Error ? cause.message : String(cause)
+    const message = messageOf(cause)
     const code = cause instanceof CodedError ? cause.code : ''
     return failed(request, { error: ERRORS.get(code) ?? 'EIO', message }, isStructured)
   }

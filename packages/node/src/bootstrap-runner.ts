@@ -1,5 +1,6 @@
 import { readStateFile, writeStateFile } from '@mycelium/component'
 import type { Clock, Logger } from '@mycelium/interface'
+import { messageOf } from '@mycelium/interface/errors'
 import {
   Bootstrap,
   type BootstrapInput,
@@ -118,7 +119,7 @@ export class BootstrapRunner implements AsyncDisposable {
       this.#step({ type: 'done', step, message })
     } catch (error) {
       if (step === 'bootstrap') this.#outcome.reject(error)
-      const message = error instanceof Error ? error.message : String(error)
+      const message = messageOf(error)
       this.#step({ type: 'failed', step, message })
     } finally {
       cancel()

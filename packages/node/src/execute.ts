@@ -1,4 +1,5 @@
 import { codeOf, type HandlerOptions, type NodeCommands, UsageError } from '@mycelium/component'
+import { messageOf } from '@mycelium/interface/errors'
 import { NODE, type NodeCommand } from './composition.ts'
 import { type Executor, NODE_HANDLERS } from './handlers.ts'
 
@@ -33,7 +34,7 @@ export async function execute(
     if (spec.isAudited) audit.append(entry)
     return result
   } catch (error) {
-    const message = error instanceof Error ? error.message : String(error)
+    const message = messageOf(error)
     const reason = spec.auditedFields ? codeOf(error) : message
     if (spec.isAudited) audit.append({ ...entry, reason: `failed: ${reason}` })
     throw error

@@ -2,6 +2,7 @@ import { createRequire } from 'node:module'
 import { join } from 'node:path'
 import { pathToFileURL } from 'node:url'
 import { codeOf, type Component, examine, UsageError } from '@mycelium/component'
+import { messageOf } from '@mycelium/interface/errors'
 import * as z from 'zod'
 
 const schema = z.custom<z.ZodType>((value) => value instanceof z.ZodType, 'must be of zod 4')
@@ -64,7 +65,7 @@ export async function importComponent(specifier: string, configFolder: string): 
     checkCommands(component)
     return component
   } catch (cause) {
-    const [why] = (cause instanceof Error ? cause.message : String(cause)).split('\n')
+    const [why] = messageOf(cause).split('\n')
     throw new UsageError(`components: ${specifier}: ${why}`, { cause })
   }
 }

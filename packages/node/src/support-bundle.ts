@@ -1,5 +1,6 @@
 import { arch, cpus, platform, release, totalmem } from 'node:os'
 import { ask, codeOf, type Component, type SupportInit } from '@mycelium/component'
+import { messageOf } from '@mycelium/interface/errors'
 import { runCommand } from './run-command.ts'
 import { BUILT_IN } from './composition.ts'
 import { packTar, type TarFile } from './core/tar.ts'
@@ -34,7 +35,7 @@ export async function supportBundle(init: BundleInit): Promise<Uint8Array> {
     init.signal?.throwIfAborted()
     const content = await collect(init).catch((error: unknown) => {
       init.signal?.throwIfAborted()
-      const message = error instanceof Error ? error.message : String(error)
+      const message = messageOf(error)
       return { error: { code: codeOf(error), message } }
     })
     const text = typeof content === 'string' ? content : `${JSON.stringify(content, null, 2)}\n`

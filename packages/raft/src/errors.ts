@@ -1,4 +1,4 @@
-import { KnownError } from '@mycelium/interface/errors'
+import { KnownError, messageOf } from '@mycelium/interface/errors'
 
 /** Something that Raft rules out has happened: data was lost, or the program has a fault. */
 export class InvariantError extends KnownError<typeof InvariantError> {
@@ -154,7 +154,7 @@ export class DiskError extends KnownError<typeof DiskError> {
   readonly path: string
 
   constructor(path: string, options?: ErrorOptions) {
-    super(`the disk fails at ${path}: ${reasonOf(options?.cause)}`, options)
+    super(`the disk fails at ${path}: ${messageOf(options?.cause)}`, options)
     this.path = path
   }
 }
@@ -165,11 +165,7 @@ export class DiskFullError extends KnownError<typeof DiskFullError> {
   readonly path: string
 
   constructor(path: string, options?: ErrorOptions) {
-    super(`no room for ${path}: ${reasonOf(options?.cause)}`, options)
+    super(`no room for ${path}: ${messageOf(options?.cause)}`, options)
     this.path = path
   }
-}
-
-function reasonOf(cause: unknown): string {
-  return cause instanceof Error ? cause.message : String(cause)
 }

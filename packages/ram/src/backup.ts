@@ -1,4 +1,5 @@
 import type { BulkChannel, FencingEpoch } from '@mycelium/interface'
+import { errorOf, messageOf } from '@mycelium/interface/errors'
 import { TypedTarget } from '@mycelium/interface/events'
 import { Serial } from '@mycelium/interface/serial'
 import { loadAddon, type NativeImage, type RamAddon } from './addon.ts'
@@ -145,7 +146,7 @@ export class BackupReplica extends TypedTarget<RamBackupEvents> implements RamBa
         await this.#work.run(() => this.#receive(channel, bytes))
       }
     } catch (error) {
-      reason = error instanceof Error ? error : new Error(String(error))
+      reason = errorOf(error)
       channel.abort(reason)
     }
     if (this.#channel !== channel) return
@@ -279,7 +280,7 @@ export class BackupReplica extends TypedTarget<RamBackupEvents> implements RamBa
     try {
       await this.#init.onApplied?.(epoch)
     } catch (cause) {
-      const text = cause instanceof Error ? cause.message : String(cause)
+      const text = messageOf(cause)
       throw new RejectedError(`the epoch was not taken: ${text}`, { cause })
     }
     this.#isImageChanged = false

@@ -1,3 +1,4 @@
+import { messageOf } from '@mycelium/interface/errors'
 import { Serial } from '@mycelium/interface/serial'
 import type {
   EncodedChunk,
@@ -205,8 +206,4 @@ function sumOf(one: EncodedBytes, other: EncodedBytes): EncodedBytes {
     raw: one.raw + other.raw,
     lz4: one.lz4 + other.lz4,
   }
-}
-
-function messageOf(error: unknown): string {
-  return error instanceof Error ? error.message : String(error)
 }

@@ -1,4 +1,5 @@
 import type { AbortOptions, BulkChannel, NodeId } from '@mycelium/interface'
+import { errorOf } from '@mycelium/interface/errors'
 import { TypedTarget } from '@mycelium/interface/events'
 import { loadAddon, type RamAddon } from './addon.ts'
 import {
@@ -401,8 +402,4 @@ export class PrimaryReplicator extends TypedTarget<RamPrimaryEvents> implements 
     this.emit('backup:lost', { id, reason })
     void this.#performAll(effects)
   }
-}
-
-function errorOf(error: unknown): Error {
-  return error instanceof Error ? error : new Error(String(error))
 }

@@ -1,5 +1,6 @@
 import { Socket } from 'node:net'
 import type { Duplex } from 'node:stream'
+import { messageOf } from '@mycelium/interface/errors'
 import { NativeSocket } from './native-socket.ts'
 import { ChannelDecoder, type WireFrame } from './channel-wire.ts'
 
@@ -148,7 +149,7 @@ export class ChannelLink {
       // was written to them.
       if (this.#duplex instanceof Socket) giveBack(chunk)
     } catch (error) {
-      this.#lose(error instanceof Error ? error.message : String(error))
+      this.#lose(messageOf(error))
       this.#duplex.destroy()
     }
   }

@@ -1,5 +1,6 @@
 import type { Duplex } from 'node:stream'
 import type { Clock, MonotonicMs, NodeId } from '@mycelium/interface'
+import { errorOf } from '@mycelium/interface/errors'
 import type { ChannelLink } from './channel-link.ts'
 import { encodeFrame, encodeHello } from './channel-wire.ts'
 import type { Session } from './core/session.ts'
@@ -123,7 +124,7 @@ export class ChannelLinks {
       (error: unknown) => {
         if (abort.signal.aborted) return
         this.#connecting.delete(number)
-        on.failed(error instanceof Error ? error : new Error(String(error)))
+        on.failed(errorOf(error))
       },
     )
   }

@@ -11,6 +11,7 @@ import {
   type NodeId,
   type Random,
 } from '@mycelium/interface'
+import { errorOf } from '@mycelium/interface/errors'
 import { TypedTarget } from '@mycelium/interface/events'
 import type { ChannelConfig } from './channel-config.ts'
 import { ChannelLink } from './channel-link.ts'
@@ -256,7 +257,7 @@ export class DuplexChannel extends TypedTarget<LinkedChannelEvents> implements L
       for await (const message of source) await this.send(message)
       await this.flush()
     } catch (error) {
-      this.abort(error instanceof Error ? error : new Error(String(error)))
+      this.abort(errorOf(error))
       throw error
     }
     this.#refusal ??= new BulkClosedError(this.purpose)

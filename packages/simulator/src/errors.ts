@@ -1,5 +1,5 @@
 import type { MonotonicMs } from '@mycelium/interface'
-import { KnownError } from '@mycelium/interface/errors'
+import { KnownError, messageOf } from '@mycelium/interface/errors'
 
 /** A simulation goes on without end, or waits for what cannot happen any more. */
 export class SimulationStuckError extends KnownError<typeof SimulationStuckError> {
@@ -31,7 +31,7 @@ export class SimulationFailedError extends KnownError<typeof SimulationFailedErr
 
   constructor(simulation: string, seed: number, reproduce: string, options?: ErrorOptions) {
     const cause = options?.cause
-    const what = cause instanceof Error ? cause.message : String(cause)
+    const what = messageOf(cause)
     super(`${simulation}, seed ${seed}: ${what}\nreproduce: ${reproduce}`, options)
     this.seed = seed
     this.reproduce = reproduce

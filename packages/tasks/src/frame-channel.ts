@@ -1,4 +1,5 @@
 import { type BulkChannel, BulkClosedError, type BulkMessage } from '@mycelium/interface'
+import { errorOf } from '@mycelium/interface/errors'
 import { TaskFrameError } from './errors.ts'
 
 /** The first byte of each message: whether the frame ends with it. */
@@ -74,7 +75,7 @@ export class FrameChannel {
 
   /** Nothing more goes either way. Idempotent. */
   abort(reason: unknown): void {
-    this.#channel.abort(reason instanceof Error ? reason : new Error(String(reason)))
+    this.#channel.abort(errorOf(reason))
   }
 
   async #sendAll(): Promise<void> {

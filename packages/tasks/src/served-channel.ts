@@ -1,4 +1,5 @@
 import { type BulkChannel, CodedError } from '@mycelium/interface'
+import { messageOf } from '@mycelium/interface/errors'
 import {
   FRAME_OVERHEAD_BYTES,
   MODULE_BYTES_MAX,
@@ -162,7 +163,7 @@ function failureOf(error: unknown): WorkerAnswer {
   const isCoded = error instanceof CodedError
   const code = isCoded ? error.code : 'ERR_TASKS_CRASHED'
   const isOfTask = error instanceof TaskTrapError || error instanceof TaskModuleError
-  const message = error instanceof Error ? error.message : String(error)
+  const message = messageOf(error)
   const why = (isOfTask ? error.why : message).slice(0, REASON_CHARS_MAX)
   return { type: 'failure', code, why: why || 'without a word' }
 }

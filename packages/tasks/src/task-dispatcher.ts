@@ -1,4 +1,5 @@
 import type { AbortOptions, BulkChannel, Clock, Defaulted, NodeId } from '@mycelium/interface'
+import { messageOf } from '@mycelium/interface/errors'
 import { TypedTarget } from '@mycelium/interface/events'
 import { withClock } from '@mycelium/interface/system'
 import { checkRange } from './check-range.ts'
@@ -260,7 +261,7 @@ class ChannelDispatcher extends TypedTarget<TaskDispatcherEvents> implements Tas
     try {
       await frames.read((body) => this.#step({ ...decodeWorkerFrame(body), worker }))
     } catch (error) {
-      why = error instanceof Error ? error.message : String(error)
+      why = messageOf(error)
     }
     this.#channels.delete(worker)
     this.#step({ type: 'lost', worker })

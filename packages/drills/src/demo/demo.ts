@@ -2,6 +2,7 @@ import type { CommandContext } from '@mycelium/component/cli'
 import type { GuestFiles, QemuAccelerator, QemuProbe } from '@mycelium/endophyte'
 import { guestKernelArguments } from '@mycelium/images'
 import type { Clock } from '@mycelium/interface'
+import { messageOf } from '@mycelium/interface/errors'
 import type { HostEvent } from '../internal/host-protocol.ts'
 import { Cluster } from './cluster.ts'
 import { EventLog } from './event-log.ts'
@@ -311,7 +312,7 @@ export class Demo implements AsyncDisposable {
       return report
     } catch (error) {
       if (this.#deps.context.signal.aborted || this.#broken.signal.aborted) throw error
-      const text = error instanceof Error ? error.message : String(error)
+      const text = messageOf(error)
       this.#failures.push(`kill ${number} was not survived: ${text}`)
       return undefined
     }

@@ -5,6 +5,7 @@ import { NotReadyError, UsageError } from '@mycelium/component'
 import type { CommandContext } from '@mycelium/component/cli'
 import { probeAccelerator, probeQemu, probeTiers, type QemuProbe } from '@mycelium/endophyte'
 import { type GuestImage, prepareGuestImage } from '@mycelium/images'
+import { messageOf } from '@mycelium/interface/errors'
 import { createBoottimeClock, type TrackerTierName } from '@mycelium/ram'
 import { Demo } from './demo.ts'
 import { createDemoFolder, sweepDemoFolders } from './folder.ts'
@@ -97,6 +98,6 @@ function checkLog(path: string): void {
     }
   } catch (error) {
     if (error instanceof UsageError) throw error
-    throw new UsageError(`--log ${path}: ${error instanceof Error ? error.message : String(error)}`)
+    throw new UsageError(`--log ${path}: ${messageOf(error)}`)
   }
 }

@@ -2,6 +2,7 @@ import { once } from 'node:events'
 import { connect, type Socket } from 'node:net'
 import { createInterface } from 'node:readline'
 import { setTimeout } from 'node:timers/promises'
+import { messageOf } from '@mycelium/interface/errors'
 
 /** Keys read back with one request. */
 const PAGE_KEYS = 500
@@ -67,7 +68,7 @@ export class KeyWriter {
     const redis = await this.#connect(signal)
     this.#redis = redis
     this.#written = this.#write(redis).catch((error: unknown) => {
-      this.#problem = error instanceof Error ? error.message : String(error)
+      this.#problem = messageOf(error)
       if (this.#isAsked) this.#report()
     })
   }

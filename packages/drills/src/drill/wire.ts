@@ -2,6 +2,7 @@ import { type ChildProcess, spawn, spawnSync } from 'node:child_process'
 import { once } from 'node:events'
 import { readdirSync, readlinkSync } from 'node:fs'
 import { AsyncDisposableStack } from '@mycelium/interface/disposal'
+import { messageOf } from '@mycelium/interface/errors'
 import { Child, ownProgram } from '../demo/child.ts'
 import type { SwitchCommand, SwitchInit } from '../internal/delayed-switch.ts'
 import type { DelayedLine } from './delayed-switch.ts'
@@ -79,7 +80,7 @@ async function createBareWire(
       return await createNamespaces(count, signal, line)
     } catch (error) {
       signal.throwIfAborted()
-      return loopback(count, error instanceof Error ? error.message : String(error))
+      return loopback(count, messageOf(error))
     }
   }
   return loopback(count, 'network namespaces need root')

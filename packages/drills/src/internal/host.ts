@@ -1,4 +1,5 @@
 import { createEndophyteHost, type EndophyteHost } from '@mycelium/endophyte'
+import { messageOf } from '@mycelium/interface/errors'
 import { createLeaseClient, type LeaseClient } from '@mycelium/lease'
 import { createBoottimeClock } from '@mycelium/ram'
 import { createSystemRandom } from '@mycelium/identity'
@@ -30,7 +31,7 @@ export async function runHost(signal: AbortSignal): Promise<number> {
   const ended = Promise.withResolvers<void>()
   let parts: HostParts | undefined
   const fail = (error: unknown): void => {
-    const text = error instanceof Error ? error.message : String(error)
+    const text = messageOf(error)
     const { code } = error as { code?: string }
     tell({ type: 'ended', text, ...(code !== undefined && { code }) })
     ended.resolve()

@@ -1,6 +1,7 @@
 import { setImmediate as nextTurn } from 'node:timers/promises'
 import type { NodeId } from '@mycelium/interface'
 import { AsyncDisposableStack } from '@mycelium/interface/disposal'
+import { errorOf, messageOf } from '@mycelium/interface/errors'
 import { TypedTarget } from '@mycelium/interface/events'
 import type { HeldLease } from '@mycelium/lease'
 import { GUARD_LEAD_MS, UPDATE_RETRY_MS } from '../constants.ts'
@@ -11,7 +12,6 @@ import {
   sameMembers,
   type VmRecord,
 } from '../core/vm-record.ts'
-import { errorOf } from '../error-of.ts'
 import { DiskError, GuestEndedError, NotMovedError, VmLeaseLostError } from '../errors.ts'
 import { giveBack } from '../give-back.ts'
 import type { GuardedMachines } from '../guarded-machine.ts'
@@ -164,7 +164,7 @@ export class BootingVmHost extends TypedTarget<EndophyteEvents> implements Booti
         this.#lines.say(RUNS)
       }
     } catch (cause) {
-      this.#finish(new DiskError(`the guest boots again: ${errorOf(cause).message}`, { cause }))
+      this.#finish(new DiskError(`the guest boots again: ${messageOf(cause)}`, { cause }))
     }
   }
 

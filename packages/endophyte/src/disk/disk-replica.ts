@@ -1,5 +1,6 @@
 import { diskRefusalOf } from '@mycelium/disk'
 import type { BulkChannel, FencingEpoch } from '@mycelium/interface'
+import { errorOf } from '@mycelium/interface/errors'
 import { Serial } from '@mycelium/interface/serial'
 import { chunksOf, groupChunks, sumOfChunk } from '@mycelium/storage'
 import type { DiskMap } from '@mycelium/storage/core'
@@ -145,5 +146,5 @@ export class DiskReplica {
 }
 
 function abort(channel: BulkChannel, error: unknown): void {
-  channel.abort(error instanceof Error ? error : new Error(String(error)))
+  channel.abort(errorOf(error))
 }

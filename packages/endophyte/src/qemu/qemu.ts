@@ -3,6 +3,7 @@ import { fstatSync, readSync } from 'node:fs'
 import type { Duplex } from 'node:stream'
 import type { AbortOptions } from '@mycelium/interface'
 import { AsyncDisposableStack } from '@mycelium/interface/disposal'
+import { messageOf } from '@mycelium/interface/errors'
 import { TypedTarget } from '@mycelium/interface/events'
 import { ConsoleLines } from '../core/console-lines.ts'
 import { cutHead, STATE_BYTES_MAX } from '../core/migration-stream.ts'
@@ -101,7 +102,7 @@ class ProcessQemu extends TypedTarget<QemuEvents> implements Qemu {
       await this.stop()
       if (options.signal?.aborted) throw options.signal.reason
       if (!this.#process) throw error
-      const reason = error instanceof Error ? error.message : String(error)
+      const reason = messageOf(error)
       throw new QemuStartError({ reason, output: this.#output }, { cause: error })
     }
   }
@@ -184,7 +185,7 @@ class ProcessQemu extends TypedTarget<QemuEvents> implements Qemu {
       const output = this.#output.trim()
       // It was killed: that says nothing of the stream.
       if (output === '' && cause instanceof QmpLostError) throw cause
-      const reason = output || (cause instanceof Error ? cause.message : String(cause))
+      const reason = output || messageOf(cause)
       throw new MachineStateError({ doing: 'load', reason }, { cause })
     }
   }

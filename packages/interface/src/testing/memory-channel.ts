@@ -13,6 +13,7 @@ import {
   BulkConsumedError,
   BulkQueueFullError,
   BulkSessionLostError,
+  errorOf,
 } from '../errors.ts'
 import { MemoryInbox } from './memory-inbox.ts'
 import {
@@ -151,7 +152,7 @@ export class MemoryChannel extends TypedTarget<BulkChannelEvents> implements Bul
     try {
       for await (const message of source) await this.send(message)
     } catch (error) {
-      this.abort(error instanceof Error ? error : new Error(String(error)))
+      this.abort(errorOf(error))
       throw error
     }
     await this.flush()

@@ -1,11 +1,11 @@
 /** An `EndophyteVM` is a request to the network's own manager of VMs, and no pod. */
 import { codeOf, type NodeContext, type OptionsOf, type ResultOf } from '@mycelium/component'
+import { messageOf } from '@mycelium/interface/errors'
 import type { VM_COMMANDS } from '@mycelium/vms'
 import { differencesOf, planDeployment } from '@mycelium/vms/cli'
 import { GROUP } from '../constants.ts'
 import type { Judged, Verdict } from '../core/conditions.ts'
 import { keyOf, pathOf } from '../core/objects.ts'
-import { messageOf } from '../errors.ts'
 import { type OperatorDeps, Reconciler, tell } from '../operator/reconciler.ts'
 
 /** Keeps the object until its VM is gone. */

@@ -1,6 +1,7 @@
 /** What agents ask of servers, which alone may write the roster and have the secrets. */
 import { ConflictError, NotReadyError } from '@mycelium/component'
 import type { NodeId } from '@mycelium/interface'
+import { messageOf } from '@mycelium/interface/errors'
 import { within } from '@mycelium/interface/system'
 import * as z from 'zod'
 import {
@@ -12,7 +13,6 @@ import {
   withMachine,
   withoutMachine,
 } from '../core/roster.ts'
-import { messageOf } from '../errors.ts'
 import { distribution, machineName } from './commands.ts'
 import type { Context } from './context.ts'
 import type { RosterStore } from './store.ts'

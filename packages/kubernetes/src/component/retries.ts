@@ -1,6 +1,6 @@
 import type { Logger } from '@mycelium/interface'
+import { messageOf } from '@mycelium/interface/errors'
 import { pause } from '@mycelium/interface/system'
-import { messageOf } from '../errors.ts'
 
 const RETRY_MS_MIN = 250
 /** A machine that starts waits so for its API server, and should not be much later than that. */

@@ -1,3 +1,4 @@
+import { messageOf } from '@mycelium/interface/errors'
 import { GROUP, SERVICE_TYPE } from '../constants.ts'
 import { type Annotated, sporeOf } from '../core/annotated.ts'
 import type { Verdict } from '../core/conditions.ts'
@@ -15,7 +16,7 @@ import {
   pathOf,
   type Resource,
 } from '../core/objects.ts'
-import { messageOf, statusOf } from '../errors.ts'
+import { statusOf } from '../errors.ts'
 import type { Followed } from '../follow.ts'
 import { type OperatorDeps, Reconciler, tell } from './reconciler.ts'
 

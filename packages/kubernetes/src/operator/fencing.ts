@@ -1,9 +1,9 @@
 import type { FencingLease, FencingLeases } from '@mycelium/interface'
+import { messageOf } from '@mycelium/interface/errors'
 import { pause } from '@mycelium/interface/system'
 import { NODE_LABEL } from '../constants.ts'
 import { type BoundPod, isToMove, leasesOf, type Node, taintsAfter } from '../core/fence.ts'
 import { pathOf } from '../core/objects.ts'
-import { messageOf } from '../errors.ts'
 import { followLogged, type OperatorDeps } from './reconciler.ts'
 
 const POLL_INTERVAL_MS = 1_000

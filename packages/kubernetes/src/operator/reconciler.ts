@@ -1,10 +1,10 @@
 import { setMaxListeners } from 'node:events'
 import type { Logger } from '@mycelium/interface'
+import { messageOf } from '@mycelium/interface/errors'
 import { pause } from '@mycelium/interface/system'
 import type { KubernetesClient } from '../client.ts'
 import { type Judged, statusAfter, type Verdict } from '../core/conditions.ts'
 import { pathOf, type Resource } from '../core/objects.ts'
-import { messageOf } from '../errors.ts'
 import { follow, type Followed } from '../follow.ts'
 
 /** Objects at a time: enough to fill the round trips of a commit. */

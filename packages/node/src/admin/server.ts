@@ -18,6 +18,7 @@ import {
 import type { Metric } from '@mycelium/component/core'
 import { makeFolders } from '@mycelium/disk'
 import type { AbortOptions } from '@mycelium/interface'
+import { messageOf } from '@mycelium/interface/errors'
 import { checkedCommand } from '../checked-command.ts'
 import type { NodeCommand } from '../composition.ts'
 import { METRICS_TYPE, renderMetrics } from '../core/metrics.ts'
@@ -224,7 +225,7 @@ function failure(thrown: unknown, { composition }: AdminDeps): { status: number;
 function messagesOf(error: unknown): string[] {
   const messages: string[] = []
   for (let one = error; one !== undefined && messages.length < CAUSES_MAX;) {
-    messages.push(one instanceof Error ? one.message : String(one))
+    messages.push(messageOf(one))
     one = one instanceof Error ? one.cause : undefined
   }
   return messages

@@ -1,5 +1,6 @@
 /** The records of one third voter at their place. None is ever replaced or removed. */
 import type { AbortOptions, Clock, Place } from '@mycelium/interface'
+import { messageOf } from '@mycelium/interface/errors'
 import { PLACE_CALL_MS_MAX, RECORDS_AT_ONCE_MAX } from '../constants.ts'
 import type { VoteRecord } from '../core/lent-vote.ts'
 import type { Trouble } from '../core/pair-standing.ts'
@@ -191,7 +192,7 @@ export class RecordFolder {
     try {
       return await work(named.place)
     } catch (cause) {
-      const words = cause instanceof Error ? cause.message : String(cause)
+      const words = messageOf(cause)
       const error = words.slice(0, ERROR_CHARS_MAX).toWellFormed()
       return { trouble: { why: TROUBLE_BY_CODE[codeOf(cause)] ?? 'place-away', error } }
     }

@@ -20,6 +20,7 @@ import type {
   Logger,
   NodeId,
 } from '@mycelium/interface'
+import { errorOf } from '@mycelium/interface/errors'
 import { Serial } from '@mycelium/interface/serial'
 import { incomingFolder } from '../folders.ts'
 import { receiveImage, sendImage } from './image-transfer.ts'
@@ -245,7 +246,7 @@ export class ImageManager implements AsyncDisposable {
     try {
       for await (const channel of channels.accept(PREFIX, { signal })) {
         this.#give(channel).catch((error: unknown) => {
-          channel.abort(error instanceof Error ? error : new Error(String(error)))
+          channel.abort(errorOf(error))
           logger.log('info', 'image not given', { to: channel.remote, error: String(error) })
         })
       }
