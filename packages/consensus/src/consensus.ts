@@ -1,9 +1,14 @@
 /** The calls of a member, as promises over its driver and its verifier. */
 import { createCrypto, type Crypto } from '@mycelium/identity'
-import type { AbortOptions, Defaulted, NodeId, UnixMs } from '@mycelium/interface'
+import {
+  type AbortOptions,
+  checkRange,
+  type Defaulted,
+  type NodeId,
+  type UnixMs,
+} from '@mycelium/interface'
 import { TypedTarget } from '@mycelium/interface/events'
 import { withClockAndRandom } from '@mycelium/interface/system'
-import { checkRange } from './check-range.ts'
 import type * as Api from './consensus-types.ts'
 import {
   CONSENSUS_MESSAGE_BYTES,

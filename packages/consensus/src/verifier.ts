@@ -1,9 +1,8 @@
 /** Transport, timers and promises around the cores of asker and worker. */
 import { createCrypto, nodeIdOf, publicKeyIn, type Crypto } from '@mycelium/identity'
-import type { AbortOptions, Defaulted, NodeId } from '@mycelium/interface'
+import { type AbortOptions, checkRange, type Defaulted, type NodeId } from '@mycelium/interface'
 import { TypedTarget } from '@mycelium/interface/events'
 import { withClockAndRandom } from '@mycelium/interface/system'
-import { checkRange } from './check-range.ts'
 import { HOUR_MS } from './constants.ts'
 import {
   AskerCore,

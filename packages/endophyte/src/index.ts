@@ -4,7 +4,7 @@
  *
  * @packageDocumentation
  */
-import type { Defaulted } from '@mycelium/interface'
+import { checkRealRange, type Defaulted } from '@mycelium/interface'
 import { withClock } from '@mycelium/interface/system'
 import { LEASE_TTL_MS_MAX, LEASE_TTL_MS_MIN } from '@mycelium/lease/core'
 import { createBoottimeClock, createPacer } from '@mycelium/ram'
@@ -142,9 +142,9 @@ export function createEndophyteHost(
   const { ttlMs } = config
   for (const name of ['intervalMs', 'outputIntervalMs'] as const) {
     const value = config[name]
-    if (value !== undefined) checkMs(name, value, INTERVAL_MS_MIN, INTERVAL_MS_MAX)
+    if (value !== undefined) checkRealRange(name, value, [INTERVAL_MS_MIN, INTERVAL_MS_MAX])
   }
-  checkMs('ttlMs', ttlMs, LEASE_TTL_MS_MIN, LEASE_TTL_MS_MAX)
+  checkRealRange('ttlMs', ttlMs, [LEASE_TTL_MS_MIN, LEASE_TTL_MS_MAX])
   createPacer(config) // throws now what it would throw when this host becomes active
   const machines = new GuardedMachines(deps.machine)
   const host = new VmHost(withClock(deps, createBoottimeClock), config, (role, region) =>
@@ -159,12 +159,7 @@ export function createBootingHost(
   deps: Defaulted<BootingHostDeps>,
   config: BootingConfig,
 ): BootingHost {
-  checkMs('ttlMs', config.ttlMs, LEASE_TTL_MS_MIN, LEASE_TTL_MS_MAX)
+  checkRealRange('ttlMs', config.ttlMs, [LEASE_TTL_MS_MIN, LEASE_TTL_MS_MAX])
   const machines = new GuardedMachines(deps.machine)
   return new BootingVmHost(withClock(deps, createBoottimeClock), config, machines)
-}
-
-function checkMs(name: string, value: number, min: number, max: number): void {
-  if (value >= min && value <= max) return
-  throw new RangeError(`${name} must be ${min} to ${max}, got ${value}`)
 }

@@ -11,10 +11,3 @@ export function checkService(service: string): void {
     )
   }
 }
-
-/** @throws {RangeError} it is no integer from `min` to `max` */
-export function checkInteger(name: string, value: number, min: number, max: number): void {
-  if (!(Number.isInteger(value) && value >= min && value <= max)) {
-    throw new RangeError(`${name} must be ${min}..${max}, got ${value}`)
-  }
-}

@@ -1,5 +1,5 @@
-import type { NodeId } from '@mycelium/interface'
-import { checkInteger, checkService } from './check-arguments.ts'
+import { checkRange, type NodeId } from '@mycelium/interface'
+import { checkService } from './check-arguments.ts'
 import { INSTANCES_MAX, PURPOSE_PREFIX_DEFAULT } from './constants.ts'
 import { type Instance, STRATEGIES, type Strategy } from './core/instance-table.ts'
 
@@ -88,12 +88,12 @@ export function resolveEndpointConfig(init: EndpointInit): EndpointConfig {
     throw new TypeError(`policy must be immediate, drain or wait, got ${config.policy.type}`)
   }
   if (config.policy.type !== 'immediate') {
-    checkInteger('policy.timeoutMs', config.policy.timeoutMs, 1, TIMEOUT_MS_MAX)
+    checkRange('policy.timeoutMs', config.policy.timeoutMs, [1, TIMEOUT_MS_MAX])
   }
-  checkInteger('connectMs', config.connectMs, 1, TIMEOUT_MS_MAX)
-  checkInteger('connectionsMax', config.connectionsMax, 1, 2 ** 16)
-  checkInteger('waitingMax', config.waitingMax, 0, 2 ** 16)
-  checkInteger('bodyBytesMax', config.bodyBytesMax, 0, 2 ** 30)
+  checkRange('connectMs', config.connectMs, [1, TIMEOUT_MS_MAX])
+  checkRange('connectionsMax', config.connectionsMax, [1, 2 ** 16])
+  checkRange('waitingMax', config.waitingMax, [0, 2 ** 16])
+  checkRange('bodyBytesMax', config.bodyBytesMax, [0, 2 ** 30])
   return config
 }
 

@@ -1,16 +1,17 @@
 import { connect, type Socket } from 'node:net'
-import type {
-  BulkChannel,
-  BulkChannelProvider,
-  Clock,
-  Defaulted,
-  Logger,
-  NodeId,
-  Startable,
+import {
+  type BulkChannel,
+  type BulkChannelProvider,
+  checkRange,
+  type Clock,
+  type Defaulted,
+  type Logger,
+  type NodeId,
+  type Startable,
 } from '@mycelium/interface'
 import { withClock } from '@mycelium/interface/system'
 import { PURPOSE_PREFIX_DEFAULT, STREAMS_MAX } from './constants.ts'
-import { checkInteger, checkService } from './check-arguments.ts'
+import { checkService } from './check-arguments.ts'
 import type { ResetCode } from './core/mux-types.ts'
 import { EndpointClosedError } from './errors.ts'
 import { joinStreams } from './join-streams.ts'
@@ -92,8 +93,8 @@ class ChannelInstances implements InstanceServer {
     this.#prefix = init.purposePrefix ?? PURPOSE_PREFIX_DEFAULT
     this.#channelsMax = init.channelsMax ?? CHANNELS_MAX_DEFAULT
     this.#connectMs = init.connectMs ?? CONNECT_MS_DEFAULT
-    checkInteger('channelsMax', this.#channelsMax, 1, 2 ** 16)
-    checkInteger('connectMs', this.#connectMs, 1, 2 ** 31 - 1)
+    checkRange('channelsMax', this.#channelsMax, [1, 2 ** 16])
+    checkRange('connectMs', this.#connectMs, [1, 2 ** 31 - 1])
   }
 
   get channelCount(): number {

@@ -2,7 +2,7 @@ import type { PrivateKey } from '@libp2p/interface'
 import type { MulticastDNSInit } from '@libp2p/mdns'
 import { multiaddr } from '@multiformats/multiaddr'
 import type { NodeType } from '@mycelium/identity'
-import type { NodeId } from '@mycelium/interface'
+import { checkRange, type NodeId } from '@mycelium/interface'
 import type { Libp2pInit } from 'libp2p'
 import {
   ADDRESS_CHARS_MAX,
@@ -96,9 +96,9 @@ export function resolveConfig(init: FabricInit): FabricConfig {
   const heartbeatMs = init.heartbeatMs ?? preset.heartbeatMs
   const pingTimeoutMs = init.pingTimeoutMs ?? PING_TIMEOUT_MS
   const delayMsMax = init.dialDelayMsMax ?? preset.dialDelayMsMax
-  checkRange('heartbeatMs', heartbeatMs, 100, 600_000)
-  checkRange('pingTimeoutMs', pingTimeoutMs, 100, 600_000)
-  checkRange('dialDelayMsMax', delayMsMax, DELAY_MS_MIN, 3_600_000)
+  checkRange('heartbeatMs', heartbeatMs, [100, 600_000])
+  checkRange('pingTimeoutMs', pingTimeoutMs, [100, 600_000])
+  checkRange('dialDelayMsMax', delayMsMax, [DELAY_MS_MIN, 3_600_000])
   const listen = init.listen ?? preset.listen
   const announce = init.announce ?? []
   checkAddresses('listen', listen)
@@ -161,9 +161,4 @@ function isAddress(address: string): boolean {
   } catch {
     return false
   }
-}
-
-function checkRange(name: string, value: number, min: number, max: number): void {
-  if (Number.isInteger(value) && value >= min && value <= max) return
-  throw new RangeError(`${name} must be an integer in ${min}..${max}, got ${value}`)
 }

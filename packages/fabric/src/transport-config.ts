@@ -1,3 +1,4 @@
+import { checkRange } from '@mycelium/interface'
 import {
   HANDLERS_DEFAULT,
   MESSAGE_BYTES_DEFAULT,
@@ -54,9 +55,9 @@ export function resolveTransport(
   const handlersMax = init.handlersMax ?? HANDLERS_DEFAULT
   const longest = messageBytesMax + FRAME_OVERHEAD_BYTES
   const queueBytesMax = init.queueBytesMax ?? QUEUE_MESSAGES_OF_LONGEST * longest
-  checkRange('messageBytesMax', messageBytesMax, 1, MESSAGE_BYTES_LIMIT)
-  checkRange('handlersMax', handlersMax, 1, HANDLERS_MAX)
-  checkRange('queueBytesMax', queueBytesMax, longest, QUEUE_BYTES_MAX)
+  checkRange('messageBytesMax', messageBytesMax, [1, MESSAGE_BYTES_LIMIT])
+  checkRange('handlersMax', handlersMax, [1, HANDLERS_MAX])
+  checkRange('queueBytesMax', queueBytesMax, [longest, QUEUE_BYTES_MAX])
   return {
     protocols: versions.map((version) => `/mycelium/${name}/${version}`),
     lanes: {
@@ -67,9 +68,4 @@ export function resolveTransport(
       retryMs: STREAM_RETRY_MS,
     },
   }
-}
-
-function checkRange(name: string, value: number, min: number, max: number): void {
-  if (Number.isInteger(value) && value >= min && value <= max) return
-  throw new RangeError(`${name} must be an integer in ${min}..${max}, got ${value}`)
 }

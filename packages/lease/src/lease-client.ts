@@ -1,14 +1,15 @@
 import { connect as connectSocket } from 'node:net'
 import type { Duplex } from 'node:stream'
-import type {
-  AbortOptions,
-  Clock,
-  Defaulted,
-  FencingLeases,
-  LeaseInit,
-  LeaseView,
-  NodeId,
-  Random,
+import {
+  type AbortOptions,
+  checkRealRange,
+  type Clock,
+  type Defaulted,
+  type FencingLeases,
+  type LeaseInit,
+  type LeaseView,
+  type NodeId,
+  type Random,
 } from '@mycelium/interface'
 import { createSystemRandom, createUptimeClock, withClock } from '@mycelium/interface/system'
 import {
@@ -144,12 +145,6 @@ function checkBytes(what: string, bytes: number, min: number, max: number): void
   }
 }
 
-function checkMs(what: string, value: number, min: number, max: number): void {
-  if (!Number.isFinite(value) || value < min || value > max) {
-    throw new RangeError(`${what} must be ${min} to ${max} milliseconds, got ${value}`)
-  }
-}
-
 class LinkedLeaseClient implements LeaseClient {
   readonly #clock: Clock
   readonly #random: Random
@@ -170,8 +165,8 @@ class LinkedLeaseClient implements LeaseClient {
     this.#self = self
     this.#stopBudgetMs = init.stopBudgetMs ?? STOP_BUDGET_MS
     this.#unavailableAfterMs = init.unavailableAfterMs ?? UNAVAILABLE_AFTER_MS
-    checkMs('stopBudgetMs', this.#stopBudgetMs, 0, LEASE_TTL_MS_MAX / 2)
-    checkMs('unavailableAfterMs', this.#unavailableAfterMs, 0, 2 ** 31)
+    checkRealRange('stopBudgetMs', this.#stopBudgetMs, [0, LEASE_TTL_MS_MAX / 2])
+    checkRealRange('unavailableAfterMs', this.#unavailableAfterMs, [0, 2 ** 31])
     this.#link = deps.link({
       onUp: () => this.#onLink(true),
       onDown: () => this.#onLink(false),
@@ -183,7 +178,7 @@ class LinkedLeaseClient implements LeaseClient {
     options.signal?.throwIfAborted()
     this.#begin(name)
     const { ttlMs, record, expectVersion, wait = true } = init
-    checkMs('ttlMs', ttlMs, LEASE_TTL_MS_MIN, LEASE_TTL_MS_MAX)
+    checkRealRange('ttlMs', ttlMs, [LEASE_TTL_MS_MIN, LEASE_TTL_MS_MAX])
     if (!Number.isInteger(ttlMs)) throw new RangeError(`ttlMs must be an integer, got ${ttlMs}`)
     if (this.#stopBudgetMs > ttlMs / 2) {
       const budgetMs = this.#stopBudgetMs

@@ -1,3 +1,4 @@
+import { checkRealRange } from '@mycelium/interface'
 import { STRATEGIES, type Strategy } from './core/link-scheduler.ts'
 import { windowBytes } from './core/session-lanes.ts'
 import { BUFFER_BYTES_MIN } from './core/session-constants.ts'
@@ -87,20 +88,15 @@ const BYTES_MAX: number = 2 ** 32 - 1
 export function resolveChannelConfig(init: ChannelInit): ChannelConfig {
   const config = Object.freeze({ ...DEFAULTS, ...init })
   const { messageBytesMax, bufferBytesMax, keepAliveMs, silenceMs } = config
-  const check = (name: string, value: number, min: number, max: number): void => {
-    if (!(value >= min && value <= max)) {
-      throw new RangeError(`${name} must be ${min}..${max}, got ${value}`)
-    }
-  }
-  check('bufferBytesMax', bufferBytesMax, BUFFER_BYTES_MIN, BYTES_MAX)
-  check('messageBytesMax', messageBytesMax, 1, windowBytes('bulk', bufferBytesMax))
+  checkRealRange('bufferBytesMax', bufferBytesMax, [BUFFER_BYTES_MIN, BYTES_MAX])
+  checkRealRange('messageBytesMax', messageBytesMax, [1, windowBytes('bulk', bufferBytesMax)])
   for (const name of ['keepAliveMs', 'graceMs', 'connectMs', 'backoffMs', 'retryMs'] as const) {
-    check(name, config[name], 1, 2 ** 31 - 1)
+    checkRealRange(name, config[name], [1, 2 ** 31 - 1])
   }
-  check('silenceMs', silenceMs, 2 * keepAliveMs, 2 ** 31 - 1)
+  checkRealRange('silenceMs', silenceMs, [2 * keepAliveMs, 2 ** 31 - 1])
   if (!STRATEGIES.includes(config.strategy)) {
     throw new RangeError(`strategy must be ${STRATEGIES.join(', ')}, got ${config.strategy}`)
   }
-  check('backoffMsMax', config.backoffMsMax, config.backoffMs, 2 ** 31 - 1)
+  checkRealRange('backoffMsMax', config.backoffMsMax, [config.backoffMs, 2 ** 31 - 1])
   return config
 }

@@ -1,4 +1,4 @@
-import type { Clock, Random } from '@mycelium/interface'
+import { checkRange, type Clock, type Random } from '@mycelium/interface'
 import type { Coverage } from './coverage.ts'
 import type { Trace } from './trace.ts'
 
@@ -191,14 +191,9 @@ function linkName(from: string, to: string): string {
 
 function checkFaults(faults: NetworkFaults): NetworkFaults {
   const { delayMsMin, delayMsMax, lossPerMille, duplicationPerMille } = faults
-  const check = (name: string, value: number, min: number, max: number): void => {
-    if (!Number.isInteger(value) || value < min || value > max) {
-      throw new RangeError(`${name} must be an integer in ${min}..${max}, got ${value}`)
-    }
-  }
-  check('delayMsMin', delayMsMin, 0, 2 ** 31)
-  check('delayMsMax', delayMsMax, delayMsMin, 2 ** 31)
-  check('lossPerMille', lossPerMille, 0, 1_000)
-  check('duplicationPerMille', duplicationPerMille, 0, 1_000)
+  checkRange('delayMsMin', delayMsMin, [0, 2 ** 31])
+  checkRange('delayMsMax', delayMsMax, [delayMsMin, 2 ** 31])
+  checkRange('lossPerMille', lossPerMille, [0, 1_000])
+  checkRange('duplicationPerMille', duplicationPerMille, [0, 1_000])
   return faults
 }

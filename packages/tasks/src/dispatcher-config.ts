@@ -1,4 +1,4 @@
-import { checkRange, type Range } from './check-range.ts'
+import { checkRange, type NumberRange } from '@mycelium/interface'
 import { PAYLOAD_BYTES_MAX } from './constants.ts'
 import type { DispatchConfig } from './core/dispatch-types.ts'
 
@@ -31,7 +31,7 @@ export interface TaskDispatcherConfig extends DispatchConfig {
 }
 
 const MIB = 1024 * 1024
-const RANGES: Readonly<Record<keyof TaskDispatcherInit, Range>> = {
+const RANGES: Readonly<Record<keyof TaskDispatcherInit, NumberRange>> = {
   tasksMax: [1, 65_536],
   tasksBytesMax: [0, Number.MAX_SAFE_INTEGER],
   workersMax: [1, 4_096],
@@ -52,7 +52,7 @@ export function resolveDispatcherConfig(init: TaskDispatcherInit): TaskDispatche
     silenceMs: init.silenceMs ?? 5_000,
     outputBytesMax: init.outputBytesMax ?? 4 * MIB,
   }
-  for (const [name, range] of Object.entries(RANGES) as [keyof TaskDispatcherInit, Range][]) {
+  for (const [name, range] of Object.entries(RANGES) as [keyof TaskDispatcherInit, NumberRange][]) {
     checkRange(name, config[name], range)
   }
   if (config.silenceMs <= config.pingMs) {

@@ -1,5 +1,5 @@
 import { availableParallelism } from 'node:os'
-import { checkRange, type Range } from './check-range.ts'
+import { checkRange, type NumberRange } from '@mycelium/interface'
 import { PAYLOAD_BYTES_MAX, TIMEOUT_MS_MAX } from './constants.ts'
 
 /** Bounds of a runner. */
@@ -44,13 +44,13 @@ export function resolveRunnerConfig(init: TaskRunnerInit): TaskRunnerConfig {
     timeoutMsMax: init.timeoutMsMax ?? 60_000,
     cacheBytesMax: init.cacheBytesMax ?? 32 * MIB,
   }
-  for (const [name, range] of Object.entries(RANGES) as [keyof TaskRunnerInit, Range][]) {
+  for (const [name, range] of Object.entries(RANGES) as [keyof TaskRunnerInit, NumberRange][]) {
     checkRange(name, config[name], range)
   }
   return Object.freeze(config)
 }
 
-const RANGES: Readonly<Record<keyof TaskRunnerInit, Range>> = {
+const RANGES: Readonly<Record<keyof TaskRunnerInit, NumberRange>> = {
   threadsMax: [1, 256],
   queueMax: [0, 65_536],
   queueBytesMax: [0, Number.MAX_SAFE_INTEGER],

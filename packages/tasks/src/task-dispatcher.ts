@@ -1,8 +1,14 @@
-import type { AbortOptions, BulkChannel, Clock, Defaulted, NodeId } from '@mycelium/interface'
+import {
+  type AbortOptions,
+  type BulkChannel,
+  checkRange,
+  type Clock,
+  type Defaulted,
+  type NodeId,
+} from '@mycelium/interface'
 import { messageOf } from '@mycelium/interface/errors'
 import { TypedTarget } from '@mycelium/interface/events'
 import { withClock } from '@mycelium/interface/system'
-import { checkRange } from './check-range.ts'
 import { CAPABILITIES_MAX, FRAME_OVERHEAD_BYTES, TIMEOUT_MS_MAX } from './constants.ts'
 import { DispatchCore } from './core/dispatch.ts'
 import type {

@@ -1,4 +1,4 @@
-import type { AbortOptions, Clock, Defaulted } from '@mycelium/interface'
+import { type AbortOptions, checkRange, type Clock, type Defaulted } from '@mycelium/interface'
 import { TypedTarget } from '@mycelium/interface/events'
 import { withClock } from '@mycelium/interface/system'
 import { COMPILED_MODULES_MAX, REASON_CHARS_MAX } from './constants.ts'
@@ -16,7 +16,6 @@ import { resolveRunnerConfig, type TaskRunnerConfig, type TaskRunnerInit } from 
 import { bytesOfModule, type TaskModule } from './task-module.ts'
 import { TaskThread } from './task-thread.ts'
 import type { EngineModule, ThreadReply } from './thread-main.ts'
-import { checkRange } from './check-range.ts'
 
 export interface TaskRunnerDeps {
   readonly clock: Clock

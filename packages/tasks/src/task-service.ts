@@ -1,5 +1,4 @@
-import type { BulkChannel } from '@mycelium/interface'
-import { checkRange } from './check-range.ts'
+import { type BulkChannel, checkRange } from '@mycelium/interface'
 import {
   CAPABILITIES_MAX,
   CAPABILITY_NAME_BYTES_MAX,

@@ -7,17 +7,17 @@ import {
   type VerifiedResult,
   type Verifier,
 } from '@mycelium/consensus'
-import type {
-  AbortOptions,
-  Clock,
-  Defaulted,
-  Logger,
-  NodeId,
-  Random,
-  UnixMs,
+import {
+  type AbortOptions,
+  checkRange,
+  type Clock,
+  type Defaulted,
+  type Logger,
+  type NodeId,
+  type Random,
+  type UnixMs,
 } from '@mycelium/interface'
 import { withClockAndRandom } from '@mycelium/interface/system'
-import { checkRange } from './check-range.ts'
 import { LIARS_MAX } from './constants.ts'
 import type { SuitedWorker } from './core/dispatch-types.ts'
 import { TaskFailedError, TaskModuleError, TaskTooFewError, TaskTrapError } from './errors.ts'
