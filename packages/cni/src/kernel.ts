@@ -1,9 +1,10 @@
 /** Interfaces, routes and rules of this machine. All of it but the tunnel outlives the process. */
 import { messageOf } from '@mycelium/interface/errors'
+import { formatIpv4, parseIpv4Lenient } from '@mycelium/interface/ipv4'
 import { CABLE_PREFIX, MAC, MTU, NETWORK_NAME } from './constants.ts'
 import { type AddressPlan, gatewayOf } from './core/address-plan.ts'
 import { type Attachment, cableOf } from './core/attachment.ts'
-import { formatAddress, formatRange, isIn, parseAddress, type Range } from './core/ipv4.ts'
+import { formatRange, isIn, type Range } from './core/ipv4.ts'
 import { KERNEL_PROBES, NO_RULES } from './core/rule-set.ts'
 import { type FlowOwners, staleFlows } from './core/udp-flows.ts'
 import { CniSystemError } from './errors.ts'
@@ -35,7 +36,7 @@ async function list<Entry>(words: string): Promise<Partial<Entry>[]> {
 /** Rejects with what this machine lacks for pods. */
 export async function checkMachine(clusterRange: Range): Promise<void> {
   for (const { ifname, addr_info: addresses = [] } of await list<Interface>('-4 addr list')) {
-    const clash = addresses.find(({ local }) => isIn(clusterRange, parseAddress(local) ?? -1))
+    const clash = addresses.find(({ local }) => isIn(clusterRange, parseIpv4Lenient(local) ?? -1))
     if (!clash || ifname === NETWORK_NAME) continue
     const why = `${ifname} has ${clash.local}, and ${formatRange(clusterRange)} is for pods`
     throw new CniSystemError(`${why}. To do: give that network another range`)
@@ -71,8 +72,8 @@ export async function applyRules(rules: string): Promise<void> {
 
 export async function applyRoutes(clusterRange: Range, plan: AddressPlan): Promise<void> {
   const cluster = formatRange(clusterRange)
-  const gateway = plan.ownRange && formatAddress(gatewayOf(plan.ownRange))
-  const machines = plan.peerAddresses.map(formatAddress)
+  const gateway = plan.ownRange && formatIpv4(gatewayOf(plan.ownRange))
+  const machines = plan.peerAddresses.map(formatIpv4)
   const [tunnel] = await list<Interface>(`-4 addr list dev ${NETWORK_NAME}`)
   const routes = await list<{ dst: string; table: string }>(
     `-4 route list table all proto ${PROTOCOL}`,
@@ -111,7 +112,7 @@ export async function addCable(
   { sandbox, device }: Sandbox,
   gateway: string,
 ): Promise<void> {
-  const [cable, address] = [cableOf(attachment), formatAddress(attachment.address)]
+  const [cable, address] = [cableOf(attachment), formatIpv4(attachment.address)]
   const pair = `link add ${cable} address ${MAC} mtu ${MTU} up type veth peer mtu ${MTU}`
   await run('ip', [...pair.split(' '), 'name', device, 'netns', sandbox])
   await batchIn(sandbox, [
@@ -126,7 +127,7 @@ export async function addCable(
 
 /** Whether both ends have what {@link addCable} gave them. */
 export async function isPlugged(attachment: Attachment, at: Sandbox): Promise<boolean> {
-  const address = formatAddress(attachment.address)
+  const address = formatIpv4(attachment.address)
   const routes = await list<{ dev: string }>(`-4 route list exact ${address}`)
   return (
     routes.some(({ dev }) => dev === cableOf(attachment)) &&
@@ -148,7 +149,7 @@ export async function removeCable(cable: string): Promise<void> {
 export async function deleteStaleFlows(owners: Omit<FlowOwners, 'addresses'>): Promise<void> {
   const addresses = (await list<Interface>('-4 addr list'))
     .flatMap(({ addr_info: all = [] }) => all)
-    .flatMap(({ local }) => (local.startsWith('127.') ? [] : (parseAddress(local) ?? [])))
+    .flatMap(({ local }) => (local.startsWith('127.') ? [] : (parseIpv4Lenient(local) ?? [])))
   const flows = await run('shim', ['list-flows'])
   const stale = staleFlows(flows.split('\n'), { ...owners, addresses })
   if (stale.length > 0) await run('shim', ['delete-flows'], `${stale.join('\n')}\n`)

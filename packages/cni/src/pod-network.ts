@@ -4,12 +4,13 @@ import { PASST_GID } from '@mycelium/gateway'
 import type { NodeId } from '@mycelium/interface'
 import { AsyncDisposableStack } from '@mycelium/interface/disposal'
 import { messageOf } from '@mycelium/interface/errors'
+import { formatIpv4 } from '@mycelium/interface/ipv4'
 import { Serial } from '@mycelium/interface/serial'
 import { REPAIR_MS, RETRY_MS } from './constants.ts'
 import { AddressPlan, gatewayOf, nextAddress } from './core/address-plan.ts'
 import { type Attachment, cableOf } from './core/attachment.ts'
 import type { Cluster, Machine } from './core/cluster.ts'
-import { formatAddress, formatRange, parseRange, type Range } from './core/ipv4.ts'
+import { formatRange, parseRange, type Range } from './core/ipv4.ts'
 import { isolate } from './core/policies.ts'
 import { renderBoundary, renderClosing, renderRules } from './core/rule-set.ts'
 import { udpPortsOf } from './core/udp-flows.ts'
@@ -331,7 +332,7 @@ export class KernelPodNetwork implements PodNetwork {
       throw new Refusal('later', `all addresses of ${formatRange(range)} are in use`)
     const { namespace, name, hostPorts } = request
     const attachment = { id, address, namespace, name, hostPorts }
-    const gateway = formatAddress(gatewayOf(range))
+    const gateway = formatIpv4(gatewayOf(range))
     // In this order: no crash gives an address twice, and no packet comes before its policy.
     await this.#keep({ attachments: [...attachments, attachment], latest: address })
     try {
@@ -342,7 +343,7 @@ export class KernelPodNetwork implements PodNetwork {
       throw error
     }
     await this.#redirectFlows()
-    return { address: `${formatAddress(address)}/32`, gateway }
+    return { address: `${formatIpv4(address)}/32`, gateway }
   }
 
   async #detach(attachment: Attachment): Promise<void> {

@@ -3,8 +3,8 @@
  * by a zero byte, then the configuration. An answer is `0` or `1`, then what the shim prints.
  */
 import { messageOf } from '@mycelium/interface/errors'
+import { parseIpv4Lenient } from '@mycelium/interface/ipv4'
 import { type HostPort, isPort, protocolOf } from './core/attachment.ts'
-import { parseAddress } from './core/ipv4.ts'
 import { Refusal } from './errors.ts'
 
 /** As shim.c tells them. containerd asks for the loopback in the oldest. */
@@ -91,7 +91,7 @@ function hostPortsOf(mapping: unknown): HostPort[] {
   const [hostPort, podPort] = [fields.get('hostport'), fields.get('containerport')]
   const host = textOf('hostip', '0.0.0.0')
   if (host.includes(':')) return [] // the half for IPv6
-  const [protocol, hostAddress] = [protocolOf(textOf('protocol', 'tcp')), parseAddress(host)]
+  const [protocol, hostAddress] = [protocolOf(textOf('protocol', 'tcp')), parseIpv4Lenient(host)]
   if (!protocol || hostAddress === undefined || !isPort(hostPort) || !isPort(podPort))
     throw new Refusal('config', `${JSON.stringify(mapping)} is no port mapping`)
   return [{ protocol, hostAddress, hostPort, podPort }]

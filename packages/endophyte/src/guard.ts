@@ -7,6 +7,7 @@ import type { Readable } from 'node:stream'
 import { fileURLToPath } from 'node:url'
 import { getSystemErrorName } from 'node:util'
 import type { MonotonicMs } from '@mycelium/interface'
+import { ipv4Bytes } from '@mycelium/interface/ipv4'
 import { createRegion, type Region } from '@mycelium/ram'
 import { GuardMissingError, GuardStartError } from './errors.ts'
 import { keepFound } from './kept-file.ts'
@@ -330,8 +331,7 @@ function encodeHeir({ host, port }: SocketPlace): readonly number[] {
 
 /** 16 bytes: an IPv4 address is mapped into IPv6 (RFC 4291, 2.5.5.2). */
 function encodeAddress(host: string): readonly number[] {
-  if (isIPv4(host))
-    return [...new Array<number>(10).fill(0), 0xff, 0xff, ...host.split('.').map(Number)]
+  if (isIPv4(host)) return [...new Array<number>(10).fill(0), 0xff, 0xff, ...ipv4Bytes(host)]
   // One with a zone, fe80::1%eth0, has no place for that in 16 bytes.
   if (!isIPv6(host) || host.includes('%')) throw new RangeError(`${host} is no IP address`)
   // A URL writes it without dotted parts.

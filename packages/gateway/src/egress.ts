@@ -1,5 +1,6 @@
+import { formatIpv4 } from '@mycelium/interface/ipv4'
 import { passingFrames, selectFrames } from './core/frame-batch.ts'
-import { formatAddress, ICMP, isOfMachine, networkOf, readPacket } from './core/packet.ts'
+import { ICMP, isOfMachine, networkOf, readPacket } from './core/packet.ts'
 import type { PasstWay } from './passt-types.ts'
 import type { Segment } from './tap.ts'
 
@@ -24,7 +25,7 @@ export function withWayOut(segment: Segment, passt: PasstWay, init: WayOutInit):
     const { protocol, from, to, bodyAt } = packet
     if (isNear(to.address) || !isOfMachine(to.address)) return false
     if (protocol === ICMP && frame[bodyAt] !== ECHO) return false
-    return passt.carries(frame) && !init.isAnswer(formatAddress(from.address), frame)
+    return passt.carries(frame) && !init.isAnswer(formatIpv4(from.address), frame)
   }
   return {
     send: (frames) => {

@@ -1,6 +1,7 @@
+import { ipv4Bytes } from '@mycelium/interface/ipv4'
 import { askNameServers, ownNameServers } from './ask-name-servers.ts'
 import { cutOff, failureOf, isQuestion } from './core/dns-message.ts'
-import { isTo, parseIpv4, parseMac } from './core/ethernet.ts'
+import { isTo, parseMac } from './core/ethernet.ts'
 import { passingFrames, selectFrames } from './core/frame-batch.ts'
 import { type Datagram, datagramFrame, PAYLOAD_BYTES_MAX, readDatagram } from './core/udp-frame.ts'
 import type { StandInSegment } from './proxy-arp.ts'
@@ -49,7 +50,7 @@ class NamingSegment implements StandInSegment {
   constructor(segment: StandInSegment, { mac, address, ask = askOwnServers }: NameServiceInit) {
     this.#segment = segment
     this.#mac = parseMac(mac)
-    this.#own = parseIpv4(address).join('.')
+    this.#own = ipv4Bytes(address).join('.')
     this.#addresses = new Set([this.#own])
     this.#ask = ask
   }

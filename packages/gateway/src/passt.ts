@@ -2,8 +2,9 @@ import { spawnSync } from 'node:child_process'
 import { existsSync, readFileSync } from 'node:fs'
 import { networkInterfaces } from 'node:os'
 import type { Defaulted } from '@mycelium/interface'
+import { ipv4Bytes } from '@mycelium/interface/ipv4'
 import { withClock } from '@mycelium/interface/system'
-import { askedInArp, ipv4Target, isTo, parseIpv4, parseMac } from './core/ethernet.ts'
+import { askedInArp, ipv4Target, isTo, parseMac } from './core/ethernet.ts'
 import { passingFrames, selectFrames } from './core/frame-batch.ts'
 import { localAddressesIn } from './core/local-addresses.ts'
 import { PasstMissingError } from './errors.ts'
@@ -62,7 +63,7 @@ class PasstGateway implements PasstWay {
     this.#init = init
     this.#mac = parseMac(init.mac)
     this.#address = init.address.replace(/\/.*$/, '')
-    parseIpv4(this.#address)
+    ipv4Bytes(this.#address)
   }
 
   setGuests(guests: readonly PasstGuest[]): void {
@@ -70,8 +71,8 @@ class PasstGateway implements PasstWay {
     const wanted = new Map(guests.map((guest) => [guest.mac, guest]))
     for (const { mac, address, reachedAt } of guests) {
       parseMac(mac)
-      parseIpv4(address)
-      parseIpv4(reachedAt)
+      ipv4Bytes(address)
+      ipv4Bytes(reachedAt)
     }
     for (const [mac, { init, process }] of this.#guests) {
       if (JSON.stringify(wanted.get(mac)) === JSON.stringify(init)) wanted.delete(mac)

@@ -1,4 +1,5 @@
-import { arpFrame, askedInArp, parseIpv4, parseMac, type Station } from './core/ethernet.ts'
+import { ipv4Bytes } from '@mycelium/interface/ipv4'
+import { arpFrame, askedInArp, parseMac, type Station } from './core/ethernet.ts'
 import { passingFrames, selectFrames } from './core/frame-batch.ts'
 import type { Segment } from './tap.ts'
 
@@ -36,7 +37,7 @@ class AnsweringSegment implements StandInSegment {
   }
 
   standInFor(addresses: readonly string[]): void {
-    addresses.forEach(parseIpv4)
+    addresses.forEach(ipv4Bytes)
     const before = this.#addresses
     this.#addresses = [...addresses]
     for (const address of addresses) if (!before.includes(address)) this.announce(address)

@@ -1,5 +1,6 @@
 import type { BulkChannel, Clock, MonotonicMs } from '@mycelium/interface'
-import { isGroup, isTo, parseIpv4, parseMac } from './core/ethernet.ts'
+import { ipv4Bytes } from '@mycelium/interface/ipv4'
+import { isGroup, isTo, parseMac } from './core/ethernet.ts'
 import type { Firewall } from './core/firewall.ts'
 import { batchOf, type FrameBatch, selectFrames } from './core/frame-batch.ts'
 import {
@@ -38,7 +39,7 @@ export class ServedVm {
 
   constructor(deps: ServedVmDeps, { mac, addresses, limit }: GatewayVm) {
     this.#deps = deps
-    this.#guest = { mac: parseMac(mac), addresses: addresses.map(parseIpv4) }
+    this.#guest = { mac: parseMac(mac), addresses: addresses.map(ipv4Bytes) }
     this.#bucket = limit && new TokenBucket(limit)
     // Microseconds since 1970: above whatever a gateway before has given.
     this.#core = new GatewayPort(Math.floor(deps.clock.unixMs()) * 1_000)

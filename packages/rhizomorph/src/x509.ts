@@ -1,5 +1,6 @@
 import { createPublicKey, hash, type KeyObject, randomBytes, sign } from 'node:crypto'
 import { isIPv4, isIPv6 } from 'node:net'
+import { ipv4Bytes } from '@mycelium/interface/ipv4'
 
 const SEQUENCE = 0x30
 const SET = 0x31
@@ -113,7 +114,7 @@ function keyIdOf(publicKey: KeyObject): Buffer {
 }
 
 function generalName(host: string): Buffer {
-  if (isIPv4(host)) return der(IP_ADDRESS, Buffer.from(host.split('.').map(Number)))
+  if (isIPv4(host)) return der(IP_ADDRESS, ipv4Bytes(host))
   if (!isIPv6(host)) return der(DNS_NAME, Buffer.from(host))
   // As a URL has it: all in hexadecimal digits, with `::` at most once.
   const halves = new URL(`http://[${host}]`).hostname.slice(1, -1).split('::')

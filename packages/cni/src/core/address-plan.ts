@@ -1,6 +1,7 @@
 import type { NodeId } from '@mycelium/interface'
+import { parseIpv4Lenient } from '@mycelium/interface/ipv4'
 import type { Machine } from './cluster.ts'
-import { formatRange, isIn, overlap, parseAddress, parseRange, type Range } from './ipv4.ts'
+import { formatRange, isIn, overlap, parseRange, type Range } from './ipv4.ts'
 
 /** The name of the range, the machine, one pod, and broadcast. */
 const RANGE_SIZE_MIN = 4
@@ -39,7 +40,7 @@ export class AddressPlan {
         continue
       }
       ranges.set(node, range)
-      for (const address of new Set(addresses.map(parseAddress))) {
+      for (const address of new Set(addresses.map(parseIpv4Lenient))) {
         if (address === undefined || isIn(clusterRange, address) || isIn(LOOPBACK, address))
           continue
         owners.set(address, owners.has(address) ? undefined : node)

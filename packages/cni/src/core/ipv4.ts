@@ -1,21 +1,14 @@
-/** Addresses as numbers, and ranges of them. */
+/** Ranges of IPv4 addresses, with each address as a number. */
+import { formatIpv4, parseIpv4Lenient } from '@mycelium/interface/ipv4'
 
 export type Range = readonly [first: number, last: number]
 
 export const EVERYWHERE: Range = [0, 2 ** 32 - 1]
 
-export function parseAddress(text: string): number | undefined {
-  const parts = /^(\d{1,3})\.(\d{1,3})\.(\d{1,3})\.(\d{1,3})$/.exec(text)?.slice(1).map(Number)
-  return parts?.every((part) => part < 256) ? parts.reduce((sum, n) => sum * 256 + n) : undefined
-}
-
-export const formatAddress = (address: number): string =>
-  [24, 16, 8, 0].map((shift) => (address >>> shift) & 255).join('.')
-
 /** Of `10.42.0.0/16`. Bits beyond the prefix do not count. */
 export function parseRange(text: string): Range | undefined {
   const [, host = '', bits] = /^(.*)\/(\d|[12]\d|3[0-2])$/.exec(text) ?? []
-  const address = parseAddress(host)
+  const address = parseIpv4Lenient(host)
   if (address === undefined) return undefined
   const size = 2 ** (32 - Number(bits))
   const first = address - (address % size)
@@ -24,7 +17,7 @@ export function parseRange(text: string): Range | undefined {
 
 /** Of what {@link parseRange} gave. */
 export const formatRange = ([first, last]: Range): string =>
-  `${formatAddress(first)}/${Math.clz32(last - first)}`
+  `${formatIpv4(first)}/${Math.clz32(last - first)}`
 
 export const isIn = ([first, last]: Range, address: number): boolean =>
   first <= address && address <= last

@@ -1,4 +1,5 @@
 /** What NetworkPolicies (networking.k8s.io/v1) mean for the pods of one machine, in addresses. */
+import { parseIpv4Lenient } from '@mycelium/interface/ipv4'
 import { type Attachment, isPort, type Protocol, protocolOf } from './attachment.ts'
 import type {
   Cluster,
@@ -11,7 +12,7 @@ import type {
   PolicyPort,
   PolicyRule,
 } from './cluster.ts'
-import { EVERYWHERE, isIn, merge, parseAddress, parseRange, type Range, without } from './ipv4.ts'
+import { EVERYWHERE, isIn, merge, parseRange, type Range, without } from './ipv4.ts'
 
 export interface Allowance {
   /** The other end. In order, and never none. */
@@ -91,7 +92,7 @@ class RuleReader {
   constructor(objects: Objects, local: readonly Attachment[], pods: ReadonlyMap<string, Pod>) {
     this.#namespaces = new Map(objects.namespaces.map(({ metadata }) => [metadata.name, metadata]))
     for (const pod of objects.pods) {
-      const address = parseAddress(pod.status?.podIP ?? '')
+      const address = parseIpv4Lenient(pod.status?.podIP ?? '')
       // One that has ended still shows an address, which another may have by now.
       const hasEnded = pod.status?.phase === 'Succeeded' || pod.status?.phase === 'Failed'
       if (address !== undefined && !hasEnded && !pod.spec?.hostNetwork)

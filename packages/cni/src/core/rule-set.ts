@@ -1,7 +1,8 @@
 /** The table of nftables, as nft(8) reads it. Nothing but numbers goes into it from outside. */
+import { formatIpv4 } from '@mycelium/interface/ipv4'
 import { CABLE_PREFIX, NETWORK_NAME } from '../constants.ts'
 import { type Attachment, cableOf } from './attachment.ts'
-import { formatAddress, formatRange, type Range } from './ipv4.ts'
+import { formatRange, type Range } from './ipv4.ts'
 import type { Allowance, Isolation } from './policies.ts'
 
 const TABLE = `table inet ${NETWORK_NAME}`
@@ -37,7 +38,7 @@ export function renderRules(
   isolations: readonly Isolation[],
 ): string {
   const cluster = formatRange(clusterRange)
-  const cables = attachments.map((one) => `"${cableOf(one)}" . ${formatAddress(one.address)}`)
+  const cables = attachments.map((one) => `"${cableOf(one)}" . ${formatIpv4(one.address)}`)
   return `${deleting(TABLE)}${block(TABLE, [
     block('set cables', ['type ifname . ipv4_addr', ...elements(cables)]),
     // Policies go by addresses: nobody may use another's.
@@ -70,7 +71,7 @@ export function renderClosing(ports: readonly number[], gateways: readonly numbe
   const closed = `tcp dport { ${ports.join(', ')} }`
   const toPorts = `${FROM_OUTSIDE} ${closed}`
   return `${deleting(CLOSING)}${block(CLOSING, [
-    block('set gateways', ['type ipv4_addr', ...elements(gateways.map(formatAddress))]),
+    block('set gateways', ['type ipv4_addr', ...elements(gateways.map(formatIpv4))]),
     hooked('own', 'filter hook input priority 0', [
       `${toPorts} drop`,
       `iifname "lo" ${closed} ${FROM_PUBLISHED} drop`,
@@ -128,7 +129,7 @@ function transitChain(): string {
 function policyParts(isolations: readonly Isolation[]): string[] {
   const sets = new Map<string, string>()
   const ruleOf = (end: string, { ranges, to }: Allowance): string => {
-    const list = ranges.map((range) => span(range, formatAddress)).join(', ')
+    const list = ranges.map((range) => span(range, formatIpv4)).join(', ')
     if (!sets.has(list)) sets.set(list, `peers${sets.size}`)
     const ports = to ? ` meta l4proto ${to.protocol} th dport ${span(to.ports, String)}` : ''
     return `ip ${end} @${sets.get(list)}${ports} return`
@@ -138,12 +139,12 @@ function policyParts(isolations: readonly Isolation[]): string[] {
     const isolated = isolations.filter((one) => one[direction] !== undefined)
     const chains = isolated.map((one) =>
       block(`chain ${direction}${one.address}`, [
-        `ip ${end} ${formatAddress(one.address)} return`, // itself, by a service
+        `ip ${end} ${formatIpv4(one.address)} return`, // itself, by a service
         ...(one[direction] ?? []).map((allowance) => ruleOf(end, allowance)),
         'drop',
       ]),
     )
-    const jumps = isolated.map(({ address: at }) => `${formatAddress(at)} : jump ${direction}${at}`)
+    const jumps = isolated.map(({ address: at }) => `${formatIpv4(at)} : jump ${direction}${at}`)
     return [...chains, block(`map ${direction}`, ['type ipv4_addr : verdict', ...elements(jumps)])]
   })
   const setOf = ([list, name]: [string, string]): string =>
@@ -161,15 +162,15 @@ function natParts(cluster: string, attachments: readonly Attachment[]): string[]
     // The other machine takes only sources that it knows to be here.
     `ip saddr != ${cluster} oifname ${TUNNEL} masquerade`,
     ...published
-      .map(({ address }) => formatAddress(address))
+      .map(({ address }) => formatIpv4(address))
       .map((pod) => `ip saddr ${pod} ip daddr ${pod} masquerade`),
   ])
   if (published.length === 0) return [masking]
   // The latest first: the sandbox before it may not have been deleted yet.
   const ports = published.toReversed().flatMap(({ address, hostPorts }) =>
     hostPorts.map(({ protocol, hostAddress, hostPort, podPort }) => {
-      const at = hostAddress === 0 ? '!= 127.0.0.0/8' : formatAddress(hostAddress)
-      const to = `${formatAddress(address)}:${podPort}`
+      const at = hostAddress === 0 ? '!= 127.0.0.0/8' : formatIpv4(hostAddress)
+      const to = `${formatIpv4(address)}:${podPort}`
       return `ip daddr ${at} meta l4proto ${protocol} th dport ${hostPort} dnat ip to ${to}`
     }),
   )

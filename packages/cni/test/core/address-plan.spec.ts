@@ -1,7 +1,8 @@
 import type { NodeId } from '@mycelium/interface'
+import { formatIpv4, parseIpv4Lenient } from '@mycelium/interface/ipv4'
 import { expect, it } from 'vitest'
 import { AddressPlan } from '../../src/core/address-plan.ts'
-import { formatAddress, parseAddress, parseRange } from '../../src/core/ipv4.ts'
+import { parseRange } from '../../src/core/ipv4.ts'
 
 function planOf(
   ...machines: [node: string, podRange: string, ...addresses: string[]][]
@@ -31,11 +32,8 @@ it('an address leads to one machine, or to none', () => {
     '127.0.0.1': undefined,
   }
   for (const [address, owner] of Object.entries(owners))
-    expect(plan.ownerOf(parseAddress(address)!), address).toBe(owner)
-  expect([plan.peers, plan.peerAddresses.map(formatAddress)]).toEqual([
-    ['bob', 'cat'],
-    ['192.0.2.2'],
-  ])
+    expect(plan.ownerOf(parseIpv4Lenient(address)!), address).toBe(owner)
+  expect([plan.peers, plan.peerAddresses.map(formatIpv4)]).toEqual([['bob', 'cat'], ['192.0.2.2']])
 })
 
 it('a machine whose range cannot be is left out, and named', () => {
@@ -62,7 +60,7 @@ it('only a hub passes packets on, or speaks for others', () => {
     return { node: node as NodeId, podRange: `10.42.${index}.0/24`, isHub: index > 1 }
   })
   const addressOf = (name: string): number =>
-    parseAddress(`10.42.${machines.findIndex(({ node }) => node === name) & 255}.2`)!
+    parseIpv4Lenient(`10.42.${machines.findIndex(({ node }) => node === name) & 255}.2`)!
   const nextOf = (line: string) => {
     const [self = '', from = '', source = '', target = ''] = line.split(/\W+/)
     const plan = new AddressPlan(self as NodeId, parseRange('10.42.0.0/16')!, machines)

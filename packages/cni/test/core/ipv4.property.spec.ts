@@ -1,13 +1,7 @@
+import { formatIpv4 } from '@mycelium/interface/ipv4'
 import fc from 'fast-check'
 import { expect, it } from 'vitest'
-import {
-  formatAddress,
-  formatRange,
-  isIn,
-  parseRange,
-  type Range,
-  without,
-} from '../../src/core/ipv4.ts'
+import { formatRange, isIn, parseRange, type Range, without } from '../../src/core/ipv4.ts'
 
 const range = fc.tuple(fc.nat(40), fc.nat(12)).map(([first, more]): Range => [first, first + more])
 
@@ -27,7 +21,7 @@ it('a range without holes has the addresses that no hole has, in pieces that do 
 it('a range holds the address that it was written with, and is written as it is read', () => {
   fc.assert(
     fc.property(fc.nat(2 ** 32 - 1), fc.nat(32), (address, bits) => {
-      const read = parseRange(`${formatAddress(address)}/${bits}`)!
+      const read = parseRange(`${formatIpv4(address)}/${bits}`)!
       expect([isIn(read, address), read[1] - read[0] + 1]).toEqual([true, 2 ** (32 - bits)])
       expect(parseRange(formatRange(read))).toEqual(read)
     }),

@@ -1,8 +1,9 @@
 /** The cases follow the API reference of NetworkPolicy v1. */
 import { spawnSync } from 'node:child_process'
+import { formatIpv4, parseIpv4Lenient } from '@mycelium/interface/ipv4'
 import { expect, it } from 'vitest'
 import type { NetworkPolicy, Pod, PolicyRule } from '../../src/core/cluster.ts'
-import { formatAddress, parseAddress, parseRange } from '../../src/core/ipv4.ts'
+import { parseRange } from '../../src/core/ipv4.ts'
 import { type Allowance, isolate, type Isolation } from '../../src/core/policies.ts'
 import { KERNEL_PROBES, renderClosing, renderRules } from '../../src/core/rule-set.ts'
 import { NOT_TRIED } from '../site-kit.ts'
@@ -30,7 +31,7 @@ const pods = [
 const namespaces = ['shop', 'lab'].map((name) => ({ metadata: { name, labels: { team: name } } }))
 const db = {
   id: 'db',
-  address: parseAddress('10.0.0.1')!,
+  address: parseIpv4Lenient('10.0.0.1')!,
   namespace: 'shop',
   name: 'db',
   hostPorts: [],
@@ -43,7 +44,7 @@ function isolationOf(specs: readonly Spec[], namespace = 'shop', local = db): Is
 
 function words(allowances: readonly Allowance[] | undefined): string | undefined {
   const peers = ({ ranges }: Allowance): string[] =>
-    ranges.map((ends) => [...new Set(ends.map(formatAddress))].join('-').replaceAll('10.0.0.', ''))
+    ranges.map((ends) => [...new Set(ends.map(formatIpv4))].join('-').replaceAll('10.0.0.', ''))
   return allowances
     ?.map(
       (one) => peers(one).join() + (one.to ? ` ${one.to.protocol} ${one.to.ports.join('-')}` : ''),

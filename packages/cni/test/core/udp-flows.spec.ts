@@ -1,9 +1,9 @@
+import { parseIpv4Lenient } from '@mycelium/interface/ipv4'
 import { expect, it } from 'vitest'
 import type { Attachment } from '../../src/core/attachment.ts'
-import { parseAddress } from '../../src/core/ipv4.ts'
 import { staleFlows } from '../../src/core/udp-flows.ts'
 
-const numberOf = (text: string): number => parseAddress(text) ?? Number(text)
+const numberOf = (text: string): number => parseIpv4Lenient(text) ?? Number(text)
 const pod = (address: string, hostPort: number, hostAddress = '0'): Attachment => ({
   id: address,
   address: numberOf(address),

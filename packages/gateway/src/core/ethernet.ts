@@ -1,4 +1,5 @@
 /** Addresses, as people write them and as they stand in frames. */
+import { ipv4Bytes } from '@mycelium/interface/ipv4'
 
 /** @throws {RangeError} not like 52:54:00:12:34:56, or that of a group */
 export function parseMac(text: string): Uint8Array {
@@ -7,14 +8,6 @@ export function parseMac(text: string): Uint8Array {
     throw new RangeError(`mac must be like 52:54:00:12:34:56, and of one card, got ${text}`)
   }
   return mac
-}
-
-/** @throws {RangeError} not like 10.77.0.2 */
-export function parseIpv4(text: string): Uint8Array {
-  const parts = text.split('.')
-  const isRight = parts.length === 4 && parts.every((part) => /^\d{1,3}$/.test(part) && +part < 256)
-  if (!isRight) throw new RangeError(`addresses must be like 10.77.0.2, got ${text}`)
-  return Uint8Array.from(parts, Number)
 }
 
 /** A card, and its IPv4 address. */
@@ -49,7 +42,7 @@ export function arpFrame(
   const frame = [
     ...(isReply ? to : [0xff, 0xff, 0xff, 0xff, 0xff, 0xff]),
     ...[...mac, ARP >> 8, ARP & 0xff, ...ARP_KINDS, 0, isReply ? 2 : 1],
-    ...[...mac, ...parseIpv4(sender.address), ...to, ...parseIpv4(target.address)],
+    ...[...mac, ...ipv4Bytes(sender.address), ...to, ...ipv4Bytes(target.address)],
   ]
   return Uint8Array.from([0, 0, 0, frame.length, ...frame])
 }

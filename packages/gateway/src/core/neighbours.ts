@@ -1,8 +1,9 @@
 /** To which card of the house a packet goes. */
 import type { MonotonicMs } from '@mycelium/interface'
+import { formatIpv4 } from '@mycelium/interface/ipv4'
 import { arpFrame, parseMac, type Station } from './ethernet.ts'
 import { LENGTH_BYTES } from './frame-batch.ts'
-import { addressOf, formatAddress, networkOf } from './packet.ts'
+import { addressOf, networkOf } from './packet.ts'
 import { Recent } from './recent.ts'
 
 const CARDS_KEPT = 4_096
@@ -62,6 +63,6 @@ export class Neighbours {
     if (this.#waiting.push({ hop, frame, at: now }) > WAITING_MAX) this.#waiting.shift()
     if (now - (this.#askedAt.get(hop) ?? -Infinity) < ASK_AGAIN_MS) return []
     this.#askedAt.set(hop, now)
-    return [arpFrame('request', this.#self, { address: formatAddress(hop) }).subarray(LENGTH_BYTES)]
+    return [arpFrame('request', this.#self, { address: formatIpv4(hop) }).subarray(LENGTH_BYTES)]
   }
 }

@@ -1,5 +1,5 @@
 /** IPv4 packets in Ethernet frames, as far as it takes to change their addresses and ports. */
-import { parseIpv4 } from './ethernet.ts'
+import { ipv4Bytes } from '@mycelium/interface/ipv4'
 
 export const ICMP = 1
 export const TCP = 6
@@ -44,11 +44,7 @@ export function viewOf(bytes: Uint8Array): DataView {
 
 /** Of `10.77.0.2` or `10.77.0.2/24`. @throws {RangeError} malformed */
 export function addressOf(text: string): number {
-  return viewOf(parseIpv4(text.replace(/\/\d+$/, ''))).getUint32(0)
-}
-
-export function formatAddress(address: number): string {
-  return [24, 16, 8, 0].map((shift) => (address >>> shift) & 0xff).join('.')
+  return viewOf(ipv4Bytes(text.replace(/\/\d+$/, ''))).getUint32(0)
 }
 
 /** Tells the addresses that are in the network of `10.77.0.2/24`. */

@@ -1,9 +1,10 @@
+import { ipv4Bytes } from '@mycelium/interface/ipv4'
 import { describe, expect, it } from 'vitest'
-import { parseIpv4, parseMac } from '../../src/core/ethernet.ts'
+import { parseMac } from '../../src/core/ethernet.ts'
 import { isFromGuest } from '../../src/core/source-guard.ts'
 import { arp, GUEST, OTHER, packet } from '../frames.ts'
 
-const guest = { mac: parseMac(GUEST.mac), addresses: ['10.0.0.9', GUEST.address].map(parseIpv4) }
+const guest = { mac: parseMac(GUEST.mac), addresses: ['10.0.0.9', GUEST.address].map(ipv4Bytes) }
 const NOBODY = { ...GUEST, address: '0.0.0.0' }
 
 function withType(frame: Uint8Array, type: number): Uint8Array {
@@ -50,6 +51,6 @@ it.each(['52:54:00:00:00', '52-54-00-00-00-01', '53:54:00:00:00:01', '5:54:00:00
 it.each(['10.0.0', '10.0.0.256', '10.0.0.1/24', '10.0..1', 'fe80::1'])(
   'the address %j is refused',
   (text) => {
-    expect(() => parseIpv4(text)).toThrow(/^addresses must be like .*, got/)
+    expect(() => ipv4Bytes(text)).toThrow(/^addresses must be like .*, got/)
   },
 )

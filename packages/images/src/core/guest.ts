@@ -1,4 +1,5 @@
 /** A guest that runs one program: what its first file system holds. See guest/init.c. */
+import { parseIpv4Lenient } from '@mycelium/interface/ipv4'
 import { consoleDevice, type GuestArchitecture } from './architecture.ts'
 import type { CpioEntry } from './cpio.ts'
 
@@ -151,7 +152,8 @@ export interface GuestNetwork {
  * @throws {TypeError} an address is none
  */
 export function networkKernelArguments({ address, gateway }: GuestNetwork): string {
-  if (!/^(\d{1,3}\.){3}\d{1,3}\/\d{1,2}$/.test(address)) {
+  const [, host = ''] = /^(.*)\/\d{1,2}$/.exec(address) ?? []
+  if (parseIpv4Lenient(host) === undefined) {
     throw new TypeError(`network.address must be like 10.0.2.15/24, got ${address}`)
   }
   checkAddress('network.gateway', gateway)
@@ -159,7 +161,7 @@ export function networkKernelArguments({ address, gateway }: GuestNetwork): stri
 }
 
 function checkAddress(name: string, address: string | undefined): void {
-  if (address === undefined || /^(\d{1,3}\.){3}\d{1,3}$/.test(address)) return
+  if (address === undefined || parseIpv4Lenient(address) !== undefined) return
   throw new TypeError(`${name} must be like 10.0.2.2, got ${address}`)
 }
 

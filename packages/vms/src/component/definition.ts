@@ -1,3 +1,4 @@
+import { ipv4Bytes } from '@mycelium/interface/ipv4'
 import * as z from 'zod'
 import { UsageError } from '@mycelium/component'
 import type { NodeId } from '@mycelium/interface'
@@ -199,6 +200,6 @@ export function hostOf(address: string): string {
 
 /** A locally administered address (IEEE 802) that follows from the guest's IPv4 address. */
 export function macOf(address: string): string {
-  const parts = address.split('.').map((part) => Number(part).toString(16).padStart(2, '0'))
+  const parts = Array.from(ipv4Bytes(address), (part) => part.toString(16).padStart(2, '0'))
   return ['52', '54', ...parts].join(':')
 }

@@ -3,8 +3,9 @@ import { readFileSync } from 'node:fs'
 import { createServer } from 'node:net'
 import { networkInterfaces } from 'node:os'
 import { NotReadyError } from '@mycelium/component'
+import { parseIpv4 } from '@mycelium/interface/ipv4'
 import { freeNetworks, routesIn } from '../core/free-networks.ts'
-import { formatIpv4Interface, type Ipv4Interface, parseIpv4 } from '../core/ipv4.ts'
+import { formatIpv4Interface, type Ipv4Interface } from '../core/ipv4.ts'
 
 export interface DevGateway extends AsyncDisposable {
   /** Of this machine among the VMs, as `10.78.0.1/24`. */

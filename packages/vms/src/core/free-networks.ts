@@ -1,5 +1,6 @@
 /** Networks for VMs that collide with nothing which a machine reaches already. Pure. */
-import { formatIpv4, type Ipv4Interface, isOverlapping, parseIpv4 } from './ipv4.ts'
+import { formatIpv4, parseIpv4 } from '@mycelium/interface/ipv4'
+import { type Ipv4Interface, isOverlapping } from './ipv4.ts'
 
 /** Of each range. */
 const NETWORKS = 50

@@ -1,3 +1,5 @@
+import { formatIpv4, parseIpv4 } from '@mycelium/interface/ipv4'
+
 /** An IPv4 address of somebody in a network, as `10.77.0.2/24`. */
 export interface Ipv4Interface {
   readonly host: number
@@ -22,18 +24,6 @@ export function parseIpv4Interface(text: string): Ipv4Interface | undefined {
   if (first === 0 || first === LOOPBACK || first >= MULTICAST) return undefined
   const one = { host, prefixLength }
   return isHostOf(one, host) ? one : undefined
-}
-
-export function parseIpv4(text: string): number | undefined {
-  const parts = text.split('.')
-  if (parts.length !== 4 || !parts.every((part) => /^(?:0|[1-9]\d{0,2})$/.test(part))) return
-  const numbers = parts.map(Number)
-  if (numbers.some((number) => number > 255)) return undefined
-  return numbers.reduce((all, number) => all * 256 + number, 0)
-}
-
-export function formatIpv4(host: number): string {
-  return [24, 16, 8, 0].map((shift) => (host >>> shift) & 255).join('.')
 }
 
 export function formatIpv4Interface({ host, prefixLength }: Ipv4Interface): string {

@@ -1,12 +1,11 @@
 import type { NodeId } from '@mycelium/interface'
+import { formatIpv4, parseIpv4 } from '@mycelium/interface/ipv4'
 import {
-  formatIpv4,
-  formatIpv4Interface,
   firstFreeHost,
+  formatIpv4Interface,
   type Ipv4Interface,
   isHostOf,
   isSameNetwork,
-  parseIpv4,
 } from './ipv4.ts'
 
 /** A node that leads to VMs, and its own address among them. */

@@ -1,6 +1,7 @@
 /** What several gateways of VMs agree on without talking: who does what, and who may not help. */
 import type { NodeId } from '@mycelium/interface'
-import { formatIpv4, isSameNetwork } from './ipv4.ts'
+import { formatIpv4 } from '@mycelium/interface/ipv4'
+import { isSameNetwork } from './ipv4.ts'
 import type { GatewayOffer } from './plan-vm-network.ts'
 
 /**

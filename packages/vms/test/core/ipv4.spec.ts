@@ -1,10 +1,10 @@
+import { parseIpv4 } from '@mycelium/interface/ipv4'
 import { describe, expect, it } from 'vitest'
 import {
   firstFreeHost,
   formatIpv4Interface,
   isOverlapping,
   isSameNetwork,
-  parseIpv4,
   parseIpv4Interface,
 } from '../../src/core/ipv4.ts'
 

@@ -15,11 +15,11 @@ import {
   withDoors,
 } from '@mycelium/gateway'
 import type { BulkChannelProvider, Clock, Logger, NodeId } from '@mycelium/interface'
+import { formatIpv4 } from '@mycelium/interface/ipv4'
 import { knowsNewVms, READS_DEFINITIONS } from '../abilities.ts'
 import { GATEWAY_SERVICE } from '../../constants.ts'
 import type { CommandResult } from '../commands.ts'
 import {
-  formatIpv4,
   formatIpv4Interface,
   type Ipv4Interface,
   isSameNetwork,

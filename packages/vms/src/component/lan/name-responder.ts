@@ -1,7 +1,8 @@
 import { createSocket, type RemoteInfo } from 'node:dgram'
 import type { Clock, Logger, MonotonicMs } from '@mycelium/interface'
+import { parseIpv4 } from '@mycelium/interface/ipv4'
 import { announcementOf, plainAnswerOf, readQuery } from '../../core/lan/mdns.ts'
-import { isHostOf, parseIpv4, parseIpv4Interface } from '../../core/ipv4.ts'
+import { isHostOf, parseIpv4Interface } from '../../core/ipv4.ts'
 import { hostOf } from '../definition.ts'
 
 const GROUP = '224.0.0.251'

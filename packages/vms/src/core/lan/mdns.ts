@@ -1,4 +1,5 @@
 /** As much of multicast DNS as it takes to tell the address of a name (RFC 6762). */
+import { ipv4Bytes } from '@mycelium/interface/ipv4'
 
 const HEAD_BYTES = 12
 const A = 1
@@ -100,7 +101,7 @@ export function announcementOf(name: string, address: string): Uint8Array {
   ]
   return Uint8Array.from([
     ...words(0, AUTHORITATIVE_ANSWER, 0, 1, 0, 1),
-    ...record(A, address.split('.').map(Number)),
+    ...record(A, [...ipv4Bytes(address)]),
     ...record(NSEC, [POINTER, HEAD_BYTES, 0, 1, 0x80 >> A]),
   ])
 }
@@ -113,6 +114,6 @@ export function plainAnswerOf(id: number, { name, type }: Question, address: str
     ...words(id, AUTHORITATIVE_ANSWER, 1, Number(isAsked), 0, 0),
     ...nameBytes(name),
     ...words(type, INTERNET),
-    ...(isAsked ? [...record, ...address.split('.').map(Number)] : []),
+    ...(isAsked ? [...record, ...ipv4Bytes(address)] : []),
   ])
 }

@@ -1,5 +1,6 @@
 /** Which VM has which address and ports in the house. */
-import { formatIpv4, parseIpv4, parseIpv4Interface } from '../ipv4.ts'
+import { formatIpv4, parseIpv4 } from '@mycelium/interface/ipv4'
+import { parseIpv4Interface } from '../ipv4.ts'
 import { eachPort, isLocal, type Port, type Ports } from './ports.ts'
 
 export const RANGE_ADDRESSES_MAX = 256

@@ -1,5 +1,5 @@
 /** Ports as Docker's `-p` names them. */
-import { parseIpv4 } from '../ipv4.ts'
+import { parseIpv4 } from '@mycelium/interface/ipv4'
 
 const FORM = /^(?:(?:([^:]*):)?(\d+(?:-\d+)?)?:)?(\d+(?:-\d+)?)(?:\/(\w+))?$/
 export const PORT_MAX = 65_535

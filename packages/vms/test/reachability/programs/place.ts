@@ -94,7 +94,7 @@ const verbs = {
     const { ServiceGateway } = await import('../../../src/component/gateway/service-gateway.ts')
     const { Publisher } = await import('../../../src/component/lan/publisher.ts')
     const { linksTo } = await import('../../../src/component/lan/link.ts')
-    const { parseIpv4 } = await import('../../../src/core/ipv4.ts')
+    const { parseIpv4 } = await import('@mycelium/interface/ipv4')
     const deps = { ...withClock({}), channels, logger }
     const gateway = new ServiceGateway(deps, { self, address: '10.77.0.1/24' })
     await gateway.start()
