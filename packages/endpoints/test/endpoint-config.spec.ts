@@ -23,9 +23,9 @@ describe('the configuration', () => {
     ['an unknown policy', { policy: { type: 'never' } }, /^policy must be .*, got never/],
     ['no time', { policy: { type: 'wait', timeoutMs: 0 } }, /^policy.timeoutMs must be/],
     ['too much time', { policy: { type: 'drain', timeoutMs: 2 ** 31 } }, /^policy.timeoutMs/],
-    ['connectMs of 0', { connectMs: 0 }, /^connectMs must be 1/],
+    ['connectMs of 0', { connectMs: 0 }, /^connectMs must be an integer in 1/],
     ['half a connection', { connectionsMax: 0.5 }, /^connectionsMax must be/],
-    ['less than nobody waits', { waitingMax: -1 }, /^waitingMax must be 0/],
+    ['less than nobody waits', { waitingMax: -1 }, /^waitingMax must be an integer in 0/],
     ['a body without bound', { bodyBytesMax: Infinity }, /^bodyBytesMax must be/],
   ])('refuses %s', (_, init, message) => {
     expect(() => resolve(init)).toThrow(message)
