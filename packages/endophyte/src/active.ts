@@ -8,6 +8,7 @@ import type {
   VmPort,
 } from '@mycelium/interface'
 import { errorOf, messageOf } from '@mycelium/interface/errors'
+import { withTimeout } from '@mycelium/interface/system'
 import { type BackupStatus, createPrimary, type RamPrimary } from '@mycelium/ram'
 import { readBootId } from '@mycelium/storage'
 import { GUARD_LEAD_MS, PROTECTED_CHECKS_MIN, RELEASE_MS_MAX } from './constants.ts'
@@ -21,7 +22,7 @@ import {
   QmpLostError,
   VmLeaseLostError,
 } from './errors.ts'
-import { giveBack, within } from './give-back.ts'
+import { giveBack } from './give-back.ts'
 import type { EndophyteEvents, EndophyteStats, MachineFault, VmConfig } from './host-types.ts'
 import type { Machine } from './machine.ts'
 import { OutputCommit } from './output-commit.ts'
@@ -416,7 +417,9 @@ export class ActiveVm {
     const { lease, clock } = this.#deps
     this.#finish(new GuestEndedError(`the guest was moved to ${to}`), () =>
       // If nobody knows whether it was, the lease tells who asks for it.
-      within(clock, RELEASE_MS_MAX, (options) => lease.transfer(holderOf(to), options)),
+      withTimeout({ clock, ms: RELEASE_MS_MAX }, async (signal) => {
+        await lease.transfer(holderOf(to), { signal }).catch(() => {})
+      }),
     )
     await this.#closing
     return last

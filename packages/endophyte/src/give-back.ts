@@ -1,4 +1,5 @@
-import type { AbortOptions, Clock, FencingLease } from '@mycelium/interface'
+import type { Clock, FencingLease } from '@mycelium/interface'
+import { withTimeout } from '@mycelium/interface/system'
 import { RELEASE_MS_MAX } from './constants.ts'
 
 /**
@@ -7,19 +8,8 @@ import { RELEASE_MS_MAX } from './constants.ts'
  * run out.
  */
 export async function giveBack(lease: FencingLease, clock: Clock): Promise<void> {
-  await within(clock, RELEASE_MS_MAX, (options) => lease.release(options))
+  await withTimeout({ clock, ms: RELEASE_MS_MAX }, (signal) => lease.release({ signal })).catch(() => {})
 }
 
 /** Aborts `work` after `ms`. Never rejects, whatever becomes of it. */
-export async function within(
-  clock: Clock,
-  ms: number,
-  work: (options: AbortOptions) => Promise<unknown>,
-): Promise<void> {
-  const tooLong = new AbortController()
-  const cancel = clock.schedule(clock.now() + ms, () => {
-    tooLong.abort()
-  })
-  await work({ signal: tooLong.signal }).catch(() => {})
-  cancel()
-}
+export async 

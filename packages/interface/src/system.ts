@@ -118,13 +118,40 @@ export async function pause(
   })
 }
 
-/** The signal of `work` aborts with the given one, or after `ms`. */
-export async function within<Result>(
+/** The time limit of {@link withTimeout}. */
+export interface TimeoutInit {
+  readonly clock: Clock
+  readonly ms: number
+  /** This signal aborts the work before the time is up. */
+  readonly signal?: AbortSignal
+  /** Creates the abort reason from the text `no answer in N ms`. The default is an `Error`. */
+  readonly createError?: (message: string) => Error
+}
+
+/**
+ * Runs `work` with a signal that aborts after `ms`, or earlier with `signal`. The call settles
+ * when `work` does, so `work` must observe its signal.
+ */
+export async function withTimeout<Result>(
+  { clock, ms, signal, createError = (message) => new Error(message) }: TimeoutInit,
+  work: (signal: AbortSignal) => Promise<Result>,
+): Promise<Result> {
+  const timeout = new AbortController()
+  const cancel = clock.schedule(clock.now() + ms, () => {
+    timeout.abort(createError(`no answer in ${ms} ms`))
+  })
+  try {
+    return await work(signal ? AbortSignal.any([signal, timeout.signal]) : timeout.signal)
+  } finally {
+    cancel()
+  }
+}
+
+/** Calls {@link withTimeout} with the system clock. */
+export function within<Result>(
   ms: number,
   signal: AbortSignal,
   work: (signal: AbortSignal) => Promise<Result>,
 ): Promise<Result> {
-  const late = new AbortController()
-  const timer = setTimeout(() => late.abort(new Error(`no answer in ${ms} ms`)), ms)
-  return await work(AbortSignal.any([signal, late.signal])).finally(() => clearTimeout(timer))
+  return withTimeout({ clock: createSystemClock(), ms, signal }, work)
 }

@@ -1,6 +1,7 @@
 import { readStateFile, writeStateFile } from '@mycelium/component'
 import type { Clock, Logger } from '@mycelium/interface'
 import { messageOf } from '@mycelium/interface/errors'
+import { withTimeout } from '@mycelium/interface/system'
 import {
   Bootstrap,
   type BootstrapInput,
@@ -108,21 +109,16 @@ export class BootstrapRunner implements AsyncDisposable {
   /** Never rejects. */
   async #run(step: BootstrapStep): Promise<void> {
     const { clock } = this.#deps
-    const deadline = new AbortController()
-    const cancel = clock.schedule(clock.now() + STEP_MS_MAX, () => {
-      deadline.abort(new Error(`${step} took longer than ${STEP_MS_MAX / 1_000} s`))
-    })
+    const createError = (): Error => new Error(`${step} took longer than ${STEP_MS_MAX / 1_000} s`)
     try {
-      const signal = AbortSignal.any([this.#over.signal, deadline.signal])
-      const message = await this.#init.steps[step](signal)
+      const limit = { clock, ms: STEP_MS_MAX, signal: this.#over.signal, createError }
+      const message = await withTimeout(limit, (signal) => this.#init.steps[step](signal))
       if (step === 'bootstrap') this.#outcome.resolve()
       this.#step({ type: 'done', step, message })
     } catch (error) {
       if (step === 'bootstrap') this.#outcome.reject(error)
       const message = messageOf(error)
       this.#step({ type: 'failed', step, message })
-    } finally {
-      cancel()
     }
   }
 

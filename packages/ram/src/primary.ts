@@ -1,6 +1,7 @@
 import type { AbortOptions, BulkChannel, NodeId } from '@mycelium/interface'
 import { errorOf } from '@mycelium/interface/errors'
 import { TypedTarget } from '@mycelium/interface/events'
+import { withTimeout } from '@mycelium/interface/system'
 import { loadAddon, type RamAddon } from './addon.ts'
 import {
   BACKUPS_MAX,
@@ -138,18 +139,12 @@ export class PrimaryReplicator extends TypedTarget<RamPrimaryEvents> implements 
     const reason = new RamClosedError('detached')
     this.#lose(id, reason)
     // What was accepted may still arrive, but a peer that reads nothing must not hold us up.
-    const { clock } = this.#deps
-    const timeout = new AbortController()
-    const cancel = clock.schedule(clock.now() + DETACH_MS_MAX, () => {
-      timeout.abort(reason)
-    })
+    const limit = { clock: this.#deps.clock, ms: DETACH_MS_MAX, createError: () => reason }
     try {
-      await channel.close({ signal: timeout.signal })
+      await withTimeout(limit, (signal) => channel.close({ signal }))
     } catch {
       // It failed already, or did not flush in time: either way it is of no use any more.
       channel.abort(reason)
-    } finally {
-      cancel()
     }
   }
 

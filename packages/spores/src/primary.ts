@@ -11,7 +11,7 @@ import {
   type NodeId,
   type Startable,
 } from '@mycelium/interface'
-import { createUptimeClock, withClockAndRandom } from '@mycelium/interface/system'
+import { createUptimeClock, withClockAndRandom, withTimeout } from '@mycelium/interface/system'
 import {
   type DiskLog,
   LogBehindError,
@@ -45,7 +45,6 @@ import { type PrimaryStatus, statusOf } from './primary-status.ts'
 import { createSimpleCalls, type SimpleCalls } from './simple-calls.ts'
 import { type Marks, openMarks } from './witness/marks.ts'
 import { decodeAnswers, decodeRequests, encodeAnswers, encodeRequests } from './wire.ts'
-import { within } from './within.ts'
 
 export interface Primary extends Startable {
   readonly state: KeyValueState
@@ -365,8 +364,9 @@ class NodePrimary implements Primary {
   }
 
   async #within<T>(ms: number, work: (signal: AbortSignal) => Promise<T>): Promise<T> {
-    const deps = { clock: this.#deps.clock, signal: this.#stopped.signal }
-    return await within(deps, { ms, Late: KeyValueUnavailableError }, work)
+    const { clock } = this.#deps
+    const createError = (message: string): Error => new KeyValueUnavailableError(message)
+    return await withTimeout({ clock, ms, signal: this.#stopped.signal, createError }, work)
   }
 
   async #attach(keeper: Replica): Promise<void> {

@@ -16,7 +16,7 @@ import {
   VolumeFencedError,
 } from '@mycelium/interface'
 import { TypedTarget } from '@mycelium/interface/events'
-import { createUptimeClock, withClockAndRandom } from '@mycelium/interface/system'
+import { createUptimeClock, withClockAndRandom, withTimeout } from '@mycelium/interface/system'
 import { openFileVolume } from '@mycelium/volume'
 import { readBootId } from './boot-id.ts'
 import { ChannelPath } from './channel-path.ts'
@@ -399,11 +399,7 @@ class Engine extends TypedTarget<EmbeddedEngineEvents> implements EmbeddedEngine
   ): Promise<Result> {
     const { clock } = this.#deps
     const ms = Math.max(ERRAND_MS, this.#init.slowMs)
-    const late = new AbortController()
-    const cancel = clock.schedule(clock.now() + ms, () =>
-      late.abort(new Error(`no answer in ${ms} ms`)),
-    )
-    return await work(AbortSignal.any([signal, late.signal])).finally(cancel)
+    return await withTimeout({ clock, ms, signal }, work)
   }
 
   get #path(): DataPath {

@@ -1,13 +1,13 @@
 /** The records of one third voter at their place. None is ever replaced or removed. */
 import type { AbortOptions, Clock, Place } from '@mycelium/interface'
 import { messageOf } from '@mycelium/interface/errors'
+import { withTimeout } from '@mycelium/interface/system'
 import { PLACE_CALL_MS_MAX, RECORDS_AT_ONCE_MAX } from '../constants.ts'
 import type { VoteRecord } from '../core/lent-vote.ts'
 import type { Trouble } from '../core/pair-standing.ts'
 import type { PlaceCall } from '../core/slowest-call.ts'
 import { addressOf } from '../core/witness-names.ts'
 import type { ThirdDeps } from '../witness-types.ts'
-import { within } from '../within.ts'
 import { ERROR_CHARS_MAX } from './note-wire.ts'
 import { type Pairing, pathOf, readVote, signVote, type StoredRecord } from './record-wire.ts'
 
@@ -179,8 +179,8 @@ export class RecordFolder {
     { isCreation = false } = {},
   ): Promise<T> {
     const askedAt = this.#deps.clock.now()
-    const bound = { ms: PLACE_CALL_MS_MAX, Late: Error }
-    const result = await within(this.#deps, bound, (signal) => call({ signal }))
+    const bound = { clock: this.#deps.clock, ms: PLACE_CALL_MS_MAX, signal: this.#deps.signal }
+    const result = await withTimeout(bound, (signal) => call({ signal }))
     this.#deps.answered({ askedAt, isCreation })
     return result
   }
