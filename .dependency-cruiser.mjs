@@ -91,6 +91,7 @@ export default {
           '^packages/$1/',
           '^packages/[^/]+/src/(?:index|cli|core|disposal|events|testing)[.]ts$',
           '^packages/interface/src/(?:errors|ipv4|serial|system)[.]ts$',
+          '^packages/identity/src/x509[.]ts$',
           '^packages/component/src/(?:conversation|yaml)[.]ts$',
           '^packages/[^/]+/src/component/index[.]ts$',
         ],

@@ -94,9 +94,6 @@ importers:
       '@mycelium/identity':
         specifier: workspace:^
         version: link:../identity
-      '@mycelium/rhizomorph':
-        specifier: workspace:^
-        version: link:../rhizomorph
       '@mycelium/spores':
         specifier: workspace:^
         version: link:../spores
@@ -300,12 +297,12 @@ importers:
       '@mycelium/grpc':
         specifier: workspace:^
         version: link:../grpc
+      '@mycelium/identity':
+        specifier: workspace:^
+        version: link:../identity
       '@mycelium/interface':
         specifier: workspace:^
         version: link:../interface
-      '@mycelium/rhizomorph':
-        specifier: workspace:^
-        version: link:../rhizomorph
       '@mycelium/spores':
         specifier: workspace:^
         version: link:../spores
@@ -520,9 +517,6 @@ importers:
       '@mycelium/lease':
         specifier: workspace:^
         version: link:../lease
-      '@mycelium/rhizomorph':
-        specifier: workspace:^
-        version: link:../rhizomorph
       '@mycelium/spores':
         specifier: workspace:^
         version: link:../spores
@@ -728,6 +722,9 @@ importers:
 
   packages/rhizomorph:
     dependencies:
+      '@mycelium/identity':
+        specifier: workspace:^
+        version: link:../identity
       '@mycelium/interface':
         specifier: workspace:^
         version: link:../interface
@@ -741,9 +738,6 @@ importers:
       '@mycelium/component':
         specifier: workspace:^
         version: link:../component
-      '@mycelium/identity':
-        specifier: workspace:^
-        version: link:../identity
       '@mycelium/simulator':
         specifier: workspace:^
         version: link:../simulator

@@ -1,6 +1,6 @@
 /** Certificates without an end, of P-256: some libraries of gRPC take no Ed25519. */
 import { createPrivateKey, generateKeyPairSync, type KeyObject } from 'node:crypto'
-import { buildCertificate, type CertificateInit } from '@mycelium/rhizomorph'
+import { buildCertificate, type CertificateInit } from '@mycelium/identity/x509'
 
 /** As PEM. Whoever has `key` can let anybody in. */
 export interface Authority {

@@ -6,8 +6,8 @@ import {
   type KeyObject,
   X509Certificate,
 } from 'node:crypto'
+import { buildCertificate } from '@mycelium/identity/x509'
 import type { NodeId } from '@mycelium/interface'
-import { buildCertificate } from './x509.ts'
 
 /** What a node shows to its peers, and the key that proves it is its own. */
 export interface NodeCertificate {

@@ -2,7 +2,7 @@
 import { createPrivateKey, generateKeyPairSync, randomBytes } from 'node:crypto'
 import { type NodeContext, NotReadyError } from '@mycelium/component'
 import { openSealed, publicKeyOf, sealForNode } from '@mycelium/identity'
-import { buildCertificate } from '@mycelium/rhizomorph'
+import { buildCertificate } from '@mycelium/identity/x509'
 import type { ProjectRecord } from './store.ts'
 
 /** Of a client's certificate: enough for one handshake, with a guest whose clock is ahead too. */

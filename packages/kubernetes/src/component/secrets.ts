@@ -1,6 +1,6 @@
 /** What the servers of a cluster share, and the certificates that they make with it. */
 import { createPrivateKey, generateKeyPairSync, type KeyObject, randomBytes } from 'node:crypto'
-import { buildCertificate, type CertificateInit } from '@mycelium/rhizomorph'
+import { buildCertificate, type CertificateInit } from '@mycelium/identity/x509'
 import { SERVICE_RANGE } from '../constants.ts'
 import { READER } from '../core/reader.ts'
 import { addressOf, type Machine } from '../core/roster.ts'

@@ -1,3 +1,9 @@
+/**
+ * Writes X.509 certificates for TLS, which `node:crypto` can read but not create. They are
+ * unrelated to the membership certificates of this package, and this module loads none of its code.
+ *
+ * @packageDocumentation
+ */
 import { createPublicKey, hash, type KeyObject, randomBytes, sign } from 'node:crypto'
 import { isIPv4, isIPv6 } from 'node:net'
 import { ipv4Bytes } from '@mycelium/interface/ipv4'
