@@ -61,7 +61,7 @@ export default {
       {
         pathNot: [
           '^packages/$1/src/(?:core/|(?:constants|errors|wire)[.]ts$)',
-          '^packages/interface/src/(?:index|errors|ipv4)[.]ts$',
+          '^packages/interface/src/(?:index|errors|ipv4|tar)[.]ts$',
           '^packages/[^/]+/src/core[.]ts$', // another package's cores
         ],
       },
@@ -90,7 +90,7 @@ export default {
         pathNot: [
           '^packages/$1/',
           '^packages/[^/]+/src/(?:index|cli|core|disposal|events|testing)[.]ts$',
-          '^packages/interface/src/(?:errors|ipv4|serial|system)[.]ts$',
+          '^packages/interface/src/(?:errors|ipv4|serial|system|tar)[.]ts$',
           '^packages/identity/src/x509[.]ts$',
           '^packages/component/src/(?:conversation|yaml)[.]ts$',
           '^packages/[^/]+/src/component/index[.]ts$',

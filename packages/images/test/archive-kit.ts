@@ -1,6 +1,7 @@
 /** Archives as tar, Docker and the tools of the OCI write them, and as nobody should. */
 import { createHash } from 'node:crypto'
 import { gzipSync } from 'node:zlib'
+import { TAR_END_BYTES, tarPadding, ustarHeader } from '@mycelium/interface/tar'
 
 export interface Entry {
   readonly path: string
@@ -18,35 +19,13 @@ export interface Entry {
 
 /** POSIX.1-2017, pax, ustar interchange format. */
 export function tar(entries: readonly Entry[]): Buffer {
-  return Buffer.concat([...entries.flatMap(tarRecord), Buffer.alloc(1_024)])
+  return Buffer.concat([...entries.flatMap(tarRecord), Buffer.alloc(TAR_END_BYTES)])
 }
 
-function tarRecord(entry: Entry): Buffer[] {
-  const { path, flag = '0', mode = 0o644, uid = 0, gid = 0, target = '' } = entry
+function tarRecord(entry: Entry): Uint8Array[] {
   const content = Buffer.from(entry.content ?? '')
-  const header = Buffer.alloc(512)
-  const octal = (value: number, at: number, digits: number): void => {
-    header.write(value.toString(8).padStart(digits, '0'), at)
-  }
-  header.write(path, 0, 100)
-  octal(mode, 100, 7)
-  octal(uid, 108, 7)
-  octal(gid, 116, 7)
-  octal(entry.size ?? content.length, 124, 11)
-  octal(0, 136, 11)
-  header.write(flag, 156)
-  header.write(target, 157, 100)
-  header.write('ustar\x0000', 257)
-  octal(entry.device?.[0] ?? 0, 329, 7)
-  octal(entry.device?.[1] ?? 0, 337, 7)
-  header.fill(' ', 148, 156)
-  octal(
-    header.reduce((sum, byte) => sum + byte, 0),
-    148,
-    6,
-  )
-  header[154] = 0
-  return [header, content, Buffer.alloc((512 - (content.length % 512)) % 512)]
+  const { mode = 0o644, size = content.length } = entry
+  return [ustarHeader({ ...entry, mode, size }), content, tarPadding(content.length)]
 }
 
 export const folder = (path: string, more: Partial<Entry> = {}): Entry => {

@@ -1,6 +1,7 @@
 /** Looks at the project's files in the guest, and carries a merge out. */
 import { randomUUID } from 'node:crypto'
 import { dirname } from 'node:path/posix'
+import { TAR_END_BYTES, tarPadding } from '@mycelium/interface/tar'
 import {
   editedFiles,
   type FileMerge,
@@ -10,7 +11,7 @@ import {
   pathsToSurvey,
 } from '../core/file-merge.ts'
 import { OWN_FOLDER } from '../core/guest-scripts.ts'
-import { PAX_END_BYTES, paxHeader, paxPadding } from '../core/pax.ts'
+import { projectFileHeader } from '../core/pax.ts'
 import type { OpenContent, ProjectFile } from '../core/project-source.ts'
 import { ComposeFailedError } from '../errors.ts'
 import { type Job, JOB_LINES_MAX } from './job.ts'
@@ -76,7 +77,7 @@ export async function stageFiles(
 async function* pack(files: readonly ProjectFile[], open: OpenContent): AsyncGenerator<Uint8Array> {
   const mtime = Date.now() / 1000
   for (const file of files) {
-    yield Buffer.concat(paxHeader(file, mtime))
+    yield projectFileHeader(file, mtime)
     if (file.kind !== 'file' || file.size === 0) continue
     let size = 0
     for await (const chunk of open(file)) {
@@ -86,9 +87,9 @@ async function* pack(files: readonly ProjectFile[], open: OpenContent): AsyncGen
     }
     if (size !== file.size)
       throw new ComposeFailedError(`${file.path} has changed while it was read: deploy again`)
-    yield paxPadding(size)
+    yield tarPadding(size)
   }
-  yield new Uint8Array(PAX_END_BYTES)
+  yield new Uint8Array(TAR_END_BYTES)
 }
 
 export async function placeFiles(
