@@ -48,6 +48,9 @@ importers:
       '@mycelium/rhizomorph':
         specifier: workspace:^
         version: link:../rhizomorph
+      '@mycelium/test-support':
+        specifier: workspace:^
+        version: link:../../test-support
       fast-check:
         specifier: 4.10.2
         version: 4.10.2
@@ -156,6 +159,9 @@ importers:
       '@mycelium/storage':
         specifier: workspace:^
         version: link:../storage
+      '@mycelium/test-support':
+        specifier: workspace:^
+        version: link:../../test-support
 
   packages/disk:
     dependencies:
@@ -919,6 +925,9 @@ importers:
       '@mycelium/simulator':
         specifier: workspace:^
         version: link:../simulator
+      '@mycelium/test-support':
+        specifier: workspace:^
+        version: link:../../test-support
       fast-check:
         specifier: 4.10.2
         version: 4.10.2

@@ -25,7 +25,7 @@ describe.skipIf(NOT_TRIED !== '')(`one machine with pods${NOT_TRIED}`, () => {
   const wire = async (host: Host, link: string, net: string): Promise<void> => {
     await Promise.all([host.ready, ann.host.ready])
     await host.run(
-      `ip link add eth0 up type veth peer name ${link} netns ${ann.host.sandbox}`,
+      `ip link add eth0 up type veth peer name ${link} netns ${ann.host.namespace}`,
       `ip addr add ${net}.2/24 dev eth0`,
       `ip route add default via ${net}.1`,
     )

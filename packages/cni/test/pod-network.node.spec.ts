@@ -45,7 +45,7 @@ describe.skipIf(NOT_TRIED !== '')(`two machines that only links join${NOT_TRIED}
     await outside.run('ip link set lo up', `ip addr add ${OUTSIDE} dev lo`)
     const wired = [ann, bob].map(async (machine, net) => {
       await machine.host.run(
-        `ip link add eth0 up type veth peer name to${net} netns ${outside.sandbox}`,
+        `ip link add eth0 up type veth peer name to${net} netns ${outside.namespace}`,
         `ip addr add 192.168.${net}.2/24 dev eth0`,
         `ip route add default via 192.168.${net}.1`,
         'sysctl -w net.ipv4.conf.all.rp_filter=1',
@@ -228,7 +228,7 @@ describe.skipIf(NOT_TRIED !== '')(`two machines that only links join${NOT_TRIED}
     )
     const host = site.host()
     await host.ask('listen', 80)
-    const add = { CNI_COMMAND: 'ADD', CNI_NETNS: host.sandbox }
+    const add = { CNI_COMMAND: 'ADD', CNI_NETNS: host.namespace }
     const loopback = await bob.shim(
       { ...add, CNI_IFNAME: 'lo' },
       { type: 'loopback', cniVersion: '0.3.1' },

@@ -1,13 +1,13 @@
 /** Machines and pods as processes, each in a network namespace that goes with it. */
-import { type ChildProcess, execFile, spawn, spawnSync } from 'node:child_process'
+import { spawn, spawnSync } from 'node:child_process'
 import { once } from 'node:events'
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { text } from 'node:stream/consumers'
 import { fileURLToPath } from 'node:url'
-import { promisify } from 'node:util'
 import type { NodeId } from '@mycelium/interface'
+import { NamespaceProcess } from '@mycelium/test-support/namespace-process'
 import type { Machine as MachineFacts } from '../src/index.ts'
 import type { Verbs } from './programs/host.ts'
 
@@ -16,62 +16,18 @@ const mayRun = spawnSync('unshare', ['--net', 'nft', 'list', 'ruleset']).status 
 /** For the name of a test; empty: it can run. */
 export const NOT_TRIED: string = mayRun ? '' : ' (not tried: needs root and nftables)'
 
-interface Reply {
-  readonly id: number
-  readonly result?: unknown
-  readonly error?: string
-}
-
-export class Host {
-  readonly #child: ChildProcess
-  readonly #asked = new Map<number, PromiseWithResolvers<unknown>>([[0, Promise.withResolvers()]])
-  readonly ready: unknown = this.#asked.get(0)?.promise
-  readonly sandbox: string
-
-  /** @param sandbox - to join, instead of a new one */
-  constructor(sandbox?: string, env: object = {}) {
-    const line = [process.execPath, '--conditions=@mycelium/source', PROGRAM]
-    const [command, option] = sandbox ? ['nsenter', `--net=${sandbox}`] : ['unshare', '--net']
-    this.#child = spawn(command, [option, ...line], {
-      stdio: ['ignore', 'inherit', 'inherit', 'ipc'],
-      serialization: 'advanced',
-      env: { ...process.env, ...env },
-    })
-    this.sandbox = `/proc/${this.#child.pid}/ns/net`
-    this.#child.on('message', ({ id, result, error }: Reply) => {
-      if (error === undefined) this.#asked.get(id)?.resolve(result)
-      else this.#asked.get(id)?.reject(new Error(error))
-    })
+/** A process of programs/host.ts in a network namespace. */
+export class Host extends NamespaceProcess<Verbs> {
+  /** @param namespace - the namespace to join, instead of a new one */
+  constructor(namespace?: string, env?: object) {
+    super({ program: PROGRAM, namespace, env })
   }
 
-  async ask<Verb extends keyof Verbs>(
-    verb: Verb,
-    ...args: Parameters<Verbs[Verb]>
-  ): Promise<Awaited<ReturnType<Verbs[Verb]>>> {
-    await this.ready
-    const [id, asked] = [this.#asked.size, Promise.withResolvers<unknown>()]
-    this.#asked.set(id, asked)
-    this.#child.send({ id, verb, args })
-    return (await asked.promise) as Awaited<ReturnType<Verbs[Verb]>>
-  }
-
-  /** Runs each line, split at its spaces, in its namespace. @returns what the last has printed */
+  /** Runs each line, split at its spaces, and resolves to what the last one printed. */
   async run(...lines: string[]): Promise<string> {
-    await this.ready // until then the path leads to the namespace of the test
     let stdout = ''
-    for (const line of lines)
-      ({ stdout } = await promisify(execFile)('nsenter', [
-        `--net=${this.sandbox}`,
-        ...line.split(' '),
-      ]))
+    for (const line of lines) stdout = await this.execute(line.split(' '))
     return stdout
-  }
-
-  async end(how?: 'kill'): Promise<void> {
-    if ((this.#child.exitCode ?? this.#child.signalCode) !== null) return
-    if (how) this.#child.kill('SIGKILL')
-    else this.#child.disconnect()
-    await once(this.#child, 'exit')
   }
 }
 
@@ -113,7 +69,7 @@ export class Machine {
     verb: 'start' | 'openInNode' | 'removeInNode' = 'start',
   ): Promise<void> {
     await this.host.run('ip link set lo up')
-    this.daemon = this.#site.host(this.host.sandbox, env)
+    this.daemon = this.#site.host(this.host.namespace, env)
     const { folder, pluginFolder, configFolder, facts } = this
     const init = { folder, pluginFolder, configFolder, clusterRange: '10.42.0.0/16' }
     await this.daemon.ask(verb, { ...init, self: facts.node }, join(this.#site.folder, 'links'))
@@ -139,7 +95,7 @@ export class Machine {
     config?: object,
   ): Promise<ShimAnswer> {
     const args = `IgnoreUnknown=1;K8S_POD_NAMESPACE=shop;K8S_POD_NAME=${name}`
-    const variables = { CNI_CONTAINERID: name, CNI_NETNS: host.sandbox, CNI_ARGS: args }
+    const variables = { CNI_CONTAINERID: name, CNI_NETNS: host.namespace, CNI_ARGS: args }
     return this.shim({ CNI_COMMAND: command, ...variables }, config)
   }
 

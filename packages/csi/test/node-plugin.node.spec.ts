@@ -1,12 +1,9 @@
 /** The plugin on its socket, with real mounts. A script that mounts a tmpfs stands for the CLI. */
 import { spawnSync } from 'node:child_process'
-import { once } from 'node:events'
 import * as fs from 'node:fs'
-import { connect, type IncomingHttpHeaders } from 'node:http2'
-import { createConnection } from 'node:net'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { buffer } from 'node:stream/consumers'
+import { callGrpc } from '@mycelium/test-support/grpc-call'
 import { describe, expect, it, onTestFinished } from 'vitest'
 import { createNodePlugin, DRIVER } from '../src/index.ts'
 import * as csi from '../src/messages.ts'
@@ -36,26 +33,6 @@ function mayMount(): boolean {
 }
 const why = mayMount() ? '' : ' (not tried: this user may not mount)'
 
-/** Resolves to the answer, or rejects with the `status` and its message. */
-async function call(socket: string, path: string, request: Buffer): Promise<Buffer> {
-  const session = connect('http://localhost', { createConnection: () => createConnection(socket) })
-  try {
-    await once(session, 'connect')
-    const stream = session.request({ ':method': 'POST', ':path': path })
-    const said: IncomingHttpHeaders = {}
-    const note = (headers: IncomingHttpHeaders): void => void Object.assign(said, headers)
-    stream.on('response', note).on('trailers', note)
-    const header = Buffer.alloc(5)
-    header.writeUInt32BE(request.length, 1)
-    const answer = await buffer(stream.end(Buffer.concat([header, request])))
-    const status = Number(said['grpc-status'])
-    if (status === 0) return answer.subarray(header.length)
-    throw Object.assign(new Error(decodeURI(String(said['grpc-message']))), { status })
-  } finally {
-    session.close()
-  }
-}
-
 async function start() {
   const root = fs.realpathSync(fs.mkdtempSync(join(tmpdir(), 'csi-')))
   const at = (name: string): string => join(root, name)
@@ -70,7 +47,7 @@ async function start() {
     fs.rmSync(root, { recursive: true })
   })
   const node = (method: string, request: Buffer) =>
-    call(at('plugins/mycelium/csi.sock'), `/csi.v1.Node/Node${method}`, request)
+    callGrpc(at('plugins/mycelium/csi.sock'), `/csi.v1.Node/Node${method}`, request)
   const staged = (flags: string[], path = 'staged') => ({
     volume_id: 'data',
     staging_target_path: at(path),
@@ -95,7 +72,7 @@ async function start() {
 it('registers with a kubelet, and tells if that refuses it', async () => {
   const { at, plugin } = await start()
   const ask = (method: string, request: Buffer) =>
-    call(
+    callGrpc(
       at('plugins_registry/mycelium.sock'),
       `/pluginregistration.Registration/${method}`,
       request,

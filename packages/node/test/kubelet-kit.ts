@@ -1,9 +1,6 @@
 /** Calls a plugin as a kubelet does, with the numbers of csi.proto and of `pluginregistration`. */
-import { once } from 'node:events'
-import { connect, type IncomingHttpHeaders } from 'node:http2'
-import { createConnection } from 'node:net'
-import { buffer } from 'node:stream/consumers'
 import { bool, int64, message, type Message, string } from '@mycelium/grpc'
+import { callGrpc } from '@mycelium/test-support/grpc-call'
 
 const Empty = message({})
 const capability = message({
@@ -26,25 +23,6 @@ const At = message({
 const Usage = message({ usage: [1, message({ total: [2, int64], unit: [4, int64] }), 'repeated'] })
 const Info = message({ type: [1, string], name: [2, string], endpoint: [3, string] })
 
-/** Rejects with the number of the status, and its message. */
-async function call(socket: string, path: string, request: Buffer): Promise<Buffer> {
-  const session = connect('http://localhost', { createConnection: () => createConnection(socket) })
-  try {
-    await once(session, 'connect')
-    const stream = session.request({ ':method': 'POST', ':path': path })
-    const said: IncomingHttpHeaders = {}
-    for (const event of ['response', 'trailers'])
-      stream.on(event, (more) => Object.assign(said, more))
-    const head = Buffer.alloc(5)
-    head.writeUInt32BE(request.length, 1)
-    const response = await buffer(stream.end(Buffer.concat([head, request])))
-    if (said['grpc-status'] === '0') return response.subarray(head.length)
-    throw new Error(`${String(said['grpc-status'])}: ${decodeURI(String(said['grpc-message']))}`)
-  } finally {
-    session.close()
-  }
-}
-
 export class Kubelet {
   readonly #folder: string
   readonly #id: string
@@ -65,7 +43,7 @@ export class Kubelet {
 
   async register(): Promise<string> {
     const ask = (method: string, request: Buffer): Promise<Buffer> =>
-      call(
+      callGrpc(
         `${this.#folder}/plugins_registry/mycelium.sock`,
         `/pluginregistration.Registration/${method}`,
         request,
@@ -109,6 +87,6 @@ export class Kubelet {
     kind: Message<unknown, Request>,
     request: Request,
   ): Promise<Buffer> {
-    return call(this.#endpoint, `/csi.v1.Node/Node${method}`, kind.encode(request))
+    return callGrpc(this.#endpoint, `/csi.v1.Node/Node${method}`, kind.encode(request))
   }
 }

@@ -5,6 +5,7 @@ import { createHash, randomBytes } from 'node:crypto'
 import { connect, createServer } from 'node:net'
 import { buffer, text } from 'node:stream/consumers'
 import type { BulkChannel, BulkChannelProvider, NodeId } from '@mycelium/interface'
+import { serveProcedures } from '@mycelium/test-support/namespace-process'
 import type { CniOfNode } from '../../src/component/index.ts'
 import type { Cluster, PodNetwork, PodNetworkInit } from '../../src/index.ts'
 
@@ -109,11 +110,4 @@ const verbs = {
 
 export type Verbs = typeof verbs
 
-process.on('message', ({ id, verb, args }: { id: number; verb: keyof Verbs; args: unknown[] }) => {
-  ;(verbs[verb] as (...given: unknown[]) => Promise<unknown>)(...args).then(
-    (result) => process.send?.({ id, result }),
-    (error: Error) => process.send?.({ id, error: error.message }),
-  )
-})
-process.on('disconnect', () => process.exit())
-process.send?.({ id: 0 })
+serveProcedures(verbs)

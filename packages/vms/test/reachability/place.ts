@@ -1,59 +1,18 @@
-import { type ChildProcess, execFile, spawn } from 'node:child_process'
-import { once } from 'node:events'
 import { fileURLToPath } from 'node:url'
-import { promisify } from 'node:util'
+import { NamespaceProcess } from '@mycelium/test-support/namespace-process'
 import type { Verbs } from './programs/place.ts'
 
 const PROGRAM = fileURLToPath(new URL('programs/place.ts', import.meta.url))
 
-type Message = { readonly heard: string } | { id: number; result?: unknown; error?: string }
-
-/** The test's end of programs/place.ts. Its network namespace goes with its last process. */
-export class Place {
-  readonly #child: ChildProcess
-  readonly #asked = new Map<number, PromiseWithResolvers<unknown>>([[0, Promise.withResolvers()]])
-  /** Until then `namespace` leads to that of the test. */
-  readonly ready = this.#asked.get(0)?.promise
-  readonly namespace: string
-
-  /** @param beside - shares its namespace, instead of a new one */
+/** A process of programs/place.ts in a network namespace. */
+export class Place extends NamespaceProcess<Verbs> {
+  /** @param beside - the process whose namespace this one joins, instead of a new one */
   constructor(heard: Set<string>, beside?: Place) {
-    const line = [process.execPath, '--conditions=@mycelium/source', PROGRAM]
-    const [command, option] = beside ? ['nsenter', `--net=${beside.namespace}`] : ['unshare', '-n']
-    this.#child = spawn(command, [option, ...line], {
-      stdio: ['ignore', 'inherit', 'inherit', 'ipc'],
-      serialization: 'advanced',
-    })
-    this.namespace = `/proc/${this.#child.pid}/ns/net`
-    this.#child.on('message', (message: Message) => {
-      if ('heard' in message) heard.add(message.heard)
-      else if (message.error === undefined) this.#asked.get(message.id)?.resolve(message.result)
-      else this.#asked.get(message.id)?.reject(new Error(message.error))
-    })
+    super({ program: PROGRAM, namespace: beside?.namespace, onEvent: (text) => heard.add(text) })
   }
 
-  async ask<Verb extends keyof Verbs>(
-    verb: Verb,
-    ...args: Parameters<Verbs[Verb]>
-  ): Promise<Awaited<ReturnType<Verbs[Verb]>>> {
-    await this.ready
-    const [id, asked] = [this.#asked.size, Promise.withResolvers<unknown>()]
-    this.#asked.set(id, asked)
-    this.#child.send({ id, verb, args })
-    return (await asked.promise) as Awaited<ReturnType<Verbs[Verb]>>
-  }
-
-  /** Runs lines of shell in its namespace. @returns what they have printed */
+  /** Runs lines of shell in the namespace, and resolves to what they printed. */
   async run(...lines: string[]): Promise<string> {
-    await this.ready
-    const words = [`--net=${this.namespace}`, 'sh', '-ec', lines.join('\n')]
-    return (await promisify(execFile)('nsenter', words)).stdout.trim()
-  }
-
-  async end(how?: 'kill'): Promise<void> {
-    if ((this.#child.exitCode ?? this.#child.signalCode) !== null) return
-    if (how) this.#child.kill('SIGKILL')
-    else this.#child.disconnect()
-    await once(this.#child, 'exit')
+    return (await this.execute(['sh', '-ec', lines.join('\n')])).trim()
   }
 }

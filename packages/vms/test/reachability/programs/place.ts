@@ -5,6 +5,7 @@ import { connect, createServer, type Socket } from 'node:net'
 import type { Duplex } from 'node:stream'
 import type { Cluster, PodNetwork, PodNetworkInit } from '@mycelium/cni'
 import type { BulkChannelProvider, NodeId } from '@mycelium/interface'
+import { serveProcedures } from '@mycelium/test-support/namespace-process'
 import type { Publication } from '../../../src/core/lan/plan.ts'
 import type { VmDefinition } from '../../../src/component/definition.ts'
 
@@ -21,7 +22,7 @@ export interface Probe {
 
 const ignore = (): void => {}
 const logger = { log: ignore }
-const hear = (bytes: Buffer): void => void process.send?.({ heard: bytes.toString() })
+const hear = (bytes: Buffer): void => void process.send?.({ event: bytes.toString() })
 const closers: (() => void)[] = []
 let self: NodeId
 let channels: BulkChannelProvider
@@ -131,11 +132,4 @@ const verbs = {
 
 export type Verbs = typeof verbs
 
-process.on('message', ({ id, verb, args }: { id: number; verb: keyof Verbs; args: unknown[] }) => {
-  ;(verbs[verb] as (...given: unknown[]) => Promise<unknown>)(...args).then(
-    (result) => process.send?.({ id, result }),
-    (error: Error) => process.send?.({ id, error: error.stack }),
-  )
-})
-process.on('disconnect', () => process.exit())
-process.send?.({ id: 0 })
+serveProcedures(verbs)
