@@ -112,7 +112,7 @@ it.for([
 ] as const)('after %s it unmounts only what may be mounted', async ([code, status, later]) => {
   const { at, log, plugin, stage } = await start()
   fs.writeFileSync(at('refusal'), code)
-  await expect(stage()).rejects.toMatchObject({ status, message: 'it is refused' })
+  await expect(stage()).rejects.toMatchObject({ status, message: `${status}: it is refused` })
   await plugin.releaseAll()
   expect(log()).toEqual(['mount data', ...later])
 })

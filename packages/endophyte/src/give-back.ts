@@ -8,8 +8,7 @@ import { RELEASE_MS_MAX } from './constants.ts'
  * run out.
  */
 export async function giveBack(lease: FencingLease, clock: Clock): Promise<void> {
-  await withTimeout({ clock, ms: RELEASE_MS_MAX }, (signal) => lease.release({ signal })).catch(() => {})
+  await withTimeout({ clock, ms: RELEASE_MS_MAX }, (signal) => lease.release({ signal })).catch(
+    () => {},
+  )
 }
-
-/** Aborts `work` after `ms`. Never rejects, whatever becomes of it. */
-export async 
