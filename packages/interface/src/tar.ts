@@ -92,7 +92,7 @@ export function ustarHeader(header: TarHeader): Uint8Array {
   return block
 }
 
-/** Returns the blocks that precede the content of a pax entry, whose path and size are unlimited. */
+/** Returns the header blocks of a pax entry, whose path and size have no limit. */
 export function paxHeader(header: Omit<TarHeader, 'device'>): Uint8Array {
   const { path, flag = '0', mode, uid, gid, mtime, size, target } = header
   const fields = Object.entries({ path, uid, gid, mtime, size, linkpath: target })
