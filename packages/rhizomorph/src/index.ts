@@ -57,4 +57,4 @@ export {
   type UnixChannelsDeps,
   type UnixChannelsInit,
 } from './unix-channels.ts'
-export { buildCertificate, type CertificateInit } from '@mycelium/identity/x509'
+export { buildCertificate, type CertificateInit } from './released-x509.ts'
