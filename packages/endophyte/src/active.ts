@@ -8,10 +8,9 @@ import type {
   VmPort,
 } from '@mycelium/interface'
 import { errorOf, messageOf } from '@mycelium/interface/errors'
-import { withTimeout } from '@mycelium/interface/system'
 import { type BackupStatus, createPrimary, type RamPrimary } from '@mycelium/ram'
 import { readBootId } from '@mycelium/storage'
-import { GUARD_LEAD_MS, PROTECTED_CHECKS_MIN, RELEASE_MS_MAX } from './constants.ts'
+import { GUARD_LEAD_MS, PROTECTED_CHECKS_MIN } from './constants.ts'
 import { decodeVmRecord, type VmDeparture } from './core/vm-record.ts'
 import type { DiskSource } from './disk/disk-source.ts'
 import { EpochLoop, type LastEpoch } from './epoch-loop.ts'
@@ -22,7 +21,7 @@ import {
   QmpLostError,
   VmLeaseLostError,
 } from './errors.ts'
-import { giveBack } from './give-back.ts'
+import { giveBack, handOver } from './give-back.ts'
 import type { EndophyteEvents, EndophyteStats, MachineFault, VmConfig } from './host-types.ts'
 import type { Machine } from './machine.ts'
 import { OutputCommit } from './output-commit.ts'
@@ -417,9 +416,7 @@ export class ActiveVm {
     const { lease, clock } = this.#deps
     this.#finish(new GuestEndedError(`the guest was moved to ${to}`), () =>
       // If nobody knows whether it was, the lease tells who asks for it.
-      withTimeout({ clock, ms: RELEASE_MS_MAX }, async (signal) => {
-        await lease.transfer(holderOf(to), { signal }).catch(() => {})
-      }),
+      handOver(lease, holderOf(to), clock),
     )
     await this.#closing
     return last

@@ -1,4 +1,4 @@
-import type { Clock, FencingLease } from '@mycelium/interface'
+import type { Clock, FencingLease, NodeId } from '@mycelium/interface'
 import { withTimeout } from '@mycelium/interface/system'
 import { RELEASE_MS_MAX } from './constants.ts'
 
@@ -8,7 +8,12 @@ import { RELEASE_MS_MAX } from './constants.ts'
  * run out.
  */
 export async function giveBack(lease: FencingLease, clock: Clock): Promise<void> {
-  await withTimeout({ clock, ms: RELEASE_MS_MAX }, (signal) => lease.release({ signal })).catch(
-    () => {},
-  )
+  const limit = { clock, ms: RELEASE_MS_MAX }
+  await withTimeout(limit, (signal) => lease.release({ signal })).catch(() => {})
+}
+
+/** Transfers `lease` to the holder `to`. Like {@link giveBack}, it is bounded and never rejects. */
+export async function handOver(lease: FencingLease, to: NodeId, clock: Clock): Promise<void> {
+  const limit = { clock, ms: RELEASE_MS_MAX }
+  await withTimeout(limit, (signal) => lease.transfer(to, { signal })).catch(() => {})
 }

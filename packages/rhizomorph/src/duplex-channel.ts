@@ -269,9 +269,8 @@ export class DuplexChannel extends TypedTarget<LinkedChannelEvents> implements L
   async close(options: AbortOptions = {}): Promise<void> {
     const { signal } = options
     if (this.#end !== undefined) return
-    const abort = (): void => {
+    const abort = (): void =>
       this.abort(signal?.reason instanceof Error ? signal.reason : new Error('close was aborted'))
-    }
     if (signal?.aborted === true) abort()
     else signal?.addEventListener('abort', abort)
     this.#refusal ??= new BulkClosedError(this.purpose)
