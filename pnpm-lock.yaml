@@ -48,6 +48,9 @@ importers:
       '@mycelium/rhizomorph':
         specifier: workspace:^
         version: link:../rhizomorph
+      '@mycelium/test-support':
+        specifier: workspace:^
+        version: link:../../test-support
       fast-check:
         specifier: 4.10.2
         version: 4.10.2
@@ -94,9 +97,6 @@ importers:
       '@mycelium/identity':
         specifier: workspace:^
         version: link:../identity
-      '@mycelium/rhizomorph':
-        specifier: workspace:^
-        version: link:../rhizomorph
       '@mycelium/spores':
         specifier: workspace:^
         version: link:../spores
@@ -159,6 +159,9 @@ importers:
       '@mycelium/storage':
         specifier: workspace:^
         version: link:../storage
+      '@mycelium/test-support':
+        specifier: workspace:^
+        version: link:../../test-support
 
   packages/disk:
     dependencies:
@@ -300,12 +303,12 @@ importers:
       '@mycelium/grpc':
         specifier: workspace:^
         version: link:../grpc
+      '@mycelium/identity':
+        specifier: workspace:^
+        version: link:../identity
       '@mycelium/interface':
         specifier: workspace:^
         version: link:../interface
-      '@mycelium/rhizomorph':
-        specifier: workspace:^
-        version: link:../rhizomorph
       '@mycelium/spores':
         specifier: workspace:^
         version: link:../spores
@@ -520,9 +523,6 @@ importers:
       '@mycelium/lease':
         specifier: workspace:^
         version: link:../lease
-      '@mycelium/rhizomorph':
-        specifier: workspace:^
-        version: link:../rhizomorph
       '@mycelium/spores':
         specifier: workspace:^
         version: link:../spores
@@ -728,6 +728,9 @@ importers:
 
   packages/rhizomorph:
     dependencies:
+      '@mycelium/identity':
+        specifier: workspace:^
+        version: link:../identity
       '@mycelium/interface':
         specifier: workspace:^
         version: link:../interface
@@ -741,9 +744,6 @@ importers:
       '@mycelium/component':
         specifier: workspace:^
         version: link:../component
-      '@mycelium/identity':
-        specifier: workspace:^
-        version: link:../identity
       '@mycelium/simulator':
         specifier: workspace:^
         version: link:../simulator
@@ -925,6 +925,9 @@ importers:
       '@mycelium/simulator':
         specifier: workspace:^
         version: link:../simulator
+      '@mycelium/test-support':
+        specifier: workspace:^
+        version: link:../../test-support
       fast-check:
         specifier: 4.10.2
         version: 4.10.2

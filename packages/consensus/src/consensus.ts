@@ -1,9 +1,14 @@
 /** The calls of a member, as promises over its driver and its verifier. */
 import { createCrypto, type Crypto } from '@mycelium/identity'
-import type { AbortOptions, Defaulted, NodeId, UnixMs } from '@mycelium/interface'
+import {
+  type AbortOptions,
+  checkRange,
+  type Defaulted,
+  type NodeId,
+  type UnixMs,
+} from '@mycelium/interface'
 import { TypedTarget } from '@mycelium/interface/events'
 import { withClockAndRandom } from '@mycelium/interface/system'
-import { checkRange } from './check-range.ts'
 import type * as Api from './consensus-types.ts'
 import {
   CONSENSUS_MESSAGE_BYTES,
@@ -147,7 +152,7 @@ export class Member extends TypedTarget<Api.ConsensusEvents> implements Api.Cons
       }
       this.#checkRunning()
     }
-    throw errorOf(outcome, entry.key)
+    throw droppedProposalError(outcome, entry.key)
   }
 
   async *decisions(options: Api.DecisionsOptions = {}): AsyncGenerator<Api.Decision> {
@@ -187,7 +192,8 @@ export class Member extends TypedTarget<Api.ConsensusEvents> implements Api.Cons
     this.#checkRunning()
     const item = this.#prove({ type: 'evidence', data: encodeEvidence(evidence) })
     const outcome = await this.#submit(item, options)
-    if ('reason' in outcome && outcome.reason === 'busy') throw errorOf(outcome, MEMBERS_KEY)
+    if ('reason' in outcome && outcome.reason === 'busy')
+      throw droppedProposalError(outcome, MEMBERS_KEY)
     return !('reason' in outcome)
   }
 
@@ -269,7 +275,7 @@ export class Member extends TypedTarget<Api.ConsensusEvents> implements Api.Cons
   async #order(sealed: Omit<Sealed, 'sealProof'>, options: AbortOptions): Promise<Uint8Array> {
     const item = this.#prove({ type: 'seal', data: encode(SEAL_ENTRY, sealed) })
     const outcome = await this.#submit(item, options)
-    if ('reason' in outcome) throw errorOf(outcome, MEMBERS_KEY)
+    if ('reason' in outcome) throw droppedProposalError(outcome, MEMBERS_KEY)
     return encode(DECISION_CERTIFICATE, outcome)
   }
 
@@ -328,7 +334,7 @@ export class Member extends TypedTarget<Api.ConsensusEvents> implements Api.Cons
   }
 }
 
-function errorOf({ reason, rejectedBy }: Dropped, key: string): Error {
+function droppedProposalError({ reason, rejectedBy }: Dropped, key: string): Error {
   switch (reason) {
     case 'superseded':
       return new SupersededError(key)

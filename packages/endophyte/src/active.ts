@@ -7,13 +7,13 @@ import type {
   NodeId,
   VmPort,
 } from '@mycelium/interface'
+import { errorOf, messageOf } from '@mycelium/interface/errors'
 import { type BackupStatus, createPrimary, type RamPrimary } from '@mycelium/ram'
 import { readBootId } from '@mycelium/storage'
-import { GUARD_LEAD_MS, PROTECTED_CHECKS_MIN, RELEASE_MS_MAX } from './constants.ts'
+import { GUARD_LEAD_MS, PROTECTED_CHECKS_MIN } from './constants.ts'
 import { decodeVmRecord, type VmDeparture } from './core/vm-record.ts'
 import type { DiskSource } from './disk/disk-source.ts'
 import { EpochLoop, type LastEpoch } from './epoch-loop.ts'
-import { errorOf } from './error-of.ts'
 import {
   DiskError,
   GuestEndedError,
@@ -21,7 +21,7 @@ import {
   QmpLostError,
   VmLeaseLostError,
 } from './errors.ts'
-import { giveBack, within } from './give-back.ts'
+import { giveBack, handOver } from './give-back.ts'
 import type { EndophyteEvents, EndophyteStats, MachineFault, VmConfig } from './host-types.ts'
 import type { Machine } from './machine.ts'
 import { OutputCommit } from './output-commit.ts'
@@ -291,7 +291,7 @@ export class ActiveVm {
       if (!this.#dialer.isPeer(remote)) throw new NotInSyncError(`${remote} is no peer any more`)
       this.#primary?.attach(memory)
     } catch (error) {
-      const text = `${remote} does not follow the disk of the guest: ${errorOf(error).message}`
+      const text = `${remote} does not follow the disk of the guest: ${messageOf(error)}`
       if (!signal.aborted) this.#lines.say(text, `backup ${remote}`)
       throw error
     } finally {
@@ -302,7 +302,7 @@ export class ActiveVm {
   /** @returns whether a backup goes on from before the guest can notice it */
   #diskFailed(cause: unknown): boolean {
     if (!this.#isProtected) {
-      this.#lines.say(`the disk of the guest fails: ${errorOf(cause).message}`, 'disk')
+      this.#lines.say(`the disk of the guest fails: ${messageOf(cause)}`, 'disk')
       return false
     }
     this.#endByDisk(cause)
@@ -310,7 +310,7 @@ export class ActiveVm {
   }
 
   #endByDisk(cause: unknown): void {
-    const { message } = errorOf(cause)
+    const message = messageOf(cause)
     this.#finish(new DiskError(`the disk of the guest fails here: ${message}`, { cause }))
   }
 
@@ -416,7 +416,7 @@ export class ActiveVm {
     const { lease, clock } = this.#deps
     this.#finish(new GuestEndedError(`the guest was moved to ${to}`), () =>
       // If nobody knows whether it was, the lease tells who asks for it.
-      within(clock, RELEASE_MS_MAX, (options) => lease.transfer(holderOf(to), options)),
+      handOver(lease, holderOf(to), clock),
     )
     await this.#closing
     return last

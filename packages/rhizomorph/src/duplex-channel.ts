@@ -11,6 +11,7 @@ import {
   type NodeId,
   type Random,
 } from '@mycelium/interface'
+import { errorOf } from '@mycelium/interface/errors'
 import { TypedTarget } from '@mycelium/interface/events'
 import type { ChannelConfig } from './channel-config.ts'
 import { ChannelLink } from './channel-link.ts'
@@ -20,7 +21,7 @@ import { Session } from './core/session.ts'
 import { FRAGMENT_BYTES_MAX, LINKS_MAX, SENDS_WAITING_MAX } from './core/session-constants.ts'
 import { windowBytes } from './core/session-lanes.ts'
 import type { SessionEffect, SessionEnd, SessionInput, SessionState } from './core/session-types.ts'
-import { errorOf } from './end-error.ts'
+import { endErrorOf } from './end-error.ts'
 import { FlushQueue } from './flush-queue.ts'
 import type {
   FailedPathStats,
@@ -256,7 +257,7 @@ export class DuplexChannel extends TypedTarget<LinkedChannelEvents> implements L
       for await (const message of source) await this.send(message)
       await this.flush()
     } catch (error) {
-      this.abort(error instanceof Error ? error : new Error(String(error)))
+      this.abort(errorOf(error))
       throw error
     }
     this.#refusal ??= new BulkClosedError(this.purpose)
@@ -268,9 +269,8 @@ export class DuplexChannel extends TypedTarget<LinkedChannelEvents> implements L
   async close(options: AbortOptions = {}): Promise<void> {
     const { signal } = options
     if (this.#end !== undefined) return
-    const abort = (): void => {
+    const abort = (): void =>
       this.abort(signal?.reason instanceof Error ? signal.reason : new Error('close was aborted'))
-    }
     if (signal?.aborted === true) abort()
     else signal?.addEventListener('abort', abort)
     this.#refusal ??= new BulkClosedError(this.purpose)
@@ -446,7 +446,7 @@ export class DuplexChannel extends TypedTarget<LinkedChannelEvents> implements L
   // ---- the end
 
   #finish(end: SessionEnd, unreleased: readonly SendTicket[]): void {
-    const error = errorOf(end, this, this.#wasOpen)
+    const error = endErrorOf(end, this, this.#wasOpen)
     this.#end = end
     const failed = end.by === 'loss' || end.by === 'refusal' || end.by === 'peer-abort'
     const refusal = failed ? error : undefined

@@ -1,7 +1,14 @@
-import type { AbortOptions, BulkChannel, Clock, Defaulted, NodeId } from '@mycelium/interface'
+import {
+  type AbortOptions,
+  type BulkChannel,
+  checkRange,
+  type Clock,
+  type Defaulted,
+  type NodeId,
+} from '@mycelium/interface'
+import { messageOf } from '@mycelium/interface/errors'
 import { TypedTarget } from '@mycelium/interface/events'
 import { withClock } from '@mycelium/interface/system'
-import { checkRange } from './check-range.ts'
 import { CAPABILITIES_MAX, FRAME_OVERHEAD_BYTES, TIMEOUT_MS_MAX } from './constants.ts'
 import { DispatchCore } from './core/dispatch.ts'
 import type {
@@ -260,7 +267,7 @@ class ChannelDispatcher extends TypedTarget<TaskDispatcherEvents> implements Tas
     try {
       await frames.read((body) => this.#step({ ...decodeWorkerFrame(body), worker }))
     } catch (error) {
-      why = error instanceof Error ? error.message : String(error)
+      why = messageOf(error)
     }
     this.#channels.delete(worker)
     this.#step({ type: 'lost', worker })

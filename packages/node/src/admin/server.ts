@@ -18,10 +18,11 @@ import {
 import type { Metric } from '@mycelium/component/core'
 import { makeFolders } from '@mycelium/disk'
 import type { AbortOptions } from '@mycelium/interface'
+import { messageOf } from '@mycelium/interface/errors'
 import { checkedCommand } from '../checked-command.ts'
 import type { NodeCommand } from '../composition.ts'
 import { METRICS_TYPE, renderMetrics } from '../core/metrics.ts'
-import { exitCodeOf, messageOf } from '../failures.ts'
+import { exitCodeOf, messageWithRemedy } from '../failures.ts'
 import type { Composition } from '../composition.ts'
 
 /** Of a request. The largest is a backup of an identity. */
@@ -212,7 +213,7 @@ async function serve(
 
 function failure(thrown: unknown, { composition }: AdminDeps): { status: number; error: Failure } {
   const error = firstOf(thrown)
-  const message = messageOf(error, composition)
+  const message = messageWithRemedy(error, composition)
   const causes = messagesOf(error).slice(1)
   const exitCode = exitCodeOf(error, composition)
   const [, status = 500] = EXIT_CODE_STATUSES.find(([known]) => known === exitCode) ?? []
@@ -224,7 +225,7 @@ function failure(thrown: unknown, { composition }: AdminDeps): { status: number;
 function messagesOf(error: unknown): string[] {
   const messages: string[] = []
   for (let one = error; one !== undefined && messages.length < CAUSES_MAX;) {
-    messages.push(one instanceof Error ? one.message : String(one))
+    messages.push(messageOf(one))
     one = one instanceof Error ? one.cause : undefined
   }
   return messages
