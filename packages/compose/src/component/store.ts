@@ -1,13 +1,12 @@
-import { type NodeContext, nodeId, NotReadyError, UsageError } from '@mycelium/component'
-import { createCrypto } from '@mycelium/identity'
-import type { AbortOptions, KeyValue, Mutation } from '@mycelium/interface'
-import { Mirror, putRecord, readPrefix, readRecord } from '@mycelium/spores'
-import type { PrimaryState } from '@mycelium/spores/component'
+import { nodeId, UsageError } from '@mycelium/component'
+import type { AbortOptions } from '@mycelium/interface'
+import {
+  jsonCodec,
+  SignedRecordStore,
+  type SignedRecordStoreDeps,
+} from '@mycelium/spores/component'
 import * as z from 'zod'
 import { PROJECTS_PREFIX } from './commands.ts'
-
-/** Others change the same record: each attempt sees what they did. */
-const ATTEMPTS_MAX = 8
 
 /** Loose: what a later version adds outlives a change by this one. */
 const schema = z.looseObject({
@@ -31,51 +30,31 @@ const schema = z.looseObject({
 /** What all nodes know of a project. Its VM has its settings, its guest all else. */
 export type ProjectRecord = z.output<typeof schema>
 
-type Deps = Pick<NodeContext & PrimaryState, 'clock' | 'logger' | 'signer' | 'state' | 'network'>
-
 /** The projects of the network, as full nodes have signed them. */
 export class ProjectStore {
-  readonly #deps: Deps
-  readonly #crypto = createCrypto()
-  readonly #known = new Map<string, ProjectRecord>()
+  readonly #records: SignedRecordStore<ProjectRecord>
 
-  constructor(deps: Deps) {
-    this.#deps = deps
+  constructor(deps: SignedRecordStoreDeps) {
+    this.#records = new SignedRecordStore(deps, { codec: jsonCodec(schema) })
   }
 
   /** Keeps {@link all} up to date, until it is disposed of. */
   follow(): AsyncDisposable {
-    const changed = (key: string, current: KeyValue | undefined): void => {
-      this.#known.delete(key)
-      try {
-        if (current) this.#known.set(key, this.#open(current).record)
-      } catch (error) {
-        this.#deps.logger.log('warn', 'a project is left alone', { error: String(error) })
-      }
-    }
-    return new Mirror(this.#deps, { prefix: PROJECTS_PREFIX, changed })
+    return this.#records.follow({ prefix: PROJECTS_PREFIX })
   }
 
   /** As far as this node has heard. */
   get all(): readonly ProjectRecord[] {
-    return [...this.#known.values()]
+    return this.#records.values
   }
 
   /** As they are now, but for those that this version cannot read. */
   async list(options: AbortOptions): Promise<ProjectRecord[]> {
-    const items = await readPrefix(this.#deps.state, PROJECTS_PREFIX, options)
-    return items.flatMap((item) => {
-      try {
-        return this.#open(item).record
-      } catch {
-        return [] // the log has it from the mirror
-      }
-    })
+    return await this.#records.list(PROJECTS_PREFIX, options)
   }
 
   async find(name: string, options: AbortOptions): Promise<ProjectRecord | undefined> {
-    const stored = await this.#deps.state.get(PROJECTS_PREFIX + name, options)
-    return stored && this.#open(stored).record
+    return (await this.#records.read(PROJECTS_PREFIX + name, options))?.value
   }
 
   /** Rejects `ERR_NODE_USAGE` if there is none. */
@@ -107,30 +86,11 @@ export class ProjectStore {
     by: (now?: ProjectRecord) => After,
     options: AbortOptions,
   ): Promise<After> {
-    const { state, network } = this.#deps
-    const key = PROJECTS_PREFIX + name
-    for (let attempt = 0; attempt < ATTEMPTS_MAX; attempt++) {
-      const stored = await state.get(key, options)
-      const before = stored && this.#open(stored)
-      const after = by(before?.record)
-      const text = JSON.stringify(after)
-      if (text === JSON.stringify(before?.record)) return after
-      const mutation: Mutation = after
-        ? putRecord(this.#deps, { network, key }, Buffer.from(text), before?.at)
-        : { type: 'delete', range: { key } }
-      const compare = [{ key, modRevision: stored?.modRevision ?? 0n }]
-      if ((await state.transact({ compare, success: [mutation] }, options)).succeeded) return after
+    const decide = (now?: ProjectRecord) => {
+      const value = by(now)
+      return { value, isUnchanged: JSON.stringify(value) === JSON.stringify(now) }
     }
-    throw new NotReadyError(`others change the project ${name} all the time`, { fix: 'try again' })
-  }
-
-  #open({ key, value }: KeyValue): { readonly record: ProjectRecord; readonly at: number } {
-    try {
-      const { at, content } = readRecord(this.#crypto, { network: this.#deps.network, key }, value)
-      return { record: schema.parse(JSON.parse(Buffer.from(content).toString())), at }
-    } catch (cause) {
-      throw new NotReadyError(`${key} is of a later version`, { fix: 'update this node', cause })
-    }
+    return (await this.#records.update(PROJECTS_PREFIX + name, decide, options)).value
   }
 }
 

@@ -1,7 +1,7 @@
-import { ConflictError, nodeId, NotReadyError } from '@mycelium/component'
-import { createCrypto } from '@mycelium/identity'
-import type { AbortOptions, KeyValue, Mutation } from '@mycelium/interface'
-import { CONFIG_PREFIX, Mirror, putRecord, readRecord } from '@mycelium/spores'
+import { ConflictError, nodeId } from '@mycelium/component'
+import type { AbortOptions } from '@mycelium/interface'
+import { CONFIG_PREFIX, type Mirror } from '@mycelium/spores'
+import { jsonCodec, SignedRecordStore } from '@mycelium/spores/component'
 import * as z from 'zod'
 import type { Machine, Roster } from '../core/roster.ts'
 import { distribution, role } from './commands.ts'
@@ -23,23 +23,17 @@ export class RosterStore implements AsyncDisposable {
   /** As far as this node has heard. */
   known: Roster | undefined
   readonly changes = new EventTarget()
-  readonly #context: Context
-  readonly #crypto = createCrypto()
+  readonly #records: SignedRecordStore<Roster>
   readonly #mirror: Mirror
 
   constructor(context: Context) {
-    this.#context = context
-    this.#mirror = new Mirror(context, {
-      prefix: KEY,
-      changed: (key, current) => {
-        if (key !== KEY) return
-        try {
-          this.known = current && this.#open(current).roster
-          this.changes.dispatchEvent(new Event('change'))
-        } catch (error) {
-          context.logger.log('warn', 'the machines of Kubernetes are not read', { error })
-        }
-      },
+    const codec = jsonCodec<Roster>(schema)
+    this.#records = new SignedRecordStore(context, { codec, attemptsMax: ATTEMPTS_MAX })
+    this.#mirror = this.#records.follow({ key: KEY }, ({ isUnreadable }) => {
+      // The last readable roster stays in effect, so that the cluster keeps its machines.
+      if (isUnreadable) return
+      this.known = this.#records.cached.get(KEY)?.value
+      this.changes.dispatchEvent(new Event('change'))
     })
   }
 
@@ -49,8 +43,7 @@ export class RosterStore implements AsyncDisposable {
 
   /** As it is now. */
   async read(options: AbortOptions): Promise<Roster | undefined> {
-    const stored = await this.#context.state.get(KEY, options)
-    return stored && this.#open(stored).roster
+    return (await this.#records.read(KEY, options))?.value
   }
 
   /** On a full node. @param by - a text refuses, as `ERR_NODE_CONFLICT`; nothing deletes */
@@ -58,33 +51,15 @@ export class RosterStore implements AsyncDisposable {
     by: (now: Roster | undefined) => After | string,
     options: AbortOptions,
   ): Promise<After> {
-    const { state, network } = this.#context
-    for (let attempt = 0; attempt < ATTEMPTS_MAX; attempt++) {
-      const stored = await state.get(KEY, options)
-      const before = stored && this.#open(stored)
-      const after = by(before?.roster)
-      if (typeof after === 'string') throw new ConflictError(after)
-      const content = Buffer.from(JSON.stringify(after ?? null))
-      const mutation: Mutation = after
-        ? putRecord(this.#context, { network, key: KEY }, content, before?.at)
-        : { type: 'delete', range: { key: KEY } }
-      const compare = [{ key: KEY, modRevision: stored?.modRevision ?? 0n }]
-      if ((await state.transact({ compare, success: [mutation] }, options)).succeeded) return after
+    const decide = (now: Roster | undefined) => {
+      const value = by(now)
+      if (typeof value === 'string') throw new ConflictError(value)
+      return { value }
     }
-    throw new NotReadyError('others change the cluster all the time', { fix: 'try again' })
+    return (await this.#records.update<After>(KEY, decide, options)).value
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
     await this.#mirror.stop()
-  }
-
-  #open({ key, value }: KeyValue): { readonly roster: Roster; readonly at: number } {
-    try {
-      const { network } = this.#context
-      const { at, content } = readRecord(this.#crypto, { network, key }, value)
-      return { roster: schema.parse(JSON.parse(Buffer.from(content).toString())), at }
-    } catch (cause) {
-      throw new NotReadyError(`${key} is of a later version`, { fix: 'update this node', cause })
-    }
   }
 }

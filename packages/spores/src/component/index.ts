@@ -9,5 +9,14 @@ export { LeaseDoor } from './lease-listener.ts'
 export { PLACE_COMMANDS } from './witness/commands.ts'
 export { placesComponent } from './witness/component.ts'
 export { primaryFolder } from './primary-folder.ts'
+export {
+  jsonCodec,
+  type RecordCodec,
+  type RecordUpdate,
+  SignedRecordStore,
+  type SignedRecordStoreDeps,
+  type SignedRecordStoreInit,
+  type StoredRecord,
+} from './record-store.ts'
 export type { PrimaryState } from './running.ts'
 export { explained } from './state-trouble.ts'

@@ -1,6 +1,7 @@
 /** What full nodes want of a volume. Where its copies are, and how large, is in its lease. */
 import { nodeId, NotReadyError } from '@mycelium/component'
 import { openSealed, sealForNode } from '@mycelium/identity'
+import { jsonCodec, type RecordCodec } from '@mycelium/spores/component'
 import * as z from 'zod'
 import { COPIES_MAX } from '../constants.ts'
 import { DATA_CLASSES, scrubResult, volumeName } from './commands.ts'
@@ -24,8 +25,7 @@ const schema = z.looseObject({
 
 export type VolumeDefinition = z.output<typeof schema>
 
-export const decodeDefinition = (bytes: Uint8Array): VolumeDefinition =>
-  schema.parse(JSON.parse(Buffer.from(bytes).toString()))
+export const definitionCodec: RecordCodec<VolumeDefinition> = jsonCodec(schema)
 
 export interface KeyHolder {
   readonly self: string

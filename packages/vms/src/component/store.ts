@@ -1,14 +1,11 @@
-import { ConflictError, NotReadyError, UsageError } from '@mycelium/component'
-import type { Crypto, NetworkId, Signer } from '@mycelium/identity'
-import type {
-  AbortOptions,
-  Clock,
-  KeyValueState,
-  Logger,
-  Revision,
-  UnixMs,
-} from '@mycelium/interface'
-import { Mirror, putRecord, readRecord } from '@mycelium/spores'
+import { ConflictError, UsageError } from '@mycelium/component'
+import type { AbortOptions, UnixMs } from '@mycelium/interface'
+import { type Mirror, SporesRecordError } from '@mycelium/spores'
+import {
+  type RecordCodec,
+  SignedRecordStore,
+  type SignedRecordStoreDeps,
+} from '@mycelium/spores/component'
 import { VMS_PREFIX } from '../constants.ts'
 import {
   addressKeyOf,
@@ -19,46 +16,34 @@ import {
 
 /** Of why a VM stays: a line for people. */
 const REFUSAL_CHARS_MAX = 512
-/** Others change the same VM: each attempt sees what they did. */
-const ATTEMPTS_MAX = 8
 
-export interface VmStoreDeps {
-  readonly clock: Clock
-  readonly state: KeyValueState
-  readonly crypto: Pick<Crypto, 'verify'>
-  readonly signer: Signer
-  readonly logger: Logger
-}
-
-interface Known {
-  readonly definition: VmDefinition
-  readonly revision: Revision
-  readonly at: number
+const codec: RecordCodec<VmDefinition> = {
+  encode: encodeDefinition,
+  decode: (content, key) => {
+    const definition = decodeDefinition(content)
+    if (definition && VMS_PREFIX + definition.name !== key)
+      throw new SporesRecordError(key, 'it defines a VM of another name')
+    return definition
+  },
 }
 
 /** The VMs of the network, as authorities have written them down. */
 export class VmStore implements AsyncDisposable {
-  readonly #deps: VmStoreDeps
-  readonly #network: NetworkId
-  readonly #known = new Map<string, Known>()
+  readonly #records: SignedRecordStore<VmDefinition>
   readonly #mirror: Mirror
   readonly #listeners = new Set<() => void>()
   /** Resolves when all that there are have been read. */
   readonly whole: Promise<void>
   isWhole = false
 
-  constructor(deps: VmStoreDeps, { network }: { readonly network: NetworkId }) {
-    this.#deps = deps
-    this.#network = network
-    this.#mirror = new Mirror(deps, {
-      prefix: VMS_PREFIX,
-      changed: (key, current) => {
-        const name = key.slice(VMS_PREFIX.length)
-        const known = current && this.#read(key, current.value, current.modRevision)
-        if (known) this.#known.set(name, known)
-        else this.#known.delete(name)
-        for (const listener of this.#listeners) listener()
-      },
+  constructor(deps: SignedRecordStoreDeps) {
+    this.#records = new SignedRecordStore(deps, {
+      codec,
+      onUnreadable: (error) =>
+        deps.logger.log('warn', 'an unreadable VM is treated as absent', { error: String(error) }),
+    })
+    this.#mirror = this.#records.follow({ prefix: VMS_PREFIX }, () => {
+      for (const listener of this.#listeners) listener()
     })
     this.whole = this.#mirror.whole.then(() => {
       this.isWhole = true
@@ -66,18 +51,16 @@ export class VmStore implements AsyncDisposable {
   }
 
   get all(): readonly VmDefinition[] {
-    return [...this.#known.values()]
-      .map(({ definition }) => definition)
-      .toSorted((one, other) => (one.name < other.name ? -1 : 1))
+    return this.#records.values.toSorted((one, other) => (one.name < other.name ? -1 : 1))
   }
 
   get(name: string): VmDefinition | undefined {
-    return this.#known.get(name)?.definition
+    return this.#records.cached.get(VMS_PREFIX + name)?.value
   }
 
   /** When it was last changed, by the clock of the authority that did it. */
   changedAt(name: string): UnixMs | undefined {
-    return this.#known.get(name)?.at
+    return this.#records.cached.get(VMS_PREFIX + name)?.at
   }
 
   /** Resolves when `find` finds something in a VM's definition; rejects when `signal` aborts. */
@@ -100,7 +83,7 @@ export class VmStore implements AsyncDisposable {
 
   /** As it is now, also where it was just written by another node. */
   async find(name: string, options: AbortOptions = {}): Promise<VmDefinition | undefined> {
-    return (await this.#readNow(name, options))?.definition
+    return (await this.#records.read(VMS_PREFIX + name, options))?.value
   }
 
   /**
@@ -109,14 +92,11 @@ export class VmStore implements AsyncDisposable {
    */
   async create(definition: VmDefinition, options: AbortOptions = {}): Promise<void> {
     const { name } = definition
-    const key = VMS_PREFIX + name
-    const success = [this.#put(key, encodeDefinition(definition))]
     const addressKey = addressKeyOf(definition)
-    if (addressKey !== undefined)
-      success.push(this.#put(addressKey, new TextEncoder().encode(name)))
-    const compare = success.map((put) => ({ key: put.key, modRevision: 0n }))
-    const { succeeded } = await this.#deps.state.transact({ compare, success }, options)
-    if (succeeded) return
+    const alongside =
+      addressKey === undefined ? [] : [this.#records.signedPut(addressKey, Buffer.from(name))]
+    const created = { value: definition, alongside }
+    if (await this.#records.create(VMS_PREFIX + name, created, options)) return
     throw new ConflictError(
       (await this.find(name, options))
         ? `there is a VM ${name} already`
@@ -133,14 +113,11 @@ export class VmStore implements AsyncDisposable {
     change: (before: VmDefinition) => VmDefinition | undefined,
     options: AbortOptions = {},
   ): Promise<VmDefinition> {
-    const key = VMS_PREFIX + name
-    for (let attempt = 0; attempt < ATTEMPTS_MAX; attempt++) {
-      const before = await this.#findNow(name, options)
-      const after = change(before.definition)
-      if (after === undefined) return before.definition
-      if (await this.#write(key, after, before, options)) return after
+    const decide = (before: VmDefinition = refuseUnknown(name)) => {
+      const after = change(before)
+      return { value: after ?? before, isUnchanged: after === undefined }
     }
-    throw changing(name)
+    return (await this.#records.update(VMS_PREFIX + name, decide, options)).value
   }
 
   /** Whoever wants it moved learns why it stays. */
@@ -167,70 +144,20 @@ export class VmStore implements AsyncDisposable {
     check: (now: VmDefinition) => void,
     options: AbortOptions = {},
   ): Promise<void> {
-    const key = VMS_PREFIX + name
-    for (let attempt = 0; attempt < ATTEMPTS_MAX; attempt++) {
-      const now = await this.#findNow(name, options)
-      check(now.definition)
-      const keys = [key, addressKeyOf(now.definition)].filter((one) => one !== undefined)
-      const success = keys.map((one) => ({ type: 'delete', range: { key: one } }) as const)
-      const compare = [{ key, modRevision: now.revision }]
-      const { succeeded } = await this.#deps.state.transact({ compare, success }, options)
-      if (succeeded) return
+    const decide = (now: VmDefinition = refuseUnknown(name)) => {
+      check(now)
+      const key = addressKeyOf(now)
+      const alongside = key === undefined ? [] : [{ type: 'delete', range: { key } } as const]
+      return { value: undefined, alongside }
     }
-    throw changing(name)
+    await this.#records.update(VMS_PREFIX + name, decide, options)
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
     await this.#mirror.stop()
   }
-
-  async #findNow(name: string, options: AbortOptions): Promise<Known> {
-    const known = await this.#readNow(name, options)
-    if (known === undefined) throw new UsageError(`there is no VM ${name}`)
-    return known
-  }
-
-  async #readNow(name: string, options: AbortOptions): Promise<Known | undefined> {
-    const key = VMS_PREFIX + name
-    const current = await this.#deps.state.get(key, options)
-    return current && this.#read(key, current.value, current.modRevision)
-  }
-
-  /** @returns false: somebody else has changed it since */
-  async #write(
-    key: string,
-    definition: VmDefinition,
-    { revision: modRevision, at: before }: Pick<Known, 'revision' | 'at'>,
-    options: AbortOptions,
-  ): Promise<boolean> {
-    const { state } = this.#deps
-    const success = [this.#put(key, encodeDefinition(definition), before)]
-    const { succeeded } = await state.transact(
-      { compare: [{ key, modRevision }], success },
-      options,
-    )
-    return succeeded
-  }
-
-  #put(key: string, content: Uint8Array, after?: number): ReturnType<typeof putRecord> {
-    return putRecord(this.#deps, { network: this.#network, key }, content, after)
-  }
-
-  #read(key: string, value: Uint8Array, revision: Revision): Known | undefined {
-    const { crypto, logger } = this.#deps
-    try {
-      const { at, content } = readRecord(crypto, { network: this.#network, key }, value)
-      const definition = decodeDefinition(content)
-      if (definition && VMS_PREFIX + definition.name !== key) throw new Error('it has another name')
-      if (definition) return { definition, revision, at }
-      logger.log('warn', 'a VM is defined in a way that this version does not know', { key })
-    } catch (error) {
-      logger.log('warn', 'a VM is not defined properly', { key, error: String(error) })
-    }
-    return undefined
-  }
 }
 
-function changing(name: string): NotReadyError {
-  return new NotReadyError(`others change the VM ${name} all the time`, { fix: 'try again' })
+function refuseUnknown(name: string): never {
+  throw new UsageError(`there is no VM ${name}`)
 }

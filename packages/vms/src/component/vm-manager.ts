@@ -6,7 +6,6 @@ import {
   type NodeContext,
   NotReadyError,
 } from '@mycelium/component'
-import { createCrypto } from '@mycelium/identity'
 import type { AbortOptions, NodeId } from '@mycelium/interface'
 import { pause } from '@mycelium/interface/system'
 import { AsyncDisposableStack } from '@mycelium/interface/disposal'
@@ -174,7 +173,7 @@ export class VmManager implements AsyncDisposable {
 
   async start(): Promise<void> {
     const { clock, logger, links, primary, leaseDoor, transport, hosting, paths } = this.#deps
-    const definitions = new VmStore({ ...this.#deps, crypto: createCrypto() }, this.#deps)
+    const definitions = new VmStore(this.#deps)
     this.#definitions = this.#ends.use(definitions)
     await this.#near.start()
     this.#ends.use(this.#near)

@@ -47,8 +47,8 @@ function stateOf(index: number): KeyValueState {
 
 function definitionsOf(index: number, signer: typeof one, at: VirtualClock = clock): VmStore {
   const logger = { log: (_: unknown, text: string) => void warnings.push(text) }
-  const deps = { clock: at, state: stateOf(index), crypto, signer, logger }
-  return ends.use(new VmStore(deps, { network }))
+  const deps = { clock: at, state: stateOf(index), network, signer, logger }
+  return ends.use(new VmStore(deps))
 }
 
 async function put(name: string, value: Uint8Array): Promise<void> {

@@ -230,11 +230,11 @@ describe('without a command', () => {
     await kit.until(async () => expect(await onlyHere()).toEqual([]))
   })
 
-  it('a record that this version cannot read is left alone', async () => {
+  it('a record without a valid signature is left alone, and reported as invalid', async () => {
     const kit = new ProjectsKit()
     const put = { type: 'put', key: PROJECTS_PREFIX + name, value: Uint8Array.of(1) } as const
     await kit.state.transact({ compare: [], success: [put] })
     expect(await kit.run('project.list', {})).toEqual({ projects: [] })
-    await expect(kit.deploy()).rejects.toThrow('is of a later version')
+    await expect(kit.deploy()).rejects.toThrow(/^the record at \S+ is not valid/)
   })
 })

@@ -5,7 +5,8 @@ import { createCrypto, type NetworkId, openSealed, sealForNode } from '@mycelium
 import type { Mutation, NodeId } from '@mycelium/interface'
 import type { PlaceLogin } from '@mycelium/places'
 import * as z from 'zod'
-import { readRecord, signRecord } from '../../records.ts'
+import { putRecord } from '../../records.ts'
+import { jsonCodec, openRecord } from '../record-store.ts'
 import { PLACES_PREFIX } from './constants.ts'
 
 /** Loose: who seals it anew keeps what a later version has added. */
@@ -17,6 +18,8 @@ const placeRecord = z.looseObject({
   logins: z.record(nodeId, z.string()).optional(),
 })
 export type PlaceRecord = z.output<typeof placeRecord>
+
+const codec = jsonCodec(placeRecord)
 
 /** A record as it stands in the state: `value` in base64. */
 export interface StoredPlace {
@@ -36,9 +39,8 @@ export function serversOf({ serves }: PlaceRecord): NodeId[] {
 
 /** @throws it is none, or of another network */
 export function readPlace(network: NetworkId, { id, value }: StoredPlace): PlaceRecord {
-  const at = { network, key: PLACES_PREFIX + id }
-  const { content } = readRecord(createCrypto(), at, Buffer.from(value, 'base64'))
-  return placeRecord.parse(JSON.parse(Buffer.from(content).toString()))
+  const stored = { key: PLACES_PREFIX + id, value: Buffer.from(value, 'base64') }
+  return openRecord(codec, { crypto: createCrypto(), network }, stored).value
 }
 
 export function putOf(
@@ -46,8 +48,7 @@ export function putOf(
   record: PlaceRecord,
 ): Mutation & { readonly type: 'put' } {
   const key = PLACES_PREFIX + idOf(record.url)
-  const stated = { at: Math.floor(clock.unixMs()), content: Buffer.from(JSON.stringify(record)) }
-  return { type: 'put', key, value: signRecord(signer, { network, key }, stated) }
+  return putRecord({ clock, signer }, { network, key }, codec.encode(record))
 }
 
 /** Bound to the URL: copied into another record, it is not sent to another server. */

@@ -30,7 +30,7 @@ import { describePublication, type Found } from './describe.ts'
 import { Publisher, type HouseDeps, namesIn } from './publisher.ts'
 import { POLL_INTERVAL_MS } from './virtual-ip-lease.ts'
 import { linksTo } from './link.ts'
-import { decodeStanding, gatewaysWith, leaseNameOf } from './store.ts'
+import { gatewaysWith, leaseNameOf, standingCodec } from './store.ts'
 import { type DatedPlan, StoredPlan } from './stored-plan.ts'
 
 /** For gateways to find a free address: each that is taken costs most of a second. */
@@ -222,8 +222,9 @@ class House implements AsyncDisposable {
       localProblem: this.entrance?.problems.get(vm),
     }
     if (address === undefined || range === undefined) return { ...known, able: [] }
-    const { holder, record } = await leases.read(leaseNameOf(address), options)
-    const standing = holder && decodeStanding(record)
+    const lease = leaseNameOf(address)
+    const { holder, record } = await leases.read(lease, options)
+    const standing = holder && standingCodec.decode(record, lease)
     const able = gatewaysWith(directory, range, standing?.whyPorts ? 'ports' : 'address')
     return { ...known, holder, standing, able: able.filter((node) => gateways.includes(node)) }
   }

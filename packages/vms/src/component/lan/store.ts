@@ -1,6 +1,7 @@
 /** What nodes tell each other of the house: in the shared state, in leases and in the directory. */
 import type { Directory, Offer } from '@mycelium/component'
 import type { NodeId } from '@mycelium/interface'
+import { jsonCodec, type RecordCodec } from '@mycelium/spores/component'
 import * as z from 'zod'
 import { vmName } from '../commands.ts'
 import {
@@ -59,27 +60,8 @@ const standing = z.object({
 
 export type Standing = z.output<typeof standing>
 
-export function encodeRecord(value: HousePlan | Standing): Uint8Array {
-  return new TextEncoder().encode(JSON.stringify(value))
-}
-
-function decode<Value>(schema: z.ZodType<Value>, bytes: Uint8Array): Value | undefined {
-  try {
-    return schema.parse(JSON.parse(new TextDecoder().decode(bytes)))
-  } catch {
-    return undefined
-  }
-}
-
-/** Nothing: it is none that this version understands. */
-export function decodePlan(bytes: Uint8Array): HousePlan | undefined {
-  return decode(plan, bytes)
-}
-
-/** Nothing: its holder has not said yet. */
-export function decodeStanding(bytes: Uint8Array): Standing | undefined {
-  return decode(standing, bytes)
-}
+export const planCodec: RecordCodec<HousePlan> = jsonCodec<HousePlan>(plan)
+export const standingCodec: RecordCodec<Standing> = jsonCodec(standing)
 
 export function leaseNameOf(held: string): string {
   return `house/${held}`

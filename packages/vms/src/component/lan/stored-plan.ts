@@ -1,11 +1,14 @@
-import { ConflictError, type NodeContext, NotReadyError, UsageError } from '@mycelium/component'
-import { createCrypto } from '@mycelium/identity'
-import type { AbortOptions, KeyValue, Mutation } from '@mycelium/interface'
-import { Mirror, readRecord, signRecord } from '@mycelium/spores'
-import type { PrimaryState } from '@mycelium/spores/component'
+import { ConflictError, UsageError } from '@mycelium/component'
+import type { AbortOptions } from '@mycelium/interface'
+import { SporesRecordError } from '@mycelium/spores'
+import {
+  SignedRecordStore,
+  type SignedRecordStoreDeps,
+  type StoredRecord,
+} from '@mycelium/spores/component'
 import type { HousePlan, Refusal } from '../../core/lan/plan.ts'
 import { HOUSE_KEY as key } from './commands.ts'
-import { decodePlan, encodeRecord } from './store.ts'
+import { planCodec } from './store.ts'
 
 /** In each round one of those who write at once gets through. */
 const ATTEMPTS_MAX = 32
@@ -16,34 +19,30 @@ export interface DatedPlan {
   readonly at: number
 }
 
-const NO_PLAN: DatedPlan = { plan: { publications: [] }, at: 0 }
-
-type Deps = Pick<NodeContext & PrimaryState, 'clock' | 'logger' | 'signer' | 'state' | 'network'>
+const EMPTY_PLAN: HousePlan = { publications: [] }
 
 /** The plan in the shared state. It is one record, so that no address or port is given twice. */
 export class StoredPlan {
-  readonly #deps: Deps
-  readonly #crypto = createCrypto()
+  readonly #records: SignedRecordStore<HousePlan>
 
-  constructor(deps: Deps) {
-    this.#deps = deps
+  constructor(deps: SignedRecordStoreDeps) {
+    this.#records = new SignedRecordStore(deps, {
+      codec: planCodec,
+      attemptsMax: ATTEMPTS_MAX,
+      // The commands of the LAN report an invalid record as `ERR_SPORES_RECORD`.
+      onUnreadable: (error) => {
+        throw error.cause instanceof SporesRecordError ? error.cause : error
+      },
+    })
   }
 
   /** Tells each new plan. By one that cannot be read, nothing is published. */
   follow(changed: (plan: DatedPlan) => void): AsyncDisposable {
-    const read = (stored: KeyValue | undefined): DatedPlan => {
-      try {
-        return this.#open(stored)
-      } catch (error) {
-        this.#deps.logger.log('warn', 'nothing is published', { error: String(error) })
-        return NO_PLAN
-      }
-    }
-    return new Mirror(this.#deps, { prefix: key, changed: (_, stored) => changed(read(stored)) })
+    return this.#records.follow({ key }, () => changed(datedPlanOf(this.#records.cached.get(key))))
   }
 
   async read(options: AbortOptions): Promise<DatedPlan> {
-    return this.#open(await this.#deps.state.get(key, options))
+    return datedPlanOf(await this.#records.read(key, options))
   }
 
   /** Rejects `ERR_NODE_USAGE` or `ERR_NODE_CONFLICT` for a refusal, and as `transact`. */
@@ -51,36 +50,17 @@ export class StoredPlan {
     change: (before: HousePlan) => Promise<HousePlan | Refusal>,
     options: AbortOptions,
   ): Promise<DatedPlan> {
-    const { state, clock, signer, network } = this.#deps
-    for (let attempt = 0; attempt < ATTEMPTS_MAX; attempt++) {
-      const stored = await state.get(key, options)
-      const before = this.#open(stored)
-      const plan = await change(before.plan)
+    const decide = async (before = EMPTY_PLAN) => {
+      const plan = await change(before)
       if ('problem' in plan) throw new (plan.isTaken ? ConflictError : UsageError)(plan.problem)
-      const at = Math.max(Math.floor(clock.unixMs()), before.at + 1)
-      const value = signRecord(signer, { network, key }, { at, content: encodeRecord(plan) })
       // Without the record the component ends.
       const isEmpty = plan.range === undefined && plan.publications.length === 0
-      const success: Mutation[] = [
-        isEmpty ? { type: 'delete', range: { key } } : { type: 'put', key, value },
-      ]
-      const compare = [{ key, modRevision: stored?.modRevision ?? 0n }]
-      if ((await state.transact({ compare, success }, options)).succeeded) return { plan, at }
+      return { value: isEmpty ? undefined : plan }
     }
-    throw new NotReadyError('others change what is published all the time', { fix: 'try again' })
+    return datedPlanOf(await this.#records.update(key, decide, options))
   }
+}
 
-  #open(stored: KeyValue | undefined): DatedPlan {
-    if (stored === undefined) return NO_PLAN
-    const { at, content } = readRecord(
-      this.#crypto,
-      { network: this.#deps.network, key },
-      stored.value,
-    )
-    const plan = decodePlan(content)
-    if (plan) return { plan, at }
-    throw new NotReadyError('a newer version has written what is published', {
-      fix: 'update this node',
-    })
-  }
+function datedPlanOf(record: StoredRecord<HousePlan | undefined> | undefined): DatedPlan {
+  return { plan: record?.value ?? EMPTY_PLAN, at: record?.at ?? 0 }
 }

@@ -4,7 +4,7 @@ import type { Clock, FencingLease, FencingLeases, Logger } from '@mycelium/inter
 import { pause } from '@mycelium/interface/system'
 import { hostOf } from '../definition.ts'
 import { NameResponder } from './name-responder.ts'
-import { encodeRecord, leaseNameOf, type Standing } from './store.ts'
+import { leaseNameOf, type Standing, standingCodec } from './store.ts'
 import { type Relay, Relays } from './relays.ts'
 
 export const POLL_INTERVAL_MS = 250
@@ -139,7 +139,7 @@ export class VirtualIpLease {
     const { logger } = this.#deps
     const { address, stranger: by } = now
     try {
-      await lease.update(encodeRecord(now), { signal })
+      await lease.update(standingCodec.encode(now), { signal })
     } catch (error) {
       logger.log('debug', 'nobody hears how an address stands', { error: String(error) })
       return undefined

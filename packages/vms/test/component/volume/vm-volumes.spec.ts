@@ -20,10 +20,13 @@ async function leftByFailure(meanwhile: readonly VmDefinition[]) {
   const group = createMemoryKeyValueStates({ clock })
   onTestFinished(() => group.stop())
   const signer = createSigner(new Uint8Array(32).fill(1))
-  await using definitions = new VmStore(
-    { clock, crypto, signer, state: group.states[0]!, logger: { log: () => {} } },
-    { network: networkIdOf(crypto, signer.publicKey) },
-  )
+  await using definitions = new VmStore({
+    clock,
+    signer,
+    state: group.states[0]!,
+    logger: { log: () => {} },
+    network: networkIdOf(crypto, signer.publicKey),
+  })
   for (const vm of meanwhile) await definitions.create(vm)
   const names = new Set(meanwhile.map(volumeNameOf))
   const show: Volumes['show'] = (name) =>

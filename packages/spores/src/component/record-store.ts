@@ -1,0 +1,234 @@
+/** Typed, signed records in the shared state: what the `store.ts` of a component is built on. */
+import { type NodeContext, NotReadyError } from '@mycelium/component'
+import { createCrypto, type Crypto, type NetworkId } from '@mycelium/identity'
+import type { AbortOptions, KeyValue, KeyValueState, Mutation, UnixMs } from '@mycelium/interface'
+import type { ZodType } from 'zod'
+import { Mirror } from '../mirror.ts'
+import { readPrefix } from '../read-prefix.ts'
+import { readRecord, signRecord } from '../records.ts'
+
+/** How often an update is tried by default, while other nodes change the same record. */
+const ATTEMPTS_MAX = 8
+
+type Put = Mutation & { readonly type: 'put' }
+
+/** A codec converts between a value and the content of its record. */
+export interface RecordCodec<Value> {
+  encode(value: Value): Uint8Array
+  /** Returns `undefined` for a format that this version does not know. Throws if it is invalid. */
+  decode(content: Uint8Array, key: string): Value | undefined
+}
+
+/** The value of a record whose signature has been verified. */
+export interface StoredRecord<Value> {
+  readonly value: Value
+  /** When it was written, by the writer's clock. The time grows with each update of a key. */
+  readonly at: UnixMs
+}
+
+/** What one attempt of {@link SignedRecordStore.update} writes. */
+export interface RecordUpdate<Value> {
+  /** The new value. `undefined` deletes the record. */
+  readonly value: Value
+  /** If true, nothing is written. */
+  readonly isUnchanged?: boolean
+  /** Mutations of other keys, which are made in the same transaction. */
+  readonly alongside?: readonly Mutation[]
+}
+
+export interface SignedRecordStoreDeps extends Pick<NodeContext, 'clock' | 'logger' | 'signer'> {
+  readonly state: KeyValueState
+  readonly network: NetworkId
+}
+
+export interface SignedRecordStoreInit<Value> {
+  readonly codec: RecordCodec<Value>
+  /**
+   * How often an update is tried. Of the nodes that write one key at once, one succeeds per round.
+   *
+   * @default 8
+   */
+  readonly attemptsMax?: number
+  /**
+   * Is called when `read` or `update` finds a record that is invalid or of a later version. It
+   * throws the error for the caller, or returns to have the record treated as absent.
+   *
+   * @default it throws `error`
+   */
+  readonly onUnreadable?: (error: NotReadyError) => void
+}
+
+/** Returns a codec for JSON. With a loose schema, fields of later versions survive an update. */
+export function jsonCodec<Value>(schema: ZodType<Value>): RecordCodec<Value> {
+  return {
+    encode: (value) => Buffer.from(JSON.stringify(value)),
+    decode: (content) => {
+      try {
+        return schema.parse(JSON.parse(Buffer.from(content).toString()))
+      } catch {
+        return undefined
+      }
+    },
+  }
+}
+
+/**
+ * Verifies and decodes one record. The signature is checked first, so that only what a member has
+ * really written is reported as being of a later version.
+ *
+ * @throws {NotReadyError} `ERR_NODE_NOT_READY`: the record is invalid, or of a later version
+ */
+export function openRecord<Value>(
+  codec: RecordCodec<Value>,
+  { crypto, network }: { readonly crypto: Crypto; readonly network: NetworkId },
+  { key, value: bytes }: Pick<KeyValue, 'key' | 'value'>,
+): StoredRecord<Value> {
+  try {
+    const { at, content } = readRecord(crypto, { network, key }, bytes)
+    const value = codec.decode(content, key)
+    if (value !== undefined) return { value, at }
+  } catch (cause) {
+    throw new NotReadyError((cause as Error).message, { cause })
+  }
+  throw new NotReadyError(`${key} is of a later version`, { fix: 'update this node' })
+}
+
+/**
+ * Reads, follows and updates signed records of one type. The write policy of the shared state
+ * decides who may write a key. Methods also reject as those of `KeyValueState` do.
+ */
+export class SignedRecordStore<Value> {
+  readonly #deps: SignedRecordStoreDeps
+  readonly #init: SignedRecordStoreInit<Value>
+  readonly #crypto = createCrypto()
+  readonly #cached = new Map<string, StoredRecord<Value>>()
+
+  constructor(deps: SignedRecordStoreDeps, init: SignedRecordStoreInit<Value>) {
+    this.#deps = deps
+    this.#init = init
+  }
+
+  /** The readable records that {@link follow} has seen, by key. They may lag behind the state. */
+  get cached(): ReadonlyMap<string, StoredRecord<Value>> {
+    return this.#cached
+  }
+
+  /** The values of {@link cached}. */
+  get values(): Value[] {
+    return [...this.#cached.values()].map(({ value }) => value)
+  }
+
+  /**
+   * Keeps {@link cached} up to date until the returned mirror is stopped. An unreadable record is
+   * logged and left out.
+   *
+   * @param changed - is called after each change of the cache
+   */
+  follow(
+    range: { readonly prefix: string } | { readonly key: string },
+    changed?: (change: { readonly key: string; readonly isUnreadable: boolean }) => void,
+  ): Mirror {
+    return new Mirror(this.#deps, {
+      prefix: 'key' in range ? range.key : range.prefix,
+      changed: (key, current) => {
+        if ('key' in range && key !== range.key) return
+        this.#cached.delete(key)
+        try {
+          if (current) this.#cached.set(key, this.#open(current))
+        } catch (error) {
+          this.#deps.logger.log('warn', 'an unreadable record is ignored', {
+            key,
+            error: String(error),
+          })
+        }
+        changed?.({ key, isUnreadable: current !== undefined && !this.#cached.has(key) })
+      },
+    })
+  }
+
+  /** Reads the current values under a prefix, without unreadable ones: {@link follow} logs those. */
+  async list(prefix: string, options: AbortOptions): Promise<Value[]> {
+    return (await readPrefix(this.#deps.state, prefix, options)).flatMap((item) => {
+      try {
+        return [this.#open(item).value]
+      } catch {
+        return []
+      }
+    })
+  }
+
+  /** Reads the current record. Rejects as `onUnreadable` says if it cannot be read. */
+  async read(key: string, options: AbortOptions): Promise<StoredRecord<Value> | undefined> {
+    return this.#openOrRefuse(await this.#deps.state.get(key, options))
+  }
+
+  /**
+   * Writes a new record together with `alongside`, but only if none of their keys exists.
+   *
+   * @returns false if a key exists, and then nothing is written
+   */
+  async create(
+    key: string,
+    { value, alongside = [] }: { readonly value: Value; readonly alongside?: readonly Put[] },
+    options: AbortOptions,
+  ): Promise<boolean> {
+    const success = [this.signedPut(key, this.#init.codec.encode(value)), ...alongside]
+    const compare = success.map((put) => ({ key: put.key, modRevision: 0n }))
+    return (await this.#deps.state.transact({ compare, success }, options)).succeeded
+  }
+
+  /**
+   * Reads a record, asks `decide`, and writes the result with compare-and-swap. If another node
+   * was faster, it starts again, and after `attemptsMax` attempts rejects `ERR_NODE_NOT_READY`.
+   *
+   * @param decide - gets the current value, may be called several times, and throws to refuse
+   */
+  async update<After extends Value | undefined>(
+    key: string,
+    decide: (current: Value | undefined) => RecordUpdate<After> | Promise<RecordUpdate<After>>,
+    options: AbortOptions,
+  ): Promise<StoredRecord<After>> {
+    const { state, clock } = this.#deps
+    const { codec, attemptsMax = ATTEMPTS_MAX } = this.#init
+    for (let attempt = 0; attempt < attemptsMax; attempt++) {
+      const stored = await state.get(key, options)
+      const { value: current, at: before = 0 } = this.#openOrRefuse(stored) ?? {}
+      const { value, isUnchanged, alongside = [] } = await decide(current)
+      if (isUnchanged) return { value, at: before }
+      const at = Math.max(Math.floor(clock.unixMs()), before + 1)
+      const own: Mutation =
+        value === undefined
+          ? { type: 'delete', range: { key } }
+          : this.signedPut(key, codec.encode(value), at)
+      const compare = [{ key, modRevision: stored?.modRevision ?? 0n }]
+      const { succeeded } = await state.transact({ compare, success: [own, ...alongside] }, options)
+      if (succeeded) return { value, at }
+    }
+    throw new NotReadyError(`other nodes keep changing ${key}`, { fix: 'try again' })
+  }
+
+  /** Returns a mutation that writes any content as a signed record, for use in `alongside`. */
+  signedPut(key: string, content: Uint8Array, at = Math.floor(this.#deps.clock.unixMs())): Put {
+    const { signer, network } = this.#deps
+    return { type: 'put', key, value: signRecord(signer, { network, key }, { at, content }) }
+  }
+
+  #open(stored: KeyValue): StoredRecord<Value> {
+    return openRecord(
+      this.#init.codec,
+      { crypto: this.#crypto, network: this.#deps.network },
+      stored,
+    )
+  }
+
+  #openOrRefuse(stored: KeyValue | undefined): StoredRecord<Value> | undefined {
+    try {
+      return stored && this.#open(stored)
+    } catch (error) {
+      if (!this.#init.onUnreadable) throw error
+      // SAFETY: `openRecord` throws nothing else.
+      this.#init.onUnreadable(error as NotReadyError)
+      return undefined
+    }
+  }
+}
