@@ -1,8 +1,9 @@
 /** The CA of a project's guest. Only full nodes can open its key. */
 import { createPrivateKey, generateKeyPairSync, randomBytes } from 'node:crypto'
 import { type NodeContext, NotReadyError } from '@mycelium/component'
-import { openSealed, publicKeyOf, sealForNode } from '@mycelium/identity'
+import { publicKeyOf } from '@mycelium/identity'
 import { buildCertificate } from '@mycelium/rhizomorph'
+import { keyHolders, openSharedKey, type SharedKey, shareKey } from '@mycelium/spores/component'
 import type { ProjectRecord } from './store.ts'
 
 /** Of a client's certificate: enough for one handshake, with a guest whose clock is ahead too. */
@@ -37,9 +38,9 @@ export function createRecord(deps: Deps, name: string): ProjectRecord {
 /** Who is to have the key. Only the removed lose it: this node may not know a new one yet. */
 export function holdersOf({ membership }: Deps, { keys }: ProjectRecord): string[] {
   const { authorities = [] } = membership.status().network ?? {}
-  return [...new Set([...Object.keys(keys), ...authorities])].filter(
-    (node) => membership.state?.isNodeRevoked(publicKeyOf(node)) !== true,
-  )
+  const isRevoked = (node: string): boolean =>
+    membership.state?.isNodeRevoked(publicKeyOf(node)) === true
+  return keyHolders(keys, authorities, isRevoked)
 }
 
 /** For {@link holdersOf}, and no others. */
@@ -48,10 +49,7 @@ export function sealKeys(
   record: ProjectRecord,
   key: Uint8Array = openKey(deps, record),
 ): ProjectRecord['keys'] {
-  const seal = (node: string): string =>
-    record.keys[node] ??
-    Buffer.from(sealForNode(key, { node, purpose: purposeOf(record) })).toString('base64')
-  return Object.fromEntries(holdersOf(deps, record).map((node) => [node, seal(node)]))
+  return shareKey(key, sharedKeyOf(record), holdersOf(deps, record))
 }
 
 /** A new key and its certificate, as PEM, for one connection. */
@@ -70,15 +68,10 @@ export function certifyClient(deps: Deps, record: ProjectRecord): { key: string;
 
 /** @throws {NotReadyError} it is not sealed for this node */
 export function openKey({ membership, seed }: Deps, record: ProjectRecord): Uint8Array {
-  const sealed = record.keys[membership.node]
-  if (sealed === undefined) {
-    throw new NotReadyError(`this node has not got the key of the project ${record.name} yet`, {
-      fix: 'try again while a full node runs that has it',
-    })
-  }
-  return openSealed(Buffer.from(sealed, 'base64'), { seed, purpose: purposeOf(record) })
+  const holder = { self: membership.node, seed }
+  return openSharedKey(sharedKeyOf(record), holder, `the project ${record.name}`)
 }
 
-function purposeOf({ id }: ProjectRecord): string {
-  return `authority of project ${id}`
+function sharedKeyOf({ id, keys }: ProjectRecord): SharedKey {
+  return { purpose: `authority of project ${id}`, copies: keys }
 }

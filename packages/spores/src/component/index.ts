@@ -19,4 +19,11 @@ export {
   type StoredRecord,
 } from './record-store.ts'
 export type { PrimaryState } from './running.ts'
+export {
+  keyHolders,
+  openSharedKey,
+  type SealedCopies,
+  type SharedKey,
+  shareKey,
+} from './shared-key.ts'
 export { explained } from './state-trouble.ts'

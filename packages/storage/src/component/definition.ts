@@ -1,7 +1,12 @@
 /** What full nodes want of a volume. Where its copies are, and how large, is in its lease. */
-import { nodeId, NotReadyError } from '@mycelium/component'
-import { openSealed, sealForNode } from '@mycelium/identity'
-import { jsonCodec, type RecordCodec } from '@mycelium/spores/component'
+import { nodeId } from '@mycelium/component'
+import {
+  jsonCodec,
+  openSharedKey,
+  type RecordCodec,
+  type SharedKey,
+  shareKey,
+} from '@mycelium/spores/component'
 import * as z from 'zod'
 import { COPIES_MAX } from '../constants.ts'
 import { DATA_CLASSES, scrubResult, volumeName } from './commands.ts'
@@ -32,20 +37,14 @@ export interface KeyHolder {
   readonly seed: Uint8Array
 }
 
-const purposeOf = ({ id }: VolumeDefinition): string => `key of volume ${id}`
+function sharedKeyOf({ id, keys = {} }: VolumeDefinition): SharedKey {
+  return { purpose: `key of volume ${id}`, copies: keys }
+}
 
 /** None if it is not encrypted. @throws {NotReadyError} it is not sealed for this node */
-export function keyOf(
-  definition: VolumeDefinition,
-  { self, seed }: KeyHolder,
-): Uint8Array | undefined {
+export function keyOf(definition: VolumeDefinition, holder: KeyHolder): Uint8Array | undefined {
   if (definition.keys === undefined) return undefined
-  const sealed = definition.keys[self]
-  if (sealed !== undefined)
-    return openSealed(Buffer.from(sealed, 'base64'), { seed, purpose: purposeOf(definition) })
-  throw new NotReadyError(`this node has not got the key of volume ${definition.name} yet`, {
-    fix: 'try again while a full node runs that has it',
-  })
+  return openSharedKey(sharedKeyOf(definition), holder, `volume ${definition.name}`)
 }
 
 /** With the key for these nodes, and for no others. */
@@ -54,8 +53,5 @@ export function sealedFor(
   key: Uint8Array,
   nodes: readonly string[],
 ): VolumeDefinition {
-  const seal = (node: string): string =>
-    definition.keys?.[node] ??
-    Buffer.from(sealForNode(key, { node, purpose: purposeOf(definition) })).toString('base64')
-  return { ...definition, keys: Object.fromEntries(nodes.map((node) => [node, seal(node)])) }
+  return { ...definition, keys: shareKey(key, sharedKeyOf(definition), nodes) }
 }

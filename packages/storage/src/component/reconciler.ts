@@ -1,4 +1,5 @@
 import type { NodeId } from '@mycelium/interface'
+import { keyHolders } from '@mycelium/spores/component'
 import { type CheckedCopy, type CheckedRecord, isAnswering } from '../core/findings.ts'
 import {
   type KnownNode,
@@ -241,9 +242,9 @@ export class Reconciler {
     const { self, definitions, members } = this.#deps
     const hasKey = ({ keys = {} }: VolumeDefinition): string[] => Object.keys(keys).sort()
     const due = (volume: VolumeDefinition): string[] =>
-      [...new Set([...hasKey(volume), ...members.usersOf(volume)])]
-        .filter((node) => !members.isRemoved(node))
-        .sort()
+      keyHolders(volume.keys ?? {}, members.usersOf(volume), (node) =>
+        members.isRemoved(node),
+      ).sort()
     const { volume } = this
     if (!hasKey(volume).includes(self) || due(volume).join() === hasKey(volume).join()) return
     const key = keyOf(volume, this.#deps)

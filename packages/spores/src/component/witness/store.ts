@@ -1,12 +1,13 @@
 /** A place in the shared state: JSON in a record that an authority has signed. */
 import { createHash } from 'node:crypto'
 import { type NodeContext, nodeId } from '@mycelium/component'
-import { createCrypto, type NetworkId, openSealed, sealForNode } from '@mycelium/identity'
+import { createCrypto, type NetworkId } from '@mycelium/identity'
 import type { Mutation, NodeId } from '@mycelium/interface'
 import type { PlaceLogin } from '@mycelium/places'
 import * as z from 'zod'
 import { putRecord } from '../../records.ts'
 import { jsonCodec, openRecord } from '../record-store.ts'
+import { openKeyCopy, shareKey } from '../shared-key.ts'
 import { PLACES_PREFIX } from './constants.ts'
 
 /** Loose: who seals it anew keeps what a later version has added. */
@@ -58,9 +59,7 @@ export function sealLogin(
   nodes: readonly NodeId[],
 ): Record<string, string> {
   const secret = Buffer.from(`${user}\n${password}`)
-  const purpose = purposeOf(url)
-  const seal = (node: NodeId): Buffer => Buffer.from(sealForNode(secret, { node, purpose }))
-  return Object.fromEntries(nodes.map((node) => [node, seal(node).toString('base64')]))
+  return shareKey(secret, { purpose: purposeOf(url), copies: {} }, nodes)
 }
 
 export function openLogin(
@@ -68,7 +67,7 @@ export function openLogin(
   seed: Uint8Array,
 ): PlaceLogin | undefined {
   if (sealed === undefined) return undefined
-  const secret = openSealed(Buffer.from(sealed, 'base64'), { seed, purpose: purposeOf(url) })
+  const secret = openKeyCopy(sealed, { seed, purpose: purposeOf(url) })
   const [user = '', password = ''] = Buffer.from(secret).toString().split('\n')
   return { user, password }
 }
