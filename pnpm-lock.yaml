@@ -75,6 +75,10 @@ importers:
       zod:
         specifier: ^4.6.7
         version: 4.6.7
+    devDependencies:
+      '@mycelium/simulator':
+        specifier: workspace:^
+        version: link:../simulator
 
   packages/compose:
     dependencies:

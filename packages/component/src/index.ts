@@ -94,6 +94,7 @@ export {
   systemPaths,
 } from './paths.ts'
 export { PortError } from './port-error.ts'
+export { ReconcileLoop, type ReconcileLoopDeps, type ReconcileLoopInit } from './reconcile-loop.ts'
 export { firstOf, type RemedyOf, withRemedy } from './remedy.ts'
 export type {
   Check,

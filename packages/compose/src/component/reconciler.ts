@@ -1,5 +1,4 @@
-import type { Offer } from '@mycelium/component'
-import { pause } from '@mycelium/interface/system'
+import { type Offer, ReconcileLoop } from '@mycelium/component'
 import { type Conditions, conditionsOf } from '../core/project-health.ts'
 import { holdersOf, sealKeys } from './project-ca.ts'
 import type { Context } from './context.ts'
@@ -40,12 +39,13 @@ export class Reconciler {
 
   /** Until `signal` aborts. Never rejects. */
   async run(signal: AbortSignal): Promise<void> {
-    const { clock, records, membership } = this.#context
-    for (; !signal.aborted; await pause(POLL_INTERVAL_MS, signal, clock)) {
+    const { records, membership } = this.#context
+    const init = { name: 'projects', intervalMs: POLL_INTERVAL_MS, signal }
+    await new ReconcileLoop(this.#context, init).run(async () => {
       const own = records.all.filter(({ keys }) => membership.node in keys)
       await this.#watchOnly(own.filter((record) => this.#isWatcher(record)))
       for (const record of own) await this.#shareKey(record, signal).catch(this.#noteOf(record))
-    }
+    })
     await this.#watchOnly([])
   }
 

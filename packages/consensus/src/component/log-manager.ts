@@ -1,6 +1,12 @@
 /** The parts of the component, and their life: from no log to one, and from one to the next. */
 import { join } from 'node:path'
-import { codeOf, type NodeContext, NotReadyError, withRemedy } from '@mycelium/component'
+import {
+  codeOf,
+  type NodeContext,
+  NotReadyError,
+  ReconcileLoop,
+  withRemedy,
+} from '@mycelium/component'
 import { type MandatedState, NotMemberError, mandatedOf } from '@mycelium/identity'
 import type { AbortOptions, NodeId } from '@mycelium/interface'
 import { SEAT } from '../core/members.ts'
@@ -11,13 +17,14 @@ import { ProposalStore } from './store/proposals.ts'
 import { homeOf } from './store/files.ts'
 import { Bootstrap } from './bootstrap.ts'
 import { type Card, PeerRpc, PEER_MESSAGE_BYTES, type Question } from './peer-rpc.ts'
-import { PollLoop } from './poll-loop.ts'
 import { saveProgress, type Progress, openProgress } from './store/progress.ts'
 import { PROPOSAL } from './proposal.ts'
 import { NOTHING_RESOLVED, type DecidedState } from './decided-state.ts'
 import type { Rule } from './terms.ts'
 import { VoteKeys } from './vote-keys.ts'
 
+/** The time between two passes of the reconcile loop while nothing wakes it. */
+const POLL_INTERVAL_MS = 1_000
 /** The others start their component first. For half of it, all connected ones are awaited. */
 const FOUNDING_MS = 20_000
 /** For the other members to open a log that this node has just opened. */
@@ -31,7 +38,7 @@ export class LogManager implements ReconcilerDeps, AsyncDisposable {
   readonly state: MandatedState
   readonly docket: ProposalStore
   readonly lobby: PeerRpc
-  readonly looks: PollLoop
+  readonly looks: ReconcileLoop
   readonly founding: Bootstrap
   /** Absent: there is no log, or it cannot be opened. */
   council: Reconciler | undefined
@@ -54,7 +61,11 @@ export class LogManager implements ReconcilerDeps, AsyncDisposable {
     this.rules = rules
     this.state = state
     this.docket = new ProposalStore(join(homeOf(context), 'proposals'))
-    this.looks = new PollLoop(clock, signal)
+    this.looks = new ReconcileLoop(context, {
+      name: 'consensus',
+      intervalMs: POLL_INTERVAL_MS,
+      signal,
+    })
     const keys = (this.#keys = new VoteKeys(context))
     const lobby = (this.lobby = new PeerRpc({
       clock,

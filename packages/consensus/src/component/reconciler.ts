@@ -1,6 +1,6 @@
 /** A node in one log: it follows what is decided, and does its part as a member. */
 import { createHmac } from 'node:crypto'
-import { codeOf, type NodeContext, NotReadyError } from '@mycelium/component'
+import { codeOf, type NodeContext, NotReadyError, type ReconcileLoop } from '@mycelium/component'
 import { createCrypto, type MandatedState, mandatedOf } from '@mycelium/identity'
 import type { NodeId } from '@mycelium/interface'
 import type { Consensus, Decision, Proposal as Asked } from '../consensus-types.ts'
@@ -20,7 +20,6 @@ import type { Hash } from '../wire.ts'
 import { type SignedGenesis, fullNodesIn, isBehind } from './signed-genesis.ts'
 import type { ProposalStore } from './store/proposals.ts'
 import type { Card, PeerRpc } from './peer-rpc.ts'
-import type { PollLoop } from './poll-loop.ts'
 import { DECIDED_MAX, saveProgress, type Progress } from './store/progress.ts'
 import { maySeat, objectionTo, type Outlook, outlookOf, ruleFor } from './proposal-checks.ts'
 import {
@@ -53,7 +52,7 @@ export interface ReconcilerDeps {
   readonly state: MandatedState
   readonly lobby: PeerRpc
   readonly docket: ProposalStore
-  readonly looks: PollLoop
+  readonly looks: ReconcileLoop
   readonly rules: readonly Rule[]
 }
 

@@ -3,7 +3,7 @@ import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { setImmediate } from 'node:timers/promises'
-import type { NodeContext } from '@mycelium/component'
+import { type NodeContext, ReconcileLoop } from '@mycelium/component'
 import type { NodeId } from '@mycelium/interface'
 import { createMemoryTransports } from '@mycelium/interface/testing'
 import { createSeededRandom } from '@mycelium/simulator'
@@ -11,7 +11,6 @@ import { expect, it, onTestFinished } from 'vitest'
 import { Reconciler, type ReconcilerDeps } from '../../src/component/reconciler.ts'
 import { ProposalStore } from '../../src/component/store/proposals.ts'
 import { type Card, PeerRpc, PEER_MESSAGE_BYTES } from '../../src/component/peer-rpc.ts'
-import { PollLoop } from '../../src/component/poll-loop.ts'
 import { statusOf, warningsOf } from '../../src/component/describe.ts'
 import { NOTHING_RESOLVED } from '../../src/component/decided-state.ts'
 import { ABSENT_MS } from '../../src/core/absences.ts'
@@ -116,7 +115,7 @@ class Network {
     return {
       ...{
         lobby,
-        looks: new PollLoop(clock, signal),
+        looks: new ReconcileLoop(context, { name: 'consensus', intervalMs: 1_000, signal }),
         docket: new ProposalStore(folder),
         rules: [],
       },

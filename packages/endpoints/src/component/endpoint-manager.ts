@@ -4,6 +4,7 @@ import {
   type NodeContext,
   NotReadyError,
   type Offer,
+  ReconcileLoop,
   type RunningComponent,
   type SharedState,
   UsageError,
@@ -69,21 +70,14 @@ export class EndpointManager implements RunningComponent<typeof ENDPOINTS_COMMAN
 
   async start(): Promise<void> {
     await this.#server.start()
-    this.#lookLater()
+    const init = { name: 'endpoints', intervalMs: POLL_INTERVAL_MS, signal: this.#stopped.signal }
+    void new ReconcileLoop(this.#deps, init).run(() => this.#updateInstances())
   }
 
-  #lookLater(): void {
-    const { clock } = this.#deps
-    const { signal } = this.#stopped
-    if (signal.aborted) return
-    const cancel = clock.schedule(clock.now() + POLL_INTERVAL_MS, () => {
-      signal.removeEventListener('abort', cancel)
-      for (const { endpoint, init } of this.#endpoints.values()) {
-        endpoint.setInstances(this.#instancesOf(init.service))
-      }
-      this.#lookLater()
-    })
-    signal.addEventListener('abort', cancel)
+  #updateInstances(): void {
+    for (const { endpoint, init } of this.#endpoints.values()) {
+      endpoint.setInstances(this.#instancesOf(init.service))
+    }
   }
 
   isBusy(): boolean {

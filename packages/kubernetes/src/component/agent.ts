@@ -1,3 +1,4 @@
+import { ReconcileLoop } from '@mycelium/component'
 import { createEndpoint } from '@mycelium/endpoints'
 import type { NodeId } from '@mycelium/interface'
 import { pause } from '@mycelium/interface/system'
@@ -30,16 +31,20 @@ export class Agent implements NodeRole {
       await made.start()
       return made
     })
-    const timer = setInterval(() => {
+    const closed = new AbortController()
+    const timing = { intervalMs: POLL_INTERVAL_MS, firstDelayMs: POLL_INTERVAL_MS }
+    const init = { name: 'API servers', ...timing, signal: closed.signal }
+    const following = new ReconcileLoop(context, init).run(() => {
       const reached = new Set<string>(context.fabric.peers.map(({ peer }) => peer))
       const servers = roster.machines.filter(({ role }) => role === 'server')
       endpoint.setInstances(
         servers.flatMap(({ node }) => (reached.has(node) ? { node: node as NodeId } : [])),
       )
-    }, POLL_INTERVAL_MS)
+    })
     return {
       [Symbol.asyncDispose]: async () => {
-        clearInterval(timer)
+        closed.abort()
+        await following
         await endpoint.stop()
       },
     }

@@ -1,3 +1,4 @@
+import { ReconcileLoop } from '@mycelium/component'
 import type { Clock, Logger, NodeId } from '@mycelium/interface'
 
 /**
@@ -34,38 +35,28 @@ export class RevokedRemoval implements AsyncDisposable {
   readonly #deps: RevokedRemovalDeps
   readonly #ports: RevokedRemovalPorts
   readonly #stopped = new AbortController()
-  #running: Promise<void> = Promise.resolve()
-  #isRunning = false
-  #isDue = false
-  #cancelTimer = (): void => {}
+  readonly #loop: ReconcileLoop
+  #running: Promise<void> | undefined
   /** Of the last look: logged when they are others. */
   #failures = ''
 
   constructor(deps: RevokedRemovalDeps, ports: RevokedRemovalPorts) {
     this.#deps = deps
     this.#ports = ports
+    const { signal } = this.#stopped
+    this.#loop = new ReconcileLoop(deps, {
+      name: 'revoked nodes',
+      intervalMs: LOOK_EVERY_MS,
+      signal,
+    })
   }
 
   /** Looks now, and again and again. To be called at the start, and when something has changed. */
   look(): void {
-    this.#isDue = true
-    if (this.#isRunning) return
-    this.#isRunning = true
-    this.#cancelTimer()
-    this.#running = this.#run()
-  }
-
-  /** Never rejects. */
-  async #run(): Promise<void> {
-    const { clock } = this.#deps
-    const { signal } = this.#stopped
-    while (this.#isDue && !signal.aborted) {
-      this.#isDue = false
-      if (this.#ports.mayRemove()) await this.#removeAll(signal)
-    }
-    this.#isRunning = false
-    if (signal.aborted) return
-    this.#cancelTimer = clock.schedule(clock.now() + LOOK_EVERY_MS, () => this.look())
+    this.#loop.wake()
+    this.#running ??= this.#loop.run(async () => {
+      if (this.#ports.mayRemove()) await this.#removeAll(this.#stopped.signal)
+    })
   }
 
   async #removeAll(signal: AbortSignal): Promise<void> {
@@ -111,7 +102,6 @@ export class RevokedRemoval implements AsyncDisposable {
 
   async [Symbol.asyncDispose](): Promise<void> {
     this.#stopped.abort(new Error('the node stops'))
-    this.#cancelTimer()
     await this.#running
   }
 }

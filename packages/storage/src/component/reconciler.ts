@@ -1,3 +1,4 @@
+import { ReconcileLoop } from '@mycelium/component'
 import type { NodeId } from '@mycelium/interface'
 import { keyHolders } from '@mycelium/spores/component'
 import { type CheckedCopy, type CheckedRecord, isAnswering } from '../core/findings.ts'
@@ -17,8 +18,10 @@ import type { LeaseState } from './lease-state.ts'
 import type { ReplicaTrouble } from './faults.ts'
 import type { RecordedVolume } from './replica-checks.ts'
 import type { VolumesConfig } from './settings.ts'
-import { repeat, unlessAborted } from './waiting.ts'
+import { unlessAborted } from './waiting.ts'
 
+/** The settings of all loops for volumes. The interval is how late a node acts on a change. */
+export const VOLUME_LOOP = { name: 'volumes', intervalMs: 1_000, failureLevel: 'debug' } as const
 /** After its holder went, a volume is left to the next user; longer where one comes by itself. */
 const REST_MS = { plain: 1_000, owned: 10_000 }
 /** So long figures of nodes and a healthy record count, and nothing is begun after a failure. */
@@ -59,9 +62,10 @@ export class Reconciler {
     this.#config = config
     this.volume = volume
     const { signal } = this.#end
-    this.#running = repeat({ ...deps, signal }, [
-      () => this.#look(signal),
-      () => this.#checkReplicas(signal),
+    const init = { ...VOLUME_LOOP, signal }
+    this.#running = Promise.all([
+      new ReconcileLoop(deps, init).run(() => this.#look(signal)),
+      new ReconcileLoop(deps, init).run(() => this.#checkReplicas(signal)),
     ])
   }
 

@@ -1,5 +1,5 @@
 import { join } from 'node:path'
-import type { Fault, NodeContext, Offer } from '@mycelium/component'
+import { type Fault, type NodeContext, type Offer, ReconcileLoop } from '@mycelium/component'
 import type { NodeId } from '@mycelium/interface'
 import type { NodeLinks } from '@mycelium/rhizomorph/component'
 import type { PrimaryState } from '@mycelium/spores/component'
@@ -20,9 +20,9 @@ import { copiesFolderOf } from './paths.ts'
 import { ReplicaChecks } from './replica-checks.ts'
 import type { VolumesConfig } from './settings.ts'
 import { Sockets } from './sockets.ts'
-import { Reconciler } from './reconciler.ts'
+import { Reconciler, VOLUME_LOOP } from './reconciler.ts'
 import { Sweeper } from './sweeper.ts'
-import { repeat, unlessAborted } from './waiting.ts'
+import { unlessAborted } from './waiting.ts'
 
 /** Opening a volume needs a few blocks. The rest is margin for file systems that need more. */
 const RESERVE_BYTES = 4 * 2 ** 20
@@ -96,7 +96,7 @@ export class VolumeManager implements AsyncDisposable {
     })
     const isKept = (id: string): boolean =>
       this.#stewards.get(id)?.view?.copies.some(({ node }) => node === self) ?? false
-    this.#running = repeat({ ...context, signal }, [
+    const passes = [
       () => calls.serve(signal),
       () => guarded.review(),
       () => this.#follow(config),
@@ -104,7 +104,10 @@ export class VolumeManager implements AsyncDisposable {
       () => unlessAborted(this.#probe.poll(), signal),
       async () => void (await this.#local.inventory()),
       () => this.#deps.replicas.prune(),
-    ])
+    ]
+    // Each has a loop of its own, so that a slow one does not delay the others.
+    const init = { ...VOLUME_LOOP, signal }
+    this.#running = Promise.all(passes.map((pass) => new ReconcileLoop(context, init).run(pass)))
   }
 
   get isBusy(): boolean {

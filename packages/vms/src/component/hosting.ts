@@ -1,14 +1,14 @@
 import { constants } from 'node:fs'
 import { access, stat } from 'node:fs/promises'
 import { isDeepStrictEqual } from 'node:util'
-import type {
-  ComponentStatus,
-  ConfigOf,
-  NodeContext,
-  Offer,
-  RunningComponent,
+import {
+  type ComponentStatus,
+  type ConfigOf,
+  type NodeContext,
+  type Offer,
+  ReconcileLoop,
+  type RunningComponent,
 } from '@mycelium/component'
-import { pause } from '@mycelium/interface/system'
 import { type HostAbilities, probeQemu, type QemuProbe } from '@mycelium/endophyte'
 import type { GuestImage } from '@mycelium/images'
 import { detailsOf } from './abilities.ts'
@@ -82,7 +82,8 @@ export class Hosting implements AsyncDisposable {
   /** Until then it hosts none. */
   start(): void {
     this.isKnown = false
-    this.#polling = this.#poll()
+    const init = { name: 'hosting', intervalMs: POLL_INTERVAL_MS, signal: this.#stopped.signal }
+    this.#polling = new ReconcileLoop(this.#deps, init).run(() => this.#poll())
   }
 
   get offers(): readonly Offer[] {
@@ -105,21 +106,16 @@ export class Hosting implements AsyncDisposable {
   }
 
   async #poll(): Promise<void> {
-    const { signal } = this.#stopped
-    const { clock, logger } = this.#deps
-    while (!signal.aborted) {
-      try {
-        await this.#probeIfDue()
-      } catch (error) {
-        if (!signal.aborted && (this.abilities !== undefined || !this.isKnown))
-          logger.log('info', 'no VMs are hosted here', { why: String(error) })
-        this.abilities = undefined
-        this.#qemu = undefined
-        this.#schedule.reset()
-      }
-      this.isKnown = true
-      await pause(POLL_INTERVAL_MS, signal, clock)
+    try {
+      await this.#probeIfDue()
+    } catch (error) {
+      if (!this.#stopped.signal.aborted && (this.abilities !== undefined || !this.isKnown))
+        this.#deps.logger.log('info', 'no VMs are hosted here', { why: String(error) })
+      this.abilities = undefined
+      this.#qemu = undefined
+      this.#schedule.reset()
     }
+    this.isKnown = true
   }
 
   /** Rejects if there is no usable QEMU. */

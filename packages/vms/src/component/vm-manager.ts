@@ -5,6 +5,7 @@ import {
   type KnownOffer,
   type NodeContext,
   NotReadyError,
+  ReconcileLoop,
 } from '@mycelium/component'
 import type { AbortOptions, NodeId } from '@mycelium/interface'
 import { pause } from '@mycelium/interface/system'
@@ -224,7 +225,9 @@ export class VmManager implements AsyncDisposable {
     void acceptHosts({ channels: this.#near, logger }, (one) => hosts.serve(one), this.#stopped)
     this.#ends.use(this.own)
     if (this.#init.gateway !== '') await this.own.open({ address: this.#init.gateway })
-    this.#lookLater()
+    const timing = { intervalMs: POLL_INTERVAL_MS, firstDelayMs: POLL_INTERVAL_MS }
+    const init = { name: 'VMs', ...timing, signal: this.#stopped.signal }
+    void new ReconcileLoop(this.#deps, init).run(() => this.#look())
   }
 
   /** Nodes that lead to VMs; waits a moment for the first, which may have started just now. */
@@ -304,18 +307,6 @@ export class VmManager implements AsyncDisposable {
         change: (name, change) => definitions.change(name, change, this.#stopped),
       }),
     )
-  }
-
-  #lookLater(): void {
-    const { clock } = this.#deps
-    const { signal } = this.#stopped
-    if (signal.aborted) return
-    const cancel = clock.schedule(clock.now() + POLL_INTERVAL_MS, () => {
-      signal.removeEventListener('abort', cancel)
-      this.#look()
-      this.#lookLater()
-    })
-    signal.addEventListener('abort', cancel)
   }
 
   #look(): void {

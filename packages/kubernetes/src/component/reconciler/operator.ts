@@ -1,4 +1,5 @@
 /** The operator: all that one server at a time does for the whole cluster. */
+import { ReconcileLoop } from '@mycelium/component'
 import type { PersistentVolume, PersistentVolumeClaim, StorageClass } from '@mycelium/csi'
 import { publicKeyOf } from '@mycelium/identity'
 import type { NodeId } from '@mycelium/interface'
@@ -66,12 +67,13 @@ async function takeTurn(
 
 /** Also those that have no Node. */
 async function strikeRevoked({ context, desk, roster }: NodeRoleDeps, signal: AbortSignal) {
-  for (; !signal.aborted; await pause(REVOKED_LOOK_MS, signal)) {
+  const init = { name: 'revoked machines', intervalMs: REVOKED_LOOK_MS, signal }
+  await new ReconcileLoop(context, init).run(async () => {
     for (const { node } of roster.machines) {
       if (!context.membership.state?.isNodeRevoked(publicKeyOf(node))) continue
       await desk.strike(node, signal).catch(() => {}) // the next look has it
     }
-  }
+  })
 }
 
 async function provision(

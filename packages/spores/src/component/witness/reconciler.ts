@@ -1,3 +1,4 @@
+import { ReconcileLoop } from '@mycelium/component'
 import type { ReadOptions } from '@mycelium/interface'
 import { Serial } from '@mycelium/interface/serial'
 import { Mirror } from '../../mirror.ts'
@@ -11,20 +12,28 @@ export class WitnessReconciler implements AsyncDisposable {
   readonly #stopped = new AbortController()
   #mirror: Mirror | undefined
   #isStale = true
-  #cancel = (): void => {}
+  #isIdle = false
 
   constructor(context: PlacesContext) {
     this.#context = context
   }
 
   start(): void {
+    const loop = new ReconcileLoop(this.#context, {
+      name: 'witnesses',
+      signal: this.#stopped.signal,
+      intervalMs: () => (this.#isIdle ? Infinity : TEND_MS),
+      retryMs: TEND_AGAIN_MS,
+      firstDelayMs: TEND_MS, // without a majority the mirror tells nothing
+      failureLevel: 'debug',
+    })
     const changed = (): void => {
       this.#isStale = true
-      this.#lookIn(0)
+      loop.wake()
     }
     this.#mirror = new Mirror(this.#context, { prefix: PLACES_PREFIX, changed })
     void this.#mirror.whole.then(changed) // the last one may have gone while this node was off
-    this.#lookIn(TEND_MS) // without a majority the mirror tells nothing
+    void loop.run(() => this.#serial.run(() => this.#look()))
   }
 
   /** Resolves when the copy has all that was written before. */
@@ -34,20 +43,12 @@ export class WitnessReconciler implements AsyncDisposable {
 
   async [Symbol.asyncDispose](): Promise<void> {
     this.#stopped.abort(new Error('the node stops'))
-    this.#cancel()
     await this.#mirror?.stop()
     await this.#serial.run(() => {})
   }
 
-  #lookIn(ms: number): void {
-    const { clock } = this.#context
-    if (this.#stopped.signal.aborted) return
-    this.#cancel()
-    this.#cancel = clock.schedule(clock.now() + ms, () => void this.#serial.run(() => this.#look()))
-  }
-
   async #look(): Promise<void> {
-    const { keptPlaces, logger, primary } = this.#context
+    const { keptPlaces, primary } = this.#context
     const options = { signal: this.#stopped.signal }
     try {
       if (keptPlaces.usable.length === 0 && primary.status().votingPlaces !== undefined) {
@@ -59,13 +60,12 @@ export class WitnessReconciler implements AsyncDisposable {
         this.#isStale = false
         await this.#read(options)
       }
-      if (keptPlaces.all.length === 0 && !keptPlaces.hasRemoved) return
+      this.#isIdle = keptPlaces.all.length === 0 && !keptPlaces.hasRemoved
+      if (this.#isIdle) return
       await (await import('./handlers.ts')).completePlaces(this.#context, options)
-      this.#lookIn(this.#isStale ? 0 : TEND_MS)
     } catch (error) {
-      logger.log('debug', 'places are not up to date', { error: String(error) })
       this.#isStale = true
-      this.#lookIn(TEND_AGAIN_MS)
+      throw error
     }
   }
 

@@ -1,7 +1,6 @@
-import type { NodeContext, Offer } from '@mycelium/component'
+import { type NodeContext, type Offer, ReconcileLoop } from '@mycelium/component'
 import { type HouseLink, type OpenPort, type PublishedPort, whyNoDoor } from '@mycelium/gateway'
 import type { MonotonicMs } from '@mycelium/interface'
-import { pause } from '@mycelium/interface/system'
 import type { PrimaryState } from '@mycelium/spores/component'
 import { VM_TTL_MS } from '../commands.ts'
 import { CutOff } from '../../core/lan/cut-off.ts'
@@ -66,7 +65,12 @@ export class Publisher implements AsyncDisposable {
     this.#deps = deps
     this.#gateway = gateway
     this.#local = new Relays(deps.clock)
-    this.#running = this.#run()
+    this.#running = new ReconcileLoop(deps, {
+      name: 'LAN',
+      intervalMs: POLL_INTERVAL_MS,
+      failureLevel: 'debug',
+      signal: this.#stopped.signal,
+    }).run(() => this.wanted && this.#look(this.wanted))
   }
 
   /** Of ports on this machine's loopback, by VM. */
@@ -79,19 +83,6 @@ export class Publisher implements AsyncDisposable {
     await this.#running
     this.#local[Symbol.dispose]()
     await this.#hold([])
-  }
-
-  async #run(): Promise<void> {
-    const { clock, logger } = this.#deps
-    const { signal } = this.#stopped
-    while (!signal.aborted) {
-      try {
-        if (this.wanted) await this.#look(this.wanted)
-      } catch (error) {
-        logger.log('debug', 'what is published is not followed', { error: String(error) })
-      }
-      await pause(POLL_INTERVAL_MS, signal, clock)
-    }
   }
 
   async #look({ plan: { range, publications }, at }: DatedPlan): Promise<void> {
