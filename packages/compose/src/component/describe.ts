@@ -17,6 +17,8 @@ import { findGuest, halfRemoved } from './guest.ts'
 import { offeredHealth } from './health-offers.ts'
 import type { ProjectRecord } from './store.ts'
 
+/** As long as `status` waits for a component. */
+const SUMMARY_MS_MAX = 2_000
 /** For an engine to list its containers; then what was published of them counts. */
 const ASK_MS_MAX = 15_000
 /** So long a command waits for health checks and for a backup. They go on without it. */
@@ -88,7 +90,7 @@ export async function describeSettled(
   }
 }
 
-export function stateOf(
+function stateOf(
   { stage }: ProjectRecord,
   vm: Vm | undefined,
   conditions: Conditions | undefined,
@@ -189,4 +191,21 @@ function noAddress({ range }: House): string {
       ? 'set addresses aside and deploy again: mycelium house range 192.168.1.240-249'
       : 'deploy it again.'
   return `For the whole house to reach it, ${steps}`
+}
+
+/** From what is published: no engine is asked. */
+export async function summarize(context: Context, signal: AbortSignal): Promise<string> {
+  const parts = context.records.all.map(async (record) => {
+    const { name } = record
+    const late = pause(SUMMARY_MS_MAX, signal, context.clock).then(() => 'unknown')
+    const known = findGuest(context, record, { signal }).then(
+      (vm) => {
+        const state = stateOf(record, vm, offeredHealth(context.directory, name))
+        return vm?.state === 'running' && !vm.isProtected ? `${state}, not protected` : state
+      },
+      () => 'unknown',
+    )
+    return `${name}: ${await Promise.race([known, late])}`
+  })
+  return (await Promise.all(parts)).sort().join('; ')
 }

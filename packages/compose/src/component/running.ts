@@ -1,24 +1,19 @@
 import { type HandlerOptions, NotReadyError, type RunningComponent } from '@mycelium/component'
 import { AsyncDisposableStack } from '@mycelium/interface/disposal'
-import { pause } from '@mycelium/interface/system'
 import { withProjectLock } from './project-lock.ts'
 import { checkFullNode, holdersOf } from './project-ca.ts'
 import { type Call, callOf, SHARED_STATE } from './call.ts'
-import type { Commands, Input, Result } from './commands.ts'
+import type { Commands } from './commands.ts'
 import type { Context, ProjectsDeps } from './context.ts'
 import { deploy } from './handlers/deploy.ts'
-import { describe, stateOf } from './describe.ts'
+import { summarize } from './describe.ts'
 import { failover } from './handlers/failover.ts'
-import { findGuest } from './guest.ts'
-import { offeredHealth } from './health-offers.ts'
 import { exec, logs } from './handlers/inspect.ts'
 import { remove, restart, start, stop, update } from './handlers/lifecycle.ts'
+import { list } from './handlers/list.ts'
 import { plan } from './handlers/plan.ts'
 import { ProjectStore } from './store.ts'
 import { Reconciler } from './reconciler.ts'
-
-/** As long as `status` waits for a component. */
-const SUMMARY_MS_MAX = 2_000
 
 type Work<Given, Answer> = (context: Context, input: Given, call: Call) => Promise<Answer>
 
@@ -73,37 +68,6 @@ export function createProjects(deps: ProjectsDeps): RunningComponent<Commands> {
       await ends.disposeAsync()
     },
   }
-}
-
-async function list(
-  context: Context,
-  { name }: Input<'project.list'>,
-  signal: AbortSignal,
-): Promise<Result<'project.list'>> {
-  const { records, call } = context
-  const all =
-    name === undefined ? await records.list({ signal }) : [await records.get(name, { signal })]
-  const house = await call('house.list', {}, { signal })
-  return {
-    projects: await Promise.all(all.map((one) => describe(context, one, house, { signal }))),
-  }
-}
-
-/** From what is published: no engine is asked. */
-async function summarize(context: Context, signal: AbortSignal): Promise<string> {
-  const parts = context.records.all.map(async (record) => {
-    const { name } = record
-    const late = pause(SUMMARY_MS_MAX, signal, context.clock).then(() => 'unknown')
-    const known = findGuest(context, record, { signal }).then(
-      (vm) => {
-        const state = stateOf(record, vm, offeredHealth(context.directory, name))
-        return vm?.state === 'running' && !vm.isProtected ? `${state}, not protected` : state
-      },
-      () => 'unknown',
-    )
-    return `${name}: ${await Promise.race([known, late])}`
-  })
-  return (await Promise.all(parts)).sort().join('; ')
 }
 
 function keysOnlyHere(context: Context): string[] {

@@ -17,10 +17,10 @@ export const endpointsComponent: Component = defineComponent({
     },
   },
   load: async () => {
-    const { EndpointManager } = await import('./endpoint-manager.ts')
+    const { createEndpoints } = await import('./running.ts')
     // A daemon gives no id twice, however often this starts.
     let count = 0
     const nextId = (): string => `${++count}`
-    return (context, { services }) => new EndpointManager(context, { services, nextId })
+    return (context, { services }) => createEndpoints(context, { services, nextId })
   },
 })

@@ -1,29 +1,26 @@
 import {
-  type Handlers,
   type Links,
   type NodeContext,
   NotReadyError,
   type Offer,
   ReconcileLoop,
-  type RunningComponent,
   type SharedState,
   UsageError,
 } from '@mycelium/component'
 import type { AbortOptions } from '@mycelium/interface'
-import type { Instance, InstanceView } from '../core/instance-table.ts'
+import type { Instance } from '../core/instance-table.ts'
 import type { EndpointInit } from '../endpoint-config.ts'
 import { createEndpoint, type Endpoint } from '../endpoint.ts'
 import { type InstanceServer, serveInstances, type ServiceTarget } from '../instance-server.ts'
-import type { CommandInput, CommandResult } from './commands.ts'
-import { formatTarget, parseService, parseTarget } from './service-target.ts'
-import type { ENDPOINTS_COMMANDS } from './commands.ts'
+import type { CommandResult } from './commands.ts'
+import { formatTarget, parseService } from './service-target.ts'
 
 /** How late an endpoint hears of instances that come and go. */
 const POLL_INTERVAL_MS = 500
 /** Endpoints of one daemon. */
 const ENDPOINTS_MAX = 64
 
-type ServicesPartDeps = NodeContext & Links & SharedState
+export type ServicesPartDeps = NodeContext & Links & SharedState
 
 export interface EndpointManagerInit {
   /** As the configuration has them: `NAME=HOST:PORT`. */
@@ -31,24 +28,13 @@ export interface EndpointManagerInit {
   readonly nextId: () => string
 }
 
-interface Opened {
+export interface Opened {
   readonly endpoint: Endpoint
   readonly init: EndpointInit
 }
 
-/** Why streams go elsewhere; `undefined`: they do not. */
-function ailmentOf({ isHealthy, isSuspended, failure }: InstanceView): string | undefined {
-  if (isSuspended) return 'there is no link to it now'
-  return isHealthy ? undefined : (failure ?? 'its node is not connected')
-}
-
 /** Services of this node for others, and endpoints here for services anywhere. */
-export class EndpointManager implements RunningComponent<typeof ENDPOINTS_COMMANDS> {
-  readonly handlers: Handlers<typeof ENDPOINTS_COMMANDS> = {
-    'endpoint.open': (input, options) => this.#open(input, options),
-    'endpoint.list': () => this.#list(),
-    'endpoint.close': ({ id }) => this.#close(id),
-  }
+export class EndpointManager implements AsyncDisposable {
   readonly #deps: ServicesPartDeps
   readonly #init: EndpointManagerInit
   readonly #targets: ReadonlyMap<string, ServiceTarget>
@@ -80,6 +66,11 @@ export class EndpointManager implements RunningComponent<typeof ENDPOINTS_COMMAN
     }
   }
 
+  /** The open endpoints, by id. */
+  get endpoints(): ReadonlyMap<string, Opened> {
+    return this.#endpoints
+  }
+
   isBusy(): boolean {
     return this.#targets.size + this.#endpoints.size > 0
   }
@@ -98,23 +89,15 @@ export class EndpointManager implements RunningComponent<typeof ENDPOINTS_COMMAN
   }
 
   /** Opens an endpoint, until it is closed or this node stops. Who has gone meanwhile has none. */
-  async #open(
-    input: CommandInput<'endpoint.open'>,
+  async open(
+    wanted: Omit<EndpointInit, 'instances'>,
     { signal }: AbortOptions,
   ): Promise<CommandResult<'endpoint.open'>> {
-    const listen = parseTarget(input.listen)
-    if (listen === undefined) {
-      throw new UsageError(`--listen ${input.listen}: must be HOST:PORT or unix:/PATH`)
-    }
     if (this.#endpoints.size >= ENDPOINTS_MAX) {
       throw new NotReadyError(`${ENDPOINTS_MAX} endpoints are open`, { fix: 'close one' })
     }
-    const { service, protocol, strategy } = input
-    const timeoutMs = input.timeoutSeconds * 1_000
-    const policy =
-      input.policy === 'immediate' ? { type: input.policy } : { type: input.policy, timeoutMs }
-    const instances = this.#instancesOf(service)
-    const init: EndpointInit = { service, listen, protocol, strategy, policy, instances }
+    const instances = this.#instancesOf(wanted.service)
+    const init: EndpointInit = { ...wanted, instances }
     const endpoint = createEndpoint(this.#deps, init)
     await endpoint.start()
     if (signal?.aborted) {
@@ -123,36 +106,19 @@ export class EndpointManager implements RunningComponent<typeof ENDPOINTS_COMMAN
     }
     const id = this.#init.nextId()
     this.#endpoints.set(id, { endpoint, init })
-    return { id, address: formatTarget(endpoint.address ?? listen), instances: instances.length }
+    return {
+      id,
+      address: formatTarget(endpoint.address ?? init.listen),
+      instances: instances.length,
+    }
   }
 
   /** @throws {UsageError} there is none with this id */
-  async #close(id: string): Promise<CommandResult<'endpoint.close'>> {
+  async close(id: string): Promise<void> {
     const opened = this.#endpoints.get(id)
     if (opened === undefined) throw new UsageError(`there is no endpoint ${id} here`)
     this.#endpoints.delete(id)
     await opened.endpoint.stop()
-    return {}
-  }
-
-  #list(): CommandResult<'endpoint.list'> {
-    const endpoints = [...this.#endpoints].map(([id, { endpoint, init }]) => {
-      const { connectionCount, waitingCount, instances } = endpoint.stats()
-      return {
-        id,
-        service: init.service,
-        address: formatTarget(endpoint.address ?? init.listen),
-        protocol: init.protocol ?? 'tcp',
-        connections: connectionCount,
-        waiting: waitingCount,
-        instances: instances.map((instance) => {
-          const { node, activeCount: streams } = instance
-          const why = ailmentOf(instance)
-          return { node, isHealthy: why === undefined, ...(why !== undefined && { why }), streams }
-        }),
-      }
-    })
-    return { endpoints }
   }
 
   async [Symbol.asyncDispose](): Promise<void> {

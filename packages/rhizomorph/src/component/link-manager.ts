@@ -4,7 +4,6 @@ import type { MessageTransport, NodeId } from '@mycelium/interface'
 import type { LinkedChannel } from '../linked-channel.ts'
 import { createNodeChannels, type NodeChannels } from '../node-channels.ts'
 import { certifyNodeKey } from '../self-signed-certificate.ts'
-import type { CommandResult } from './commands.ts'
 import { LinkAuthorization } from './link-authorization.ts'
 import { NetBenchServer } from './net-bench.ts'
 import type { LinksConfig } from './settings.ts'
@@ -132,43 +131,6 @@ export class LinksPart implements AsyncDisposable {
   async [Symbol.asyncDispose](): Promise<void> {
     await this.channels.stop()
     await this.#bench[Symbol.asyncDispose]()
-  }
-}
-
-/** What `links.list` tells. */
-export function linksList(
-  { channels, numbered }: LinksPart,
-  node: string | undefined,
-): CommandResult<'links.list'> {
-  const wanted = numbered.filter(([, { remote }]) => node === undefined || remote === node)
-  const links = wanted.flatMap(([number, channel]) => {
-    const { remote: node, purpose } = channel
-    return channel.links().map((link) => ({ node, purpose, channel: number, ...link }))
-  })
-  const failed = wanted.flatMap(([, channel]) => {
-    const { remote: node, purpose } = channel
-    return channel
-      .failedPaths()
-      .map(({ name, failures, why }) => ({ node, purpose, name, failures, why }))
-  })
-  return {
-    ...(channels.port !== undefined && { port: channels.port }),
-    ...(channels.webSocketPort !== undefined && { webSocketPort: channels.webSocketPort }),
-    links: links.map(({ roundTripMs, bandwidth, ...link }) => ({
-      node: link.node,
-      purpose: link.purpose,
-      channel: link.channel,
-      link: link.link,
-      name: link.name,
-      health: link.health,
-      sentBytes: link.sentBytes,
-      receivedBytes: link.receivedBytes,
-      ...(roundTripMs !== undefined && { rttMs: roundTripMs }),
-      ...(bandwidth !== undefined && { bytesPerSecond: 1_000 * bandwidth }),
-      loss: link.loss,
-      share: link.share,
-    })),
-    failed,
   }
 }
 

@@ -1,15 +1,15 @@
-import type { Check, NodeContext, RunningComponent, SharedState } from '@mycelium/component'
+import type { NodeContext, RunningComponent, SharedState } from '@mycelium/component'
 import type { NetworkId } from '@mycelium/identity'
-import type { PrimaryStatus } from '../primary-status.ts'
 import type { Primary, WithKeySpaces } from '../primary.ts'
-import type { CommandResult, StateStatus } from './commands.ts'
+import type { CommandResult } from './commands.ts'
+import { checkOf, primaryStatusOf } from './describe.ts'
 import { leaseList, stateHandlers } from './handlers.ts'
 import type { LeaseDoor } from './lease-listener.ts'
 import type { KeptPlaces } from './witness/cached-witnesses.ts'
 import { StateManager } from './state-manager.ts'
 import { ServiceDirectory } from './service-directory.ts'
 import type { StateConfig } from './settings.ts'
-import { faultsOf, logFaultOf, warningsOf } from './state-faults.ts'
+import { faultsOf, warningsOf } from './state-faults.ts'
 import { askState, failureInWords } from './state-trouble.ts'
 import type { STATE_COMMANDS } from './commands.ts'
 
@@ -70,39 +70,5 @@ export function createState(
       await directory[Symbol.asyncDispose]()
       await part[Symbol.asyncDispose]()
     },
-  }
-}
-
-function checkOf(status: PrimaryStatus): Check {
-  const { phase, leader, message, error } = status
-  const fault = logFaultOf(status)
-  if (fault !== undefined) return { name: 'primary', ok: false, message: fault.message }
-  // Whom an operator has removed asks others, as a client does.
-  const isClient = phase === 'client' || phase === 'removed'
-  const ok = isClient || (phase === 'member' && leader !== undefined)
-  return { name: 'primary', ok, message: error ? failureInWords(error) : message }
-}
-
-function primaryStatusOf({
-  phase,
-  group,
-  leader,
-  isLeader,
-  view,
-  pair,
-  message,
-}: PrimaryStatus): StateStatus['primary'] {
-  const members = view?.members ?? []
-  const voters = members.filter(({ role }) => role !== 'learner').length
-  return {
-    phase,
-    ...(group !== undefined && { group }),
-    ...(leader !== undefined && { leader }),
-    isLeader,
-    voters,
-    learners: members.length - voters,
-    ...(view && { revision: String(view.revision) }),
-    ...(pair && { pair: { ...pair, mayDie: [...pair.mayDie] } }),
-    message,
   }
 }

@@ -35,8 +35,5 @@ export const tasksComponent: Component = defineComponent({
         ? 'compare --requires with taskCapabilities of the nodes that lend processors, or try later'
         : undefined,
   },
-  load: async () => {
-    const { TaskManager } = await import('./task-manager.ts')
-    return (context, config) => new TaskManager(context, config)
-  },
+  load: async () => (await import('./running.ts')).createTasks,
 })

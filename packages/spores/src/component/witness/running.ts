@@ -1,7 +1,8 @@
 import { ConflictError, type RunningComponent } from '@mycelium/component'
 import type * as Changes from './handlers.ts'
 import type { PLACE_COMMANDS } from './commands.ts'
-import { type PlacesContext, showPlaces } from './context.ts'
+import type { PlacesContext } from './context.ts'
+import { showPlaces } from './describe.ts'
 import { WitnessReconciler } from './reconciler.ts'
 import type { Races } from './races.ts'
 

@@ -314,13 +314,3 @@ function sourceOf(guest: KernelFiles & { readonly diskPath?: string }): ImageSou
     ? { format: 'kernel', ...kernel }
     : { format: 'raw', diskPath, kernel }
 }
-
-export function describeImage({ name, digest, bytes, hasDisk, importedAt }: ImageInfo): {
-  readonly name: string
-  readonly digest: string
-  readonly bytes: number
-  readonly hasDisk: boolean
-  readonly importedAt: number
-} {
-  return { name, digest, bytes, hasDisk, importedAt: Math.floor(importedAt / 1_000) }
-}

@@ -3,7 +3,7 @@ import type { NodeId } from '@mycelium/interface'
 import { placeOf, type Publication } from '../../core/lan/plan.ts'
 import { formatPorts, isLocal, urlOf } from '../../core/lan/ports.ts'
 import type { Published } from './commands.ts'
-import type { Standing } from './store.ts'
+import type { Standing } from './gateway-state.ts'
 
 export interface Found {
   readonly holder?: NodeId | undefined

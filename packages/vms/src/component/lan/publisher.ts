@@ -17,9 +17,9 @@ import {
   POLL_INTERVAL_MS,
 } from './virtual-ip-lease.ts'
 import { linksTo } from './link.ts'
-import { cutOffAt, gatewaysWith, offerOf } from './store.ts'
+import { cutOffAt, gatewaysWith, offerOf } from './gateway-state.ts'
 import { type Relay, Relays } from './relays.ts'
-import type { DatedPlan } from './stored-plan.ts'
+import type { DatedPlan } from './store.ts'
 
 /** A gateway that has only ports leaves those that have more so long to say it. */
 const DEFER_MS = 3_000

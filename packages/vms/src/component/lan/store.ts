@@ -1,21 +1,26 @@
-/** What nodes tell each other of the house: in the shared state, in leases and in the directory. */
-import type { Directory, Offer } from '@mycelium/component'
-import type { NodeId } from '@mycelium/interface'
-import { jsonCodec, type RecordCodec } from '@mycelium/spores/component'
-import * as z from 'zod'
-import { vmName } from '../commands.ts'
+import { ConflictError, UsageError } from '@mycelium/component'
+import type { AbortOptions } from '@mycelium/interface'
+import { SporesRecordError } from '@mycelium/spores'
 import {
-  type AddressRange,
-  formatRange,
+  jsonCodec,
+  SignedRecordStore,
+  type SignedRecordStoreDeps,
+  type StoredRecord,
+} from '@mycelium/spores/component'
+import * as z from 'zod'
+import {
   type HousePlan,
   PORTS_MAX,
   PUBLICATIONS_MAX,
   RANGE_ADDRESSES_MAX,
+  type Refusal,
 } from '../../core/lan/plan.ts'
 import { PORT_MAX } from '../../core/lan/ports.ts'
-import { PORT_ROWS_MAX } from './commands.ts'
+import { vmName } from '../commands.ts'
+import { HOUSE_KEY as key, PORT_ROWS_MAX } from './commands.ts'
 
-const SERVICE = 'mycelium-house'
+/** In each round one of those who write at once gets through. */
+const ATTEMPTS_MAX = 32
 
 const port = z.int().min(1).max(PORT_MAX)
 const address = z.ipv4().exactOptional()
@@ -26,7 +31,7 @@ const ports = z.object({
   guest: port,
   count: z.int().min(1).max(PORTS_MAX),
 })
-const plan = z.object({
+const schema = z.object({
   range: z
     .object({ first: z.uint32(), last: z.uint32() })
     .refine(({ first, last }) => first <= last && last - first < RANGE_ADDRESSES_MAX)
@@ -44,50 +49,54 @@ const plan = z.object({
     .max(PUBLICATIONS_MAX),
 })
 
-/** The record of the lease of an address. */
-const standing = z.object({
-  /** When the plan was written that its holder follows. */
-  planAt: z.number(),
-  /** Where the house reaches its VMs. */
-  address: z.string().optional(),
-  /** Who has the address instead. */
-  stranger: z.string().optional(),
-  /** Why the holder opens ports of its own machine instead. */
-  whyPorts: z.string().optional(),
-  /** The first port of a VM that is not open, and why, by VM. */
-  problems: z.array(z.tuple([z.string(), z.string()])),
-})
-
-export type Standing = z.output<typeof standing>
-
-export const planCodec: RecordCodec<HousePlan> = jsonCodec<HousePlan>(plan)
-export const standingCodec: RecordCodec<Standing> = jsonCodec(standing)
-
-export function leaseNameOf(held: string): string {
-  return `house/${held}`
+export interface DatedPlan {
+  readonly plan: HousePlan
+  /** When it was written: it grows with each change. */
+  readonly at: number
 }
 
-/** What a gateway can give the house: any address of the range, ports of its own, or nothing. */
-export type Ability = 'address' | 'ports' | 'none'
+const EMPTY_PLAN: HousePlan = { publications: [] }
 
-/** @param cutOff - addresses whose VMs it does not reach */
-export function offerOf(range: AddressRange, ability: Ability, cutOff: readonly string[]): Offer {
-  const details = { range: [formatRange(range)], gives: [ability] }
-  return { service: SERVICE, details: { ...details, ...(cutOff.length > 0 && { cutOff }) } }
+/** The plan in the shared state. It is one record, so that no address or port is given twice. */
+export class StoredPlan {
+  readonly #records: SignedRecordStore<HousePlan>
+
+  constructor(deps: SignedRecordStoreDeps) {
+    this.#records = new SignedRecordStore(deps, {
+      codec: jsonCodec<HousePlan>(schema),
+      attemptsMax: ATTEMPTS_MAX,
+      // The commands of the LAN report an invalid record as `ERR_SPORES_RECORD`.
+      onUnreadable: (error) => {
+        throw error.cause instanceof SporesRecordError ? error.cause : error
+      },
+    })
+  }
+
+  /** Tells each new plan. By one that cannot be read, nothing is published. */
+  follow(changed: (plan: DatedPlan) => void): AsyncDisposable {
+    return this.#records.follow({ key }, () => changed(datedPlanOf(this.#records.cached.get(key))))
+  }
+
+  async read(options: AbortOptions): Promise<DatedPlan> {
+    return datedPlanOf(await this.#records.read(key, options))
+  }
+
+  /** Rejects `ERR_NODE_USAGE` or `ERR_NODE_CONFLICT` for a refusal, and as `transact`. */
+  async change(
+    change: (before: HousePlan) => Promise<HousePlan | Refusal>,
+    options: AbortOptions,
+  ): Promise<DatedPlan> {
+    const decide = async (before = EMPTY_PLAN) => {
+      const plan = await change(before)
+      if ('problem' in plan) throw new (plan.isTaken ? ConflictError : UsageError)(plan.problem)
+      // Without the record the component ends.
+      const isEmpty = plan.range === undefined && plan.publications.length === 0
+      return { value: isEmpty ? undefined : plan }
+    }
+    return datedPlanOf(await this.#records.update(key, decide, options))
+  }
 }
 
-export function cutOffAt(directory: Directory, gateway: NodeId): readonly string[] {
-  return directory.offersOf(SERVICE).find(({ node }) => node === gateway)?.details?.['cutOff'] ?? []
-}
-
-/** Those that are reached, and have said so of this range. */
-export function gatewaysWith(
-  directory: Directory,
-  range: AddressRange,
-  ability: Ability,
-): readonly NodeId[] {
-  return directory
-    .offersOf(SERVICE)
-    .filter(({ isReached, details }) => isReached && details?.['range']?.[0] === formatRange(range))
-    .flatMap(({ node, details }) => (details?.['gives']?.[0] === ability ? [node] : []))
+function datedPlanOf(record: StoredRecord<HousePlan | undefined> | undefined): DatedPlan {
+  return { plan: record?.value ?? EMPTY_PLAN, at: record?.at ?? 0 }
 }

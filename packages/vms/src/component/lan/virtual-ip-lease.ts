@@ -4,7 +4,7 @@ import type { Clock, FencingLease, FencingLeases, Logger } from '@mycelium/inter
 import { pause } from '@mycelium/interface/system'
 import { hostOf } from '../definition.ts'
 import { NameResponder } from './name-responder.ts'
-import { leaseNameOf, type Standing, standingCodec } from './store.ts'
+import { leaseNameOf, type Standing, standingCodec } from './gateway-state.ts'
 import { type Relay, Relays } from './relays.ts'
 
 export const POLL_INTERVAL_MS = 250

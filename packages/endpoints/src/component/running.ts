@@ -1,0 +1,23 @@
+import type { RunningComponent } from '@mycelium/component'
+import type { ENDPOINTS_COMMANDS } from './commands.ts'
+import {
+  EndpointManager,
+  type EndpointManagerInit,
+  type ServicesPartDeps,
+} from './endpoint-manager.ts'
+import { endpointHandlers } from './handlers.ts'
+
+/** Creates the component that offers this node's services and opens endpoints for others. */
+export function createEndpoints(
+  context: ServicesPartDeps,
+  init: EndpointManagerInit,
+): RunningComponent<typeof ENDPOINTS_COMMANDS> {
+  const manager = new EndpointManager(context, init)
+  return {
+    start: () => manager.start(),
+    handlers: endpointHandlers(manager),
+    isBusy: () => manager.isBusy(),
+    offers: () => manager.offers(),
+    [Symbol.asyncDispose]: () => manager[Symbol.asyncDispose](),
+  }
+}

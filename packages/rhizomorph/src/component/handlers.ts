@@ -1,0 +1,37 @@
+import { type Handlers, type NodeContext, UsageError } from '@mycelium/component'
+import type { NodeId } from '@mycelium/interface'
+import type { LINKS_COMMANDS } from './commands.ts'
+import { describeLinks } from './describe.ts'
+import type { LinksPart } from './link-manager.ts'
+import { benchNet } from './net-bench.ts'
+
+/** A measurement of all links, each for its time. */
+const BENCH_MS_MAX = 10 * 60_000
+
+/** Returns the handlers of the commands that list and measure links. */
+export function linksHandlers(
+  context: NodeContext,
+  links: LinksPart,
+): Handlers<typeof LINKS_COMMANDS> {
+  const { channels } = links
+  const checkMember = (node: string): void => {
+    if (context.members().some((member) => member.node === node)) return
+    throw new UsageError(`${node} is no member that this node knows: see mycelium nodes`)
+  }
+  return {
+    'links.list': ({ node }) => {
+      if (node !== undefined) checkMember(node)
+      return describeLinks(links, node)
+    },
+    'bench.net': async ({ node, seconds }, { signal: gone }) => {
+      checkMember(node)
+      const timeout = AbortSignal.timeout(BENCH_MS_MAX)
+      const signal = gone ? AbortSignal.any([gone, timeout]) : timeout
+      const deps = { channels, random: context.random }
+      const rows = await benchNet(deps, { node: node as NodeId, seconds, signal })
+      return {
+        rows: rows.map(({ roundTripMs: rttMs, ...row }) => ({ ...row, ...(rttMs && { rttMs }) })),
+      }
+    },
+  }
+}

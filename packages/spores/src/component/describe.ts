@@ -1,0 +1,41 @@
+import type { Check } from '@mycelium/component'
+import type { PrimaryStatus } from '../primary-status.ts'
+import type { StateStatus } from './commands.ts'
+import { logFaultOf } from './state-faults.ts'
+import { failureInWords } from './state-trouble.ts'
+
+/** Returns the health check of the shared state on this node. */
+export function checkOf(status: PrimaryStatus): Check {
+  const { phase, leader, message, error } = status
+  const fault = logFaultOf(status)
+  if (fault !== undefined) return { name: 'primary', ok: false, message: fault.message }
+  // Whom an operator has removed asks others, as a client does.
+  const isClient = phase === 'client' || phase === 'removed'
+  const ok = isClient || (phase === 'member' && leader !== undefined)
+  return { name: 'primary', ok, message: error ? failureInWords(error) : message }
+}
+
+/** Describes the shared state for the `primary` field of the node's status. */
+export function primaryStatusOf({
+  phase,
+  group,
+  leader,
+  isLeader,
+  view,
+  pair,
+  message,
+}: PrimaryStatus): StateStatus['primary'] {
+  const members = view?.members ?? []
+  const voters = members.filter(({ role }) => role !== 'learner').length
+  return {
+    phase,
+    ...(group !== undefined && { group }),
+    ...(leader !== undefined && { leader }),
+    isLeader,
+    voters,
+    learners: members.length - voters,
+    ...(view && { revision: String(view.revision) }),
+    ...(pair && { pair: { ...pair, mayDie: [...pair.mayDie] } }),
+    message,
+  }
+}

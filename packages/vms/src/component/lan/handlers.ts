@@ -1,0 +1,245 @@
+import {
+  codeOf,
+  type Handlers,
+  type InputOf,
+  NotReadyError,
+  type ResultOf,
+  UsageError,
+} from '@mycelium/component'
+import type { AbortOptions } from '@mycelium/interface'
+import { pause } from '@mycelium/interface/system'
+import { VMS_PREFIX } from '../../constants.ts'
+import {
+  formatRange,
+  type HousePlan,
+  parseRange,
+  type Publication,
+  type Refusal,
+  restored,
+  type Wish,
+  without,
+  withPublication,
+  withRange,
+} from '../../core/lan/plan.ts'
+import { parsePorts } from '../../core/lan/ports.ts'
+import { isSameNetwork, parseIpv4Interface } from '../../core/ipv4.ts'
+import { checkPrivate, type VmDefinition } from '../definition.ts'
+import type { HOUSE_COMMANDS, Published } from './commands.ts'
+import { describePublication, type Found } from './describe.ts'
+import { type HouseDeps, namesIn, type Publisher } from './publisher.ts'
+import { POLL_INTERVAL_MS } from './virtual-ip-lease.ts'
+import { linksTo } from './link.ts'
+import { gatewaysWith, leaseNameOf, standingCodec } from './gateway-state.ts'
+import type { DatedPlan, StoredPlan } from './store.ts'
+
+/** For gateways to find a free address: each that is taken costs most of a second. */
+const PUBLISH_MS_MAX = 60_000
+const UNDO_MS_MAX = 10_000
+
+type Commands = typeof HOUSE_COMMANDS
+type Input<Name extends keyof Commands> = InputOf<Commands[Name]>
+type Result<Name extends keyof Commands> = Promise<ResultOf<Commands[Name]>>
+
+interface LanHandlersDeps extends HouseDeps {
+  readonly stored: StoredPlan
+  /** Aborts when the node stops. */
+  readonly stopped: AbortSignal
+  /** Returns the publisher of this node, which only a gateway has. */
+  readonly publisher: () => Publisher | undefined
+}
+
+/** Returns the handlers of the commands that publish VMs on the LAN. */
+export function lanHandlers(deps: LanHandlersDeps): Handlers<Commands> {
+  const lan = new LanCommands(deps)
+  const ask = <Answer>(options: AbortOptions, work: () => Promise<Answer>): Promise<Answer> =>
+    deps.askState(async () => {
+      await deps.vms.untilKnown(options)
+      return await work()
+    })
+  return {
+    'house.list': (_, options) => ask(options, () => lan.list(options)),
+    'house.range': (input, options) => ask(options, () => lan.setRange(input, options)),
+    'house.publish': (input, options) => ask(options, () => lan.publish(input, options)),
+    'house.unpublish': (input, options) => ask(options, () => lan.unpublish(input, options)),
+  }
+}
+
+/** The commands, on any node: they change the plan, and read in leases what gateways make of it. */
+class LanCommands {
+  readonly #deps: LanHandlersDeps
+  readonly #stored: StoredPlan
+
+  constructor(deps: LanHandlersDeps) {
+    this.#deps = deps
+    this.#stored = deps.stored
+  }
+
+  async list(options: AbortOptions): Result<'house.list'> {
+    const plan = await this.#living((await this.#stored.read(options)).plan, options)
+    const sorted = plan.publications.toSorted((one, other) => (one.vm < other.vm ? -1 : 1))
+    const vms = await Promise.all(
+      sorted.map(async (one) => describePublication(one, await this.#find(plan, one, options))),
+    )
+    return { ...(plan.range && { range: formatRange(plan.range) }), vms }
+  }
+
+  async setRange(
+    { range: text }: Input<'house.range'>,
+    options: AbortOptions,
+  ): Result<'house.range'> {
+    const range = text === 'none' ? undefined : parseRange(text)
+    if (range && 'problem' in range) throw new UsageError(range.problem)
+    await this.#change((plan) => withRange(plan, range), options)
+    return range
+      ? { range: formatRange(range), isHere: linksTo(range).length > 0 }
+      : { isHere: false }
+  }
+
+  async publish(
+    { vm, ports: texts, isShared }: Input<'house.publish'>,
+    options: AbortOptions,
+  ): Result<'house.publish'> {
+    const ports = texts.map((text) => {
+      const parsed = parsePorts(text)
+      if (typeof parsed === 'string') throw new UsageError(`-p ${JSON.stringify(text)}: ${parsed}`)
+      return parsed
+    })
+    const definition = await this.#deps.vms.definitions.find(vm, options)
+    if (definition === undefined) throw new UsageError(`there is no VM ${vm}`)
+    if (definition.network === undefined) throw new UsageError(`${vm} was made without a network`)
+    checkPrivate(
+      definition,
+      ports.filter(({ protocol }) => protocol === 'tcp'),
+    )
+    const signal = AbortSignal.any([
+      this.#deps.stopped,
+      ...(options.signal ? [options.signal] : []),
+    ])
+    return await this.#place({ vm, id: definition.id, isShared, ports }, definition, signal)
+  }
+
+  async unpublish(
+    { vm }: Input<'house.unpublish'>,
+    options: AbortOptions,
+  ): Result<'house.unpublish'> {
+    const unknown = { problem: `${vm} is not published: mycelium house lists what is` }
+    await this.#change((plan) => (publicationOf(plan, vm) ? without(plan, vm) : unknown), options)
+    return { vm }
+  }
+
+  /** Tries one address after the other. Where none can be had, the VM gets back what it had. */
+  async #place(wish: Wish, definition: VmDefinition, signal: AbortSignal): Promise<Published> {
+    const until = this.#deps.clock.now() + PUBLISH_MS_MAX
+    const before = publicationOf((await this.#stored.read({ signal })).plan, wish.vm)
+    const strangers = new Map<string, string>()
+    const change = (plan: HousePlan): HousePlan | Refusal =>
+      (wish.isShared ? this.#whyNotShared(plan, definition) : undefined) ??
+      withPublication(plan, wish, strangers)
+    let written = await this.#change(change, { signal })
+    try {
+      for (;;) {
+        const publication: Publication = publicationOf(written.plan, wish.vm) ?? wish
+        const found = await this.#untilFollowed(written, publication, { until, signal })
+        const stranger = found.standing?.stranger
+        if (stranger === undefined) return describePublication(publication, found)
+        strangers.set(publication.address ?? '', stranger)
+        written = await this.#change(change, { signal })
+      }
+    } catch (error) {
+      const undo = (plan: HousePlan): HousePlan =>
+        restored(without(plan, wish.vm), before?.id === wish.id ? before : undefined)
+      await this.#change(undo, { signal: AbortSignal.timeout(UNDO_MS_MAX) })
+      throw error
+    }
+  }
+
+  /** One gateway must lead to all that share an address. */
+  #whyNotShared({ publications }: HousePlan, { name, network }: VmDefinition): Refusal | undefined {
+    const { vm = '' } = publications.find((one) => one.isShared && one.vm !== name) ?? {}
+    const both = [network, this.#deps.vms.definitions.get(vm)?.network]
+    const [own, other] = both.map((one) => parseIpv4Interface(one?.address ?? ''))
+    if (!own || !other || isSameNetwork(own, other)) return undefined
+    return { problem: `${name} cannot share an address with ${vm}, which has other gateways` }
+  }
+
+  async #untilFollowed(
+    { plan, at }: DatedPlan,
+    publication: Publication,
+    { until, signal }: { readonly until: number; readonly signal: AbortSignal },
+  ): Promise<Found> {
+    const { clock, directory, vms } = this.#deps
+    const { vm, address } = publication
+    for (; clock.now() < until; await pause(POLL_INTERVAL_MS, signal, clock)) {
+      signal.throwIfAborted()
+      const publisher = this.#deps.publisher()
+      if (publisher && publisher.planAt < at) continue
+      const found = await this.#find(plan, publication, { signal }).catch((error: unknown) => {
+        if (codeOf(error) !== 'ERR_LEASE_UNAVAILABLE') throw error
+      })
+      if (!found) continue
+      if (address === undefined || plan.range === undefined) return found
+      const { standing } = found
+      if (standing && standing.planAt >= at && (standing.address ?? standing.stranger)) return found
+      const outside = gatewaysWith(directory, plan.range, 'none')
+      if (vms.definitions.get(vm)?.gateways.every((node) => outside.includes(node))) {
+        throw new NotReadyError(
+          `no gateway of ${vm} is in a network that has all of ${formatRange(plan.range)}`,
+          {
+            fix: 'set addresses of their local network aside; `ip address` there shows it',
+          },
+        )
+      }
+    }
+    throw new NotReadyError(`no gateway has taken an address for ${vm}`, {
+      fix: 'see that one of its gateways runs, with this version: mycelium nodes',
+    })
+  }
+
+  async #find(
+    { range }: HousePlan,
+    { vm, address }: Publication,
+    options: AbortOptions,
+  ): Promise<Found> {
+    const { leases, directory, vms } = this.#deps
+    const { gateways = [], isStopped = false } = vms.definitions.get(vm) ?? {}
+    const known = {
+      names: namesIn(this.#deps, vm),
+      isStopped,
+      localProblem: this.#deps.publisher()?.problems.get(vm),
+    }
+    if (address === undefined || range === undefined) return { ...known, able: [] }
+    const lease = leaseNameOf(address)
+    const { holder, record } = await leases.read(lease, options)
+    const standing = holder && standingCodec.decode(record, lease)
+    const able = gatewaysWith(directory, range, standing?.whyPorts ? 'ports' : 'address')
+    return { ...known, holder, standing, able: able.filter((node) => gateways.includes(node)) }
+  }
+
+  async #change(
+    change: (plan: HousePlan) => HousePlan | Refusal,
+    options: AbortOptions,
+  ): Promise<DatedPlan> {
+    return await this.#stored.change(
+      async (plan) => change(await this.#living(plan, options)),
+      options,
+    )
+  }
+
+  /** Without VMs that were deleted. One that this version cannot read is still there. */
+  async #living(plan: HousePlan, options: AbortOptions): Promise<HousePlan> {
+    const { vms, state } = this.#deps
+    const lives = await Promise.all(
+      plan.publications.map(async ({ vm, id }) => {
+        const definition = await vms.definitions.find(vm, options)
+        return definition
+          ? definition.id === id
+          : (await state.get(VMS_PREFIX + vm, options)) !== undefined
+      }),
+    )
+    return { ...plan, publications: plan.publications.filter((_, index) => lives[index]) }
+  }
+}
+
+function publicationOf({ publications }: HousePlan, name: string): Publication | undefined {
+  return publications.find(({ vm }) => vm === name)
+}
