@@ -1,4 +1,5 @@
-import type { AbortOptions, Clock, Logger } from '@mycelium/interface'
+import type { AbortOptions, Clock, Defaulted, Logger } from '@mycelium/interface'
+import { withClock } from '@mycelium/interface/system'
 
 export interface ReconcileLoopDeps {
   readonly clock: Clock
@@ -33,8 +34,8 @@ export class ReconcileLoop {
   #woken = Promise.withResolvers<void>()
   #passed = Promise.withResolvers<void>()
 
-  constructor(deps: ReconcileLoopDeps, init: ReconcileLoopInit) {
-    this.#deps = deps
+  constructor(deps: Defaulted<ReconcileLoopDeps>, init: ReconcileLoopInit) {
+    this.#deps = withClock(deps)
     this.#init = init
   }
 

@@ -1,7 +1,15 @@
 /** Typed, signed records in the shared state: what the `store.ts` of a component is built on. */
 import { type NodeContext, NotReadyError } from '@mycelium/component'
 import { createCrypto, type Crypto, type NetworkId } from '@mycelium/identity'
-import type { AbortOptions, KeyValue, KeyValueState, Mutation, UnixMs } from '@mycelium/interface'
+import type {
+  AbortOptions,
+  Defaulted,
+  KeyValue,
+  KeyValueState,
+  Mutation,
+  UnixMs,
+} from '@mycelium/interface'
+import { withClock } from '@mycelium/interface/system'
 import type { ZodType } from 'zod'
 import { Mirror } from '../mirror.ts'
 import { readPrefix } from '../read-prefix.ts'
@@ -103,8 +111,8 @@ export class SignedRecordStore<Value> {
   readonly #crypto = createCrypto()
   readonly #cached = new Map<string, StoredRecord<Value>>()
 
-  constructor(deps: SignedRecordStoreDeps, init: SignedRecordStoreInit<Value>) {
-    this.#deps = deps
+  constructor(deps: Defaulted<SignedRecordStoreDeps>, init: SignedRecordStoreInit<Value>) {
+    this.#deps = withClock(deps)
     this.#init = init
   }
 
@@ -146,7 +154,7 @@ export class SignedRecordStore<Value> {
     })
   }
 
-  /** Reads the current values under a prefix, without unreadable ones: {@link follow} logs those. */
+  /** Reads the current values under a prefix. It skips unreadable ones, which `follow` logs. */
   async list(prefix: string, options: AbortOptions): Promise<Value[]> {
     return (await readPrefix(this.#deps.state, prefix, options)).flatMap((item) => {
       try {

@@ -37,7 +37,7 @@ function createKit(init: Partial<SignedRecordStoreInit<Counter>> = {}) {
   return { clock, state, store, warnings, put }
 }
 
-it('stores signed JSON, keeps unknown fields, and never lets the time of a key go back', async () => {
+it('stores signed JSON, keeps unknown fields, and never turns the time back', async () => {
   const { state, store, put } = createKit()
   await put(signed({ ...counter(1), later: true }, 5_000))
   const value = { ...counter(2), later: true }

@@ -1,0 +1,44 @@
+import { createCrypto, createSigner, networkIdOf } from '@mycelium/identity'
+import { createMemoryKeyValueStates } from '@mycelium/interface/testing'
+import { createVirtualClock } from '@mycelium/simulator'
+import { expect, it, onTestFinished } from 'vitest'
+import { HOUSE_KEY } from '../../../src/component/lan/commands.ts'
+import { type DatedPlan, StoredPlan } from '../../../src/component/lan/store.ts'
+
+const EMPTY = { publications: [] }
+const RANGED = { ...EMPTY, range: { first: 10, last: 20 } }
+
+function createKit() {
+  const clock = createVirtualClock({ startUnixMs: 1_000 })
+  const group = createMemoryKeyValueStates({ clock })
+  onTestFinished(() => group.stop())
+  const state = group.states[0]!
+  const signer = createSigner(new Uint8Array(32).fill(1))
+  const network = networkIdOf(createCrypto(), signer.publicKey)
+  const stored = new StoredPlan({ clock, state, signer, network, logger: { log: () => {} } })
+  return { clock, state, stored }
+}
+
+it('reports each plan with its time, and deletes the record of an empty plan', async () => {
+  const { clock, state, stored } = createKit()
+  const seen: DatedPlan[] = []
+  await using _following = stored.follow((plan) => seen.push(plan))
+  await clock.advance(0)
+  expect(await stored.change(async () => RANGED, {})).toEqual({ plan: RANGED, at: 1_000 })
+  expect(await stored.change(async () => EMPTY, {})).toEqual({ plan: EMPTY, at: 1_001 })
+  await clock.advance(0)
+  expect(await state.get(HOUSE_KEY)).toBeUndefined()
+  expect(seen).toEqual([
+    { plan: RANGED, at: 1_000 },
+    { plan: EMPTY, at: 0 },
+  ])
+})
+
+it('rejects a refused change, and a record without a valid signature', async () => {
+  const { state, stored } = createKit()
+  const refused = stored.change(async () => ({ problem: 'it is taken', isTaken: true }), {})
+  await expect(refused).rejects.toMatchObject({ code: 'ERR_NODE_CONFLICT' })
+  const put = { type: 'put', key: HOUSE_KEY, value: Uint8Array.of(1) } as const
+  await state.transact({ compare: [], success: [put] })
+  await expect(stored.read({})).rejects.toMatchObject({ code: 'ERR_SPORES_RECORD' })
+})
