@@ -1,11 +1,13 @@
 /** A place in the shared state: JSON in a record that an authority has signed. */
 import { createHash } from 'node:crypto'
 import { type NodeContext, nodeId } from '@mycelium/component'
-import { createCrypto, type NetworkId, openSealed, sealForNode } from '@mycelium/identity'
+import { createCrypto, type NetworkId } from '@mycelium/identity'
 import type { Mutation, NodeId } from '@mycelium/interface'
 import type { PlaceLogin } from '@mycelium/places'
 import * as z from 'zod'
-import { readRecord, signRecord } from '../../records.ts'
+import { putRecord } from '../../records.ts'
+import { jsonCodec, openRecord } from '../record-store.ts'
+import { openKeyCopy, shareKey } from '../shared-key.ts'
 import { PLACES_PREFIX } from './constants.ts'
 
 /** Loose: who seals it anew keeps what a later version has added. */
@@ -17,6 +19,8 @@ const placeRecord = z.looseObject({
   logins: z.record(nodeId, z.string()).optional(),
 })
 export type PlaceRecord = z.output<typeof placeRecord>
+
+const codec = jsonCodec(placeRecord)
 
 /** A record as it stands in the state: `value` in base64. */
 export interface StoredPlace {
@@ -36,9 +40,8 @@ export function serversOf({ serves }: PlaceRecord): NodeId[] {
 
 /** @throws it is none, or of another network */
 export function readPlace(network: NetworkId, { id, value }: StoredPlace): PlaceRecord {
-  const at = { network, key: PLACES_PREFIX + id }
-  const { content } = readRecord(createCrypto(), at, Buffer.from(value, 'base64'))
-  return placeRecord.parse(JSON.parse(Buffer.from(content).toString()))
+  const stored = { key: PLACES_PREFIX + id, value: Buffer.from(value, 'base64') }
+  return openRecord(codec, { crypto: createCrypto(), network }, stored).value
 }
 
 export function putOf(
@@ -46,8 +49,7 @@ export function putOf(
   record: PlaceRecord,
 ): Mutation & { readonly type: 'put' } {
   const key = PLACES_PREFIX + idOf(record.url)
-  const stated = { at: Math.floor(clock.unixMs()), content: Buffer.from(JSON.stringify(record)) }
-  return { type: 'put', key, value: signRecord(signer, { network, key }, stated) }
+  return putRecord({ clock, signer }, { network, key }, codec.encode(record))
 }
 
 /** Bound to the URL: copied into another record, it is not sent to another server. */
@@ -57,9 +59,7 @@ export function sealLogin(
   nodes: readonly NodeId[],
 ): Record<string, string> {
   const secret = Buffer.from(`${user}\n${password}`)
-  const purpose = purposeOf(url)
-  const seal = (node: NodeId): Buffer => Buffer.from(sealForNode(secret, { node, purpose }))
-  return Object.fromEntries(nodes.map((node) => [node, seal(node).toString('base64')]))
+  return shareKey(secret, { purpose: purposeOf(url), copies: {} }, nodes)
 }
 
 export function openLogin(
@@ -67,7 +67,7 @@ export function openLogin(
   seed: Uint8Array,
 ): PlaceLogin | undefined {
   if (sealed === undefined) return undefined
-  const secret = openSealed(Buffer.from(sealed, 'base64'), { seed, purpose: purposeOf(url) })
+  const secret = openKeyCopy(sealed, { seed, purpose: purposeOf(url) })
   const [user = '', password = ''] = Buffer.from(secret).toString().split('\n')
   return { user, password }
 }
