@@ -753,6 +753,9 @@ importers:
       '@types/ws':
         specifier: 8.18.2
         version: 8.18.2
+      it-pipe:
+        specifier: 3.0.1
+        version: 3.0.1
       zod:
         specifier: 4.6.7
         version: 4.6.7

@@ -57,8 +57,9 @@ export interface BulkChannel extends AsyncDisposable, EventSource<BulkChannelEve
    * abort here or there, which the stop of a provider is: half a transfer never looks whole.
    * Leaving the loop early closes the channel. */
   receive(): AsyncGenerator<BulkMessage, void, undefined>
-  /** it-pipe face: one item is one bulk message; `sink` closes the sending half at the end.
-   * Uses `receive` and `send`: not beside them. */
+  /** With `sink`, this makes the channel a duplex for `pipe()` of it-pipe. Each item is one bulk
+   * message, and `sink` closes the sending half when its source ends. They are built on `receive`
+   * and `send`, so do not use both pairs at once. */
   readonly source: AsyncIterable<Uint8Array>
   sink(source: AsyncIterable<Bytes> | Iterable<Bytes>): Promise<void>
   /** Flushes, tells the peer, releases. Abort falls back to {@link abort}. Idempotent. */

@@ -1,3 +1,4 @@
+import { buffer } from 'node:stream/consumers'
 import { describe, expect, it } from 'vitest'
 import { bulkChannelCases, type BulkChannelSetup, createMemoryChannelPair } from '../src/testing.ts'
 
@@ -17,6 +18,14 @@ async function setup(): Promise<BulkChannelSetup> {
 
 describe('the memory channel keeps the contract', () => {
   for (const { name, run } of bulkChannelCases) it(name, () => run(setup))
+})
+
+it('works as pipe() uses it: source is read twice, and sink is called unbound', async () => {
+  const { opener, acceptor } = createMemoryChannelPair()
+  expect(acceptor.source).toBeDefined()
+  const received = buffer(acceptor.source)
+  await opener.sink.call(undefined, [Uint8Array.of(1), Uint8Array.of(2)])
+  expect([...(await received)]).toEqual([1, 2])
 })
 
 it('refuses sizes out of bounds, at the bound and past it', () => {

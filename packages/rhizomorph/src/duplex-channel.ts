@@ -73,6 +73,7 @@ export class DuplexChannel extends TypedTarget<LinkedChannelEvents> implements L
     config: ChannelConfig & { readonly role: 'opener' | 'acceptor' },
   ) {
     super()
+    this.sink = this.sink.bind(this) // `pipe()` calls it without its object
     this.#deps = deps
     this.#links = new ChannelLinks(identity)
     this.local = identity.local
@@ -244,11 +245,13 @@ export class DuplexChannel extends TypedTarget<LinkedChannelEvents> implements L
     this.#pool.give(bytes)
   }
 
+  // `pipe()` reads this property to recognise a duplex, so only iteration claims the consumer.
   get source(): AsyncIterable<Uint8Array> {
-    const messages = this.receive()
-    return (async function* bytesOf() {
-      for await (const { bytes } of messages) yield bytes
-    })()
+    return this.#receiveBytes()
+  }
+
+  async *#receiveBytes(): AsyncGenerator<Uint8Array, void, undefined> {
+    for await (const { bytes } of this.receive()) yield bytes
   }
 
   async sink(source: AsyncIterable<Bytes> | Iterable<Bytes>): Promise<void> {

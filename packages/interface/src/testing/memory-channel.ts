@@ -57,6 +57,7 @@ export class MemoryChannel extends TypedTarget<BulkChannelEvents> implements Bul
 
   constructor(config: MemoryChannelConfig) {
     super()
+    this.sink = this.sink.bind(this) // `pipe()` calls it without its object
     this.local = config.local
     this.remote = config.remote
     this.purpose = config.purpose
@@ -140,11 +141,13 @@ export class MemoryChannel extends TypedTarget<BulkChannelEvents> implements Bul
     }
   }
 
+  // `pipe()` reads this property to recognise a duplex, so only iteration claims the consumer.
   get source(): AsyncIterable<Uint8Array> {
-    const messages = this.receive()
-    return (async function* bytesOf() {
-      for await (const { bytes } of messages) yield bytes
-    })()
+    return this.#receiveBytes()
+  }
+
+  async *#receiveBytes(): AsyncGenerator<Uint8Array, void, undefined> {
+    for await (const { bytes } of this.receive()) yield bytes
   }
 
   async sink(source: AsyncIterable<Bytes> | Iterable<Bytes>): Promise<void> {
