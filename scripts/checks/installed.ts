@@ -2,34 +2,14 @@
  * The packages as users have them: packed, installed outside of the checkout, and run by the oldest
  * Node that is promised.
  */
-import { execFileSync, spawn } from 'node:child_process'
+import { spawn } from 'node:child_process'
 import { once } from 'node:events'
-import {
-  globSync,
-  mkdirSync,
-  mkdtempSync,
-  readFileSync,
-  rmSync,
-  symlinkSync,
-  writeFileSync,
-} from 'node:fs'
+import { mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { delimiter, dirname, join } from 'node:path'
 import { text } from 'node:stream/consumers'
-import { root } from '../../test-support/system.ts'
-
-export interface Manifest {
-  readonly name: string
-  readonly version: string
-  readonly engines: { readonly node: string }
-  readonly exports: Readonly<Record<string, unknown>>
-  readonly private?: boolean
-}
-
-export const published: readonly Manifest[] = globSync('packages/*/package.json', { cwd: root })
-  .sort()
-  .map((file) => JSON.parse(readFileSync(join(root, file), 'utf8')) as Manifest)
-  .filter((manifest) => manifest.private !== true)
+import { runTool } from '../../test-support/system.ts'
+import { pack, published } from '../release/tarballs.ts'
 
 /** Bound on one program: they are small. */
 const PROGRAM_TIMEOUT_MS = 60_000
@@ -56,18 +36,15 @@ export class Installed {
 
   /** @param others - of the registry, beside all of ours */
   install(others: readonly string[]): void {
-    for (const { name } of published) {
-      const cwd = join(root, 'packages', name.slice('@mycelium/'.length))
-      run('pnpm', ['pack', '--pack-destination', this.folder], cwd)
-    }
-    const tarballs = globSync('*.tgz', { cwd: this.folder }).map((file) => join(this.folder, file))
+    const tarballs = pack(published, this.folder)
     // Together: none of ours is in a registry yet.
     makePackage(this.#packages)
     const named = [...tarballs, ...others, '@types/node']
-    run('npm', ['install', '--prefer-offline', '--no-audit', '--no-fund', ...named], this.#packages)
+    const options = ['--prefer-offline', '--no-audit', '--no-fund']
+    runTool('npm', ['install', ...options, ...named], this.#packages)
     this.link(['@types/node'], this.programs)
     makePackage(this.#oldest)
-    run('pnpm', ['add', `node-linux-${process.arch}@${oldestNode()}`], this.#oldest)
+    runTool('pnpm', ['add', `node-linux-${process.arch}@${oldestNode()}`], this.#oldest)
   }
 
   /** Lets programs below `folder` find these packages, and nothing else that is installed. */
@@ -110,10 +87,6 @@ export class Installed {
   remove(): void {
     rmSync(this.folder, { recursive: true })
   }
-}
-
-function run(command: string, args: readonly string[], cwd: string): void {
-  execFileSync(command, args, { cwd, stdio: ['ignore', 'ignore', 2] })
 }
 
 function makePackage(folder: string): void {

@@ -4,18 +4,12 @@ import { globSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { test } from 'node:test'
 import { root } from '../../test-support/system.ts'
+import { published, shortName } from '../release/tarballs.ts'
 
-interface Manifest {
-  readonly name: string
-  readonly scripts?: Readonly<Record<string, string>>
-  readonly dependencies?: Readonly<Record<string, string>>
-}
-const manifests = globSync('packages/*/package.json', { cwd: root })
-  .sort()
-  .map((file) => JSON.parse(readFileSync(join(root, file), 'utf8')) as Manifest)
+const read = (file: string): string => readFileSync(join(root, file), 'utf8')
 
 test('dependencies are ranges: of an exact version a program may get a second copy', () => {
-  const exact = manifests.flatMap(({ name, dependencies = {} }) =>
+  const exact = published.flatMap(({ name, dependencies = {} }) =>
     Object.entries(dependencies)
       .filter(([, range]) => !/^(?:\^|workspace:\^)/.test(range))
       .map(([dependency, range]) => `${name} on ${dependency} ${range}`),
@@ -24,7 +18,7 @@ test('dependencies are ranges: of an exact version a program may get a second co
 })
 
 test('each package is built before it is packed', () => {
-  const unbuilt = manifests.filter(
+  const unbuilt = published.filter(
     ({ scripts }) => scripts?.['prepack'] !== 'exec sh ../../scripts/prepack.sh',
   )
   assert.deepEqual(
@@ -34,9 +28,27 @@ test('each package is built before it is packed', () => {
 })
 
 test('the root, which git gives to others, depends on nothing that npm would install first', () => {
-  const manifest = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8')) as object
+  const manifest = JSON.parse(read('package.json')) as object
   assert.deepEqual(
     Object.keys(manifest).filter((key) => /dependencies|workspaces/i.test(key)),
+    [],
+  )
+})
+
+test('each package packs a changelog that begins with its version', () => {
+  const wrong = published.filter((one) => {
+    const [, version] = /^## (.*)$/m.exec(read(`packages/${shortName(one)}/CHANGELOG.md`)) ?? []
+    return version !== one.version || !one.files.includes('CHANGELOG.md')
+  })
+  assert.deepEqual(wrong.map(shortName), [])
+})
+
+test('a page that installs an unpublished package by name also says how to pack it', () => {
+  const byName = /\b(?:(?:npm|pnpm|yarn) (?:install|i|add)|npx) [^\n`]*@mycelium\//
+  const pages = globSync(['*.md', 'docs/!(api)/**/*.md', 'packages/*/*.md'], { cwd: root })
+  assert.ok(pages.includes('docs/reference/libraries.md'))
+  assert.deepEqual(
+    pages.filter((page) => byName.test(read(page)) && !read(page).includes('npm run pack -- ')),
     [],
   )
 })

@@ -5,10 +5,11 @@
  * says what it skipped.
  */
 import { execFileSync } from 'node:child_process'
-import { existsSync, globSync, mkdtempSync, readFileSync, rmSync } from 'node:fs'
+import { existsSync, mkdtempSync, readFileSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { aboveFloor, isNewer, newestSymbols } from '../build/symbol-versions.ts'
+import { pack, published, shortName } from '../release/tarballs.ts'
 import { root } from '../../test-support/system.ts'
 
 /** Debian 12's. A newer one binds newer symbols, which is no fault of ours. */
@@ -29,14 +30,9 @@ function check(name: string, faults: readonly string[], skip?: string): void {
 }
 
 /** `-rwxr-xr-x ... package/FILE` of each file in the tarball. */
-function pack(name: string): readonly string[] {
-  const folder = join(scratch, name)
-  execFileSync('pnpm', ['pack', '--pack-destination', folder], {
-    cwd: join(root, 'packages', name),
-    stdio: ['ignore', 'ignore', 2],
-  })
-  const [tarball = ''] = globSync('*.tgz', { cwd: folder })
-  const list = execFileSync('tar', ['-tvzf', join(folder, tarball)], { encoding: 'utf8' })
+function listTarball(name: string): readonly string[] {
+  const manifests = published.filter((one) => shortName(one) === name)
+  const list = execFileSync('tar', ['-tvzf', ...pack(manifests, scratch)], { encoding: 'utf8' })
   return list.trim().split('\n')
 }
 
@@ -68,7 +64,7 @@ const skip = isNewer(glibcVersionRuntime, GLIBC_OF_RELEASES)
   : undefined
 
 for (const [name, files] of Object.entries(expected)) {
-  const packed = pack(name)
+  const packed = listTarball(name)
   const hasNotices = packed.some((entry) => entry.endsWith(' package/THIRD-PARTY-NOTICES.txt'))
   check(`packages/${name} is packed with its notices`, hasNotices ? [] : ['not packed'])
   for (const arch of ['x64', 'arm64']) {

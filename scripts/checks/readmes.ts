@@ -2,6 +2,7 @@
 import { globSync, readFileSync } from 'node:fs'
 import { basename, dirname, join } from 'node:path'
 import { root } from '../../test-support/system.ts'
+import { SCOPE } from '../release/tarballs.ts'
 
 export interface Program {
   readonly name: string
@@ -11,7 +12,7 @@ export interface Program {
 export interface Readme {
   /** Folder under `packages/`. */
   readonly name: string
-  /** What its line `npm install` names. */
+  /** The packages that its lines `npm run pack` and `npm install` name, with their scopes. */
   readonly installs: readonly string[]
   /** A fenced block that begins with ```ts run or, for an example of the package, ```ts FILE. */
   readonly programs: readonly Program[]
@@ -39,7 +40,6 @@ export function readSessions(): ReadonlyMap<string, string> {
 
 function readReadme(folder: string): Readme {
   const markdown = readFileSync(join(root, folder, 'README.md'), 'utf8')
-  const [, line = ''] = /^npm install (.*)$/m.exec(markdown) ?? []
   const blocks = [...markdown.matchAll(/^```ts (\S+)\n(.*?)^```$/gms)].map(
     ([, info = '', code = '']) => ({ info, code }),
   )
@@ -53,10 +53,17 @@ function readReadme(folder: string): Readme {
   }
   return {
     name: basename(folder),
-    installs: line.split(' ').filter((word) => word !== '' && !word.startsWith('--')),
+    installs: installsOf(markdown),
     programs,
     differing: globSync('examples/*.ts', { cwd: join(root, folder) }).filter(
       (file) => !isShown(file),
     ),
   }
+}
+
+function installsOf(markdown: string): readonly string[] {
+  const [, packed = ''] = /^npm run pack -- (.*?)(?: --out .*)?$/m.exec(markdown) ?? []
+  const [, others = ''] = /^npm install .*\.tgz(.*)$/m.exec(markdown) ?? []
+  const words = (line: string): readonly string[] => line.match(/\S+/g) ?? []
+  return [...words(packed).map((name) => SCOPE + name), ...words(others)]
 }

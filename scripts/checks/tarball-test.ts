@@ -17,7 +17,8 @@ import {
 import { dirname, join, relative } from 'node:path'
 import { after, before, describe, test } from 'node:test'
 import { build } from 'esbuild'
-import { Installed, published } from './installed.ts'
+import { published } from '../release/tarballs.ts'
+import { Installed } from './installed.ts'
 import { type Program, readReadmes, readSessions } from './readmes.ts'
 import { root } from '../../test-support/system.ts'
 import { typeErrorsBelow } from './user-types.ts'
@@ -146,6 +147,11 @@ test('the guard is packed as a program', () => {
   assert.ok(guards.length > 0, 'no guard in the packages')
   const { error } = spawnSync(join(modules, guards[0] ?? ''), ['--help'])
   assert.equal(error, undefined)
+})
+
+test('each package is installed with its changelog', () => {
+  const without = published.filter(({ name }) => !existsSync(join(modules, name, 'CHANGELOG.md')))
+  assert.deepEqual(without, [])
 })
 
 test('declarations have no error, whatever strictness', () => {
