@@ -247,11 +247,9 @@ export class DuplexChannel extends TypedTarget<LinkedChannelEvents> implements L
 
   // `pipe()` reads this property to recognise a duplex, so only iteration claims the consumer.
   get source(): AsyncIterable<Uint8Array> {
-    return this.#receiveBytes()
-  }
-
-  async *#receiveBytes(): AsyncGenerator<Uint8Array, void, undefined> {
-    for await (const { bytes } of this.receive()) yield bytes
+    return (async function* bytesOf(channel: DuplexChannel) {
+      for await (const { bytes } of channel.receive()) yield bytes
+    })(this)
   }
 
   async sink(source: AsyncIterable<Bytes> | Iterable<Bytes>): Promise<void> {

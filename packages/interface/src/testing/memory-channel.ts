@@ -143,11 +143,9 @@ export class MemoryChannel extends TypedTarget<BulkChannelEvents> implements Bul
 
   // `pipe()` reads this property to recognise a duplex, so only iteration claims the consumer.
   get source(): AsyncIterable<Uint8Array> {
-    return this.#receiveBytes()
-  }
-
-  async *#receiveBytes(): AsyncGenerator<Uint8Array, void, undefined> {
-    for await (const { bytes } of this.receive()) yield bytes
+    return (async function* bytesOf(channel: BulkChannel) {
+      for await (const { bytes } of channel.receive()) yield bytes
+    })(this)
   }
 
   async sink(source: AsyncIterable<Bytes> | Iterable<Bytes>): Promise<void> {
