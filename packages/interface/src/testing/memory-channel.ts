@@ -58,6 +58,7 @@ export class MemoryChannel extends TypedTarget<BulkChannelEvents> implements Bul
 
   constructor(config: MemoryChannelConfig) {
     super()
+    this.sink = this.sink.bind(this) // `pipe()` calls it without its object
     this.local = config.local
     this.remote = config.remote
     this.purpose = config.purpose
@@ -141,11 +142,11 @@ export class MemoryChannel extends TypedTarget<BulkChannelEvents> implements Bul
     }
   }
 
+  // `pipe()` reads this property to recognise a duplex, so only iteration claims the consumer.
   get source(): AsyncIterable<Uint8Array> {
-    const messages = this.receive()
-    return (async function* bytesOf() {
-      for await (const { bytes } of messages) yield bytes
-    })()
+    return (async function* bytesOf(channel: BulkChannel) {
+      for await (const { bytes } of channel.receive()) yield bytes
+    })(this)
   }
 
   async sink(source: AsyncIterable<Bytes> | Iterable<Bytes>): Promise<void> {
