@@ -2,16 +2,18 @@ import { execFile } from 'node:child_process'
 import { join } from 'node:path'
 import { promisify } from 'node:util'
 import { runSeeds } from '@mycelium/simulator'
+import { searchSize } from '@mycelium/test-support/search-size'
 import { expect, test } from 'vitest'
 import * as decisions from '../sim/decisions.sim.ts'
 import { MISTAKES } from '../sim/decisions/mistakes.ts'
 import { VOTING_TRICKS } from '../sim/decisions/voting-liars.ts'
 import { WORKING_TRICKS } from '../sim/decisions/working-liars.ts'
 
+const SEEDS = searchSize(100, 200)
 const timeout = 300_000
 
-test('200 seeds: one decision a height, nobody honest convicted', { timeout }, async () => {
-  const { coverage } = await runSeeds(decisions, { packageName: 'consensus', seeds: 200 })
+test(`${SEEDS} seeds: one decision a height, nobody honest convicted`, { timeout }, async () => {
+  const { coverage } = await runSeeds(decisions, { packageName: 'consensus', seeds: SEEDS })
   const rare = [
     ...[...VOTING_TRICKS, ...WORKING_TRICKS, 'two seals', 'leads with 2'].map(
       (it) => `liar: ${it}`,

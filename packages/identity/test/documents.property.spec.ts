@@ -1,5 +1,6 @@
 /** Every decoder of a document: what was encoded comes back, and nothing else gets through. */
 import { createSeededRandom } from '@mycelium/simulator'
+import { searchSize } from '@mycelium/test-support/search-size'
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { GENESIS_BYTES_MAX } from '../src/constants.ts'
@@ -25,7 +26,7 @@ import { decodeCanonical, encodeCanonical, type CborValue } from '../src/wire.ts
 import { crypto } from './kit/documents.ts'
 
 /** Inputs to the decoders in all. */
-const FUZZ_INPUTS = 160_000
+const FUZZ_INPUTS = searchSize(32_000, 160_000)
 const FUZZ_SEED = 20_260
 
 const bytes = (length: number): fc.Arbitrary<Uint8Array> =>

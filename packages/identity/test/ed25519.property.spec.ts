@@ -3,6 +3,7 @@
  * they should be, with parts of small order in key and R, mutated, and over special encodings.
  */
 import { createHash } from 'node:crypto'
+import { searchSize } from '@mycelium/test-support/search-size'
 import { ed25519 } from '@noble/curves/ed25519.js'
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
@@ -142,7 +143,7 @@ describe('verify', () => {
         if (ours || isPlain) expect(noble).toBe(ours)
         else if (noble) differences++
       }),
-      { numRuns: RUNS },
+      { numRuns: searchSize(300, RUNS) },
     )
     // Noble's equation has the cofactor in either mode.
     expect(differences).toBeGreaterThan(0)

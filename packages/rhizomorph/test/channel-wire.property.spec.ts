@@ -1,3 +1,4 @@
+import { searchSize } from '@mycelium/test-support/search-size'
 import { describe, expect, it } from 'vitest'
 import { createSeededRandom } from '@mycelium/simulator'
 import {
@@ -149,12 +150,13 @@ describe('channel wire', () => {
     expect(decode(Buffer.concat(encodeFrame(frame)), () => 65_536)).toMatchObject([{ totalBytes }])
   })
 
-  it('a million damaged and random inputs: frames in bounds or ERR_RHIZOMORPH_FRAME', () => {
+  it('damaged and random inputs: frames in bounds or ERR_RHIZOMORPH_FRAME', () => {
+    const inputs = searchSize(100_000, 1_000_000)
     const random = createSeededRandom(20_240_601)
     const tally = { frames: 0, refused: 0 }
-    for (let input = 0; input < 1_000_000; input++) fuzz(random, tally)
-    expect(tally.frames).toBeGreaterThan(100_000)
-    expect(tally.refused).toBeGreaterThan(100_000)
+    for (let input = 0; input < inputs; input++) fuzz(random, tally)
+    expect(tally.frames).toBeGreaterThan(inputs / 10)
+    expect(tally.refused).toBeGreaterThan(inputs / 10)
   })
 })
 

@@ -1,8 +1,9 @@
 import { runSeeds } from '@mycelium/simulator'
+import { searchSize } from '@mycelium/test-support/search-size'
 import { expect, it } from 'vitest'
 import * as pair from '../sim/pair.sim.ts'
 
-const SEEDS = 16
+const SEEDS = searchSize(10, 16)
 
 /** A run that never saw one of these has not tested it. */
 const RARE = [

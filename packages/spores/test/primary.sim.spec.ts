@@ -1,8 +1,9 @@
 import { runSeeds } from '@mycelium/simulator'
+import { searchSize } from '@mycelium/test-support/search-size'
 import { expect, it } from 'vitest'
 import * as primary from '../sim/primary.sim.ts'
 
-const SEEDS = 60
+const SEEDS = searchSize(24, 60)
 
 /** A run that never saw one of these has not tested it. */
 const RARE = [

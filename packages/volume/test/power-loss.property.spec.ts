@@ -1,5 +1,6 @@
 /** Random work on a volume whose power fails at random moments, beside a model of each block. */
 import assert from 'node:assert/strict'
+import { searchSize } from '@mycelium/test-support/search-size'
 import fc from 'fast-check'
 import { afterEach, beforeEach, test, vi } from 'vitest'
 import { BLOCK_BYTES, QUIET_MS, REGION_BLOCKS } from '../src/constants.ts'
@@ -126,6 +127,6 @@ test('no power loss loses what is durable, nor makes a block look damaged', asyn
       }
       await opened.volume[Symbol.asyncDispose]()
     }),
-    { numRuns: 60 },
+    { numRuns: searchSize(20, 60) },
   )
 })

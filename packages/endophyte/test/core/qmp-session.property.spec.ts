@@ -1,3 +1,4 @@
+import { searchSize } from '@mycelium/test-support/search-size'
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { QmpSession, type QmpEffect } from '../../src/core/qmp-session.ts'
@@ -37,7 +38,7 @@ test('where the bytes are cut does not matter', () => {
       }
       expect(pieces).toEqual(whole)
     }),
-    { numRuns: 5_000 },
+    { numRuns: searchSize(1_000, 5_000) },
   )
 })
 
@@ -59,6 +60,6 @@ test('any bytes: never throws, breaks once and last, answers each command once a
       expect(new Set(ids).size).toBe(ids.length)
       for (const id of ids) expect([1, 2, 3]).toContain(id)
     }),
-    { numRuns: 20_000 },
+    { numRuns: searchSize(4_000, 20_000) },
   )
 })

@@ -1,4 +1,5 @@
 /** The same facts give the same state: in any order, with some of them twice, at once or singly. */
+import { searchSize } from '@mycelium/test-support/search-size'
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { decodeEnvelope } from '../../src/core/envelope.ts'
@@ -180,8 +181,7 @@ describe('the state of a network', () => {
           expect({ ...pictureOf(state), held: 0 }).toEqual({ ...pictureOf(whole), held: 0 })
         }
       }),
-      // Fewer, and chance leaves one of the counts below too small: of 600 runs one had 16.
-      { numRuns: 1_200 },
+      { numRuns: searchSize(200, 1_200) },
     )
   })
 })
