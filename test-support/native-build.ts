@@ -26,11 +26,11 @@ export async function buildNativeTests(build: NativeBuild): Promise<string> {
   return await buildNative(build, 'test/*.cc', 'core_test')
 }
 
-/** The same with the data path of storage, over the OpenSSL and zlib of this machine. */
+/** The same with the storage data path and TLS streams, over this machine's OpenSSL and zlib. */
 export async function buildAllNativeTests(build: NativeBuild): Promise<string> {
   const flags = [...build.flags, ...OPENSSL_HEADERS]
   const libraries = ['-l:libssl.so.3', '-l:libcrypto.so.3', '-l:libz.so.1']
-  const more = '{test/**/*,src/storage/!(addon)}.cc'
+  const more = '{test/**/*,src/storage/!(addon),src/links/tls_*}.cc'
   return await buildNative({ ...build, flags, libraries }, more, 'core_test')
 }
 
