@@ -1,37 +1,34 @@
 import { defineConfig } from 'vitest/config'
 import { BaseSequencer, type TestSpecification } from 'vitest/node'
+import {
+  ALL,
+  BUSY_SYSTEM,
+  COMMANDS,
+  EXCLUSIVE_COMMANDS,
+  LONG_SEARCHES,
+  SEARCHES,
+  SMOKE,
+  SYSTEM,
+} from './scripts/ci/test-sets.ts'
 
-/** Tests run on the sources, never on a stale build; `ssr` is what vitest's workers resolve by. */
+/** Tests run on the sources, never on a stale build. Vitest's workers resolve by `ssr`. */
 const conditions = ['@mycelium/source', 'node', 'import', 'default']
-
-/** They look for one case among many, which takes three times as long when it is measured. */
-const SEARCHES = 'packages/*/test/**/*.{property,sim}.spec.ts'
-/** Real processes, sockets, disks and guests. */
-const SYSTEM = 'packages/*/test/**/*.node.spec.ts'
-/** Commands as a person uses them, networks and guests. */
-const COMMANDS = 'packages/*/test/**/*.e2e.spec.ts'
-
-/** Those of them that keep two processors busy, have leases of a second, or weigh a process. */
-const ALONE_NAMES =
-  'demo,demo-end,faults,lan,kubernetes,loaded,memory-drill,pair,survive-disk,volume-drill'
-const ALONE = `packages/*/test/{${ALONE_NAMES}}.e2e.spec.ts`
 
 const SEEDS = 'scripts/ci/property-seed-setup.ts'
 const SET_UP = [SEEDS, 'scripts/ci/child-coverage-setup.ts']
 
-/** Bound on one test of real processes: a guest under emulation boots in seconds, not minutes. */
+/** The time limit of a test with real processes. An emulated guest boots in seconds. */
 const SYSTEM_TEST_TIMEOUT_MS = 120_000
-
-/** Bound on one test in memory. */
+/** The time limit of a test in memory. */
 const UNIT_TEST_TIMEOUT_MS = 60_000
-/** Bound on one search: two minutes of computing, on a machine that does other things too. */
+/** The time limit of a search: a minute of CPU time, at a low priority on a busy machine. */
 const SEARCH_TIMEOUT_MS = 600_000
 
-/** Simulations and commands as a person uses them take minutes: the end must not wait for one. */
-const LONG = /[.](?:sim|e2e)[.]spec[.]ts$/
-/** It takes as long as all others of its group together. */
+/** This file takes as long as all others of its project together. */
 const FIRST = /compose[.]e2e/
-/** Short leases do not run beside CI's first checks, one of which is a whole demo. */
+/** These files start early, so that a project does not end with one of them running alone. */
+const LONG = /(?:[.]sim|[.]e2e|\/(?:faults|processes|disk|network|commands-\w+)[.]node)[.]spec/
+/** These files have short leases, and must not run beside the demo among CI's first checks. */
 const LAST = /(?:faults|memory-drill)[.]e2e/
 
 class LongFirst extends BaseSequencer {
@@ -43,33 +40,48 @@ class LongFirst extends BaseSequencer {
   }
 }
 
-/** A process for each file costs more than most of the tests. */
-const isolate = false
-
-const shared = {
-  resolve: { conditions },
-  ssr: { resolve: { conditions } },
+const common = {
+  isolate: false, // A process for each file would cost more than most of the tests.
+  execArgv: ['--conditions=@mycelium/source'], // This applies to what a test loads outside of vite.
+  setupFiles: SET_UP,
 }
 
-const inMemory = {
-  isolate,
-  execArgv: ['--conditions=@mycelium/source'], // for what a test starts outside of vite
-  maxWorkers: '100%', // by default all processors but one, which of two is one
+const unit = {
+  ...common,
+  testTimeout: UNIT_TEST_TIMEOUT_MS,
+  maxWorkers: '100%', // The default leaves one core free, which is half of two.
   sequence: { groupOrder: 0 },
 }
 
-const system = {
-  isolate,
-  execArgv: ['--conditions=@mycelium/source'],
-  setupFiles: SET_UP,
-  testTimeout: SYSTEM_TEST_TIMEOUT_MS,
-  hookTimeout: SYSTEM_TEST_TIMEOUT_MS,
+const search = {
+  ...unit,
+  // Node loads these files itself, because vite turns each use of an import into a call.
+  experimental: { viteModuleRunner: false, nodeLoader: false },
+  execArgv: [...common.execArgv, '--max-semi-space-size=64'],
+  testTimeout: SEARCH_TIMEOUT_MS,
+  setupFiles: [SEEDS],
 }
 
-/** So many files at a time, after those of lower groups. */
-const inParallel = (maxWorkers: number, groupOrder: number) => {
-  return { fileParallelism: maxWorkers > 1, maxWorkers, sequence: { groupOrder } }
-}
+/** Runs `maxWorkers` files at a time, after the projects with a lower `groupOrder`. */
+const system = (init: { readonly maxWorkers: number; readonly groupOrder: number }) => ({
+  ...common,
+  testTimeout: SYSTEM_TEST_TIMEOUT_MS,
+  hookTimeout: SYSTEM_TEST_TIMEOUT_MS,
+  fileParallelism: init.maxWorkers > 1,
+  maxWorkers: init.maxWorkers,
+  sequence: { groupOrder: init.groupOrder },
+})
+
+const project = <Options>(
+  name: string,
+  options: Options,
+  include: readonly string[],
+  exclude: readonly (readonly string[])[] = [],
+) => ({
+  resolve: { conditions },
+  ssr: { resolve: { conditions } },
+  test: { ...options, name, include: [...include], exclude: exclude.flat() },
+})
 
 export default defineConfig({
   test: {
@@ -77,47 +89,20 @@ export default defineConfig({
     reporters: ['default', './scripts/ci/vitest-last-line.ts'],
     sequence: { sequencer: LongFirst },
     projects: [
-      {
-        ...shared,
-        test: {
-          ...inMemory,
-          name: 'unit',
-          testTimeout: UNIT_TEST_TIMEOUT_MS,
-          include: ['packages/*/test/**/*.spec.ts'],
-          setupFiles: SET_UP,
-          exclude: [SEARCHES, SYSTEM, COMMANDS],
-        },
-      },
-      {
-        ...shared,
-        test: {
-          ...inMemory,
-          name: 'searches',
-          // Node loads them itself: through vite each use of an import is a call.
-          experimental: { viteModuleRunner: false, nodeLoader: false },
-          execArgv: [...inMemory.execArgv, '--max-semi-space-size=64'],
-          testTimeout: SEARCH_TIMEOUT_MS,
-          setupFiles: SEEDS,
-          include: [SEARCHES],
-        },
-      },
-      // One or two processes each, which mostly wait: two files at a time.
-      { ...shared, test: { ...system, name: 'system', include: [SYSTEM], ...inParallel(2, 1) } },
-      {
-        ...shared,
-        test: { ...system, name: 'commands', include: [ALONE], ...inParallel(1, 2) },
-      },
-      // Last: in CI the checks have ended by then, and left their processor.
-      {
-        ...shared,
-        test: {
-          ...system,
-          name: 'light-commands',
-          include: [COMMANDS],
-          exclude: [ALONE],
-          ...inParallel(2, 3),
-        },
-      },
+      project('unit', unit, [ALL], [[SEARCHES, SYSTEM, COMMANDS]]),
+      project('searches', search, [SEARCHES], [LONG_SEARCHES]),
+      project('long-searches', search, LONG_SEARCHES),
+      project('smoke', system({ maxWorkers: 2, groupOrder: 1 }), SMOKE),
+      project('busy-system', system({ maxWorkers: 2, groupOrder: 2 }), BUSY_SYSTEM, [SMOKE]),
+      // These files mostly wait, so there are more workers than cores.
+      project('system', system({ maxWorkers: 3, groupOrder: 3 }), [SYSTEM], [SMOKE, BUSY_SYSTEM]),
+      project('commands', system({ maxWorkers: 1, groupOrder: 4 }), EXCLUSIVE_COMMANDS),
+      project(
+        'light-commands',
+        system({ maxWorkers: 2, groupOrder: 5 }),
+        [COMMANDS],
+        [SMOKE, EXCLUSIVE_COMMANDS],
+      ),
     ],
     coverage: {
       include: ['packages/*/src/**/*.ts'],

@@ -15,10 +15,19 @@ import { getPriority, tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { after, describe, test } from 'node:test'
 import { familyOf, survivors, until } from '../../packages/node/test/process-family.ts'
-import config from '../../vitest.config.ts'
-import { AFTER, EARLY, FIRST, HASTY, TESTS, TESTS_BESIDE } from '../ci/ci-order.ts'
+import {
+  AFTER,
+  COMMAND_TESTS,
+  EARLY,
+  FIRST,
+  NORMAL_PRIORITY,
+  SEARCH_TESTS,
+  SYSTEM_TESTS,
+} from '../ci/ci-order.ts'
 import { countTap, countVitest, judge, summarize } from '../ci/ci-report.ts'
 import { root } from '../../test-support/system.ts'
+
+const TESTS = [...SYSTEM_TESTS, ...SEARCH_TESTS, ...COMMAND_TESTS]
 
 const scratch = mkdtempSync(join(tmpdir(), 'ci-test-'))
 after(() => {
@@ -144,7 +153,7 @@ test('vitest reports the reason of a skip, and ends with what passed and failed'
   args.push('--reporter', join(root, 'scripts/ci/vitest-last-line.ts'))
   const vitest = join(root, 'node_modules/vitest/vitest.mjs')
   const { stdout } = spawnSync(process.execPath, [vitest, 'run', ...args], { encoding: 'utf8' })
-  assert.match(stdout, /^1 passed, 1 failed, 1 skipped$/m)
+  assert.match(stdout, /^skipped: t: no KVM\n1 passed, 1 failed, 1 skipped$/m)
   assert.deepEqual(countVitest(readFileSync(file, 'utf8')).skipped, ['t: no KVM'])
 })
 
@@ -221,7 +230,11 @@ function createCheckout(programs: Readonly<Record<string, string>>, tool = 'true
     cpSync(join(root, directory), join(checkout, directory), { recursive: true })
   }
   // `check:tool` is one that reports nothing.
-  const scripts: Record<string, string> = { test: 'node test.js', 'check:tool': tool }
+  const scripts: Record<string, string> = {
+    test: 'node test.js',
+    'test:all': 'node test.js',
+    'check:tool': tool,
+  }
   for (const [name, code] of Object.entries(programs)) {
     writeFileSync(join(checkout, `${name}.js`), code)
     if (name !== 'test') scripts[`check:${name}`] = `node ${name}.js`
@@ -242,8 +255,8 @@ describe('scripts/ci/ci.ts', () => {
   test('passes, with the reasons of what was skipped before the last line', () => {
     const tap = "console.log('ok 1 - a\\nok 2 - b # SKIP no KVM\\n# say: 92 %\\n1..2')"
     const { code, stdout, lastLine } = runCi({ test: vitest, tap })
-    assert.deepEqual({ code, lastLine }, { code: 0, lastLine: '6 passed, 0 failed, 1 skipped' })
-    assert.match(stdout, /^skipped: check:tap: b: no KVM\n6 passed/m)
+    assert.deepEqual({ code, lastLine }, { code: 0, lastLine: '8 passed, 0 failed, 1 skipped' })
+    assert.match(stdout, /^skipped: check:tap: b: no KVM\n8 passed/m)
     assert.match(stdout, /^ok +\d+\.\d s {2}check:tap: 1 passed\n +92 %$/m)
   })
 
@@ -263,7 +276,7 @@ describe('scripts/ci/ci.ts', () => {
     test(`fails when ${what}`, () => {
       const { code, lastLine } = runCi(programs)
       assert.equal(code, 1)
-      const failed = what.startsWith('vitest') ? TESTS.length + TESTS_BESIDE.length : 1
+      const failed = what.startsWith('vitest') ? TESTS.length : 1
       assert.match(lastLine ?? '', new RegExp(`^\\d passed, ${failed} failed$`))
     })
   }
@@ -273,19 +286,19 @@ describe('scripts/ci/ci.ts', () => {
     const { stdout } = runCi({ test: vitest, tap, silent: 'process.exit(0)' }, 'false')
     const names = ['tool', 'tap: a', 'silent: TAP with 0 of unknown tests']
     const last = names.map((name) => `failed: check:${name}\n`).join('')
-    assert.ok(stdout.endsWith(`\n${last}5 passed, 3 failed\n`), stdout)
+    assert.ok(stdout.endsWith(`\n${last}7 passed, 3 failed\n`), stdout)
   })
 
   test('fails when only the tests beside the checks fail', () => {
     const { code, stdout } = runCi({ test: `${vitest}${IF_BESIDE} process.exitCode = 1` })
     assert.equal(code, 1)
-    assert.match(stdout, /^FAILED .* s {2}npm test: commands: 1 passed, 1 failed$/m)
+    assert.match(stdout, /^FAILED .* s {2}test:all \(commands\): 1 passed, 1 failed$/m)
   })
 
   test('a report of an earlier run is not taken for one of this run', () => {
     const checkout = createCheckout({ test: '' })
     mkdirSync(join(checkout, 'coverage'))
-    for (const { projects } of [...TESTS, ...TESTS_BESIDE]) {
+    for (const { projects } of TESTS) {
       writeFileSync(join(checkout, `coverage/vitest-${projects.join('-')}.json`), passing)
     }
     const { status: code } = spawnSync(process.execPath, [join(checkout, 'scripts/ci/ci.ts')])
@@ -315,7 +328,7 @@ describe('the order of the checks', () => {
       // Long enough for the others to end before it.
       arm64: `${MEETING}await until('never', 20)\nsay(true, 'arm64')\nwriteFileSync('arm64', '')`,
     })
-    assert.deepEqual({ code, lastLine }, { code: 0, lastLine: '7 passed, 0 failed' })
+    assert.deepEqual({ code, lastLine }, { code: 0, lastLine: '9 passed, 0 failed' })
   })
 
   test('tests that mostly wait run beside the checks; coverage waits for their end', () => {
@@ -331,7 +344,7 @@ describe('the order of the checks', () => {
       quick: `${MEETING}writeFileSync('quick', '')\nsay(true, 'quick')`,
       coverage: `${MEETING}say(existsSync('commands'), 'coverage')`,
     })
-    assert.deepEqual({ code, lastLine }, { code: 0, lastLine: '7 passed, 0 failed' })
+    assert.deepEqual({ code, lastLine }, { code: 0, lastLine: '9 passed, 0 failed' })
   })
 
   test('checks and searches leave the processors to tests whose processes wait', () => {
@@ -345,8 +358,10 @@ describe('the order of the checks', () => {
     })
     const [own, patient] = [getPriority(), Math.min(19, getPriority() + 10)]
     assert.deepEqual(readFileSync(where, 'utf8').trim().split('\n').sort(), [
+      `--project=busy-system ${own}`,
       `--project=commands ${own}`,
       `--project=light-commands ${own}`,
+      `--project=long-searches ${patient}`,
       `--project=searches ${patient}`,
       `--project=unit ${own}`,
       `check ${patient}`,
@@ -355,22 +370,12 @@ describe('the order of the checks', () => {
 })
 
 describe('the list of tests and checks', () => {
-  const LAST_BESIDE = TESTS_BESIDE.at(-1)?.name
-
-  test('no test is forgotten', () => {
-    const projects = (config.test?.projects ?? []).map((project) => {
-      return typeof project === 'object' && 'test' in project ? project.test?.name : project
-    })
-    assert.deepEqual(
-      [...TESTS, ...TESTS_BESIDE].flatMap((tests) => tests.projects).sort(),
-      projects.sort(),
-    )
-  })
+  const LAST_BESIDE = COMMAND_TESTS.at(-1)?.name
 
   test('is of checks that there are', () => {
     const manifest = readFileSync(join(root, 'package.json'), 'utf8')
     const { scripts } = JSON.parse(manifest) as { readonly scripts: Readonly<object> }
-    const named = [...FIRST, ...HASTY, ...Object.entries(AFTER).flat()]
+    const named = [...EARLY, ...FIRST, ...NORMAL_PRIORITY, ...Object.entries(AFTER).flat()]
     assert.deepEqual(
       named.filter((name) => !(name in scripts) && name !== LAST_BESIDE),
       [],
@@ -387,7 +392,7 @@ describe('the list of tests and checks', () => {
 describe('scripts/ci/ci.ts, ended', () => {
   // All signals are handled by the same lines: each ends it at another time.
   for (const [signal, code, what, programs, sleepers] of [
-    ['SIGTERM', 143, 'the tests', { test: PARENT }, TESTS.length],
+    ['SIGTERM', 143, 'the tests', { test: PARENT }, 2],
     ['SIGINT', 130, 'the checks', { test: vitest, a: PARENT, b: PARENT }, 2],
     [
       'SIGHUP',

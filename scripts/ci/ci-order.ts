@@ -1,43 +1,55 @@
-/** When the tests and the checks of CI begin: the checks, otherwise, as package.json has them. */
+/**
+ * The schedule of CI. Tests with real processes run one set after another at normal priority.
+ * Searches and checks run at a low priority beside them, and use the CPU time that they leave.
+ */
 
 export interface Tests {
   readonly name: string
-  /** Of vitest.config.ts. */
+  /** The script of package.json that runs them. */
+  readonly script: 'test' | 'test:all'
+  /** The projects of vitest.config.ts. */
   readonly projects: readonly string[]
-  /** With the coverage of what runs in vitest's workers. */
+  /** True if vitest measures the coverage of its workers. Child processes are always measured. */
   readonly isMeasured: boolean
-  /** They only compute, like checks: tests whose processes wait for each other go before. */
-  readonly isPatient: boolean
 }
 
-/**
- * Together, before all else: searches compute while real processes wait. Vitest empties the folder
- * of reports when it begins to measure, minutes before a search can end.
- */
-export const TESTS: readonly Tests[] = [
-  {
-    name: 'npm test: unit, system',
-    projects: ['unit', 'system'],
-    isMeasured: true,
-    isPatient: false,
-  },
-  { name: 'npm test: searches', projects: ['searches'], isMeasured: false, isPatient: true },
+function tests(script: Tests['script'], projects: readonly string[], isMeasured = false): Tests {
+  return { name: `${script} (${projects.join(', ')})`, script, projects, isMeasured }
+}
+
+/** The tests of the first phase, in order. */
+export const SYSTEM_TESTS: readonly Tests[] = [
+  tests('test', ['unit', 'smoke'], true),
+  tests('test:all', ['busy-system', 'system'], true),
 ]
 
-/** Beside the checks, one after the other: they mostly wait. Only their processes are measured. */
-export const TESTS_BESIDE: readonly Tests[] = ['commands', 'light-commands'].map((project) => {
-  return { name: `npm test: ${project}`, projects: [project], isMeasured: false, isPatient: false }
-})
+/** The tests of the second phase, in order. */
+export const COMMAND_TESTS: readonly Tests[] = [
+  tests('test:all', ['commands']),
+  tests('test:all', ['light-commands']),
+]
 
-/** They only compute, and begin one after the other when the first of {@link TESTS} has ended. */
+/** The searches, in order. They start with the first phase, at a low priority. */
+export const SEARCH_TESTS: readonly Tests[] = [
+  tests('test', ['searches']),
+  tests('test:all', ['long-searches']),
+]
+
+/** These checks only compute, so they may start in the first phase, after the searches. */
 export const EARLY: readonly string[] = [
   'check:arm64',
   'check:native',
-  'check:lint',
   'check:format',
+  'check:lint',
+  'check:docs',
+  'check:lint-types',
+  'check:layers',
+  'check:unused',
+  'check:core',
+  'check:format-native',
 ]
 
-/** Of the others the longest ones begin first, so that the end does not wait for one alone. */
+/** These checks are the longest. They start before all others once the second phase has begun. */
 export const FIRST: readonly string[] = [
   'check:first-command',
   'check:kvm',
@@ -45,16 +57,13 @@ export const FIRST: readonly string[] = [
   'check:ended',
 ]
 
-/** Their processes wait for each other, as those of tests do: they do not stand back for these. */
-export const HASTY: readonly string[] = ['check:first-command']
+/** These checks run at normal priority, because their processes hold short leases. */
+export const NORMAL_PRIORITY: readonly string[] = ['check:first-command']
 
-/**
- * Those that look at what another one makes, or pack it, wait for its end, and begin in this order
- * after all others.
- */
+/** These checks read what another step produces. They start last, in order, and wait for it. */
 export const AFTER: Readonly<Record<string, string>> = {
   'check:tarball': 'check:arm64',
   'check:prebuilds': 'check:arm64',
   'check:publint': 'check:arm64',
-  'check:coverage': 'npm test: light-commands',
+  'check:coverage': 'test:all (light-commands)',
 }

@@ -1,9 +1,8 @@
 /**
- * Runs the tests and every `check:` script of package.json, and counts what they report: tests from
- * vitest's JSON, TAP from what we wrote ourselves (`node ...`), otherwise one for each script. The
- * checks run several at a time, beside the tests that mostly wait, and are reported in their order,
- * each apart from the others. Last line: `N passed, N failed`, and `, N skipped` when something
- * could not run here; above it what was skipped and why, and what failed.
+ * Runs the tests and every `check:` script of package.json, as ci-order.ts schedules them, and
+ * counts what they report: vitest's JSON, TAP for our own checks (`node ...`), and otherwise one
+ * result for each script. The last line is `N passed, N failed`, with `, N skipped` if something
+ * could not run here. The lines above it name what was skipped and what failed.
  */
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
@@ -11,7 +10,16 @@ import { existsSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { availableParallelism } from 'node:os'
 import { join } from 'node:path'
 import { text } from 'node:stream/consumers'
-import { AFTER, EARLY, FIRST, HASTY, type Tests, TESTS, TESTS_BESIDE } from './ci-order.ts'
+import {
+  AFTER,
+  COMMAND_TESTS,
+  EARLY,
+  FIRST,
+  NORMAL_PRIORITY,
+  SEARCH_TESTS,
+  SYSTEM_TESTS,
+  type Tests,
+} from './ci-order.ts'
 import { type Counts, countTap, countVitest, judge, summarize } from './ci-report.ts'
 import { root } from '../../test-support/system.ts'
 
@@ -62,12 +70,12 @@ interface Command {
   readonly args: readonly string[]
   readonly count: Count
   readonly env?: NodeJS.ProcessEnv
-  /** It only computes: tests whose processes wait for each other go before it. */
-  readonly isPatient: boolean
+  /** True if it only gets the CPU time that tests with real processes leave. */
+  readonly isLowPriority: boolean
 }
 
 /** Linux shares processors by session, sched(7): `nice` counts only among those of one. */
-function giveWay(pid: number): void {
+function lowerSessionPriority(pid: number): void {
   try {
     writeFileSync(`/proc/${pid}/autogroup`, '10')
   } catch {
@@ -75,17 +83,17 @@ function giveWay(pid: number): void {
   }
 }
 
-async function run({ name, command, args, count, env, isPatient }: Command): Promise<Ran> {
+async function run({ name, command, args, count, env, isLowPriority }: Command): Promise<Ran> {
   const startMs = performance.now()
   // A process group of its own: see `underWay`.
-  const line = [...(isPatient ? ['nice', '-n', '10'] : []), command, ...args]
+  const line = [...(isLowPriority ? ['nice', '-n', '10'] : []), command, ...args]
   const child = spawn(line[0] ?? command, line.slice(1), {
     cwd: root,
     detached: true,
     stdio: ['ignore', 'pipe', 'pipe'],
     env: { ...process.env, ...env },
   })
-  if (isPatient && child.pid !== undefined) giveWay(child.pid)
+  if (isLowPriority && child.pid !== undefined) lowerSessionPriority(child.pid)
   const end = (): void => {
     if (child.pid !== undefined) process.kill(-child.pid, 'SIGTERM')
   }
@@ -118,17 +126,21 @@ function report({ name, seconds, counts, stdout, stderr, code }: Ran): void {
   console.log([rest, stderr, `exit code ${code}`, ...faults].join('\n'))
 }
 
-function runTests({ name, projects, isMeasured, isPatient }: Tests): Promise<Ran> {
-  const file = join(coverage, `vitest-${projects.join('-')}.json`)
+function runTests(tests: Tests): Promise<Ran> {
+  const { name, script, projects, isMeasured } = tests
+  const id = projects.join('-')
+  const file = join(coverage, `vitest-${id}.json`)
   return run({
     name,
     command: 'npm',
     args: [
-      'test',
+      'run',
+      script,
       '--silent',
       '--',
       ...projects.map((project) => `--project=${project}`),
-      ...(isMeasured ? ['--coverage'] : []),
+      // Vitest empties this directory when it starts, so each run has its own.
+      ...(isMeasured ? ['--coverage', `--coverage.reportsDirectory=${join(coverage, id)}`] : []),
       '--reporter=dot',
       '--reporter=json',
       '--reporter=./scripts/ci/vitest-skip-reasons.ts',
@@ -136,55 +148,62 @@ function runTests({ name, projects, isMeasured, isPatient }: Tests): Promise<Ran
     ],
     count: () => countVitest(existsSync(file) ? readFileSync(file, 'utf8') : undefined),
     env: { MYCELIUM_CHILD_COVERAGE: join(coverage, 'children'), NO_COLOR: '1' },
-    isPatient,
+    isLowPriority: SEARCH_TESTS.includes(tests),
   })
 }
 
-/**
- * Begins the tests that leave room, and the checks in a good order, so many of these at a time as
- * there are lanes, when the `tests` have ended; one lane begins before. What each came to.
- */
-function startChecks(
-  scripts: Readonly<Record<string, string>>,
-  tests: readonly Promise<Ran>[],
-): Map<string, Promise<Ran>> {
-  const names = Object.keys(scripts).filter((name) => name.startsWith('check:'))
-  const results = new Map(
-    [...TESTS_BESIDE.map(({ name }) => name), ...names].map((name) => [
-      name,
-      Promise.withResolvers<Ran>(),
-    ]),
-  )
-  const tested = Promise.all(tests)
-  void tested.then(async () => {
-    for (const one of TESTS_BESIDE) results.get(one.name)?.resolve(await runTests(one))
+function runCheck(name: string, script: string): Promise<Ran> {
+  return run({
+    name,
+    command: process.execPath,
+    args: ['--run', name],
+    count: script.startsWith('node ') ? countTap : () => undefined,
+    isLowPriority: !NORMAL_PRIORITY.includes(name),
   })
-  const isThere = (name: string): boolean => results.has(name)
-  const others = names.filter((name) => ![...EARLY, ...FIRST].includes(name) && !(name in AFTER))
-  const left = [...FIRST.filter(isThere), ...others, ...Object.keys(AFTER).filter(isThere)]
-  const work = async (queue: string[]): Promise<void> => {
-    for (let name = queue.shift(); name !== undefined; name = queue.shift()) {
+}
+
+/** Starts the schedule of ci-order.ts. Returns the results in the order of the report. */
+function start(scripts: Readonly<Record<string, string>>): Promise<Ran>[] {
+  const checks = Object.keys(scripts).filter((name) => name.startsWith('check:'))
+  const tests = [...SYSTEM_TESTS, ...SEARCH_TESTS, ...COMMAND_TESTS].map(({ name }) => name)
+  const results = new Map([...tests, ...checks].map((name) => [name, Promise.withResolvers<Ran>()]))
+  const runInOrder = async (list: readonly Tests[]): Promise<void> => {
+    for (const one of list) results.get(one.name)?.resolve(await runTests(one))
+  }
+  const others = checks.filter((name) => !(name in AFTER))
+  const ordered = new Set([...FIRST, ...EARLY, ...others, ...Object.keys(AFTER)])
+  const waiting = new Set([...ordered].filter((name) => results.has(name)))
+  const runChecks = async (mayStart: (name: string) => boolean): Promise<void> => {
+    for (let name; (name = [...waiting].find(mayStart)) !== undefined;) {
+      waiting.delete(name)
       await results.get(AFTER[name] ?? '')?.promise
-      const count = scripts[name]?.startsWith('node ') ? countTap : () => undefined
-      const args = ['--run', name]
-      const isPatient = !HASTY.includes(name)
-      const ran = await run({ name, command: process.execPath, args, count, isPatient })
-      results.get(name)?.resolve(ran)
+      results.get(name)?.resolve(await runCheck(name, scripts[name] ?? ''))
     }
   }
-  const early = Promise.race(tests).then(() => work(EARLY.filter(isThere)))
-  for (let lane = 0; lane < LANES; lane++) {
-    void Promise.all([tested, lane === 0 ? early : undefined]).then(() => work(left))
+
+  let isFirstPhase = true
+  const searches = runInOrder(SEARCH_TESTS)
+  const firstPhase = runInOrder(SYSTEM_TESTS).then(() => {
+    isFirstPhase = false
+    void runInOrder(COMMAND_TESTS)
+    // These do not wait for a free lane, so that they end before the tests with short leases start.
+    void runChecks((name) => NORMAL_PRIORITY.includes(name))
+  })
+  const runLane = async (): Promise<void> => {
+    await Promise.race([searches, firstPhase])
+    await runChecks((name) => isFirstPhase && EARLY.includes(name))
+    await firstPhase
+    await runChecks(() => true)
   }
-  return new Map([...results].map(([name, { promise }]) => [name, promise]))
+  for (let lane = 0; lane < LANES; lane++) void runLane()
+  return [...results.values()].map(({ promise }) => promise)
 }
 
 rmSync(coverage, { recursive: true, force: true })
 const { scripts } = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8')) as {
   readonly scripts: Readonly<Record<string, string>>
 }
-const tests = TESTS.map(runTests)
-for (const ran of [...tests, ...startChecks(scripts, tests).values()]) report(await ran)
+for (const ran of start(scripts)) report(await ran)
 const { line, isOk } = summarize(all)
 for (const reason of all.flatMap(({ skipped }) => skipped)) console.log(`skipped: ${reason}`)
 for (const failure of all.flatMap(({ failures }) => failures)) console.log(`failed: ${failure}`)

@@ -79,9 +79,9 @@ function readChildReport(file: string): readonly Profiler.ScriptCoverage[] | und
 /** Reports on one script are merged before they are converted, which is what takes long. */
 async function addChildren(): Promise<{ readonly whole: number; readonly torn: number }> {
   const merged = new Map<string, Profiler.ScriptCoverage>()
-  const reports = globSync(join(root, 'coverage/children/*.json'))
+  const files = globSync(join(root, 'coverage/children/*.json'))
   let torn = 0
-  for (const report of reports) {
+  for (const report of files) {
     const result = readChildReport(report)
     if (result === undefined) torn++
     for (const script of result ?? []) {
@@ -97,7 +97,7 @@ async function addChildren(): Promise<{ readonly whole: number; readonly torn: n
       add((await astV8ToIstanbul({ ...(await readSource(file)), coverage })) as Coverage, false)
     }
   }
-  return { whole: reports.length - torn, torn }
+  return { whole: files.length - torn, torn }
 }
 
 interface Share {
@@ -110,9 +110,9 @@ const share = (counts: readonly number[]): Share => ({
   all: counts.length,
 })
 
-const report = join(root, 'coverage/coverage-final.json')
-if (!existsSync(report)) throw new Error(`${report} is missing: run vitest with --coverage`)
-add(JSON.parse(readFileSync(report, 'utf8')) as Coverage, true)
+const reports = globSync(join(root, 'coverage/**/coverage-final.json'))
+if (reports.length === 0) throw new Error('coverage/ has no report: run vitest with --coverage')
+for (const report of reports) add(JSON.parse(readFileSync(report, 'utf8')) as Coverage, true)
 const alone = percent(share([...lines.values()].flatMap((ofFile) => [...ofFile.values()])))
 const children = await addChildren()
 const total = share([...lines.values()].flatMap((ofFile) => [...ofFile.values()]))

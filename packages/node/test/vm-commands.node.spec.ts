@@ -10,8 +10,9 @@ import {
   openImageStore,
   prepareGuestImage,
 } from '@mycelium/images'
+import { missingQemu } from '@mycelium/test-support/system'
 import type { VM_COMMANDS } from '@mycelium/vms'
-import { afterAll, beforeAll, expect, it, vi } from 'vitest'
+import { afterAll, beforeAll, beforeEach, expect, it, vi } from 'vitest'
 import { must, mycelium, Place } from './commands-kit.ts'
 
 const PATIENCE = { timeout: 150_000, interval: 100 }
@@ -40,7 +41,13 @@ const until = (line: string, words: RegExp, name = 'a') =>
   vi.waitFor(async () => expect(await run(line, name)).toMatch(words), PATIENCE)
 const nameOfActive = async () => names.get((await show()).vm.node ?? '') ?? ''
 
+const missing = missingQemu()
+beforeEach(({ skip }) => {
+  skip(missing !== undefined, missing)
+})
+
 beforeAll(async () => {
+  if (missing !== undefined) return
   // Daemons start the host processes of VMs as the program that they are themselves.
   process.argv[1] = fileURLToPath(new URL('../src/bin.ts', import.meta.url))
   place = new Place()
@@ -61,6 +68,7 @@ beforeAll(async () => {
 }, TEST_MS_MAX)
 
 afterAll(async () => {
+  if (missing !== undefined) return
   await type('vm stop box') // its host processes go on without a daemon
   await place[Symbol.asyncDispose]()
   process.argv[1] = program

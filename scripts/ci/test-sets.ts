@@ -1,0 +1,98 @@
+/**
+ * Sorts the test files into vitest projects, and the projects into those of `npm test` and those
+ * that only `npm run test:all` runs. A file's suffix decides, unless a list here names the file.
+ */
+import { globSync } from 'node:fs'
+import { root } from '../../test-support/system.ts'
+
+/** The projects that `npm test` runs without a filter. */
+export const QUICK_PROJECTS: readonly string[] = ['unit', 'searches', 'smoke']
+
+/** Turns paths below `packages/` into patterns. Throws if one matches no file. */
+export function listed(...paths: readonly string[]): string[] {
+  return paths.map((path) => {
+    const pattern = `packages/${path}.spec.ts`
+    if (globSync(pattern, { cwd: root }).length > 0) return pattern
+    throw new Error(`scripts/ci/test-sets.ts lists ${pattern}, which does not exist`)
+  })
+}
+
+export const ALL = 'packages/*/test/**/*.spec.ts'
+/** Property tests and simulations. Measuring their coverage would triple their time. */
+export const SEARCHES = 'packages/*/test/**/*.{property,sim}.spec.ts'
+/** Tests with real processes, sockets, disks and guests. */
+export const SYSTEM = 'packages/*/test/**/*.node.spec.ts'
+/** Tests of the built command line. */
+export const COMMANDS = 'packages/*/test/**/*.e2e.spec.ts'
+
+/** One real path through each subsystem, for `npm test`. These files must pass without root. */
+export const SMOKE: readonly string[] = listed(
+  'cni/test/hubs.node',
+  'component/test/lifetime.node',
+  'compose/test/component/handlers/deploy.node',
+  'consensus/test/component/bootstrap.node',
+  'csi/test/node-plugin.node',
+  'disk/test/whole-file.node',
+  'drills/test/drill/key-writer.node',
+  'endophyte/test/guest-takeover.node',
+  'endpoints/test/tcp-endpoint.node',
+  'etcd/test/serve-etcd.node',
+  'fabric/test/fabric.node',
+  'gateway/test/gateway.node',
+  'grpc/test/serve-grpc.node',
+  'identity/test/membership.node',
+  'images/test/store/store.node',
+  'kubernetes/test/operator.node',
+  'lease/test/lease-server.node',
+  'nbd/test/server.node',
+  'node/test/bin.e2e',
+  'node/test/two-nodes.node',
+  'node/test/vm-commands.node',
+  'places/test/folder.node',
+  'raft/test/disk/processes.node',
+  'ram/test/replication.node',
+  'rhizomorph/test/node-channels.node',
+  'spores/test/network.node',
+  'storage/test/compliance.node',
+  'tasks/test/tasks.node',
+  'vms/test/component/hosting.node',
+  'volume/test/open-file-volume.node',
+)
+
+/** The searches that take more than ten seconds. */
+export const LONG_SEARCHES: readonly string[] = listed(
+  'consensus/test/decisions.sim',
+  'identity/test/core/audit-checker.property',
+  'identity/test/core/facts-state.property',
+  'raft/test/known-bugs.sim',
+  'raft/test/raft.sim',
+  'rhizomorph/test/known-bugs.sim',
+  'spores/test/known-bugs.sim',
+  'spores/test/pair.sim',
+  'spores/test/primary.sim',
+  'storage/test/storage.sim',
+)
+
+/** The system tests that keep a core busy, most of them with an emulated guest. */
+export const BUSY_SYSTEM: readonly string[] = listed(
+  '{endophyte,images,ram}/test/**/*.node',
+  'compose/test/engine/*.node',
+  'node/test/silent-guest.node',
+  'rhizomorph/test/links.node',
+  'storage/test/faults.node',
+  'storage/test/processes.node',
+)
+
+/** The e2e tests that keep two cores busy, have leases of a second, or measure memory. */
+export const EXCLUSIVE_COMMANDS: readonly string[] = listed(
+  'node/test/demo.e2e',
+  'node/test/demo-end.e2e',
+  'node/test/faults.e2e',
+  'node/test/kubernetes.e2e',
+  'node/test/lan.e2e',
+  'node/test/loaded.e2e',
+  'node/test/memory-drill.e2e',
+  'node/test/pair.e2e',
+  'node/test/survive-disk.e2e',
+  'node/test/volume-drill.e2e',
+)
