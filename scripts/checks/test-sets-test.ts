@@ -36,7 +36,7 @@ test('CI runs the quick projects through npm test', () => {
 test('each package that has system tests has a smoke test', () => {
   const packagesOf = (files: readonly string[]) => new Set(files.map((file) => file.split('/')[1]))
   const system = globSync('packages/*/test/**/*.node.spec.ts', { cwd: root })
-  assert.deepEqual([...packagesOf(system).difference(packagesOf(SMOKE))], [])
+  assert.deepEqual(packagesOf(SMOKE), packagesOf(system))
 })
 
 test('a listed file that does not exist is an error', () => {

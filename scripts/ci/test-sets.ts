@@ -42,6 +42,7 @@ export const SMOKE: readonly string[] = listed(
   'grpc/test/serve-grpc.node',
   'identity/test/membership.node',
   'images/test/store/store.node',
+  'kubernetes/test/component/running.node',
   'kubernetes/test/operator.node',
   'lease/test/lease-server.node',
   'nbd/test/server.node',
@@ -55,7 +56,7 @@ export const SMOKE: readonly string[] = listed(
   'spores/test/network.node',
   'storage/test/compliance.node',
   'tasks/test/tasks.node',
-  'vms/test/component/hosting.node',
+  'vms/test/component/host/lease-release.node',
   'volume/test/open-file-volume.node',
 )
 

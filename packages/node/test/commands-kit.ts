@@ -2,6 +2,8 @@
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
+// The first dial would load this module within its 4 s limit, which a busy machine can exceed.
+import '@libp2p/tls'
 import { pathsOf } from '@mycelium/component/cli'
 import { run } from '../src/cli.ts'
 import type { NodeConfig } from '../src/config.ts'

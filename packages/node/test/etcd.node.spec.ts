@@ -3,8 +3,6 @@ import { once } from 'node:events'
 import { existsSync, readFileSync, statSync } from 'node:fs'
 import { type AddressInfo, createServer } from 'node:net'
 import { join } from 'node:path'
-// Unbundled, it would load within the 4 s that the first dial has: too few on a busy machine.
-import '@libp2p/tls'
 import type { Credentials } from '@mycelium/etcd'
 import type { Datastore } from '@mycelium/etcd/component'
 import { expect, it, onTestFinished, vi } from 'vitest'

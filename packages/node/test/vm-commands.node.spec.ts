@@ -1,8 +1,6 @@
 /** The commands about a protected VM with a disk, on two daemons in this process. */
 import { globSync, readFileSync, rmSync } from 'node:fs'
 import { fileURLToPath } from 'node:url'
-// Unbundled, it would load within the 4 s that the first dial has: too few on a busy machine.
-import '@libp2p/tls'
 import { EXIT_NOT_READY, type NodeStatus, type ResultOf } from '@mycelium/component'
 import {
   guestKernelArguments,

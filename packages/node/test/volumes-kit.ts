@@ -2,8 +2,6 @@
 import { execFile } from 'node:child_process'
 import { existsSync, readdirSync } from 'node:fs'
 import { promisify } from 'node:util'
-// Unbundled, it would load within the 4 s that the first dial has: too few on a busy machine.
-import '@libp2p/tls'
 import { clientOf, type NodeStatus, type OptionsOf, type ResultOf } from '@mycelium/component'
 import { pathsOf } from '@mycelium/component/cli'
 import { VOLUME_COMMANDS, type VolumeView } from '@mycelium/storage/component'

@@ -64,7 +64,8 @@ it('creates in the folder in which it has read, though another has its name by t
 it('a folder that hangs holds no thread here, and is used again afterwards', async () => {
   const folder = scratch(stack)
   hanging(join(folder, 'dead'))
-  await using place = openPlace(folder, { timeoutMs: 1_500 })
+  // The last read must start a new helper process within this time, also on a busy machine.
+  await using place = openPlace(folder, { timeoutMs: 5_000 })
   const codes = await Promise.all(
     Array.from({ length: 32 }, () => place.read('dead').catch(({ code }) => code as string)),
   )

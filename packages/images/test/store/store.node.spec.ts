@@ -1,4 +1,14 @@
-import { mkdir, mkdtemp, readdir, readFile, rm, stat, truncate, writeFile } from 'node:fs/promises'
+import {
+  chmod,
+  mkdir,
+  mkdtemp,
+  readdir,
+  readFile,
+  rm,
+  stat,
+  truncate,
+  writeFile,
+} from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterEach, beforeEach, expect, test } from 'vitest'
@@ -96,6 +106,7 @@ test('what a crash left goes; what is damaged is told', async () => {
   store = await openImageStore({ folder })
   expect(await readdir(join(folder, 'work'))).toEqual([])
   expect(await files()).toHaveLength(2)
+  await chmod(initrdPath, 0o600) // Stored files are read-only, which only root may ignore.
   await truncate(initrdPath, 1)
   const damaged = { code: 'ERR_IMAGES_DAMAGED', path: initrdPath }
   await expect(store.openImage('one')).rejects.toMatchObject(damaged)
