@@ -2,7 +2,6 @@ import { spawn, type ChildProcess } from 'node:child_process'
 import { once } from 'node:events'
 import { readdirSync, readFileSync, statSync } from 'node:fs'
 import { text } from 'node:stream/consumers'
-import { fileURLToPath } from 'node:url'
 import { gunzipSync } from 'node:zlib'
 import {
   createFileStore,
@@ -12,9 +11,9 @@ import {
   type CborValue,
 } from '@mycelium/identity'
 import { afterEach, beforeEach, expect, it } from 'vitest'
+import { BUNDLE } from './bundle.ts'
 import { must, Place } from './commands-kit.ts'
 
-const bin = fileURLToPath(new URL('../src/bin.ts', import.meta.url))
 const PASSPHRASE = 'correct horse battery staple'
 const KEY_BYTES = 32
 
@@ -35,8 +34,7 @@ afterEach(async () => {
 const at = (name: string): string[] => ['--data-dir', place.path(name)]
 
 function start(...args: readonly string[]): ChildProcess {
-  const program = ['--conditions=@mycelium/source', bin, ...args]
-  return spawn(process.execPath, program, { stdio: ['ignore', 'pipe', 'pipe'] })
+  return spawn(process.execPath, [BUNDLE, ...args], { stdio: ['ignore', 'pipe', 'pipe'] })
 }
 
 /** As everybody can see them. */

@@ -2,14 +2,13 @@ import { type ChildProcess, spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { existsSync, readFileSync } from 'node:fs'
 import { text } from 'node:stream/consumers'
-import { fileURLToPath } from 'node:url'
 import { ask, type NodeStatus, PARENT_POLL_MS } from '@mycelium/component'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
+import { BUNDLE } from './bundle.ts'
 import { must, mycelium, Place } from './commands-kit.ts'
 import { until } from './process-family.ts'
 
-const bin = fileURLToPath(new URL('../src/bin.ts', import.meta.url))
-const program = [process.execPath, '--conditions=@mycelium/source', bin] as const
+const program = [process.execPath, BUNDLE] as const
 
 let place: Place
 const started = new Set<number>()

@@ -1,17 +1,16 @@
 import { execFileSync, spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { text } from 'node:stream/consumers'
-import { fileURLToPath } from 'node:url'
 import { generateKeyPair } from '@libp2p/crypto/keys'
 import { EXIT_FAILED, EXIT_NOT_READY } from '@mycelium/component'
 import { createFabric, createSystemClock, createSystemRandom } from '@mycelium/fabric'
 import type { NodeId } from '@mycelium/interface'
 import { afterEach, beforeEach, expect, it, vi } from 'vitest'
+import { BUNDLE } from './bundle.ts'
 import type { Daemon } from '../src/daemon.ts'
 import { discover } from '../src/discover.ts'
 import { must, mycelium, Place } from './commands-kit.ts'
 
-const BIN = fileURLToPath(new URL('../src/bin.ts', import.meta.url))
 const PATIENCE = { timeout: 90_000, interval: 100 }
 
 let place: Place
@@ -34,8 +33,8 @@ async function joining(name: string): Promise<string[]> {
 /** The command in a process whose time of day is off, for TLS too. */
 function runAhead(minutes: number, args: readonly string[]) {
   const shift = `const { now } = Date; Date.now = () => now() + ${minutes * 60_000}`
-  const flags = ['--conditions=@mycelium/source', `--import=data:text/javascript,${shift}`]
-  const child = spawn(process.execPath, [...flags, BIN, ...args], {
+  const flags = [`--import=data:text/javascript,${shift}`]
+  const child = spawn(process.execPath, [...flags, BUNDLE, ...args], {
     stdio: ['ignore', 'ignore', 'pipe'],
   })
   const ended = Promise.all([text(child.stderr), once(child, 'exit')])
