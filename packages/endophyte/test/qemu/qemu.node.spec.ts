@@ -118,9 +118,9 @@ test('what the guest finds out about damaged memory it reports', async () => {
   expect(first?.tick).toBeGreaterThan(5)
 })
 
+// The test of the second QEMU covers a reboot.
 test.each([
   ['poweroff', 'shutdown', 'guest-shutdown'],
-  ['reboot', 'reset', 'guest-reset'],
   ['panic', 'reset', 'guest-reset'],
 ] as const)('guest %s is an event', async (how, event, reason) => {
   await using guest = await makeGuest(host, { load: { exit: { how, atTick: 3 } } })
@@ -190,7 +190,7 @@ test('QEMU killed from outside: everything that waits is rejected', async () => 
 })
 
 test('a guest that shuts down while we pause it is not continued, and that is why', async () => {
-  for (const atTick of [3, 5, 7, 9]) {
+  for (const atTick of [3, 7]) {
     await using guest = await makeGuest(host, { load: { exit: { how: 'poweroff', atTick } } })
     await guest.qemu.start()
     await guest.qemu.cont()

@@ -52,7 +52,10 @@ describe('a guest with two processors goes on', () => {
     const last = parseGuestTick(active.lines.at(-1) ?? '')
     const next = backup.line(/^tick /)
     await backup.qemu.loadAndContinue(joinStream(head, state))
-    expect(parseGuestTick(await next)).toMatchObject({ tick: (last?.tick ?? 0) + 1, errors: 0 })
+    const resumed = parseGuestTick(await next)
+    expect(resumed?.errors).toBe(0)
+    // A line that the stop cut in two is complete on neither console.
+    expect((resumed?.tick ?? 0) - (last?.tick ?? 0)).toBeOneOf([1, 2])
   })
 })
 
