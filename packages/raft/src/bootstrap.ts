@@ -4,17 +4,17 @@ import { MEMBERS_MAX } from './wire.ts'
 
 /** One of the first voters of a group. */
 export interface Founder {
-  /** `self` of its transport. */
+  /** The node's id: `self` of its transport. */
   readonly node: NodeId
-  /** Of its log. */
+  /** The disk id of its log. */
   readonly diskId: string
 }
 
 /**
- * The `bootstrap` of a new group whose machine is in its first state. All founders name the same
- * ones, in any order.
+ * Creates the `bootstrap` snapshot of a new group, with an empty state. All founders must pass the
+ * same list, in any order.
  *
- * @throws {RangeError} there is none, there are too many, or a node is named twice
+ * @throws {RangeError} if the list is empty or too long, or names a node twice
  */
 export function createBootstrap(founders: readonly Founder[]): Snapshot {
   const nodes = founders.map(({ node }) => node)

@@ -1,6 +1,6 @@
 /**
- * Pure parts of `@mycelium/raft` for the cores of other packages: bytes, the words for positions
- * and members, and what drives a member, for their simulations. Nothing here does I/O.
+ * The pure parts of `@mycelium/raft` that the cores and simulations of other packages use: the byte
+ * codec, the types for log positions and members, and the driver. Nothing here does I/O.
  *
  * @packageDocumentation
  */

@@ -1,19 +1,21 @@
 import { KnownError } from '@mycelium/interface/errors'
 
-/** Something that Raft rules out has happened: data was lost, or the program has a fault. */
+/** A Raft invariant was violated, because data was lost or the program has a bug. */
 export class InvariantError extends KnownError<typeof InvariantError> {
   static readonly kind = { name: 'InvariantError', code: 'ERR_RAFT_INVARIANT' as const }
 }
 
-/** The leader knows that this member has acknowledged what its log lacks: its disk was put back to
- * an earlier state. It may have forgotten votes too, so it returns as a new one, with a new log. */
+/**
+ * This member's log lacks entries that it has acknowledged, so its disk was rolled back. It may
+ * have forgotten votes too, and must rejoin as a new member with a new log.
+ */
 export class LogBehindError extends InvariantError {
   override get name(): string {
     return 'LogBehindError'
   }
 }
 
-/** The proposal was not taken, and is in no log. Try again later, perhaps elsewhere. */
+/** The proposal was rejected and is in no log. Retry later, possibly on another member. */
 export class ProposalDroppedError extends KnownError<typeof ProposalDroppedError> {
   static readonly kind = {
     name: 'ProposalDroppedError',
@@ -25,7 +27,7 @@ export class ProposalDroppedError extends KnownError<typeof ProposalDroppedError
     | 'not-a-member'
     | 'log-full'
     | 'not-leader'
-    /** The member was stopped, or has failed, or was not started. */
+    /** The member has stopped, has failed, or was never started. */
     | 'not-running'
 
   constructor(reason: ProposalDroppedError['reason'], options?: ErrorOptions) {
@@ -34,7 +36,7 @@ export class ProposalDroppedError extends KnownError<typeof ProposalDroppedError
   }
 }
 
-/** Nobody here knows any more what becomes of the proposal: it may be agreed on, now or later. */
+/** The outcome of the proposal is unknown. It may have been committed, or may be later. */
 export class ProposalUnknownError extends KnownError<typeof ProposalUnknownError> {
   static readonly kind = {
     name: 'ProposalUnknownError',
@@ -46,7 +48,7 @@ export class ProposalUnknownError extends KnownError<typeof ProposalUnknownError
   }
 }
 
-/** The question when the state may be read was dropped: ask again. */
+/** A linearizable read was dropped. Retry it. */
 export class ReadDroppedError extends KnownError<typeof ReadDroppedError> {
   static readonly kind = { name: 'ReadDroppedError', code: 'ERR_RAFT_READ_DROPPED' as const }
 
@@ -55,7 +57,7 @@ export class ReadDroppedError extends KnownError<typeof ReadDroppedError> {
   }
 }
 
-/** A change that makes no sense in the present configuration, or comes too early. */
+/** A membership change is invalid in the current configuration, or another one is pending. */
 export class MembershipChangeError extends KnownError<typeof MembershipChangeError> {
   static readonly kind = {
     name: 'MembershipChangeError',
@@ -63,23 +65,27 @@ export class MembershipChangeError extends KnownError<typeof MembershipChangeErr
   }
 }
 
-/** Bytes that no encoder of ours has written: too long, cut off, not canonical, out of range. */
+/** The input is malformed: too long, truncated, not canonical or out of range. */
 export class WireError extends KnownError<typeof WireError> {
   static readonly kind = { name: 'WireError', code: 'ERR_RAFT_WIRE' as const }
 }
 
-/** A piece of a long message was not taken: it does not follow the one before, there is too much
- * under way, or it is for another group. The sender sees the code, and begins anew later. */
+/**
+ * A chunk of a long message was rejected: it is out of order, exceeds a limit, or is for another
+ * group. The sender receives the code and starts over later.
+ */
 export class StreamError extends KnownError<typeof StreamError> {
   static readonly kind = { name: 'StreamError', code: 'ERR_RAFT_STREAM' as const }
 }
 
-/** A log on disk is damaged where a crash cannot have done it. It must not be used: entries that
- * were acknowledged may be lost. The member returns as a new one, with an empty folder. */
+/**
+ * The log has damage that a crash cannot explain. It must not be used, because acknowledged entries
+ * may be lost. The member must rejoin as a new one, with an empty directory.
+ */
 export class LogCorruptError extends KnownError<typeof LogCorruptError> {
   static readonly kind = { name: 'LogCorruptError', code: 'ERR_RAFT_LOG_CORRUPT' as const }
   readonly file: string
-  /** Of the first byte that does not fit. */
+  /** The offset of the first invalid byte. */
   readonly offset: number
 
   constructor(file: string, offset: number, why?: string, options?: ErrorOptions) {
@@ -89,10 +95,10 @@ export class LogCorruptError extends KnownError<typeof LogCorruptError> {
   }
 }
 
-/** A file of a log is missing. As {@link LogCorruptError}: the log must not be used. */
+/** A log file is missing. As with {@link LogCorruptError}, the log must not be used. */
 export class LogIncompleteError extends KnownError<typeof LogIncompleteError> {
   static readonly kind = { name: 'LogIncompleteError', code: 'ERR_RAFT_LOG_INCOMPLETE' as const }
-  /** What is missing. */
+  /** The name of the missing file. */
   readonly file: string
 
   constructor(file: string, why: string) {
@@ -101,7 +107,7 @@ export class LogIncompleteError extends KnownError<typeof LogIncompleteError> {
   }
 }
 
-/** A file lies in the folder of a log and does not belong there: a copy, or another member's. */
+/** The log's directory has a file that does not belong there, such as another member's. */
 export class LogForeignError extends KnownError<typeof LogForeignError> {
   static readonly kind = { name: 'LogForeignError', code: 'ERR_RAFT_LOG_FOREIGN' as const }
   readonly file: string
@@ -112,7 +118,7 @@ export class LogForeignError extends KnownError<typeof LogForeignError> {
   }
 }
 
-/** A file of a log has a format that this version of the program does not know. */
+/** A log file has a format version that this release does not support. */
 export class LogVersionError extends KnownError<typeof LogVersionError> {
   static readonly kind = { name: 'LogVersionError', code: 'ERR_RAFT_LOG_VERSION' as const }
   readonly file: string
@@ -125,7 +131,7 @@ export class LogVersionError extends KnownError<typeof LogVersionError> {
   }
 }
 
-/** Another process, or another part of this one, has the log open. */
+/** The log is already open, in this process or another. */
 export class LogLockedError extends KnownError<typeof LogLockedError> {
   static readonly kind = { name: 'LogLockedError', code: 'ERR_RAFT_LOG_LOCKED' as const }
   readonly folder: string
@@ -136,7 +142,7 @@ export class LogLockedError extends KnownError<typeof LogLockedError> {
   }
 }
 
-/** A path is not what a log may lie in: not a folder or file of this user alone. */
+/** A path is unsafe for a log: it is not a directory or file private to this user. */
 export class LogUnsafePathError extends KnownError<typeof LogUnsafePathError> {
   static readonly kind = { name: 'LogUnsafePathError', code: 'ERR_RAFT_LOG_UNSAFE_PATH' as const }
   readonly path: string
@@ -147,8 +153,10 @@ export class LogUnsafePathError extends KnownError<typeof LogUnsafePathError> {
   }
 }
 
-/** The disk failed to read or to write. What it was told last is in doubt, so a log that it was
- * told is not used any more; opened again, it holds all that was called back. */
+/**
+ * A read or write failed. The last write is in doubt, so the log stops. When reopened, it holds
+ * every record that was reported durable.
+ */
 export class DiskError extends KnownError<typeof DiskError> {
   static readonly kind = { name: 'DiskError', code: 'ERR_RAFT_DISK' as const }
   readonly path: string
@@ -159,7 +167,7 @@ export class DiskError extends KnownError<typeof DiskError> {
   }
 }
 
-/** No room on the disk, or no more of it for this user. */
+/** The disk is full, or the user's quota is exhausted. */
 export class DiskFullError extends KnownError<typeof DiskFullError> {
   static readonly kind = { name: 'DiskFullError', code: 'ERR_RAFT_DISK_FULL' as const }
   readonly path: string

@@ -3,9 +3,9 @@ import type { Snapshot } from './core/types.ts'
 import type { RaftMemberInit } from './member-types.ts'
 import { GROUP_BYTES_MAX, OVERHEAD_BYTES } from './peer-wire.ts'
 
-/** Below, a transport's messages would be spent on what stands beside the data. */
+/** The smallest usable message size of a transport. Below it, headers would dominate. */
 const TRANSPORT_BYTES_MIN = 4_096
-/** Beside the entries of an append: who, to whom, the position before. */
+/** The bytes reserved for an append's header: sender, recipient and previous entry. */
 const APPEND_OVERHEAD_BYTES = 512
 const APPEND_BYTES_DEFAULT: number = 2 ** 20
 
@@ -16,7 +16,10 @@ export interface MemberConfig {
   readonly core: CoreInit
 }
 
-/** @throws {RangeError} a value of `init` is out of its range, or the transport's messages are */
+/**
+ * Validates `init` and fills in defaults.
+ * @throws {RangeError} if a value or the transport's message size is out of range
+ */
 export function resolveMemberInit(init: RaftMemberInit, messageBytesMax: number): MemberConfig {
   if (messageBytesMax < TRANSPORT_BYTES_MIN) {
     throw new RangeError(
@@ -39,7 +42,7 @@ export function resolveMemberInit(init: RaftMemberInit, messageBytesMax: number)
   if (bytes.byteLength < 1 || bytes.byteLength > GROUP_BYTES_MAX) {
     throw new RangeError(`group must have 1..${GROUP_BYTES_MAX} bytes, got ${bytes.byteLength}`)
   }
-  // So that an append travels in one message, unless a single entry is longer.
+  // An append should fit in one transport message, unless a single entry is larger.
   const room = messageBytesMax - OVERHEAD_BYTES - APPEND_OVERHEAD_BYTES
   const driver = {
     tickMs,
@@ -56,7 +59,7 @@ export function resolveMemberInit(init: RaftMemberInit, messageBytesMax: number)
     driver: withoutUndefined(driver),
     core: {
       appendBytesMax: Math.min(APPEND_BYTES_DEFAULT, room),
-      // What a transport queues for one peer at least; more would be dropped, and sent again.
+      // A transport queues at least this much per peer. More would be dropped and resent.
       inflightBytesMax: 3 * messageBytesMax,
       ...core,
       isAsync: true,

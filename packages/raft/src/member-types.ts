@@ -1,4 +1,4 @@
-/** A member as its users see it. */
+/** The public interface of a Raft member. */
 import type {
   AbortOptions,
   Clock,
@@ -32,17 +32,17 @@ import type {
 } from './core/types.ts'
 import type { LogRecord } from './wire.ts'
 
-/** The durable log of a member: what `openDiskLog` gives, or anything else that keeps its word. */
+/** The durable log of a member. `openDiskLog` provides one. */
 export interface MemberLog {
-  /** Made with the disk, and lost with it: a member that lost its disk is another member. */
+  /** The id of the disk. A member that loses its disk becomes a different member. */
   readonly diskId: string
-  /** What was found. From `start` on the member keeps it up to date, and nobody else. */
+  /** The recovered log. After `start`, only the member may update it. */
   readonly storage: MemoryStorage
-  /** `done`, in order: it and all before it are durable; with `mustSync` false: written. */
+  /** Appends a record. `done` runs in order once it is durable (written, without `mustSync`). */
   append(record: LogRecord, mustSync: boolean, done: () => void): void
-  /** Durable when it resolves; entries before `keepFrom` may go then. One at a time. */
+  /** Saves a snapshot durably, one at a time. Entries before `keepFrom` may then be deleted. */
   saveSnapshot(snapshot: CapturedSnapshot, keepFrom: LogIndex): Promise<void>
-  /** Aborts when nothing can be made durable any more, with the error as its reason. */
+  /** Aborts, with the error as its reason, when the log can no longer persist anything. */
   readonly failed: AbortSignal
 }
 
@@ -50,125 +50,138 @@ export interface RaftMemberDeps<Result> {
   readonly clock: Clock
   readonly random: Random
   readonly logger?: Logger
-  /** The member is its only handler of requests from `start` to `stop`. Not stopped with it. */
+  /** The transport. The member is its only request handler while it runs, and does not stop it. */
   readonly transport: MessageTransport
   /**
-   * Whether a node may be a member, now or once. Messages of others are dropped and counted: Raft
-   * believes whoever speaks to it. @default every peer of the transport may
+   * Returns true if a node may be or have been a member. Messages from other nodes are dropped and
+   * counted, because Raft trusts every sender.
+   * @default every peer of the transport is allowed
    */
   readonly mayTakePart?: (node: NodeId) => boolean
-  /** Answers for voters that are no machines. @default there are none */
+  /**
+   * Responds on behalf of witnesses.
+   * @default no witnesses
+   */
   readonly thirdVoter?: ThirdVoter
-  /** Not closed with the member. */
+  /** The log. The member does not close it. */
   readonly log: MemberLog
-  /** In its first state; what the log holds of it is restored, and then applied, by the member. */
+  /** The state machine, in its initial state. The member restores it from the log. */
   readonly machine: StateMachine<Result>
   /**
-   * Calls back when all that has come by now was taken note of. Sooner: less waiting; later: more
-   * is carried out at once. @default `setImmediate`
+   * Schedules the member's next turn, after the pending input has been received. An earlier call
+   * lowers latency; a later one batches more work.
+   * @default `setImmediate`
    */
   readonly nextTurn?: (callback: () => void) => void
 }
 
 /**
- * Settings. Two of the core are not for choice: storage is asynchronous, and proposals are not
- * passed on, for only the leader can tell what becomes of one.
+ * The settings of a member. Storage is always asynchronous. Proposals are never forwarded, because
+ * only the leader knows their outcome.
  */
 export interface RaftMemberInit
   extends DriverInit, Omit<CoreInit, 'isAsync' | 'forwardsProposals'> {
-  /** Tells groups apart that share a transport: 1..64 bytes, a text in UTF-8. */
+  /** The name that distinguishes groups on a shared transport: 1..64 bytes (text as UTF-8). */
   readonly group: string | Uint8Array
   /**
-   * With which an empty log begins, the same at all first members. Without it, a member with an
-   * empty log waits until a leader has added it. Ignored when the log is not empty.
+   * The snapshot with which an empty log starts. It must be the same on all founders. Without it, a
+   * member with an empty log waits until a leader adds it. It is ignored if the log is not empty.
    */
   readonly bootstrap?: Snapshot
 }
 
 export interface RaftMemberEvents {
-  /** Another role, leader or term. */
+  /** The role, leader or term has changed. */
   changed: DriverState
-  /** After each turn in which entries were applied: the last of them. */
+  /** Entries up to `index` were applied. It is emitted at most once per turn. */
   applied: { readonly index: LogIndex }
-  /** In force here from `index` on. */
+  /** A membership is in effect on this member from `index` on. */
   membership: { readonly membership: Membership; readonly index: LogIndex }
-  /** The member has stopped acting, and will not act again. Once. */
+  /** The member has failed and stopped for good. It is emitted once. */
   failed: { readonly error: unknown }
 }
 
-/** Called within the turn, in order: for who follows every entry. Must not throw. */
+/** Callbacks that see every entry. They run synchronously and in order, and must not throw. */
 export interface RaftObserver<Result> {
-  /** Each committed entry, right after it was applied; `result` of those with data. */
+  /** Called right after each entry is applied. Only entries with data have a `result`. */
   applied?(entry: Entry, result: Result | undefined): void
-  /** The machine has jumped to a snapshot: entries up to `id` were not told. */
+  /**
+   * Called when a snapshot is restored. The entries that it skips, up to `id`, are not reported.
+   */
   restored?(id: EntryId): void
   changed?(state: DriverState): void
 }
 
-/** Numbers since `start`. */
+/** The member's counters since `start`. */
 export interface RaftMemberStats {
-  /** Turns of the event loop in which something was done. */
+  /** The event loop turns in which the member ran. */
   readonly turns: number
-  /** Messages of other groups, or to another member: one that was here before. */
+  /** The messages meant for another group, or for a previous member on this node. */
   readonly foreignMessages: number
-  /** Bytes that no member of ours has sent. */
+  /** The messages that could not be decoded. */
   readonly malformedMessages: number
-  /** Messages that the transport did not take. */
+  /** The messages that the transport did not accept. */
   readonly droppedMessages: number
   readonly snapshotsTaken: number
   readonly snapshotsSent: number
   readonly snapshotsReceived: number
 }
 
-/** One member of a group. One life: `start`, then `stop`. */
+/** A running member of a Raft group. It can be started and stopped once. */
 export interface RaftMember<Result> extends Startable, TypedEvents<RaftMemberEvents> {
-  /** `<node>/<disk>`. */
+  /** The member's id, `<node>/<disk>`. */
   readonly id: RaftId
-  /** Aborts when the member has failed: its disk, or the state machine threw. */
+  /** Aborts when the member fails, because of a disk error or a throwing state machine. */
   readonly failed: AbortSignal
   readonly stats: RaftMemberStats
-  /** Cheap. Before `start` and after the end: a follower of nobody, in term 0. */
+  /**
+   * The role, leader and term; cheap to read. When not running: a leaderless follower in term 0.
+   */
   readonly state: DriverState
-  /** @throws {TypeError} it does not run */
+  /**
+   * Returns the detailed Raft state.
+   * @throws {TypeError} if the member is not running
+   */
   status(): RaftStatus
   /**
-   * Resolves with what the machine returned, when it is agreed on and applied here. Many calls of
-   * one turn cost little more than one. An abort does not take the proposal back. `data` is not
-   * copied: it must not change any more.
+   * Proposes an entry, and resolves with the state machine's result once it is applied locally.
+   * Calls in the same turn are batched. Aborting does not withdraw the proposal. `data` is not
+   * copied and must not be modified.
    *
-   * Rejects `ERR_RAFT_PROPOSAL_DROPPED` (surely of no effect; `reason` says why: only the leader
-   * takes proposals) or `ERR_RAFT_PROPOSAL_UNKNOWN` (perhaps of effect: who repeats it must be
-   * recognised by the machine).
+   * Rejects with `ERR_RAFT_PROPOSAL_DROPPED` if it had no effect (see `reason`; only the leader
+   * accepts proposals). Rejects with `ERR_RAFT_PROPOSAL_UNKNOWN` if it may have had an effect, so
+   * the state machine must deduplicate a retry.
    *
-   * @throws {RangeError} `data` is empty, or longer than 16 MiB
+   * @throws {RangeError} if `data` is empty or longer than 16 MiB
    */
   propose(data: Uint8Array, options?: AbortOptions): Promise<Result>
   /**
-   * {@link propose} without a promise: `settle` is called once, and must not throw; an error there
-   * is taken for one of the member.
+   * The callback form of {@link propose}. `settle` is called once. If it throws, the member fails.
    */
   submit(data: Uint8Array, settle: (outcome: ProposalOutcome<Result>) => void): void
   /**
-   * Resolves when it is in force here. One at a time. Rejects as {@link propose}, and with
-   * `ERR_RAFT_MEMBERSHIP_CHANGE`: it makes no sense now, or comes too early.
+   * Proposes a membership change, and resolves when it is in effect locally. Rejects like
+   * {@link propose}, or with `ERR_RAFT_MEMBERSHIP_CHANGE` if it is invalid or another is pending.
    */
   proposeChange(change: MembershipChange, options?: AbortOptions): Promise<EntryId>
   /**
-   * Resolves when the machine has applied all that was acknowledged anywhere before this call, so
-   * that it may be read. Calls of one moment share one round of messages. Waits for a leader while
-   * there is none; rejects `ERR_RAFT_READ_DROPPED` when too many wait, when the member ends, and an
-   * election timeout after it has learnt of its removal.
+   * Resolves when the state machine can be read linearizably: it has applied everything that was
+   * acknowledged before this call. Concurrent calls share one round of messages. It waits while
+   * there is no leader. Rejects with `ERR_RAFT_READ_DROPPED` if too many reads are waiting, the
+   * member stops, or an election timeout has passed since it learned of its removal.
    */
   readIndex(options?: AbortOptions): Promise<void>
-  /** {@link readIndex} without a promise: `settle` is called once. */
+  /** The callback form of {@link readIndex}. `settle` is called once. */
   whenReadable(settle: (outcome: ReadOutcome) => void): void
-  /** As leader: hands over to this voter, within an election timeout or not at all. Otherwise the
-   * leader is asked to. */
+  /**
+   * Transfers leadership to a voter, or gives up after an election timeout. A follower forwards the
+   * request to the leader.
+   */
   transferLeadership(to: RaftId): void
-  /** While an entry is applied: this node waits for it, and is told at once. */
+  /** Sends the commit index at once to a node that waits for the entry being applied. */
   tellCommit?(node: NodeId): void
-  /** Stands for election now. Those who hear a leader refuse. */
+  /** Campaigns now. Members that still hear from a leader deny their vote. */
   campaign(): void
-  /** Follows every entry from now on. Returns what ends that. */
+  /** Adds an observer, and returns a function that removes it. */
   observe(observer: RaftObserver<Result>): () => void
 }

@@ -1,4 +1,4 @@
-/** The shell of a member: time, disk and network around a {@link RaftDriver}. */
+/** The I/O shell of a member, which connects a {@link RaftDriver} to clock, disk and network. */
 import type { AbortOptions, Defaulted, Logger, NodeId } from '@mycelium/interface'
 import { TypedTarget } from '@mycelium/interface/events'
 import { withClockAndRandom } from '@mycelium/interface/system'
@@ -20,13 +20,16 @@ import type {
 import { PeerInbox } from './peer-inbox.ts'
 import { nodeOf, PeerLinks } from './peer-link.ts'
 
-/** Data of one proposal. */
+/** The maximum size of a proposal's data. */
 export const ENTRY_BYTES_MAX: number = 16 * 2 ** 20
 
 const SILENT: Logger = { log: () => {} }
 const NOBODY: DriverState = { role: 'follower', leader: undefined, term: 0 }
 
-/** @throws {RangeError} something in `init` is out of its range */
+/**
+ * Creates a Raft member.
+ * @throws {RangeError} if a value of `init` is out of range
+ */
 export function createRaftMember<Result>(
   deps: Defaulted<RaftMemberDeps<Result>>,
   init: RaftMemberInit,
@@ -48,20 +51,20 @@ class Member<Result> extends TypedTarget<RaftMemberEvents> implements RaftMember
   readonly #links: PeerLinks
   readonly #third: ThirdRelay | undefined
   readonly #observers = new Set<{ readonly observer: RaftObserver<Result> }>()
-  /** Ends what listens. */
+  /** Aborts when the member ends, which removes its listeners. */
   readonly #life = new AbortController()
   readonly #failure = new AbortController()
-  /** While it runs. */
+  /** The driver, while the member is running. */
   #driver: RaftDriver<Result> | undefined
   #starting: Promise<void> | undefined
   #stopping: Promise<void> | undefined
-  /** What came since the last turn. */
+  /** The input received since the last turn. */
   #incoming: Message[] = []
   #actions: Action<Result>[] = []
-  /** To be told at the end of this turn. */
+  /** The events to emit at the end of this turn. */
   #events: (() => void)[] = []
   #isTurnDue = false
-  /** In this turn. */
+  /** True if a record was written in this turn. */
   #hasWritten = false
   #isApplyPutOff = false
   #timerAt = Infinity
@@ -135,7 +138,7 @@ class Member<Result> extends TypedTarget<RaftMemberEvents> implements RaftMember
     return this.#driver.status()
   }
 
-  // ---- life
+  // ---- lifecycle
 
   async start({ signal }: AbortOptions = {}): Promise<void> {
     signal?.throwIfAborted()
@@ -171,7 +174,7 @@ class Member<Result> extends TypedTarget<RaftMemberEvents> implements RaftMember
     if (this.#life.signal.aborted) throw new TypeError('member must not be started when it ended')
   }
 
-  /** The beginning of a group is durable before anything is built on it. */
+  /** Persists the bootstrap snapshot before anything builds on it. */
   async #writeFirst(snapshot: Snapshot): Promise<void> {
     const { log } = this.#deps
     const { term, index: commit } = snapshot.id
@@ -191,11 +194,11 @@ class Member<Result> extends TypedTarget<RaftMemberEvents> implements RaftMember
   }
 
   async #stop(): Promise<void> {
-    // The log may still be written to; who closes it waits for that.
+    // This may start a write. Closing the log waits for it.
     this.#driver?.writeCommit()
     this.#end()
     await this.#links.close()
-    // Its failure is for who has called it.
+    // A failed start is reported to the caller of `start`.
     await this.#starting?.catch(() => {})
   }
 
@@ -214,7 +217,7 @@ class Member<Result> extends TypedTarget<RaftMemberEvents> implements RaftMember
     driver?.end()
   }
 
-  /** Nothing that was not durable may be told any more. */
+  /** Stops the member at once, so that it never acknowledges anything that is not durable. */
   #fail(error: unknown): void {
     if (this.#life.signal.aborted) return
     this.#failure.abort(error)
@@ -225,7 +228,7 @@ class Member<Result> extends TypedTarget<RaftMemberEvents> implements RaftMember
 
   // ---- turns
 
-  /** Called in the same turn of the event loop, it costs nothing. */
+  /** Schedules a turn, unless one is already scheduled. */
   #turnSoon(): void {
     if (this.#isTurnDue || this.#driver === undefined) return
     this.#isTurnDue = true
@@ -244,7 +247,7 @@ class Member<Result> extends TypedTarget<RaftMemberEvents> implements RaftMember
     this.#turnSoon()
   }
 
-  /** Everything that came since the last one, at once. */
+  /** Processes all input received since the last turn as one batch. */
   #turn(): void {
     this.#isTurnDue = false
     const driver = this.#driver
@@ -272,12 +275,13 @@ class Member<Result> extends TypedTarget<RaftMemberEvents> implements RaftMember
     this.#incoming = []
     this.#actions = []
     this.#hasWritten = false
-    // First: time that passed counts before anything that came meanwhile.
+    // This comes first, because elapsed ticks must be delivered before any other input.
     driver.step(incoming, now)
     for (const action of actions) action(driver, now)
     driver.flush(now)
     if (!driver.isApplying) return
-    // A write begins when the turn ends, and a leader waits for it. Never twice in a row.
+    // A write starts when the turn ends, and the leader is waiting for it. So a follower defers
+    // applying by one turn, but never twice in a row.
     this.#isApplyPutOff = !this.#isApplyPutOff && this.#hasWritten && driver.state.role !== 'leader'
     if (this.#isApplyPutOff) return this.#turnSoon()
     driver.apply(now)
@@ -287,7 +291,7 @@ class Member<Result> extends TypedTarget<RaftMemberEvents> implements RaftMember
 
   #arm(driver: RaftDriver<Result>): void {
     const at = driver.nextDeadline
-    // Not when it is later: the earlier one finds nothing to do, and arms anew.
+    // Keep an earlier timer: it finds nothing to do and sets the next one.
     if (at >= this.#timerAt) return
     this.#cancelTimer()
     this.#timerAt = at
@@ -350,7 +354,7 @@ class Member<Result> extends TypedTarget<RaftMemberEvents> implements RaftMember
     this.#events.push(() => this.emit('changed', state))
   }
 
-  /** A node is known by its address; its member is one of those we know. */
+  /** Reports a lost connection for every known member on that node. */
   #peerDown(peer: NodeId): void {
     this.#inbox.drop(peer)
     this.#act((driver, now) => {
@@ -363,7 +367,7 @@ class Member<Result> extends TypedTarget<RaftMemberEvents> implements RaftMember
     })
   }
 
-  // ---- what users ask
+  // ---- requests
 
   submit(data: Uint8Array, settle: (outcome: ProposalOutcome<Result>) => void): void {
     const { byteLength } = data
@@ -380,7 +384,7 @@ class Member<Result> extends TypedTarget<RaftMemberEvents> implements RaftMember
     return { kind: 'dropped', error: new ProposalDroppedError('not-running', cause) }
   }
 
-  /** Why it does not run, if it has failed. */
+  /** The member's failure, if any, as error options. */
   private get cause(): ErrorOptions | undefined {
     return this.failed.aborted ? { cause: this.failed.reason } : undefined
   }
@@ -410,7 +414,7 @@ class Member<Result> extends TypedTarget<RaftMemberEvents> implements RaftMember
       case 'dropped':
         throw outcome.error
       case 'unknown':
-      case 'forwarded': // which this member never does
+      case 'forwarded': // This member never forwards proposals.
         throw new ProposalUnknownError(this.cause)
     }
   }
@@ -428,7 +432,7 @@ class Member<Result> extends TypedTarget<RaftMemberEvents> implements RaftMember
     if (outcome === 'dropped') throw new ReadDroppedError(this.cause)
   }
 
-  /** What comes after an abort is ignored. */
+  /** Turns a callback request into an abortable promise. An outcome after the abort is ignored. */
   async #asked<Outcome>(
     { signal }: AbortOptions = {},
     ask: (settle: (outcome: Outcome) => void) => void,

@@ -5,7 +5,7 @@ import { StreamError, WireError } from './errors.ts'
 import { nodeOf } from './peer-link.ts'
 import { decodeBatch, decodeChunk, decodeLong } from './peer-wire.ts'
 
-/** How often long messages that nobody continues are looked for. */
+/** How often idle incomplete messages are expired. */
 const EXPIRY_MS: MonotonicMs = 5_000
 
 export interface PeerInboxDeps {
@@ -13,13 +13,13 @@ export interface PeerInboxDeps {
   readonly transport: MessageTransport
   readonly group: Uint8Array
   readonly self: RaftId
-  /** Whether a node may take part at all. */
+  /** Returns true if a node is allowed in the group. */
   mayTakePart(node: NodeId): boolean
-  /** Messages that are for this member, from whom they say. */
+  /** Receives the messages that are addressed to this member and have a verified sender. */
   onMessages(messages: readonly Message[]): void
 }
 
-/** What comes from other members: taken apart, put together, checked and counted. */
+/** Decodes, reassembles, checks and counts the messages from other members. */
 export class PeerInbox {
   readonly #deps: PeerInboxDeps
   readonly #reassembly = new Reassembly()
@@ -32,7 +32,10 @@ export class PeerInbox {
     this.#deps = deps
   }
 
-  /** Listens until `signal` aborts. @throws {TypeError} the transport has a handler already */
+  /**
+   * Listens until `signal` aborts.
+   * @throws {TypeError} if the transport already has a handler
+   */
   start(signal: AbortSignal): void {
     const { transport } = this.#deps
     const release = transport.handle(async (from, bytes) => this.#takeChunk(from, bytes))
@@ -47,7 +50,7 @@ export class PeerInbox {
     )
   }
 
-  /** Forgets what this peer has begun. */
+  /** Discards the peer's incomplete message. */
   drop(peer: NodeId): void {
     this.#reassembly.drop(peer)
   }
@@ -69,7 +72,9 @@ export class PeerInbox {
     else this.#pass(from, messages)
   }
 
-  /** Nobody is to speak for others, and no member passes proposals on: see `forwardsProposals`. */
+  /**
+   * Drops messages with a wrong sender or recipient, and proposals, which members never forward.
+   */
   #pass(from: NodeId, messages: readonly Message[]): void {
     const { self, onMessages } = this.#deps
     const own = messages.filter(
@@ -80,7 +85,7 @@ export class PeerInbox {
     if (own.length > 0) onMessages(own)
   }
 
-  /** Never slow: what it answers only says that the piece is here. */
+  /** Handles a chunk without waiting. The empty response only acknowledges its receipt. */
   #takeChunk(from: NodeId, bytes: Uint8Array): Uint8Array {
     const { clock, group, mayTakePart } = this.#deps
     if (!mayTakePart(from)) {

@@ -11,23 +11,23 @@ import {
 import { encodeMessage } from './wire.ts'
 
 /**
- * Longest piece of a long message. It shares its connection with heartbeats, which wait behind it:
- * 20 ms at 100 Mbit/s. Shorter ones cost more messages for a snapshot.
+ * The maximum size of a chunk. Heartbeats share the connection and wait behind it, for 20 ms at 100
+ * Mbit/s. Smaller chunks need more messages per snapshot.
  */
 const CHUNK_BYTES_MAX: number = 256 * 1_024
 /**
- * Pieces on their way to one member. At 1 ms there and back they allow 1 GB/s, at 100 ms 10 MB/s.
- * More would fill the queue of a transport (four of its longest messages, by default).
+ * The maximum number of chunks in flight to one member. It allows 1 GB/s at a 1 ms round trip, and
+ * 10 MB/s at 100 ms. More would fill a transport's queue (by default, four maximal messages).
  */
 export const CHUNKS_IN_FLIGHT_MAX = 3
-/** So long without a piece that arrives, and the whole is given up. */
+/** How long a chunked message may go without an acknowledgement before it is abandoned. */
 export const CHUNK_TIMEOUT_MS = 10_000
-/** Bytes of appends that wait behind one that is too long; above, they are dropped. */
+/** The maximum bytes of appends queued behind a chunked message. More are dropped. */
 export const WAITING_BYTES_MAX: number = 32 * 2 ** 20
-/** So many snapshots leave at once; more are reported as lost, and asked for again. */
+/** The maximum number of snapshots sent at once. More are reported as lost and retried. */
 export const SNAPSHOTS_SENDING_MAX = 4
 
-/** Where a member's transport finds it: what stands before the slash of `<node>/<disk>`. */
+/** Returns the transport address of a member: the `<node>` of `<node>/<disk>`. */
 export function nodeOf(id: RaftId): NodeId {
   const slash = id.indexOf('/')
   return (slash < 0 ? id : id.slice(0, slash)) as NodeId
@@ -38,33 +38,33 @@ export interface PeerLinksDeps {
   readonly random: Random
   readonly transport: MessageTransport
   readonly group: Uint8Array
-  /** What was sent to this member did not leave, or not whole. */
+  /** Called when a message to this member could not be sent completely. */
   onUnreachable(to: RaftId): void
-  /** A snapshot has arrived; or why it is lost. */
+  /** Called when a snapshot was delivered (`error` is `undefined`) or lost. */
   onSnapshot(to: RaftId, error: unknown): void
 }
 
-/** A long message. */
+/** A message that is sent in chunks. */
 interface Long {
-  /** Bytes of the message of a snapshot, before its data. 0: it is none. */
+  /** The length of a snapshot's message before its data, or 0 if this is not a snapshot. */
   readonly headLength: number
   readonly parts: Iterable<Uint8Array>
 }
 
-/** What waits for one member, behind a long message. */
+/** The messages to one member that are queued behind a chunked message. */
 interface Lane {
   readonly to: RaftId
   readonly waiting: (Long | Uint8Array)[]
   waitingBytes: number
   isSending: boolean
-  /** Ends the long one that is being sent. */
+  /** Aborts the chunked message that is being sent. */
   abort: AbortController | undefined
 }
 
 /**
- * The way to the other members: short messages of one turn as one message of the transport, long
- * ones in pieces that are acknowledged. Appends stay in order, for one that overtakes another is
- * refused; everything else passes a long message by.
+ * Sends messages to the other members. A turn's short messages are batched, and long ones are sent
+ * as acknowledged chunks. Appends stay in order, because a follower rejects one that arrives early.
+ * All other messages may overtake a long one.
  */
 export class PeerLinks {
   readonly #deps: PeerLinksDeps
@@ -78,11 +78,11 @@ export class PeerLinks {
   constructor(deps: PeerLinksDeps) {
     this.#deps = deps
     this.#prefix = batchPrefix(deps.group)
-    // Other numbers than in an earlier life.
+    // Start at a random number, to avoid the stream ids of an earlier run.
     this.#stream = deps.random.below(2 ** 32)
   }
 
-  /** Best effort. */
+  /** Sends messages, best effort. */
   send(to: RaftId, messages: readonly Message[]): void {
     if (this.#isClosed) return
     const batch = this.#batch(to)
@@ -95,7 +95,7 @@ export class PeerLinks {
     batch.end()
   }
 
-  /** Packs messages into as few of the transport as there can be. */
+  /** Packs messages into as few transport messages as possible. */
   #batch(to: RaftId): { add(bytes: Uint8Array): boolean; end(): void } {
     const { transport } = this.#deps
     const room = transport.messageBytesMax - this.#prefix.byteLength
@@ -118,7 +118,7 @@ export class PeerLinks {
     return { add, end }
   }
 
-  /** `message` without its data, which is `parts`. */
+  /** Sends a snapshot. Its data is in `parts`, not in `message`. */
   sendSnapshot(message: MessageOf<'snapshot'>, parts: Iterable<Uint8Array>): void {
     const { to } = message
     const lane = this.#laneOf(to)
@@ -133,16 +133,16 @@ export class PeerLinks {
     this.#pump(lane)
   }
 
-  /** This member leads no more: nobody needs the long messages that it still sends. */
+  /** Aborts the chunked messages in flight, which are useless once leadership is lost. */
   cancel(): void {
     for (const lane of this.#lanes.values()) lane.abort?.abort(new Error('not leader any more'))
   }
 
-  /** Nothing is sent any more. Settles when nothing is under way. */
+  /** Stops sending, and resolves when nothing is in flight. */
   async close(): Promise<void> {
     this.#isClosed = true
     this.cancel()
-    // Those that wait are told before it settles.
+    // Queued messages are reported as lost before this resolves.
     await Promise.all(this.#running)
   }
 
@@ -170,7 +170,7 @@ export class PeerLinks {
     this.#running.add(running)
   }
 
-  /** Never rejects. */
+  /** Sends the member's queued messages in order. It never rejects. */
   async #drain(lane: Lane): Promise<void> {
     const { to } = lane
     for (let next = lane.waiting.shift(); next !== undefined; next = lane.waiting.shift()) {
@@ -193,7 +193,9 @@ export class PeerLinks {
     if (lane.waiting.length === 0) this.#lanes.delete(to)
   }
 
-  /** Why it did not arrive; `undefined`: all of it has. Never rejects. */
+  /**
+   * Sends a message in chunks. Resolves with the error, or `undefined` on success; never rejects.
+   */
   async #sendLong(lane: Lane, { headLength, parts }: Long): Promise<unknown> {
     if (this.#isClosed) return new Error('the member ends')
     const controller = new AbortController()
@@ -216,7 +218,7 @@ export class PeerLinks {
           .then(() => patience.renew())
         const settled = one.finally(() => inFlight.delete(settled))
         inFlight.add(settled)
-        settled.catch(() => {}) // noticed by whoever waits for it
+        settled.catch(() => {}) // The code that awaits it handles the error.
       }
       await Promise.all(inFlight)
       return undefined
@@ -236,7 +238,7 @@ function* after(head: Uint8Array, parts: Iterable<Uint8Array>): Iterable<Uint8Ar
   yield* parts
 }
 
-/** Aborts when nothing has arrived for {@link CHUNK_TIMEOUT_MS}. */
+/** Aborts when no chunk has been acknowledged for {@link CHUNK_TIMEOUT_MS}. */
 class Patience {
   readonly #clock: Clock
   readonly #controller: AbortController

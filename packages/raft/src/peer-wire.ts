@@ -1,6 +1,6 @@
 /**
- * What members of a group send each other: Raft messages of one turn in one message of the
- * transport, or a piece of one that is too long for it. Both begin with their kind and the group.
+ * The framing of transport messages between members: either a batch of one turn's Raft messages, or
+ * a chunk of a message that is too long. Both start with their kind and the group's name.
  */
 import { ByteReader, ByteWriter } from './core/bytes.ts'
 import type { Assembled, Chunk } from './core/reassembly.ts'
@@ -11,12 +11,12 @@ import { decodeMessage, WIRE_BYTES_MAX } from './wire.ts'
 export const GROUP_BYTES_MAX = 64
 const BATCH = 1
 const CHUNK = 2
-/** Beside the messages of a batch, or the bytes of a chunk: numbers, and the group. */
+/** The maximum size of the header of a batch or chunk: some numbers and the group's name. */
 export const OVERHEAD_BYTES: number = GROUP_BYTES_MAX + 32
-/** Beside each message of a batch: its length. */
+/** The maximum size of the length prefix of each message in a batch. */
 export const MESSAGE_OVERHEAD_BYTES = 5
 
-/** With what every batch of a group begins. */
+/** Encodes the header of a group's batches. */
 export function batchPrefix(group: Uint8Array): Uint8Array {
   return prefix(BATCH, group)
 }
@@ -28,14 +28,14 @@ function prefix(kind: number, group: Uint8Array): Uint8Array {
   return writer.result
 }
 
-/** What stands before each message of a batch. */
+/** Encodes the length prefix of a message in a batch. */
 export function lengthPrefix(length: number): Uint8Array {
   const writer = new ByteWriter(MESSAGE_OVERHEAD_BYTES)
   writer.number(length)
   return writer.result
 }
 
-/** All of a chunk but its bytes, which follow. */
+/** Encodes the header of a chunk. */
 export function encodeChunkHead(
   group: Uint8Array,
   { stream, number, isLast, headLength }: Omit<Chunk, 'bytes'>,
@@ -50,7 +50,7 @@ export function encodeChunkHead(
 }
 
 /**
- * What a whole long message says; data of a snapshot is a view.
+ * Decodes a reassembled message. A snapshot's data is a view of the input.
  *
  * @throws {WireError} `ERR_RAFT_WIRE`
  */
@@ -64,7 +64,10 @@ export function decodeLong({ headLength, bytes }: Assembled): Message {
   return { ...message, snapshot: { ...message.snapshot, data: bytes.subarray(headLength) } }
 }
 
-/** `undefined`: it is for another group. @throws {WireError} `ERR_RAFT_WIRE` */
+/**
+ * Reads the header. Returns `undefined` for another group.
+ * @throws {WireError} `ERR_RAFT_WIRE`
+ */
 function open(bytes: Uint8Array, kind: number, group: Uint8Array): ByteReader | undefined {
   const reader = new ByteReader(bytes, WIRE_BYTES_MAX)
   if (reader.number(CHUNK) !== kind) throw new WireError('no such kind')
@@ -74,7 +77,10 @@ function open(bytes: Uint8Array, kind: number, group: Uint8Array): ByteReader | 
   return isOurs ? reader : undefined
 }
 
-/** `undefined`: they are for another group. @throws {WireError} `ERR_RAFT_WIRE` */
+/**
+ * Decodes a batch. Returns `undefined` for another group.
+ * @throws {WireError} `ERR_RAFT_WIRE`
+ */
 export function decodeBatch(bytes: Uint8Array, group: Uint8Array): readonly Message[] | undefined {
   const reader = open(bytes, BATCH, group)
   if (reader === undefined) return undefined
@@ -83,7 +89,10 @@ export function decodeBatch(bytes: Uint8Array, group: Uint8Array): readonly Mess
   return messages
 }
 
-/** `undefined`: it is for another group. A view. @throws {WireError} `ERR_RAFT_WIRE` */
+/**
+ * Decodes a chunk as a view of the input. Returns `undefined` for another group.
+ * @throws {WireError} `ERR_RAFT_WIRE`
+ */
 export function decodeChunk(bytes: Uint8Array, group: Uint8Array): Chunk | undefined {
   const reader = open(bytes, CHUNK, group)
   if (reader === undefined) return undefined

@@ -1,6 +1,6 @@
 /**
- * A group of members driven by lines of text, for golden transcripts: what a protocol does, step by
- * step, as a file that people read and tests compare.
+ * A scripted Raft group for golden transcripts: text files that show the protocol step by step, for
+ * people to read and for tests to compare.
  *
  * @packageDocumentation
  */
@@ -27,7 +27,7 @@ import type {
 import type { RaftInit } from './core/config.ts'
 import { decodeMessage, encodeMessage } from './wire.ts'
 
-/** Rounds of `stabilize`; more is a livelock. */
+/** The maximum number of rounds of `stabilize`. More indicates a livelock. */
 const ROUNDS_MAX = 200
 
 interface Member {
@@ -36,19 +36,19 @@ interface Member {
   readonly storage: MemoryStorage
   raw: RawNode
   membership: Membership
-  /** What the state machine holds: texts in order. */
+  /** The state machine: the applied texts, in order. */
   applied: string[]
   appliedId: { term: number; index: number }
-  /** With `isAsync`: taken and not persisted; persisted and not applied. */
+  /** With `isAsync`, the batches not yet persisted, and the entries not yet applied. */
   taken: Ready[]
   toApply: Ready['committed'][]
 }
 
 /**
- * Runs the commands of a transcript: lines that begin with `> `. What stood between them is
- * replaced by what they print now; comments (`#`) and empty lines stay.
+ * Runs the commands of a transcript, which are the lines that start with `> `. The text between
+ * them is replaced with their current output. Comments (`#`) and empty lines are kept.
  *
- * @returns the transcript as it should be; the same as given if nothing has changed
+ * @returns the updated transcript, which equals the input if the behaviour has not changed
  */
 export function runTranscript(transcript: string): string {
   const script = new RaftScript()
@@ -62,12 +62,15 @@ export function runTranscript(transcript: string): string {
 
 type Command = (words: readonly string[]) => readonly string[]
 
-/** The commands, and the members they are about. {@link RaftScript.commands} lists them. */
+/** Interprets transcript commands on a group of members. {@link RaftScript.commands} lists them. */
 export class RaftScript {
   readonly #members = new Map<RaftId, Member>()
   #wire: Message[] = []
 
-  /** Lines with what happened, also a refusal. @throws {RangeError} no such command or node */
+  /**
+   * Runs a command and returns its output, which may be a coded error.
+   * @throws {RangeError} for an unknown command or node
+   */
   run(line: string): readonly string[] {
     const [name = '', ...words] = line.split(/\s+/).filter((word) => word !== '')
     const command = this.#commands[name]
@@ -86,11 +89,11 @@ export class RaftScript {
   }
 
   readonly #commands: Readonly<Record<string, Command>> = {
-    /** `start a b c learners d [async] [reads=lease] ...`: a new group. */
+    /** `start a b c learners d [async] [reads=lease] ...` creates a group. */
     start: (words) => this.#start(words),
-    /** `blank e [options]`: a node that knows nothing yet. */
+    /** `blank e [options]` creates a node with an empty log. */
     blank: (words) => this.#blank(words),
-    /** Loses what is not durable; the state machine begins with the snapshot. */
+    /** Restarts a node from its durable state. The state machine starts from the snapshot. */
     restart: ([id]) => this.#restart(id),
     campaign: ([id]) => this.#do(id, (raw) => raw.campaign()),
     /** `tick a 10` */
@@ -99,12 +102,14 @@ export class RaftScript {
         for (let tick = 0; tick < Number(count); tick++) raw.tick()
       })
     },
-    /** `propose a x y`: two entries at once. */
+    /** `propose a x y` proposes two entries at once. */
     propose: ([id, ...texts]) => {
       const proposals = texts.map((text) => ({ kind: 'normal', data: bytesOf(text) }) as const)
       return this.#do(id, (raw) => raw.proposeAll(proposals))
     },
-    /** `change a [implicit|explicit] +d =e -b`, `change a leave`: + voter, = learner, - nothing. */
+    /**
+     * `change a [implicit|explicit] +d =e -b` or `change a leave`: + voter, = learner, - remove.
+     */
     change: ([id, ...words]) => this.#do(id, (raw) => raw.proposeChange(changeOf(words))),
     read: ([id, context = '']) => this.#do(id, (raw) => raw.readIndex(bytesOf(context))),
     transfer: ([id, to = '']) => this.#do(id, (raw) => raw.transferLeadership(to)),
@@ -114,19 +119,19 @@ export class RaftScript {
       const how = result === 'received' ? result : 'lost'
       return this.#do(id, (raw) => raw.reportSnapshot(other, how))
     },
-    /** Of what is applied. */
+    /** Takes a snapshot of the applied state. */
     snapshot: ([id]) => this.#snapshot(id),
     compact: ([id, index]) => this.#do(id, (_, { storage }) => storage.compact(Number(index))),
-    /** Carries out one `ready`; what it sends waits on the wire. */
+    /** Executes one `Ready`. Its messages are queued until they are delivered. */
     ready: ([id]) => this.#ready(id),
-    /** With `async`: takes a `ready`; `persist` and `apply` finish the oldest. */
+    /** With `async`, `take` starts a `Ready`, and `persist` and `apply` finish the oldest. */
     take: ([id]) => this.#take(id),
     persist: ([id]) => this.#persist(id),
     apply: ([id]) => this.#apply(id),
-    /** `deliver a [from b] [type]`: what waits for a. */
+    /** `deliver a [from b] [type]` delivers the queued messages for a. */
     deliver: (words) => this.#deliver(words),
     drop: (words) => this.#drop(words),
-    /** `stabilize [a b]`: carries out and delivers until nothing is left to do. */
+    /** `stabilize [a b]` executes and delivers until nothing is left to do. */
     stabilize: (ids) => this.#stabilize(ids),
     status: ([id]) => describeStatus(this.#member(id).raw.status()),
     log: ([id]) => this.#log(id),
@@ -241,7 +246,7 @@ export class RaftScript {
     return entries.map(describeEntry)
   }
 
-  /** Without `isAsync`: all of it at once. */
+  /** Persists, applies and advances in one step, without `isAsync`. */
   #finish(member: Member): void {
     const ready = member.taken.shift()
     if (ready === undefined) return
@@ -263,12 +268,12 @@ export class RaftScript {
 
   // ---- wire
 
-  /** Through the codec, as over a network: nobody shares an object. */
+  /** Queues messages through the codec, so that nodes share no objects. */
   #send(messages: readonly Message[]): void {
     this.#wire.push(...messages.map((message) => decodeMessage(encodeMessage(message))))
   }
 
-  /** `a [from b] [type]` */
+  /** Selects queued messages by `a [from b] [type]`. */
   #matching([to, ...words]: readonly string[]): readonly Message[] {
     const fromAt = words.indexOf('from')
     const from = fromAt < 0 ? undefined : words[fromAt + 1]
@@ -326,7 +331,7 @@ export class RaftScript {
 }
 
 function applyEntry(member: Member, entry: Entry): void {
-  if (entry.index <= member.appliedId.index) return // a snapshot came first
+  if (entry.index <= member.appliedId.index) return // A snapshot already includes it.
   member.appliedId = { term: entry.term, index: entry.index }
   if (entry.kind === 'change') member.membership = member.raw.applyChange(entry)
   else if (entry.data.length > 0) member.applied.push(new TextDecoder().decode(entry.data))
@@ -370,7 +375,7 @@ const SWITCHES: Readonly<Record<string, Omit<RaftInit, 'storage'>>> = {
   'no-step-down': { stepsDownOnRemoval: false },
 }
 
-/** Words such as `async` and `inflight-count=2`; others are no options. */
+/** Parses options such as `async` and `inflight-count=2`, and ignores other words. */
 function optionsOf(words: readonly string[]): Omit<RaftInit, 'storage'> {
   const parts = words.map((word): Omit<RaftInit, 'storage'> => {
     const [name = '', value = ''] = word.split('=')
@@ -380,7 +385,7 @@ function optionsOf(words: readonly string[]): Omit<RaftInit, 'storage'> {
   return Object.assign({}, ...parts) as Omit<RaftInit, 'storage'>
 }
 
-/** Election timeouts differ by one tick from node to node. */
+/** Returns a fake `Random` that makes election timeouts differ by one tick from node to node. */
 function fixedRandom(position: number): Random {
   return {
     bytes: (length) => new Uint8Array(length),

@@ -1,6 +1,6 @@
 /**
- * Messages and log records as bytes, written as `core/bytes.ts` says: each value has one encoding,
- * and no other is accepted. Numbers have at most 53 bits.
+ * The binary encoding of messages and log records. It uses the codec of `core/bytes.ts`, so each
+ * value has exactly one valid encoding. Numbers have at most 53 bits.
  */
 import { ByteReader, ByteWriter } from './core/bytes.ts'
 import { configOf } from './core/membership.ts'
@@ -20,25 +20,25 @@ import type {
   Snapshot,
 } from './core/types.ts'
 
-/** One message or record; a snapshot travels in one. */
+/** The maximum size of an encoded message or record, including one that holds a snapshot. */
 export const WIRE_BYTES_MAX: number = 256 * 2 ** 20
-/** Name of a node, in UTF-8; a `NodeId` has 64. */
+/** The maximum length of a member id, in UTF-8 bytes. A `NodeId` takes 64. */
 export const ID_BYTES_MAX = 128
-/** In one append, one record, or one forwarded proposal. */
+/** The maximum number of entries in an append, a record or a forwarded proposal. */
 export const ENTRIES_MAX = 1_048_576
-/** Members in one configuration, and changes in one proposal. */
+/** The maximum number of members in a configuration, and of changes in a proposal. */
 export const MEMBERS_MAX = 1_024
-/** Name of a read, and what a proposer adds to its change of membership. */
+/** The maximum size of the `context` of a read or a membership change. */
 export const CONTEXT_BYTES_MAX = 1_024
 
-/** Durable things of one `Ready`. */
+/** The parts of one `Ready` that must be durable. */
 export interface LogRecord {
   readonly hardState?: HardState
   readonly snapshot?: Snapshot
   readonly entries: readonly Entry[]
 }
 
-/** In order of their numbers, which begin with 1: append only. */
+/** The message types in the order of their wire numbers, from 1. Only append to this list. */
 const MESSAGE_TYPES: readonly MessageType[] = [
   'append',
   'append-response',
@@ -83,13 +83,13 @@ function writeProposal(writer: ByteWriter, proposal: Proposal): void {
   writer.optional(context, (bytes) => writer.bytes(bytes))
 }
 
-/** About: for entries of normal size the writer need not grow. */
+/** Estimates the encoded size, so that the writer rarely needs to grow. */
 function expectedBytes(entries: readonly Entry[]): number {
   const data = entries.reduce((sum, one) => sum + (one.kind === 'normal' ? one.data.length : 64), 0)
   return 256 + 16 * entries.length + data
 }
 
-/** Entries follow each other: one index stands for all. */
+/** Writes entries without their indexes, which are consecutive and follow from the first. */
 function writeEntries(writer: ByteWriter, entries: readonly Entry[]): void {
   writer.list(ENTRIES_MAX, entries, (entry) => {
     writer.number(entry.term)
@@ -111,7 +111,10 @@ function writeSnapshot(writer: ByteWriter, { id, membership, data }: Snapshot): 
   writer.bytes(data)
 }
 
-/** @throws {RangeError} a name of a node is empty, too long, or not well-formed */
+/**
+ * Encodes a message.
+ * @throws {RangeError} if a member id is empty, too long or not valid Unicode
+ */
 export function encodeMessage(message: Message): Uint8Array {
   const writer = new ByteWriter(message.type === 'append' ? expectedBytes(message.entries) : 256)
   writer.number(MESSAGE_TYPES.indexOf(message.type) + 1)
@@ -160,14 +163,17 @@ function writeBody(writer: ByteWriter, message: Message): void {
   }
 }
 
-/** @throws {RangeError} a name of a node is empty, too long, or not well-formed */
+/**
+ * Encodes a record.
+ * @throws {RangeError} if a member id is empty, too long or not valid Unicode
+ */
 export function encodeRecord(record: LogRecord): Uint8Array {
   const writer = new ByteWriter()
   writeRecord(writer, record)
   return writer.result
 }
 
-/** {@link encodeRecord} to the end of something longer. */
+/** Like {@link encodeRecord}, but appends to an existing writer. */
 export function writeRecord(writer: ByteWriter, { hardState, snapshot, entries }: LogRecord): void {
   writer.optional(hardState, ({ term, vote, commit }) => {
     writer.number(term)
@@ -237,7 +243,10 @@ function readSnapshot(reader: ByteReader): Snapshot {
   return { id, membership: readMembership(reader), data: reader.bytes(WIRE_BYTES_MAX) }
 }
 
-/** Bytes of data are copied. @throws {WireError} `ERR_RAFT_WIRE` */
+/**
+ * Decodes a message, copying its data.
+ * @throws {WireError} `ERR_RAFT_WIRE`
+ */
 export function decodeMessage(bytes: Uint8Array): Message {
   const reader = new ByteReader(bytes, WIRE_BYTES_MAX)
   const type = MESSAGE_TYPES[reader.number(MESSAGE_TYPES.length) - 1]
@@ -285,7 +294,10 @@ function readBody(reader: ByteReader, type: MessageType): object {
   }
 }
 
-/** Bytes of data are copied. @throws {WireError} `ERR_RAFT_WIRE` */
+/**
+ * Decodes a record, copying its data.
+ * @throws {WireError} `ERR_RAFT_WIRE`
+ */
 export function decodeRecord(bytes: Uint8Array): LogRecord {
   const reader = new ByteReader(bytes, WIRE_BYTES_MAX)
   const record = readRecord(reader)
@@ -293,7 +305,7 @@ export function decodeRecord(bytes: Uint8Array): LogRecord {
   return record
 }
 
-/** {@link decodeRecord} from the middle of something longer. */
+/** Like {@link decodeRecord}, but continues from an existing reader. */
 export function readRecord(reader: ByteReader): LogRecord {
   const hardState = reader.optional((): HardState => {
     return {

@@ -1,61 +1,69 @@
+/** The types and the loader of the native addon. */
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { AddonMissingError } from './errors.ts'
 
 /**
- * What `native/src/ram` gives to JavaScript. Everything that returns a promise works on a thread of
- * libuv's pool and leaves the event loop free. Objects keep alive what they were made from; at most
- * one call at a time per object, a second one rejects with an `Error` whose `code` is
- * `ERR_RAM_BUSY`. Errors of the system carry `code` (`EPERM`, ...) and `syscall`.
+ * The JavaScript interface of `native/src/ram`. Methods that return a promise run on libuv's thread
+ * pool. Objects keep alive the objects that they were created from. Each object allows one call at
+ * a time; a second one rejects with the code `ERR_RAM_BUSY`. System errors carry `code` (`EPERM`,
+ * ...) and `syscall`.
  *
- * A page is always {@link RamAddon.pageBytes} (4,096) bytes, whatever the machine's page size.
- * A set of pages is a bitmap: bit `i % 8` of byte `i / 8` stands for page `i`.
+ * A page is always {@link RamAddon.pageBytes} (4,096) bytes, whatever the machine's page size. A
+ * set of pages is a bitmap in which bit `i % 8` of byte `i / 8` is page `i`.
  */
 export interface RamAddon {
   readonly pageBytes: number
-  /** Page size of the machine: sizes of memories are multiples of it. */
+  /** The machine's page size. Memory sizes must be multiples of it. */
   readonly hostPageBytes: number
-  /** Room that {@link NativeSource.encode} leaves at the start of each chunk for a header. */
+  /**
+   * The bytes that {@link NativeSource.encode} reserves for a header at the start of each chunk.
+   */
   readonly chunkHeadBytes: number
-  /** Instruction set in use: `avx2`, `neon` or `portable`. */
+  /** The instruction set that the codec uses: `avx2`, `neon` or `portable`. */
   readonly codecIsa: string
-  /** CLOCK_BOOTTIME in milliseconds, with fraction. */
+  /** Returns CLOCK_BOOTTIME in fractional milliseconds. */
   boottimeMs(): number
-  /** A new memory file of zeroes. @param name - what /proc/PID/maps shows, at most 64 characters */
+  /**
+   * Creates a zero-filled memfd.
+   * @param name - shown in /proc/PID/maps; at most 64 characters
+   */
   createMemory(bytes: number, name: string): NativeMemory
-  /** Maps the first `bytes` of the file behind `fd` (duplicated: the caller keeps its own). */
+  /** Maps the first `bytes` of a file. `fd` is duplicated, so the caller still owns it. */
   adoptMemory(fd: number, bytes: number, writable: boolean): NativeMemory
-  /** Runs the self-tests, so it takes some milliseconds. */
+  /** Opens a dirty page tracker. It runs self-tests, which take a few milliseconds. */
   openTracker(memory: NativeMemory, options: NativeTrackerOptions): Promise<NativeTracker>
-  /** For the primary: capture, shadow, encoding. */
+  /** Creates the primary's side, which captures and encodes pages. */
   createSource(memory: NativeMemory, tracker: NativeTracker, options?: SourceOptions): NativeSource
-  /** For a backup: staging, applying. The memory must be writable. {@link NativeImage.open} it. */
+  /** Creates a backup's side over writable memory. Call {@link NativeImage.open} next. */
   createImage(memory: NativeMemory, options?: WorkOptions): NativeImage
-  /** XXH3-64 of `bytes`. Synchronous: for small things. */
+  /** Returns the XXH3-64 hash of `bytes`. It is synchronous, so use it for small inputs. */
   hash64(bytes: Uint8Array): bigint
 }
 
 interface WorkOptions {
-  /** What takes about a millisecond or less is done within the call, and not on the pool. */
+  /** If true, work of up to about a millisecond runs on the calling thread, not in the pool. */
   readonly mayBlock?: boolean
 }
 
 interface SourceOptions extends WorkOptions {
-  /** Of the populated pages: of so many it keeps copies, or of 32 MiB if that is more. */
+  /** The fraction of populated pages of which the shadow keeps copies, but at least 32 MiB. */
   readonly copiedPart?: number
 }
 
+/** A shared mapping of a memory file. */
 export interface NativeMemory {
   readonly bytes: number
   readonly fd: number
-  /** The mapping itself, not a copy. {@link NativeMemory.close} detaches it. */
+  /** Returns the mapping itself, not a copy. {@link NativeMemory.close} detaches it. */
   arrayBuffer(): ArrayBuffer
-  /** Hash of every page as it is now: 8 bytes little-endian a page, 0 for a page of zeroes. */
+  /** Hashes every page: 8 bytes little-endian per page, and 0 for a zero page. */
   hashPages(): Promise<Uint8Array>
-  /** Unmaps and closes the file once nothing made from it is at work. Idempotent. */
+  /** Unmaps and closes the file once no dependent object is using it. It is idempotent. */
   close(): void
 }
 
+/** A method of finding dirty pages. The README compares them. */
 export type TrackerTierName = 'async' | 'sync' | 'log' | 'hash' | 'shadow'
 
 export interface NativeTrackerOptions {
@@ -71,22 +79,22 @@ export interface NativeTrackerOptions {
 
 export interface NativeTracker {
   readonly tier: TrackerTierName
-  /** Better tiers that were tried and why they cannot serve here, best first. */
+  /** The better tiers that were tried, best first, and why each is unavailable. */
   readonly rejected: readonly { readonly tier: TrackerTierName; readonly reason: string }[]
-  /** Pages written since the last scan, as a bitmap. */
+  /** Returns a bitmap of the pages written since the last scan. */
   scan(): Promise<Uint8Array>
   close(): void
 }
 
-/** Pages. */
+/** Page counts by encoding. */
 export interface EncodingCounts {
   readonly zero: number
-  /** Reported by the tracker, but equal to the shadow: not sent. */
+  /** Pages that were reported dirty but equal the shadow, so they are not sent. */
   readonly equal: number
   readonly words: number
   readonly raw: number
   readonly lz4: number
-  /** Of their records, heads included: the payloads consist of these. */
+  /** The size of the records by encoding, with their headers. Payloads contain nothing else. */
   readonly bytes: {
     readonly zero: number
     readonly words: number
@@ -96,48 +104,62 @@ export interface EncodingCounts {
 }
 
 export interface EncodedChunk {
-  /** `chunkHeadBytes` of zeroes for the header, then the payload. */
+  /** `chunkHeadBytes` zero bytes for the header, followed by the payload. */
   readonly bytes: Uint8Array
   readonly pages: number
-  /** XXH3-64 of the payload. */
+  /** The XXH3-64 hash of the payload. */
   readonly checksum: bigint
 }
 
 export interface EncodeOptions {
-  /** Try lz4 on pages that would go raw. */
+  /** Whether to try lz4 on pages that would otherwise be sent raw. */
   readonly lz4: boolean
-  /** Bound on a chunk with its head, at least 8 KiB. */
+  /** The maximum size of a chunk with its header. It must be at least 8 KiB. */
   readonly chunkBytesMax: number
 }
 
+/**
+ * Captures and encodes dirty pages. Its shadow describes the last checkpoint: the hashes of all
+ * pages, and copies of some.
+ */
 export interface NativeSource {
-  /** Image hash of the shadow: see {@link NativeImage.apply}. */
+  /** The image hash of the shadow (see {@link NativeImage.apply}). */
   readonly root: bigint
-  /** Arms the tracker, then takes every populated page into the shadow while writers run. Pages
-   * written meanwhile are found by the next capture. Resolves to the pages taken. */
+  /**
+   * Arms the tracker, then reads every populated page into the shadow while writers run. The next
+   * capture finds the pages written meanwhile. Resolves to the number of pages read.
+   */
   seed(): Promise<number>
-  /** Scans, and copies the pages found to the staging area. Call it again for a tail scan: what it
-   * finds is merged. Resolves to the number of pages found by this call. */
+  /**
+   * Copies the dirty pages to the staging area. Repeated calls, such as a tail scan, merge their
+   * results. Resolves to the number of pages that this call found.
+   */
   capture(): Promise<number>
-  /** Pages in the staging area. */
+  /** Returns the number of pages in the staging area. */
   stagedPages(): number
-  /** Encodes the staged pages as differences from the shadow, brings the shadow up to date and
-   * empties the staging area. */
+  /**
+   * Encodes the staged pages as deltas against the shadow, updates the shadow and empties the
+   * staging area.
+   */
   encode(options: EncodeOptions): Promise<{
     readonly chunks: readonly EncodedChunk[]
-    /** Pages whose content may differ from the shadow as it was. */
+    /** The pages that may differ from the previous shadow. */
     readonly changed: Uint8Array
     readonly counts: EncodingCounts
     readonly root: bigint
   }>
-  /** As `capture` and `encode`, without chunks and without memory for them. */
+  /** Does the work of `capture` and `encode` without producing or allocating chunks. */
   absorb(): Promise<{ readonly found: number; readonly changed: Uint8Array }>
-  /** Before the captures of an epoch: once that is encoded, `encodeShadow` has these pages and the
-   * changed ones exactly as they were in it. */
+  /**
+   * Pins pages before the captures of a checkpoint. Once it is encoded, `encodeShadow` returns
+   * these pages and the changed ones exactly as they were in that checkpoint.
+   */
   hold(pages: Uint8Array): Promise<void>
-  /** Encodes pages of `pages`, complete (no differences), until the chunk is full. One that is
-   * newer than the shadow's is `changed` by the time that the next capture is encoded. Resolves to
-   * the chunk, or none if the set is empty, and the bits that are left. */
+  /**
+   * Encodes full pages (no deltas) from `pages` until one chunk is full. A page that is newer than
+   * the shadow is reported as `changed` by the time the next capture is encoded. Resolves to the
+   * chunk, if the set was not empty, and the pages that are left.
+   */
   encodeShadow(
     pages: Uint8Array,
     options: EncodeOptions,
@@ -146,9 +168,9 @@ export interface NativeSource {
     readonly counts: EncodingCounts
     readonly left: Uint8Array
   }>
-  /** Page hashes of the shadow, from the table kept by `encode`; not recomputed. */
+  /** Returns the shadow's page hashes, from the table that `encode` maintains. */
   shadowHashes(): Uint8Array
-  /** Pages of the shadow that are not zero, as a bitmap. */
+  /** Returns a bitmap of the shadow's non-zero pages. */
   shadowPages(): Uint8Array
   close(): void
 }
@@ -158,46 +180,51 @@ export interface FillChunk {
   readonly checksum: bigint
 }
 
+/** A backup's memory image, to which checkpoints are applied atomically. */
 export interface NativeImage {
-  /** Hashes what the memory holds. Before it, everything but `close` fails with `ERR_RAM_ORDER`. */
+  /** Hashes the memory. Until then, every method but `close` fails with `ERR_RAM_ORDER`. */
   open(): Promise<void>
-  /** Image hash of what is applied; 0 before it is open. */
+  /** The image hash of the applied state, or 0 before `open`. */
   readonly root: bigint
-  /** Checks the payload in full (checksum, structure, every page number and length), decompresses,
-   * and keeps it for {@link NativeImage.apply}. `payload` is copied. Rejects with code
-   * `ERR_RAM_CHUNK` and changes nothing if anything is wrong; the chunks staged before stay. */
+  /**
+   * Validates a payload (checksum, structure, page numbers and lengths), decompresses it, and keeps
+   * a copy for {@link NativeImage.apply}. An invalid payload rejects with the code `ERR_RAM_CHUNK`
+   * and changes nothing; earlier chunks stay staged.
+   */
   stage(payload: Uint8Array, checksum: bigint): Promise<{ readonly pages: number }>
   /**
-   * One payload of complete pages after the other: checks it in full and writes it to the memory at
-   * once, without a check of the whole image, for a third of the work of `stage` and `apply`. The
-   * memory of the payloads must stay where it is, and as it is, until the promise settles.
+   * Validates payloads of full pages and writes each directly to memory. It skips the check of the
+   * image hash, and costs a third of `stage` plus `apply`. The payloads must not be modified or
+   * detached until the promise settles.
    *
-   * Rejects with code `ERR_RAM_CHUNK` (and `ERR_RAM_ORDER` if anything is staged): that payload has
-   * changed nothing, those before it are written, those after it not. Where the system has no room,
-   * some of its pages are written too. `root` and hashes are always those of what is there.
+   * Rejects with the code `ERR_RAM_CHUNK` at the first invalid payload, with only the earlier ones
+   * written, or with `ERR_RAM_ORDER` if anything is staged. If the system runs out of space, a
+   * payload may be partly written. `root` and the hashes always match the memory.
    */
   fill(chunks: readonly FillChunk[]): Promise<{ readonly root: bigint; readonly pages: number }>
   readonly stagedPages: number
-  /** Applies all staged chunks in order, whole or not at all: the new pages are computed aside,
-   * and if `root` is given and the image hash would differ, rejects with code `ERR_RAM_ROOT` and
-   * changes nothing. The image hash is the sum modulo 2^64 of the hashes of all pages, each with
-   * its page number as seed; a page of zeroes counts 0. The staging area is empty afterwards. */
+  /**
+   * Applies all staged chunks in order and atomically, and empties the staging area. The new pages
+   * are computed first. If `root` is given and the image hash would differ, it rejects with the
+   * code `ERR_RAM_ROOT` and changes nothing. The image hash is the sum modulo 2^64 of all page
+   * hashes, each seeded with its page number; a zero page counts as 0.
+   */
   apply(root?: bigint): Promise<{ readonly root: bigint; readonly pages: number }>
   discard(): void
-  /** Page hashes of what is applied, from the table kept by `apply`; not recomputed. */
+  /** Returns the page hashes of the applied state, from the table that `apply` maintains. */
   hashes(): Uint8Array
   close(): void
 }
 
 /**
- * The folder that holds `prebuilds/`. The same step up is right from src/, from dist/, and from a
+ * The directory that holds `prebuilds/`. It is one level up from src/, from dist/, and from a
  * bundle's dist/ when the bundling package ships the prebuilds too.
  */
 const root = fileURLToPath(new URL('..', import.meta.url))
 
 let addon: RamAddon | undefined
 
-/** Loads on first use: no work at import. */
+/** Loads the addon on first use, so that importing this module does no work. */
 export function loadAddon(): RamAddon {
   if (addon !== undefined) return addon
   try {

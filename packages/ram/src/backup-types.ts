@@ -1,28 +1,39 @@
+/** The public interface of a backup (standby), the receiving side of replication. */
 import type { BulkChannel, FencingEpoch, TypedEvents } from '@mycelium/interface'
 import type { Attachment, Version } from './core/epoch.ts'
 import type { Region } from './region-types.ts'
 
 export interface RamBackupDeps {
-  /** Holds the image; nothing else may write to it before the promotion. */
+  /** The region that holds the image. Nothing else may write to it before promotion. */
   readonly region: Region
 }
 
 export interface RamBackupInit {
-  /** @default 'region' */
+  /**
+   * The name of the replicated region. It must match the primary's.
+   * @default 'region'
+   */
   readonly name?: string
-  /** Called with each epoch before it is acknowledged, which waits for it. What it throws refuses
-   * the epoch: the backup holds none then, until the primary has compared images and sent a whole
-   * one. */
+  /**
+   * Called and awaited for each checkpoint before it is acknowledged. If it throws, the checkpoint
+   * is rejected, and the backup holds none until the primary has compared images and sent a full
+   * one.
+   */
   readonly onApplied?: (epoch: AppliedEpoch) => void | Promise<void>
   /**
-   * Asked with each epoch: whether its user could go on from here. If not, the epoch is held, and
-   * acknowledged by nobody. @default always
+   * Called for each checkpoint. If it returns false, the application could not resume from it: the
+   * checkpoint is kept, but this backup is left out of the acknowledgement.
+   * @default always true
    */
   readonly isUsable?: () => boolean
-  /** As that of a primary. @default false */
+  /**
+   * See `mayBlock` of the primary.
+   * @default false
+   */
   readonly mayBlock?: boolean
 }
 
+/** A checkpoint that a backup has applied. */
 export interface AppliedEpoch {
   readonly version: Version
   readonly attachment: Attachment
@@ -31,28 +42,35 @@ export interface AppliedEpoch {
 
 export interface RamBackupEvents {
   applied: AppliedEpoch
-  /** The primary was refused; it will resynchronise or go. */
+  /** The backup rejected a message. The primary will resynchronize or disconnect. */
   refused: { readonly code: string; readonly text: string }
-  /** The channel ended; the image stays. `reason`: why, if not by a clean close. */
+  /** The channel ended, and the image is kept. `reason` is absent after a clean close. */
   detached: { readonly reason?: Error }
 }
 
-/** Holds a copy of a region: a complete epoch at any time after the first. */
+/** Holds a replica of a region. After the initial sync, it always holds a complete checkpoint. */
 export interface RamBackup extends AsyncDisposable, TypedEvents<RamBackupEvents> {
-  /** The last complete epoch, none while the image is being filled. */
+  /** The last complete checkpoint, or `undefined` while the image is being filled. */
   readonly applied: Version | undefined
-  /** Highest fencing epoch seen. */
+  /** The highest fencing epoch seen. */
   readonly fencing: FencingEpoch
-  /** Serves the primary at the other end; an earlier channel is closed first. The first time, what
-   * the region holds is hashed before it resolves.
-   * @throws {RangeError} its messages are under 1 MiB */
+  /**
+   * Starts receiving from the primary on `channel`, after closing any previous channel. The first
+   * call hashes the region before it resolves.
+   * @throws {RangeError} if the channel's message limit is below 1 MiB
+   */
   attach(channel: BulkChannel): Promise<void>
-  /** Finishes the epoch that is being applied, drops anything incomplete, and ends the
-   * replication: the region is the caller's. Rejects `ERR_RAM_NOT_PROMOTABLE`, and is stopped. */
+  /**
+   * Ends replication and hands the region to the caller. It finishes the checkpoint being applied
+   * and drops an incomplete one. Without a complete checkpoint, it stops the backup and rejects
+   * with `ERR_RAM_NOT_PROMOTABLE`.
+   */
   promote(): Promise<Version>
-  /** Page hashes as applied, from the table; compare with {@link Region.hashPages}. After a
-   * promotion, those of the promoted image. Throws `ERR_RAM_ORDER` before the first `attach`,
-   * and `ERR_RAM_BUSY` while an epoch is on its way in: call it in `applied` or after `promote`. */
+  /**
+   * Returns the recorded page hashes of the applied or promoted image, for comparison with
+   * {@link Region.hashPages}. Throws `ERR_RAM_ORDER` before the first `attach`, and `ERR_RAM_BUSY`
+   * while a checkpoint is arriving, so call it in `applied` or after `promote`.
+   */
   hashes(): Uint8Array
   stop(): Promise<void>
 }

@@ -36,15 +36,15 @@ export class BackupReplica extends TypedTarget<RamBackupEvents> implements RamBa
   readonly #filler: ImageFiller
   readonly #core: BackupCore
   readonly #regionHash: bigint
-  /** One message at a time, also across a change of channel. */
+  /** Serializes message handling, even across a change of channel. */
   readonly #work = new Serial()
-  /** One attachment at a time. */
+  /** Serializes calls to `attach`. */
   readonly #attaching = new Serial()
   #channel: BulkChannel | undefined
-  /** The message at work. */
+  /** The message being handled. */
   #received: Uint8Array = new Uint8Array()
   #keptHashes: Uint8Array | undefined
-  /** An epoch is in the memory, and what belongs to it is not taken yet. */
+  /** True while a checkpoint is in memory but `onApplied` has not accepted it yet. */
   #isImageChanged = false
   #promotedHashes: Uint8Array | undefined
   #isOpen = false
@@ -94,7 +94,7 @@ export class BackupReplica extends TypedTarget<RamBackupEvents> implements RamBa
     })
   }
 
-  /** Hashes what the region holds, on another thread. */
+  /** Hashes the region on another thread, the first time it is called. */
   async #open(): Promise<void> {
     this.#checkOpen()
     if (this.#isOpen) return
@@ -130,7 +130,7 @@ export class BackupReplica extends TypedTarget<RamBackupEvents> implements RamBa
     if (this.#isStopped) throw new RamClosedError('the backup is stopped or promoted')
   }
 
-  /** After it no message is at work, and what was staged is gone. */
+  /** Aborts the channel, waits for the current message, and discards the staged chunks. */
   async #detach(reason: Error): Promise<void> {
     const channel = this.#channel
     this.#channel = undefined
@@ -161,7 +161,7 @@ export class BackupReplica extends TypedTarget<RamBackupEvents> implements RamBa
       const { hash64 } = this.#addon
       const message = await unpack(decodeMessage(bytes, this.#deps.region.bytes, hash64))
       await this.#step({ type: 'message', message })
-      // Staged; everything else may be kept: an attachment, a text.
+      // A staged chunk has been copied. Other messages may still be referenced.
       if (message.type === 'chunk') giveBackTo(channel, bytes)
     } catch (error) {
       await this.#refuse(error)
@@ -170,7 +170,7 @@ export class BackupReplica extends TypedTarget<RamBackupEvents> implements RamBa
 
   async #refuse(error: unknown): Promise<void> {
     const { code, message: text } = error as Error & { code?: string }
-    // A failure of the channel is not the primary's fault, and refusing goes over the channel.
+    // Rethrow channel errors: they are not the primary's fault, and a refusal needs the channel.
     if (code === undefined || !code.startsWith('ERR_RAM_')) throw error
     const isImageChanged = this.#isImageChanged
     this.#isImageChanged = false
@@ -178,13 +178,13 @@ export class BackupReplica extends TypedTarget<RamBackupEvents> implements RamBa
     await this.#step({ type: 'failed', ...failed })
   }
 
-  /** Resolves before it is done, so that the next is ready when the image is. */
+  /** Queues a fill without waiting for the write, so that the next one is ready in time. */
   async #fill({ payload, checksum }: Extract<BackupEffect, { type: 'fill' }>): Promise<void> {
     const channel = this.#channel
     const bytes = this.#received
     const onRead = (): void => giveBackTo(channel, bytes)
     await this.#filler.add({ payload, checksum, onRead }, (error) => {
-      // An epoch that comes before the refusal is refused too: its image hash is not that of ours.
+      // A checkpoint that arrives before the refusal is rejected too, by its image hash.
       const refused = this.#work.run(async () => {
         if (this.#channel === channel) await this.#refuse(memoryErrorOf(error))
       })
@@ -263,7 +263,7 @@ export class BackupReplica extends TypedTarget<RamBackupEvents> implements RamBa
     this.#isImageChanged = true
     const kept = this.#keptHashes
     this.#keptHashes = undefined
-    // From the memory itself, not from the table: this is what finds a page that changed by itself.
+    // Hash the memory itself, not the table, to detect pages that changed unnoticed.
     const mismatchPages =
       compare && kept !== undefined
         ? countDiffering(kept, await native(() => this.#deps.region.hashPages()))
@@ -315,14 +315,14 @@ async function native<T>(work: () => Promise<T>): Promise<T> {
   }
 }
 
-/** Failures of the system (no memory, no room) are told to the primary as such. */
+/** Wraps system errors, such as a lack of memory or space, so that they reach the primary. */
 function memoryErrorOf(cause: unknown): unknown {
   const { code, message } = cause as Error & { code?: string }
   if (code?.startsWith('ERR_RAM_') === true) return cause
   return new MemoryError(`the image cannot be written: ${message}`, { cause })
 }
 
-/** Codes of the addon, as the protocol names them. */
+/** Maps the addon's error codes to those of the protocol. */
 const REMOTE_CODES: ReadonlyMap<string, string> = new Map([
   ['ERR_RAM_CHUNK', 'ERR_RAM_FRAME'],
   ['ERR_RAM_ROOT', 'ERR_RAM_IMAGE'],

@@ -1,3 +1,4 @@
+/** zstd compression of whole chunks. */
 import { promisify } from 'node:util'
 import { constants, zstdCompress, zstdDecompress } from 'node:zlib'
 import { HEAD_BYTES } from './constants.ts'
@@ -7,16 +8,16 @@ import type { RamMessage } from './wire.ts'
 const compress = promisify(zstdCompress)
 const decompress = promisify(zstdDecompress)
 
-/** The fastest level: the sender's processor is what an epoch waits for. */
+/** The fastest level, because checkpoints are limited by the sender's CPU. */
 const ZSTD_OPTIONS = { params: { [constants.ZSTD_c_compressionLevel]: 1 } }
 
 /**
- * A chunk with its payload compressed and room for its head, on a thread of libuv's pool.
+ * Compresses a chunk's payload on libuv's thread pool, leaving room for the header.
  *
- * @returns nothing if that would not make it smaller, or there is no memory for it
+ * @returns `undefined` if the chunk would not get smaller, or memory is short
  */
 export async function pack(chunk: Uint8Array): Promise<Uint8Array | undefined> {
-  // A chunk that cannot be compressed goes as it is: losing it would lose the epoch.
+  // If compression fails, the chunk is sent as it is. Dropping it would lose the checkpoint.
   const packed = await compress(chunk.subarray(HEAD_BYTES), ZSTD_OPTIONS).catch(() => undefined)
   if (packed === undefined || packed.byteLength >= chunk.byteLength - HEAD_BYTES) return undefined
   const bytes = new Uint8Array(HEAD_BYTES + packed.byteLength)
@@ -24,13 +25,16 @@ export async function pack(chunk: Uint8Array): Promise<Uint8Array | undefined> {
   return bytes
 }
 
-/** The message with its payload as it was. @throws {FrameError} not the announced length */
+/**
+ * Decompresses a message's payload.
+ * @throws {FrameError} if it does not have the announced length
+ */
 export async function unpack(message: RamMessage): Promise<RamMessage> {
   if (message.type !== 'chunk' && message.type !== 'fill') return message
   const { unpackedBytes, ...rest } = message
   if (unpackedBytes === undefined) return message
   try {
-    // The bound is what keeps a small message from becoming a large one.
+    // The output limit guards against decompression bombs.
     const payload = await decompress(message.payload, { maxOutputLength: unpackedBytes })
     if (payload.byteLength !== unpackedBytes) {
       throw new FrameError(`${payload.byteLength} bytes unpacked, ${unpackedBytes} announced`)

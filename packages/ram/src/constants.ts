@@ -1,70 +1,76 @@
-/** Bytes of a page on the wire and in every count, whatever the page size of the machine. */
+/** The page size used on the wire and in all counts, whatever the machine's page size. */
 export const PAGE_BYTES = 4096
 
-/** Bytes of the head of every message. The native encoder leaves this much room in its chunks. */
+/** The size of every message header. The native encoder reserves it in its chunks. */
 export const HEAD_BYTES = 64
 
-/** Version of the protocol between a primary and a backup; in every head. */
+/** The version of the replication protocol, which every header carries. */
 export const PROTOCOL_VERSION = 1
 
 /**
- * Bound on one chunk with its head. Larger chunks cost fewer calls, smaller ones let a control
- * message through sooner and need less memory at both ends. 1 MiB is where throughput over a unix
- * socket stops growing.
+ * The maximum size of a chunk with its header. Larger chunks need fewer calls; smaller ones delay
+ * control messages less and need less memory. Throughput over a unix socket peaks at 1 MiB.
  */
 export const CHUNK_BYTES_MAX: number = 1024 * 1024
 
-/** Bound on one message of the protocol: a footer with the largest attachment. */
+/** The maximum size of a message: a footer with the largest attachment. */
 export const MESSAGE_BYTES_MAX: number = 16 * 1024 * 1024
 
-/** Bound on what travels beside the pages of an epoch (the device state of a VM: 80-170 KiB). */
+/** The maximum size of a checkpoint's attachment. A VM's device state takes 80-170 KiB. */
 export const ATTACHMENT_BYTES_MAX: number = MESSAGE_BYTES_MAX - 4096
 
 /**
- * A backup that lacks at most so many pages joins with the next epoch, until then it is filled in
- * the background. More: fewer rounds of filling under a busy writer. Fewer: the joining epoch, for
- * whose acknowledgement the others wait, is shorter. 4,096 pages are 16 MiB.
+ * A backup that lacks at most this many pages (16 MiB) joins with the next checkpoint. Until then
+ * it is filled in the background. A higher value means fewer fill rounds under a busy writer. A
+ * lower one shortens the joining checkpoint, whose acknowledgement the others wait for.
  */
 export const JOIN_PAGES_MAX = 4096
 
-/** Chunks of a fill from one decision of what to send to the next: 64 MiB. More: the sets of pages
- * that are counted and united then (8 KiB per 256 MiB of region) are so more seldom. Fewer: what a
- * backup still lacks is known better. */
+/**
+ * The maximum number of chunks in one fill round (64 MiB). With a higher value, the page bitmaps (8
+ * KiB per 256 MiB of region) are counted and merged less often. A lower one tracks more closely
+ * what a backup still lacks.
+ */
 export const FILL_CHUNKS_MAX = 64
 
-/** Chunks of a fill sent and not yet received. More: a link with a long round trip stays busy (16:
- * 160 MB/s at 100 ms). Fewer: less memory, which is still in the processor's caches when it is used
- * again. */
+/**
+ * The maximum number of fill chunks in flight. A higher value keeps a high-latency link busy (16
+ * give 160 MB/s at 100 ms). A lower one uses less memory, which then stays in the CPU caches.
+ */
 export const FILL_CHUNKS_UNDER_WAY_MAX = 16
 
-/** Fills that wait at a backup while the image is at work, 8 MiB. More: the image never waits for
- * the event loop. Fewer: less memory beyond the buffer of the channel. */
+/**
+ * The maximum number of fill chunks queued at a backup (8 MiB). With a higher value, the image
+ * never waits for the event loop. A lower one uses less memory beyond the channel's buffer.
+ */
 export const FILLS_WAITING_MAX = 8
 
-/** Bytes of fill in units of the region's size after which a backup joins with what it lacks, so
- * that a writer faster than the link cannot keep it out for ever. */
+/**
+ * The fill traffic, in multiples of the region's size, after which a backup joins regardless of
+ * what it lacks. A writer that is faster than the link would otherwise keep it out forever.
+ */
 export const FILL_FACTOR_MAX = 4
 
-/** Backups attached at once. */
+/** The maximum number of attached backups. */
 export const BACKUPS_MAX = 16
 
-/** Backups that went away and for which the pages they miss are still recorded. */
+/** The maximum number of disconnected backups whose missed pages are still tracked. */
 export const LOST_BACKUPS_MAX = 8
 
-/** Resynchronisations of one attached backup after refusals; then its channel is closed. */
+/** The maximum number of consecutive resyncs of a backup before its channel is closed. */
 export const RESYNC_MAX = 3
 
-/** Page hashes in one message: 8 bytes each, so that it is shorter than the longest chunk. */
+/** The page hashes per message. At 8 bytes each, the message is smaller than the largest chunk. */
 export const HASHES_PER_MESSAGE: number = 64 * 1024
 
 /**
- * Milliseconds in which a detached channel must flush what it accepted. Longer: a slow link still
- * gets its last epoch. Shorter: a backup that reads nothing holds up `stop` for less.
+ * How long a detached channel may take to flush. With a longer time, a slow link still gets its
+ * last checkpoint. With a shorter one, a backup that reads nothing delays `stop` less.
  */
 export const DETACH_MS_MAX = 5_000
 
-/** Characters of the text of a refusal. */
+/** The maximum length of a refusal's text. */
 export const REFUSAL_CHARS_MAX = 1024
 
-/** Bytes of the largest region: page numbers have 29 bits on the wire. */
+/** The maximum size of a region. Page numbers have 29 bits on the wire. */
 export const REGION_BYTES_MAX: number = 2 ** 29 * PAGE_BYTES

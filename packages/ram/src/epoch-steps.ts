@@ -2,21 +2,21 @@ import { OrderError } from './errors.ts'
 import type { PageSource } from './page-source.ts'
 import type { Checkpoint, EpochAttachment, EpochCapture } from './primary-types.ts'
 
-/** What was captured of one epoch. */
+/** What a checkpoint carries besides its pages. */
 export interface Captured {
   readonly attachment: EpochAttachment | undefined
-  /** Page hashes of the memory. */
+  /** The page hashes of the memory, if `hash` was called. */
   readonly hashes: Uint8Array | undefined
 }
 
 interface Owner {
   readonly source: PageSource
   seal(captured: Captured): Promise<Checkpoint>
-  /** Another epoch may begin. Called once. */
+  /** Called once, when the next checkpoint may begin. */
   ended(): void
 }
 
-/** One epoch in its making: over after `seal`, `abandon` or the failure of any step. */
+/** A checkpoint being captured. It ends with `seal`, `abandon` or the failure of any step. */
 export class EpochSteps implements EpochCapture {
   readonly #owner: Owner
   #hashes: Uint8Array | undefined

@@ -5,30 +5,30 @@ import { type Attachment, type EpochName, NO_ATTACHMENT, type Version } from './
 import type { EpochAttachment } from './primary-types.ts'
 import { type Address, encodeMessage, type Hasher, type OfferMode, writeHead } from './wire.ts'
 
-/** What is being sent as the current epoch. */
+/** The checkpoint that is being sent. */
 export interface OutgoingEpoch {
   readonly version: Version
   readonly dirtyPages: number
-  /** Whole messages, the difference from the epoch before. */
+  /** The encoded messages with the delta against the previous checkpoint. */
   readonly chunks: readonly Uint8Array[]
-  /** For backups that join. */
+  /** The attachment for joining backups. */
   readonly full: Attachment
   readonly difference: Attachment
-  /** Page hashes of the memory at the seal. */
+  /** The page hashes of the memory when it was sealed. */
   readonly hashes?: Uint8Array
 }
 
 export interface EpochWriterConfig {
   readonly fencing: bigint
-  /** Hash of the region's name. */
+  /** The hash of the region's name. */
   readonly region: bigint
   readonly hash: Hasher
 }
 
-/** Makes the messages of a primary. */
+/** Encodes the messages that a primary sends. */
 export class EpochWriter {
   readonly #config: EpochWriterConfig
-  /** Chunks are compressed where that helps. */
+  /** If true, chunks are compressed with zstd where that makes them smaller. */
   isZstd = false
 
   constructor(config: EpochWriterConfig) {
@@ -57,7 +57,7 @@ export class EpochWriter {
     return this.#finish(chunk, 'chunk', index, this.#address(name))
   }
 
-  /** Compresses a chunk, if that is wanted and helps, and writes its head. */
+  /** Compresses a chunk if that is enabled and helps, and writes its header. */
   async #finish(
     { bytes, checksum }: EncodedChunk,
     type: 'chunk' | 'fill',
@@ -87,7 +87,7 @@ export class EpochWriter {
     return messages
   }
 
-  /** @param base - for a difference; absent: the pages are complete */
+  /** @param base - the version that a delta applies to, or `undefined` for full pages */
   footer(outgoing: OutgoingEpoch, chunkCount: number, base: Version | undefined): Uint8Array {
     const { version, full, difference } = outgoing
     return encodeMessage(
@@ -104,12 +104,12 @@ export class EpochWriter {
   }
 }
 
-/** What a backup in sync gets of an epoch. */
+/** Returns the bytes of a checkpoint that are sent to an in-sync backup. */
 export function differenceBytes({ chunks, difference }: OutgoingEpoch): number {
   return chunks.reduce((sum, { byteLength }) => sum + byteLength, difference.bytes.byteLength)
 }
 
-/** What goes with an epoch. Without a difference, those in sync get what those that join get. */
+/** Returns both forms of an attachment. Without a delta, in-sync backups get the full form too. */
 export function attachmentsOf(
   attachment: EpochAttachment | undefined,
 ): Pick<OutgoingEpoch, 'full' | 'difference'> {

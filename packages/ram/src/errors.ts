@@ -1,53 +1,53 @@
 import { KnownError } from '@mycelium/interface/errors'
 
-/** The native part could not be loaded; `cause` holds what the loader said. */
+/** The native addon could not be loaded. `cause` is the loader's error. */
 export class AddonMissingError extends KnownError<typeof AddonMissingError> {
   static readonly kind = { name: 'AddonMissingError', code: 'ERR_RAM_NO_ADDON' } as const
   readonly root: string
 
-  /** @param machine - platform and architecture */
+  /** @param machine - the platform and architecture */
   constructor(root: string, machine: string, options?: ErrorOptions) {
     super(`no native addon for ${machine}: looked in prebuilds/ of ${root}`, options)
     this.root = root
   }
 }
 
-/** A message of a peer is malformed: truncated, of a wrong length, with a flipped bit. */
+/** A peer's message is malformed: truncated, of the wrong length, or corrupted. */
 export class FrameError extends KnownError<typeof FrameError> {
   static readonly kind = { name: 'FrameError', code: 'ERR_RAM_FRAME' } as const
 }
 
-/** A well-formed message that must not come now: another epoch, a gap, a wrong count. */
+/** A message or call is out of order: it has the wrong checkpoint, a gap or a wrong count. */
 export class OrderError extends KnownError<typeof OrderError> {
   static readonly kind = { name: 'OrderError', code: 'ERR_RAM_ORDER' } as const
 }
 
-/** The peer replicates another region, or one of another size. */
+/** The peer replicates a region with a different name or size. */
 export class RegionError extends KnownError<typeof RegionError> {
   static readonly kind = { name: 'RegionError', code: 'ERR_RAM_REGION' } as const
 }
 
-/** An epoch builds on one that this backup does not hold. */
+/** A delta is based on a checkpoint that this backup does not hold. */
 export class BaseError extends KnownError<typeof BaseError> {
   static readonly kind = { name: 'BaseError', code: 'ERR_RAM_BASE' } as const
 }
 
-/** A sender with an older fencing epoch than one seen before. */
+/** The sender's fencing epoch is older than one seen before. */
 export class FencedError extends KnownError<typeof FencedError> {
   static readonly kind = { name: 'FencedError', code: 'ERR_RAM_FENCED' } as const
 }
 
-/** The image after an epoch would not be the one its sender has; nothing was applied. */
+/** Applying a checkpoint would not reproduce the sender's image, so nothing was applied. */
 export class ImageError extends KnownError<typeof ImageError> {
   static readonly kind = { name: 'ImageError', code: 'ERR_RAM_IMAGE' } as const
 }
 
-/** `onApplied` threw; `cause` is what it threw. The epoch is not held. */
+/** `onApplied` threw `cause`, so the backup does not hold the checkpoint. */
 export class RejectedError extends KnownError<typeof RejectedError> {
   static readonly kind = { name: 'RejectedError', code: 'ERR_RAM_REJECTED' } as const
 }
 
-/** The backup holds no complete epoch. */
+/** The backup holds no complete checkpoint. */
 export class NotPromotableError extends KnownError<typeof NotPromotableError> {
   static readonly kind = { name: 'NotPromotableError', code: 'ERR_RAM_NOT_PROMOTABLE' } as const
 }
@@ -57,7 +57,7 @@ export class RamClosedError extends KnownError<typeof RamClosedError> {
   static readonly kind = { name: 'RamClosedError', code: 'ERR_RAM_CLOSED' } as const
 }
 
-/** The other side refused; `remoteCode` is its error code. */
+/** The peer rejected a message. `remoteCode` is its error code. */
 export class RefusedError extends KnownError<typeof RefusedError> {
   static readonly kind = { name: 'RefusedError', code: 'ERR_RAM_REFUSED' } as const
   readonly remoteCode: string

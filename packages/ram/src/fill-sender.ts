@@ -2,14 +2,14 @@ import type { BulkChannel } from '@mycelium/interface'
 import { FILL_CHUNKS_UNDER_WAY_MAX } from './constants.ts'
 import { giveBack } from './give-back.ts'
 
-/** Sends chunks of fills, a bounded number at once on each channel, and gives back their memory. */
+/** Sends fill chunks with a bounded number in flight per channel, and frees their memory. */
 export class FillSender {
-  /** For each message that the channel may still read: settles when it does so no more. */
+  /** One promise per message in flight, which resolves when the channel releases it. */
   readonly #underWay = new WeakMap<BulkChannel, Promise<void>[]>()
 
   /**
-   * Resolves when the next chunk may be made. `message` is empty after it was received. Rejects as
-   * {@link BulkChannel.send}.
+   * Sends a chunk, and resolves when the next may be encoded. `message` is emptied once it has been
+   * received. Rejects like {@link BulkChannel.send}.
    */
   async send(channel: BulkChannel, message: Uint8Array): Promise<void> {
     const underWay = this.#underWay.get(channel) ?? []

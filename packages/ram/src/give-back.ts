@@ -1,18 +1,18 @@
 import type { BulkChannel } from '@mycelium/interface'
 
 /**
- * Gives the memory of `bytes` back at once, if nothing else lies in it; `bytes` is empty then.
+ * Frees the buffer of `bytes` at once, if `bytes` covers all of it. `bytes` is then empty.
  *
- * Otherwise the garbage collector does it, and what waits for it brings the next full collection
- * nearer. When an image of 192 MiB went to a backup (two processors under load), collections and
- * fresh memory were 0.25 s of 0.75 s of processor time, at both ends together.
+ * Buffers left to the garbage collector trigger full collections. When a 192 MiB image was sent to
+ * a backup (two CPUs under load), collections and allocation took 0.25 s of the 0.75 s of CPU time
+ * at both ends together.
  */
 export function giveBack(bytes: Uint8Array): void {
   const { buffer, byteLength } = bytes
   if (buffer instanceof ArrayBuffer && buffer.byteLength === byteLength) buffer.transfer(0)
 }
 
-/** The same of a message that was received; a channel that can use its memory again gets it. */
+/** Frees a received message, or returns it to the channel if that can reuse it. */
 export function giveBackTo(
   channel: (BulkChannel & { recycle?(bytes: Uint8Array): void }) | undefined,
   bytes: Uint8Array,

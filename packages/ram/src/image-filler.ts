@@ -3,19 +3,19 @@ import { FILLS_WAITING_MAX } from './constants.ts'
 
 /** One message of a fill. */
 export interface Fill extends FillChunk {
-  /** Called once, when `payload` is not read any more. */
+  /** Called once, when `payload` is no longer needed. */
   readonly onRead: () => void
 }
 
 /**
- * Gives fills to an image, all that wait with one call. One by one, the image would wait after each
- * for the event loop, which reads a socket for milliseconds before it looks at anything else.
+ * Writes all queued fills to an image with one call. Otherwise the image would wait after each fill
+ * for the event loop, which can spend milliseconds reading a socket.
  */
 export class ImageFiller {
   readonly #image: NativeImage
   #waiting: Fill[] = []
   #running: Promise<void> | undefined
-  /** Those that wait were taken. */
+  /** Resolves when the queued fills are taken. */
   #taken = Promise.withResolvers<void>()
 
   constructor(image: NativeImage) {
@@ -23,10 +23,9 @@ export class ImageFiller {
   }
 
   /**
-   * Resolves when another may be added.
+   * Queues a fill, and resolves when another may be added.
    *
-   * @param onFailed - the image refused one of those that were not done yet; it has none of what
-   *   came after it
+   * @param onFailed - called if the image rejects a pending fill; the fills after it are discarded
    */
   async add(fill: Fill, onFailed: (error: unknown) => void): Promise<void> {
     this.#waiting.push(fill)
@@ -35,7 +34,7 @@ export class ImageFiller {
     if (this.#waiting.length >= FILLS_WAITING_MAX) await taken
   }
 
-  /** Resolves when the image is not at work for a fill. */
+  /** Resolves when no fill is being written. */
   async idle(): Promise<void> {
     await this.#running
   }

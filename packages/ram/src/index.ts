@@ -1,6 +1,7 @@
 /**
- * Replicated memory. A program (or a VM) writes to a region as to any memory, checkpoints of it
- * travel to backups as epochs, and a backup can be promoted to the last one that it holds.
+ * Replicated memory. A program or VM writes to a region like any other memory. The primary sends
+ * checkpoints of it ("epochs" in the API) to backups (standbys), and a backup can be promoted to
+ * the last checkpoint that it holds.
  *
  * @packageDocumentation
  */
@@ -82,23 +83,23 @@ export type {
 } from './primary-types.ts'
 
 /**
- * Makes a region of zeroes.
+ * Creates a zero-filled region.
  *
- * @throws {RangeError} `bytes` is no positive multiple of the page size
+ * @throws {RangeError} if `bytes` is not a positive multiple of the page size
  * @throws {AddonMissingError} `ERR_RAM_NO_ADDON`
  */
 export function createRegion(init: RegionInit): Region {
   return makeRegion(init)
 }
 
-/** Maps a memory file that something else made: the RAM of a VM. */
+/** Maps an existing memory file, such as the RAM of a VM. */
 export function adoptRegion(init: AdoptInit): Region {
   return mapRegion(init.fd, init.bytes, init.writable ?? true)
 }
 
 /**
- * Makes the sending side. `start` opens the tracker and reads the region once, while the writer
- * runs; it rejects with `ERR_RAM_MEMORY` if the writer's memory cannot be tracked.
+ * Creates the sending side. `start` opens the tracker and reads the region once, while the writer
+ * runs. It rejects with `ERR_RAM_MEMORY` if the writer's memory cannot be tracked.
  */
 export function createPrimary(
   deps: Defaulted<RamPrimaryDeps>,
@@ -107,7 +108,10 @@ export function createPrimary(
   return new PrimaryReplicator(withClock(deps), init)
 }
 
-/** Makes the receiving side. @throws {AddonMissingError} `ERR_RAM_NO_ADDON` */
+/**
+ * Creates the receiving side.
+ * @throws {AddonMissingError} `ERR_RAM_NO_ADDON`
+ */
 export function createBackup(deps: RamBackupDeps, init: RamBackupInit = {}): RamBackup {
   return new BackupReplica(deps, init)
 }

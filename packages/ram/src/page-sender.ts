@@ -6,7 +6,9 @@ import type { EpochWriter, OutgoingEpoch } from './epoch-writer.ts'
 import { FillSender } from './fill-sender.ts'
 import type { PageSource } from './page-source.ts'
 
-/** Sends fills and epochs of one source. Each call rejects as its channel or the source does. */
+/**
+ * Sends the fills and checkpoints of one source. Calls reject if the channel or the source fails.
+ */
 export class PageSender {
   readonly #source: PageSource
   readonly #writer: EpochWriter
@@ -18,12 +20,12 @@ export class PageSender {
     this.#writer = writer
   }
 
-  /** Handed to all channels so far. */
+  /** The total bytes handed to all channels. */
   get sentBytes(): number {
     return this.#sentBytes
   }
 
-  /** Sends some or all of `pages`, as long as that `isWanted`. */
+  /** Sends some or all of `pages`, while `isWanted` returns true. */
   async fill(
     channel: BulkChannel,
     pages: Uint8Array,
@@ -56,7 +58,7 @@ export class PageSender {
     await this.send(channel, [...this.#writer.hashes(outgoing), footer])
   }
 
-  /** @param mayWait - more follows at once, with which they may share a system call */
+  /** @param mayWait - true if more messages follow at once, so they can share a system call */
   async send(
     channel: BulkChannel,
     messages: readonly Uint8Array[],
@@ -64,12 +66,12 @@ export class PageSender {
   ): Promise<void> {
     for (const message of messages) {
       this.#sentBytes += message.byteLength
-      // Ours and never changed again: no copy.
+      // The message is never modified again, so the channel need not copy it.
       await channel.send(message, { onReleased: () => {}, mayWait })
     }
   }
 
-  /** Sends pages that are held, and stay so while the epoch is on its way. */
+  /** Sends full pages. They stay pinned while the checkpoint is in flight. */
   async #sendComplete(channel: BulkChannel, name: EpochName, pages: Uint8Array): Promise<number> {
     let { chunk, left } = await this.#source.encodeShadow(pages)
     let index = 0

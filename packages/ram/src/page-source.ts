@@ -19,15 +19,15 @@ interface Native {
 }
 
 /**
- * Tracker and source of the addon for one region. They do one thing at a time: calls queue here, in
- * order. Failures of the system become {@link MemoryError}.
+ * Wraps the addon's tracker and source for one region. They allow one call at a time, so calls are
+ * queued here. System errors become {@link MemoryError}.
  */
 export class PageSource {
   readonly #addon: RamAddon
   readonly #region: Region
   readonly #config: PrimaryConfig
   readonly #work = new Serial()
-  /** Pages that would travel as they are are compressed where that helps. */
+  /** If true, pages that would be sent raw are compressed with lz4 where that helps. */
   isLz4 = false
   #native: Native | undefined
   #opening: Promise<void> | undefined
@@ -43,12 +43,12 @@ export class PageSource {
     this.#config = config
   }
 
-  /** By encoding, so far. */
+  /** The running totals by encoding. */
   get counts(): { readonly pages: EncodingStats; readonly encodedBytes: EncodedBytes } {
     return { pages: this.#pages, encodedBytes: this.#encodedBytes }
   }
 
-  /** Pages that are copied aside, each once. */
+  /** The number of distinct pages in the staging area. */
   get stagedPages(): number {
     return this.#stagedPages
   }
@@ -58,14 +58,14 @@ export class PageSource {
     return { tier, rejected }
   }
 
-  /** @throws {RamClosedError} not open */
+  /** @throws {RamClosedError} if the source is not open */
   get #opened(): Native {
     if (this.#isClosed) throw new RamClosedError('the primary is stopped')
     if (this.#native === undefined) throw new RamClosedError('the primary is not started')
     return this.#native
   }
 
-  /** @throws {RamClosedError} not open */
+  /** @throws {RamClosedError} if the source is not open */
   checkOpen(): void {
     void this.#opened
   }
@@ -103,7 +103,7 @@ export class PageSource {
     this.#native = { tracker, source }
   }
 
-  /** Settles when what is at work is done and everything is given back. Idempotent. */
+  /** Waits for running calls, then frees the native objects. It is idempotent. */
   async close(): Promise<void> {
     this.#isClosed = true
     await this.#work.run(async () => {
@@ -113,7 +113,7 @@ export class PageSource {
     })
   }
 
-  /** Finds dirty pages and copies them aside. Resolves to their number. */
+  /** Copies the dirty pages to the staging area, and resolves to their number. */
   capture(): Promise<number> {
     return this.#guarded(async ({ source }) => {
       const pages = await source.capture()
@@ -122,16 +122,16 @@ export class PageSource {
     })
   }
 
-  /** Page hashes of the region as it is now. */
+  /** Hashes every page of the live region. */
   hashRegion(): Promise<Uint8Array> {
     return this.#guarded(() => this.#region.hashPages())
   }
 
-  /** What was captured, as differences from the shadow, which is up to date afterwards. */
+  /** Encodes the captured pages as deltas against the shadow, and updates the shadow. */
   async encode(): Promise<{
     readonly chunks: readonly EncodedChunk[]
     readonly changed: Uint8Array
-    /** Pages captured, each once. */
+    /** The number of distinct pages captured. */
     readonly dirtyPages: number
     readonly root: bigint
   }> {
@@ -145,7 +145,7 @@ export class PageSource {
     return { ...encoding, dirtyPages: zero + equal + words + raw + lz4 }
   }
 
-  /** Brings the shadow up to date with what was written, and makes no chunks. */
+  /** Updates the shadow with the dirty pages, without encoding chunks. */
   absorb(): ReturnType<NativeSource['absorb']> {
     return this.#guarded(async ({ source }) => {
       const absorbed = await source.absorb()
@@ -154,12 +154,12 @@ export class PageSource {
     })
   }
 
-  /** Keeps `pages`, and all that change, as the next epoch will have them. */
+  /** Pins `pages` and all changed pages at the content of the next checkpoint. */
   hold(pages: Uint8Array): Promise<void> {
     return this.#guarded(({ source }) => source.hold(pages))
   }
 
-  /** As much of `pages` as fits into one chunk, complete. */
+  /** Encodes as many full pages of `pages` as fit in one chunk. */
   async encodeShadow(pages: Uint8Array): Promise<{
     readonly chunk?: EncodedChunk
     readonly left: Uint8Array
@@ -170,7 +170,7 @@ export class PageSource {
     return encoding
   }
 
-  /** Pages of the shadow that are not zero. */
+  /** Returns the shadow's non-zero pages. */
   shadowPages(): Promise<Uint8Array> {
     return this.#guarded(async ({ source }) => source.shadowPages())
   }
@@ -197,7 +197,7 @@ export class PageSource {
   }
 }
 
-/** By kind of record. */
+/** Adds two sets of counts by encoding. */
 function sumOf(one: EncodedBytes, other: EncodedBytes): EncodedBytes {
   return {
     zero: one.zero + other.zero,

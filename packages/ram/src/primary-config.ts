@@ -1,7 +1,7 @@
 import type { TrackerTierName } from './addon.ts'
 import type { RamPrimaryInit } from './primary-types.ts'
 
-/** What a primary was asked for, checked and complete. */
+/** A primary's validated settings, with defaults filled in. */
 export interface PrimaryConfig {
   readonly name: string
   readonly fencing: bigint
@@ -15,10 +15,13 @@ export interface PrimaryConfig {
 const TIERS: readonly (string | undefined)[] = ['async', 'sync', 'log', 'hash', 'shadow', undefined]
 const COMPRESSIONS: readonly string[] = ['none', 'lz4', 'zstd']
 const METHODS: readonly (string | undefined)[] = ['inject', 'shim', undefined]
-/** It has 64 bits on the wire. */
+/** The largest fencing epoch, which has 64 bits on the wire. */
 const FENCING_MAX = 2n ** 64n - 1n
 
-/** @throws {TypeError} {RangeError} beginning with the name of the argument */
+/**
+ * Validates `init`.
+ * @throws {TypeError | RangeError} starting with the name of the invalid setting
+ */
 export function resolvePrimaryInit(init: RamPrimaryInit): PrimaryConfig {
   const { fencing = 1n, tier, writer, compression = 'none', copiedPart, mayBlock = false } = init
   if (typeof fencing !== 'bigint') {
@@ -42,12 +45,15 @@ export function resolvePrimaryInit(init: RamPrimaryInit): PrimaryConfig {
   return Object.freeze({ name, fencing, tier, writer, compression, copiedPart, mayBlock })
 }
 
-/** @throws {RangeError} there is no such compression */
+/** @throws {RangeError} if the compression is unknown */
 export function checkCompression(compression: string): void {
   checkOneOf('compression', compression, COMPRESSIONS)
 }
 
-/** @throws {TypeError} `name` is no string */
+/**
+ * Returns the region's name or its default.
+ * @throws {TypeError} if `name` is not a string
+ */
 export function resolveName(name: string | undefined): string {
   if (name !== undefined && typeof name !== 'string') {
     throw new TypeError(`name must be a string, got ${typeof name}`)

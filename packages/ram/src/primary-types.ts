@@ -1,3 +1,4 @@
+/** The public interface of a primary, the sending side of replication. */
 import type {
   BulkChannel,
   Clock,
@@ -11,8 +12,9 @@ import type { EpochName } from './core/epoch.ts'
 import type { BackupPhase } from './core/primary.ts'
 import type { Region } from './region-types.ts'
 
+/** The tracking method that a primary uses. */
 export interface TrackerInfo {
-  /** How dirty pages are found; see the README for what each costs. */
+  /** The method of finding dirty pages. The README gives the cost of each. */
   readonly tier: TrackerTierName
   /** Better tiers that do not work here, and why. */
   readonly rejected: readonly { readonly tier: TrackerTierName; readonly reason: string }[]
@@ -24,16 +26,25 @@ export interface RamPrimaryDeps {
 }
 
 export interface RamPrimaryInit {
-  /** Name of what is replicated; both sides must give the same. @default 'region' */
+  /**
+   * The name of the replicated region. It must be the same on both sides.
+   * @default 'region'
+   */
   readonly name?: string
-  /** Grows with every promotion: backups refuse senders with an older one. @default 1n */
+  /**
+   * The fencing epoch. It must grow with each promotion: backups reject older ones.
+   * @default 1n
+   */
   readonly fencing?: FencingEpoch
-  /** Forces a way of tracking instead of the best that passes its self-test. */
+  /** Forces a tracking method, instead of the best one that passes its self-test. */
   readonly tier?: TrackerTierName
-  /** Set when another process writes, through its own mapping of the region's file. */
+  /** The process that writes through its own mapping of the region's file, if not this one. */
   readonly writer?: {
     readonly pid: number
-    /** @default 'inject' */
+    /**
+     * How the writer's userfaultfd is obtained.
+     * @default 'inject'
+     */
     readonly method?: 'inject' | 'shim'
     /**
      * A connected unix socket on which the shim sends its descriptor. `shim` needs it, and `inject`
@@ -43,8 +54,8 @@ export interface RamPrimaryInit {
     /** A connected unix socket on which the writer serves its dirty log, for the tier `log`. */
     readonly logSocketFd?: number
     /**
-     * The writer runs a guest in the region by KVM. The tier `async` then protects only the pages
-     * that were written, so that KVM keeps its page tables for all others.
+     * True if the writer runs a KVM guest in the region. The `async` tier then write-protects only
+     * the pages that were written, so that KVM keeps its page tables for all others.
      *
      * @default false
      */
@@ -53,65 +64,77 @@ export interface RamPrimaryInit {
   /** `zstd` compresses whole chunks (for slow links), `lz4` single pages. @default 'none' */
   readonly compression?: Compression
   /**
-   * Of the pages that were ever written: of so many a copy is kept, or of 32 MiB if that is more.
-   * Pages with a copy travel as differences, the others whole. More: less traffic from a writer
-   * that changes a little of very many pages. Less: less memory.
+   * The fraction of ever-written pages of which a copy is kept, but at least 32 MiB. Pages with a
+   * copy are sent as deltas, the others in full. A higher value saves traffic when a writer makes
+   * small changes to many pages; a lower one saves memory.
    *
    * @default 0.2
    */
   readonly copiedPart?: number
-  /** Steps of about a millisecond or less hold up the event loop instead of going to a thread,
-   * which makes small epochs quicker. @default false */
+  /**
+   * If true, steps of up to about a millisecond block the event loop instead of going to a thread,
+   * which makes small checkpoints faster.
+   * @default false
+   */
   readonly mayBlock?: boolean
 }
 
 export type Compression = 'none' | 'lz4' | 'zstd'
 
 export interface CheckpointInit {
-  /** Travels with the epoch: at most 16 MiB - 4 KiB, and 64 bytes less than the channel's bound on
-   * a message. */
+  /**
+   * Data to send with the checkpoint. It may have 16 MiB - 4 KiB, and must be 64 bytes below the
+   * channel's message limit.
+   */
   readonly attachment?: EpochAttachment
 }
 
-/** What a backup in sync gets, and what one that joins gets. */
+/**
+ * Application data sent with a checkpoint: `full` for joining backups, a delta for in-sync ones.
+ */
 export interface EpochAttachment {
   readonly full: Uint8Array
-  /** Against the attachment of the epoch before. */
+  /** The delta against the previous checkpoint's attachment. */
   readonly difference?: Uint8Array
 }
 
+/** A checkpoint that has been captured and sent. */
 export interface Checkpoint {
   readonly name: EpochName
-  /** Pages that were written, as the tracker found them. */
+  /** The number of pages that the tracker found dirty. */
   readonly dirtyPages: number
-  /** Settles when every backup in sync holds the epoch. */
+  /** Resolves when every in-sync backup holds the checkpoint. */
   readonly acknowledged: Promise<Acknowledgement>
 }
 
 export interface Acknowledgement {
   readonly name: EpochName
-  /** Empty: nobody else holds it. */
+  /** The backups that hold the checkpoint. It may be empty. */
   readonly by: readonly NodeId[]
-  /** If page hashes went with the epoch: pages in which a backup's image differed. */
+  /** The number of pages in which a backup's image differed, if page hashes were sent. */
   readonly mismatchPages?: number
 }
 
-/** One epoch in its making. Steps in this order; whoever writes must be still from before
- * `capture` until the last `capture` or `captureTail` has resolved. When a step fails, the epoch is
- * abandoned. After `seal` and `abandon` every step rejects `ERR_RAM_ORDER`. */
+/**
+ * A checkpoint being captured. Call the steps in the order listed. The writer must be paused from
+ * before `capture` until the last `capture` or `captureTail` has resolved. A failed step abandons
+ * the checkpoint. After `seal` or `abandon`, every step rejects with `ERR_RAM_ORDER`.
+ */
 export interface EpochCapture {
-  /** May come first, while whoever writes goes on: copies aside what is dirty so far, so that
-   * `capture` finds only what is written from now on. Resolves to the number of pages. */
+  /**
+   * Optionally copies the dirty pages while the writer still runs, so that `capture` finds only
+   * later writes. Resolves to the number of pages.
+   */
   precopy(): Promise<number>
-  /** Finds the dirty pages and copies them aside. Resolves to their number. */
+  /** Copies the dirty pages to the staging area, and resolves to their number. */
   capture(): Promise<number>
-  /** The same for pages written since. */
+  /** Captures the pages written since the previous capture. */
   captureTail(): Promise<number>
-  /** Hashes the memory page by page; backups compare theirs. Slow: for tests and scrubbing. */
+  /** Hashes every page so that backups can verify theirs. It is slow: for tests and scrubbing. */
   hash(): Promise<void>
-  /** Encodes and sends. Resolves when all is handed to the channels. */
+  /** Encodes and sends the checkpoint. Resolves when it has been handed to the channels. */
   seal(attachment?: EpochAttachment): Promise<Checkpoint>
-  /** Instead of `seal`: nothing is sent, and what was captured is part of the next epoch. */
+  /** Gives up without sending. The captured pages become part of the next checkpoint. */
   abandon(): void
 }
 
@@ -119,10 +142,11 @@ export interface BackupStatus {
   readonly id: NodeId
   readonly phase: BackupPhase
   readonly missingPages: number
-  /** Mean round trip to it, as its channel measures it. */
+  /** The mean round-trip time, as measured by its channel. */
   readonly roundTripMs?: number
 }
 
+/** Page counts by encoding. */
 export interface EncodingStats {
   readonly zero: number
   readonly equal: number
@@ -131,6 +155,7 @@ export interface EncodingStats {
   readonly lz4: number
 }
 
+/** Payload bytes by encoding. */
 export interface EncodedBytes {
   readonly zero: number
   readonly words: number
@@ -139,22 +164,24 @@ export interface EncodedBytes {
 }
 
 export interface RamPrimaryStats {
-  /** Epochs that at least one backup holds or held. */
+  /** The number of checkpoints that at least one backup acknowledged. */
   readonly epochs: number
-  /** The last of these. */
+  /** The last such checkpoint. */
   readonly lastAcknowledged?: EpochName
-  /** Pages by encoding, of epochs and fills as they were sent; `equal` ones were not. */
+  /** The pages of checkpoints and fills, by encoding. `equal` pages were not sent. */
   readonly pages: EncodingStats
-  /** What these pages take in the payloads of chunks, before zstd: their sum is all of it. */
+  /** The payload bytes of these pages, before zstd. They add up to the whole payload. */
   readonly encodedBytes: EncodedBytes
-  /** Bytes handed to channels. */
+  /** The total bytes handed to channels. */
   readonly sentBytes: number
-  /** Bytes of the last epoch for one backup in sync: chunks and attachment. */
+  /** The size of the last checkpoint for one in-sync backup, with its attachment. */
   readonly lastEpochBytes: number
-  /** Pages that backups not in sync still lack, the most of any. */
+  /** The most pages that any backup that is not in sync still lacks. */
   readonly backlogPages: number
-  /** Pages that backups in sync still lack, as far as is known: of the epoch on its way, and copied
-   * aside for the next. */
+  /**
+   * The pages that in-sync backups are known to lack: those of the checkpoint in flight, and those
+   * staged for the next.
+   */
   readonly waitingPages: number
 }
 
@@ -164,39 +191,43 @@ export interface RamPrimaryEvents {
   acknowledged: Acknowledgement
 }
 
-/** Sends the epochs of one region to its backups. */
+/** Sends the checkpoints of one region to its backups. */
 export interface RamPrimary extends Startable, TypedEvents<RamPrimaryEvents> {
-  /** @throws {RamClosedError} before `start` */
+  /**
+   * The tracking method in use.
+   * @throws {RamClosedError} before `start`
+   */
   readonly tracker: TrackerInfo
-  /** Takes over `channel`, whose remote must be no backup yet. At most 16 backups.
-   * @throws {RangeError} too many, one with this id is attached, or its messages are under 1 MiB
-   * @throws {RamClosedError} before `start` has resolved */
+  /**
+   * Adds a backup, of at most 16, and takes ownership of its channel.
+   * @throws {RangeError} if there are too many, the peer is already attached, or the channel's
+   * message limit is below 1 MiB
+   * @throws {RamClosedError} before `start` has resolved
+   */
   attach(channel: BulkChannel): void
-  /** Gives a backup up. Its channel is closed; what it does not flush in 5 s is lost. */
+  /** Removes a backup and closes its channel. Data that is not flushed in 5 s is lost. */
   detach(id: NodeId): Promise<void>
   backups(): readonly BackupStatus[]
   /**
-   * Takes one epoch. Resolves when the image is captured and on its way: until then nothing may
-   * write to the region, afterwards anything may. One at a time: waits for the acknowledgement of
-   * the one before.
+   * Takes a checkpoint, after waiting for the previous one to be acknowledged. Resolves when it is
+   * captured and being sent. Nothing may write to the region until then.
    */
   checkpoint(init?: CheckpointInit): Promise<Checkpoint>
   /**
-   * Copies dirty pages outside of an epoch, while the writer runs, so that the capture of the next
-   * epoch finds few. Only while no backup is in sync; otherwise, or while an epoch is on its way,
-   * does nothing and resolves to 0.
+   * Copies dirty pages outside a checkpoint, while the writer runs, so that the next capture finds
+   * few. It does nothing and resolves to 0 if a backup is in sync or a checkpoint is in progress.
    *
-   * @returns the number of pages found dirty
+   * @returns the number of dirty pages found
    */
   precopy(): Promise<number>
   /**
-   * While an epoch is on its way: copies aside what was written since, for the next one, while the
-   * writer goes on. `waitingPages` then tells how far backups are behind. Otherwise does nothing.
+   * While a checkpoint is in flight, stages newly written pages for the next one without pausing
+   * the writer. `waitingPages` then shows how far the backups lag. Otherwise it does nothing.
    */
   stage(): Promise<void>
-  /** An epoch in steps, for a writer that is stopped and continued: a VM. */
+  /** Starts a checkpoint in steps, for a writer that is paused and resumed, such as a VM. */
   beginEpoch(): Promise<EpochCapture>
-  /** From now on pages are compressed so; backups take any. */
+  /** Changes the compression of future pages. Backups accept every kind. */
   setCompression(compression: Compression): void
   stats(): RamPrimaryStats
 }

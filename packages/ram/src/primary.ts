@@ -47,13 +47,13 @@ export class PrimaryReplicator extends TypedTarget<RamPrimaryEvents> implements 
   readonly #source: PageSource
   readonly #writer: EpochWriter
   readonly #regionHash: bigint
-  /** Work for a backup belongs to its channel: the same backup may return over another. */
+  /** The channel of each backup. Work is tied to a channel, since a backup may reconnect. */
   readonly #channels = new Map<NodeId, BulkChannel>()
   readonly #sender: PageSender
   #counter = 0
   #outgoing: OutgoingEpoch | undefined
   #settlers: Settlers | undefined
-  /** Settles, never rejects, when the last epoch is acknowledged or given up. */
+  /** Resolves when the last checkpoint is acknowledged or abandoned. It never rejects. */
   #lastSettled: Promise<unknown> = Promise.resolve()
   #isStopped = false
   #isCapturing = false
@@ -136,7 +136,7 @@ export class PrimaryReplicator extends TypedTarget<RamPrimaryEvents> implements 
     if (channel === undefined) return
     const reason = new RamClosedError('detached')
     this.#lose(id, reason)
-    // What was accepted may still arrive, but a peer that reads nothing must not hold us up.
+    // Let queued data flush, but do not wait forever for a peer that reads nothing.
     const { clock } = this.#deps
     const timeout = new AbortController()
     const cancel = clock.schedule(clock.now() + DETACH_MS_MAX, () => {
@@ -145,7 +145,7 @@ export class PrimaryReplicator extends TypedTarget<RamPrimaryEvents> implements 
     try {
       await channel.close({ signal: timeout.signal })
     } catch {
-      // It failed already, or did not flush in time: either way it is of no use any more.
+      // The channel has already failed or did not flush in time.
       channel.abort(reason)
     } finally {
       cancel()
@@ -180,7 +180,7 @@ export class PrimaryReplicator extends TypedTarget<RamPrimaryEvents> implements 
   }
 
   async stage(): Promise<void> {
-    // What is found before an epoch is encoded would be part of it, in a version of its own.
+    // Pages captured before a checkpoint is encoded would enter it with newer content.
     if (this.#outgoing !== undefined) await this.#source.capture()
   }
 
@@ -225,7 +225,7 @@ export class PrimaryReplicator extends TypedTarget<RamPrimaryEvents> implements 
   }
 
   async #seal({ attachment, hashes }: Captured): Promise<Checkpoint> {
-    // Before the shadow moves: an epoch that cannot be sealed must not be lost.
+    // Validate before the shadow is updated, or a failed seal would lose the captured pages.
     const attachments = attachmentsOf(attachment)
     const { chunks: encoded, changed, dirtyPages, root } = await this.#source.encode()
     const name: EpochName = { fencing: this.#config.fencing, counter: ++this.#counter }
@@ -299,7 +299,7 @@ export class PrimaryReplicator extends TypedTarget<RamPrimaryEvents> implements 
     }
   }
 
-  /** Resolves when everything that the input caused is handed over. */
+  /** Runs an input through the core, and resolves when its effects have been handed over. */
   async #step(input: PrimaryInput): Promise<void> {
     await this.#performAll(this.#core.step(input))
   }
@@ -336,7 +336,7 @@ export class PrimaryReplicator extends TypedTarget<RamPrimaryEvents> implements 
           await this.#stepFor(channel, { type: 'missing', backup: effect.backup, pages })
         })
       case 'fill':
-        // Not awaited: it goes on by itself, chunk after chunk.
+        // The fill runs in the background, so it is not awaited.
         void this.#serving(effect.backup, async (channel) => {
           const { backup, pages } = effect
           const isWanted = (): boolean => this.#channels.get(backup) === channel
@@ -352,7 +352,7 @@ export class PrimaryReplicator extends TypedTarget<RamPrimaryEvents> implements 
     }
   }
 
-  /** What goes wrong with one backup is its loss; the others go on. */
+  /** Runs work for one backup. An error drops that backup and does not affect the others. */
   async #serving(id: NodeId, work: (channel: BulkChannel) => Promise<void>): Promise<void> {
     const channel = this.#channels.get(id)
     if (channel === undefined) return
@@ -363,7 +363,7 @@ export class PrimaryReplicator extends TypedTarget<RamPrimaryEvents> implements 
     }
   }
 
-  /** A step that is void if its backup was lost meanwhile, or is back over another channel. */
+  /** Like `#step`, but ignored if the backup has been lost or has reconnected meanwhile. */
   async #stepFor(
     channel: BulkChannel,
     input: PrimaryInput & { readonly backup: NodeId },
@@ -373,7 +373,7 @@ export class PrimaryReplicator extends TypedTarget<RamPrimaryEvents> implements 
 
   #acknowledge(effect: Extract<PrimaryEffect, { type: 'acknowledged' }>): void {
     this.#outgoing = undefined
-    // The last backup was detached by `stop`: nobody has said anything.
+    // `stop` detached the last backup, so this is not a real acknowledgement.
     if (this.#isStopped) return
     const { name, by, mismatchPages } = effect
     const acknowledgement = { name, by, ...(mismatchPages !== undefined && { mismatchPages }) }
@@ -386,7 +386,7 @@ export class PrimaryReplicator extends TypedTarget<RamPrimaryEvents> implements 
     this.emit('acknowledged', acknowledgement)
   }
 
-  /** Does nothing if the backup is gone already, perhaps while its channel still flushes. */
+  /** Drops a backup and aborts its channel, unless it is already detached and perhaps flushing. */
   #abandon(id: NodeId, channel: BulkChannel, reason: Error): void {
     if (this.#channels.get(id) !== channel) return
     this.#lose(id, reason)
@@ -396,8 +396,8 @@ export class PrimaryReplicator extends TypedTarget<RamPrimaryEvents> implements 
   #lose(id: NodeId, reason: Error): void {
     this.#channels.delete(id)
     const effects = this.#core.step({ type: 'lost', backup: id })
-    // Whoever hears of it may attach the same backup again at once, and must hear of it before an
-    // epoch counts as acknowledged without it.
+    // Listeners must learn of the loss before a checkpoint is acknowledged without this backup.
+    // They may attach it again at once.
     this.emit('backup:lost', { id, reason })
     void this.#performAll(effects)
   }

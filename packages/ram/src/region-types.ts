@@ -1,25 +1,28 @@
 export interface RegionInit {
-  /** A positive multiple of the machine's page size (4,096 on most), at most 2 TiB. */
+  /** The size: a positive multiple of the machine's page size (usually 4,096), up to 2 TiB. */
   readonly bytes: number
-  /** What /proc/PID/maps shows. @default 'mycelium-region' */
+  /**
+   * The name shown in /proc/PID/maps.
+   * @default 'mycelium-region'
+   */
   readonly name?: string
 }
 
-/** A piece of memory in a memory file of its own (memfd). */
+/** A range of memory backed by its own memory file (memfd). */
 export interface Region extends Disposable {
   readonly bytes: number
-  /** Descriptor of the memory file; it stays the region's. */
+  /** The descriptor of the memory file. The region owns it. */
   readonly fd: number
   /** The memory itself. Detached (length 0) after {@link Region.close}. */
   readonly buffer: Uint8Array
-  /** Hash of every page as it is now, 8 bytes little-endian each, computed on another thread. */
+  /** Hashes every page on another thread, giving 8 bytes little-endian per page. */
   hashPages(): Promise<Uint8Array>
-  /** Idempotent. Whatever replicates the region must be stopped before. */
+  /** Frees the region. Its primary or backup must be stopped first. It is idempotent. */
   close(): void
 }
 
 export interface AdoptInit {
-  /** A memory file, or any file that can be mapped shared. The caller keeps it. */
+  /** A memory file, or any file that can be mapped shared. The caller still owns it. */
   readonly fd: number
   readonly bytes: number
   /** @default true */

@@ -3,7 +3,7 @@ import { PAGE_BYTES, REGION_BYTES_MAX } from './constants.ts'
 import { RamClosedError } from './errors.ts'
 import type { Region, RegionInit } from './region-types.ts'
 
-/** A region with its native side, for the other files of this package. */
+/** The implementation of {@link Region}, which exposes its native object within this package. */
 export class MemoryRegion implements Region {
   readonly #memory: NativeMemory
   #buffer: Uint8Array | undefined
@@ -72,7 +72,10 @@ export function mapRegion(fd: number, bytes: number, writable: boolean): MemoryR
   return new MemoryRegion(loadAddon().adoptMemory(fd, bytes, writable))
 }
 
-/** @throws {TypeError} made by something else than this package */
+/**
+ * Returns a region's native object.
+ * @throws {TypeError} if this package did not create the region
+ */
 export function nativeOf(region: Region): NativeMemory {
   if (!(region instanceof MemoryRegion)) {
     throw new TypeError('region must come from createRegion or adoptRegion')

@@ -1,17 +1,17 @@
 /**
- * Messages between a primary and a backup: a head of 64 bytes, then a payload. Integers are
+ * Messages between a primary and a backup: a 64-byte header, then a payload. Integers are
  * little-endian.
  *
- * | offset | bytes | head |
+ * | offset | bytes | field |
  * | --- | --- | --- |
  * | 0 | 4 | `MRAM` |
  * | 4 | 1 | version |
  * | 5 | 1 | type |
  * | 6 | 2 | 1: the payload is compressed with zstd; otherwise 0 |
  * | 8 | 8 | fencing epoch |
- * | 16 | 8 | counter of the epoch; 0 outside of epochs |
+ * | 16 | 8 | checkpoint counter; 0 outside a checkpoint |
  * | 24 | 8 | region: hash of its name |
- * | 32 | 4 | index of the chunk in its epoch; of an acknowledgement 1: nobody may count on it |
+ * | 32 | 4 | chunk index in its checkpoint; in an ack, 1 if the checkpoint is unusable |
  * | 36 | 4 | bytes of the payload |
  * | 40 | 8 | XXH3-64 of the payload before compression |
  * | 48 | 8 | bytes of the payload before compression; 0 if it is not compressed |
@@ -28,45 +28,46 @@ import {
 import type { Attachment, Version } from './core/epoch.ts'
 import { FrameError } from './errors.ts'
 
-/** XXH3-64. */
+/** Computes an XXH3-64 hash. */
 export type Hasher = (bytes: Uint8Array) => bigint
 
-/** Where a message belongs. */
+/** The checkpoint and region that a message belongs to. */
 export interface Address {
   readonly fencing: bigint
   readonly counter: number
   readonly region: bigint
 }
 
-/** Pages lie in the payload, which is the addon's to check. */
+/** A message whose payload holds encoded pages. The addon validates the payload. */
 interface PagesMessage extends Address {
   readonly index: number
   readonly payload: Uint8Array
-  /** Of the payload before compression. */
+  /** The hash of the payload before compression. */
   readonly checksum: bigint
-  /** Bytes of the payload before compression with zstd; absent: it is not compressed. */
+  /** The payload's size before zstd compression. It is absent if the payload is uncompressed. */
   readonly unpackedBytes?: number
 }
-/** Part of an epoch: kept aside until its footer. */
+/** Part of a checkpoint. It is staged until the footer arrives. */
 export interface ChunkMessage extends PagesMessage {
   readonly type: 'chunk'
 }
-/** Part of a fill: applied at once. */
+/** Part of a fill (initial sync). It is applied at once. */
 export interface FillMessage extends PagesMessage {
   readonly type: 'fill'
 }
-/** Backup to primary, first: what it holds. */
+/** A backup's first message, which describes the image that it holds. */
 export interface HelloMessage extends Address {
   readonly type: 'hello'
   readonly regionBytes: number
-  /** The last epoch applied, if the image is exactly that. */
+  /** The last applied checkpoint, if the image still equals it. */
   readonly applied?: Version
-  /** Image hash of what is there, whether or not it is an epoch. */
+  /** The hash of the current image, whether or not that is a checkpoint. */
   readonly root: bigint
 }
 /**
- * Primary to backup: how it will be brought up to date. `resume`: the image stays what it is until
- * the next epoch. `fill`: pages will be overwritten. `compare`: the same, but send hashes first.
+ * Tells a backup how it will be brought up to date. With `resume`, its image is unchanged until the
+ * next checkpoint. With `fill`, pages will be overwritten. `compare` is like `fill`, but the backup
+ * sends its page hashes first.
  */
 export interface OfferMessage extends Address {
   readonly type: 'offer'
@@ -74,29 +75,32 @@ export interface OfferMessage extends Address {
   readonly regionBytes: number
 }
 export type OfferMode = 'resume' | 'fill' | 'compare'
-/** Page hashes: of a backup's image (`compare`), or of the primary's memory at a seal (scrub). */
+/** Page hashes of a backup's image (`compare`), or of the primary's at a checkpoint (scrubbing). */
 export interface HashesMessage extends Address {
   readonly type: 'hashes'
   readonly firstPage: number
-  /** 8 bytes a page. */
+  /** The hashes, 8 bytes per page. */
   readonly hashes: Uint8Array
 }
+/** The last message of a checkpoint, which tells the backup to apply it. */
 export interface FooterMessage extends Address {
   readonly type: 'footer'
-  /** Absent: the pages are complete and need no base. */
+  /** The version that the delta applies to. It is absent if the pages are full. */
   readonly base?: Version
   readonly root: bigint
   readonly chunkCount: number
   readonly attachment: Attachment
 }
+/** A backup's acknowledgement of a checkpoint. */
 export interface AckMessage extends Address {
   readonly type: 'ack'
   readonly root: bigint
-  /** Pages whose hash differs from the primary's; absent if no hashes came with the epoch. */
+  /** The number of pages whose hash differs from the primary's, if hashes were sent. */
   readonly mismatchPages?: number
-  /** Whoever uses the image there could not go on from it. */
+  /** True if the backup's application could not resume from this checkpoint. */
   readonly isUnusable?: true
 }
+/** A backup's rejection of a message. */
 export interface RefuseMessage extends Address {
   readonly type: 'refuse'
   readonly code: string
@@ -118,14 +122,16 @@ const MODES = ['resume', 'fill', 'compare'] as const
 const ATTACHMENT_KINDS = ['none', 'full', 'difference'] as const
 const FLAG_ZSTD = 1
 const NOT_COMPARED = 0xffff_ffff
-/** In place of an index, which primaries of before did not look at. */
+/**
+ * The flag for an unusable checkpoint. It goes in the index field, which older primaries ignore.
+ */
 const UNUSABLE = 1
 const VERSION_BYTES = 25
 
 const viewOf = (bytes: Uint8Array): DataView =>
   new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength)
 
-/** Writes the head of a chunk into the room that the encoder left for it. */
+/** Writes a message header into the space reserved at the start of `bytes`. */
 export function writeHead(
   bytes: Uint8Array,
   type: RamMessage['type'],
@@ -150,7 +156,7 @@ export function writeHead(
   view.setBigUint64(56, hash(bytes.subarray(0, 56)), true)
 }
 
-/** A whole message of any type but `chunk` and `fill`, whose payloads come from the addon. */
+/** Encodes a message of any type but `chunk` and `fill`, whose payloads come from the addon. */
 export function encodeMessage(
   message: Exclude<RamMessage, ChunkMessage | FillMessage>,
   hash: Hasher,
@@ -213,9 +219,9 @@ function encodeFooter({ base, root, chunkCount, attachment }: FooterMessage): Ui
 }
 
 /**
- * Reads a message. Views into `bytes`, no copies.
+ * Decodes a message. The result holds views of `bytes`, not copies.
  *
- * @param regionBytes - size of the own region: page numbers are checked against it
+ * @param regionBytes - the size of the local region, against which page numbers are checked
  * @throws {FrameError} `ERR_RAM_FRAME`
  */
 export function decodeMessage(bytes: Uint8Array, regionBytes: number, hash: Hasher): RamMessage {

@@ -120,7 +120,7 @@ describe('the limits', () => {
   })
 
   it('of the wire format are the ones of its source', () => {
-    const [, head = ''] = read('src/wire.ts').split('| offset | bytes | head |\n')
+    const [, head = ''] = read('src/wire.ts').split('| offset | bytes | field |\n')
     const [table = ''] = head.split('\n */')
     const rows = [...table.matchAll(/\| (\d+) \| (\d+) \|/g)].map(([, at, size]) => `${at} ${size}`)
     const shown = [...readme.matchAll(/^\| (\d+) +\| (\d+) +\| /gm)].map(

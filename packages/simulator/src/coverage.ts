@@ -1,7 +1,7 @@
-/** How often rare things happened: a simulation that never saw one has not tested it. */
+/** Counts rare events, to show which cases a simulation has actually exercised. */
 export interface Coverage {
   hit(event: string, times?: number): void
-  /** In order of the names. */
+  /** The counts, sorted by event name. */
   readonly counts: Readonly<Record<string, number>>
 }
 
@@ -17,7 +17,7 @@ export function createCoverage(): Coverage {
   }
 }
 
-/** The sum of several runs. */
+/** Adds up the counts of several runs. */
 export function sumCounts(
   runs: readonly Readonly<Record<string, number>>[],
 ): Readonly<Record<string, number>> {

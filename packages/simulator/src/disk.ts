@@ -3,35 +3,40 @@ import type { Coverage } from './coverage.ts'
 import { DiskFullError } from './errors.ts'
 
 /**
- * Files of one machine. They outlive its processes, except for what was not synchronised: `crash`
- * keeps all, some or nothing of the end of each file.
+ * The files of one simulated machine. They survive process restarts, except for unsynced data:
+ * `crash` keeps all, some or none of each file's unsynced tail.
  */
 export interface SimulatedDisk {
-  /** Names, ascending. */
+  /** The file names, sorted. */
   readonly files: readonly string[]
-  /** Bytes of all files. */
+  /** The total size of all files. */
   readonly usedBytes: number
-  /** From now on; `Infinity`: no bound. What is there stays. */
+  /** The size limit for future writes, or `Infinity`. Existing data is not affected. */
   capacityBytes: number
-  /** A copy; `undefined`: there is no such file. */
+  /** Returns a copy of a file, or `undefined` if it does not exist. */
   read(file: string): Uint8Array | undefined
-  /** Makes the file if need be. @throws {DiskFullError} nothing was written */
+  /**
+   * Appends to a file, creating it if needed.
+   * @throws {DiskFullError} with nothing written
+   */
   append(file: string, bytes: Uint8Array): void
-  /** What was appended outlives a crash from now on. */
+  /** Makes the appended data survive a crash. */
   sync(file: string): void
-  /** The whole content, durable at once: as by a new file, `fsync` and `rename`.
-   * @throws {DiskFullError} the old content is still there */
+  /**
+   * Replaces a file atomically and durably, like a write, `fsync` and `rename`.
+   * @throws {DiskFullError} with the old content intact
+   */
   replace(file: string, bytes: Uint8Array): void
-  /** Cuts off the end, durable at once. */
+  /** Truncates a file durably. */
   truncate(file: string, length: number): void
   remove(file: string): void
-  /** The machine loses its power. */
+  /** Simulates a power loss. */
   crash(): void
-  /** One bit of what is durable turns. False: there is nothing. */
+  /** Flips one bit of a file's durable data. Returns false if it has none. */
   rot(file: string): boolean
-  /** All files as they are now, for {@link SimulatedDisk.restore}. */
+  /** Returns a copy of all files, for {@link SimulatedDisk.restore}. */
   backUp(): ReadonlyMap<string, Uint8Array>
-  /** An old state of the disk comes back. */
+  /** Rolls the disk back to an earlier copy. */
   restore(files: ReadonlyMap<string, Uint8Array>): void
 }
 
@@ -41,7 +46,7 @@ export interface DiskDeps {
 }
 
 class File {
-  /** With room at its end, so that appending does not copy what is there. */
+  /** The buffer, with spare capacity so that appending rarely copies. */
   #room: Uint8Array
   #length: number
   syncedLength: number
@@ -52,7 +57,7 @@ class File {
     this.syncedLength = 0
   }
 
-  /** A view. */
+  /** A view of the file's content. */
   get bytes(): Uint8Array {
     return this.#room.subarray(0, this.#length)
   }
@@ -138,7 +143,10 @@ export function createDisk({ random, coverage }: DiskDeps): SimulatedDisk {
   }
 }
 
-/** Each of the three with the same chance: whole cases hide between many torn ones. */
+/**
+ * Keeps all, none or part of the unsynced tail, each with the same probability. With a uniform
+ * length, the first two cases would be rare.
+ */
 function crashFile(file: File, random: Random, coverage: Coverage): void {
   const unsynced = file.bytes.length - file.syncedLength
   if (unsynced === 0) return

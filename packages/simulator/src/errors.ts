@@ -1,10 +1,10 @@
 import type { MonotonicMs } from '@mycelium/interface'
 import { KnownError } from '@mycelium/interface/errors'
 
-/** A simulation goes on without end, or waits for what cannot happen any more. */
+/** A simulation runs forever, or waits for something that can no longer happen. */
 export class SimulationStuckError extends KnownError<typeof SimulationStuckError> {
   static readonly kind = { name: 'SimulationStuckError', code: 'ERR_SIMULATION_STUCK' } as const
-  /** Virtual time. */
+  /** The virtual time at which it got stuck. */
   readonly at: MonotonicMs
 
   constructor(at: MonotonicMs, why: string, options?: ErrorOptions) {
@@ -13,7 +13,7 @@ export class SimulationStuckError extends KnownError<typeof SimulationStuckError
   }
 }
 
-/** A simulated disk has no room. Nothing was written. */
+/** A simulated disk is full. Nothing was written. */
 export class DiskFullError extends KnownError<typeof DiskFullError> {
   static readonly kind = { name: 'DiskFullError', code: 'ERR_SIMULATION_DISK_FULL' } as const
 
@@ -22,11 +22,11 @@ export class DiskFullError extends KnownError<typeof DiskFullError> {
   }
 }
 
-/** A seed violated what must hold; `cause` says what. The message says how to repeat it. */
+/** A seed violated an invariant, given in `cause`. The message says how to reproduce it. */
 export class SimulationFailedError extends KnownError<typeof SimulationFailedError> {
   static readonly kind = { name: 'SimulationFailedError', code: 'ERR_SIMULATION_FAILED' } as const
   readonly seed: number
-  /** One line for a shell, in the root of the checkout. */
+  /** The shell command that reproduces the failure, from the root of the repository. */
   readonly reproduce: string
 
   constructor(simulation: string, seed: number, reproduce: string, options?: ErrorOptions) {

@@ -1,6 +1,6 @@
 /**
- * A deterministic world for tests: time, chance, a network and processes that depend on a seed and
- * on nothing else.
+ * Deterministic simulation testing: time, randomness, a network and processes that depend only on a
+ * seed.
  *
  * @example
  *

@@ -1,55 +1,64 @@
 import { SimulationStuckError } from './errors.ts'
 
-/** One call of a client, as it saw it. */
+/** One client operation in a history. */
 export interface Operation<Input, Output> {
   readonly client: string
   readonly input: Input
-  /** Absent: no answer came. It may have happened at any time since, or never. */
+  /** The response. Without one, the operation may have taken effect at any later time, or never. */
   readonly output?: Output
-  /** Any clock that all clients share. */
+  /** The time of the call, on a clock that all clients share. */
   readonly invokedAt: number
-  /** Of no meaning without `output`. */
+  /** The time of the response. It is ignored without `output`. */
   readonly returnedAt: number
 }
 
-/** What a single copy would do, one operation after the other. */
+/** The sequential specification: how a single, unreplicated object behaves. */
 export interface SequentialModel<State, Input, Output> {
   readonly initial: State
-  /** Must not change `state`. */
+  /** Applies one operation. It must not modify `state`. */
   apply(state: State, input: Input): { readonly state: State; readonly output: Output }
   isSame(one: Output, other: Output): boolean
-  /** Different for different states. */
+  /** Returns a key that differs for different states. */
   keyOf(state: State): string
-  /** Operations of different partitions do not touch each other. @default one partition */
+  /**
+   * Groups operations into independent partitions.
+   * @default one partition
+   */
   partitionOf?(input: Input): string
 }
 
 export interface LinearizabilityInit {
-  /** Bound on steps of the search in one partition. @default 5_000_000 */
+  /**
+   * The maximum number of search steps per partition.
+   * @default 5_000_000
+   */
   readonly stepsMax?: number
 }
 
-/** A partition that no order explains. */
+/** A partition whose history is not linearizable. */
 export interface Violation<Input, Output> {
   readonly partition: string
   readonly operations: readonly Operation<Input, Output>[]
 }
 
 const STEPS_MAX_DEFAULT = 5_000_000
-/** Of the steps: what a partition that needs more has cost in vain. */
+/**
+ * The fraction of the step budget for the first pass. It is wasted on a partition that needs more.
+ */
 const FIRST_LOOK_SHARE = 0.01
 
 /**
- * Is there an order of all answered operations (and of some others) that `model` would have
- * answered the same, and in which none comes before one that had returned when it was invoked?
+ * Checks a history for linearizability. It searches for an order of all completed operations, and
+ * any of the others, that gives the same outputs in `model` and respects real time.
  *
- * Wing and Gong, "Testing and Verifying Concurrent Objects" (1993), with the cache of Lowe,
- * "Testing for linearizability" (2017): the same set of operations and the same state are tried
- * once. Partitions are checked one by one, for linearizability is local (Herlihy and Wing, 1990).
+ * The algorithm is from Wing and Gong, "Testing and Verifying Concurrent Objects" (1993), with the
+ * cache of Lowe, "Testing for linearizability" (2017): each pair of operation set and state is
+ * tried once. Partitions are checked separately, because linearizability is local (Herlihy and
+ * Wing, 1990).
  *
- * @returns `undefined`: it is linearizable
- * @throws {SimulationStuckError} `ERR_SIMULATION_STUCK`: no partition is refuted, and one is
- *   undecided after `stepsMax` steps
+ * @returns a violation, or `undefined` if the history is linearizable
+ * @throws {SimulationStuckError} `ERR_SIMULATION_STUCK` if no violation is found and a partition is
+ * undecided after `stepsMax` steps
  */
 export function findViolation<State, Input, Output>(
   model: SequentialModel<State, Input, Output>,
@@ -63,7 +72,7 @@ export function findViolation<State, Input, Output>(
     list.push(operation)
     partitions.set(partition, list)
   }
-  // A short look at all comes first: one that is hard must not hide one that is plainly wrong.
+  // A quick pass comes first, so that a hard partition cannot hide an obviously wrong one.
   for (const steps of [stepsMax * FIRST_LOOK_SHARE, stepsMax]) {
     for (const [partition, list] of partitions) {
       const verdict = new Search(model, list).run(steps)
@@ -75,7 +84,7 @@ export function findViolation<State, Input, Output>(
   throw new SimulationStuckError(0, `no decision in ${stepsMax} steps`)
 }
 
-/** In a doubly linked list, so that taking out and putting back is cheap. */
+/** A call or return, in a doubly linked list so that removal and reinsertion are cheap. */
 interface Event {
   readonly index: number
   readonly isCall: boolean
@@ -86,15 +95,15 @@ interface Event {
 class Search<State, Input, Output> {
   readonly #model: SequentialModel<State, Input, Output>
   readonly #operations: readonly Operation<Input, Output>[]
-  /** Before the first event. */
+  /** The sentinel before the first event. */
   readonly #head: Event = { index: -1, isCall: true, previous: undefined, next: undefined }
-  /** Of each operation: where it was invoked, and where it returned. */
+  /** The call and return event of each operation. */
   readonly #calls: Event[] = []
   readonly #returns: (Event | undefined)[] = []
-  /** Bits of operations that have their place in the order. */
+  /** A bit set of the operations that are linearized so far. */
   readonly #placed: Uint32Array
   readonly #seen = new Set<string>()
-  /** Answered and without a place. */
+  /** The number of completed operations that are not linearized yet. */
   #open: number
 
   constructor(
@@ -118,7 +127,7 @@ class Search<State, Input, Output> {
       this.#returns.push(back)
       if (back !== undefined) events.push({ at: operation.returnedAt, event: back })
     }
-    // At the same time: they overlap, which forbids less.
+    // At equal times, calls sort first. The operations then overlap, which is more permissive.
     const order = (event: Event): number => (event.isCall ? 0 : 1)
     events.sort((one, other) => one.at - other.at || order(one.event) - order(other.event))
     let last = this.#head
@@ -143,7 +152,7 @@ class Search<State, Input, Output> {
       } else if (event?.isCall) {
         event = event.next
       } else {
-        // Something has returned that found no place: another choice before it.
+        // An operation has returned without being linearized, so backtrack.
         const undone = stack.pop()
         if (undone === undefined) return 'refuted'
         state = undone.state
@@ -175,7 +184,7 @@ class Search<State, Input, Output> {
     return applied
   }
 
-  /** Returns what follows its call. */
+  /** Undoes the linearization of an operation, and returns the event after its call. */
   #unplace(index: number): Event | undefined {
     this.#flip(index)
     const back = this.#returns[index]
@@ -197,7 +206,7 @@ class Search<State, Input, Output> {
     if (event?.next !== undefined) event.next.previous = event.previous
   }
 
-  /** In the opposite order of unlinking. */
+  /** Reinserts an event. Events must be reinserted in the reverse order of their removal. */
   #relink(event: Event): void {
     if (event.previous !== undefined) event.previous.next = event
     if (event.next !== undefined) event.next.previous = event

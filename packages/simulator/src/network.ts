@@ -2,11 +2,17 @@ import type { Clock, Random } from '@mycelium/interface'
 import type { Coverage } from './coverage.ts'
 import type { Trace } from './trace.ts'
 
-/** What a network does to messages. Rates in thousandths. */
+/** The faults that a network injects. Rates are in thousandths. */
 export interface NetworkFaults {
-  /** Shortest time under way, in milliseconds. @default 1 */
+  /**
+   * The minimum delay, in milliseconds.
+   * @default 1
+   */
   readonly delayMsMin: number
-  /** Longest time under way; uniform in between. @default 10 */
+  /**
+   * The maximum delay. Delays are uniformly distributed.
+   * @default 10
+   */
   readonly delayMsMax: number
   /** @default 0 */
   readonly lossPerMille: number
@@ -16,6 +22,7 @@ export interface NetworkFaults {
   readonly reorders: boolean
 }
 
+/** The default faults: a short delay, and no loss, duplication or reordering. */
 export const RELIABLE_NETWORK: NetworkFaults = Object.freeze({
   delayMsMin: 1,
   delayMsMax: 10,
@@ -24,29 +31,31 @@ export const RELIABLE_NETWORK: NetworkFaults = Object.freeze({
   reorders: false,
 })
 
-/** @returns the messages that leave: none, one, or several */
+/** Rewrites an outgoing message. Returns the messages to send instead: none, one or several. */
 export type Tamper = (to: string, message: Uint8Array) => readonly Uint8Array[]
 
 /** Best-effort messages between named nodes, in virtual time. */
 export interface Network {
   readonly nodes: readonly string[]
-  /** Delivers to `receive` what comes for `node`. Returns how to detach. One receiver per node. */
+  /** Registers the only receiver for `node`, and returns a function that detaches it. */
   attach(node: string, receive: (from: string, message: Uint8Array) => void): () => void
-  /** Sends a copy. To a node that is not attached when it arrives, or over a cut: lost. */
+  /** Sends a copy. It is lost if, on arrival, the node is detached or the link is cut. */
   send(from: string, to: string, message: Uint8Array): void
   /** Changes the faults of all messages from now on. */
   setFaults(faults: Partial<NetworkFaults>): void
-  /** Cuts one direction, also for what is under way. */
+  /** Cuts a link in one direction, including messages in flight. `mend` restores it. */
   cut(from: string, to: string): void
   mend(from: string, to: string): void
-  /** Holds back what is sent on one direction for so long; then all of it arrives. */
+  /** Holds back the messages sent in one direction for `ms`, then delivers them all. */
   clog(from: string, to: string, ms: number): void
-  /** A liar: what `node` sends is given to `change` first, which returns what leaves instead. */
+  /** Makes `node` Byzantine: every message that it sends passes through `change`. */
   tamper(node: string, change: Tamper | undefined): void
-  /** Only nodes of one group reach each other; nodes in no group reach nobody. A node in two groups
-   * is a bridge between them. */
+  /**
+   * Partitions the network. Nodes reach only those in their groups, and a node in no group is
+   * isolated. A node in two groups is a bridge between them.
+   */
   partition(groups: readonly (readonly string[])[]): void
-  /** Mends all cuts and clogs and the partition. Faults and liars stay as they are. */
+  /** Removes all cuts, clogs and the partition. Fault rates and tampering are unchanged. */
   heal(): void
 }
 
@@ -57,7 +66,10 @@ export interface NetworkDeps {
   readonly coverage: Coverage
 }
 
-/** @throws {RangeError} a delay or a rate is out of bounds */
+/**
+ * Creates a simulated network.
+ * @throws {RangeError} if a delay or a rate is out of range
+ */
 export function createNetwork(deps: NetworkDeps, init: Partial<NetworkFaults> = {}): Network {
   return new SeededNetwork(deps, init)
 }
@@ -105,7 +117,7 @@ class SeededNetwork implements Network {
     this.#deliverLater(from, to, copy)
     if (!this.#chance(this.#faults.duplicationPerMille)) return
     coverage.hit('message duplicated')
-    // The second copy must not wait for the first: it may come long after.
+    // The duplicate gets an extra delay, so it may arrive long after the original.
     this.#deliverLater(from, to, copy.slice(), random.below(this.#faults.delayMsMax + 1))
   }
 
@@ -184,7 +196,7 @@ class SeededNetwork implements Network {
   }
 }
 
-/** No name has a zero in it. */
+/** Returns the key of a directed link. Node names contain no NUL character. */
 function linkName(from: string, to: string): string {
   return `${from}\0${to}`
 }

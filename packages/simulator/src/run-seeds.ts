@@ -2,7 +2,7 @@ import { sumCounts } from './coverage.ts'
 import { SimulationFailedError } from './errors.ts'
 
 export interface SimulationResult {
-  /** Hash of all that happened: the same for the same seed. */
+  /** The hash of all events, which is the same for the same seed. */
   readonly traceHash: string
   /** How often rare events happened. */
   readonly coverage: Readonly<Record<string, number>>
@@ -12,12 +12,12 @@ export interface SimulationResult {
 /** What a module `sim/<name>.sim.ts` exports. */
 export interface Simulation {
   readonly name: string
-  /** Throws, or rejects, when what must hold does not. */
+  /** Runs one seed. It throws or rejects if an invariant is violated. */
   simulate(seed: number): SimulationResult | Promise<SimulationResult>
 }
 
 export interface RunSeedsInit {
-  /** Folder under `packages/`; for the line that repeats a failure. */
+  /** The directory under `packages/`, used in the command that reproduces a failure. */
   readonly packageName: string
   /** @default 200 */
   readonly seeds?: number
@@ -29,7 +29,7 @@ export interface RunSeedsInit {
 
 export interface RunSeedsResult {
   readonly seeds: number
-  /** Sums over all seeds. */
+  /** The event counts, summed over all seeds. */
   readonly coverage: Readonly<Record<string, number>>
   readonly virtualMs: number
 }
@@ -37,10 +37,10 @@ export interface RunSeedsResult {
 const SEEDS_DEFAULT = 200
 
 /**
- * Runs `seeds` seeds, the first one twice: a different trace hash means that the simulation is not
- * deterministic, so no seed could be repeated.
+ * Runs a simulation for `seeds` seeds. The first runs twice: a different trace hash means that the
+ * simulation is not deterministic, so no seed could be reproduced.
  *
- * Rejects `ERR_SIMULATION_FAILED` with the seed and how to repeat it.
+ * Rejects with `ERR_SIMULATION_FAILED`, which gives the seed and how to reproduce it.
  */
 export async function runSeeds(
   { name, simulate }: Simulation,

@@ -4,13 +4,14 @@ const WORDS = 4
 const BOUND_MAX: number = 2 ** 32
 
 /**
- * Random numbers that depend on `seed` and `name` only.
+ * Creates a random number generator that depends only on `seed` and `name`. It is not suitable for
+ * secrets.
  *
- * Generator: xoshiro128**, version 1.1 (David Blackman and Sebastiano Vigna, "Scrambled Linear
- * Pseudorandom Number Generators", ACM TOMS 47, 2021). Its 128 bits of state come from the hash of
- * seed and name, so that streams of neighbouring seeds share nothing. Not for secrets.
+ * The algorithm is xoshiro128**, version 1.1 (David Blackman and Sebastiano Vigna, "Scrambled
+ * Linear Pseudorandom Number Generators", ACM TOMS 47, 2021). Its 128-bit state is a hash of seed
+ * and name, so that adjacent seeds give unrelated streams.
  *
- * @throws {RangeError} `seed` is no integer in 0..2^53 - 1
+ * @throws {RangeError} if `seed` is not an integer in 0..2^53 - 1
  */
 export function createSeededRandom(seed: number, name = ''): Random {
   if (!Number.isSafeInteger(seed) || seed < 0) {
@@ -26,7 +27,7 @@ class Xoshiro implements Random {
   constructor(path: string) {
     this.#path = path
     this.#state = Uint32Array.from({ length: WORDS }, (_, word) => hashText(path, word))
-    // The one state that never changes; reached by no path we know of.
+    // The all-zero state would never change. No known input produces it.
     if (this.#state.every((word) => word === 0)) this.#state[0] = 1
   }
 
@@ -40,7 +41,7 @@ class Xoshiro implements Random {
     if (!Number.isInteger(bound) || bound < 1 || bound > BOUND_MAX) {
       throw new RangeError(`bound must be an integer in 1..2^32, got ${bound}`)
     }
-    // Numbers of the last, incomplete round are thrown away: else small results came more often.
+    // Rejection sampling avoids a modulo bias toward small results.
     const limit = BOUND_MAX - (BOUND_MAX % bound)
     for (;;) {
       const value = this.#next()
@@ -70,8 +71,8 @@ function rotateLeft(word: number, bits: number): number {
 }
 
 /**
- * FNV-1a (Fowler, Noll, Vo) over the code units, begun with `salt`, then the finaliser of
- * MurmurHash3 (Austin Appleby) so that all bits depend on all.
+ * Hashes text with FNV-1a (Fowler, Noll, Vo), seeded with `salt`. The finalizer of MurmurHash3
+ * (Austin Appleby) then mixes all bits.
  */
 function hashText(text: string, salt: number): number {
   let hash = Math.imul(0x811c9dc5 ^ salt, 0x01000193)

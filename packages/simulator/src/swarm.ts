@@ -2,9 +2,9 @@ import type { Random } from '@mycelium/interface'
 import type { Coverage } from './coverage.ts'
 
 /**
- * Which features, faults above all, this seed has: each with a chance of a half, by itself. With
- * all of them in every seed they would hide each other (Groce et al., "Swarm Testing", 2012).
- * What was chosen is counted as `swarm: <name>`.
+ * Chooses the features, usually faults, that this seed enables, each with probability 1/2. If every
+ * seed had all of them, they would mask each other (Groce et al., "Swarm Testing", 2012). Each
+ * choice is counted as `swarm: <name>`.
  */
 export function chooseSwarm<Name extends string>(
   { random, coverage }: { readonly random: Random; readonly coverage: Coverage },
@@ -12,7 +12,7 @@ export function chooseSwarm<Name extends string>(
 ): ReadonlySet<Name> {
   const chosen = new Set<Name>()
   for (const name of names) {
-    // By a stream of its own: a new name changes nothing for the others.
+    // Each name has its own random stream, so adding a name does not affect the others.
     if (random.fork(`swarm ${name}`).below(2) === 0) continue
     chosen.add(name)
     coverage.hit(`swarm: ${name}`)

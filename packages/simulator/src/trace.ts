@@ -1,23 +1,26 @@
 /**
- * What happened, as a running hash: the same seed must give the same trace, else the simulation
- * depends on something that it does not control.
+ * A running hash of a simulation's events. The same seed must give the same trace; otherwise the
+ * simulation depends on something that it does not control.
  */
 export interface Trace {
-  /** Adds one event, e.g. `12 ms a->b vote`. Kept as text only while `keep` is on. */
+  /** Adds an event, such as `12 ms a->b vote`. Its text is stored only if `keep` is set. */
   add(event: string): void
-  /** 16 hexadecimal digits over all events so far, in order. */
+  /** The hash of all events so far, in order, as 16 hex digits. */
   readonly hash: string
   readonly eventCount: number
-  /** The last events, oldest first; empty unless kept. */
+  /** The last `keep` events, oldest first. */
   readonly events: readonly string[]
 }
 
 export interface TraceInit {
-  /** Events to keep as text. @default 0 */
+  /**
+   * The number of events to keep as text.
+   * @default 0
+   */
   readonly keep?: number
 }
 
-/** FNV-1a, 64 bits: start value in two halves, and the low part of the prime 2^40 + 0x1b3. */
+/** The 64-bit FNV-1a offset basis in two halves, and the low part of the prime 2^40 + 0x1b3. */
 const OFFSET_HIGH = 0xcbf29ce4
 const OFFSET_LOW = 0x84222325
 const PRIME_LOW = 0x1b3
@@ -27,7 +30,7 @@ export function createTrace({ keep = 0 }: TraceInit = {}): Trace {
   let low = OFFSET_LOW
   let eventCount = 0
   const events: string[] = []
-  // In two halves: bigints would make the trace the slowest part of a simulation.
+  // The hash uses two 32-bit halves, because bigints would dominate a simulation's run time.
   const mix = (unit: number): void => {
     low = (low ^ unit) >>> 0
     const [h, l] = multiplyByPrime(high, low)
@@ -37,7 +40,7 @@ export function createTrace({ keep = 0 }: TraceInit = {}): Trace {
   return {
     add: (event) => {
       for (let index = 0; index < event.length; index++) mix(event.charCodeAt(index))
-      mix(0x1_0000) // no text has it: 'ab','c' and 'a','bc' differ
+      mix(0x1_0000) // A separator outside UTF-16, so that 'ab','c' and 'a','bc' differ.
       eventCount++
       if (keep === 0) return
       events.push(event)
@@ -53,9 +56,9 @@ export function createTrace({ keep = 0 }: TraceInit = {}): Trace {
   }
 }
 
-/** (high, low) x (2^40 + 0x1b3) mod 2^64. */
+/** Computes (high, low) x (2^40 + 0x1b3) mod 2^64. */
 function multiplyByPrime(high: number, low: number): [number, number] {
-  const product = low * PRIME_LOW // below 2^41: exact
+  const product = low * PRIME_LOW // This is below 2^41, so it is exact.
   const carry = Math.floor(product / 2 ** 32)
   const upper = (Math.imul(high, PRIME_LOW) + carry + ((low << 8) >>> 0)) >>> 0
   return [upper, product >>> 0]

@@ -2,38 +2,46 @@ import type { Clock, MonotonicMs, UnixMs } from '@mycelium/interface'
 import { SimulationStuckError } from './errors.ts'
 
 /**
- * Callbacks that one `advance` or `runUntilIdle` may run unless told otherwise. More means that
- * timers re-arm themselves without end: a livelock, which must fail instead of hanging.
+ * The default maximum number of callbacks in one `advance` or `runUntilIdle`. More indicates a
+ * livelock of timers, which should fail instead of hanging.
  */
 export const STEPS_MAX = 1_000_000
 
 export interface VirtualClockInit {
   /** @default 0 */
   readonly startMs?: MonotonicMs
-  /** Wall-clock time at the start. @default 1_700_000_000_000 (November 2023) */
+  /**
+   * The wall-clock time at the start.
+   * @default 1_700_000_000_000 (November 2023)
+   */
   readonly startUnixMs?: UnixMs
 }
 
 export interface RunInit {
-  /** Bound on callbacks. @default 1_000_000 */
+  /**
+   * The maximum number of callbacks to run.
+   * @default 1_000_000
+   */
   readonly stepsMax?: number
 }
 
-/** Time that moves only when told. Callbacks run in order of time, then of scheduling. */
+/** A clock that advances only on request. Callbacks run by due time, then in scheduling order. */
 export interface VirtualClock extends Clock {
-  /** Callbacks that wait. */
+  /** The number of scheduled callbacks. */
   readonly pendingCount: number
   /**
-   * Moves time to `now + ms`, running what falls due, each at its own time. Lets promises settle
-   * before the next callback runs, so that a program of promises sees the same order every time.
-   * Rejects `ERR_SIMULATION_STUCK` above the bound. Not to be called from a callback.
+   * Advances the time by `ms`, running each due callback at its own time. Promises settle between
+   * callbacks, so async code sees the same order in every run. Rejects with `ERR_SIMULATION_STUCK`
+   * beyond `stepsMax`. Do not call it from a callback.
    */
   advance(ms: number, init?: RunInit): Promise<void>
-  /** The same without waiting for promises: for cores, which have none. */
+  /** Like `advance`, but does not wait for promises. Use it for synchronous cores. */
   advanceSync(ms: number, init?: RunInit): void
-  /** Runs callbacks until none waits. Rejects `ERR_SIMULATION_STUCK` above the bound. */
+  /** Runs callbacks until none is left. Rejects with `ERR_SIMULATION_STUCK` beyond `stepsMax`. */
   runUntilIdle(init?: RunInit): Promise<void>
-  /** Runs callbacks until `done()` holds; asks after each. Rejects also when none is left. */
+  /**
+   * Runs callbacks until `done()` is true, checking after each. It also rejects if none is left.
+   */
   runUntil(done: () => boolean, init?: RunInit): Promise<void>
 }
 
@@ -50,7 +58,9 @@ interface Job {
   cancelled: boolean
 }
 
-/** A binary heap by (time, sequence): the whole world of a simulation hangs on this order. */
+/**
+ * Keeps callbacks in a binary heap ordered by (time, sequence). Determinism rests on this order.
+ */
 class EventQueueClock implements VirtualClock {
   readonly #heap: Job[] = []
   readonly #unixOffset: number
@@ -111,7 +121,7 @@ class EventQueueClock implements VirtualClock {
     return this.#now + ms
   }
 
-  /** True: `done` held. */
+  /** Runs callbacks up to `until`. Returns true if it stopped because of `done`. */
   async #run(
     until: MonotonicMs,
     done: (() => boolean) | undefined,
@@ -186,8 +196,8 @@ function isBefore(a: Job, b: Job): boolean {
 }
 
 /**
- * Lets every promise that can settle without a timer or I/O do so: microtasks run to their end
- * before the event loop goes on to its next turn.
+ * Waits until every promise that needs no timer or I/O has settled. All microtasks run before the
+ * event loop's next turn.
  */
 async function settlePromises(): Promise<void> {
   await new Promise<void>((resolve) => {

@@ -9,48 +9,60 @@ import { createVirtualClock, type VirtualClock } from './virtual-clock.ts'
 export interface WorldInit {
   readonly seed: number
   readonly network?: Partial<NetworkFaults>
-  /** Trace events to keep as text. @default 0 */
+  /**
+   * The number of trace events to keep as text.
+   * @default 0
+   */
   readonly keepTrace?: number
 }
 
-/** What a simulated process sees of the world. Dead once the process has crashed. */
+/** The environment of a simulated process. It stops working when the process crashes. */
 export interface Host {
   readonly name: string
-  /** 1 for the first life, growing with each restart. */
+  /** The number of this run: 1 at first, and one more after each restart. */
   readonly incarnation: number
-  /** Its callbacks die with the process. */
+  /** The process's clock. A crash cancels its timers. */
   readonly clock: Clock
   readonly random: Random
   send(to: string, message: Uint8Array): void
 }
 
 /**
- * Starts a process. What must survive a crash (a disk) is kept outside of it by the caller. Returns
- * what receives messages.
+ * Starts a process and returns its message handler. The caller keeps any state that must survive a
+ * crash, such as a disk, outside the process.
  */
 export type Boot = (host: Host) => (from: string, message: Uint8Array) => void
 
+/** The handle through which a simulation injects faults into a process. */
 export interface SimulatedProcess {
   readonly name: string
   readonly isRunning: boolean
-  /** At once: timers and messages for it are gone. Idempotent. */
+  /** Kills the process, dropping its timers and messages. It is idempotent. */
   crash(): void
-  /** @throws {TypeError} it is running */
+  /**
+   * Starts the process again.
+   * @throws {TypeError} if it is running
+   */
   restart(): void
-  /** Frozen: its timers and messages wait, in order, until `resume` or a crash. Idempotent. */
+  /** Pauses the process. Timers and messages queue until `resume` or a crash. It is idempotent. */
   pause(): void
   resume(): void
   readonly isPaused: boolean
-  /** Speed of its machine's clock, in thousandths: 1000 is right. Outlives restarts.
-   * @throws {RangeError} not an integer in 1..1_000_000 */
+  /**
+   * Sets the rate of the machine's clock, in thousandths (1000 is exact). It survives restarts.
+   * @throws {RangeError} if it is not an integer in 1..1_000_000
+   */
   setClockRate(perMille: number): void
-  /** Its clock goes forward at once, as after a suspend. @throws {RangeError} backwards */
+  /**
+   * Jumps the clock forward, as after a suspend.
+   * @throws {RangeError} if `ms` is negative
+   */
   leapClock(ms: number): void
-  /** Its wall clock is set, forward or backward. */
+  /** Shifts the wall clock forward or backward. */
   setWallClock(byMs: number): void
 }
 
-/** Clock, random numbers, network, processes and records of one seed. */
+/** The simulated environment of one seed: clock, randomness, network, processes and trace. */
 export interface World {
   readonly clock: VirtualClock
   readonly random: Random
@@ -58,10 +70,11 @@ export interface World {
   readonly trace: Trace
   readonly coverage: Coverage
   start(name: string, boot: Boot): SimulatedProcess
-  /** What a simulation returns. */
+  /** Returns the result that a simulation reports. */
   result(): SimulationResult
 }
 
+/** Creates the simulated environment for a seed. */
 export function createWorld({ seed, network = {}, keepTrace = 0 }: WorldInit): World {
   const clock = createVirtualClock()
   const random = createSeededRandom(seed)
@@ -87,7 +100,7 @@ class Process implements SimulatedProcess {
   readonly #machine: MachineClock
   #incarnation = 0
   #kill: (() => void) | undefined
-  /** While it is frozen: what waits. */
+  /** The queued callbacks, while the process is paused. */
   #frozen: (() => void)[] | undefined
 
   constructor(world: Omit<World, 'start' | 'result'>, name: string, boot: Boot) {
@@ -184,12 +197,12 @@ interface Timer {
   cancel: () => void
 }
 
-/** The clock of one machine: as fast as it is told, in whole milliseconds. */
+/** The clock of one machine, which runs at an adjustable rate in whole milliseconds. */
 class MachineClock implements Clock {
   readonly #world: Clock
   readonly #timers = new Set<Timer>()
   #perMille = 1_000
-  /** Own time at a moment of the world's. */
+  /** A reference point: this clock's time and the world's at the same instant. */
   #base: { readonly own: MonotonicMs; readonly world: MonotonicMs } = { own: 0, world: 0 }
   unixOffsetMs = 0
 
@@ -245,7 +258,7 @@ class MachineClock implements Clock {
     const at =
       this.#perMille === 1_000
         ? world + untilMs
-        : // It shows whole milliseconds: none of them may be too early.
+        : // Round up, so that the timer never fires early by this clock.
           world + Math.ceil((Math.ceil(untilMs) * 1e3) / this.#perMille)
     timer.cancel = this.#world.schedule(at, () => {
       this.#timers.delete(timer)
@@ -254,7 +267,7 @@ class MachineClock implements Clock {
   }
 }
 
-/** A machine's clock for one life of a process. */
+/** A view of the machine's clock for one run of a process. A crash cancels its timers. */
 class MortalClock implements Clock {
   readonly #clock: Clock
   readonly #run: (task: () => void) => void
@@ -278,7 +291,7 @@ class MortalClock implements Clock {
     if (!this.#isAlive) return () => {}
     let isCancelled = false
     const stop = this.#clock.schedule(at, () => {
-      // While the process is frozen it may still be cancelled by what runs before it.
+      // While the process is paused, an earlier queued callback may still cancel this one.
       this.#run(() => {
         this.#cancels.delete(cancel)
         if (!isCancelled) callback()

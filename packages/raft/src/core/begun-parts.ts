@@ -1,6 +1,6 @@
 /**
- * Takes the first part now: so a capture written as a generator looks at the state of this moment,
- * and not of the one in which its parts are first asked for.
+ * Reads the first part eagerly, so that a `capture` written as a generator sees the state as it is
+ * now, and not as it is when the parts are consumed.
  */
 export function begun(parts: Iterable<Uint8Array>): Iterable<Uint8Array> {
   const iterator = parts[Symbol.iterator]()

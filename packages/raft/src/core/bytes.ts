@@ -1,26 +1,26 @@
 /**
- * The one way in which values become bytes. Numbers: unsigned LEB128 in its shortest form. Text and
- * data: their length, then their bytes. A value has one encoding, and the reader accepts no other,
- * so that bytes can be compared, counted and signed.
+ * The canonical binary codec. Numbers are unsigned LEB128 in the shortest form. Text and data are
+ * prefixed with their length. Each value has one encoding and the reader accepts no other, so
+ * encoded bytes can be compared, counted and signed.
  */
 import { WireError } from '../errors.ts'
 
-/** Largest number of 64 bits. */
+/** The largest unsigned 64-bit integer. */
 export const UINT64_MAX: bigint = 2n ** 64n - 1n
 
 /**
- * Text up to this long is written by a loop. Measured on an EPYC with Node 24: 2 ns a letter,
- * against 100 ns and more for `encodeInto`, which needs a view of where to write.
+ * ASCII text up to this length is written with a loop. Measured on an EPYC with Node 24: 2 ns per
+ * character, against at least 100 ns for `encodeInto`, which needs a view of the destination.
  */
 const LOOP_LENGTH_MAX = 64
-/** More bits than this would not be exact in a number. */
+/** The low bits of a bigint that are handled as a number. Another 7 would not be exact. */
 const LOW_BITS = 49
 const LOW_FACTOR = 2 ** LOW_BITS
 
 const encoder = new TextEncoder()
 const decoder = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true })
 
-/** How many bytes a text has in UTF-8; undefined: it holds half a surrogate pair, and has none. */
+/** Returns the length of a text in UTF-8 bytes, or `undefined` if it has a lone surrogate. */
 export function utf8Length(text: string): number | undefined {
   let bytes = text.length
   for (let at = 0; at < text.length; at++) {
@@ -30,24 +30,27 @@ export function utf8Length(text: string): number | undefined {
     if (unit < 0xd800 || unit > 0xdfff) continue
     const low = text.charCodeAt(at + 1)
     if (unit > 0xdbff || !(low >= 0xdc00 && low <= 0xdfff)) return undefined
-    at++ // Two units, four bytes: both units are counted already, and two bytes more.
+    at++ // A surrogate pair takes four bytes, which are all counted by now.
   }
   return bytes
 }
 
-/** Bounds on the bytes of a text. */
+/** The minimum and maximum length of a text, in bytes. */
 export interface TextBounds {
   /** @default 0 */
   readonly min?: number
   readonly max: number
 }
 
-/** Appends values to an array that grows. */
+/** Appends encoded values to a growing buffer. */
 export class ByteWriter {
   #bytes: Uint8Array
   #length = 0
 
-  /** @param expected how many bytes there will be, about: saves growing @default 256 */
+  /**
+   * @param expected - the initial capacity, in bytes
+   * @default 256
+   */
   constructor(expected = 256) {
     this.#bytes = new Uint8Array(expected)
   }
@@ -59,7 +62,10 @@ export class ByteWriter {
     this.#bytes = larger
   }
 
-  /** @throws {RangeError} it is not an integer of 0..2^53-1 */
+  /**
+   * Writes an unsigned integer.
+   * @throws {RangeError} if it is not an integer in 0..2^53-1
+   */
   number(value: number): void {
     if (!Number.isSafeInteger(value) || value < 0) {
       throw new RangeError(`value must be an integer of 0..2^53-1, got ${value}`)
@@ -73,7 +79,10 @@ export class ByteWriter {
     this.#bytes[this.#length++] = rest
   }
 
-  /** The same bytes as {@link number}. @throws {RangeError} it is not in 0..2^64-1 */
+  /**
+   * Writes a bigint in the encoding of {@link number}.
+   * @throws {RangeError} if it is not in 0..2^64-1
+   */
   bigint(value: bigint): void {
     if (value < 0n || value > UINT64_MAX) {
       throw new RangeError(`value must be in 0..2^64-1, got ${value}`)
@@ -92,20 +101,23 @@ export class ByteWriter {
     this.number(value ? 1 : 0)
   }
 
-  /** Its length, then a copy of it. */
+  /** Writes bytes, prefixed with their length. */
   bytes(value: Uint8Array): void {
     this.number(value.length)
     this.raw(value)
   }
 
-  /** A copy of it without a length. */
+  /** Writes bytes without a length prefix. */
   raw(value: Uint8Array): void {
     this.#room(value.length)
     this.#bytes.set(value, this.#length)
     this.#length += value.length
   }
 
-  /** @throws {RangeError} it is half a surrogate pair somewhere, or its bytes are out of bounds */
+  /**
+   * Writes UTF-8 text.
+   * @throws {RangeError} if it has a lone surrogate or its length is out of bounds
+   */
   text(value: string, { min = 0, max }: TextBounds): void {
     const length = utf8Length(value)
     if (length === undefined) throw new RangeError('text must be well-formed Unicode')
@@ -122,7 +134,10 @@ export class ByteWriter {
     this.#length += length
   }
 
-  /** @throws {RangeError} there are more than `max` */
+  /**
+   * Writes a count and the values.
+   * @throws {RangeError} if there are more than `max`
+   */
   list<T>(max: number, values: readonly T[], write: (value: T) => void): void {
     if (values.length > max) throw new RangeError(`list must have ${max}, got ${values.length}`)
     this.number(values.length)
@@ -134,39 +149,39 @@ export class ByteWriter {
     if (value !== undefined) write(value)
   }
 
-  /** Bytes written so far. */
+  /** The number of bytes written so far. */
   get length(): number {
     return this.#length
   }
 
-  /** What was written, not a copy: it is valid until the next call, and may be changed. */
+  /** A mutable view of the written bytes, valid until the next call. */
   get view(): Uint8Array {
     return this.#bytes.subarray(0, this.#length)
   }
 
-  /** Begins anew, in the memory that it has. */
+  /** Empties the writer and keeps its buffer. */
   clear(): void {
     this.#length = 0
   }
 
-  /** A copy of what was written. */
+  /** A copy of the written bytes. */
   get result(): Uint8Array {
     return this.#bytes.slice(0, this.#length)
   }
 }
 
 /**
- * Takes values out of bytes, in the order in which they were written. Everything throws a
- * {@link WireError} on what no {@link ByteWriter} has written, before it takes memory for it.
+ * Reads values in the order in which they were written. Every method throws a {@link WireError} on
+ * input that a {@link ByteWriter} cannot have produced, before it allocates memory for it.
  */
 export class ByteReader {
   readonly #bytes: Uint8Array
   #at = 0
 
-  /** @throws {WireError} `ERR_RAFT_WIRE`: there are more than `max` bytes */
+  /** @throws {WireError} `ERR_RAFT_WIRE` if there are more than `max` bytes */
   constructor(bytes: Uint8Array, max: number) {
     if (bytes.length > max) throw new WireError(`${bytes.length} bytes are too many`)
-    // `slice` of a `Buffer` is no copy, and its views are buffers again.
+    // Use a plain Uint8Array: `Buffer.slice` does not copy, and its views are Buffers again.
     const isPlain = Object.getPrototypeOf(bytes) === Uint8Array.prototype
     this.#bytes = isPlain ? bytes : new Uint8Array(bytes.buffer, bytes.byteOffset, bytes.length)
   }
@@ -183,7 +198,7 @@ export class ByteReader {
         return value
       }
       factor *= 0x80
-      // Zero bits could go on without end.
+      // Continuation bytes with a zero payload could otherwise go on forever.
       if (factor > Number.MAX_SAFE_INTEGER) throw new WireError('a number is too long')
     }
   }
@@ -216,13 +231,13 @@ export class ByteReader {
     return this.number(1) === 1
   }
 
-  /** A copy. */
+  /** Reads length-prefixed bytes and returns a copy. */
   bytes(max: number): Uint8Array {
     const { from, to } = this.#skip(max)
     return this.#bytes.slice(from, to)
   }
 
-  /** Not a copy: it keeps all bytes that are read from in memory. */
+  /** Reads length-prefixed bytes and returns a view, which keeps the whole input in memory. */
   view(max: number): Uint8Array {
     const { from, to } = this.#skip(max)
     return this.#bytes.subarray(from, to)
@@ -246,7 +261,7 @@ export class ByteReader {
     }
   }
 
-  /** Each must take a byte at least: no memory for what cannot be there. */
+  /** Reads a list. Each item must take at least one byte, so the input bounds the allocation. */
   list<T>(max: number, read: (at: number) => T): readonly T[] {
     const count = this.number(max)
     if (count > this.#bytes.length - this.#at) throw new WireError('cut off')
@@ -263,12 +278,12 @@ export class ByteReader {
     return values[this.number(values.length - 1)] as T
   }
 
-  /** Bytes that were taken so far. */
+  /** The number of bytes read so far. */
   get at(): number {
     return this.#at
   }
 
-  /** @throws {WireError} `ERR_RAFT_WIRE`: bytes are left over */
+  /** @throws {WireError} `ERR_RAFT_WIRE` if unread bytes remain */
   end(): void {
     if (this.#at < this.#bytes.length) throw new WireError('bytes are left over')
   }

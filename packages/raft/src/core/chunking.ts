@@ -1,6 +1,6 @@
 /**
- * Pieces of `bytes` bytes, the last one shorter, at least one: each as parts that are views of what
- * was given. Takes no more of `parts` than the next piece needs; ends them when it is ended.
+ * Regroups `parts` into chunks of `bytes` bytes without copying. There is at least one chunk, and
+ * the last may be shorter. `parts` is consumed lazily, and closed when this generator is closed.
  */
 export function* inChunks(
   parts: Iterable<Uint8Array>,
@@ -11,7 +11,7 @@ export function* inChunks(
   for (const part of parts) {
     let rest = part
     while (rest.byteLength > 0) {
-      // Only now is it certain that the full one is not the last.
+      // Only now is it certain that the full chunk is not the last.
       if (room === 0) {
         yield { parts: chunk, isLast: false }
         chunk = []

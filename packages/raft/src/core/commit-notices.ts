@@ -2,36 +2,36 @@ import type { MonotonicMs } from '@mycelium/interface'
 import type { Message, RaftId } from './types.ts'
 
 /**
- * So long a notice waits for entries to ride with. Longer spares messages to callers that are
- * further away; shorter lets followers apply the last of a row of entries sooner.
+ * How long a commit notice waits for entries to carry it. A longer wait saves messages when the
+ * proposer is far away; a shorter one lets followers apply the last entry of a burst sooner.
  */
 export const NOTICE_WAIT_MS: MonotonicMs = 5
 
 interface Follower {
-  /** When the first notice since the last entries was made. */
+  /** When the first notice since the last entries was produced. */
   noticedAt: MonotonicMs | undefined
-  /** The last entries came soon after a notice: the next ones probably will. */
+  /** True if the last entries closely followed a notice, so the next ones probably will too. */
   isInRow: boolean
   held: Message | undefined
 }
 
 /**
- * Appends without entries, which tell a commit index. For a caller that proposes one thing after
- * the other they and their answers are half of all messages, and the next entries say the same. So
- * in such a row they wait a moment; after a lone proposal they leave at once. To Raft that is a
- * network that delays or loses them.
+ * Delays commit notices: empty appends that only carry the commit index. With a client that
+ * proposes sequentially, notices and their responses are half of all messages, although the next
+ * append carries the same index. So during such a burst they wait briefly; after a single proposal
+ * they are sent at once. To Raft this looks like a network that delays or drops them.
  */
 export class CommitNotices {
   readonly #followers = new Map<RaftId, Follower>()
 
-  /** When {@link take} has something. */
+  /** The time at which {@link take} next returns a notice. */
   get at(): MonotonicMs {
     let at = Infinity
     for (const follower of this.#followers.values()) at = Math.min(at, dueAt(follower))
     return at
   }
 
-  /** @returns what leaves now, of the messages of one turn to one member and what was held */
+  /** Filters one turn's messages to a member. Returns those to send now, with any held notice. */
   pass(to: RaftId, messages: readonly Message[], now: MonotonicMs): readonly Message[] {
     const append = messages.findLast((message) => message.type === 'append')
     const known = this.#followers.get(to)
@@ -51,14 +51,14 @@ export class CommitNotices {
     return []
   }
 
-  /** What is held for these is due now. */
+  /** Makes the held notices of the selected members due at once. */
   hurry(waits: (id: RaftId) => boolean): void {
     for (const [id, follower] of this.#followers) {
       if (follower.held !== undefined && waits(id)) follower.noticedAt = undefined
     }
   }
 
-  /** Those that have waited in vain. */
+  /** Removes and returns the notices whose wait has expired. */
   take(now: MonotonicMs): readonly Message[] {
     const due: Message[] = []
     for (const follower of this.#followers.values()) {
@@ -69,7 +69,7 @@ export class CommitNotices {
     return due
   }
 
-  /** All that wait; nothing is remembered of any member. */
+  /** Removes and returns all held notices, and forgets all members. */
   takeAll(): readonly Message[] {
     const all = this.take(Infinity)
     this.#followers.clear()

@@ -2,43 +2,85 @@ import { ENTRIES_MAX } from '../wire.ts'
 import { ENTRY_OVERHEAD_BYTES, type LogStorage } from './storage.ts'
 import type { LogIndex, Membership } from './types.ts'
 
+/** The storage and settings of a `RawNode`. */
 export interface RaftInit {
   readonly storage: LogStorage
-  /** What the state machine holds already. @default the index of the snapshot */
+  /**
+   * The last index that the state machine has applied.
+   * @default the index of the snapshot
+   */
   readonly appliedIndex?: LogIndex
-  /** In force at `appliedIndex`. @default that of the snapshot */
+  /**
+   * The membership in effect at `appliedIndex`.
+   * @default that of the snapshot
+   */
   readonly membership?: Membership
-  /** Ticks without a leader until an election: this many to twice this many. @default 10 */
+  /**
+   * The election timeout, in ticks. It is randomized up to twice this value.
+   * @default 10
+   */
   readonly electionTicks?: number
   /** Ticks between heartbeats, fewer than `electionTicks`. @default 1 */
   readonly heartbeatTicks?: number
-  /** Ask before an election whether it could be won. @default true */
+  /**
+   * Whether to run a pre-vote before each election.
+   * @default true
+   */
   readonly preVote?: boolean
-  /** A leader that hears no majority for `electionTicks` steps down. @default true */
+  /**
+   * Whether a leader steps down after `electionTicks` without a quorum.
+   * @default true
+   */
   readonly checkQuorum?: boolean
   /**
-   * `safe`: a round of heartbeats for each read. `lease`: none if a majority has answered lately.
-   * Needs `checkQuorum`, the same setting at all members, clocks whose speeds differ by less than a
-   * tenth, and a shell that gives the ticks it missed (a frozen process) before anything else. A
-   * member that has just started elects nobody for `electionTicks`. @default 'safe'
+   * How reads are confirmed. `safe` uses a round of heartbeats for each read. `lease` skips it if a
+   * majority has responded recently. That requires `checkQuorum`, the same setting on all members,
+   * clock rates within 10 % of each other, and a caller that delivers missed ticks (after a pause)
+   * before any other input. A member that has just started then votes for nobody for
+   * `electionTicks`.
+   * @default 'safe'
    */
   readonly reads?: 'safe' | 'lease'
-  /** Followers pass proposals on to the leader. @default true */
+  /**
+   * Whether followers forward proposals to the leader.
+   * @default true
+   */
   readonly forwardsProposals?: boolean
-  /** A leader that is no voter any more steps down when that is applied. @default true */
+  /**
+   * Whether a leader steps down when it applies its removal as a voter.
+   * @default true
+   */
   readonly stepsDownOnRemoval?: boolean
-  /** Bytes of entries in one append, 16 MiB at most. @default 1 MiB */
+  /**
+   * The maximum bytes of entries in one append, up to 16 MiB.
+   * @default 1 MiB
+   */
   readonly appendBytesMax?: number
-  /** Bytes of committed entries given out and not applied. @default 16 MiB */
+  /**
+   * The maximum bytes of committed entries handed out and not yet applied.
+   * @default 16 MiB
+   */
   readonly applyingBytesMax?: number
-  /** Bytes of entries proposed and not committed; above, proposals are dropped. @default 64 MiB */
+  /**
+   * The maximum bytes of uncommitted entries. Further proposals are dropped.
+   * @default 64 MiB
+   */
   readonly uncommittedBytesMax?: number
-  /** Appends on their way to one follower. @default 256 */
+  /**
+   * The maximum number of appends in flight to one follower.
+   * @default 256
+   */
   readonly inflightCountMax?: number
-  /** Their bytes. @default 16 MiB */
+  /**
+   * The maximum bytes in flight to one follower.
+   * @default 16 MiB
+   */
   readonly inflightBytesMax?: number
-  /** Is what is durable told by `persisted` and what is applied by `applied`, with several `ready`
-   * under way? Otherwise `advance` tells both. @default false */
+  /**
+   * If true, several `Ready` batches may be in progress, and the caller reports on them with
+   * `persisted` and `applied`. Otherwise `advance` reports both.
+   * @default false
+   */
   readonly isAsync?: boolean
   /**
    * With `isAsync`, a leader applies entries that a majority has stored even if its own disk has
@@ -48,16 +90,20 @@ export interface RaftInit {
   readonly leaderAppliesUnstable?: boolean
 }
 
+/** A {@link RaftInit} with all defaults filled in. */
 export type RaftConfig = Required<RaftInit> & {
-  /** Bytes of entries that are looked through at once. */
+  /** The maximum bytes of entries read at once when the log is scanned. */
   readonly scanBytesMax: number
 }
 
 const MIB = 2 ** 20
-/** So that no append has more entries than a message may have. */
+/** The cap on `appendBytesMax`, which keeps an append within the entry limit of a message. */
 const APPEND_BYTES_MAX = ENTRIES_MAX * ENTRY_OVERHEAD_BYTES
 
-/** @throws {RangeError} a value is out of its range */
+/**
+ * Validates `init` and fills in defaults.
+ * @throws {RangeError} if a value is out of range
+ */
 export function resolveRaftInit(init: RaftInit): RaftConfig {
   const config: RaftConfig = {
     appliedIndex: Math.max(init.storage.snapshot()?.id.index ?? 0, init.storage.firstIndex - 1),

@@ -1,4 +1,4 @@
-/** One line for each thing, for people and for golden transcripts. */
+/** Formats Raft values as single lines, for logs and golden transcripts. */
 import type {
   Entry,
   EntryId,
@@ -12,7 +12,7 @@ import type {
   SoftState,
 } from './types.ts'
 
-/** Longest piece of data that is shown. */
+/** The maximum number of data bytes shown. */
 const SHOWN_BYTES_MAX = 24
 
 export function describeId({ term, index }: EntryId): string {
@@ -112,7 +112,7 @@ function describeBody(message: Message): string {
   }
 }
 
-/** Several lines, each without its end. */
+/** Formats a `Ready` as several lines, without line terminators. */
 export function describeReady(ready: Ready): readonly string[] {
   const { softState, hardState, entries, snapshot, committed, messages, afterPersist } = ready
   const lines: string[] = []

@@ -1,4 +1,4 @@
-/** What a {@link RaftDriver} needs from whoever runs it, and tells it. */
+/** The interfaces between a {@link RaftDriver} and the code that runs it. */
 import type { MonotonicMs } from '@mycelium/interface'
 import type { MembershipChangeError, ProposalDroppedError } from '../errors.ts'
 import type { LogRecord } from '../wire.ts'
@@ -15,103 +15,124 @@ import type {
   Term,
 } from './types.ts'
 
-/** What became of a proposal. */
+/** The outcome of a proposal. */
 export type ProposalOutcome<Result> =
-  /** Agreed on, and applied here. Of a change of membership: `result` is `undefined`. */
+  /** It was committed and applied locally. For a membership change, `result` is `undefined`. */
   | { readonly kind: 'applied'; readonly id: EntryId; readonly result: Result | undefined }
-  /** Surely of no effect, now and later. */
+  /** It had no effect and never will. */
   | { readonly kind: 'dropped'; readonly error: ProposalDroppedError | MembershipChangeError }
-  /** This member leads no more: perhaps others have it, perhaps nobody. */
+  /** This member lost leadership. The proposal may or may not be committed. */
   | { readonly kind: 'unknown' }
-  /** Passed on to the leader (`forwardsProposals`), which tells nobody what becomes of it. */
+  /** It was forwarded to the leader (`forwardsProposals`), which does not report the outcome. */
   | { readonly kind: 'forwarded' }
 
-/** `dropped`: too many wait, the member knows that it was removed, or the driver was ended. */
+/**
+ * The outcome of a read. It is `dropped` if too many reads are waiting, the member knows that it
+ * was removed, or the driver has ended.
+ */
 export type ReadOutcome = 'readable' | 'dropped'
 
-/** What is true now, of this member. */
+/** The member's current role, leader and term. */
 export interface DriverState extends SoftState {
   readonly term: Term
 }
 
-/** A state of the machine on its way to the disk or to a follower. */
+/** A snapshot of the state machine that is being written to disk or sent to a follower. */
 export interface CapturedSnapshot {
-  /** The last entry that it stands for. */
+  /** The last entry that the snapshot includes. */
   readonly id: EntryId
   readonly membership: Membership
-  /** Of the state machine, made while they are asked for. To be gone through once. */
+  /** The serialized state, produced lazily. It can be iterated once. */
   readonly parts: Iterable<Uint8Array>
 }
 
 /**
- * Called within calls of the driver. Meanwhile it may be asked to propose and to read, and nothing
- * else. `done` may be called at any time, also at once; `flush` must follow.
+ * The callbacks through which the driver does I/O and reports events. They run inside driver calls,
+ * and may call back only to propose or read. `done` may be called at any time, even synchronously,
+ * and must be followed by `flush`.
  */
 export interface DriverPorts<Result> {
   /**
-   * To one member, best effort: all of one turn at once, to travel as one. A loss that is noticed
-   * should come back as `reportUnreachable`.
+   * Sends one turn's messages to a member as a batch, best effort. A detected loss should be
+   * reported with `reportUnreachable`.
    */
   send(to: RaftId, messages: readonly Message[]): void
   /**
-   * `message.snapshot` with the bytes in `parts` instead of in its empty `data`. Afterwards
-   * `reportSnapshot` must follow.
+   * Sends a snapshot whose data is in `parts`; `message.snapshot.data` is empty. The result must be
+   * reported with `reportSnapshot`.
    */
   sendSnapshot(message: MessageOf<'snapshot'>, parts: Iterable<Uint8Array>): void
-  /** True: a snapshot to this member goes by `send`, without data, and needs no report. */
+  /** True for a witness. Its snapshots go through `send` without data, and need no report. */
   keepsNoState?(id: RaftId): boolean
   /**
-   * To the end of the log on disk, whole or not at all, and not without all before it. `done` when
-   * it is durable; a disk that fails calls it no more.
+   * Appends a record to the log on disk, atomically and in order. Calls `done` when it is durable,
+   * and never after a disk failure.
    */
   write(record: LogRecord, done: () => void): void
   /**
-   * Beside the log, durable, one at a time; then entries before `keepFrom` may go, and `done` is
-   * called. A record with a newer snapshot that was written meanwhile stays the newest.
+   * Saves a snapshot durably beside the log, one at a time, then calls `done`. Entries before
+   * `keepFrom` may then be deleted. A newer snapshot written meanwhile remains the newest.
    */
   saveSnapshot(snapshot: CapturedSnapshot, keepFrom: LogIndex, done: () => void): void
   /**
-   * Each committed entry in order, right after it was applied; also changes of membership and
-   * entries without data, which the machine never sees (`result` is `undefined`).
+   * Reports each committed entry in order, right after it is applied. This includes membership
+   * changes and empty entries, which the state machine never sees (`result` is `undefined`).
    */
   applied(entry: Entry, result: Result | undefined): void
-  /** The machine has jumped to a snapshot of the leader: entries up to `id` will not come. */
+  /** Reports that the leader's snapshot was restored. Entries up to `id` will not be reported. */
   restored(id: EntryId): void
-  /** Another role, leader or term. */
+  /** Reports a change of role, leader or term. */
   changed(state: DriverState): void
-  /** In force here from `index` on. */
+  /** Reports the membership that is in effect on this member from `index` on. */
   membershipChanged(membership: Membership, index: LogIndex): void
 }
 
-/** When the log is cut, and how much of it stays. */
+/** The settings for snapshots and log compaction. */
 export interface SnapshotInit {
-  /** Entries applied since the last snapshot until the next one. @default 50_000 */
+  /**
+   * The number of applied entries after which a snapshot is taken.
+   * @default 50_000
+   */
   readonly snapshotEntries?: number
   /**
-   * Bytes of such entries (16 for each and its data), whichever comes first. But never fewer bytes
-   * than the last snapshot had, so that at most as much is written for snapshots as for the log.
-   * More: a longer log in memory and at a restart; less: the state is written more often.
+   * The bytes of applied entries (data plus 16 each) after which a snapshot is taken, if that comes
+   * first. Either way, a snapshot waits until the entries are as large as the previous snapshot, so
+   * snapshots cause no more writes than the log. A higher value means a longer log in memory and at
+   * restart; a lower one writes the state more often.
    *
    * @default 8 MiB
    */
   readonly snapshotBytes?: number
   /**
-   * Entries that stay before a snapshot, so that a follower a little behind needs none. More:
-   * memory. @default 5_000
+   * The number of entries kept before a snapshot, so that a slightly lagging follower needs no
+   * snapshot. A higher value costs memory.
+   * @default 5_000
    */
   readonly keptEntries?: number
-  /** Their bytes at most. @default 4 MiB */
+  /**
+   * The maximum bytes of those kept entries.
+   * @default 4 MiB
+   */
   readonly keptBytes?: number
 }
 
 export interface DriverInit extends SnapshotInit {
-  /** @default 100 */
+  /**
+   * The length of a tick.
+   * @default 100
+   */
   readonly tickMs?: MonotonicMs
-  /** Entries applied in one call: time and messages must have their turn. @default 512 */
+  /**
+   * The maximum entries applied per call, so that ticks and messages are not starved.
+   * @default 512
+   */
   readonly applyCountMax?: number
-  /** Proposals that wait to be applied; above, they are dropped (`log-full`). @default 65_536 */
+  /**
+   * The maximum number of pending proposals. More are dropped (`log-full`).
+   * @default 65_536
+   */
   readonly proposalsMax?: number
 }
 
-/** Settings of the core that whoever runs a driver may choose. */
+/** The core settings that the user of a driver may choose. */
 export type CoreInit = Omit<RaftInit, 'storage' | 'appliedIndex' | 'membership'>

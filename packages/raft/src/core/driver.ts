@@ -1,7 +1,7 @@
 /**
- * What every user of a {@link RawNode} would write again: time, the order of what a `Ready` asks
- * for, applying, reads, snapshots. Written once, so that the simulation and a real member run the
- * same. No promise, no timer, no clock: `now` is an argument, and I/O goes through callbacks.
+ * The logic that every user of a {@link RawNode} needs: ticks, processing each `Ready` in order,
+ * applying entries, reads and snapshots. The simulation and real members share it. It uses no
+ * promises, timers or clocks: `now` is an argument, and I/O goes through callbacks.
  */
 import type { MonotonicMs, Random } from '@mycelium/interface'
 import { InvariantError, MembershipChangeError, ProposalDroppedError } from '../errors.ts'
@@ -38,44 +38,46 @@ import type {
 } from './types.ts'
 
 export interface DriverDeps<Result> {
-  /** Made with the same `storage`, and driven by nobody else. */
+  /** The Raft node. It must use the same `storage`, and nothing else may drive it. */
   readonly node: RawNode
-  /** What is durable; kept up to date by the driver. */
+  /** The in-memory copy of the durable log, which the driver keeps up to date. */
   readonly storage: MemoryStorage
-  /** In its first state. */
+  /** The state machine, in its initial state. */
   readonly machine: StateMachine<Result>
   readonly random: Random
   readonly ports: DriverPorts<Result>
 }
 
-/** A `Ready` on its way to the disk. */
+/** A `Ready` that is being written to disk. */
 interface Writing {
   readonly ready: Ready
   isDone: boolean
 }
 
-/** A round of `ready` that finds no end is a fault of the program. */
+/** The maximum number of `Ready` batches in one flush. Exceeding it indicates a bug. */
 const ROUNDS_MAX = 10_000
-/** So many `Ready` wait for the disk one by one. It bounds the messages of a merged one too. */
+/**
+ * The number of `Ready` batches that queue for the disk before they are merged. It also bounds the
+ * messages of a merged batch.
+ */
 const UNMERGED_READY_MAX = 256
 /**
- * Time missed by a process that was frozen, in election timeouts. After so many a leader has
- * stepped down, a lease has ended, and a follower has stood for election: more changes nothing.
+ * The most time that is caught up after a process pause, in election timeouts. By then a leader has
+ * stepped down, a lease has expired and a follower has campaigned, so more changes nothing.
  */
 const MISSED_ELECTIONS_MAX = 4
 
 /**
- * Drives one member. Inputs take note, and act on the core; `flush` carries out all there is to do,
- * once for everything that came in one turn: proposals become one append, messages to one member
- * travel together. `apply` then gives committed entries to the machine, some at a time.
+ * Drives one Raft member. Input methods update the core. `flush` then executes the resulting work
+ * once per event loop turn, so proposals become one append and messages to a member are batched.
+ * `apply` passes a limited number of committed entries to the state machine.
  *
  * ```text
  * step | propose | readIndex ... -> flush -> apply, while isApplying -> flush
  * ```
  *
- * Callbacks (ports, `settle`) may ask, propose and read, and nothing else, before a call returns.
- * Whatever throws an {@link InvariantError}, or the machine's error, ends this driver: it must not
- * be called any more, except for `end`.
+ * Callbacks (ports and `settle`) may only query, propose and read. After an {@link InvariantError}
+ * or an error from the state machine, only `end` may be called.
  */
 export class RaftDriver<Result> {
   readonly #node: RawNode
@@ -91,30 +93,30 @@ export class RaftDriver<Result> {
   readonly #policy: SnapshotPolicy
   readonly #failover: Failover
   readonly #startMs: MonotonicMs
-  /** Due since the start, of which some may have been left out. */
+  /** The number of ticks due since the start, including skipped ones. */
   #ticks = 0
-  /** The tick in which a leader last sent its log or a heartbeat. */
+  /** The tick at which a leader's append, snapshot or heartbeat last arrived. */
   #ledAt = 0
   #now: MonotonicMs
   #state: DriverState
-  /** Given to the disk, oldest first. */
+  /** The batches handed to the disk, oldest first. */
   readonly #writing: Writing[] = []
-  /** A commit index that goes to the disk with the next record. */
+  /** A new commit index that will be written with the next record. */
   #unwritten: HardState | undefined
-  /** Committed, to be applied, oldest first; what of the first one is applied already. */
+  /** The batches of committed entries to apply, oldest first, and the position in the first. */
   readonly #committed: (readonly Entry[])[] = []
   #committedAt = 0
   #applied: EntryId
   #membership: Membership
-  /** A snapshot on its way to the disk. */
+  /** The snapshot that is being saved. */
   #saving: { readonly id: EntryId; readonly membership: Membership; isDone: boolean } | undefined
   #keepFrom: LogIndex = 0
   #isEnded = false
 
   /**
-   * Restores the machine from the snapshot in `storage`.
+   * Restores the state machine from the snapshot in `storage`.
    *
-   * @throws {RangeError} a value of `init` is out of its range
+   * @throws {RangeError} if a value of `init` is out of range
    */
   constructor(deps: DriverDeps<Result>, now: MonotonicMs, init: DriverInit = {}) {
     const { node, storage, machine, random, ports } = deps
@@ -152,12 +154,12 @@ export class RaftDriver<Result> {
     return this.#node.id
   }
 
-  /** The last entry that the machine holds. */
+  /** The last entry applied to the state machine. */
   get applied(): EntryId {
     return this.#applied
   }
 
-  /** In force at {@link applied}. */
+  /** The membership in effect at {@link applied}. */
   get membership(): Membership {
     return this.#membership
   }
@@ -170,32 +172,32 @@ export class RaftDriver<Result> {
     return this.#node.status()
   }
 
-  /** Is anything on its way to the disk? */
+  /** True while a record or snapshot is being written. */
   get isWriting(): boolean {
     return this.#writing.length > 0 || this.#saving !== undefined
   }
 
-  /** Is there something to be applied? */
+  /** True while committed entries wait to be applied. */
   get isApplying(): boolean {
     return this.#committed.length > 0
   }
 
   // ---- time
 
-  /** When something is due that no input brings. */
+  /** The time at which the driver must run next if no input arrives. */
   get nextDeadline(): MonotonicMs {
     const tickAt = this.#startMs + (this.#ticks + 1) * this.#tickMs
     return Math.min(tickAt, this.#failover.at ?? Infinity, this.notices.at)
   }
 
-  /** Time that passed counts before anything else, also when the process was frozen. */
+  /** Delivers the elapsed ticks. This precedes every input, which matters after a process pause. */
   advanceTo(now: MonotonicMs): void {
     this.#now = Math.max(now, this.#now)
     const due = Math.floor((this.#now - this.#startMs) / this.#tickMs)
     const missedMax = MISSED_ELECTIONS_MAX * this.#node.config.electionTicks
     this.#ticks = Math.max(this.#ticks, due - missedMax)
     for (; this.#ticks < due; this.#ticks++) this.#node.tick()
-    // Not while it waits for votes: it would throw away those that are on their way.
+    // A candidate does not campaign again, because that would discard the votes in flight.
     if (this.#failover.isDue(this.#now) && this.#node.role !== 'candidate') this.#node.campaign()
   }
 
@@ -208,12 +210,12 @@ export class RaftDriver<Result> {
     if (this.#node.takeGivenWay()) this.#failover.gaveWay(now)
   }
 
-  /** Handed in by the next `flush`. `data` must not be empty, and must not change any more. */
+  /** Queues a proposal for the next `flush`. `data` must not be empty or be modified later. */
   propose(data: Uint8Array, settle: (outcome: ProposalOutcome<Result>) => void): void {
     this.#propose({ kind: 'normal', data }, settle)
   }
 
-  /** Handed in by the next `flush`. */
+  /** Queues a membership change for the next `flush`. */
   proposeChange(
     change: MembershipChange,
     settle: (outcome: ProposalOutcome<Result>) => void,
@@ -226,7 +228,7 @@ export class RaftDriver<Result> {
     settle({ kind: 'dropped', error: new ProposalDroppedError('not-running') })
   }
 
-  /** `readable`: now, during the call, the machine may be read linearizably. */
+  /** Requests a linearizable read. The state machine may be read during `settle('readable')`. */
   readIndex(settle: (outcome: ReadOutcome) => void): void {
     if (this.#isEnded) settle('dropped')
     else this.#reads.ask(settle)
@@ -258,10 +260,10 @@ export class RaftDriver<Result> {
   }
 
   /**
-   * The transport has no connection to this member any more. If it leads, it is probably dead: it
-   * is forgotten, and this member stands for election soon, for which the others must have lost it
-   * too. Only with `preVote` and `checkQuorum`, without which that would disturb them, and not with
-   * leases, which count on a full election timeout.
+   * Reports that the transport lost its connection to a member. If that is the leader, it has
+   * probably failed, so this member forgets it and campaigns early. It can win only if the others
+   * have lost the leader too. This needs `preVote` and `checkQuorum`, without which it would
+   * disrupt them. It is off with lease reads, which rely on a full election timeout.
    */
   peerLost(id: RaftId, now: MonotonicMs): void {
     this.advanceTo(now)
@@ -275,8 +277,8 @@ export class RaftDriver<Result> {
   }
 
   /**
-   * Before `end`, for who stops in good order: what is committed is known after the next start, and
-   * followers are told.
+   * Persists the commit index and sends it to followers. Call it before `end` on a clean shutdown,
+   * so that the next start knows what is committed.
    */
   writeCommit(): void {
     if (this.#isEnded) return
@@ -287,7 +289,7 @@ export class RaftDriver<Result> {
     this.#ports.write({ hardState, entries: [] }, () => {})
   }
 
-  /** Settles whatever waits; nothing is taken or carried out any more. */
+  /** Settles all pending proposals and reads, and stops accepting work. */
   end(): void {
     if (this.#isEnded) return
     this.#isEnded = true
@@ -295,9 +297,9 @@ export class RaftDriver<Result> {
     this.#reads.drop()
   }
 
-  // ---- carrying out
+  // ---- execution
 
-  /** Carries out all there is to do, except applying. */
+  /** Executes all pending work, except applying entries. */
   flush(now: MonotonicMs): void {
     this.advanceTo(now)
     this.#finishSaving()
@@ -309,12 +311,15 @@ export class RaftDriver<Result> {
       if (messages.length > 0) this.#ports.send(to, messages)
     }
     for (const notice of this.notices.take(this.#now)) this.#ports.send(notice.to, [notice])
-    // What was asked when everything was applied already.
+    // Settle the confirmed reads whose index is already applied.
     this.#reads.applied(this.#applied.index)
     if (this.#isLeftOut()) this.#reads.drop()
   }
 
-  /** Removed, so that no leader will answer. Who joins is not listed yet either, but hears one. */
+  /**
+   * True if this member was removed, so no leader will answer its reads. A joining member is not
+   * listed either, but it hears from a leader.
+   */
   #isLeftOut(): boolean {
     const { role, config } = this.#node
     if (role === 'leader' || this.#ticks - this.#ledAt < config.electionTicks) return false
@@ -361,11 +366,11 @@ export class RaftDriver<Result> {
     if (message.type !== 'snapshot') return this.#outgoing.add(message)
     if (!this.#ports.keepsNoState?.(message.to)) return this.#sendSnapshot(message)
     this.#outgoing.add(message)
-    // If no answer comes, it is sent again.
+    // Reporting it as lost makes the leader resend it if no response arrives.
     this.#node.reportSnapshot(message.to, 'lost')
   }
 
-  /** What the machine holds now is newer than any snapshot on the disk, and need not be read. */
+  /** Sends the live state, which is at least as new as any snapshot on disk and needs no read. */
   #sendSnapshot(message: MessageOf<'snapshot'>): void {
     const snapshot = { id: this.#applied, membership: this.#membership, data: NO_DATA }
     if (snapshot.id.index < message.snapshot.id.index) {
@@ -375,8 +380,8 @@ export class RaftDriver<Result> {
   }
 
   /**
-   * A commit index alone is not worth a write: if it is lost, nothing else is, and it comes again
-   * from the leader. It goes with the next record.
+   * Writes a `Ready`. A change of only the commit index is deferred to the next record: losing it
+   * is harmless, because the leader sends it again.
    */
   #write(ready: Ready): void {
     const { hardState = this.#unwritten, snapshot, entries, mustSync } = ready
@@ -442,7 +447,7 @@ export class RaftDriver<Result> {
 
   // ---- applying
 
-  /** Applies some of what is committed; `flush` must follow. */
+  /** Applies a batch of committed entries. `flush` must follow. */
   apply(now: MonotonicMs): void {
     this.advanceTo(now)
     const { isAsync } = this.#node.config
@@ -454,7 +459,7 @@ export class RaftDriver<Result> {
       if (this.#committedAt < (this.#committed[0]?.length ?? 0)) continue
       this.#committed.shift()
       this.#committedAt = 0
-      // What a snapshot has overtaken counts as well: it is no longer under way.
+      // Entries superseded by a snapshot are reported too, to release their byte budget.
       if (isAsync) this.#node.applied(entry.index)
       else this.#node.advance()
     }
@@ -465,7 +470,7 @@ export class RaftDriver<Result> {
 
   #applyOne(entry: Entry): void {
     const { term, index } = entry
-    if (index <= this.#applied.index) return // a snapshot came first
+    if (index <= this.#applied.index) return // A snapshot already includes it.
     if (index !== this.#applied.index + 1) throw new InvariantError(`${index} is out of order`)
     if (entry.kind === 'change') return this.#applyChange(entry)
     const result = entry.data.byteLength > 0 ? this.#machine.apply(entry) : undefined
@@ -475,7 +480,7 @@ export class RaftDriver<Result> {
     this.#proposals.applied(entry, result)
   }
 
-  /** One that makes no sense any more is skipped, by all members alike. */
+  /** Applies a membership change. All members skip a change that has become invalid. */
   #applyChange(entry: Entry & { readonly kind: 'change' }): void {
     const { term, index } = entry
     let refusal: MembershipChangeError | undefined
@@ -490,7 +495,7 @@ export class RaftDriver<Result> {
     this.#policy.applied(entry)
     this.#ports.applied(entry, undefined)
     if (membership !== undefined) this.#switch(membership)
-    // Or its next start would ask the voters of before, which may be gone for good.
+    // Otherwise a restart would use the previous voters, which may be gone for good.
     this.writeCommit()
     this.#proposals.applied(entry, undefined, refusal)
   }

@@ -1,22 +1,25 @@
 import type { MonotonicMs, Random } from '@mycelium/interface'
 import type { Membership, RaftId } from './types.ts'
 
-/** So often a member stands for election early; then the election timeout decides. */
+/** The number of early campaigns. After that, the normal election timeout applies. */
 const TRIES_MAX = 4
-/** Of messages: the answer to whoever stands, a vote, its answer, and the first word as leader. */
+/**
+ * The one-way message delays needed to win: the pre-vote response, the vote request, its response,
+ * and the first message as leader.
+ */
 const WAYS = 4
 
 /**
- * When to stand for election after the transport has lost the leader, long before the election
- * timeout: one voter after the other, in the order of their names, half a heartbeat apart, with a
- * quarter of chance. So the first one is through before the second begins, and if it cannot be
- * elected (its log is behind, or the others still hear the leader), the second follows soon.
+ * Schedules early elections after the transport has lost the leader, long before the election
+ * timeout. Voters campaign in the order of their ids, half a heartbeat apart, with up to a quarter
+ * of a heartbeat of jitter. So the first finishes before the second starts. If it cannot win (its
+ * log is behind, or others still hear the leader), the second follows soon.
  */
 export class Failover {
   readonly #random: Random
-  /** Between two voters. */
+  /** The delay between the campaigns of two voters. */
   readonly #slotMs: MonotonicMs
-  /** For all of them. */
+  /** The time in which every voter gets one slot. */
   #roundMs: MonotonicMs = 0
   #at: MonotonicMs | undefined
   #tries = 0
@@ -27,12 +30,12 @@ export class Failover {
     this.#slotMs = Math.max(2, Math.floor(heartbeatMs / 2))
   }
 
-  /** When to stand; `undefined`: not. */
+  /** The time of the next campaign, if one is scheduled. */
   get at(): MonotonicMs | undefined {
     return this.#at
   }
 
-  /** The leader is lost; this member has forgotten it. */
+  /** Schedules a campaign after this member has lost and forgotten the leader. */
   lost(self: RaftId, leader: RaftId, membership: Membership, now: MonotonicMs): void {
     const { voters, votersOutgoing } = membership
     const others = [...new Set([...voters, ...votersOutgoing])].filter((id) => id !== leader)
@@ -45,19 +48,19 @@ export class Failover {
   }
 
   /**
-   * Somebody else stands, whom this member has promised its vote. All have lost the leader at once,
-   * so the time since then is about that of one way; winning takes four.
+   * Postpones the campaign after this member granted a pre-vote to another. All members lost the
+   * leader together, so the time since then is about one message delay; winning takes four.
    */
   gaveWay(now: MonotonicMs): void {
     if (this.#at !== undefined) this.#at = now + WAYS * (now - this.#lostAt) + this.#roundMs
   }
 
-  /** There is a leader again. */
+  /** Cancels the campaign, because there is a leader again. */
   found(): void {
     this.#at = undefined
   }
 
-  /** True: stand now; again later, unless a leader is found. */
+  /** Returns true if it is time to campaign, and then schedules the next attempt. */
   isDue(now: MonotonicMs): boolean {
     if (this.#at === undefined || now < this.#at) return false
     this.#tries++

@@ -1,9 +1,9 @@
 /**
- * How each file of a log begins, so that files of different disks and purposes cannot be mixed up.
+ * The header of every log file. It prevents files of different disks or kinds from being mixed up.
  *
- * 8 characters of magic, u32 version, 8 bytes of the disk's id, two u64 numbers whose meaning
- * depends on the magic, u32 sum of all that; little endian. In every version magic, version and sum
- * have these places.
+ * The layout is an 8-character magic, a u32 version, an 8-byte disk id, two u64 numbers whose
+ * meaning depends on the magic, and a u32 checksum of all these, little-endian. The magic, version
+ * and checksum keep their offsets in every version.
  */
 import { LogCorruptError, LogForeignError, LogVersionError } from '../errors.ts'
 import { type Checksum, getUint64, setUint64 } from './log-frames.ts'
@@ -15,16 +15,17 @@ const DISK_AT = 12
 const NUMBERS_AT = 20
 const SUM_AT = 36
 
-/** 8 characters each. */
+/** The magic of the identity file, of a log segment and of a snapshot. */
 export type FileMagic = 'MYRAFTid' | 'MYRAFTlg' | 'MYRAFTsn'
 
 export interface FileHead {
   readonly magic: FileMagic
-  /** 16 hex digits. */
+  /** The disk id, as 16 hex digits. */
   readonly diskId: string
   readonly numbers: readonly [number, number]
 }
 
+/** Encodes a file header with its checksum. */
 export function sealFileHead({ magic, diskId, numbers }: FileHead, checksum: Checksum): Uint8Array {
   const bytes = new Uint8Array(FILE_HEAD_BYTES)
   const view = new DataView(bytes.buffer)
@@ -38,7 +39,9 @@ export function sealFileHead({ magic, diskId, numbers }: FileHead, checksum: Che
 }
 
 /**
- * @param file - its name, for errors
+ * Decodes and verifies a file header.
+ *
+ * @param file - the file name, for errors
  * @throws {LogCorruptError} `ERR_RAFT_LOG_CORRUPT`
  * @throws {LogVersionError} `ERR_RAFT_LOG_VERSION`
  */
@@ -68,7 +71,7 @@ export function readFileHead(
   return { magic, diskId, numbers }
 }
 
-/** @throws {LogForeignError} it belongs to another disk, or was another's name */
+/** @throws {LogForeignError} if the file belongs to another disk or was renamed */
 export function checkFileHead(
   { diskId, numbers }: FileHead,
   { file, expected }: { readonly file: string; readonly expected: Omit<FileHead, 'magic'> },

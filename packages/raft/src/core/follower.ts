@@ -1,3 +1,4 @@
+/** How a follower handles the leader's appends, heartbeats and snapshots. */
 import { LogBehindError } from '../errors.ts'
 import { configOf } from './membership.ts'
 import { switchTo } from './leader.ts'
@@ -8,7 +9,7 @@ export function handleAppend(raft: Raft, message: MessageOf<'append'>): void {
   const { log } = raft
   const { from: to, previous, entries, commit } = message
   if (previous.index < log.committed) {
-    // An old one: what is committed is as the sender has it.
+    // The append is stale. The committed entries are known to match the leader's.
     return raft.sendAfterPersist({ type: 'append-response', to, index: log.committed })
   }
   const last = log.offer(previous, entries, commit)
@@ -22,9 +23,9 @@ export function handleAppend(raft: Raft, message: MessageOf<'append'>): void {
 }
 
 /**
- * A heartbeat commits only what this member has acknowledged in its term, when entries and term
- * were durable. Without that term, the entries that it has there may be others than the leader's.
- * Before the term of the message is taken.
+ * Detects a log that has lost acknowledged data. A heartbeat commits only entries that this member
+ * acknowledged in that term, when both entries and term were durable. If the term was lost, the
+ * local entries may differ from the leader's. Call this before adopting the message's term.
  */
 export function checkRemembered(raft: Raft, { term, commit }: MessageOf<'heartbeat'>): void {
   const { lastIndex, committed } = raft.log
@@ -49,16 +50,16 @@ export function handleSnapshot(raft: Raft, message: MessageOf<'snapshot'>): void
   raft.sendAfterPersist({ type: 'append-response', to, index })
 }
 
-/** False: it brings nothing. */
+/** Installs a snapshot. Returns false if it was not needed. */
 function restore(raft: Raft, snapshot: Snapshot): boolean {
   const { log } = raft
   const { id, membership } = snapshot
   if (id.index <= log.committed) return false
   const config = configOf(membership)
-  // It may be older than the change that made this node a member: then it may not stand for
-  // election until it has applied that, but it needs the snapshot to get there.
+  // The snapshot may predate the change that added this node. The node then cannot campaign until
+  // it has applied that change, but it needs the snapshot to get there.
   if (log.has(id)) {
-    // The log has everything up to there: only faster forward.
+    // The log already has these entries, so only advance the commit index.
     log.commitTo(id.index)
     return false
   }

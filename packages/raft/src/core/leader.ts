@@ -1,3 +1,4 @@
+/** The leader's logic: proposals, replication, reads and membership changes. */
 import { InvariantError, MembershipChangeError, ProposalDroppedError } from '../errors.ts'
 import { changed, type Config, isJoint, isLeave, membersOf } from './membership.ts'
 import type { Progress } from './progress.ts'
@@ -9,7 +10,11 @@ import type { Entry, MembershipChange, Message, MessageOf, Proposal, RaftId } fr
 
 // ---- proposals
 
-/** @throws {ProposalDroppedError} @throws {MembershipChangeError} nothing of it is in the log */
+/**
+ * Appends proposals and replicates them. If this throws, none of them is in the log.
+ * @throws {ProposalDroppedError}
+ * @throws {MembershipChangeError}
+ */
 export function proposeAsLeader(raft: Raft, proposals: readonly Proposal[]): void {
   if (!raft.progress.has(raft.id)) throw new ProposalDroppedError('not-a-member')
   if (raft.transferee !== undefined) throw new ProposalDroppedError('transferring')
@@ -17,14 +22,14 @@ export function proposeAsLeader(raft: Raft, proposals: readonly Proposal[]): voi
   if (changes.length > 1) throw new RangeError('proposals must hold one change of membership')
   for (const { change } of changes) checkChange(raft, change)
   if (!appendProposals(raft, proposals)) throw new ProposalDroppedError('log-full')
-  // Later ones are refused until it is applied.
+  // Further membership changes are rejected until this one is applied.
   const first = raft.log.lastIndex - proposals.length + 1
   const at = proposals.findIndex(({ kind }) => kind === 'change')
   if (at >= 0) raft.pendingChangeIndex = first + at
   broadcastAppends(raft)
 }
 
-/** One at a time (section 4.1), and from the configuration that is in force. */
+/** Checks that no other change is pending (section 4.1) and that this one is valid now. */
 function checkChange(raft: Raft, change: MembershipChange): void {
   if (raft.pendingChangeIndex > raft.log.applied) {
     throw new MembershipChangeError('change must wait: another is not applied yet')
@@ -35,31 +40,31 @@ function checkChange(raft: Raft, change: MembershipChange): void {
   changed(raft.membership, change)
 }
 
-/** Appends to the own log only. False: there are too many bytes uncommitted. */
+/** Appends to the local log only. Returns false if too many bytes are uncommitted. */
 export function appendProposals(raft: Raft, proposals: readonly Proposal[]): boolean {
   const { log, term } = raft
   const first = log.lastIndex + 1
   const entries = proposals.map((proposal, at): Entry => ({ ...proposal, term, index: first + at }))
   const bytes = payloadBytes(entries)
   const { uncommittedBytes } = raft
-  // Empty ones always pass, and one that is too large alone.
+  // Empty proposals always pass, and so does an oversized one if nothing is uncommitted.
   const isTooMuch = uncommittedBytes + bytes > raft.config.uncommittedBytesMax
   if (uncommittedBytes > 0 && bytes > 0 && isTooMuch) return false
   raft.uncommittedBytes += bytes
   log.append(entries)
-  // Counts for itself like every follower: when it is durable.
+  // The leader counts toward the quorum like a follower: once the entries are durable.
   raft.sendAfterPersist({ type: 'append-response', to: raft.id, index: log.lastIndex })
   return true
 }
 
-/** Without the fixed share: the entry that a new leader begins with counts for nothing. */
+/** Sums entry sizes without the fixed overhead, so a new leader's empty entry counts as zero. */
 function payloadBytes(entries: readonly Entry[]): number {
   return entries.reduce((sum, entry) => {
     return sum + (entry.kind === 'normal' ? entry.data.byteLength : bytesOf(entry))
   }, 0)
 }
 
-/** Committed entries were given out: their bytes are free for proposals. */
+/** Releases the uncommitted-bytes budget of entries that were handed out as committed. */
 export function committedGivenOut(raft: Raft, entries: readonly Entry[]): void {
   raft.uncommittedBytes = Math.max(0, raft.uncommittedBytes - payloadBytes(entries))
 }
@@ -72,7 +77,7 @@ export function broadcastAppends(raft: Raft): void {
   }
 }
 
-/** False: nothing was sent. */
+/** Sends the next append or a snapshot to a member. Returns false if nothing was sent. */
 function sendAppend(
   raft: Raft,
   to: RaftId,
@@ -98,7 +103,7 @@ function sendAppend(
 }
 
 function sendSnapshot(raft: Raft, to: RaftId, progress: Progress): boolean {
-  // To a node that is silent it would be work for nothing.
+  // Sending a snapshot to an unresponsive node would be wasted work.
   if (!progress.isActive) return false
   const snapshot = raft.log.snapshot()
   if (snapshot === undefined) return false
@@ -108,26 +113,27 @@ function sendSnapshot(raft: Raft, to: RaftId, progress: Progress): boolean {
   return true
 }
 
-/** A new round of heartbeats. */
+/** Starts a new round of heartbeats. */
 export function broadcastHeartbeats(raft: Raft): void {
   const round = raft.rounds.begin(raft.ticks)
   const own = raft.progress.get(raft.id)
   if (own !== undefined) own.round = round
   for (const [to, progress] of raft.progress) {
     if (to === raft.id) continue
-    // Not beyond what the follower is known to have: it could not tell that it lacks entries.
+    // Never commit beyond the follower's match index: it could not tell that it lacks entries.
     const commit = Math.min(progress.match, raft.log.committed)
     progress.sentCommit = Math.max(progress.sentCommit, commit)
     raft.send({ type: 'heartbeat', to, commit, round })
   }
 }
 
-/** A majority has it, and it is of this term: it and all before it are committed (3.6.2). */
+/** Commits up to the last entry of this term that a majority has stored (section 3.6.2). */
 function commit(raft: Raft): boolean {
   const index = committedIndex(raft.membership, (id) => raft.progress.get(id)?.match ?? 0)
   return Number.isFinite(index) && raft.log.maybeCommit({ term: raft.term, index })
 }
 
+/** Steps down unless a majority has been heard from since the last check. */
 export function checkQuorum(raft: Raft): void {
   const heard = new Map<RaftId, boolean>()
   for (const [id, progress] of raft.progress) {
@@ -141,7 +147,7 @@ export function checkQuorum(raft: Raft): void {
 
 export function stepLeader(raft: Raft, message: Message): void {
   const progress = raft.progress.get(message.from)
-  // Of a member that was removed, or of nobody.
+  // Ignore messages from removed or unknown members.
   if (progress === undefined && message.from !== raft.id) return
   if (message.type === 'propose') return takeForwarded(raft, message)
   if (message.type === 'read-index') return takeRead(raft, message)
@@ -165,11 +171,11 @@ export function stepLeader(raft: Raft, message: Message): void {
     case 'pre-vote':
     case 'pre-vote-response':
     case 'read-index-response':
-      return // of an election that is over, or nothing for a leader
+      return // These are left over from an election, or not meant for a leader.
   }
 }
 
-/** What a follower passed on. It cannot be told that it was dropped: it asks again. */
+/** Handles forwarded proposals. A rejection is not reported, so the proposer must retry. */
 function takeForwarded(raft: Raft, { proposals }: MessageOf<'propose'>): void {
   try {
     proposeAsLeader(raft, proposals)
@@ -188,7 +194,7 @@ function takeRejection(
   progress: Progress,
 ): void {
   if (rejected === undefined) return
-  // The follower has `rejected.term` there; if we have an older one, skip what cannot agree either.
+  // The follower has `rejected.term` there. Skip our entries of later terms: they cannot match.
   const hint = rejected.term > 0 ? raft.log.agreementBefore(rejected).index : rejected.index
   if (!progress.refused(index, hint)) return
   if (progress.state === 'replicate') progress.becomeProbe()
@@ -205,7 +211,7 @@ function takeAcknowledgement(
   if (progress.state === 'probe') {
     progress.becomeReplicate()
   } else if (progress.state === 'snapshot') {
-    // What comes next is in the log: whether the snapshot arrived does not matter.
+    // The log has the entries that it needs next, so the snapshot no longer matters.
     if (progress.match + 1 >= raft.log.firstIndex) {
       progress.becomeProbe()
       progress.becomeReplicate()
@@ -221,7 +227,7 @@ function takeAcknowledgement(
   }
   if (from === raft.id) return
   while (sendAppend(raft, from, { evenIfEmpty: false })) {
-    // as much as may be on its way
+    // Send until the in-flight window is full.
   }
   if (from === raft.transferee && progress.match === raft.log.lastIndex) {
     handOver(raft, from)
@@ -242,40 +248,40 @@ function takeHeartbeat(
   for (const read of raft.reads.take(confirmedRound(raft))) answerRead(raft, read)
 }
 
-/** The newest round of heartbeats that a majority has answered. */
+/** Returns the latest round of heartbeats that a majority has acknowledged. */
 function confirmedRound(raft: Raft): number {
   return committedIndex(raft.membership, (id) => raft.progress.get(id)?.round ?? 0)
 }
 
-/** `reportUnreachable`: what was sent lately is lost; find out how much. */
+/** Handles `reportUnreachable`: recent appends may be lost, so probe the follower's log. */
 export function peerUnreachable(raft: Raft, id: RaftId): void {
   const progress = raft.progress.get(id)
   if (raft.isLeader() && progress?.state === 'replicate') progress.becomeProbe()
 }
 
-/** `reportSnapshot`: it was received, or it was lost. */
+/** Handles `reportSnapshot`. */
 export function snapshotSent(raft: Raft, id: RaftId, isReceived: boolean): void {
   const progress = raft.progress.get(id)
   if (!raft.isLeader() || progress?.state !== 'snapshot') return
   if (!isReceived) progress.pendingSnapshot = 0
   progress.becomeProbe()
-  // Received: its answer is on its way. Lost: not again at once.
+  // Pause: either its response is in flight, or the snapshot should not be resent at once.
   progress.isPausedBySend = true
 }
 
-/** Section 3.10: the next leader is brought up to date, then told to campaign at once. */
+/** Transfers leadership: catches the target up, then tells it to campaign (section 3.10). */
 function transfer(raft: Raft, to: RaftId): void {
   const progress = raft.progress.get(to)
   if (progress === undefined || progress.isLearner || to === raft.id) return
   if (raft.transferee === to) return
   raft.transferee = to
-  raft.electionElapsed = 0 // it has one election timeout
+  raft.electionElapsed = 0 // The transfer gets one election timeout.
   if (progress.match === raft.log.lastIndex) handOver(raft, to)
   else sendAppend(raft, to, { evenIfEmpty: true })
 }
 
 function handOver(raft: Raft, to: RaftId): void {
-  // It may arrive at any later time, and its votes are given in spite of leases.
+  // The message may arrive at any later time, and the votes it triggers ignore leases.
   raft.hasHandedOver = true
   raft.send({ type: 'timeout-now', to })
 }
@@ -285,7 +291,7 @@ function handOver(raft: Raft, to: RaftId): void {
 function takeRead(raft: Raft, message: MessageOf<'read-index'>): void {
   const { log, membership } = raft
   const hasOwnCommit = log.term(log.committed) === raft.term
-  // Before that a leader does not know what is committed.
+  // A leader knows the commit index only after it has committed an entry of its own term.
   if (!hasOwnCommit) {
     if (raft.earlyReads.length < EARLY_READS_MAX) raft.earlyReads.push(message)
     return
@@ -301,9 +307,10 @@ function takeRead(raft: Raft, message: MessageOf<'read-index'>): void {
 }
 
 /**
- * Has a majority answered lately enough that nobody else can be leader yet? It helps nobody else
- * for `electionTicks` of its own from when it heard; its first tick may follow at once, ours have
- * begun a tick ago, and a tenth is left for clocks that do not run equally fast.
+ * Returns true if a majority responded so recently that there can be no other leader yet. A
+ * follower votes for nobody else for `electionTicks` of its own ticks after a heartbeat. The lease
+ * is shorter: its first tick may follow at once, ours may have begun a tick ago, and a tenth is
+ * reserved for clock drift.
  */
 function holdsLease(raft: Raft): boolean {
   if (raft.hasHandedOver) return false
@@ -312,9 +319,9 @@ function holdsLease(raft: Raft): boolean {
   return begun !== undefined && raft.ticks - begun <= leaseTicks
 }
 
-/** Reads that wait for the first commit of a term; more are dropped: the asker asks again. */
+/** The maximum number of reads waiting for a term's first commit. More are dropped and retried. */
 const EARLY_READS_MAX = 1_024
-/** Reads that wait for their heartbeats. */
+/** The maximum number of reads waiting for heartbeat responses. */
 const READS_MAX = 4_096
 
 function answerEarlyReads(raft: Raft): void {
@@ -333,7 +340,7 @@ function answerRead(raft: Raft, read: Omit<PendingRead, 'round'>): void {
 
 // ---- membership
 
-/** Another configuration is in force from now on. */
+/** Puts a new configuration into effect. */
 export function switchTo(raft: Raft, config: Config): void {
   raft.membership = config
   const old = raft.progress
@@ -342,9 +349,9 @@ export function switchTo(raft: Raft, config: Config): void {
     const isLearner = config.learners.has(id)
     const progress = old.get(id) ?? raft.newProgress(isLearner)
     if (!old.has(id)) {
-      // It counts as heard from, so that the leader does not step down before it could answer.
+      // A new member counts as active, so the leader does not step down before it can respond.
       progress.isActive = true
-      // With nothing to send, it would hear nothing before the next heartbeat.
+      // Resend the last entry, or it would hear nothing before the next heartbeat.
       progress.next = Math.max(1, raft.log.lastIndex)
     }
     progress.isLearner = isLearner
@@ -353,7 +360,7 @@ export function switchTo(raft: Raft, config: Config): void {
   if (!raft.isLeader()) return
   const own = raft.progress.get(raft.id)
   if (own === undefined || own.isLearner) {
-    // It cannot commit its own removal faster by staying.
+    // The leader is no longer a voter, and staying would not commit its removal any faster.
     if (raft.config.stepsDownOnRemoval) raft.becomeFollower(raft.term, undefined)
     return
   }
@@ -369,7 +376,7 @@ export function switchTo(raft: Raft, config: Config): void {
   if (transferee !== undefined && !config.incoming.has(transferee)) raft.transferee = undefined
 }
 
-/** Everything up to `applied` is applied: a joint configuration may be left by itself now. */
+/** Proposes to leave an auto-leave joint configuration once the change is applied. */
 export function leaveJointIfDue(raft: Raft): void {
   const { log, membership } = raft
   if (!raft.isLeader() || !membership.autoLeave || log.applied < raft.pendingChangeIndex) return

@@ -1,59 +1,59 @@
 /**
- * Frames in a file that only grows: what a log on disk is made of. One frame is kept as a whole or
- * lost as a whole, and the next is begun when it is durable.
+ * The frame format of the append-only log files. A frame is atomic, and the next one is written
+ * only after it is durable.
  *
- * Head (20 bytes, little endian): u32 bytes of the content, u64 number (growing by one in the whole
- * log), u32 sum of the content, u32 sum of these 16 bytes. Sums begin with the salt of the disk, so
- * that a content cannot pass for a frame: whoever makes contents does not know it. Then the
- * content, and 0xff up to the next multiple of the alignment.
+ * The header has 20 bytes, little-endian: u32 content length, u64 sequence number (consecutive
+ * across the whole log), u32 checksum of the content, and u32 checksum of these 16 bytes. Checksums
+ * are seeded with the disk's secret salt, so that content cannot be crafted to look like a frame.
+ * The content follows, padded with 0xff to a multiple of the alignment.
  *
- * A crash may leave the end of the file incomplete: a frame cut off, or sectors that are still
- * zero. That was never acknowledged, and is dropped. Everything else that does not fit is damage,
- * and so is a frame that a later one follows. Damage in the very last frame that has a sector full
- * of zeros cannot be told from a torn one.
+ * A crash may leave a torn tail: a truncated frame, or sectors that are still zero. It was never
+ * acknowledged and is dropped. Any other mismatch is corruption, and so is a bad frame followed by
+ * a later one. Corruption in the very last frame cannot be told from a torn write if that frame has
+ * an all-zero sector.
  */
 import { LogCorruptError } from '../errors.ts'
 import type { ByteWriter } from './bytes.ts'
 
 const HEAD_BYTES = 20
 const SUMMED_BYTES = 16
-/** What a disk writes whole: below, bytes of one frame are written together or not at all. */
+/** The unit that a disk writes atomically. */
 const SECTOR_BYTES = 512
-/** Not zero: the last sector of a frame shows whether it was written. */
+/** The padding is not zero, so that a frame's last sector shows whether it was written. */
 const PADDING = 0xff
 const EMPTY_HEAD = new Uint8Array(HEAD_BYTES)
 const U32 = 2 ** 32
 
-/** 32 bits that depend on all bytes; `checksum(b, checksum(a, seed))` is that of a before b. */
+/** An incremental 32-bit checksum: `checksum(b, checksum(a, seed))` covers a followed by b. */
 export type Checksum = (bytes: Uint8Array, seed: number) => number
 
 export interface FrameFormat {
   readonly checksum: Checksum
-  /** Secret of the disk, 32 bits. */
+  /** The disk's secret 32-bit checksum seed. */
   readonly salt: number
-  /** Each frame begins at a multiple of it, in bytes. */
+  /** Each frame starts at a multiple of this many bytes. */
   readonly alignment: number
 }
 
 export interface Frame {
-  /** Of its first byte. */
+  /** The file offset of the frame's first byte. */
   readonly offset: number
-  /** A view. */
+  /** A view into the file's bytes. */
   readonly content: Uint8Array
 }
 
-/** Begins a frame in place of what the writer holds: the content is to be written behind it. */
+/** Clears the writer and reserves a frame header. The caller then writes the content. */
 export function beginFrame(writer: ByteWriter): void {
   writer.clear()
   writer.raw(EMPTY_HEAD)
 }
 
-/** Bytes of the frame that was begun, if nothing else is written to it. */
+/** Returns the padded size of the frame in the writer. */
 export function frameBytes({ length }: ByteWriter, { alignment }: FrameFormat): number {
   return Math.ceil(length / alignment) * alignment
 }
 
-/** Ends the frame that was begun. @returns its bytes, a view of the writer's */
+/** Pads the frame and fills in its header. Returns a view of the writer's bytes. */
 export function endFrame(
   writer: ByteWriter,
   { format, number }: { readonly format: FrameFormat; readonly number: number },
@@ -70,7 +70,7 @@ export function endFrame(
   return bytes
 }
 
-/** A safe integer as 8 bytes, little endian. */
+/** Writes a safe integer as 8 bytes, little-endian. */
 export function setUint64(view: DataView, at: number, value: number): void {
   view.setUint32(at, value % U32, true)
   view.setUint32(at + 4, Math.floor(value / U32), true)
@@ -82,18 +82,18 @@ export function getUint64(view: DataView, at: number): number {
 
 export interface ReadFrames {
   readonly frames: readonly Frame[]
-  /** Where the next frame begins; what follows is torn, and must be zero before it is written. */
+  /** The offset of the next frame. Anything after it is torn and must be zeroed before a write. */
   readonly end: number
-  /** Of the next frame; `undefined`: of any. */
+  /** The sequence number of the next frame, or `undefined` if it is unknown. */
   readonly number: number | undefined
 }
 
 /**
- * Reads a file from `begin`, a multiple of the alignment, on.
+ * Reads the frames of a file from offset `begin`, a multiple of the alignment.
  *
- * @param file - its name, for errors
- * @param number - of the first frame; `undefined`: any
- * @throws {LogCorruptError} `ERR_RAFT_LOG_CORRUPT`: damaged, not just torn at the end
+ * @param file - the file name, for errors
+ * @param number - the expected number of the first frame, or `undefined` to accept any
+ * @throws {LogCorruptError} `ERR_RAFT_LOG_CORRUPT` for any damage other than a torn tail
  */
 export function readFrames(
   bytes: Uint8Array,
@@ -151,7 +151,7 @@ interface FrameHead {
   readonly sum: number
 }
 
-/** `undefined`: there is none. */
+/** Returns the frame header at an offset, or `undefined` if its checksum does not match. */
 function headAt({ bytes, view, at, format }: Place): FrameHead | undefined {
   const summed = bytes.subarray(at, at + SUMMED_BYTES)
   if (view.getUint32(at + SUMMED_BYTES, true) !== format.checksum(summed, format.salt)) {
@@ -164,7 +164,7 @@ function headAt({ bytes, view, at, format }: Place): FrameHead | undefined {
   }
 }
 
-/** The head of a later frame proves that what stands before it was durable once. */
+/** Throws if a later frame exists, which proves that the bad one was once durable. */
 function checkNoneFollows({
   file,
   expected,
@@ -180,7 +180,7 @@ function checkNoneFollows({
   }
 }
 
-/** What was synchronised is never zero again by itself; what was not may be, sector by sector. */
+/** Detects a torn write: unsynced sectors may still be zero, while synced ones never revert. */
 function hasZeroSector(bytes: Uint8Array, begin: number, end: number): boolean {
   for (let from = begin; from < end;) {
     const to = Math.min(end, from + SECTOR_BYTES - (from % SECTOR_BYTES))

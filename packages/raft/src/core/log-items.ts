@@ -1,28 +1,28 @@
-/** What a frame of a log holds: items, one after the other. */
+/** The items that make up the content of a log frame. */
 import { WireError } from '../errors.ts'
 import { type LogRecord, readRecord, WIRE_BYTES_MAX, writeRecord } from '../wire.ts'
 import { ByteReader, ByteWriter } from './bytes.ts'
 import type { LogIndex, Snapshot } from './types.ts'
 
-/** A snapshot in a log: its `data` is a {@link SnapshotReference}, and the state lies in a file. */
+/** A snapshot as the log stores it: `data` is a {@link SnapshotReference} to a separate file. */
 export type ReferredSnapshot = Snapshot
 
-/** By what the state of a snapshot is recognised. */
+/** The size and checksum that identify a snapshot's data. */
 export interface SnapshotReference {
   readonly bytes: number
-  /** Of these bytes, begun with the salt of the disk. */
+  /** The checksum of the data, seeded with the disk's salt. */
   readonly sum: number
 }
 
 export type LogItem =
-  /** What one `Ready` makes durable; a snapshot in it, which is a reference, replaces the log. */
+  /** What one `Ready` persists. If it refers to a snapshot, that replaces the log. */
   | { readonly type: 'record'; readonly record: LogRecord }
-  /** An own snapshot: entries before `keepFrom` may be missing. */
+  /** A locally taken snapshot. Entries before `keepFrom` may be missing. */
   | { readonly type: 'kept'; readonly snapshot: ReferredSnapshot; readonly keepFrom: LogIndex }
-  /** The last of a segment; the next segment was there before this was written. */
+  /** The end of a segment. It is written only after the next segment exists. */
   | { readonly type: 'end' }
 
-/** In order of their numbers: append only. */
+/** The item types, indexed by their stored number. Only append to this list. */
 const TYPES = ['record', 'kept', 'end'] as const
 const REFERENCE_BYTES_MAX = 16
 const SUM_MAX = 2 ** 32 - 1
@@ -54,7 +54,10 @@ export function writeItem(writer: ByteWriter, item: LogItem): void {
   }
 }
 
-/** @throws {WireError} `ERR_RAFT_WIRE`: no encoder of ours has written this */
+/**
+ * Decodes a frame's content.
+ * @throws {WireError} `ERR_RAFT_WIRE` if it is malformed
+ */
 export function decodeItems(content: Uint8Array): readonly LogItem[] {
   const reader = new ByteReader(content, content.length)
   const items: LogItem[] = []

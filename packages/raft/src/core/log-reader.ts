@@ -12,24 +12,24 @@ import {
 } from './log-segments.ts'
 import type { Entry, HardState, LogIndex } from './types.ts'
 
-/** What the segments of a log hold together. */
+/** The combined contents of a log's segments. */
 export interface FoundLog {
   readonly hardState: HardState
-  /** Oldest first. Of all but the newest the files may be gone. */
+  /** The snapshots, oldest first. The files of all but the newest may be gone. */
   readonly snapshots: readonly ReferredSnapshot[]
-  /** Entries before it may be missing. */
+  /** Entries before this index may be missing. */
   readonly keepFrom: LogIndex
-  /** Following each other. */
+  /** The entries, with consecutive indexes. */
   readonly entries: readonly Entry[]
-  /** Those with a frame, oldest first. */
+  /** The segments that contain a frame, oldest first. */
   readonly segments: readonly SegmentSpan[]
-  /** Where the next frame belongs; from there on the file must be zero before it is written. */
+  /** The position of the next frame. The rest of that file must be zeroed before a write. */
   readonly position: LogPosition
   /** Where the last frame begins. */
   readonly last: { readonly segment: number; readonly offset: number }
 }
 
-/** Puts together what was found on a disk: one segment after the other, oldest first. */
+/** Rebuilds a log from its segment files, which are added oldest first. */
 export class LogReader {
   readonly #format: FrameFormat
   readonly #diskId: string
@@ -38,12 +38,12 @@ export class LogReader {
   #keepFrom: LogIndex = 1
   #entries: Entry[] = []
   #segments: readonly SegmentSpan[] = []
-  /** After the last frame. */
+  /** The position after the last frame. */
   #position: LogPosition | undefined
   #lastOffset = 0
-  /** The last frame says that another segment follows. */
+  /** True if the last frame ends its segment, so another segment must exist. */
   #isEnded = false
-  /** Number of the newest segment, if it has no frame. */
+  /** The number of the newest segment, if it has no frame. */
   #empty: number | undefined
 
   constructor(format: FrameFormat, diskId: string) {
@@ -52,11 +52,11 @@ export class LogReader {
   }
 
   /**
-   * Takes the segment `number`, whose file holds `bytes`.
+   * Reads the segment `number` from the contents of its file.
    *
    * @throws {LogCorruptError} `ERR_RAFT_LOG_CORRUPT`
    * @throws {LogForeignError} `ERR_RAFT_LOG_FOREIGN`
-   * @throws {LogIncompleteError} `ERR_RAFT_LOG_INCOMPLETE`: the one before it is missing
+   * @throws {LogIncompleteError} `ERR_RAFT_LOG_INCOMPLETE` if the previous segment is missing
    * @throws {LogVersionError} `ERR_RAFT_LOG_VERSION`
    */
   add(number: number, bytes: Uint8Array): void {
@@ -69,18 +69,18 @@ export class LogReader {
       throw new LogIncompleteError(segmentName(before + 1), `${file} is there`)
     }
     if (this.#empty !== undefined) {
-      // A segment is made when the one before it has a frame.
+      // A segment is created only after the previous one has a frame.
       const why = `it has no record, and ${file} is there`
       throw new LogCorruptError(segmentName(this.#empty), begin, why)
     }
     const head = readFileHead(bytes, { file, magic: 'MYRAFTlg', checksum: format.checksum })
     checkFileHead(head, { file, expected: { diskId: this.#diskId, numbers: [number, 0] } })
-    // After a segment without end any frame is one too many, whatever its number.
+    // If the previous segment was not ended, any frame here is an error, whatever its number.
     const expected = this.#isEnded ? written?.frame : undefined
     const place = { format, file, begin, number: expected }
     const { frames, end, number: next } = readFrames(bytes, place)
     if (frames.length === 0 || next === undefined) {
-      // Older segments go only when a newer one has a frame.
+      // Older segments are deleted only after a newer one has a frame.
       if (written === undefined) throw new LogCorruptError(file, begin, 'it has no record')
       this.#empty = number
       return
@@ -112,7 +112,7 @@ export class LogReader {
         return this.#takeRecord(item.record)
       case 'kept': {
         const { snapshot, keepFrom } = item
-        // What a segment begins with says again what is known.
+        // Each segment starts by repeating the known snapshots.
         const isKnown = this.#snapshots.some(({ id }) => id.index >= snapshot.id.index)
         if (!isKnown) this.#snapshots.push(snapshot)
         this.#keepFrom = Math.max(this.#keepFrom, keepFrom)
@@ -147,7 +147,9 @@ export class LogReader {
   }
 
   /**
-   * @throws {LogIncompleteError} `ERR_RAFT_LOG_INCOMPLETE`: there is no segment, or the newest is
+   * Returns the log that was read.
+   *
+   * @throws {LogIncompleteError} `ERR_RAFT_LOG_INCOMPLETE` if there is no segment or the newest is
    * missing
    */
   finish(): FoundLog {

@@ -1,4 +1,4 @@
-/** From what was found on a disk to a log that goes on. */
+/** Recovery: chooses a snapshot and builds the in-memory log from what was read from disk. */
 import { InvariantError, LogIncompleteError } from '../errors.ts'
 import type { ReferredSnapshot } from './log-items.ts'
 import type { FoundLog } from './log-reader.ts'
@@ -8,8 +8,8 @@ import { MemoryStorage } from './memory-storage.ts'
 import type { LogIndex, Snapshot } from './types.ts'
 
 /**
- * Do the entries go on from a snapshot at `index`? From an older one than the newest, none may be
- * missing since.
+ * Returns true if the entries continue from a snapshot at `index`. For an older snapshot, they must
+ * also reach the newest one.
  */
 function reachesBack({ entries, snapshots }: FoundLog, index: LogIndex): boolean {
   const newest = snapshots.at(-1)?.id.index ?? 0
@@ -19,10 +19,10 @@ function reachesBack({ entries, snapshots }: FoundLog, index: LogIndex): boolean
 }
 
 /**
- * Snapshots that the log can be used with, newest first: to be taken is the first whose state can
- * be read. Empty: with none.
+ * Returns the snapshots from which the log can be recovered, newest first. The caller uses the
+ * first readable one. The list is empty if the log needs no snapshot.
  *
- * @throws {LogIncompleteError} `ERR_RAFT_LOG_INCOMPLETE`: entries are missing
+ * @throws {LogIncompleteError} `ERR_RAFT_LOG_INCOMPLETE` if entries are missing
  */
 export function usableSnapshots(found: FoundLog): readonly ReferredSnapshot[] {
   const { entries, segments, snapshots } = found
@@ -33,7 +33,9 @@ export function usableSnapshots(found: FoundLog): readonly ReferredSnapshot[] {
   return snapshots.filter(({ id }) => reachesBack(found, id.index)).toReversed()
 }
 
-/** The one taken of {@link usableSnapshots}, and the one before it if that is there. */
+/**
+ * Returns the snapshot chosen from {@link usableSnapshots}, after its predecessor if that exists.
+ */
 export function keptSnapshots(
   found: FoundLog,
   {
@@ -50,15 +52,15 @@ export function keptSnapshots(
 }
 
 /**
- * The log as the core reads it.
+ * Builds the storage that the core reads.
  *
- * @param snapshot - with its state; the log {@link reachesBack} to it
- * @throws {InvariantError} `ERR_RAFT_INVARIANT`: snapshot and log contradict each other
+ * @param snapshot - the snapshot with its data; the log {@link reachesBack} to it
+ * @throws {InvariantError} `ERR_RAFT_INVARIANT` if the snapshot and the log contradict each other
  */
 export function storageOf(found: FoundLog, snapshot: Snapshot | undefined): MemoryStorage {
   const { entries, keepFrom } = found
   const newest = found.snapshots.at(-1)?.id.index ?? 0
-  // An own snapshot is of what was committed, even if that was only known in memory.
+  // A snapshot covers only committed entries, even if the commit index was never persisted.
   const commit = Math.max(found.hardState.commit, newest)
   const hardState = { ...found.hardState, commit }
   const index = snapshot?.id.index ?? 0

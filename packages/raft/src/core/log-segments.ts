@@ -1,25 +1,25 @@
-/** Names, places and extents in a log of several files. */
+/** File names, positions and index ranges of a segmented log. */
 import type { LogRecord } from '../wire.ts'
 import { type FileHead, sealFileHead } from './file-heads.ts'
 import type { FrameFormat } from './log-frames.ts'
 import type { EntryId, LogIndex } from './types.ts'
 
-/** Where a frame is. */
+/** The position of a frame. */
 export interface LogPosition {
-  /** Number of the segment: 1, 2, 3 ... */
+  /** The segment number, starting at 1. */
   readonly segment: number
-  /** In its file, in bytes. */
+  /** The byte offset in the segment file. */
   readonly offset: number
-  /** Number of the frame in the whole log: 1, 2, 3 ... */
+  /** The frame's sequence number in the whole log, starting at 1. */
   readonly frame: number
 }
 
-/** Which entries have been written to a segment and may be needed. */
+/** The range of entries in a segment that may still be needed. */
 export interface SegmentSpan {
   readonly number: number
-  /** Lowest index; `Infinity`: there are none. */
+  /** The lowest index, or `Infinity` if there are no entries. */
   readonly first: LogIndex
-  /** Highest index; 0: there are none. */
+  /** The highest index, or 0 if there are no entries. */
   readonly last: LogIndex
 }
 
@@ -27,12 +27,12 @@ export function emptySpan(number: number): SegmentSpan {
   return { number, first: Infinity, last: 0 }
 }
 
-/** The spans after a record was written to the last one of them. */
+/** Returns the spans after a record is written to the last segment. */
 export function withRecord(
   spans: readonly SegmentSpan[],
   { snapshot, entries }: LogRecord,
 ): readonly SegmentSpan[] {
-  // A snapshot replaces the log: nothing of before is needed.
+  // A snapshot replaces the log, so no earlier entry is needed.
   const all = snapshot === undefined ? spans : spans.map(({ number }) => emptySpan(number))
   const [current, first, last] = [all.at(-1), entries.at(0), entries.at(-1)]
   if (current === undefined || first === undefined || last === undefined) return all
@@ -58,13 +58,13 @@ export function snapshotName({ term, index }: EntryId): string {
   return `snapshot-${hex(index)}-${hex(term)}`
 }
 
-/** `undefined`: it is not the name of a segment. */
+/** Parses a segment's file name. Returns `undefined` for any other name. */
 export function numberOfSegment(name: string): number | undefined {
   const [, digits] = /^log-([\da-f]{16})$/.exec(name) ?? []
   return digits === undefined ? undefined : Number.parseInt(digits, 16)
 }
 
-/** The beginning of a segment, up to its first frame. */
+/** Encodes a segment's file header, padded up to its first frame. */
 export function sealSegmentHead(
   { diskId, number }: { readonly diskId: string; readonly number: number },
   { alignment, checksum }: FrameFormat,

@@ -5,44 +5,48 @@ import type { FoundLog } from './log-reader.ts'
 import { emptySpan, type LogPosition, type SegmentSpan, withRecord } from './log-segments.ts'
 import type { EntryId, HardState, LogIndex } from './types.ts'
 
-/** A frame and its place. Its bytes are valid until the next call of {@link LogWriter.place}. */
+/** A frame and its position. The bytes are valid until the next {@link LogWriter.place}. */
 export interface PlacedFrame {
   readonly segment: number
   readonly offset: number
   readonly bytes: Uint8Array
 }
 
-/** What is not needed any more, oldest first. */
+/** The files that are no longer needed, oldest first. */
 export interface Superfluous {
-  /** Numbers. To be removed one after the other, each durably before the next. */
+  /** The segment numbers. Each deletion must be durable before the next begins. */
   readonly segments: readonly number[]
   readonly snapshots: readonly EntryId[]
 }
 
-/** The older one is for the case that the newer cannot be read, while the log goes back so far. */
+/**
+ * The number of snapshots kept. The older is a fallback for as long as the log reaches back to it.
+ */
 const SNAPSHOTS_MAX = 2
-/** The memory of a longer frame is not kept. */
+/** A write buffer that has grown beyond this size is not reused. */
 const BUFFER_BYTES_MAX = 8 * 2 ** 20
 
 /**
- * Decides where on a disk that goes which is to be written. Each segment begins with all that is
- * known of the log apart from its entries, so that it needs none of those before it for that.
+ * Encodes log items as frames and assigns their positions, without doing I/O. Each segment starts
+ * with the hard state and the snapshot references, so earlier segments matter only for entries.
  */
 export class LogWriter {
   readonly #format: FrameFormat
   readonly #segmentBytes: number
   #hardState: HardState
-  /** Oldest first. */
+  /** The snapshots that the log refers to, oldest first. */
   #snapshots: readonly ReferredSnapshot[]
-  /** That are not referred to any more. */
+  /** The snapshots that the log no longer refers to. */
   #obsolete: EntryId[] = []
   #keepFrom: LogIndex
-  /** Those with a frame, oldest first; the last one is written to. */
+  /** The segments that contain a frame, oldest first. The last one is being written. */
   #segments: readonly SegmentSpan[]
   #position: LogPosition
   #writer = new ByteWriter()
 
-  /** @param segmentBytes - a multiple of the alignment; only the first frame may go beyond */
+  /**
+   * @param segmentBytes - a multiple of the alignment; only a segment's first frame may exceed it
+   */
   constructor(
     { format, segmentBytes }: { readonly format: FrameFormat; readonly segmentBytes: number },
     found: Omit<FoundLog, 'entries' | 'last'>,
@@ -56,25 +60,24 @@ export class LogWriter {
     this.#position = found.position
   }
 
-  /** Of the next frame, if there is room for it. */
+  /** The position of the next frame, if it fits in the segment. */
   get position(): LogPosition {
     return this.#position
   }
 
-  /** How many have a frame. */
+  /** The number of segments that contain a frame. */
   get segmentCount(): number {
     return this.#segments.length
   }
 
-  /** Oldest first. */
+  /** The snapshots that the log refers to, oldest first. */
   get snapshots(): readonly ReferredSnapshot[] {
     return this.#snapshots
   }
 
   /**
-   * Frames to be written in this order, each durable before the next: one with all these items,
-   * and before it, if it needs a new segment, one that ends the old. All of them must be durable
-   * before the next call.
+   * Returns one frame with all `items`. If it needs a new segment, a frame that ends the old one
+   * comes first. Each frame must be durable before the next is written, and before the next call.
    */
   place(items: readonly LogItem[]): readonly PlacedFrame[] {
     const placed: PlacedFrame[] = []
@@ -96,14 +99,14 @@ export class LogWriter {
     return placed
   }
 
-  /** Begins a frame with these. */
+  /** Starts a frame with these items. */
   #write(items: readonly LogItem[]): void {
     if (this.#writer.length > BUFFER_BYTES_MAX) this.#writer = new ByteWriter()
     beginFrame(this.#writer)
     for (const item of items) writeItem(this.#writer, item)
   }
 
-  /** And after it what ends the segment. */
+  /** True if the frame fits in the segment and leaves room for the end marker. */
   get #fits(): boolean {
     const { offset } = this.#position
     const { alignment } = this.#format
@@ -151,7 +154,7 @@ export class LogWriter {
     this.#snapshots = snapshots
   }
 
-  /** To be called when all that was placed is durable. What is returned is forgotten here. */
+  /** Returns and forgets the files to delete. Call it when all placed frames are durable. */
   takeSuperfluous(): Superfluous {
     const newest = this.#snapshots.at(-1)?.id.index ?? 0
     const needed = Math.min(this.#keepFrom, newest + 1)

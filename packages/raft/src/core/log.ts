@@ -5,19 +5,19 @@ import { Unstable } from './unstable.ts'
 
 export interface RaftLogInit {
   readonly storage: LogStorage
-  /** Applied already. */
+  /** The last index that is already applied. */
   readonly applied: LogIndex
-  /** Of committed entries given out and not applied yet. */
+  /** The maximum bytes of committed entries handed out and not yet applied. */
   readonly applyingBytesMax: number
 }
 
-/** The log: what is durable, and after it what is not. */
+/** The Raft log: the durable entries in `storage`, followed by the `unstable` ones. */
 export class RaftLog {
   readonly storage: LogStorage
   readonly unstable: Unstable
   committed: LogIndex
   applied: LogIndex
-  /** Given out to be applied, up to here. */
+  /** The last index handed out to be applied. */
   applying: LogIndex
   readonly #applyingBytesMax: number
   #applyingBytes = 0
@@ -45,7 +45,7 @@ export class RaftLog {
     return { term: this.term(index) ?? 0, index }
   }
 
-  /** `undefined`: compacted, or beyond the end. */
+  /** Returns the term of an entry, or `undefined` if it is compacted or beyond the end. */
   term(index: LogIndex): Term | undefined {
     if (index + 1 < this.firstIndex || index > this.lastIndex) return undefined
     return this.unstable.term(index) ?? this.storage.term(index)
@@ -55,7 +55,7 @@ export class RaftLog {
     return this.term(index) === term
   }
 
-  /** Is a log that ends with `last` at least as new as this one? (section 3.6.1) */
+  /** Returns true if a log that ends with `last` is at least as up to date (section 3.6.1). */
   isUpToDate(last: EntryId): boolean {
     const own = this.last
     return last.term > own.term || (last.term === own.term && last.index >= own.index)
@@ -63,7 +63,10 @@ export class RaftLog {
 
   // ---- writing
 
-  /** Takes what follows `previous`. Resolves to the last index that is as the sender has it. */
+  /**
+   * Appends the leader's entries after `previous`. Returns the last index that matches the leader,
+   * or `undefined` if the log lacks `previous`.
+   */
   offer(previous: EntryId, entries: readonly Entry[], commit: LogIndex): LogIndex | undefined {
     if (!this.has(previous)) return undefined
     const last = previous.index + entries.length
@@ -100,7 +103,7 @@ export class RaftLog {
     return { term: this.term(this.committed) ?? 0, index: this.committed }
   }
 
-  /** Commits `id` if it is of that term here and not committed. */
+  /** Advances the commit index to an entry, if the log has it with that term. */
   maybeCommit({ term, index }: EntryId): boolean {
     if (index <= this.committed || this.term(index) !== term) return false
     this.committed = index
@@ -113,8 +116,8 @@ export class RaftLog {
   }
 
   /**
-   * The last index up to `index` whose term is at most `term`: where a log that has `term` there
-   * can agree at best, so that whole terms are skipped at once (section 3.5, end).
+   * Returns the last entry up to `index` whose term is at most `term`. A log with `term` at that
+   * index can match no later, so whole terms are skipped at once (end of section 3.5).
    */
   agreementBefore({ term, index }: EntryId): EntryId {
     for (let at = index; at > 0; at--) {
@@ -127,9 +130,12 @@ export class RaftLog {
 
   // ---- applying
 
-  /** Committed entries to be given out. @param allowUnstable - also what is not durable here */
+  /**
+   * Returns the next committed entries to apply.
+   * @param allowUnstable - whether to include entries that are not durable locally
+   */
   nextCommitted(allowUnstable: boolean): readonly Entry[] {
-    if (this.unstable.snapshot !== undefined) return [] // first the snapshot
+    if (this.unstable.snapshot !== undefined) return [] // The snapshot must be applied first.
     const from = this.applying + 1
     const to = this.#applicable(allowUnstable) + 1
     const room = this.#applyingBytesMax - this.#applyingBytes
@@ -165,7 +171,7 @@ export class RaftLog {
 
   // ---- reading
 
-  /** `from`..`to - 1`, cut off after `bytesMax` but at least one; all must be there. */
+  /** Returns the entries `from`..`to - 1`, which must exist: up to `bytesMax`, but at least one. */
   entries(from: LogIndex, to: LogIndex, bytesMax: number): readonly Entry[] {
     if (from < this.firstIndex || to > this.lastIndex + 1) {
       throw new InvariantError(`entries ${from}..${to - 1} are not in the log`)

@@ -1,9 +1,9 @@
-/** Configurations and how they change: dissertation, chapter 4. Pure. */
+/** Cluster configurations and membership changes (Raft dissertation, chapter 4). */
 import { MembershipChangeError } from '../errors.ts'
 import type { Voters } from './quorum.ts'
 import type { Membership, MembershipChange, RaftId, SingleChange } from './types.ts'
 
-/** A {@link Membership} that questions can be asked of. Never changed in place. */
+/** A {@link Membership} as immutable sets, for lookups. */
 export interface Config extends Voters {
   readonly learners: ReadonlySet<RaftId>
   readonly learnersNext: ReadonlySet<RaftId>
@@ -22,12 +22,12 @@ export function isJoint({ outgoing }: Voters): boolean {
   return outgoing.size > 0
 }
 
-/** All voters, of both halves of a joint configuration. */
+/** Returns the voters of both halves of a joint configuration. */
 export function votersOf({ incoming, outgoing }: Voters): ReadonlySet<RaftId> {
   return new Set([...incoming, ...outgoing])
 }
 
-/** Voters and learners, ascending. */
+/** Returns the voters and learners, sorted. */
 export function membersOf(config: Config): readonly RaftId[] {
   return [...new Set([...votersOf(config), ...config.learners])].sort()
 }
@@ -55,22 +55,22 @@ export function membershipOf(config: Config): Membership {
   }
 }
 
-/** Does `change` ask to leave the joint configuration? */
+/** Returns true if `change` asks to leave the joint configuration. */
 export function isLeave({ transition, changes }: MembershipChange): boolean {
   return transition === 'auto' && changes.length === 0
 }
 
-/** How `change` is made: at once, or through a joint configuration that is left how? */
+/** Decides whether `change` needs a joint configuration, and whether that is left automatically. */
 function wayOf({ transition, changes }: MembershipChange): 'simple' | 'joint-auto' | 'joint' {
   if (transition === 'auto' && changes.length <= 1) return 'simple'
   return transition === 'explicit' ? 'joint' : 'joint-auto'
 }
 
 /**
- * The configuration after `change`.
+ * Returns the configuration after `change`.
  *
- * @throws {MembershipChangeError} it would leave no voter, overlap too little, or enter a joint
- *   configuration from one
+ * @throws {MembershipChangeError} if it would leave no voter, allow disjoint majorities, or start
+ * while the configuration is joint
  */
 export function changed(config: Config, change: MembershipChange): Config {
   if (isLeave(change)) return leaveJoint(config)
@@ -80,7 +80,7 @@ export function changed(config: Config, change: MembershipChange): Config {
     : enterJoint(config, change.changes, way === 'joint-auto')
 }
 
-/** One voter more or less: any two majorities meet (section 4.1). */
+/** Adds or removes at most one voter, so old and new majorities overlap (section 4.1). */
 function simple(config: Config, changes: readonly SingleChange[]): Config {
   if (isJoint(config)) throw new MembershipChangeError('change must wait: a joint one is in force')
   const next = applied(config, changes)
@@ -129,7 +129,7 @@ function applied(config: Config, changes: readonly SingleChange[]): Config {
     if (type === 'add-learner' && learners.has(id)) continue
     remove(id)
     if (type === 'add-voter') incoming.add(id)
-    // A voter of the old configuration votes until that is left.
+    // A voter of the old configuration keeps voting until the joint configuration is left.
     else if (type === 'add-learner') (config.outgoing.has(id) ? learnersNext : learners).add(id)
   }
   if (incoming.size === 0) throw new MembershipChangeError('change must leave a voter')
@@ -138,7 +138,7 @@ function applied(config: Config, changes: readonly SingleChange[]): Config {
   return next
 }
 
-/** What holds for every configuration. */
+/** Checks the invariants of a configuration. */
 function check({ incoming, outgoing, learners, learnersNext, autoLeave }: Config): void {
   for (const id of learnersNext) {
     if (!outgoing.has(id)) throw new MembershipChangeError(`${id} must be an outgoing voter`)

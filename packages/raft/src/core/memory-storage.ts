@@ -3,13 +3,13 @@ import { EMPTY_MEMBERSHIP } from './membership.ts'
 import { limitBytes, type LogStorage } from './storage.ts'
 import type { Entry, HardState, LogIndex, Membership, Ready, Snapshot, Term } from './types.ts'
 
-/** The durable part of a log as a shell keeps it in memory: hard state, snapshot, entries. */
+/** The in-memory copy of the durable log: hard state, snapshot and entries. */
 export class MemoryStorage implements LogStorage {
   hardState: HardState
   #snapshot: Snapshot
-  /** After the compacted ones. */
+  /** The entries after the compacted ones. */
   #entries: Entry[] = []
-  /** The last one that was compacted. */
+  /** The last compacted entry. */
   #compacted: { readonly index: LogIndex; readonly term: Term }
 
   constructor(init: { readonly snapshot?: Snapshot; readonly hardState?: HardState } = {}) {
@@ -45,7 +45,7 @@ export class MemoryStorage implements LogStorage {
     return this.#snapshot.id.index === 0 ? undefined : this.#snapshot
   }
 
-  /** Takes what a `ready` asks to be made durable. */
+  /** Stores the parts of a `Ready` that must be durable. */
   persist({
     hardState,
     snapshot,
@@ -68,24 +68,24 @@ export class MemoryStorage implements LogStorage {
     for (const entry of entries) this.#entries.push(entry)
   }
 
-  /** A snapshot of a leader: it replaces everything. */
+  /** Replaces the whole log with a snapshot from the leader. */
   replace(snapshot: Snapshot): void {
     this.#snapshot = snapshot
     this.#compacted = snapshot.id
     this.#entries = []
   }
 
-  /** An own snapshot, of what is applied at its index; entries stay until {@link compact}. */
+  /** Records a locally taken snapshot. The entries remain until {@link compact}. */
   keep(snapshot: Snapshot): void {
     if (snapshot.id.index > this.#snapshot.id.index) this.#snapshot = snapshot
   }
 
-  /** Forgets the bytes of the snapshot, for who has the state elsewhere and sends that. */
+  /** Frees the snapshot's data, for callers that send the live state instead. */
   releaseData(): void {
     this.#snapshot = { ...this.#snapshot, data: EMPTY_SNAPSHOT.data }
   }
 
-  /** Forgets entries up to `index`, which a kept snapshot must hold. */
+  /** Discards the entries up to `index`, which the snapshot must include. */
   compact(index: LogIndex): void {
     if (index <= this.#compacted.index) return
     const term = this.term(index)

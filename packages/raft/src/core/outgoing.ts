@@ -1,18 +1,17 @@
 import { bytesOf } from './storage.ts'
 import type { Entry, Message, MessageOf, RaftId } from './types.ts'
 
-/** One message, and what it has grown to. */
+/** A queued message, into which later ones may be merged. */
 interface Slot {
   message: Message
-  /** Of an append that others were joined to: entries of its own, and their bytes. */
+  /** For a merged append, its own copy of the entries. `bytes` is their size. */
   entries: Entry[] | undefined
   bytes: number
 }
 
 /**
- * Messages of one turn, by receiver. What a later one says as well is left out, and appends that
- * follow each other become one: in a turn with many proposals and answers a follower is sent one
- * append and answers once.
+ * The outgoing messages of one turn, by recipient. Redundant messages are dropped and consecutive
+ * appends are merged, so that even in a busy turn a follower gets one append and responds once.
  */
 export class Outgoing {
   readonly #appendBytesMax: number
@@ -36,13 +35,13 @@ export class Outgoing {
       if (!this.#joinAppend(slot, message)) slots.push(slotOf(message))
     } else {
       const both = joined(slot.message, message)
-      // In the place of the later one, which may count on what stands between them.
+      // Use the later message's position, because it may depend on the messages in between.
       if (both !== undefined) slots.splice(at, 1)
       slots.push(slotOf(both ?? message))
     }
   }
 
-  /** Hands everything out, by receiver. */
+  /** Removes and returns all messages, by recipient. */
   take(): readonly (readonly [RaftId, readonly Message[]])[] {
     if (this.#slots.size === 0) return []
     const taken = [...this.#slots]
@@ -50,7 +49,7 @@ export class Outgoing {
     return taken.map(([to, slots]) => [to, slots.map(({ message }) => message)])
   }
 
-  /** True: the earlier one has the entries of `next` now. */
+  /** Merges `next` into the queued append. Returns false if that is not possible. */
   #joinAppend(slot: Slot, next: MessageOf<'append'>): boolean {
     const before = slot.message
     if (before.type !== 'append') return false
@@ -72,16 +71,16 @@ function slotOf(message: Message): Slot {
   return { message, entries: undefined, bytes: -1 }
 }
 
-/** What says as much as both, of one type and term; `undefined`: nothing does. */
+/** Merges two messages of the same type and term. Returns `undefined` if that is not possible. */
 function joined(before: Message, next: Message): Message | undefined {
   switch (next.type) {
     case 'append-response':
       if (before.type !== 'append-response') return undefined
       if (before.rejected !== undefined || next.rejected !== undefined) return undefined
-      // Who has the later entry of this leader has all before it.
+      // Acknowledging an entry of this leader acknowledges all earlier ones.
       return before.index > next.index ? before : next
     case 'heartbeat':
-      // The answer to the later round proves the earlier one too.
+      // A response to the later round also confirms the earlier one.
       if (before.type !== 'heartbeat') return undefined
       return {
         ...next,

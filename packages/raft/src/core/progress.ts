@@ -1,6 +1,6 @@
 import type { LogIndex } from './types.ts'
 
-/** Appends on their way to one follower, by their last index, bounded by count and bytes. */
+/** The appends in flight to one follower, by their last index, bounded by count and bytes. */
 export class Inflights {
   readonly #countMax: number
   readonly #bytesMax: number
@@ -29,7 +29,7 @@ export class Inflights {
     this.#bytes += bytes
   }
 
-  /** Those up to `index` have arrived. */
+  /** Frees the appends up to `index`, which the follower has acknowledged. */
   free(index: LogIndex): void {
     let count = 0
     for (const one of this.#sent) {
@@ -47,29 +47,31 @@ export class Inflights {
 }
 
 /**
- * `probe`: where the logs agree is not known, one append at a time. `replicate`: appends follow
- * each other without waiting. `snapshot`: what it lacks is in the log no more: nothing but the
- * snapshot.
+ * How the leader replicates to a follower.
+ *
+ * - `probe`: the match index is unknown, so one append is sent at a time.
+ * - `replicate`: appends are pipelined.
+ * - `snapshot`: the follower needs compacted entries, so only a snapshot is sent.
  */
 export type ProgressState = 'probe' | 'replicate' | 'snapshot'
 
 /** What a leader knows of the log of one member. */
 export class Progress {
   state: ProgressState = 'probe'
-  /** Highest index known to be there. */
+  /** The highest index known to be replicated on the member. */
   match: LogIndex = 0
-  /** The next to be sent; all between `match` and it is on its way. */
+  /** The next index to send. Entries between `match` and this one are in flight. */
   next: LogIndex
-  /** In state `snapshot`: its index. */
+  /** The index of the snapshot being sent, in state `snapshot`. */
   pendingSnapshot: LogIndex = 0
-  /** Heard from since the last check of the quorum. */
+  /** True if the member has responded since the last quorum check. */
   isActive = false
   isLearner: boolean
-  /** No append until something is heard. */
+  /** True if appends are paused until the member responds. */
   isPausedBySend = false
-  /** Highest round of heartbeats that it has answered. */
+  /** The highest round of heartbeats that the member has acknowledged. */
   round = 0
-  /** Highest commit index sent. */
+  /** The highest commit index sent to the member. */
   sentCommit: LogIndex = 0
   readonly inflights: Inflights
 
@@ -95,7 +97,7 @@ export class Progress {
   }
 
   becomeProbe(): void {
-    // A snapshot that was sent has perhaps arrived: what follows it is tried first.
+    // The snapshot may have arrived, so probe the entry after it first.
     const next = this.state === 'snapshot' ? this.pendingSnapshot + 1 : 0
     this.#enter('probe')
     this.next = Math.max(this.match + 1, next)
@@ -114,7 +116,7 @@ export class Progress {
     this.sentCommit = index
   }
 
-  /** An append with so many entries has left. */
+  /** Records that an append with this many entries was sent. */
   sent(entries: number, bytes: number): void {
     if (this.state === 'replicate') {
       if (entries > 0) {
@@ -127,12 +129,12 @@ export class Progress {
     }
   }
 
-  /** Would an empty append tell it a higher commit index? */
+  /** Returns true if an empty append would raise the member's commit index. */
   canRaiseCommit(commit: LogIndex): boolean {
     return commit > this.sentCommit && this.sentCommit < this.next - 1
   }
 
-  /** It has everything up to `index`. False: known already. */
+  /** Records that the member has all entries up to `index`. Returns false if that was known. */
   acknowledged(index: LogIndex): boolean {
     if (index <= this.match) return false
     this.match = index
@@ -141,7 +143,10 @@ export class Progress {
     return true
   }
 
-  /** It refused an append after `rejected`; the logs may agree at `hint`. False: an old answer. */
+  /**
+   * Records a rejected append whose previous index was `rejected`. The logs may match at `hint`.
+   * Returns false if the rejection is stale.
+   */
   refused(rejected: LogIndex, hint: LogIndex): boolean {
     if (this.state === 'replicate') {
       if (rejected <= this.match) return false

@@ -12,17 +12,17 @@ interface Gathered<Result> {
 }
 
 /**
- * Proposals of this member: first gathered, so that those of one turn become one append, then in
- * the log, until they are applied or this member leads no more. Each is settled once.
+ * Tracks this member's proposals. They are batched so that one turn produces one append, and then
+ * stay pending until they are applied or leadership is lost. Each is settled exactly once.
  */
 export class ProposalQueue<Result> {
   readonly #node: RawNode
   readonly #countMax: number
   #gathered: Gathered<Result>[] = []
   #gatheredBytes = 0
-  /** In the log as entries of {@link #term}, ascending. */
+  /** The proposals appended to the log in {@link #term}, by ascending index. */
   #pending: { readonly index: LogIndex; readonly settle: Settle<Result> }[] = []
-  /** Of `#pending`: settled up to here. */
+  /** The position of the first unsettled proposal in `#pending`. */
   #head = 0
   #term: Term = 0
 
@@ -31,7 +31,7 @@ export class ProposalQueue<Result> {
     this.#countMax = countMax
   }
 
-  /** Neither settled nor forgotten. */
+  /** The number of unsettled proposals. */
   get count(): number {
     return this.#gathered.length + this.#pending.length - this.#head
   }
@@ -47,13 +47,13 @@ export class ProposalQueue<Result> {
     this.#gatheredBytes = bytes
   }
 
-  /** Proposes what was gathered. */
+  /** Passes the batched proposals to the Raft node. */
   handIn(): void {
     if (this.#gathered.length === 0) return
     const gathered = this.#gathered
     this.#gathered = []
     this.#gatheredBytes = 0
-    // Changes of membership go alone: one that makes no sense must not take others with it.
+    // Membership changes are proposed alone, so that an invalid one does not fail the batch.
     let from = 0
     for (const [at, { proposal }] of gathered.entries()) {
       if (proposal.kind === 'normal') continue
@@ -73,7 +73,7 @@ export class ProposalQueue<Result> {
       const isDropped = error instanceof ProposalDroppedError
       if (!isDropped && !(error instanceof MembershipChangeError)) throw error
       if (isDropped && error.reason === 'log-full' && batch.length > 1) {
-        // Together too long; some of them may still fit.
+        // The batch is too large, but part of it may still fit.
         const middle = batch.length >> 1
         this.#propose(batch.slice(0, middle))
         return this.#propose(batch.slice(middle))
@@ -95,11 +95,14 @@ export class ProposalQueue<Result> {
     }
   }
 
-  /** @param error - a change that was skipped, for it makes no sense any more */
+  /**
+   * Settles the proposal of an applied entry.
+   * @param error - why a membership change was skipped
+   */
   applied(entry: Entry, result: Result | undefined, error?: MembershipChangeError): void {
     const one = this.#pending[this.#head]
     if (one?.index !== entry.index) return
-    // A leader never replaces its own entries, and when it steps down it forgets what it proposed.
+    // A leader never replaces its own entries, and forgets its proposals when it steps down.
     if (entry.term !== this.#term) throw new InvariantError(`entry ${entry.index} was replaced`)
     this.#head++
     if (2 * this.#head > this.#pending.length) {
@@ -111,7 +114,7 @@ export class ProposalQueue<Result> {
     else one.settle({ kind: 'applied', id: { term, index }, result })
   }
 
-  /** This member leads no more. */
+  /** Settles the pending proposals as `unknown`, after this member has lost leadership. */
   lost(): void {
     const lost = this.#pending.slice(this.#head)
     this.#pending = []
@@ -119,7 +122,7 @@ export class ProposalQueue<Result> {
     for (const { settle } of lost) settle({ kind: 'unknown' })
   }
 
-  /** Settles everything; nothing may be added any more. */
+  /** Settles all proposals. None may be added afterwards. */
   end(): void {
     this.lost()
     const gathered = this.#gathered

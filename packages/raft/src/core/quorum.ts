@@ -1,12 +1,14 @@
-/** Arithmetic of majorities, alone and joint (dissertation, sections 3 and 4.3). Pure. */
+/**
+ * Quorum arithmetic for simple and joint configurations (Raft dissertation, sections 3 and 4.3).
+ */
 import type { LogIndex, RaftId } from './types.ts'
 
 export type VoteResult = 'pending' | 'won' | 'lost'
 
-/** One set of voters, or in a joint configuration two of which both must agree. */
+/** The voters. A joint configuration has two sets, and needs a majority of each. */
 export interface Voters {
   readonly incoming: ReadonlySet<RaftId>
-  /** Empty: not joint. */
+  /** The voters of the old configuration. It is empty unless the configuration is joint. */
   readonly outgoing: ReadonlySet<RaftId>
 }
 
@@ -14,13 +16,14 @@ function majorityOf(count: number): number {
   return Math.floor(count / 2) + 1
 }
 
-/** Highest index that a majority has; infinite for nobody: an empty half of a joint one agrees. */
+/** Returns the highest index that a majority has, or infinity if the set is empty. */
 function majorityIndex(ids: ReadonlySet<RaftId>, acknowledged: (id: RaftId) => LogIndex): LogIndex {
   if (ids.size === 0) return Number.POSITIVE_INFINITY
   const sorted = [...ids].map(acknowledged).sort((one, other) => other - one)
   return sorted[majorityOf(ids.size) - 1] ?? 0
 }
 
+/** Returns the highest index that a majority of each voter set has acknowledged. */
 export function committedIndex(
   { incoming, outgoing }: Voters,
   acknowledged: (id: RaftId) => LogIndex,
@@ -28,7 +31,10 @@ export function committedIndex(
   return Math.min(majorityIndex(incoming, acknowledged), majorityIndex(outgoing, acknowledged))
 }
 
-/** @param votes - true: granted; absent: no answer yet */
+/**
+ * Tallies the votes of one set.
+ * @param votes - true if granted, absent if there is no response yet
+ */
 export function majorityVote(
   ids: ReadonlySet<RaftId>,
   votes: ReadonlyMap<RaftId, boolean>,

@@ -29,16 +29,16 @@ import type {
   Term,
 } from './types.ts'
 
-/** Why a node stands for election. `transfer`: the leader asked it to. */
+/** The kind of campaign. A `transfer` is requested by the leader. */
 export type Campaign = 'pre-election' | 'election' | 'transfer'
 
 type Distribute<T> = T extends Message ? Omit<T, 'from' | 'term'> & { readonly term?: Term } : never
-/** A message without its sender; without a term it gets the present one. */
+/** A message without its sender. The term defaults to the current one. */
 export type Outgoing = Distribute<Message>
 
 /**
- * One member of a group: its role, its term, and what it knows of the others. What leaders and
- * followers do with the log stands in `leader.ts` and `follower.ts`; both work on this object.
+ * The Raft state of one member: its role, term, elections and view of the others. Log replication
+ * is in `leader.ts` and `follower.ts`, which both operate on this object.
  */
 export class Raft {
   readonly id: RaftId
@@ -51,26 +51,26 @@ export class Raft {
   leader: RaftId | undefined
   membership: Config
   progress: Map<RaftId, Progress> = new Map<RaftId, Progress>()
-  /** As candidate: who has answered. */
+  /** The votes received as a candidate. */
   #votes = new Map<RaftId, boolean>()
   messages: Message[] = []
-  /** Leave only when what came before them is durable. */
+  /** The messages that may be sent only after the preceding state is durable. */
   afterPersist: Message[] = []
   readStates: ReadState[] = []
   reads: ReadQueue = new ReadQueue()
   rounds: Rounds
-  /** As leader: reads that came before an entry of this term was committed. */
+  /** The reads that reached the leader before it committed an entry of its term. */
   earlyReads: MessageOf<'read-index'>[] = []
   transferee: RaftId | undefined
-  /** Somebody who comes first stands for election, and may win; whoever reads it resets it. */
+  /** Set when this member grants a pre-vote to one with a lower id. The reader resets it. */
   hasGivenWay = false
-  /** As leader: somebody was told to campaign at once, whatever leases say. */
+  /** True once this leader has told another member to campaign, which overrides leases. */
   hasHandedOver = false
-  /** As leader: no change of membership may be proposed until this index is applied. */
+  /** The leader accepts no membership change until this index is applied. */
   pendingChangeIndex: LogIndex = 0
-  /** As leader: bytes proposed and not committed. */
+  /** The bytes that this leader has proposed and not yet committed. */
   uncommittedBytes = 0
-  /** Since this object was made. */
+  /** The ticks since this object was created. */
   ticks = 0
   electionElapsed = 0
   heartbeatElapsed = 0
@@ -104,7 +104,7 @@ export class Raft {
     return this.progress.get(this.id)?.isLearner ?? false
   }
 
-  /** May it stand for election? */
+  /** True if this member may campaign. */
   get isPromotable(): boolean {
     const own = this.progress.get(this.id)
     return own !== undefined && !own.isLearner && this.log.unstable.snapshot === undefined
@@ -116,7 +116,7 @@ export class Raft {
     this.messages.push(this.#addressed(message))
   }
 
-  /** For answers that promise something: only once that is durable. */
+  /** Queues a message that promises something, to be sent once that is durable. */
   sendAfterPersist(message: Outgoing): void {
     this.afterPersist.push(this.#addressed(message))
   }
@@ -141,7 +141,7 @@ export class Raft {
     if (this.electionElapsed >= this.config.electionTicks) {
       this.electionElapsed = 0
       if (this.config.checkQuorum) checkQuorum(this)
-      this.transferee = undefined // it took too long
+      this.transferee = undefined // Any leadership transfer has timed out.
     }
     if (this.isLeader() && this.heartbeatElapsed >= this.config.heartbeatTicks) {
       this.heartbeatElapsed = 0
@@ -149,7 +149,7 @@ export class Raft {
     }
   }
 
-  /** Not a comparison in place: roles change within calls. */
+  /** This is a method because calls change the role, which type narrowing would not notice. */
   isLeader(): boolean {
     return this.role === 'leader'
   }
@@ -169,7 +169,7 @@ export class Raft {
     this.role = 'candidate'
   }
 
-  /** Changes neither term nor vote: nobody is disturbed by who could not win. */
+  /** Changes neither term nor vote, so a member that cannot win disrupts nobody. */
   #becomePreCandidate(): void {
     if (this.role === 'leader') throw new InvariantError('a leader does not stand for election')
     this.#votes = new Map()
@@ -185,9 +185,9 @@ export class Raft {
     const own = this.progress.get(this.id)
     own?.becomeReplicate()
     if (own !== undefined) own.isActive = true
-    // Entries of earlier terms may hold a change that is not applied: assume so.
+    // Assume that entries of earlier terms hold a membership change that is not applied yet.
     this.pendingChangeIndex = this.log.lastIndex
-    // Commits what earlier leaders left, which counting alone must not do (section 3.6.2).
+    // An empty entry commits those of earlier terms, which counting replicas must not (3.6.2).
     appendProposals(this, [{ kind: 'normal', data: new Uint8Array() }])
   }
 
@@ -232,7 +232,7 @@ export class Raft {
 
   campaign(kind: Campaign): void {
     if (this.role === 'leader' || !this.isPromotable) return
-    // A change that is committed but not applied could make the wrong majority count.
+    // With a committed but unapplied membership change, the wrong majority could be counted.
     if (this.#hasUnappliedChange()) return
     this.#standFor(kind)
   }
@@ -245,14 +245,14 @@ export class Raft {
     const type = isPre ? 'pre-vote' : 'vote'
     for (const to of [...votersOf(this.membership)].sort()) {
       if (to === this.id) {
-        // Its own vote counts once it is durable, like any other.
+        // The candidate's own vote counts once it is durable, like any other.
         const { commit } = this.log
         this.sendAfterPersist({ type: `${type}-response`, to, term, isGranted: true, commit })
       } else {
         const request = { to, term, last: this.log.last, isTransfer: kind === 'transfer' }
         if (isPre) this.send({ type: 'pre-vote', ...request })
-        // A candidate that forgot its term would ask again in the same one, with another log, and
-        // count the votes that the first one was given.
+        // Persist the term first. A candidate that forgot it could campaign in the same term with a
+        // different log, and count the votes of its first campaign.
         else this.sendAfterPersist({ type: 'vote', ...request })
       }
     }
@@ -282,14 +282,14 @@ export class Raft {
       (type === 'pre-vote' && term > this.term)
     // A learner votes too: it may have been promoted without knowing yet (section 4.2.2).
     const isGranted = mayVote && this.log.isUpToDate(last)
-    // Of two who stand at once each would take the other's vote, and neither win. On slow links
-    // that is the rule: each begins before it hears of the other.
+    // Two simultaneous candidates would split the vote, so the higher id yields. On slow links this
+    // is the normal case, because each starts before it hears from the other.
     if (isGranted && type === 'pre-vote' && from < this.id) this.#giveWay()
     if (isGranted && type === 'vote') {
       this.electionElapsed = 0
       this.vote = from
     }
-    // To a pre-candidate the term that it asked for; a refusal tells ours.
+    // A granted pre-vote carries the requested term; a rejection carries ours.
     const answered = isGranted ? term : this.term
     const answer = { to: from, term: answered, isGranted, commit: this.log.commit }
     this.sendAfterPersist({ type: `${type}-response`, ...answer })
@@ -302,10 +302,10 @@ export class Raft {
 
   // ---- messages
 
-  /** Must it help nobody else to be elected? */
+  /** True while this member must not help elect another leader. */
   get hearsLeader(): boolean {
     const { checkQuorum: checks, electionTicks, reads } = this.config
-    // Before a restart it may have answered a leader whose lease counts on that.
+    // Before a restart it may have acknowledged a leader whose lease relies on that.
     if (reads === 'lease' && this.ticks < electionTicks) return true
     return checks && this.leader !== undefined && this.electionElapsed < electionTicks
   }
@@ -326,23 +326,23 @@ export class Raft {
     }
   }
 
-  /** A newer term. False: the message is ignored. */
+  /** Handles a message with a higher term. Returns false if the message is to be ignored. */
   #followTerm(message: Message): boolean {
     const { type, term, from } = message
     if (type === 'vote' || type === 'pre-vote') {
-      // Whoever hears of a leader helps nobody to replace it (section 4.2.3).
+      // A member that hears from a leader does not help replace it (section 4.2.3).
       if (this.hearsLeader && !message.isTransfer) return false
       if (type === 'pre-vote') return true
     }
-    // Our own future term, granted.
+    // A granted pre-vote carries our own future term.
     if (type === 'pre-vote-response' && message.isGranted) return true
     this.becomeFollower(term, isFromLeader(message) ? from : undefined)
     return true
   }
 
   /**
-   * So that who was cut off and is alone in an older or newer term comes to know (section 3.3):
-   * a learner in a newer one could not even stand for election to be heard.
+   * Responds to a message of an older term, so that its sender learns the current one (section
+   * 3.3). A learner with a higher term could not otherwise make itself heard: it cannot campaign.
    */
   #answerOldTerm({ type, from }: Message): void {
     if (type === 'heartbeat' || type === 'append') {
@@ -358,7 +358,7 @@ export class Raft {
       case 'append':
       case 'heartbeat':
       case 'snapshot':
-        this.becomeFollower(message.term, message.from) // of this term: it won
+        this.becomeFollower(message.term, message.from) // Another candidate has won this term.
         return this.#stepFollower(message)
       case 'vote-response':
       case 'pre-vote-response': {
@@ -375,15 +375,15 @@ export class Raft {
       case 'read-index-response':
       case 'timeout-now':
       case 'transfer-leader':
-        return // there is no leader
+        return // A candidate has no leader to forward these to.
     }
   }
 
   /**
-   * A leader that removes itself is gone once that is committed. Who has not heard of it may need
-   * the vote of just that node, which refuses it for the entries that came after, while it cannot
-   * lead itself any more. So voters tell what is committed. True: the configuration has changed,
-   * and the election counts the wrong votes.
+   * Adopts the commit index in a vote response. A leader that removes itself is gone once that is
+   * committed. A member that missed the commit may need that node's vote, which the node denies
+   * because its log is longer, although it cannot lead either. So voters report their commit index.
+   * Returns true if the configuration has changed and this election counts the wrong votes.
    */
   #learnedCommit({ commit }: { readonly commit: EntryId }): boolean {
     if (!this.log.maybeCommit(commit) || !this.#hasUnappliedChange()) return false
@@ -395,7 +395,7 @@ export class Raft {
     if (result === 'lost') {
       this.becomeFollower(this.term, undefined)
     } else if (result === 'won') {
-      // Meanwhile it may have been removed.
+      // This member may have been removed in the meantime.
       if (!this.isPromotable) return this.becomeFollower(this.term, undefined)
       if (this.role === 'pre-candidate') return this.#standFor('election')
       this.#becomeLeader()
@@ -436,7 +436,7 @@ export class Raft {
       case 'vote-response':
       case 'pre-vote':
       case 'pre-vote-response':
-        return // of a time when it was leader or candidate
+        return // These are left over from its time as leader or candidate.
     }
   }
 
@@ -445,9 +445,9 @@ export class Raft {
     this.leader = leader
   }
 
-  // ---- what the user of this node asks
+  // ---- local requests
 
-  /** @throws {ProposalDroppedError} it is in no log */
+  /** @throws {ProposalDroppedError} if the proposals were not added to any log */
   propose(proposals: readonly Proposal[]): void {
     if (this.role === 'leader') return proposeAsLeader(this, proposals)
     if (this.leader === undefined) throw new ProposalDroppedError('no-leader')
@@ -456,7 +456,7 @@ export class Raft {
     this.messages.push({ type: 'propose', from, to, term: 0, proposals })
   }
 
-  /** Of no effect without a leader: ask again. */
+  /** Requests a read index. Without a leader this has no effect, and the caller must retry. */
   readIndex(context: Uint8Array): void {
     this.step({ type: 'read-index', from: this.id, to: this.id, term: 0, context })
   }
@@ -466,9 +466,9 @@ export class Raft {
     this.step({ type: 'transfer-leader', from: id, to: id, term, transferee })
   }
 
-  /** Lets others campaign at once: whoever cuts this node off from its leader knows it is gone. */
+  /** Forgets a leader that is known to be gone, so that this member grants votes at once. */
   forgetLeader(): void {
-    // With leases a vote given too early could let two leaders answer reads.
+    // With leases, an early vote could let two leaders serve reads.
     if (this.role === 'follower' && this.config.reads !== 'lease') this.leader = undefined
   }
 }
@@ -477,7 +477,7 @@ export function isFromLeader({ type }: Message): boolean {
   return type === 'append' || type === 'heartbeat' || type === 'snapshot'
 }
 
-/** Passed on by a follower, whose term does not matter. */
+/** Returns true for a forwarded request, whose sender's term does not matter. */
 function isTermless({ type, term }: Message): boolean {
   return term === 0 && (type === 'propose' || type === 'read-index')
 }

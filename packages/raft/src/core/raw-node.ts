@@ -35,62 +35,65 @@ export interface MemberProgress {
   readonly state: ProgressState
   readonly match: LogIndex
   readonly next: LogIndex
-  /** Appends on their way to it. */
+  /** The number of appends in flight to the member. */
   readonly inflightCount: number
-  /** Of their entries. */
+  /** The bytes of entries in those appends. */
   readonly inflightBytes: number
-  /** In state `snapshot`: the index of the one that was sent. */
+  /** The index of the snapshot being sent, in state `snapshot`. */
   readonly pendingSnapshot?: LogIndex
   readonly isActive: boolean
   readonly isLearner: boolean
   readonly isPaused: boolean
 }
 
+/** A member's current Raft state, for monitoring. */
 export interface RaftStatus extends SoftState, HardState {
   readonly id: RaftId
   readonly applied: LogIndex
   readonly lastIndex: LogIndex
   readonly membership: Membership
   readonly transferee?: RaftId
-  /** Empty unless this is the leader. */
+  /** The replication progress of each member. It is empty unless this is the leader. */
   readonly progress: ReadonlyMap<RaftId, MemberProgress>
 }
 
-/** What was given out with one {@link Ready} and is not durable yet. */
+/** The part of a {@link Ready} that is not durable yet. */
 interface Persisting {
   readonly number: number
   readonly term: Term
-  /** Last of the entries that were under way. */
+  /** The last unstable entry when the `Ready` was created. */
   readonly last: EntryId | undefined
   readonly snapshot: Snapshot | undefined
-  /** To this node itself. */
+  /** The messages addressed to this node itself. */
   readonly own: readonly Message[]
 }
 
 /**
- * One member of a Raft group, without I/O: whoever drives it feeds messages, proposals and ticks,
- * takes a {@link Ready} whenever there is one, and carries it out.
+ * One member of a Raft group, without I/O. The caller feeds it messages, proposals and ticks, and
+ * executes each {@link Ready} that it produces.
  *
  * ```text
  * tick | step | propose ... -> ready -> persist, send, apply -> advance (or persisted, applied)
  * ```
  *
- * Not for use inside of its own calls. Does not own what it is given, and never changes it.
+ * It is not reentrant. It neither owns nor modifies its arguments.
  */
 export class RawNode {
   readonly #raft: Raft
   #number = 0
   #softState: SoftState
   #hardState: HardState
-  /** In force at what is applied. After a newer snapshot has come, before it is durable, that is
-   * not what the rest of this node goes by. */
+  /**
+   * The configuration at the applied index. It differs from the one in use while a newer snapshot
+   * has arrived but is not durable yet.
+   */
   #membership: Config
   readonly #persisting: Persisting[] = []
   readonly #applying: { readonly index: LogIndex; readonly bytes: number }[] = []
-  /** Without `isAsync`: given out, to be advanced. */
+  /** The `Ready` that awaits `advance`, without `isAsync`. */
   #current: Ready | undefined
 
-  /** @throws {RangeError} a value of `init` is out of its range */
+  /** @throws {RangeError} if a value of `init` is out of range */
   constructor(id: RaftId, deps: { readonly random: Random }, init: RaftInit) {
     this.#raft = new Raft(id, resolveRaftInit(init), deps.random)
     this.#membership = this.#raft.membership
@@ -102,13 +105,12 @@ export class RawNode {
     return this.#raft.id
   }
 
-  /** What `init` has become. */
+  /** The settings, with defaults filled in. */
   get config(): Readonly<RaftConfig> {
     return this.#raft.config
   }
 
-  /** The next five are in {@link status} too, which costs more. */
-  /** True once for each election in which another goes first. */
+  /** Returns true once each time this member has yielded to another candidate. */
   takeGivenWay(): boolean {
     const { hasGivenWay } = this.#raft
     this.#raft.hasGivenWay = false
@@ -131,63 +133,67 @@ export class RawNode {
     return this.#raft.log.lastIndex
   }
 
-  /** As told by `applied` or `advance`. */
+  /** The last index reported by `applied` or `advance`. */
   get appliedIndex(): LogIndex {
     return this.#raft.log.applied
   }
 
-  /** Known to be agreed on, here; also in {@link status}, which costs more. */
+  /** The commit index. Like the getters above, it is cheaper than {@link status}. */
   get commit(): LogIndex {
     return this.#raft.log.committed
   }
 
-  /** Time goes on by one tick. */
+  /** Advances the logical clock by one tick. */
   tick(): void {
     this.#raft.tick()
   }
 
-  /** A message of another member. What nobody expects is ignored. */
+  /** Handles a message from another member. Unexpected messages are ignored. */
   step(message: Message): void {
     this.#raft.step(message)
   }
 
-  /** Stands for election now, as if no leader had been heard for long. With `reads: 'lease'` only
-   * if none was: who has answered a leader lately must not help to replace it, nor do so itself. */
+  /**
+   * Campaigns now, as if the election timeout had expired. With `reads: 'lease'` this does nothing
+   * if a leader was heard recently, because that leader's lease relies on this member.
+   */
   campaign(): void {
     if (this.#raft.config.reads === 'lease' && this.#raft.hearsLeader) return
     this.#raft.campaign(this.#raft.config.preVote ? 'pre-election' : 'election')
   }
 
   /**
-   * Proposes one entry. It may still be lost: it is agreed on when it comes back committed.
+   * Proposes one entry. It may still be lost until it is returned as committed.
    *
-   * @throws {ProposalDroppedError} `ERR_RAFT_PROPOSAL_DROPPED`: it is in no log
+   * @throws {ProposalDroppedError} `ERR_RAFT_PROPOSAL_DROPPED` if it was not added to any log
    */
   propose(data: Uint8Array): void {
     this.#raft.propose([{ kind: 'normal', data }])
   }
 
-  /** Several entries, one after the other, or none. As {@link propose}. */
+  /** Proposes several consecutive entries, all or none. See {@link propose}. */
   proposeAll(proposals: readonly Proposal[]): void {
     if (proposals.length === 0) throw new RangeError('proposals must hold at least one, got 0')
     this.#raft.propose(proposals)
   }
 
   /**
-   * @throws {ProposalDroppedError} `ERR_RAFT_PROPOSAL_DROPPED`: it is in no log
-   * @throws {MembershipChangeError} as leader: it makes no sense now
+   * Proposes a membership change.
+   *
+   * @throws {ProposalDroppedError} `ERR_RAFT_PROPOSAL_DROPPED` if it was not added to any log
+   * @throws {MembershipChangeError} on the leader, if the change is not valid now
    */
   proposeChange(change: MembershipChange): void {
     this.#raft.propose([{ kind: 'change', change }])
   }
 
   /**
-   * To be called for each committed change, when it is applied: from now on it is in force here.
-   * One that a snapshot has overtaken is ignored. A change that makes no sense any more is skipped
-   * by not calling it, at every member alike.
+   * Puts a committed membership change into effect. Call it when the entry is applied. A change
+   * superseded by a snapshot is ignored. To skip a change that has become invalid, all members must
+   * leave out this call.
    *
-   * @returns the membership at this entry, to be kept with a snapshot
-   * @throws {MembershipChangeError} it makes no sense
+   * @returns the membership at this entry, to be stored with a snapshot
+   * @throws {MembershipChangeError} if the change is invalid
    */
   applyChange({ index, change }: EntryId & { readonly change: MembershipChange }): Membership {
     const { log } = this.#raft
@@ -199,8 +205,11 @@ export class RawNode {
     return membershipOf(this.#membership)
   }
 
-  /** A linearizable read: its {@link ReadState} comes with a `ready`, or not at all: ask again.
-   * @param context - returned with the answer; of {@link CONTEXT_BYTES_MAX} bytes at most */
+  /**
+   * Requests a linearizable read. Its {@link ReadState} arrives in a `Ready`, or is lost, in which
+   * case the caller must retry.
+   * @param context - returned with the result; at most {@link CONTEXT_BYTES_MAX} bytes
+   */
   readIndex(context: Uint8Array): void {
     if (context.byteLength > CONTEXT_BYTES_MAX) {
       throw new RangeError(
@@ -252,9 +261,9 @@ export class RawNode {
   }
 
   /**
-   * What is to be done; it counts as under way from now on.
+   * Returns the pending work and marks it as in progress.
    *
-   * @throws {InvariantError} without `isAsync`: the one before was not advanced
+   * @throws {InvariantError} without `isAsync`, if the previous `Ready` was not advanced
    */
   ready(): Ready {
     const raft = this.#raft
@@ -311,14 +320,14 @@ export class RawNode {
     }
   }
 
-  /** Everything up to `ready.number` is durable. In order. */
+  /** Reports that every `Ready` up to `number` is durable. Calls must be in order. */
   persisted(number: number): void {
     const { log } = this.#raft
     while (this.#persisting[0] !== undefined && this.#persisting[0].number <= number) {
       const done = this.#persisting.shift()
       if (done === undefined) break
-      // Of an older term: since then entries may have been replaced, and by the same ones again,
-      // which are not durable yet. A later one, which came with the new term, tells.
+      // Ignore a write from an older term: its entries may since have been replaced, even by
+      // identical ones that are not durable yet. The `Ready` of the new term covers them.
       if (done.last !== undefined && done.term === this.#raft.term) log.unstable.stableTo(done.last)
       if (done.snapshot !== undefined) {
         const { id, membership } = done.snapshot
@@ -332,7 +341,7 @@ export class RawNode {
     }
   }
 
-  /** Committed entries up to `index` are applied. In order. */
+  /** Reports that the committed entries up to `index` are applied. Calls must be in order. */
   applied(index: LogIndex): void {
     const { log } = this.#raft
     let bytes = 0
@@ -343,7 +352,7 @@ export class RawNode {
     leaveJointIfDue(this.#raft)
   }
 
-  /** Without `isAsync`: all of the last `ready` is done. */
+  /** Reports that the last `Ready` is fully processed. Use it without `isAsync`. */
   advance(): void {
     const ready = this.#current
     if (ready === undefined) throw new InvariantError('ready must come before advance')

@@ -3,29 +3,29 @@ import type { LogIndex, ReadState } from './types.ts'
 
 type Settle = (outcome: ReadOutcome) => void
 
-/** Reads that wait; more are dropped. A few bytes each. */
+/** The maximum number of waiting reads, at a few bytes each. More are dropped. */
 const READS_WAITING_MAX = 65_536
-/** Bytes that tell one life of a member from another: 2^-64 that an answer is mistaken. */
+/** The size of the random id of one run of a member. Two ids collide with probability 2^-64. */
 export const LIFE_BYTES = 8
 
 /**
- * Linearizable reads of this member, many with one round: while one is under way, what comes
- * waits for the next, which begins when it is answered. Rounds may be lost; then another is begun.
+ * Batches this member's linearizable reads into ReadIndex rounds. Reads that arrive during a round
+ * wait for the next, which starts when the response arrives. A lost round is retried.
  */
 export class ReadRounds {
-  /** In the name of each round: an answer to an earlier life knows less than was written since. */
+  /** The id of this run, sent with each round. A response to an earlier run could be stale. */
   readonly #life: Uint8Array
-  /** Ticks after which a round counts as lost. */
+  /** The ticks after which a round counts as lost. */
   readonly #lostTicks: number
-  /** Asked before the round of that number began, ascending. */
+  /** The unconfirmed reads, by the first round that started after them, ascending. */
   #asked: { readonly round: number; readonly settles: readonly Settle[] }[] = []
-  /** For the next round. */
+  /** The reads that wait for the next round. */
   #open: Settle[] = []
-  /** May be answered when this index is applied. */
+  /** The confirmed reads, each waiting for its index to be applied. */
   #confirmed: { readonly index: LogIndex; readonly settles: readonly Settle[] }[] = []
   #count = 0
   #round = 0
-  /** When the last round began; `undefined`: none is under way. */
+  /** The tick at which the round in flight started, if there is one. */
   #begunAt: number | undefined
 
   constructor(life: Uint8Array, lostTicks: number) {
@@ -39,12 +39,12 @@ export class ReadRounds {
     this.#open.push(settle)
   }
 
-  /** Another leader, or none: what is under way will not be answered. */
+  /** Abandons the round in flight, because the leader has changed. */
   lose(): void {
     this.#begunAt = undefined
   }
 
-  /** The context of a round that is to begin now; `undefined`: none. @param tick - the present */
+  /** Starts a round if one is due at the current `tick`, and returns its context. */
   begin(tick: number): Uint8Array | undefined {
     if (this.#begunAt !== undefined && tick - this.#begunAt < this.#lostTicks) return undefined
     if (this.#asked.length === 0 && this.#open.length === 0) return undefined
@@ -58,7 +58,7 @@ export class ReadRounds {
     return context
   }
 
-  /** An answer, perhaps late: all that was asked before its round began is confirmed. */
+  /** Handles a response, even a late one. It confirms all reads made before its round started. */
   answered({ context, index }: ReadState): void {
     const isOurs =
       context.byteLength === LIFE_BYTES + 8 && this.#life.every((byte, at) => byte === context[at])
@@ -72,7 +72,7 @@ export class ReadRounds {
     if (this.#asked.length === 0) this.#begunAt = undefined
   }
 
-  /** Everything up to `index` is applied. */
+  /** Settles the confirmed reads up to the applied `index`. */
   applied(index: LogIndex): void {
     if (this.#confirmed.length === 0) return
     const due = this.#confirmed.filter((one) => one.index <= index)
@@ -81,7 +81,7 @@ export class ReadRounds {
     for (const { settles } of due) this.#settle(settles, 'readable')
   }
 
-  /** Drops all that waits. */
+  /** Drops all waiting reads. */
   drop(): void {
     const all = [...this.#confirmed, ...this.#asked, { settles: this.#open }]
     this.#confirmed = []

@@ -1,29 +1,30 @@
+/** The leader's bookkeeping for ReadIndex and lease reads. */
 import type { LogIndex, RaftId } from './types.ts'
 
 export interface PendingRead {
-  /** The asker's own, returned with the answer. */
+  /** The requester's opaque value, returned with the response. */
   readonly context: Uint8Array
-  /** What was committed when it came. */
+  /** The commit index when the read arrived. */
   readonly index: LogIndex
-  /** Who asked. */
+  /** The requesting member. */
   readonly from: RaftId
-  /** The round of heartbeats sent after it came. */
+  /** The first round of heartbeats sent after the read arrived. */
   readonly round: number
 }
 
 /**
- * Reads that wait until a majority has answered a heartbeat sent after them: until then somebody
- * else may be leader, and know more (section 6.4). In order; a later round confirms earlier ones.
+ * The reads that wait for a majority to acknowledge a heartbeat sent after them. Until then there
+ * may be a newer leader (section 6.4). A round also confirms the reads of earlier rounds.
  */
 export class ReadQueue {
   #pending: PendingRead[] = []
 
-  /** Rounds must not fall. */
+  /** Queues a read. Rounds must not decrease. */
   add(read: PendingRead): void {
     this.#pending.push(read)
   }
 
-  /** Takes out all that `round` confirms. */
+  /** Removes and returns the reads that `round` confirms. */
   take(round: number): readonly PendingRead[] {
     const first = this.#pending.findIndex((read) => read.round > round)
     return this.#pending.splice(0, first < 0 ? this.#pending.length : first)
@@ -35,13 +36,13 @@ export class ReadQueue {
 }
 
 /**
- * Rounds of heartbeats of one term, and when each began: whoever answered one refuses to elect
- * somebody else for a while from then on, which is a lease (section 6.4.1).
+ * Numbers the heartbeat rounds of one term and records when each started. A follower that
+ * acknowledges a round votes for nobody else for a while, which gives a lease (section 6.4.1).
  */
 export class Rounds {
-  /** The newest; 0: none yet. */
+  /** The latest round, or 0 if there is none yet. */
   last = 0
-  /** Ticks until the beginning of a round is of no use any more. */
+  /** The ticks after which a round's start time is forgotten. */
   readonly #ticksMax: number
   /** The first round of each tick, ascending. */
   #begun: { readonly round: number; readonly tick: number }[] = []
@@ -58,7 +59,7 @@ export class Rounds {
     return this.last
   }
 
-  /** When `round` began; `undefined`: too long ago, or never. */
+  /** Returns the tick at which `round` started, or `undefined` if it is too old or unknown. */
   tickOf(round: number): number | undefined {
     return this.#begun.findLast((one) => one.round <= round)?.tick
   }

@@ -2,23 +2,23 @@ import type { MonotonicMs } from '@mycelium/interface'
 import { StreamError } from '../errors.ts'
 import { WIRE_BYTES_MAX } from '../wire.ts'
 
-/** One long message: a snapshot and what stands before it. */
+/** The maximum size of one chunked message: a snapshot and its header. */
 const LONG_BYTES_MAX = WIRE_BYTES_MAX + 2 ** 20
-/** All long messages that are being put together: one of the longest, and some appends. */
+/** The maximum total size of incomplete messages: one of the largest, plus some appends. */
 const REASSEMBLY_BYTES_MAX: number = LONG_BYTES_MAX + 64 * 2 ** 20
-/** A long message of which nothing came for so long is given up. */
+/** How long an incomplete message is kept without receiving a chunk. */
 export const REASSEMBLY_IDLE_MS = 15_000
 
 /** A piece of a message that is too long for the transport. */
 export interface Chunk {
-  /** Tells the messages of one sender apart. */
+  /** The id that distinguishes the messages of one sender. */
   readonly stream: number
-  /** 0, 1, 2 ... */
+  /** The chunk's sequence number, starting at 0. */
   readonly number: number
   readonly isLast: boolean
   /**
-   * In number 0: so many of all bytes are a snapshot's message without its data, which is the rest.
-   * 0: all are one message.
+   * In chunk 0, the length of the snapshot message that precedes the snapshot's data. It is 0 if
+   * all the bytes are one encoded message.
    */
   readonly headLength: number
   readonly bytes: Uint8Array
@@ -37,7 +37,7 @@ interface Partial {
   touchedAt: MonotonicMs
 }
 
-/** Puts long messages together: one of each sender, in order, within bounds. */
+/** Reassembles chunked messages, one per sender at a time, in order and in bounded memory. */
 export class Reassembly {
   readonly #bytesMax: number
   readonly #partials = new Map<string, Partial>()
@@ -47,20 +47,20 @@ export class Reassembly {
     this.#bytesMax = bytesMax
   }
 
-  /** Messages that are not complete. */
+  /** The number of incomplete messages. */
   get count(): number {
     return this.#partials.size
   }
 
-  /** Their bytes. */
+  /** The total size of the incomplete messages. */
   get bytes(): number {
     return this.#bytes
   }
 
   /**
-   * The whole message with its last chunk; takes over the bytes.
+   * Adds a chunk and takes ownership of its bytes. Returns the message after its last chunk.
    *
-   * @throws {StreamError} `ERR_RAFT_STREAM`: it does not follow the one before, or is too much
+   * @throws {StreamError} `ERR_RAFT_STREAM` if the chunk is out of order or exceeds a limit
    */
   add(sender: string, chunk: Chunk, now: MonotonicMs): Assembled | undefined {
     const { stream, number, isLast, headLength, bytes } = chunk
@@ -90,7 +90,7 @@ export class Reassembly {
     return { headLength: partial.headLength, bytes: joined(partial.parts) }
   }
 
-  /** Forgets what the sender has begun. */
+  /** Discards the sender's incomplete message. */
   drop(sender: string): void {
     const partial = this.#partials.get(sender)
     if (partial === undefined) return
@@ -98,7 +98,7 @@ export class Reassembly {
     this.#bytes -= partial.length
   }
 
-  /** Forgets what has been idle for too long. */
+  /** Discards the messages that have been idle for too long. */
   expire(now: MonotonicMs): void {
     for (const [sender, { touchedAt }] of this.#partials) {
       if (now - touchedAt >= REASSEMBLY_IDLE_MS) this.drop(sender)

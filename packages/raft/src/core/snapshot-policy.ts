@@ -10,10 +10,10 @@ export class SnapshotPolicy {
   readonly #config: Required<SnapshotInit>
   #entries = 0
   #bytes = 0
-  /** Of the last snapshot. */
+  /** The size of the last snapshot. */
   #snapshotBytes: number
 
-  /** @throws {RangeError} a value of `init` is out of its range */
+  /** @throws {RangeError} if a value of `init` is out of range */
   constructor(init: SnapshotInit, snapshotBytes: number) {
     const {
       snapshotEntries = 50_000,
@@ -42,14 +42,14 @@ export class SnapshotPolicy {
     return isLong && this.#bytes >= this.#snapshotBytes
   }
 
-  /** One is begun, or has come with so many bytes: counting begins anew. */
+  /** Resets the counters when a snapshot is started, or one of `snapshotBytes` is received. */
   begun(snapshotBytes: number = this.#snapshotBytes): void {
     this.#entries = 0
     this.#bytes = 0
     this.#snapshotBytes = snapshotBytes
   }
 
-  /** Passes the parts of one on, and notes how long it was. */
+  /** Yields the parts of a snapshot and records their total size. */
   *measured(parts: Iterable<Uint8Array>): Iterable<Uint8Array> {
     let bytes = 0
     for (const part of parts) {
@@ -59,7 +59,7 @@ export class SnapshotPolicy {
     this.#snapshotBytes = bytes
   }
 
-  /** The first entry that stays with a snapshot at `index`. */
+  /** Returns the first index to keep after a snapshot at `index`. */
   keepFrom(storage: MemoryStorage, index: LogIndex): LogIndex {
     const { keptEntries, keptBytes } = this.#config
     const first = Math.max(storage.firstIndex, index + 1 - keptEntries)

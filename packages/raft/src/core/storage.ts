@@ -1,35 +1,36 @@
 import type { Entry, HardState, LogIndex, Membership, Snapshot, Term } from './types.ts'
 
 /**
- * What is durable, as the core reads it: synchronous, because ticks never wait for a disk. A shell
- * keeps in memory what may be asked for.
+ * The core's read access to the durable log. It is synchronous, because ticks never wait for a
+ * disk, so implementations keep the data in memory.
  */
 export interface LogStorage {
-  /** Read once, at the start. */
+  /** The persisted term, vote and commit index. It is read once, at startup. */
   readonly hardState: HardState
-  /** Of the snapshot. Read once, at the start. */
+  /** The membership in the snapshot. It is read once, at startup. */
   readonly membership: Membership
-  /** Index of the first entry that is kept; 1 above the snapshot's at least. */
+  /** The index of the first entry that has not been compacted. */
   readonly firstIndex: LogIndex
-  /** `firstIndex - 1`: none. */
+  /** The index of the last entry, or `firstIndex - 1` if there are none. */
   readonly lastIndex: LogIndex
-  /** Of an entry from `firstIndex - 1` (the last one compacted) on; otherwise `undefined`. */
+  /** Returns the term of an entry from `firstIndex - 1` (the last compacted) on, or `undefined`. */
   term(index: LogIndex): Term | undefined
-  /** Entries of `from`..`to - 1`, all within bounds, cut off after `bytesMax` but at least one. */
+  /** Returns the entries `from`..`to - 1`, which exist: up to `bytesMax`, but at least one. */
   entries(from: LogIndex, to: LogIndex, bytesMax: number): readonly Entry[]
-  /** The newest; `undefined` while none can be had. */
+  /** Returns the newest snapshot, or `undefined` while none is available. */
   snapshot(): Snapshot | undefined
 }
 
-/** Bytes that an entry counts for in every bound: its data and a fixed share for the rest. */
+/** The fixed overhead that every byte limit adds to an entry's data. */
 export const ENTRY_OVERHEAD_BYTES = 16
 const CHANGE_BYTES = 64
 
+/** Returns the size that an entry counts for in byte limits. */
 export function bytesOf(entry: Pick<Entry, 'kind'> & { readonly data?: Uint8Array }): number {
   return ENTRY_OVERHEAD_BYTES + (entry.data?.byteLength ?? CHANGE_BYTES)
 }
 
-/** As many from the start as fit into `bytesMax`, at least one. */
+/** Returns the longest prefix of `entries` that fits in `bytesMax`, but at least one entry. */
 export function limitBytes(entries: readonly Entry[], bytesMax: number): readonly Entry[] {
   let bytes = 0
   for (const [count, entry] of entries.entries()) {

@@ -2,36 +2,39 @@ import type { LogStorage } from './storage.ts'
 import type { EntryId, Message, RaftId } from './types.ts'
 
 /**
- * Voters that are no machines: a member answers for them while it has the right to. Raft believes
- * these answers, so whoever gives them sees to it that all members together answer as one voter
- * would. Called within the member's turn.
+ * A witness: a voter that is not a Raft process. A member responds on its behalf while it has the
+ * right to. Raft trusts these responses, so the implementation must ensure that all members
+ * together respond as a single voter would. The methods are called within the member's turn.
  */
 export interface ThirdVoter {
-  /** Is this one of them? A joint configuration may have two. */
+  /** Returns true if `id` is a witness. A joint configuration may have two. */
   has(id: RaftId): boolean
   /**
-   * What the member sends to one. The last append or snapshot comes again whenever more is durable;
-   * a snapshot has no data.
+   * Handles a message to a witness. The last append or snapshot is delivered again whenever more
+   * entries become durable. Snapshots have no data.
    *
-   * @param durable - the last entry that is synchronised on the member's disk
-   * @returns the answer; `undefined`: it is silent
+   * @param durable - the last entry that is synced to the member's disk
+   * @returns the response, or `undefined` if there is none
    */
   step(message: Message, durable: EntryId): Message | undefined
-  /** A message of another member has come. */
+  /** Reports that a message from another member has arrived. */
   heard(from: RaftId): void
 }
 
-/** The last entry of what is durable. */
+/** Returns the id of the last durable entry. */
 export function durableEnd(storage: Pick<LogStorage, 'lastIndex' | 'term'>): EntryId {
   const index = storage.lastIndex
   return { term: storage.term(index) ?? 0, index }
 }
 
-/** Between a member and its {@link ThirdVoter}: entries leave before they are durable. */
+/**
+ * Relays messages between a member and its {@link ThirdVoter}. Entries are sent before they are
+ * durable, so it redelivers them when they are.
+ */
 export class ThirdRelay {
   readonly #voter: ThirdVoter
   #sent: Message[] = []
-  /** The last append or snapshot to each. */
+  /** The last append or snapshot sent to each witness. */
   readonly #offers = new Map<RaftId, Message>()
   #durableIndex = 0
 
@@ -39,19 +42,19 @@ export class ThirdRelay {
     this.#voter = voter
   }
 
-  /** False: they are for a machine. */
+  /** Queues messages for a witness. Returns false if the recipient is not one. */
   take(to: RaftId, messages: readonly Message[]): boolean {
     if (!this.#voter.has(to)) return false
     this.#sent.push(...messages)
     return true
   }
 
-  /** Who is no member any more is asked no more. */
+  /** Stops redelivering to witnesses that are no longer members. */
   keepOnly(ids: readonly RaftId[]): void {
     for (const id of this.#offers.keys()) if (!ids.includes(id)) this.#offers.delete(id)
   }
 
-  /** At the end of a turn. */
+  /** Delivers the queued messages and returns the responses. Call it at the end of a turn. */
   answers(durable: EntryId): readonly Message[] {
     const again = durable.index === this.#durableIndex ? [] : [...this.#offers.values()]
     const sent = this.#sent

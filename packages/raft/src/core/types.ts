@@ -1,40 +1,41 @@
-/** Words of the Raft dissertation (Ongaro 2014) as types. Terms and log indexes: safe integers. */
+/** The types of the Raft dissertation (Ongaro 2014). Terms and log indexes are safe integers. */
 
-/** Name of a node; a `NodeId` fits. Compared and ordered as a string. */
+/** The id of a member, such as a `NodeId`. Ids are compared and ordered as strings. */
 export type RaftId = string
 
-/** 0: none yet. */
+/** A Raft term. It is 0 before the first one. */
 export type Term = number
-/** 0: before the first entry. */
+/** The index of a log entry. 0 is the position before the first entry. */
 export type LogIndex = number
 
-/** A position in a log: what an entry is known by. */
+/** The term and index that identify a log entry. */
 export interface EntryId {
   readonly term: Term
   readonly index: LogIndex
 }
 
+/** A log entry: data for the state machine, or a membership change. */
 export type Entry = EntryId &
   (
     | { readonly kind: 'normal'; readonly data: Uint8Array }
     | { readonly kind: 'change'; readonly change: MembershipChange }
   )
 
-/** What a proposal becomes an entry from. */
+/** The content of an entry, before it has a term and an index. */
 export type Proposal =
   | { readonly kind: 'normal'; readonly data: Uint8Array }
   | { readonly kind: 'change'; readonly change: MembershipChange }
 
 /**
- * Changes that happen at once (section 4.3). More than one voter changes through a joint
- * configuration, which `implicit` leaves by itself and `explicit` when an empty change is applied;
- * `auto` uses a joint configuration only if it must, and then leaves it by itself. No changes with
- * `auto`: leave the joint configuration.
+ * A set of membership changes that take effect together (section 4.3). Changing more than one voter
+ * needs a joint configuration. `implicit` leaves it automatically, and `explicit` when an empty
+ * change is applied. `auto` uses one only if necessary, and leaves it automatically. An `auto`
+ * change with no `changes` leaves the joint configuration.
  */
 export interface MembershipChange {
   readonly transition: 'auto' | 'implicit' | 'explicit'
   readonly changes: readonly SingleChange[]
-  /** The proposer's own, returned with the applied entry. */
+  /** The proposer's opaque value, returned with the applied entry. */
   readonly context?: Uint8Array
 }
 
@@ -44,27 +45,27 @@ export interface SingleChange {
   readonly id: RaftId
 }
 
-/** Who is a member. Lists are ascending. */
+/** The members of a group. All lists are sorted. */
 export interface Membership {
   readonly voters: readonly RaftId[]
-  /** In a joint configuration: the voters of the old one; otherwise empty. */
+  /** The old voters of a joint configuration. It is empty otherwise. */
   readonly votersOutgoing: readonly RaftId[]
   readonly learners: readonly RaftId[]
-  /** Voters of the old configuration only, learners when it is left. */
+  /** The old voters that become learners when the joint configuration is left. */
   readonly learnersNext: readonly RaftId[]
-  /** The joint configuration is left without anybody asking for it. */
+  /** True if the joint configuration is left automatically. */
   readonly autoLeave: boolean
 }
 
-/** What must be durable before messages that depend on it are sent. */
+/** The state that must be durable before messages that depend on it are sent. */
 export interface HardState {
   readonly term: Term
   readonly vote: RaftId | undefined
-  /** Only a hint: what is lost of it comes again from the leader. */
+  /** The commit index. It is only a hint: if it is lost, the leader sends it again. */
   readonly commit: LogIndex
 }
 
-/** What is true only now. */
+/** The volatile state, which is not persisted. */
 export interface SoftState {
   readonly role: Role
   readonly leader: RaftId | undefined
@@ -72,21 +73,23 @@ export interface SoftState {
 
 export type Role = 'follower' | 'pre-candidate' | 'candidate' | 'leader'
 
+/** The state machine and membership at one log entry. */
 export interface Snapshot {
-  /** The last entry that it stands for. */
+  /** The last entry that the snapshot includes. */
   readonly id: EntryId
   readonly membership: Membership
-  /** Of the state machine; the core never looks at it. */
+  /** The serialized state machine, which is opaque to the core. */
   readonly data: Uint8Array
 }
 
-/** Whose message it is, and of which term. */
+/** The sender, recipient and term of a message. */
 export interface Addressed {
   readonly from: RaftId
   readonly to: RaftId
   readonly term: Term
 }
 
+/** A message between two members. */
 export type Message = Addressed &
   (
     | {
@@ -97,7 +100,7 @@ export type Message = Addressed &
       }
     | {
         readonly type: 'append-response'
-        /** Accepted: the last index that matches. Rejected: the `previous.index` that did not. */
+        /** The last matching index if accepted, or the `previous.index` that was rejected. */
         readonly index: LogIndex
         /** The follower's best guess of where the logs still agree. */
         readonly rejected?: EntryId
@@ -105,20 +108,20 @@ export type Message = Addressed &
     | {
         readonly type: 'heartbeat'
         readonly commit: LogIndex
-        /** 1, 2, 3 ... in each term: an answer proves who led when this was sent. */
+        /** The round, from 1 in each term. A response proves who led when this was sent. */
         readonly round: number
       }
     | { readonly type: 'heartbeat-response'; readonly round: number }
     | {
         readonly type: 'vote' | 'pre-vote'
         readonly last: EntryId
-        /** The leader asked for it (leadership transfer): leases do not count. */
+        /** True for a leadership transfer, which overrides leases. */
         readonly isTransfer: boolean
       }
     | {
         readonly type: 'vote-response' | 'pre-vote-response'
         readonly isGranted: boolean
-        /** The last entry that is known to be committed there. */
+        /** The last entry that the voter knows to be committed. */
         readonly commit: EntryId
       }
     | { readonly type: 'snapshot'; readonly snapshot: Snapshot }
@@ -136,35 +139,36 @@ export type Message = Addressed &
 export type MessageType = Message['type']
 export type MessageOf<Type extends MessageType> = Extract<Message, { readonly type: Type }>
 
-/** A read that may be answered once `index` is applied: it saw every write acknowledged before. */
+/**
+ * A confirmed read. Once `index` is applied, it sees every write acknowledged before the request.
+ */
 export interface ReadState {
   readonly index: LogIndex
   readonly context: Uint8Array
 }
 
 /**
- * What is to be done now. In this order: make `hardState`, `snapshot` and `entries` durable
- * (`mustSync` false: need not be synchronised), then send `afterPersist`; `messages` may leave at
- * any time; apply `snapshot` and `committed`.
+ * A batch of work for the caller. Persist `hardState`, `snapshot` and `entries` (without a sync if
+ * `mustSync` is false), then send `afterPersist`. `messages` may be sent at any time. Apply
+ * `snapshot` and `committed`.
  *
- * What one `Ready` makes durable is kept as a whole or lost as a whole, and nothing of a later one
- * without all of the earlier ones: an entry that outlives the commit index that came with it lets
- * a member vote by a configuration that is two changes old.
+ * Each `Ready` must be persisted atomically and in order. If an entry survived without the commit
+ * index that came with it, a member could vote under a configuration that is two changes old.
  */
 export interface Ready {
-  /** 1, 2, 3 ...: names it in `persisted`. */
+  /** The sequence number, from 1, to pass to `persisted`. */
   readonly number: number
-  /** If it changed. */
+  /** The new soft state, if it changed. */
   readonly softState?: SoftState
-  /** If it changed. */
+  /** The new hard state, if it changed. */
   readonly hardState?: HardState
-  /** To be appended; entries from the first index on are replaced. */
+  /** The entries to append. They replace any existing entries from their first index on. */
   readonly entries: readonly Entry[]
-  /** Replaces the log and the state machine. */
+  /** A snapshot that replaces the log and the state machine. */
   readonly snapshot?: Snapshot
   readonly committed: readonly Entry[]
   readonly messages: readonly Message[]
-  /** Only when everything of this and of earlier ones is durable. */
+  /** The messages to send only once this and all earlier batches are durable. */
   readonly afterPersist: readonly Message[]
   readonly readStates: readonly ReadState[]
   readonly mustSync: boolean

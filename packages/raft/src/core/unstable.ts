@@ -2,12 +2,12 @@ import type { Entry, EntryId, LogIndex, Snapshot, Term } from './types.ts'
 
 /** The end of the log that is not known to be durable, and the snapshot before it. */
 export class Unstable {
-  /** Not durable yet; its index is below that of every entry here. */
+  /** A snapshot that is not durable yet. It precedes all `entries`. */
   snapshot: Snapshot | undefined
   entries: Entry[] = []
-  /** Index of `entries[0]`, or of the next one to come. */
+  /** The index of `entries[0]`, or of the next entry if there are none. */
   offset: LogIndex
-  /** What is on its way to the disk: up to here, exclusive. */
+  /** The first index that has not been handed to the disk. */
   #offsetUnderWay: LogIndex
   #isSnapshotUnderWay = false
 
@@ -16,7 +16,7 @@ export class Unstable {
     this.#offsetUnderWay = offset
   }
 
-  /** Of the last entry here, or of the snapshot; `undefined`: neither. */
+  /** The index of the last entry, or else of the snapshot, or `undefined` if there is neither. */
   get lastIndex(): LogIndex | undefined {
     if (this.entries.length > 0) return this.offset + this.entries.length - 1
     return this.snapshot?.id.index
@@ -29,7 +29,7 @@ export class Unstable {
     return this.entries[index - this.offset]?.term
   }
 
-  /** What is not on its way yet. */
+  /** The entries that have not been handed to the disk. */
   get nextEntries(): readonly Entry[] {
     return this.entries.slice(this.#offsetUnderWay - this.offset)
   }
@@ -44,13 +44,13 @@ export class Unstable {
     )
   }
 
-  /** All of it is on its way. */
+  /** Marks the snapshot and all entries as handed to the disk. */
   accept(): void {
     this.#offsetUnderWay = this.offset + this.entries.length
     this.#isSnapshotUnderWay = this.snapshot !== undefined
   }
 
-  /** Durable up to `id`. Of no effect if the entry there has been replaced since. */
+  /** Drops the entries up to this one, which are durable, unless it has been replaced since. */
   stableTo({ term, index }: EntryId): void {
     if (index < this.offset || this.term(index) !== term) return
     this.entries = this.entries.slice(index + 1 - this.offset)
@@ -72,7 +72,7 @@ export class Unstable {
     this.#isSnapshotUnderWay = false
   }
 
-  /** Replaces what it has from the first index of `entries` on. */
+  /** Appends entries, replacing any existing ones from their first index on. */
   append(entries: readonly Entry[]): void {
     const from = entries[0]?.index
     if (from === undefined) return

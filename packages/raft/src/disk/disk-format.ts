@@ -1,26 +1,26 @@
-/** What all files of one log have in common. */
+/** The checksum, alignment and identity that all files of a log share. */
 import { crc32 } from 'node:zlib'
 import type { Checksum, FrameFormat } from '../core/log-frames.ts'
 
 /**
- * CRC-32 of zlib. Measured with Node 24.21 on a Xeon (Firecracker guest), MB/s for 100 B, 1 KB,
- * 1 MiB: zlib 616, 2515, 3760; CRC-32C in JavaScript, eight bytes at a time, 1266, 851, 907, and
- * one byte at a time 165, 225, 184. A frame is a batch of records, so the long ones count.
+ * The CRC-32 of zlib. Measured with Node 24.21 on a Xeon (Firecracker guest), in MB/s for 100 B, 1
+ * KB and 1 MiB: zlib 616, 2515, 3760; CRC-32C in JavaScript 1266, 851, 907 with eight bytes at a
+ * time, and 165, 225, 184 with one. A frame is a batch of records, so long inputs matter most.
  */
 export const checksum: Checksum = (bytes, seed) => crc32(bytes, seed)
 
 /**
- * A page, which is what a file system writes: so a write never touches what an earlier one has made
- * durable. More: room is lost where frames are short; less: on a disk with larger sectors, a loss
- * of power in the middle of a write may take the frame before it.
+ * The frame alignment: one page, the unit that a file system writes, so that a write never touches
+ * earlier durable data. A larger value wastes space on short frames. With a smaller one, a power
+ * loss during a write could destroy the previous frame on a disk with larger sectors.
  */
 export const ALIGNMENT = 4_096
 
-/** The id and the secret of a disk. */
+/** The id and the secret salt of a log on disk. */
 export interface DiskIdentity {
-  /** 16 hex digits. */
+  /** The disk id, as 16 hex digits. */
   readonly diskId: string
-  /** 32 bits. */
+  /** The 32-bit checksum seed. */
   readonly salt: number
 }
 

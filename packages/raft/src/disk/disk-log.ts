@@ -1,95 +1,98 @@
-/** A durable log, as a member sees it. */
+/** The public interface of the durable log. */
 import type { MemoryStorage } from '../core/memory-storage.ts'
 import type { EntryId, LogIndex, Membership, Snapshot } from '../core/types.ts'
 import type { LogRecord } from '../wire.ts'
 
 export interface DiskLogInit {
-  /** Made with mode 0700 if it is missing; must belong to this user alone. */
+  /** The log's directory. It must be private to this user, and is created with mode 0700. */
   readonly folder: string
   /**
-   * With what an empty folder begins: that of a new group's first member. Ignored when there is a
-   * log already. @default nothing: the member waits to be added
+   * The snapshot with which a new log starts, for a founding member. It is ignored if a log exists.
+   * @default none: the member waits to be added
    */
   readonly start?: Snapshot
   /**
-   * Bytes of one segment of the log, 64 KiB to 1 GiB, a multiple of 4 KiB. More: fewer files, and
-   * up to so much room taken for nothing; less: old entries free their room sooner. @default 16 MiB
+   * The size of a segment file: a multiple of 4 KiB from 64 KiB to 1 GiB. A larger size means fewer
+   * files but more unused space; a smaller one frees old entries sooner.
+   * @default 16 MiB
    */
   readonly segmentBytes?: number
   /**
-   * False: nothing is written, and what was acknowledged is gone when the process ends; so each
-   * time this is another member, which waits to be added. For tests, and where losing a member for
-   * good is cheaper than waiting for a disk. @default true
+   * If false, nothing is written, and acknowledged data is lost when the process exits. Each run is
+   * then a new member that waits to be added. Use it for tests, or where losing a member is cheaper
+   * than waiting for a disk.
+   * @default true
    */
   readonly isDurable?: boolean
 }
 
-/** A snapshot of the own state machine. */
+/** A snapshot of the local state machine. */
 export interface OwnSnapshot {
-  /** The last entry that it stands for. */
+  /** The last entry that the snapshot includes. */
   readonly id: EntryId
   readonly membership: Membership
-  /** Of the state machine: gone through once, while later entries are written. */
+  /** The serialized state. It is iterated once, while later entries are written. */
   readonly parts: Iterable<Uint8Array>
 }
 
-/** Counted since the log was opened, but for those that say what is there now. */
+/** Log statistics. Counters start when the log is opened. */
 export interface DiskLogStats {
-  /** Calls of `append`. */
+  /** The number of calls to `append`. */
   readonly appends: number
-  /** Records written; a commit index alone goes with the next record, or is overtaken. */
+  /** The records written. A lone commit index is written with the next record, or superseded. */
   readonly records: number
-  /** Frames, each with all that waited: one write, synchronised with it. */
+  /** The synchronous writes. Each is one frame with all records that were waiting. */
   readonly syncs: number
-  /** Bytes of frames. */
+  /** The bytes of frames written. */
   readonly bytes: number
-  /** Records that wait to be durable now. */
+  /** The records that are currently waiting to be durable. */
   readonly waiting: number
-  /** With a frame in them, now. */
+  /** The current number of segments that contain a frame. */
   readonly segments: number
-  /** Of the states in the snapshots that are kept, now. */
+  /** The total data size of the snapshots that are currently kept. */
   readonly snapshotBytes: number
-  /** Bytes of a torn end that were cut off when the log was opened. */
+  /** The bytes of a torn tail that were discarded when the log was opened. */
   readonly tornBytes: number
-  /** Median of the last frames, in milliseconds; 0: there was none. */
+  /** The median write time of recent frames, in milliseconds, or 0 if there were none. */
   readonly syncMsMedian: number
 }
 
 /**
- * A log on one disk, and what was found in it. Its folder is locked until it is disposed of, which
- * writes what waits; a call of `saveSnapshot` under way is given up then.
+ * An open log on disk. Its directory is locked until the log is disposed of. Disposal writes the
+ * pending records and aborts a running `saveSnapshot`.
  */
 export interface DiskLog extends AsyncDisposable {
-  /** 16 hex digits. Random, made with the folder and kept with it: a member that lost its disk is
-   * another member. */
+  /**
+   * A random id of 16 hex digits, stored in the directory. A member that loses its disk therefore
+   * becomes a different member.
+   */
   readonly diskId: string
-  /** What was found. The caller keeps it up to date: `persist` when `append` has called back. */
+  /** The recovered log. The caller keeps it current by calling `persist` after each `append`. */
   readonly storage: MemoryStorage
   /**
-   * Takes a record to the end of the log: whole or not at all, and not without all before it. Takes
-   * over the record. What comes while another is written, or in the same turn, is written at once
-   * with a single synchronisation. How much waits is bounded by what Raft has under way.
+   * Appends a record, atomically and in order, and takes ownership of it. Records that arrive in
+   * the same turn or during a write share one sync. Raft's flow control bounds the queue.
    *
-   * @param mustSync - false, with nothing but a commit index: it is written with the next record
+   * @param mustSync - if false, a lone commit index is deferred to the next record
    * @param done - called in order, in a later turn, when the record is durable; never after a
    * failure
    */
   append(record: LogRecord, mustSync: boolean, done: () => void): void
   /**
-   * Writes a snapshot beside the log, in parts, durably; then drops what it and `keepFrom` make
-   * superfluous. One at a time. Of no effect if a newer one has come meanwhile.
+   * Writes a snapshot durably beside the log, then deletes the files that are no longer needed.
+   * Only one call may run at a time. It has no effect if a newer snapshot has arrived meanwhile.
    *
-   * @param keepFrom - entries from here on stay, and perhaps some before; 1 above the snapshot at
-   * most
-   * @throws {InvariantError} `ERR_RAFT_INVARIANT`: one is under way, or it is beyond the log
-   * @throws {RangeError} `keepFrom` is out of range, or the parts have more than 256 MiB
-   * @throws the reason of `failed`; an `AbortError` when the log is disposed of
+   * @param keepFrom - the first entry that must be kept; at most 1 above the snapshot's index
+   * @throws {InvariantError} `ERR_RAFT_INVARIANT` if a save is running, or the snapshot is beyond
+   * the log
+   * @throws {RangeError} if `keepFrom` is out of range, or the parts exceed 256 MiB
+   * @throws the reason of `failed`, or an `AbortError` when the log is disposed of
    */
   saveSnapshot(snapshot: OwnSnapshot, keepFrom: LogIndex): Promise<void>
   /**
-   * Aborts at the first failure, with the error as its reason: `ERR_RAFT_DISK_FULL`,
-   * `ERR_RAFT_DISK`. The member must stop acting: a synchronisation that failed is not tried again,
-   * for nobody knows what it has made of the data. To go on, open the log again.
+   * Aborts at the first failure, with `ERR_RAFT_DISK_FULL` or `ERR_RAFT_DISK` as its reason. The
+   * member must then stop. A failed sync is not retried, because the state of the data is unknown.
+   * To continue, open the log again.
    */
   readonly failed: AbortSignal
   stats(): DiskLogStats

@@ -4,19 +4,21 @@ import type { HardState } from '../core/types.ts'
 import type { SegmentWriter } from './segment-writer.ts'
 import { SyncTimes } from './sync-times.ts'
 
-/** Bytes of entries in one frame, if it holds more than one item. More: fewer frames when much
- * waits; less: the first of them wait less for the last. */
+/**
+ * The maximum bytes of entries in a frame with several items. A higher value means fewer frames
+ * under load; with a lower one, the first items wait less for the last.
+ */
 const FRAME_BYTES_MAX = 4 * 2 ** 20
 
-/** What waits to be written. */
+/** A queued write. */
 export interface Job {
-  /** `undefined`: not yet; {@link GroupCommit.schedule} follows. */
+  /** The item, or `undefined` until it is ready. {@link GroupCommit.schedule} must follow then. */
   item: LogItem | undefined
-  /** Of its entries. */
+  /** The size of its entries. */
   readonly bytes: number
-  /** Only a commit index: it goes with the next item, or is overtaken. */
+  /** True for a lone commit index, which is written with the next item or superseded. */
   readonly isHint: boolean
-  /** Called in order, never within a call of this class. */
+  /** The completion callback. Callbacks run in order, and never synchronously. */
   readonly done: () => void
 }
 
@@ -27,14 +29,16 @@ export interface GroupCommitStats {
   readonly times: SyncTimes
 }
 
-/** One frame is written at a time; all that comes meanwhile goes into the next one. */
+/**
+ * Batches writes: one frame is written at a time, and jobs that arrive meanwhile share the next.
+ */
 export class GroupCommit {
   readonly #writer: LogWriter
   readonly #segments: SegmentWriter
-  /** These jobs are durable, all that was placed is, and nothing else is written yet. */
+  /** Called when these jobs and all placed frames are durable, before the next write starts. */
   readonly #onDurable: (jobs: readonly Job[]) => void
   #queue: Job[] = []
-  /** A commit index that was not written. */
+  /** A commit index that has not been written yet. */
   #hint: HardState | undefined
   #isScheduled = false
   #isWriting = false
@@ -64,7 +68,7 @@ export class GroupCommit {
     this.schedule()
   }
 
-  /** At the end of this turn, so that all that comes in it goes together. */
+  /** Schedules a write for the end of this turn, so that all its jobs share a frame. */
   schedule(): void {
     if (this.#isWriting || this.#isScheduled) return
     this.#isScheduled = true
@@ -97,14 +101,14 @@ export class GroupCommit {
     })
   }
 
-  /** What the others append when they hear of it goes into the next frame too. */
+  /** Completes the jobs. Whatever their callbacks append also goes into the next frame. */
   #written(jobs: readonly Job[]): void {
     this.#onDurable(jobs)
     for (const { done } of jobs) done()
     this.schedule()
   }
 
-  /** From the front, up to one that is not there yet. */
+  /** Dequeues the jobs for one frame, stopping at the first whose item is not ready. */
   #takeJobs(): readonly Job[] {
     let [count, bytes] = [0, 0]
     for (const job of this.#queue) {
@@ -115,7 +119,7 @@ export class GroupCommit {
     return this.#queue.splice(0, count)
   }
 
-  /** Empty: nothing that must be written. */
+  /** Returns the items to write, which may be none. */
   #itemsOf(jobs: readonly Job[]): readonly LogItem[] {
     const items: LogItem[] = []
     for (const { item, isHint } of jobs) {
@@ -129,7 +133,7 @@ export class GroupCommit {
     return items
   }
 
-  /** Resolves when all before it is durable, and what need not be written is written too. */
+  /** Resolves when all earlier jobs are durable, including a deferred commit index. */
   async flush(): Promise<void> {
     await this.#wait({ entries: [] }, true)
     const hardState = this.#hint
@@ -142,7 +146,7 @@ export class GroupCommit {
     )
   }
 
-  /** Nothing that waits is written any more. */
+  /** Discards the queued jobs and stops writing. */
   stop(): void {
     this.#isStopped = true
     this.#queue = []

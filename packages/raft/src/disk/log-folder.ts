@@ -1,4 +1,4 @@
-/** What lies in the folder of a log, and whose it is. */
+/** The identity file of a log directory, and the listing of its other files. */
 import { readdir } from 'node:fs/promises'
 import { join } from 'node:path'
 import { readAll, TEMPORARY_SUFFIX } from '@mycelium/disk'
@@ -11,17 +11,17 @@ import { createWholeFile, onDisk, openPrivateFile } from './private-files.ts'
 export const IDENTITY_FILE_NAME = 'disk'
 const OURS = /^(?:log-|snapshot-)/
 const SNAPSHOT_NAME = /^snapshot-[\da-f]{16}-[\da-f]{16}$/
-/** Second number of the identity's file. */
+/** The values of the second number in the identity file's header. */
 const [IN_THE_MAKING, IN_USE] = [0, 1]
 
 export interface FoundIdentity extends DiskIdentity {
-  /** Otherwise the folder was never finished, and nothing in it was acknowledged. */
+  /** False if the log's creation never finished, so nothing in it was acknowledged. */
   readonly isInUse: boolean
 }
 
 /**
- * @returns `undefined`: there is none
- * @throws {LogCorruptError} `ERR_RAFT_LOG_CORRUPT`, or as `readFileHead`
+ * Reads the identity file. Returns `undefined` if there is none.
+ * @throws {LogCorruptError} `ERR_RAFT_LOG_CORRUPT`, or any error of `readFileHead`
  */
 export async function readIdentity(folder: string): Promise<FoundIdentity | undefined> {
   const path = join(folder, IDENTITY_FILE_NAME)
@@ -53,15 +53,18 @@ export async function writeIdentity(
 }
 
 export interface LogFiles {
-  /** Numbers, ascending. */
+  /** The segment numbers, ascending. */
   readonly segments: readonly number[]
-  /** Names. */
+  /** The names of the snapshot files. */
   readonly snapshots: readonly string[]
-  /** Names of files that were never finished. */
+  /** The names of leftover temporary files. */
   readonly unfinished: readonly string[]
 }
 
-/** Files of other names are left alone. @throws {LogForeignError} `ERR_RAFT_LOG_FOREIGN` */
+/**
+ * Lists the log's files and ignores others.
+ * @throws {LogForeignError} `ERR_RAFT_LOG_FOREIGN`
+ */
 export async function listLogFiles(folder: string): Promise<LogFiles> {
   const names = (await onDisk(folder, () => readdir(folder))).filter((name) => OURS.test(name))
   const unfinished = names.filter((name) => name.endsWith(TEMPORARY_SUFFIX))

@@ -28,22 +28,22 @@ const LOCK_PURPOSE = 'mycelium-raft-log'
 const SEGMENT_BYTES = 16 * 2 ** 20
 const SEGMENT_BYTES_MIN = 64 * 2 ** 10
 const SEGMENT_BYTES_MAX = 2 ** 30
-/** Of the snapshot that a new group begins with. */
+/** The write size for a new group's first snapshot. */
 const START_CHUNK_BYTES = 4 * 2 ** 20
 
 /**
- * Opens the log in a folder, or makes one. All that was called back before is in it; what a crash
- * left unfinished is cut off. Its state and its entries are read into memory.
+ * Opens or creates the log in a directory, and reads its snapshot and entries into memory. It
+ * contains every record that was reported durable. A tail torn by a crash is discarded.
  *
  * Rejects with:
- * - `ERR_RAFT_LOG_CORRUPT`, `ERR_RAFT_LOG_INCOMPLETE`, `ERR_RAFT_LOG_FOREIGN`,
- *   `ERR_RAFT_LOG_VERSION`: it must not be used as it is
- * - `ERR_RAFT_LOG_LOCKED`: it is open, here or in another process
- * - `ERR_RAFT_LOG_UNSAFE_PATH`: others can read or write it
- * - `ERR_RAFT_DISK`, `ERR_RAFT_DISK_FULL`
+ * - `ERR_RAFT_LOG_CORRUPT`, `ERR_RAFT_LOG_INCOMPLETE`, `ERR_RAFT_LOG_FOREIGN` or
+ *   `ERR_RAFT_LOG_VERSION` if the log is unusable
+ * - `ERR_RAFT_LOG_LOCKED` if it is open in this or another process
+ * - `ERR_RAFT_LOG_UNSAFE_PATH` if other users can read or write it
+ * - `ERR_RAFT_DISK` or `ERR_RAFT_DISK_FULL`
  *
- * @throws {RangeError} `segmentBytes` is out of range; or `isDurable` is false, and there is a
- * durable log
+ * @throws {RangeError} if `segmentBytes` is out of range, or `isDurable` is false and a durable log
+ * exists
  */
 export async function openDiskLog(
   init: DiskLogInit,
@@ -72,7 +72,7 @@ export async function openDiskLog(
     return new SegmentedLog({ ...place, ...log, unlock })
   } catch (error) {
     await unlock()
-    // What reads the files knows only their names, with which these messages begin.
+    // These messages start with a file name, because the readers do not know the directory.
     if (isAboutFile(error)) error.message = `${folder}/${error.message}`
     throw error
   }
@@ -98,7 +98,7 @@ function newIdentity(): DiskIdentity {
   return { diskId: newDiskId(), salt: randomInt(2 ** 32) }
 }
 
-/** Removes what was never finished, and so never acknowledged. */
+/** Removes the files of a log whose creation never finished. Nothing in them was acknowledged. */
 async function clear(
   folder: string,
   { isUnfinished }: { readonly isUnfinished: boolean },
@@ -113,7 +113,7 @@ async function clear(
   }
 }
 
-/** The identity says that the folder is in use when all of it is durable. */
+/** Creates a log. The identity file is marked as in use only when everything else is durable. */
 async function makeLog(
   {
     folder,

@@ -1,11 +1,11 @@
-/** Files and folders as in `@mycelium/disk`, with the errors of this package. */
+/** Wraps the file operations of `@mycelium/disk` so that they throw this package's errors. */
 import type { FileHandle } from 'node:fs/promises'
 import * as disk from '@mycelium/disk'
 import { DiskError, DiskFullError, LogUnsafePathError } from '../errors.ts'
 
 const FULL = new Set(['ENOSPC', 'EDQUOT'])
 
-/** Says in our words what the system said about a path. */
+/** Converts a system error about a path to an error of this package. */
 export function diskErrorOf(path: string, cause: unknown): DiskError | DiskFullError {
   if (cause instanceof DiskError || cause instanceof DiskFullError) return cause
   const { code = '' } = cause as NodeJS.ErrnoException
@@ -13,9 +13,9 @@ export function diskErrorOf(path: string, cause: unknown): DiskError | DiskFullE
 }
 
 /**
- * Does what concerns a path.
+ * Runs a file operation on a path and converts its errors.
  *
- * @throws {DiskError | DiskFullError} the system refused
+ * @throws {DiskError | DiskFullError} if a system call fails
  * @throws {LogUnsafePathError} `ERR_RAFT_LOG_UNSAFE_PATH`
  */
 export async function onDisk<T>(path: string, action: () => Promise<T>): Promise<T> {
@@ -26,7 +26,7 @@ export async function onDisk<T>(path: string, action: () => Promise<T>): Promise
       throw new LogUnsafePathError(cause.path, cause.reason, { cause })
     }
     if (cause instanceof disk.FolderSyncError) throw diskErrorOf(cause.folder, cause.cause)
-    // What is not of the system is told as it is.
+    // Errors that do not come from a system call pass through unchanged.
     if (typeof (cause as NodeJS.ErrnoException).syscall !== 'string') throw cause
     throw diskErrorOf(path, cause)
   }
@@ -36,7 +36,7 @@ export async function syncFolder(folder: string): Promise<void> {
   await onDisk(folder, () => disk.syncFolder(folder))
 }
 
-/** @returns the file, whose writes are durable (`O_DSYNC`); the caller closes it */
+/** Creates a file atomically. It is returned open with `O_DSYNC`, and the caller closes it. */
 export async function createWholeFile(
   path: string,
   content: Uint8Array | ((file: FileHandle) => Promise<void>),
@@ -44,15 +44,14 @@ export async function createWholeFile(
   return await onDisk(path, () => disk.createWholeFile(path, content, { isWriteThrough: true }))
 }
 
-/** Durably. */
+/** Removes a file durably. */
 export async function removeFile(path: string): Promise<void> {
   await onDisk(path, () => disk.removeFile(path))
 }
 
 /**
- * What is written to it is durable (`O_DSYNC`).
+ * Opens a file with `O_DSYNC`. Returns `undefined` if it does not exist.
  *
- * @returns `undefined`: there is none
  * @throws {LogUnsafePathError} `ERR_RAFT_LOG_UNSAFE_PATH`
  */
 export async function openPrivateFile(path: string): Promise<FileHandle | undefined> {
@@ -60,7 +59,7 @@ export async function openPrivateFile(path: string): Promise<FileHandle | undefi
 }
 
 /**
- * @returns its real path
+ * Opens or creates a private directory, and returns its real path.
  * @throws {LogUnsafePathError} `ERR_RAFT_LOG_UNSAFE_PATH`
  */
 export async function openPrivateFolder(path: string): Promise<string> {

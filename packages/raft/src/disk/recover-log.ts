@@ -1,4 +1,4 @@
-/** Opens a log that is there already. */
+/** Opens and recovers an existing log. */
 import type { FileHandle } from 'node:fs/promises'
 import { rm } from 'node:fs/promises'
 import { join } from 'node:path'
@@ -29,17 +29,17 @@ interface OpenSegment {
   readonly bytes: Buffer<ArrayBuffer>
 }
 
-/** Everything of a {@link SegmentedLog} that lies on the disk. */
+/** The parts of a {@link SegmentedLog} that come from the disk. */
 export type RecoveredLog = Pick<
   SegmentedLogInit,
   'storage' | 'writer' | 'current' | 'spare' | 'tornBytes'
 >
 
 /**
- * What was found is made durable before anything relies on it: another process may have written it
- * and ended before it was.
+ * Recovers a log, and syncs what it finds before anything relies on it: the previous process may
+ * have exited between writing and syncing.
  *
- * @throws as `openDiskLog`
+ * @throws the errors of `openDiskLog`
  */
 export async function recoverLog(
   opening: Opening,
@@ -70,12 +70,12 @@ export async function recoverLog(
     }
     return { storage, writer, current: current.file, spare: spare?.file, tornBytes }
   } finally {
-    // Left after an error.
+    // Files remain in this list only after an error.
     for (const { file } of open) await file.close()
   }
 }
 
-/** The last two stay open: no other can be that of the last frame, the next one, or a spare. */
+/** Reads all segments. The last two stay open: only they can hold the last frame or the next. */
 async function readSegments(
   { folder, identity }: Opening,
   { segments }: LogFiles,
@@ -98,14 +98,14 @@ async function readSegments(
 }
 
 /**
- * Gives its memory back now: an idle process collects no garbage, and would keep two segments.
- * What was decoded from it is copied.
+ * Frees a segment's buffer now. An idle process collects no garbage, and would keep two segments in
+ * memory. Everything decoded from the buffer is a copy.
  */
 function release({ bytes }: OpenSegment): void {
   bytes.buffer.transfer(0)
 }
 
-/** The newest that can be read; `undefined`: there is none. */
+/** Returns the newest readable snapshot, or `undefined` if the log has none. */
 async function takeSnapshot(
   { folder, identity }: Opening,
   found: FoundLog,
@@ -124,8 +124,8 @@ async function takeSnapshot(
 }
 
 /**
- * After a write that failed, the system may show what never came to the disk, and believe that it
- * did. Only the last frame can be such a one; written again, it is durable without a doubt.
+ * Writes the last frame again. After a failed write, the page cache may hold data that is marked
+ * clean but never reached the disk. Only the last frame can be affected.
  */
 async function rewriteLast(
   { last, position }: FoundLog,
@@ -144,7 +144,7 @@ function checkUntouched({ number, bytes }: OpenSegment): void {
   throw new LogCorruptError(segmentName(number), end - 1, 'nothing was written to it yet')
 }
 
-/** Needs no room on the disk if nothing is missing. @returns the bytes of a torn end */
+/** Zeroes a torn tail and returns its size. It needs no free space unless the file is short. */
 async function cutOff(
   { file, bytes }: OpenSegment,
   { found, segmentBytes }: { readonly found: FoundLog; readonly segmentBytes: number },
@@ -155,7 +155,7 @@ async function cutOff(
   return end - offset
 }
 
-/** Where the zeros begin that go up to the end. */
+/** Returns the offset at which the trailing zeros begin. */
 function endOf(bytes: Buffer, from: number): number {
   const zeros = Buffer.alloc(ALIGNMENT)
   for (let end = bytes.length; end > from; end -= ALIGNMENT) {

@@ -1,4 +1,4 @@
-/** Segments: files full of zeros that frames are written into. */
+/** Segment files, which are filled with zeros before frames are written into them. */
 import type { FileHandle } from 'node:fs/promises'
 import { join } from 'node:path'
 import { readAll, writeAll } from '@mycelium/disk'
@@ -7,28 +7,28 @@ import { type DiskIdentity, formatOf } from './disk-format.ts'
 import { createWholeFile, openPrivateFile } from './private-files.ts'
 
 /**
- * Zeros written and synchronised at once, while a log goes on. Beside a loop of durable writes of 4
- * KiB (ext4 on virtio, busy machine) 64 KiB left their median at 0.5 ms, 256 KiB too, with twice
- * the 99th percentile; 1 MiB made it 1.7 ms, and zeros that were synchronised only at the end 5 to
- * 15 ms. 16 MiB take 0.4 to 1.4 s so.
+ * The size of each synchronous write of zeros while the log is in use. Measured beside a loop of
+ * durable 4 KiB writes (ext4 on virtio, busy machine): 64 KiB left their median at 0.5 ms. So did
+ * 256 KiB, but it doubled the 99th percentile. 1 MiB raised the median to 1.7 ms, and syncing only
+ * at the end to 5 to 15 ms. At this size, 16 MiB take 0.4 to 1.4 s.
  */
 const BACKGROUND_BYTES = 64 * 2 ** 10
-/** While everything waits for them: 16 MiB took 0.2 s. */
+/** The size of each write of zeros while the log waits for it. 16 MiB took 0.2 s. */
 const FOREGROUND_BYTES = 2 ** 20
 const zeros = Buffer.alloc(FOREGROUND_BYTES)
 
 export interface SegmentInit extends DiskIdentity {
   readonly folder: string
   readonly number: number
-  /** Of the file. */
+  /** The size of the file. */
   readonly bytes: number
 }
 
-/** How zeros are written, while something else is more urgent. */
+/** Controls the writing of zeros in the background. */
 export interface ZeroingInit {
-  /** Ends it before the end, if that is better than to go on. */
+  /** Returns true if the zeroing should stop early. */
   readonly isEnough: () => boolean
-  /** Ends it, with its reason. */
+  /** Aborts the zeroing, which rejects with the signal's reason. */
   readonly signal: AbortSignal
 }
 
@@ -55,9 +55,8 @@ export async function wipe(
 }
 
 /**
- * Makes a segment without frames, durably, and full of zeros: a frame that is written into them
- * changes neither the size of the file nor where its blocks are, so one trip to the disk makes it
- * durable.
+ * Durably creates an empty segment filled with zeros. Writing a frame then changes neither the
+ * file's size nor its block map, so a single disk write makes it durable.
  *
  * @returns the file, whose writes are durable; the caller closes it
  */
@@ -73,7 +72,7 @@ export async function createSegment(
   })
 }
 
-/** The file and all of its bytes. The caller closes it. */
+/** Opens a segment and reads all of it. The caller closes the file. */
 export async function openSegment(
   folder: string,
   number: number,

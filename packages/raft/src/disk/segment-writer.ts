@@ -9,19 +9,19 @@ import { diskErrorOf } from './private-files.ts'
 import { createSegment } from './segment-file.ts'
 
 /**
- * Mean of the frames in a segment, above which the next one is not filled with zeros any more: they
- * would be as many bytes again as the frames, to save one change of the file's metadata each. In
- * the measurements below 32 KiB took 2.2 ms into zeros, and 2.9 ms into a file that grows.
+ * The mean frame size above which the next segment is not filled with zeros. Zeroing doubles the
+ * bytes written, and saves only one metadata update per frame. In the measurements below, 32 KiB
+ * took 2.2 ms into zeros and 2.9 ms into a growing file.
  */
 const ZEROED_FRAME_BYTES_MAX = 64 * 2 ** 10
 
 export interface SegmentWriterInit extends DiskIdentity {
   readonly folder: string
   readonly segmentBytes: number
-  /** Number of the segment that is written to. */
+  /** The number of the segment being written. */
   readonly segment: number
   readonly current: FileHandle
-  /** The segment after it, if it is there already. */
+  /** The next segment, if it already exists. */
   readonly spare: FileHandle | undefined
 }
 
@@ -35,15 +35,17 @@ export interface SegmentWriterInit extends DiskIdentity {
  */
 export class SegmentWriter {
   readonly #init: SegmentWriterInit
-  /** Called once, then nothing is written any more. */
+  /** Called once, on the first failure. Nothing is written afterwards. */
   readonly #onFailed: (error: unknown) => void
   #segment: number
   #current: FileHandle
-  /** The next segment, or its making. Not begun before this one has a frame, so that only the last
-   * of those that are found may have none. */
+  /**
+   * The next segment. It is created only after the current one has a frame, so that only the last
+   * segment on disk can be empty.
+   */
   #spare: Promise<FileHandle> | undefined
   #isSpareAwaited = false
-  /** Written to this segment. */
+  /** The frames and bytes written to the current segment. */
   #frames = 0
   #bytes = 0
   readonly #closing = new AbortController()
@@ -56,14 +58,14 @@ export class SegmentWriter {
     this.#spare = init.spare && Promise.resolve(init.spare)
   }
 
-  /** Calls back when all are durable, or, with false, when that has failed. One call at a time. */
+  /** Writes frames, then reports whether they are durable. Only one call may run at a time. */
   write(frames: readonly PlacedFrame[], done: (isDurable: boolean) => void): void {
     const last = frames.at(-1)
     if (last === undefined || last.segment === this.#segment) this.#writeEach(frames, done)
     else void this.#writeAcross(frames, last.segment).then(done)
   }
 
-  /** Into the segment that is open. */
+  /** Writes frames into the current segment. */
   #writeEach([frame, ...more]: readonly PlacedFrame[], done: (isDurable: boolean) => void): void {
     if (frame === undefined) return done(true)
     this.#writeAll(frame.bytes, frame.offset, (isDurable) => {
@@ -87,7 +89,7 @@ export class SegmentWriter {
     })
   }
 
-  /** Ends the segment, which says that the next one is there, and goes on with that one. */
+  /** Writes the end marker once the next segment exists, then continues in that segment. */
   async #writeAcross(frames: readonly PlacedFrame[], number: number): Promise<boolean> {
     try {
       const next = await this.#waitForSpare(number)
@@ -113,7 +115,7 @@ export class SegmentWriter {
       return await (this.#spare ??= this.#makeSegment(number))
     } catch (error) {
       if (!(error instanceof DiskFullError)) throw error
-      // There may have become room since then.
+      // Space may have been freed since the first attempt.
       this.#spare = this.#makeSegment(number)
       return await this.#spare
     } finally {
@@ -130,7 +132,7 @@ export class SegmentWriter {
     return createSegment({ folder, diskId, salt, number, bytes }, background)
   }
 
-  /** In the background. That the disk is full is told only when the segment is needed. */
+  /** Creates the next segment in the background. A full disk is reported only when it is needed. */
   #prepareSpare(): Promise<FileHandle> {
     const making = this.#makeSegment(this.#segment + 1)
     making.catch((error: unknown) => {
@@ -140,7 +142,7 @@ export class SegmentWriter {
     return making
   }
 
-  /** While nothing is being written. */
+  /** Closes the files. No write may be in progress. */
   async close(): Promise<void> {
     this.#closing.abort()
     const spare = await this.#spare?.catch(() => undefined)

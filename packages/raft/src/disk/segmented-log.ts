@@ -15,9 +15,9 @@ import { removeFile } from './private-files.ts'
 import { SegmentWriter } from './segment-writer.ts'
 import { writeSnapshot } from './snapshot-file.ts'
 
-/** Of an own snapshot, at once: see `segment-file.ts`. */
+/** The write size for a local snapshot, which competes with the log (see `segment-file.ts`). */
 const OWN_CHUNK_BYTES = 256 * 2 ** 10
-/** Of a snapshot of the leader, which everything after it waits for. */
+/** The write size for a snapshot from the leader, which blocks all later records. */
 const RECEIVED_CHUNK_BYTES = 4 * 2 ** 20
 
 export interface SegmentedLogInit {
@@ -26,25 +26,25 @@ export interface SegmentedLogInit {
   readonly segmentBytes: number
   readonly storage: MemoryStorage
   readonly writer: LogWriter
-  /** The segment of the writer's position. */
+  /** The segment at the writer's position. */
   readonly current: FileHandle
-  /** The one after it, if it is there. */
+  /** The next segment, if it exists. */
   readonly spare: FileHandle | undefined
   readonly tornBytes: number
-  /** Frees the folder. */
+  /** Releases the directory lock. */
   readonly unlock: () => Promise<void>
 }
 
-/** A log that is open. */
+/** The {@link DiskLog} that stores records in segment files and snapshots beside them. */
 export class SegmentedLog implements DiskLog {
   readonly #init: SegmentedLogInit
   readonly #writer: LogWriter
   readonly #segments: SegmentWriter
   readonly #commits: GroupCommit
-  /** Of what was given to `append`. */
+  /** The last index passed to `append`. */
   #lastIndex: LogIndex
   #newestSnapshot: LogIndex
-  /** Work with other files than segments that are written to: one after the other. */
+  /** The queue that serializes snapshot writes and file deletions. */
   #others: Promise<unknown> = Promise.resolve()
   #isSaving = false
   readonly #failing = new AbortController()
@@ -102,7 +102,7 @@ export class SegmentedLog implements DiskLog {
     if (snapshot !== undefined) this.#lastIndex = snapshot.id.index
     const first = entries.at(0)?.index ?? 0
     if (first > this.#lastIndex + 1) {
-      // It could not be read again.
+      // A log with a gap could not be recovered.
       return this.#fail(new InvariantError(`entry ${first} does not follow ${this.#lastIndex}`))
     }
     this.#lastIndex = entries.at(-1)?.index ?? this.#lastIndex
@@ -116,7 +116,7 @@ export class SegmentedLog implements DiskLog {
     if (snapshot !== undefined) void this.#saveReceived(job, record, snapshot)
   }
 
-  /** The state goes into a file; the record, which refers to it, decides whether that counts. */
+  /** Writes a received snapshot to its file. It takes effect when the record is durable. */
   async #saveReceived(job: Job, record: LogRecord, snapshot: Snapshot): Promise<void> {
     const { id, membership, data } = snapshot
     this.#newestSnapshot = id.index
@@ -155,7 +155,7 @@ export class SegmentedLog implements DiskLog {
       signal.throwIfAborted()
       await this.#keep({ type: 'kept', snapshot: { id, membership, data }, keepFrom })
     } catch (error) {
-      // What making the parts throws is the caller's.
+      // An error from producing the parts goes to the caller and does not fail the log.
       if (error instanceof DiskError || error instanceof DiskFullError) this.#fail(error)
       throw error
     } finally {
@@ -180,7 +180,7 @@ export class SegmentedLog implements DiskLog {
     await this.#unlessFailed(
       new Promise((done) => this.#commits.push({ item, bytes: 0, isHint: false, done })),
     )
-    // What is superfluous now is being removed.
+    // Wait until the obsolete files are deleted.
     await this.#others
     this.failed.throwIfAborted()
   }
@@ -195,14 +195,14 @@ export class SegmentedLog implements DiskLog {
     failed.throwIfAborted()
   }
 
-  /** A snapshot that is referred to durably makes others superfluous. */
+  /** Deletes the files that a newly durable snapshot has made obsolete. */
   #tidy(jobs: readonly Job[]): void {
     if (!jobs.some(({ item }) => refersToSnapshot(item))) return
     const superfluous = this.#writer.takeSuperfluous()
     this.#afterOthers(() => this.#remove(superfluous)).catch((error) => this.#fail(error))
   }
 
-  /** Each is gone before the next: whatever a crash leaves has no gap. */
+  /** Deletes files durably one by one, so that a crash cannot leave a gap. */
   async #remove({ segments, snapshots }: Superfluous): Promise<void> {
     const names = [...segments.map(segmentName), ...snapshots.map(snapshotName)]
     for (const name of names) await removeFile(join(this.#init.folder, name))

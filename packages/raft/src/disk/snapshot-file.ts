@@ -1,4 +1,4 @@
-/** Snapshots of the state machine: files beside the log, whose sums are in the log. */
+/** Snapshot files. They are stored beside the log, which holds their checksums. */
 import type { FileHandle } from 'node:fs/promises'
 import { join } from 'node:path'
 import { readAll, writeAll } from '@mycelium/disk'
@@ -21,9 +21,9 @@ import { WIRE_BYTES_MAX } from '../wire.ts'
 import { checksum, type DiskIdentity } from './disk-format.ts'
 import { createWholeFile, openPrivateFile } from './private-files.ts'
 
-/** What the core takes. */
+/** The largest snapshot that the core accepts. */
 const SNAPSHOT_BYTES_MAX = WIRE_BYTES_MAX
-/** Bytes read and summed up at once: 1 ms of work. */
+/** The bytes read and checksummed at once, which takes about 1 ms. */
 const READ_BYTES = 4 * 2 ** 20
 
 interface SnapshotPlace extends DiskIdentity {
@@ -36,11 +36,11 @@ function headOf({ diskId, id }: SnapshotPlace): FileHead {
 }
 
 /**
- * Makes a snapshot durable.
+ * Writes a snapshot file durably.
  *
- * @param chunkBytes - written and synchronised at once. More: it is done sooner; less: the log,
- * which is written at the same time, waits less
- * @throws {RangeError} it is longer than `bytesMax`, 256 MiB by default
+ * @param chunkBytes - the size of each synchronous write. A larger one finishes sooner; a smaller
+ * one delays concurrent log writes less.
+ * @throws {RangeError} if the snapshot exceeds `bytesMax`, 256 MiB by default
  */
 export async function writeSnapshot(
   place: SnapshotPlace,
@@ -74,7 +74,7 @@ export async function writeSnapshot(
   return { bytes, sum }
 }
 
-/** The same bytes in pieces of `chunkBytes`, each valid until the next is asked for. */
+/** Regroups `parts` into chunks of `chunkBytes`. Each is valid until the next is requested. */
 function* chunksOf(parts: Iterable<Uint8Array>, chunkBytes: number): Iterable<Uint8Array> {
   let buffer = new Uint8Array()
   let length = 0
@@ -99,10 +99,10 @@ function* chunksOf(parts: Iterable<Uint8Array>, chunkBytes: number): Iterable<Ui
 }
 
 /**
- * The snapshot with its state. What was found is made durable.
+ * Reads a snapshot with its data, and syncs its file.
  *
- * @throws {LogIncompleteError} `ERR_RAFT_LOG_INCOMPLETE`: there is no such file
- * @throws {LogCorruptError} `ERR_RAFT_LOG_CORRUPT`: it is not what the log refers to
+ * @throws {LogIncompleteError} `ERR_RAFT_LOG_INCOMPLETE` if the file is missing
+ * @throws {LogCorruptError} `ERR_RAFT_LOG_CORRUPT` if it does not match the log's reference
  * @throws {LogForeignError} `ERR_RAFT_LOG_FOREIGN`
  */
 export async function readSnapshot(

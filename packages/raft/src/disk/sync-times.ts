@@ -1,7 +1,7 @@
-/** How many of the last ones are looked at. */
+/** The number of recent samples kept. */
 const TIMES_MAX = 128
 
-/** How long synchronisations took. */
+/** Records how long disk syncs take. */
 export class SyncTimes {
   readonly #lastMs = new Float64Array(TIMES_MAX)
   #count = 0
@@ -10,7 +10,7 @@ export class SyncTimes {
     return this.#count
   }
 
-  /** Of the last ones, in milliseconds; 0: there was none. */
+  /** The median of the recent samples, in milliseconds, or 0 if there are none. */
   get median(): number {
     const length = Math.min(this.#count, TIMES_MAX)
     return this.#lastMs.slice(0, length).sort()[length >> 1] ?? 0

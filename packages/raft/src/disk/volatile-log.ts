@@ -3,7 +3,7 @@ import type { LogIndex, Snapshot } from '../core/types.ts'
 import type { LogRecord } from '../wire.ts'
 import type { DiskLog, DiskLogStats, OwnSnapshot } from './disk-log.ts'
 
-/** A log that keeps nothing, for a member that is another one each time. */
+/** A log that persists nothing. Its member has a new identity on every run. */
 export class VolatileLog implements DiskLog {
   readonly diskId: string
   readonly storage: MemoryStorage

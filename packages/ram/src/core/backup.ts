@@ -1,7 +1,7 @@
 /**
- * What a backup does with each message, without I/O. Native work is an effect, and its outcome an
- * input: the shell gives one message at a time, and the next only after the effects of the last are
- * carried out and their outcomes were given.
+ * The backup's protocol logic, without I/O. Native work is an effect whose outcome comes back as an
+ * input. The shell passes in a message only after it has executed the previous one's effects and
+ * reported their outcomes.
  */
 import type { FencingEpoch } from '@mycelium/interface'
 import { BaseError, FencedError, OrderError, RegionError } from '../errors.ts'
@@ -13,12 +13,12 @@ export type BackupInput =
   | { readonly type: 'message'; readonly message: RamMessage }
   /** `apply` succeeded. */
   | { readonly type: 'applied'; readonly root: bigint; readonly mismatchPages?: number }
-  /** The message before could not be decoded, or an effect of it failed. */
+  /** The previous message could not be decoded, or one of its effects failed. */
   | {
       readonly type: 'failed'
       readonly code: string
       readonly text: string
-      /** `apply` had succeeded before: the image is not what it was. */
+      /** True if `apply` had already succeeded, so the image has changed. */
       readonly isImageChanged?: boolean
     }
   | { readonly type: 'detached' }
@@ -27,13 +27,13 @@ export type BackupEffect =
   | { readonly type: 'hello'; readonly applied?: Version }
   | { readonly type: 'send-hashes' }
   | { readonly type: 'stage'; readonly payload: Uint8Array; readonly checksum: bigint }
-  /** Write these pages, at once and without a check of the whole. Nothing is staged. */
+  /** Write these pages directly, without staging or checking the image hash. */
   | { readonly type: 'fill'; readonly payload: Uint8Array; readonly checksum: bigint }
-  /** Apply what is staged, whole or not at all; answer with `applied` or `failed`. */
+  /** Apply the staged chunks atomically, and respond with `applied` or `failed`. */
   | {
       readonly type: 'apply'
       readonly version: Version
-      /** Compare with the hashes kept before. */
+      /** Whether to compare the result with the hashes from `keep-hashes`. */
       readonly compare: boolean
     }
   | { readonly type: 'keep-hashes'; readonly firstPage: number; readonly hashes: Uint8Array }
@@ -52,27 +52,28 @@ export interface BackupConfig {
   readonly regionBytes: number
 }
 
+/** The state machine of a backup, which turns inputs into effects. */
 export class BackupCore {
   readonly #config: BackupConfig
   #fencing: FencingEpoch = 0n
   #applied: Version | undefined
-  /** How the primary brings the image up to date; absent before its offer. */
+  /** How the primary brings the image up to date. It is unset until the offer arrives. */
   #mode: 'resume' | 'fill' | 'compare' | undefined
   #building: { readonly name: EpochName; chunks: number; hashes: boolean } | undefined
   #applying: { readonly version: Version; readonly attachment: Attachment } | undefined
-  /** After a refusal, until the next offer: what is still on its way makes no sense any more. */
+  /** True from a refusal until the next offer. Messages still in flight are ignored. */
   #isDeaf = false
 
   constructor(config: BackupConfig) {
     this.#config = config
   }
 
-  /** The version that a promotion would give. */
+  /** The version that a promotion would yield. */
   get applied(): Version | undefined {
     return this.#applied
   }
 
-  /** Highest fencing epoch seen: senders of older ones are refused. */
+  /** The highest fencing epoch seen. Senders with an older one are rejected. */
   get fencing(): FencingEpoch {
     return this.#fencing
   }
@@ -90,9 +91,9 @@ export class BackupCore {
       case 'applied':
         return this.#finish(input.root, input.mismatchPages)
       case 'failed':
-        // The image is an epoch, but what belongs to it (its attachment) could not be taken.
+        // The pages were applied but their attachment was rejected, so the checkpoint is unusable.
         if (input.isImageChanged === true) this.#applied = undefined
-        // One refusal is answered by one offer.
+        // Send only one refusal, because the primary responds to each with an offer.
         return this.#isDeaf ? [] : this.#refuse(input.code, input.text)
       case 'detached':
         return this.#abandon()
@@ -140,7 +141,7 @@ export class BackupCore {
     this.#mode = message.mode
     this.#isDeaf = false
     const effects = this.#abandon()
-    // From now on pages are overwritten one by one: it is no epoch until the next is applied.
+    // Pages will be overwritten one by one, so the image is inconsistent until the next checkpoint.
     if (message.mode !== 'resume') this.#applied = undefined
     if (message.mode === 'compare') effects.push({ type: 'send-hashes' })
     return effects
@@ -164,7 +165,9 @@ export class BackupCore {
     return [{ type: 'keep-hashes', firstPage: message.firstPage, hashes: message.hashes }]
   }
 
-  /** Every message of an epoch names it, and epochs do not mix. */
+  /**
+   * Checks that a message belongs to the checkpoint being received. Checkpoints never interleave.
+   */
   #enterEpoch({ fencing, counter }: EpochName): Error | undefined {
     if (this.#mode === undefined) return new OrderError('an epoch came before an offer')
     const name = { fencing, counter }
@@ -202,7 +205,7 @@ export class BackupCore {
     this.#applying = undefined
     this.#building = undefined
     this.#applied = applying.version
-    // It is an epoch now, and only another may change it.
+    // The image is now a checkpoint, and only another checkpoint may change it.
     this.#mode = 'resume'
     const { version, attachment } = applying
     const compared = mismatchPages === undefined ? {} : { mismatchPages }

@@ -1,25 +1,23 @@
-/**
- * Names of epochs, and what an epoch says of itself.
- */
+/** The identity of a checkpoint. The API calls a checkpoint an "epoch". */
 import type { FencingEpoch } from '@mycelium/interface'
 
 /**
- * Name of an epoch. The counter starts anew at 1 with each fencing epoch, so that numbers repeat
- * after a failover and a name is always both.
+ * The name of a checkpoint. The counter restarts at 1 with each fencing epoch, so it is unique only
+ * together with that.
  */
 export interface EpochName {
   readonly fencing: FencingEpoch
   readonly counter: number
 }
 
-/** The content of a region at the seal of an epoch. */
+/** Identifies the content of a region at a checkpoint. */
 export interface Version {
   readonly name: EpochName
-  /** Image hash: sum modulo 2^64 of the hashes of all pages, each seeded with its page number. */
+  /** The image hash: the sum modulo 2^64 of all page hashes, each seeded with its page number. */
   readonly root: bigint
 }
 
-/** What travels with an epoch beside its pages. A backup that joins gets the whole thing. */
+/** Application data that is sent with a checkpoint. A joining backup gets the `full` form. */
 export interface Attachment {
   readonly kind: 'none' | 'full' | 'difference'
   readonly bytes: Uint8Array
@@ -36,7 +34,7 @@ export function sameVersion(one: Version | undefined, other: Version | undefined
   return one.root === other.root && sameName(one.name, other.name)
 }
 
-/** For people: `7.123` is counter 123 under fencing epoch 7. */
+/** Formats a checkpoint's name: `7.123` is counter 123 under fencing epoch 7. */
 export function formatName(name: EpochName): string {
   return `${name.fencing}.${name.counter}`
 }

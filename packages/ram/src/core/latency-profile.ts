@@ -1,29 +1,28 @@
-/**
- * How replication adapts to the round trip of a peer. Pure.
- */
+/** Replication settings that adapt to a peer's round-trip time. */
 import type { MonotonicMs } from '@mycelium/interface'
 import type { ThrottleCurve } from './throttle.ts'
 
-/** Round trips below 10 ms (a LAN), below 100 ms, and of 100 ms and more (a WAN). */
+/** The class of a round-trip time: below 10 ms (LAN), below 100 ms, or more (WAN). */
 export type LatencyClass = 'low' | 'medium' | 'high'
 
+/** The default settings for one latency class. */
 export interface LatencyProfile {
-  /** The buffer is so many times the one asked for: a longer way holds more. */
+  /** The factor applied to the configured buffer. A slower link has more data in flight. */
   readonly bufferFactor: number
   /** See `ThrottleConfig`. */
   readonly threshold: number
   readonly curve: ThrottleCurve
-  /** From checkpoint to checkpoint, where pauses are short enough for it. */
+  /** The checkpoint interval, if the pauses are short enough to allow it. */
   readonly intervalMs: number
   readonly emergencyPause: boolean
   readonly compression: 'off' | 'adaptive' | 'on'
-  /** What follows is for whoever makes the channels. For statistics: it detects no failure. */
+  /** The heartbeat interval, for statistics only. This and the fields below configure channels. */
   readonly heartbeatMs: number
-  /** Of one stripe. */
+  /** The size of one stripe. */
   readonly chunkBytes: number
-  /** Stripes in flight. */
+  /** The number of stripes in flight. */
   readonly parallelChunks: number
-  /** How a peer that cannot be reached is tried again; with a circuit breaker: at once. */
+  /** How an unreachable peer is retried. `circuit-breaker` retries at once. */
   readonly retry: 'circuit-breaker' | 'backoff' | 'jittered-backoff'
 }
 
@@ -69,28 +68,32 @@ export const LATENCY_PROFILES: Readonly<Record<LatencyClass, LatencyProfile>> = 
 }
 
 const CLASSES = ['low', 'medium', 'high'] as const
-/** Round trips from which on `medium` and `high` begin. */
+/** The round-trip times at which `medium` and `high` begin. */
 const BOUNDS_MS = [10, 100] as const
 
-/** A class is left downwards only below this part of its bound. Lower: a peer near the bound
- * changes less often. Higher: one that has become faster is believed sooner. */
+/**
+ * A peer moves to a faster class only below this fraction of the bound. With a lower value, a peer
+ * near the bound switches less often; with a higher one, a faster link is recognized sooner.
+ */
 const RETURN_PART = 0.8
-/** Every round trip for so long must speak for another class: a queue that builds up for a moment
- * is no longer way. */
+/** How long all samples must indicate another class, so that brief queueing changes nothing. */
 const DOUBT_MS = 2_000
 
-/** The class of one peer, which follows its round trip and does not flap. */
+/** Tracks the latency class of one peer, with hysteresis. */
 export class LatencySwitch {
   #current: LatencyClass | undefined
-  /** Since when every round trip spoke for another class. */
+  /** The time since which every sample has indicated another class. */
   #doubtedSince: MonotonicMs | undefined
 
-  /** `medium` before anything was measured. */
+  /** The current class. It is `medium` before the first sample. */
   get current(): LatencyClass {
     return this.#current ?? 'medium'
   }
 
-  /** @param roundTripMs - mean of the last ones */
+  /**
+   * Adds a sample and returns the class.
+   * @param roundTripMs - the recent mean round-trip time
+   */
   step(roundTripMs: number, now: MonotonicMs): LatencyClass {
     const found = this.#classOf(roundTripMs)
     if (found === this.#current) {
@@ -98,7 +101,7 @@ export class LatencySwitch {
       return found
     }
     this.#doubtedSince ??= now
-    // The first one is all that is known.
+    // The first sample takes effect at once.
     if (this.#current !== undefined && now < this.#doubtedSince + DOUBT_MS) return this.#current
     this.#current = found
     this.#doubtedSince = undefined

@@ -1,34 +1,35 @@
-/**
- * What happens when more waits for the backups than the buffer may hold. Pure.
- */
+/** The policy for when the replication backlog exceeds the buffer. */
 
 export interface OverflowConfig {
-  /** Whoever writes stands still until there is room again. */
+  /** Whether the writer is paused until the buffer has room again. */
   readonly emergencyPause: boolean
   /**
-   * `strict`: output waits for the backups, however long. `best-effort`: without an emergency pause
-   * it does not wait while the buffer is full, and a failover may undo what was seen.
+   * With `strict`, output always waits for the backups. With `best-effort` and no emergency pause,
+   * it is released while the buffer is full, so a failover may undo what clients have seen.
    */
   readonly outputCommit: 'strict' | 'best-effort'
 }
 
 /**
- * - `normal`: there is room.
- * - `paused`: whoever writes stands still until there is.
- * - `degraded`: writing goes on, newer versions of pages replace older ones that wait, and output
- *   waits for longer and longer.
- * - `best-effort`: the same, but output is seen before a backup holds it.
+ * The state of the replication buffer.
+ *
+ * - `normal`: the buffer has room.
+ * - `paused`: the writer is paused until it has.
+ * - `degraded`: writing continues, newer versions of pages replace queued ones, and output is
+ *   delayed more and more.
+ * - `best-effort`: the same, but output is released before a backup has the checkpoint.
  */
 export type OverflowState = 'normal' | 'paused' | 'degraded' | 'best-effort'
 
 const FULL_LEVEL = 1
-/** Lower: the pause is longer and comes more seldom. */
+/** The level at which a full buffer has room again. A lower one means longer but rarer pauses. */
 const ROOM_LEVEL = 0.8
 
+/** Derives the {@link OverflowState} from the buffer level, with hysteresis. */
 export class Overflow {
   #isFull = false
 
-  /** @param level - backlog as a part of the buffer */
+  /** @param level - the backlog as a fraction of the buffer */
   step(level: number, { emergencyPause, outputCommit }: OverflowConfig): OverflowState {
     this.#isFull = this.#isFull ? level > ROOM_LEVEL : level >= FULL_LEVEL
     if (!this.#isFull) return 'normal'

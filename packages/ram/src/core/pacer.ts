@@ -1,17 +1,17 @@
 /**
- * Paces a writer and its checkpoints by what backups can take: how much it is slowed down, when it
- * must stand still, and when the next checkpoint is due. Pure.
+ * Matches a writer's pace to its backups: decides how much it is throttled, when it is paused, and
+ * when the next checkpoint is due. It does no I/O.
  */
 import type { MonotonicMs } from '@mycelium/interface'
 import { LATENCY_PROFILES, type LatencyClass, LatencySwitch } from './latency-profile.ts'
 import { Overflow, type OverflowConfig, type OverflowState } from './overflow.ts'
 import { checkThrottle, type ThrottleConfig, throttleIntensity } from './throttle.ts'
 
-/** What is not given is that of the latency profile, and changes with it. */
+/** The pacer's settings. Omitted ones follow the current latency profile. */
 export interface PacerInit extends Partial<OverflowConfig> {
   /**
-   * What may wait for the backups, before the factor of the profile. More: longer bursts pass
-   * unhindered. Less: backups are never far behind, nor is output.
+   * The allowed backlog, before the profile's factor is applied. A larger buffer absorbs longer
+   * bursts; a smaller one keeps the backups and the output closer behind.
    *
    * @default 1 GiB
    */
@@ -19,63 +19,73 @@ export interface PacerInit extends Partial<OverflowConfig> {
   /** @default `max`: 0.9 */
   readonly throttle?: Partial<ThrottleConfig>
   /**
-   * From the beginning of a checkpoint to that of the next. Shorter: less is lost. Longer: whoever
-   * writes stands still less often. Never below 8 times the measured pause.
+   * The time between the starts of two checkpoints, but at least 8 times the measured pause. A
+   * shorter interval loses less on failover; a longer one pauses the writer less often.
    */
   readonly intervalMs?: number
   /**
-   * While output waits for a checkpoint: from the end of the last one to the next, instead of
-   * `intervalMs` if that is later. Shorter: output waits less. Longer: a writer that always has
-   * output is left alone for longer.
+   * The time from the end of one checkpoint to the next while output is waiting, if that is sooner
+   * than `intervalMs`. A shorter time delays output less; a longer one interrupts a writer with
+   * constant output less often.
    *
    * @default 5
    */
   readonly outputIntervalMs?: number
-  /** That time is at least so many times the measured pause. @default 2 */
+  /**
+   * The minimum for `outputIntervalMs`, as a multiple of the measured pause.
+   * @default 2
+   */
   readonly outputPausesMin?: number
 }
 
 export type PacerInput =
-  /** Bytes that not every backup holds: of the checkpoint on its way, and written since. */
+  /** The bytes that some backup lacks: the checkpoint in flight, and what was written since. */
   | { readonly type: 'backlog'; readonly bytes: number }
-  /** A checkpoint was taken, for which whoever writes stood still. */
+  /** A checkpoint was taken, which paused the writer. */
   | { readonly type: 'checkpoint'; readonly startedAt: MonotonicMs; readonly pauseMs: number }
-  /** Mean round trip of the peer that is farthest away. */
+  /** The mean round-trip time of the slowest peer. */
   | { readonly type: 'round-trip'; readonly ms: number }
 
-/** What holds at the moment. */
+/** The pacer's current decision. */
 export interface Pacing {
-  /** Backlog as a part of the buffer; above 1 it is more than full. */
+  /** The backlog as a fraction of the buffer. It may exceed 1. */
   readonly level: number
-  /** Part of the time in which nothing shall be written, 0 to 1. */
+  /** The fraction of time for which the writer should be paused, from 0 to 1. */
   readonly intensity: number
   readonly state: OverflowState
   readonly profile: LatencyClass
-  /** From checkpoint to checkpoint, while no output waits. */
+  /** The checkpoint interval while no output is waiting. */
   readonly intervalMs: number
 }
 
+/** Decides on throttling and checkpoint times from measurements. */
 export interface Pacer {
   readonly pacing: Pacing
-  /** What may wait for the backups, with the factor of the profile. */
+  /** The allowed backlog, with the profile's factor applied. */
   readonly bufferBytes: number
-  /** @returns what holds from now on */
+  /** Records a measurement and returns the new decision. */
   step(input: PacerInput, now: MonotonicMs): Pacing
-  /** When the next checkpoint is due. @param isOutputHeld - output waits that is in none yet */
+  /**
+   * Returns when the next checkpoint is due.
+   * @param isOutputHeld - true if output is waiting that no checkpoint covers yet
+   */
   checkpointAt(isOutputHeld: boolean): MonotonicMs
 }
 
 const BUFFER_BYTES = 2 ** 30
 const THROTTLE_MAX = 0.9
 const OUTPUT_INTERVAL_MS = 5
-/** So that a writer stands still for at most an eighth of its time... */
+/** The minimum interval, in pauses. The writer is paused for at most an eighth of the time. */
 const INTERVAL_PAUSES_MIN = 8
-/** ... and for a third while output waits. */
+/** The minimum gap while output waits, in pauses. The writer is paused for at most a third. */
 const OUTPUT_INTERVAL_PAUSES_MIN = 2
-/** Last pauses whose median counts: a few that something else made longer change nothing. */
+/** The number of recent pauses whose median is used, so that outliers have no effect. */
 const PAUSES = 7
 
-/** @throws {RangeError} that begins with the name of what is wrong */
+/**
+ * Creates a pacer.
+ * @throws {RangeError} starting with the name of the invalid setting
+ */
 export function createPacer(init: PacerInit = {}): Pacer {
   checkThrottle(init.throttle ?? {})
   for (const name of [
@@ -136,7 +146,7 @@ class CheckpointPacer implements Pacer {
   }
 
   checkpointAt(isOutputHeld: boolean): MonotonicMs {
-    // Only checkpoints make room again, and nobody is disturbed by them.
+    // Only checkpoints free the buffer, and they cost a paused writer nothing.
     if (this.#pacing.state === 'paused') return this.#endedAt
     const regularAt = this.#startedAt + this.#pacing.intervalMs
     if (!isOutputHeld) return regularAt
@@ -146,7 +156,7 @@ class CheckpointPacer implements Pacer {
     return Math.min(regularAt, this.#endedAt + restMs)
   }
 
-  /** As measured; of two in the middle the shorter. */
+  /** The median of the recent pauses (the lower one for an even count). */
   get #pauseMs(): number {
     const sorted = [...this.#pausesMs].sort((one, other) => one - other)
     return sorted[(sorted.length - 1) >> 1] ?? 0

@@ -1,14 +1,12 @@
-/**
- * Sets of pages as bitmaps: bit `i % 8` of byte `i / 8` stands for page `i`.
- */
+/** Returns the size of a page set: a bitmap in which bit `i % 8` of byte `i / 8` is page `i`. */
 
 export function pageSetBytes(pages: number): number {
   return Math.ceil(pages / 8)
 }
 
 /**
- * As many whole words of 32 bits as lie at the start of `set`: sets have 32 KiB for each GiB, are
- * gone through often, and by bytes that takes ten times as long. None if it is not aligned.
+ * Views `set` as whole 32-bit words, or as empty if it is unaligned. Sets take 32 KiB per GiB and
+ * are scanned often, which is ten times slower by bytes.
  */
 function wordsOf(set: Uint8Array): Uint32Array {
   if (set.byteOffset % 4 !== 0) return new Uint32Array(0)
@@ -40,7 +38,7 @@ export function countPages(set: Uint8Array): number {
   return count
 }
 
-/** Of 32 bits, by adding neighbours (Warren, Hacker's Delight, 5-1). */
+/** Counts the set bits of a 32-bit word (Warren, Hacker's Delight, 5-1). */
 function countBits(word: number): number {
   let sums = word - ((word >>> 1) & 0x5555_5555)
   sums = (sums & 0x3333_3333) + ((sums >>> 2) & 0x3333_3333)
@@ -71,7 +69,7 @@ export function addDiffering(
   }
 }
 
-/** How many 8-byte hashes of `theirs` differ from `ours`, which must be as long. */
+/** Counts the 8-byte hashes that differ between two arrays of equal length. */
 export function countDiffering(ours: Uint8Array, theirs: Uint8Array): number {
   const set = new Uint8Array(pageSetBytes(ours.length / 8))
   addDiffering(set, ours, theirs, 0)

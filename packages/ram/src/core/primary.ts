@@ -1,12 +1,12 @@
 /**
- * What a primary knows of its backups and sends to each, without I/O.
+ * The primary's protocol logic, without I/O: the state of each backup, and what to send to it.
  *
- * A backup goes `greeting -> comparing? -> filling -> joining -> in-sync`. Filling happens in the
- * background, with pages of the last sealed epoch (the shadow) or newer ones. What it still lacks
- * when an epoch begins is held, and travels with that epoch, complete; from then on it gets
- * differences. Every page that an epoch changed is added to what each backup that is not in sync is
- * missing, also for backups that went away: one that returns with a known version gets only those
- * pages.
+ * A backup goes through `greeting -> comparing? -> filling -> joining -> in-sync`. Filling is the
+ * initial sync: it runs in the background, with pages of the last checkpoint (the shadow) or newer.
+ * The pages still missing when a checkpoint begins are pinned and sent in full with it. From then
+ * on the backup gets deltas. The pages that each checkpoint changes are recorded as missing for
+ * every backup that is not in sync, even a disconnected one. So a backup that returns with a known
+ * version gets only those pages.
  */
 import type { NodeId } from '@mycelium/interface'
 import { LOST_BACKUPS_MAX, RESYNC_MAX } from '../constants.ts'
@@ -18,7 +18,7 @@ export type BackupPhase = 'greeting' | 'comparing' | 'filling' | 'joining' | 'in
 
 export interface SealedEpoch {
   readonly version: Version
-  /** Pages whose content differs from the epoch before. */
+  /** The pages that differ from the previous checkpoint. */
   readonly changed: Uint8Array
 }
 
@@ -31,34 +31,34 @@ export type PrimaryInput =
       readonly applied?: Version
       readonly root: bigint
     }
-  /** Answer to `find-missing`. */
+  /** The response to `find-missing`. */
   | { readonly type: 'missing'; readonly backup: NodeId; readonly pages: Uint8Array }
   | {
       readonly type: 'hashes'
       readonly backup: NodeId
       readonly firstPage: number
       readonly hashes: Uint8Array
-      /** Hashes of the shadow, all pages. */
+      /** The shadow's hashes of all pages. */
       readonly ours: Uint8Array
     }
-  /** Answer to `fill`: the pages that were not sent. */
+  /** The response to `fill`, with the pages that were not sent. */
   | {
       readonly type: 'filled'
       readonly backup: NodeId
       readonly left: Uint8Array
       readonly bytes: number
     }
-  /** An epoch is about to be captured. */
+  /** A checkpoint is about to be captured. */
   | { readonly type: 'begun' }
   | { readonly type: 'sealed'; readonly epoch: SealedEpoch }
-  /** The shadow was brought nearer to the region outside of an epoch; nobody may be in sync. */
+  /** The shadow was updated outside a checkpoint. No backup may be in sync. */
   | { readonly type: 'precopied'; readonly changed: Uint8Array }
   | {
       readonly type: 'ack'
       readonly backup: NodeId
       readonly version: Version
       readonly mismatchPages?: number
-      /** Whoever uses the image there could not go on from it. */
+      /** True if the backup's application could not resume from this checkpoint. */
       readonly isUnusable?: true
     }
   | {
@@ -75,13 +75,13 @@ export type PrimaryEffect =
       readonly backup: NodeId
       readonly mode: 'resume' | 'fill' | 'compare'
     }
-  /** Answer with `missing`: the pages of the shadow that are not zero. */
+  /** Respond with `missing`, listing the shadow's non-zero pages. */
   | { readonly type: 'find-missing'; readonly backup: NodeId }
-  /** Before the capture: keep these pages, and all that change, as this epoch will have them. */
+  /** Before the capture, pin these pages and all changed ones at this checkpoint's content. */
   | { readonly type: 'hold'; readonly pages: Uint8Array }
-  /** Send some or all of `pages`; answer with `filled`. */
+  /** Send some or all of `pages`, and respond with `filled`. */
   | { readonly type: 'fill'; readonly backup: NodeId; readonly pages: Uint8Array }
-  /** Without `base`: `pages`, complete. With it: the difference. */
+  /** Send the checkpoint: as a delta against `base`, or else as the full `pages`. */
   | {
       readonly type: 'send-epoch'
       readonly backup: NodeId
@@ -89,36 +89,35 @@ export type PrimaryEffect =
       readonly pages?: Uint8Array
     }
   | { readonly type: 'phase'; readonly backup: NodeId; readonly phase: BackupPhase }
-  /** Held by every backup that was in sync and still is attached. `by`: without those on which
-   * nobody may count. */
+  /** Every attached backup that was in sync holds the checkpoint. `by` omits unusable ones. */
   | {
       readonly type: 'acknowledged'
       readonly name: EpochName
       readonly by: readonly NodeId[]
       readonly mismatchPages?: number
     }
-  /** Close the channel: this backup cannot be served. */
+  /** Close the channel, because this backup cannot be served. */
   | { readonly type: 'drop'; readonly backup: NodeId; readonly error: Error }
 
 interface Backup {
   phase: BackupPhase
-  /** What its image surely is: nothing was sent since that overwrites pages before an epoch. */
+  /** The version that its image is known to have. It is unset once a fill may overwrite pages. */
   applied: Version | undefined
-  /** Pages in which its image may differ from the shadow. Empty once in sync. */
+  /** The pages in which its image may differ from the shadow. It is empty once in sync. */
   missing: Uint8Array
-  /** `find-missing` or `fill` is not answered yet: `missing` is not all that it lacks. */
+  /** True while `find-missing` or `fill` is pending, so `missing` is incomplete. */
   isFilling: boolean
-  /** It was ready when the epoch began: nothing that it got is newer, and the rest is held. */
+  /** True if it joins with this checkpoint: it has nothing newer, and the rest is pinned. */
   isDue: boolean
-  /** Pages of the `fill` that is not answered yet. */
+  /** The pages of the pending `fill`. */
   underWay: Uint8Array | undefined
   filledBytes: number
   resyncs: number
-  /** Pages to compare from on. */
+  /** The number of pages compared so far. */
   comparedPages: number
 }
 
-/** A backup that went away: its image is one of `versions`, and lacks at most `missing`. */
+/** A disconnected backup. Its image is one of `versions`, and lacks at most `missing`. */
 interface LostBackup {
   readonly versions: readonly Version[]
   readonly missing: Uint8Array
@@ -127,17 +126,18 @@ interface LostBackup {
 export interface PrimaryConfig {
   readonly regionBytes: number
   readonly pages: number
-  /** A backup that lacks no more joins with the next epoch. */
+  /** A backup that lacks at most this many pages joins with the next checkpoint. */
   readonly joinPagesMax: number
-  /** Bytes of fill after which a backup joins whatever it lacks. */
+  /** The fill traffic after which a backup joins regardless of what it lacks. */
   readonly fillBytesMax: number
 }
 
+/** The state machine of a primary, which turns inputs into effects. */
 export class PrimaryCore {
   readonly #config: PrimaryConfig
   readonly #backups = new Map<NodeId, Backup>()
   readonly #lost = new Map<NodeId, LostBackup>()
-  /** The last epoch sealed. */
+  /** The last sealed checkpoint. */
   #current: Version | undefined
   #inFlight:
     | { readonly version: Version; readonly changed: Uint8Array; readonly awaited: Set<NodeId> }
@@ -149,7 +149,7 @@ export class PrimaryCore {
     this.#config = config
   }
 
-  /** Whether an epoch is on its way; the next must not be sealed before it is acknowledged. */
+  /** True while a checkpoint is unacknowledged. The next must not be sealed until then. */
   get isInFlight(): boolean {
     return this.#inFlight !== undefined
   }
@@ -162,14 +162,14 @@ export class PrimaryCore {
     )
   }
 
-  /** @returns effects in the order in which they must be carried out */
+  /** Handles an input and returns its effects, in the order in which they must be executed. */
   step(input: PrimaryInput): PrimaryEffect[] {
     if (input.type === 'attached') return this.#attach(input.backup)
     if (input.type === 'begun') return this.#begin()
     if (input.type === 'sealed') return this.#seal(input.epoch)
     if (input.type === 'precopied') return this.#precopied(input.changed)
     const backup = this.#backups.get(input.backup)
-    // An answer that crossed the loss of its backup.
+    // Ignore a response that arrives after its backup was lost.
     if (backup === undefined) return []
     switch (input.type) {
       case 'hello':
@@ -240,7 +240,7 @@ export class PrimaryCore {
     return this.#resynchronise(id, backup, hello.root === 0n)
   }
 
-  /** From scratch: an image of zeroes lacks the pages that are not zero, any other is compared. */
+  /** Starts a full resync. An all-zero image gets the non-zero pages; any other is compared. */
   #resynchronise(id: NodeId, backup: Backup, isZero: boolean): PrimaryEffect[] {
     backup.applied = undefined
     backup.filledBytes = 0
@@ -270,9 +270,9 @@ export class PrimaryCore {
     return [...this.#enter(id, backup, 'filling'), ...this.#continueFilling(id, backup)]
   }
 
-  /** A backup that returned with a known version. */
+  /** Resumes a backup that has returned with a known version. */
   #resume(id: NodeId, backup: Backup): PrimaryEffect[] {
-    // So few that the next epoch brings them, the image stays an epoch meanwhile.
+    // If the next checkpoint can carry the missing pages, the image stays promotable until then.
     const isFew = countPages(backup.missing) <= this.#config.joinPagesMax
     if (!isFew) backup.applied = undefined
     return [
@@ -286,7 +286,7 @@ export class PrimaryCore {
     if (backup.phase !== 'filling' || backup.isFilling || this.#isReady(backup)) return []
     const effects: PrimaryEffect[] = []
     if (backup.applied !== undefined) {
-      // It was told that its image stays an epoch, and came to lack too much since.
+      // It was offered `resume`, but has since fallen too far behind.
       backup.applied = undefined
       effects.push({ type: 'offer', backup: id, mode: 'fill' })
     }
@@ -305,8 +305,9 @@ export class PrimaryCore {
   }
 
   /**
-   * Readiness counts before what this epoch changes, which travels in any case: a writer that
-   * changes more than `joinPagesMax` pages in every epoch would keep a backup out for ever.
+   * Selects the backups that join with this checkpoint. Its own changes are not counted, because
+   * they are sent anyway. Otherwise a writer that changes more than `joinPagesMax` pages per
+   * checkpoint would keep a backup out forever.
    */
   #begin(): PrimaryEffect[] {
     let pages: Uint8Array | undefined
@@ -338,20 +339,20 @@ export class PrimaryCore {
       }
       unite(backup.missing, changed)
       if (!backup.isDue) {
-        // It may have got ready during the capture, and lack too much again.
+        // It may have become ready during the capture, and now lack too much again.
         effects.push(...this.#continueFilling(id, backup))
         continue
       }
       awaited.add(id)
       effects.push(...this.#enter(id, backup, 'joining'))
-      // A copy: it is sent piece by piece, while the set goes on changing.
+      // Copy the set, because it keeps changing while it is sent.
       effects.push({ type: 'send-epoch', backup: id, pages: backup.missing.slice() })
     }
     this.#inFlight = { version, changed, awaited }
     return [...effects, ...this.#complete()]
   }
 
-  /** Whether the shadow may leave the last epoch: a difference must never be taken from it then. */
+  /** True if no backup gets deltas, so the shadow may move ahead of the last checkpoint. */
   get mayPrecopy(): boolean {
     return ![...this.#backups.values()].some(({ phase }) => isWithEpochs(phase))
   }
@@ -391,7 +392,7 @@ export class PrimaryCore {
     return [...effects, ...this.#complete()]
   }
 
-  /** The epoch in flight is done when nobody is awaited any more. */
+  /** Completes the checkpoint in flight once no acknowledgement is outstanding. */
   #complete(): PrimaryEffect[] {
     if (this.#inFlight === undefined || this.#inFlight.awaited.size > 0) return []
     const { name } = this.#inFlight.version
@@ -423,7 +424,7 @@ export class PrimaryCore {
   #lose(id: NodeId, backup: Backup): PrimaryEffect[] {
     this.#backups.delete(id)
     const inFlight = this.#excuse(id) ? this.#inFlight : undefined
-    // The epoch in flight may have been applied, and its acknowledgement lost.
+    // The backup may have applied the checkpoint in flight, with the acknowledgement lost.
     const versions = [
       ...(backup.applied === undefined ? [] : [backup.applied]),
       ...(inFlight === undefined ? [] : [inFlight.version]),
@@ -438,8 +439,8 @@ export class PrimaryCore {
   }
 
   /**
-   * The epoch in flight does not wait for it any more, nor counts as held by it: what a backup that
-   * went away holds is not known before it is back.
+   * Removes a backup from the checkpoint in flight, as both awaited and acknowledging: what a
+   * disconnected backup holds is unknown until it returns.
    *
    * @returns whether it was awaited
    */
@@ -463,7 +464,7 @@ export class PrimaryCore {
   }
 }
 
-/** Refusals that a comparison of images, and a complete epoch after it, can cure. */
+/** The refusals that can be repaired by comparing images and sending a full checkpoint. */
 const CURABLE_CODES: ReadonlySet<string> = new Set([
   'ERR_RAM_BASE',
   'ERR_RAM_IMAGE',
@@ -475,7 +476,7 @@ function isWithEpochs(phase: BackupPhase): boolean {
 }
 
 function missingPages({ phase, missing, underWay }: Backup): number {
-  // Asked for with every epoch, and it lacks nothing: no need to count through the set.
+  // This runs for every checkpoint, so skip the count when nothing can be missing.
   if (phase === 'in-sync') return 0
   const lacked = missing.slice()
   if (underWay !== undefined) unite(lacked, underWay)

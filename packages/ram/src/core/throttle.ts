@@ -1,46 +1,53 @@
 /**
- * How much whoever writes is slowed down while backups do not keep up. Pure.
+ * Computes how much the writer is throttled while the backups fall behind.
  *
- * The level is the backlog as a part of the buffer. Up to the threshold nobody is slowed down; from
- * there to a full buffer the intensity follows a curve, up to its greatest value.
+ * The level is the backlog as a fraction of the buffer. Up to the threshold there is no throttling.
+ * From there to a full buffer, the intensity follows a curve up to its maximum.
  */
 
-/** From where the threshold is (0) to where the buffer is full (1), and part of the greatest
- * intensity there. */
+/**
+ * A point of a curve: x from 0 (threshold) to 1 (full), and a fraction of the maximum intensity.
+ */
 export type ThrottlePoint = readonly [x: number, share: number]
 
-/** With x from 0 at the threshold to 1 at a full buffer. */
+/** The shape of the intensity over x, which runs from 0 at the threshold to 1 at a full buffer. */
 export type ThrottleCurve =
-  /** x */
+  /** Proportional to x. */
   | { readonly type: 'linear' }
   /** x to the power of `exponent`: gentle at first, steep at the end. */
-  | { readonly type: 'exponential'; /** More than 0. @default 3 */ readonly exponent?: number }
-  /** Straight lines between the points, of which the first is at 0 and the last at 1; neither
-   * coordinate ever falls. */
+  | {
+      readonly type: 'exponential'
+      /**
+       * It must be above 0.
+       * @default 3
+       */ readonly exponent?: number
+    }
+  /** Piecewise linear, from x = 0 to x = 1. Neither coordinate may decrease. */
   | { readonly type: 'custom'; readonly points: readonly ThrottlePoint[] }
 
 export interface ThrottleConfig {
   /**
-   * Level up to which nobody is slowed down, 0 to 1. Lower: slowed down sooner and more gently.
-   * Higher: bursts pass unhindered, and less room is left to react. 1: never before it is full.
+   * The level up to which there is no throttling, from 0 to 1. A lower one throttles sooner and
+   * more gently. A higher one lets bursts pass but leaves less room to react. At 1, throttling
+   * starts only when the buffer is full.
    */
   readonly threshold: number
-  /** Part of the time in which nothing is written at a full buffer, 0 to 1. */
+  /** The fraction of time for which the writer is paused at a full buffer, from 0 to 1. */
   readonly max: number
   readonly curve: ThrottleCurve
 }
 
 const EXPONENT = 3
-/** Points of a curve: more than anybody draws. */
+/** The maximum number of points in a custom curve. */
 export const THROTTLE_POINTS_MAX = 64
 
-/** Part of the time in which nothing shall be written, 0 to `max`; never falls as `level` rises. */
+/** Returns the fraction of time to pause the writer: 0 to `max`, non-decreasing in `level`. */
 export function throttleIntensity(
   level: number,
   { threshold, max, curve }: ThrottleConfig,
 ): number {
   if (level <= threshold) return 0
-  // With the threshold at 1 there is nothing between it and a full buffer.
+  // A threshold of 1 would divide by zero.
   const x = threshold < 1 ? Math.min((level - threshold) / (1 - threshold), 1) : 1
   return max * shareAt(x, curve)
 }
@@ -54,7 +61,7 @@ function shareAt(x: number, curve: ThrottleCurve): number {
     case 'custom': {
       const end = curve.points.findIndex(([at]) => at >= x)
       const [before, after] = [curve.points[end - 1], curve.points[end]]
-      if (after === undefined) return 1 // not with points that were checked
+      if (after === undefined) return 1 // Validated points never get here.
       if (before === undefined) return after[1]
       const share = before[1] + ((after[1] - before[1]) * (x - before[0])) / (after[0] - before[0])
       return Math.min(share, after[1])
@@ -62,7 +69,10 @@ function shareAt(x: number, curve: ThrottleCurve): number {
   }
 }
 
-/** @throws {RangeError} that begins with the name of what is wrong */
+/**
+ * Validates throttle settings.
+ * @throws {RangeError} starting with the name of the invalid one
+ */
 export function checkThrottle({ threshold, max, curve }: Partial<ThrottleConfig>): void {
   if (threshold !== undefined) checkPart('throttle.threshold', threshold)
   if (max !== undefined) checkPart('throttle.max', max)
