@@ -14,10 +14,11 @@ namespace mycelium {
 
 namespace {
 
-// Below this, one madvise and the faults that may follow cost more than the memory is worth.
+// The smallest range worth releasing. Below it, the madvise and later faults cost more than it
+// saves.
 constexpr size_t kGiveBackBytesMin = 16 * kPageBytes;
 
-// Linux 5.14; not in the headers of every supported system. Older kernels answer EINVAL.
+// MADV_POPULATE_WRITE (Linux 5.14), which older headers lack. Older kernels return EINVAL.
 constexpr int kMadvPopulateWrite = 23;
 
 size_t HostPageBytes() {

@@ -1,4 +1,4 @@
-// Private memory of zeroes that costs nothing until it is written.
+// A private, zero-filled mapping that uses no memory until it is written.
 #pragma once
 
 #include <cstddef>
@@ -18,14 +18,14 @@ class AnonymousMemory {
   uint8_t* data() const { return data_; }
   size_t bytes() const { return bytes_; }
 
-  // Asks for huge pages and takes the memory now instead of at the first writes. Only a hint.
+  // Requests huge pages and allocates the memory now instead of on first write. It is only a hint.
   void Populate();
-  // A hint for a range of which at least half will be written: memory comes in huge pages there.
+  // Requests huge pages for a range of which at least half will be written. It is only a hint.
   void PreferHuge(size_t offset, size_t bytes);
-  // Gives the memory of a range back if that is worth a system call: what the range holds is lost
-  // either way. True: it is zero now.
+  // Releases the memory of a range if that is worth a system call. The content is undefined
+  // afterwards, unless this returns true: then it is zero.
   bool GiveBack(size_t offset, size_t bytes);
-  // Makes a range zero, by giving it back or by writing.
+  // Zeroes a range, by releasing or overwriting it.
   void Zero(size_t offset, size_t bytes);
 
  private:

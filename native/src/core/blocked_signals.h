@@ -1,4 +1,4 @@
-// Keeps signals from the calling thread, and from what it starts, for a while.
+// Blocks all signals for a scope, in the calling thread and in any thread that it starts.
 #pragma once
 
 #include <signal.h>
@@ -10,8 +10,8 @@ class BlockedSignals {
   BlockedSignals() {
     sigset_t all;
     sigfillset(&all);
-    // On Linux it is the mask of the thread. pthread_sigmask is the same call, but a new libc binds
-    // it to a version that older systems do not have.
+    // On Linux this sets the thread's mask. pthread_sigmask does the same, but a new libc binds it
+    // to a symbol version that older systems lack.
     sigprocmask(SIG_SETMASK, &all, &before_);
   }
   BlockedSignals(const BlockedSignals&) = delete;

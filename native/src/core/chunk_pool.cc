@@ -29,7 +29,7 @@ ChunkBuffer ChunkPool::Take(size_t capacity) {
   const std::lock_guard lock(mutex_);
   if (capacity != capacity_) {
     FreeIdle(0);
-    // Room for all that may ever wait, so that to give back cannot fail.
+    // Reserve room for every idle buffer, so that GiveBack cannot fail.
     idle_.reserve(kIdleBytesMax / capacity);
     capacity_ = capacity;
   }
@@ -59,7 +59,7 @@ void ChunkPool::GiveBack(uint8_t* bytes, size_t capacity) noexcept {
 void ChunkPool::Trim() {
   const std::lock_guard lock(mutex_);
   FreeIdle(idle_.size() - std::min(least_idle_, idle_.size()));
-  // glibc keeps what is freed in the arena of each thread: tens of MiB after a burst.
+  // glibc keeps freed memory in each thread's arena: tens of MiB after a burst.
   if (least_idle_ > 0) malloc_trim(0);
   least_idle_ = idle_.size();
 }

@@ -1,5 +1,5 @@
-// Buffers for chunks, used again: memory fresh from the kernel is filled at a fifth of the speed of
-// memory that was used before (measured: 2 against 12 GB/s, faults of 4 KiB in a virtual machine).
+// A pool of reusable chunk buffers. Filling fresh memory from the kernel is five times slower than
+// reusing it (measured: 2 against 12 GB/s, with 4 KiB faults in a virtual machine).
 #pragma once
 
 #include <cstddef>
@@ -12,7 +12,7 @@ namespace mycelium {
 
 class ChunkPool;
 
-// Gives a buffer back to its pool, from any thread, also after everybody else has let the pool go.
+// Returns a buffer to its pool, from any thread. It keeps the pool alive until then.
 struct ChunkDeleter {
   std::shared_ptr<ChunkPool> pool;
   size_t capacity = 0;
@@ -21,11 +21,11 @@ struct ChunkDeleter {
 
 using ChunkBuffer = std::unique_ptr<uint8_t, ChunkDeleter>;
 
-// May be used by several threads at once.
+// The pool is thread-safe.
 class ChunkPool : public std::enable_shared_from_this<ChunkPool> {
  public:
-  // Bound on what waits unused. Larger saves faults while JavaScript collects its garbage late;
-  // smaller saves memory.
+  // The maximum size of all idle buffers. A larger one saves page faults when JavaScript collects
+  // its garbage late; a smaller one saves memory.
   static constexpr size_t kIdleBytesMax = size_t{64} << 20;
 
   ChunkPool() = default;
@@ -33,9 +33,9 @@ class ChunkPool : public std::enable_shared_from_this<ChunkPool> {
   ChunkPool& operator=(const ChunkPool&) = delete;
   ~ChunkPool();
 
-  // With any content. Throws std::bad_alloc.
+  // Returns an uninitialized buffer. Throws std::bad_alloc.
   ChunkBuffer Take(size_t capacity);
-  // Frees what was not needed since the last call.
+  // Frees the buffers that have been idle since the last call.
   void Trim();
   size_t idle_bytes() const;
 
@@ -45,9 +45,9 @@ class ChunkPool : public std::enable_shared_from_this<ChunkPool> {
   void FreeIdle(size_t keep);
 
   mutable std::mutex mutex_;
-  std::vector<uint8_t*> idle_;  // all of `capacity_`
+  std::vector<uint8_t*> idle_;  // buffers of `capacity_` bytes each
   size_t capacity_ = 0;
-  size_t least_idle_ = 0;  // since Trim
+  size_t least_idle_ = 0;  // the fewest idle buffers since the last Trim
 };
 
 }  // namespace mycelium

@@ -115,7 +115,7 @@ void ChunkWriter::Finish() {
   chunk.pages = pages_;
   chunk.checksum = HashBytes({data_.get() + kChunkHeadBytes, at_ - kChunkHeadBytes});
   if (at_ <= capacity_ / 2) {
-    // A copy of the right size, or a few records would hold on to a large buffer.
+    // Copy to a buffer of the exact size, so that a few records do not pin a large one.
     chunk.data.reset(static_cast<uint8_t*>(std::malloc(at_)));
     if (chunk.data == nullptr) throw std::bad_alloc();
     std::memcpy(chunk.data.get(), data_.get(), at_);

@@ -1,4 +1,4 @@
-// Packs page records into chunks: buffers with room for a header, of bounded size.
+// Packs page records into chunks: bounded buffers that start with space for a header.
 #pragma once
 
 #include <cstddef>
@@ -13,11 +13,11 @@
 
 namespace mycelium {
 
-// Room at the start of each chunk for the header of whoever sends it.
+// The space reserved at the start of each chunk for the sender's header.
 inline constexpr size_t kChunkHeadBytes = 64;
-// Room for the head and the largest record, and some.
+// The smallest chunk size limit. It fits the header and the largest record, with a margin.
 inline constexpr size_t kChunkBytesMin = 8192;
-// Bound on what one chunk may be asked to be: payload sizes stay far inside of 32 bits.
+// The largest chunk size limit. It keeps payload sizes well within 32 bits.
 inline constexpr size_t kChunkBytesMax = size_t{1} << 30;
 
 struct Chunk {
@@ -27,7 +27,7 @@ struct Chunk {
   uint64_t checksum = 0;  // HashBytes of the payload
 };
 
-// By kind of record.
+// Payload bytes by record kind.
 struct EncodedBytes {
   uint64_t zero = 0;
   uint64_t words = 0;
@@ -36,13 +36,13 @@ struct EncodedBytes {
 };
 
 struct EncodingCounts {
-  // Pages.
+  // Page counts by record kind.
   uint64_t zero = 0;
-  uint64_t equal = 0;  // no record
+  uint64_t equal = 0;  // unchanged pages, which need no record
   uint64_t words = 0;
   uint64_t raw = 0;
   uint64_t lz4 = 0;
-  // Of their records, heads included: the payloads of all chunks consist of these.
+  // The size of the records, with their headers. Payloads contain nothing else.
   EncodedBytes bytes;
 };
 
@@ -53,15 +53,16 @@ struct EncodeOptions {
 
 class ChunkWriter {
  public:
-  // Throws std::out_of_range if the bound is outside of kChunkBytesMin .. kChunkBytesMax.
+  // Throws std::out_of_range unless the size limit is in kChunkBytesMin .. kChunkBytesMax.
   ChunkWriter(const EncodeOptions& options, std::shared_ptr<ChunkPool> pool);
 
-  // Pages must come in ascending order. All throw std::bad_alloc.
+  // Adds a zero page. All Add methods need pages in ascending order, and throw std::bad_alloc.
   void AddZero(size_t page);
-  // `content` is not zero. As lz4 if that is wanted and worth it.
+  // Adds a non-zero page in full, compressed with lz4 if that is enabled and worthwhile.
   void AddComplete(size_t page, const uint8_t* content);
-  // `words` while short enough, otherwise complete. Returns kWords, kRaw or kLz4, or kZero for:
-  // the pages are equal, nothing was written. `body` is then, for kWords, what was written.
+  // Adds a page as a `words` delta against `base` if that is short enough, or else in full. Returns
+  // the kind written, or kZero if the pages are equal and nothing was written. For kWords, `body`
+  // points to the delta.
   RecordKind AddChanged(size_t page, const uint8_t* content, const uint8_t* base,
                         const uint8_t*& body);
 
@@ -74,7 +75,7 @@ class ChunkWriter {
   std::vector<Chunk> TakeChunks() { return std::move(chunks_); }
 
  private:
-  // What the largest record needs, the size of an lz4 block included.
+  // The space that the largest record needs, including an lz4 size field.
   static constexpr size_t kRoomBytes = kRecordBytesMax + sizeof(uint16_t);
 
   void MakeRoom();
@@ -89,8 +90,8 @@ class ChunkWriter {
   size_t capacity_ = 0;
   size_t at_ = 0;
   size_t pages_ = 0;
-  size_t zero_run_at_ = 0;    // offset of the count of the last record if it is a zero run, or 0
-  size_t zero_run_next_ = 0;  // the page that would continue it
+  size_t zero_run_at_ = 0;    // offset of the count in a trailing zero run, or 0
+  size_t zero_run_next_ = 0;  // the page that would extend that run
   EncodingCounts counts_;
   std::vector<Chunk> chunks_;
 };

@@ -16,10 +16,10 @@
 namespace mycelium {
 namespace {
 
-// The shim sends before main() of its program runs, so only the start of the process is awaited.
+// How long to wait for the shim. It sends before main(), so this covers only process startup.
 constexpr int kShimMsMax = 5000;
 
-// Descriptors that may come along; more than one is an error, but none of them may leak.
+// The most descriptors accepted in one message. Only one is expected, but none may leak.
 constexpr size_t kDescriptorsMax = 8;
 
 int64_t NowMs() {
@@ -42,7 +42,7 @@ void WaitReadable(int socket) {
   }
 }
 
-// The message and the first descriptor that came with it; further ones are closed.
+// Receives the shim's message and returns its first descriptor. Any others are closed.
 UniqueFd Receive(int socket, mycelium_uffd_message& message) {
   alignas(cmsghdr) std::array<char, CMSG_SPACE(sizeof(int) * kDescriptorsMax)> control{};
   iovec part{&message, sizeof(message)};
@@ -72,9 +72,9 @@ UniqueFd Receive(int socket, mycelium_uffd_message& message) {
   return first;
 }
 
-// A descriptor of another process would be registered there without an error, and watch the wrong
-// memory. So the kernel says who connected; what the message says is for processes in other pid
-// namespaces only a number.
+// Checks that the peer is `process`. Another process's descriptor would register without an error
+// and track the wrong memory. The pid comes from the kernel, because the one in the message is
+// meaningless across pid namespaces.
 void CheckPeer(int socket, const ProcessWatch& process) {
   ucred peer{};
   socklen_t bytes = sizeof(peer);
@@ -117,7 +117,7 @@ UniqueFd DescriptorOf(const ProcessWatch& process, const TrackerOptions& options
     try {
       return ReceiveFromShim(process, options.shim_socket, scope);
     } catch (const SystemFailure&) {
-      throw refusal;  // it says what would make the usual way work
+      throw refusal;  // the first error says how to make injection work
     }
   }
 }

@@ -1,4 +1,4 @@
-// How a userfaultfd of another process is had.
+// Obtains a userfaultfd for another process.
 #pragma once
 
 #include "core/process_watch.h"
@@ -8,8 +8,8 @@
 
 namespace mycelium {
 
-// A userfaultfd of `process`, by the way that `options` names. Throws std::system_error (EPERM and
-// others, saying what would help; ETIMEDOUT: the shim sent nothing).
+// Returns a userfaultfd of `process`, by the method in `options`. Throws std::system_error: EPERM
+// and others with advice, or ETIMEDOUT if the shim sent nothing.
 UniqueFd DescriptorOf(const ProcessWatch& process, const TrackerOptions& options, FaultScope scope);
 
 }  // namespace mycelium

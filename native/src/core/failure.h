@@ -1,4 +1,4 @@
-// What the core throws when something outside this program refuses.
+// The exceptions that the core throws for external failures.
 #pragma once
 
 #include <cerrno>
@@ -22,7 +22,7 @@ class SystemFailure : public std::system_error {
   std::string syscall_;
 };
 
-// A failure with a code of our own (ERR_RAM_CHUNK, ...), on which callers may branch.
+// A failure with one of this project's codes (ERR_RAM_CHUNK, ...), on which callers may branch.
 class CodedFailure : public std::runtime_error {
  public:
   CodedFailure(std::string code, const std::string& message)
@@ -34,7 +34,7 @@ class CodedFailure : public std::runtime_error {
   std::string code_;
 };
 
-// Call it directly after the failed call: it reads errno. `about` says on what, in words.
+// Throws a SystemFailure for errno, so call it right after the failed call. `about` adds context.
 [[noreturn]] inline void ThrowErrno(const char* syscall, const std::string& about = {}) {
   const int error = errno;
   throw SystemFailure(error, syscall, about.empty() ? syscall : syscall + (": " + about));

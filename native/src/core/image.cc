@@ -18,11 +18,11 @@ namespace mycelium {
 
 namespace {
 
-// Runs of so many pages that become zero give their memory back; below, overwriting is cheaper
-// than the system call and the later fault.
+// The shortest run of newly zero pages for which a hole is punched. For shorter runs, overwriting
+// is cheaper than the system call and the later fault.
 constexpr size_t kPunchPagesMin = 16;
 
-// Pages written with one system call: IOV_MAX of Linux.
+// The maximum number of pages written with one system call: IOV_MAX on Linux.
 constexpr size_t kRunPagesMax = 1024;
 
 std::string Hex(uint64_t value) {
@@ -80,8 +80,8 @@ size_t Image::Stage(std::span<const uint8_t> payload, uint64_t checksum) {
   return batch.pages;
 }
 
-// Computes every page of the payload into a slot of its own. No page stands in a payload twice,
-// so none depends on another.
+// Decodes each page of the payload into its own slot. No page occurs twice in a payload, so none
+// depends on another.
 void Image::Expand(std::span<const uint8_t> payload, Batch& batch) {
   RecordReader reader(payload, pages());
   PageRecord record;
@@ -91,7 +91,8 @@ void Image::Expand(std::span<const uint8_t> payload, Batch& batch) {
       batch.zeroes.push_back({record.page, record.count});
       continue;
     }
-    batch.fresh.push_back({record.page, PageStaging::kZeroSlot, 0});  // first: Take may throw too
+    // before Take, which may throw
+    batch.fresh.push_back({record.page, PageStaging::kZeroSlot, 0});
     batch.fresh.back().slot = staging_.Take();
     uint8_t* const out = staging_.Room(batch.fresh.back().slot);
     ExpandPage(record, out);
@@ -113,7 +114,7 @@ void Image::ExpandPage(const PageRecord& record, uint8_t* out) const {
       if (staging_.Has(record.page)) {
         std::memcpy(out, staging_.Data(staging_.SlotOf(record.page)), kPageBytes);
       } else if (hashes_[record.page] == 0) {
-        std::memset(out, 0, kPageBytes);  // perhaps a hole: reading it would allocate it
+        std::memset(out, 0, kPageBytes);  // reading a hole would allocate it
       } else {
         std::memcpy(out, Page(record.page), kPageBytes);
       }
@@ -181,9 +182,9 @@ void Image::Collect(std::span<const uint8_t> payload, Arrivals& arrivals) {
   }
 }
 
-// With the system call and not through the mapping: the kernel need not clear a new page before it
-// is written, nor handle a fault for it, and says by an error that there is no room (1.6 times as
-// fast as fallocate and memcpy, kernel 6.18).
+// Writes consecutive pages with pwritev instead of through the mapping. The kernel then neither
+// clears new pages nor handles faults, and reports a lack of space as an error. It is 1.6 times as
+// fast as fallocate and memcpy (kernel 6.18).
 void Image::WriteRun(std::span<const Incoming> run) {
   std::vector<iovec> parts;
   parts.reserve(run.size());
@@ -220,7 +221,7 @@ void Image::SetHash(size_t page, uint64_t hash) {
   hashes_[page] = hash;
 }
 
-// A page that was written in part. It exists: to read it through the mapping needs no memory.
+// Rehashes a partly written page. It is allocated, so reading it needs no memory.
 void Image::HashAgain(size_t page) { SetHash(page, HashPage(Page(page), page)); }
 
 size_t Image::Apply(std::optional<uint64_t> root) {
@@ -249,7 +250,7 @@ size_t Image::Apply(std::optional<uint64_t> root) {
   return count;
 }
 
-// fallocate(2) on whole pages. False: errno says why.
+// Calls fallocate(2) on whole pages. Returns false, with errno set, on failure.
 bool Image::Allocate(size_t first, size_t end, int mode) const {
   int result;
   do {
@@ -260,8 +261,8 @@ bool Image::Allocate(size_t first, size_t end, int mode) const {
   return result == 0;
 }
 
-// Takes the memory of pages that may be holes before the first of them is written: where it cannot
-// be had (a full tmpfs), the system says so here, and not by SIGBUS in the middle of applying.
+// Allocates the pages that may be holes before any is written. A full tmpfs then causes an error
+// here, instead of SIGBUS in the middle of Apply.
 void Image::AllocateHoles() const {
   std::vector<std::pair<size_t, size_t>> runs;
   staging_.pages().ForEach([&](size_t page) {

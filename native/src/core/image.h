@@ -1,5 +1,5 @@
-// The receiving side of a replicated memory: chunks are checked and staged as they arrive, and
-// applied together, whole or not at all.
+// The receiving side of replicated memory. Chunks are validated and staged as they arrive, and then
+// applied atomically.
 #pragma once
 
 #include <cstddef>
@@ -18,32 +18,31 @@
 
 namespace mycelium {
 
-// The image would not be the one that was announced.
+// The resulting image would not have the announced hash.
 class RootError : public CodedFailure {
  public:
   RootError(uint64_t expected, uint64_t actual);
 };
 
-// Not for two threads at once. Nobody else may write the memory while an image is made of it:
-// staged pages and the table of hashes are computed from what it holds.
+// An Image is not thread-safe. Nothing else may write to its memory, because the staged pages and
+// the page hashes are computed from it.
 class Image {
  public:
   // Hashes every populated page. Throws std::invalid_argument if the memory is not writable.
   explicit Image(std::shared_ptr<Memory> memory);
 
-  // Checks a payload in full, and keeps the pages as they will be. A difference is put on what
-  // the chunks staged before have of the page, or else on what is applied. Returns the number of
-  // pages. Throws ChunkError, std::bad_alloc, SystemFailure: nothing has changed.
+  // Validates a payload and stages the resulting pages. A delta applies to the staged page if there
+  // is one, or else to the applied one. Returns the number of pages. Throws ChunkError,
+  // std::bad_alloc or SystemFailure, with nothing changed.
   size_t Stage(std::span<const uint8_t> payload, uint64_t checksum);
-  // Checks a payload of complete pages in full, and makes them the content of the memory at once:
-  // a third of the work of Stage and Apply. Nothing may be staged. Returns the number of pages.
-  // Throws ChunkError, CodedFailure, std::bad_alloc: nothing has changed; and SystemFailure if the
-  // file system has no room: then some pages are written, and hashes and root are those of what is
-  // there.
+  // Validates a payload of full pages and writes them directly, at a third of the cost of Stage and
+  // Apply. Nothing may be staged. Returns the number of pages. Throws ChunkError, CodedFailure or
+  // std::bad_alloc, with nothing changed. Throws SystemFailure if the file system is full; some
+  // pages are then written, and the hashes and root match the memory.
   size_t Fill(std::span<const uint8_t> payload, uint64_t checksum);
-  // Makes all that is staged the content of the memory, and empties the staging area. Returns the
-  // number of pages. If `root` is given and would not be the new one: RootError. If the file system
-  // has no room for pages: SystemFailure. Both leave memory and staging area as they were.
+  // Writes all staged pages to memory, empties the staging area, and returns their number. Throws
+  // RootError if `root` is given and would not match, or SystemFailure if the file system is full.
+  // Both leave the memory and the staging area unchanged.
   size_t Apply(std::optional<uint64_t> root);
   void Discard();
 
@@ -51,7 +50,7 @@ class Image {
   uint64_t root() const { return root_; }
   size_t pages() const { return memory_->pages(); }
   size_t staged_pages() const { return staging_.count(); }
-  // One hash per page of what is applied.
+  // The page hashes of the applied state.
   std::span<const uint64_t> hashes() const { return hashes_; }
 
  private:
@@ -64,20 +63,20 @@ class Image {
     uint32_t page;
     uint32_t count;
   };
-  // The pages of one chunk, until all of it has proved right.
+  // The pages of one chunk, held until all of it is validated.
   struct Batch {
     std::vector<Fresh> fresh;
     std::vector<ZeroRun> zeroes;
     size_t pages = 0;
   };
 
-  // A complete page on its way into the memory.
+  // A full page that is about to be written.
   struct Incoming {
     uint32_t page;
     const uint8_t* content;
     uint64_t hash;
   };
-  // What a payload of complete pages holds. `has_slots`: something had to be decompressed.
+  // The contents of a fill payload. `has_slots` is true if a page was decompressed into a slot.
   struct Arrivals {
     std::vector<Incoming> pages;
     std::vector<ZeroRun> zeroes;
@@ -103,7 +102,7 @@ class Image {
   std::vector<uint64_t> hashes_;
   uint64_t root_ = 0;
   PageStaging staging_;
-  AnonymousMemory staged_hashes_;  // a hash per page, meaningful where `staging_` has the page
+  AnonymousMemory staged_hashes_;  // a hash per page, valid for the staged pages
   uint64_t staged_root_ = 0;       // the root once the staged pages are applied
 };
 

@@ -20,7 +20,7 @@
 namespace mycelium {
 namespace {
 
-// Room for the helper: the search for the instruction takes 32 KiB of it. ASan needs more.
+// The helper's stack size. The instruction search takes 32 KiB, and ASan needs more.
 constexpr size_t kHelperStackBytes = size_t{512} << 10;
 
 struct Injection {
@@ -29,12 +29,12 @@ struct Injection {
   uint64_t vdso_start;
   uint64_t vdso_end;
   unsigned flags;
-  // Outcome. Until it ran: a failure.
+  // The outcome, which is a failure until Run has been called.
   TraceFailure failure{EIO, "the helper process"};
-  long remote_error = 0;  // errno of userfaultfd(2) over there
+  long remote_error = 0;  // errno of userfaultfd(2) in the target
   int fd = -1;
 
-  // Takes no memory and throws nothing: see Tracee.
+  // Neither allocates nor throws (see Tracee).
   void Run() {
     failure = {};
     Tracee tracee(pid);
@@ -64,10 +64,9 @@ struct Injection {
   }
 };
 
-// In a helper process that shares our memory and descriptors, as vfork's child does. Not in a
-// thread of ours: the stops of a traced child would be seen by every wait of this process, and
-// libuv's for a child of Node takes a stop for its exit.
-// False if no such helper can be had.
+// Runs the injection in a helper process that shares our memory and descriptors, like a vfork
+// child. A thread is less safe: every wait in this process would see the tracee's stops, and libuv
+// mistakes a child's stop for its exit. Returns false if the helper cannot be started.
 bool RunInHelper(Injection& injection) {
   void* stack = mmap(nullptr, kHelperStackBytes, PROT_READ | PROT_WRITE,
                      MAP_PRIVATE | MAP_ANONYMOUS | MAP_STACK | MAP_NORESERVE, -1, 0);
@@ -76,9 +75,9 @@ bool RunInHelper(Injection& injection) {
     static_cast<Injection*>(data)->Run();
     return 0;
   };
-  const BlockedSignals blocked;  // handlers of the program must not run in the helper
-  // No signal at its end (so nobody is told of a child it does not know), and this thread waits
-  // until then: it returns only when the helper has ended.
+  const BlockedSignals blocked;  // the program's handlers must not run in the helper
+  // The helper sends no exit signal, so nothing else learns of this child. clone returns only when
+  // the helper has exited.
   const pid_t helper = clone(body, static_cast<char*>(stack) + kHelperStackBytes,
                              CLONE_VM | CLONE_FILES | CLONE_VFORK, &injection);
   if (helper > 0) {
@@ -89,7 +88,7 @@ bool RunInHelper(Injection& injection) {
   return helper > 0;
 }
 
-// While it lives, stops of children raise no SIGCHLD in this process.
+// Suppresses SIGCHLD for stopped children while it is in scope.
 class NoStopSignals {
  public:
   NoStopSignals() {
@@ -106,10 +105,10 @@ class NoStopSignals {
   struct sigaction before_ {};
 };
 
-// In a thread of its own, whose end frees what it traces. Where Yama allows tracing of descendants
-// only, a helper process may not, but this process may trace its children. What remains of the
-// danger (see RunInHelper): another child ends within these microseconds, and the wait for the
-// traced one that follows comes before ours.
+// Runs the injection in a thread, whose exit releases the tracee. This is the fallback where Yama
+// allows tracing only descendants, which the target is for this process but not for a helper. A
+// small race remains (see RunInHelper): another child exits within these microseconds, and the
+// resulting wait for the tracee precedes ours.
 void RunInThread(Injection& injection) {
   const NoStopSignals quiet;
   const BlockedSignals blocked;
@@ -158,7 +157,7 @@ UniqueFd InjectUserfaultfd(const ProcessWatch& process, FaultScope scope) {
     injection.vdso_end = mapping.end;
   }
   if (!RunInHelper(injection) || injection.failure.error == EPERM) {
-    process.CheckAlive();  // a zombie answers EPERM too
+    process.CheckAlive();  // tracing a zombie also fails with EPERM
     RunInThread(injection);
   }
   UniqueFd uffd(injection.fd);

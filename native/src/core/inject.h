@@ -1,4 +1,4 @@
-// Takes a userfaultfd out of a running process that knows nothing of it, by ptrace.
+// Obtains a userfaultfd from an unmodified running process, using ptrace.
 #pragma once
 
 #include "core/process_watch.h"
@@ -7,11 +7,11 @@
 
 namespace mycelium {
 
-// Stops the main thread of `process` for a fraction of a millisecond, lets it make a userfaultfd,
-// takes a duplicate of it, lets it close its own, and sets it going as if nothing had happened: a
-// system call in which it waited is resumed, a stopped process stays stopped. Blocks the caller
-// for two seconds at most if the process cannot be stopped.
-// Throws std::system_error: EPERM with what would help, ESRCH (it has ended), ETIMEDOUT, ENOTSUP.
+// Stops the main thread of `process` for under a millisecond and makes it create a userfaultfd.
+// That is duplicated into this process and closed in the target, which resumes unaffected: an
+// interrupted system call restarts, and a stopped process stays stopped. Blocks for at most two
+// seconds if the process cannot be stopped. Throws std::system_error: EPERM with advice, ESRCH if
+// it has exited, ETIMEDOUT or ENOTSUP.
 UniqueFd InjectUserfaultfd(const ProcessWatch& process, FaultScope scope);
 
 }  // namespace mycelium

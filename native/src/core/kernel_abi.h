@@ -10,9 +10,8 @@
 
 namespace mycelium::kernel {
 
-// userfaultfd(2), flags of the call. With it the descriptor needs no privilege; faults that the
-// kernel itself runs into are then refused (EFAULT) where a handler would have to answer, but in
-// asynchronous write protection nobody has to.
+// The flag of userfaultfd(2) for a descriptor that needs no privilege. Kernel-mode faults then fail
+// with EFAULT if they need a handler, which asynchronous write protection does not.
 inline constexpr unsigned kUffdUserModeOnly = 1;  // UFFD_USER_MODE_ONLY, Linux 5.11
 
 // Features of UFFDIO_API.
@@ -21,7 +20,7 @@ inline constexpr uint64_t kFeatureWpHugetlbfsShmem = 1 << 12;  // Linux 5.19
 inline constexpr uint64_t kFeatureWpUnpopulated = 1 << 13;     // Linux 6.4
 inline constexpr uint64_t kFeatureWpAsync = 1 << 15;           // Linux 6.7
 
-// /dev/userfaultfd, Linux 6.1: a descriptor without UFFD_USER_MODE_ONLY for whoever may open it.
+// The ioctl of /dev/userfaultfd (Linux 6.1). It creates a descriptor without UFFD_USER_MODE_ONLY.
 inline constexpr unsigned long kUserfaultfdNew = _IO(0xAA, 0x00);  // USERFAULTFD_IOC_NEW
 
 // ioctl PAGEMAP_SCAN on /proc/PID/pagemap, Linux 6.7 (arm64: 6.10, when it got uffd-wp).

@@ -1,4 +1,4 @@
-// Chooses the best tier that serves here.
+// Chooses the best dirty page tracking method (tier) that works here.
 #include <cerrno>
 #include <stdexcept>
 #include <string>
@@ -15,7 +15,8 @@ std::unique_ptr<DirtyTracker> TryTier(TrackerTier tier, const TrackerTarget& tar
   return make(tier, target);
 }
 
-// These are no reason to be content with less: the caller named the wrong process, or it has gone.
+// Returns true if the caller named the wrong process, and throws if it has exited. Neither is a
+// reason to fall back to a lower tier.
 bool IsWrongTarget(const std::system_error& error, const TrackerTarget& target) {
   if (target.process == nullptr) return false;
   target.process->CheckAlive();

@@ -15,7 +15,7 @@
 namespace mycelium {
 namespace {
 
-// What /proc/PID/maps shows; the kernel's own bound is 249 bytes.
+// The maximum length of the name shown in /proc/PID/maps. The kernel's own limit is 249 bytes.
 constexpr size_t kNameBytesMax = 64;
 
 void CheckBytes(size_t bytes) {
@@ -46,7 +46,7 @@ std::shared_ptr<Memory> Memory::Create(size_t bytes, const std::string& name) {
   if (ftruncate(fd.get(), static_cast<off_t>(bytes)) != 0) {
     ThrowErrno("ftruncate", std::to_string(bytes) + " bytes");
   }
-  // Nobody who gets the descriptor can make reads of the mapping fail with SIGBUS.
+  // With the size sealed, no holder of the descriptor can cause SIGBUS by truncating the file.
   if (fcntl(fd.get(), F_ADD_SEALS, F_SEAL_SHRINK | F_SEAL_GROW) != 0) ThrowErrno("fcntl");
   uint8_t* data = Map(fd.get(), bytes, true);
   return std::shared_ptr<Memory>(new Memory(data, bytes, fd.release(), true));
@@ -56,7 +56,7 @@ std::shared_ptr<Memory> Memory::Adopt(int fd, size_t bytes, bool writable) {
   CheckBytes(bytes);
   UniqueFd own(fcntl(fd, F_DUPFD_CLOEXEC, 0));
   if (!own.valid()) ThrowErrno("fcntl", "descriptor " + std::to_string(fd));
-  // statx, because fstat of a new libc is bound to a version that older systems do not have.
+  // Use statx, because a new libc binds fstat to a symbol version that older systems lack.
   struct statx status {};
   if (statx(own.get(), "", AT_EMPTY_PATH, STATX_TYPE | STATX_SIZE, &status) != 0) {
     ThrowErrno("statx", "descriptor " + std::to_string(fd));
@@ -87,13 +87,13 @@ void Memory::PopulatedPages(PageBitmap& out) const {
     const off_t data = lseek(fd_, position, SEEK_DATA);
     if (data < 0 && errno == ENXIO) return;  // holes up to the end
     if (data < 0 && errno != EINVAL) ThrowErrno("lseek");
-    if (data < 0) {  // a file system that knows no holes
+    if (data < 0) {  // the file system does not report holes
       out.SetRange(static_cast<size_t>(position) / kPageBytes, pages());
       return;
     }
     if (data >= end) return;
     off_t hole = lseek(fd_, data, SEEK_HOLE);
-    if (hole < 0 && errno == ENXIO) {  // punched in between: look again from there
+    if (hole < 0 && errno == ENXIO) {  // a hole was punched meanwhile: retry after it
       position = data + static_cast<off_t>(kPageBytes);
       out.Set(static_cast<size_t>(data) / kPageBytes);
       continue;

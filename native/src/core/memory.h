@@ -1,4 +1,4 @@
-// A shared mapping of a memory file: the region of a Node program, the RAM of a guest, an image.
+// A shared mapping of a memory file: a Node program's region, a guest's RAM or a standby's image.
 #pragma once
 
 #include <cstddef>
@@ -13,9 +13,8 @@ namespace mycelium {
 
 class Memory {
  public:
-  // A new memfd (close-on-exec, sealed against shrinking and growing), mapped read-write.
-  // `bytes` is a positive multiple of the machine's page size.
-  // Throws std::invalid_argument, std::system_error.
+  // Creates a memfd (close-on-exec, with its size sealed) and maps it read-write. `bytes` must be a
+  // positive multiple of the machine's page size. Throws std::invalid_argument, std::system_error.
   static std::shared_ptr<Memory> Create(size_t bytes, const std::string& name);
   // Duplicates `fd` and maps its first `bytes`; refuses a file that is shorter.
   static std::shared_ptr<Memory> Adopt(int fd, size_t bytes, bool writable);
@@ -30,8 +29,8 @@ class Memory {
   int fd() const { return fd_; }
   bool writable() const { return writable_; }
 
-  // Pages that may hold something else than zeroes (SEEK_DATA): reading the others through the
-  // mapping would make the kernel allocate them.
+  // Adds the pages that may be non-zero (SEEK_DATA) to `out`. Reading any other page through the
+  // mapping would allocate it.
   void PopulatedPages(PageBitmap& out) const;
 
  private:

@@ -1,5 +1,5 @@
-// A set of page numbers. Pages are always kPageBytes long, whatever the page size of the machine:
-// trackers of machines with larger pages report runs.
+// A set of page numbers. Pages are always kPageBytes long. On machines with larger pages, trackers
+// report runs of them.
 #pragma once
 
 #include <bit>

@@ -9,7 +9,7 @@ namespace mycelium {
 PageCache::PageCache(size_t pages)
     : contents_(std::max<size_t>(pages, 1) * kPageBytes),
       places_(std::max<size_t>(pages, 1) * sizeof(uint32_t)) {
-  // Places are taken from the start on, so at most one huge page is not full.
+  // Slots are used from the start, so at most one huge page is partly filled.
   contents_.PreferHuge(0, contents_.bytes());
 }
 

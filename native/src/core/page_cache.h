@@ -1,5 +1,5 @@
-// Copies of some pages of a memory. When it is full, a page that comes takes the place of one
-// chosen by lot: by age, a writer that goes round through more pages than fit would never find one.
+// A cache of page copies with random eviction. With LRU, a writer that cycles through more pages
+// than fit would never get a hit.
 #pragma once
 
 #include <cstddef>
@@ -13,14 +13,14 @@ namespace mycelium {
 
 class PageCache {
  public:
-  // For pages 0 .. pages - 1. Takes memory only for what it holds. Throws SystemFailure.
+  // Creates a cache for pages 0 .. pages - 1. Memory is allocated on use. Throws SystemFailure.
   explicit PageCache(size_t pages);
 
   size_t count() const { return owners_.size() - free_.size(); }
-  // kPageBytes; null if it does not hold the page.
+  // Returns the kPageBytes of a cached page, or null.
   uint8_t* Find(size_t page) const;
-  // Room, with any content, for a page that it does not hold. While it holds `capacity` pages or
-  // more, another one goes. Null if that is 0. Throws std::bad_alloc.
+  // Returns uninitialized space for an uncached page, evicting another if `capacity` is reached.
+  // Returns null if `capacity` is 0. Throws std::bad_alloc.
   uint8_t* Admit(size_t page, size_t capacity);
   void Forget(size_t page);
 
@@ -29,7 +29,7 @@ class PageCache {
 
   AnonymousMemory contents_;
   AnonymousMemory places_;        // for each page: its index in `owners_` plus 1, or 0
-  std::vector<uint32_t> owners_;  // for each place: its page, unless the place is in `free_`
+  std::vector<uint32_t> owners_;  // for each slot: its page, unless the slot is in `free_`
   std::vector<uint32_t> free_;
   std::minstd_rand lot_;
 };

@@ -1,5 +1,5 @@
-// AVX2 variant. Compiled without -mavx2, each function with its own target, so that no inline
-// function of a library is ever compiled to instructions that an older machine lacks.
+// The AVX2 page loops. The file is compiled without -mavx2 and each function sets its own target,
+// so that no inline library function is compiled to instructions that an older CPU lacks.
 #include "core/page_codec.h"
 
 #if defined(__x86_64__)
@@ -43,7 +43,7 @@ TARGET_AVX2 bool EqualAvx2(const uint8_t* page, const uint8_t* base) {
   return true;
 }
 
-// For each mask of 4 words, the order of 4-byte lanes that brings the words of the mask forward.
+// For each 4-bit word mask, the order of 4-byte lanes that moves the selected words to the front.
 struct Permutations {
   alignas(32) uint32_t lanes[16][8];
 };
@@ -68,7 +68,7 @@ TARGET_AVX2 inline unsigned EqualWords(__m256i ours, __m256i theirs) {
   return static_cast<unsigned>(_mm256_movemask_pd(_mm256_castsi256_pd(equal)));
 }
 
-// Stores the words of `mask` one after the other, and up to 32 bytes in all; returns the end.
+// Stores the words selected by `mask` contiguously and returns their end. It writes 32 bytes.
 TARGET_AVX2 inline uint8_t* StoreWords(__m256i words, unsigned mask, uint8_t* out) {
   // SAFETY: rows of the table are aligned; the caller's room includes a full vector.
   const __m256i order =

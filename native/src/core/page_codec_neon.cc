@@ -1,4 +1,4 @@
-// NEON variant: part of every 64-bit ARM.
+// The NEON page loops. Every 64-bit ARM CPU has NEON.
 #include "core/page_codec.h"
 
 #if defined(__aarch64__)
@@ -48,7 +48,7 @@ bool EqualNeon(const uint8_t* page, const uint8_t* base) {
   return true;
 }
 
-// NEON has no mask to a register in one step: it finds the changed blocks, and their words are
+// NEON has no movemask instruction. So vectors find the changed blocks, and their words are
 // compared one by one.
 size_t DifferenceNeon(const uint8_t* page, const uint8_t* base, uint8_t* out) {
   uint64_t block_mask = 0;

@@ -2,7 +2,7 @@
 
 #define XXH_INLINE_ALL
 #if defined(__x86_64__)
-// The switches by which xxh_x86dispatch.c has xxhash.h compile its loops for AVX2 too.
+// These are the macros with which xxh_x86dispatch.c makes xxhash.h compile its AVX2 loops too.
 #define XXH_X86DISPATCH
 #define XXH_DISPATCH_AVX2 1
 #define XXH_TARGET_AVX2 __attribute__((target("avx2")))

@@ -1,5 +1,5 @@
-// Hashes of pages, of images and of payloads: XXH3-64 (xxhash 0.8, seed as stated). Not keyed:
-// they find accidents, not attackers. Peers are authenticated by their channel.
+// XXH3-64 hashes (xxhash 0.8) of pages, images and payloads. They are not keyed, so they detect
+// accidents and not attacks. Peers are authenticated by their channel.
 #pragma once
 
 #include <cstddef>
@@ -8,12 +8,12 @@
 
 namespace mycelium {
 
-// Hash of the kPageBytes at `page`: 0 if, and only if, all are zero; otherwise XXH3-64 with seed
-// `page_number` + 1 (1 should that be 0). The seed makes equal pages at different places differ,
-// so that the sum of all hashes modulo 2^64 stands for an image: its root.
+// Hashes the kPageBytes at `page`. The result is 0 if and only if the page is zero. Otherwise it is
+// XXH3-64 with the seed `page_number` + 1, with 0 mapped to 1. The seed makes the hash depend on
+// the position, so the sum of all page hashes modulo 2^64 identifies an image: its root.
 uint64_t HashPage(const uint8_t* page, uint64_t page_number);
 
-// The same for a page that is known not to be zero.
+// Like HashPage, for a page that is known to be non-zero.
 uint64_t HashNonZeroPage(const uint8_t* page, uint64_t page_number);
 
 // XXH3-64 without a seed.

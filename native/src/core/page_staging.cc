@@ -10,11 +10,10 @@ namespace mycelium {
 
 namespace {
 
-// 4 MiB: two huge pages; the cost of one step (a system call and zeroing) is then that of the
-// zeroing alone.
+// The pages allocated at once: 4 MiB, or two huge pages. At this size, zeroing dominates the cost.
 constexpr size_t kSegmentPagesMax = 1024;
 
-// What a peak needed is kept for about so many rounds.
+// Memory needed at a peak is kept for about this many rounds.
 constexpr size_t kPeakDecay = 8;
 
 }  // namespace
@@ -52,7 +51,7 @@ PageStaging::Slot PageStaging::Take() {
     AnonymousMemory segment(segment_pages_ * kPageBytes);
     segment.Populate();
     segments_.push_back(std::move(segment));
-    // Room for every slot to become free, so that Drop and Assign cannot fail.
+    // Reserve room for every slot to become free, so that Drop and Assign cannot fail.
     free_.reserve(segments_.size() * segment_pages_);
   }
   return static_cast<Slot>(++used_);
@@ -78,8 +77,8 @@ void PageStaging::Clear() {
   count_ = 0;
   free_.clear();
   staged_.ClearAll();
-  // What was needed of late, and one step more: it is there already when the next capture, during
-  // which a guest stands still, needs a little more.
+  // Keep the recent peak plus one segment. The next capture, which pauses the guest, then need not
+  // allocate even if it is a little larger.
   const size_t keep = (recent_peak_ + segment_pages_ - 1) / segment_pages_ + 1;
   if (segments_.size() > keep) {
     segments_.resize(keep);

@@ -1,5 +1,5 @@
-// Pages kept aside: on the way out between capture and encoding, on the way in between arrival and
-// applying. Memory grows in steps, stays for the next time, and is given back after a peak.
+// The staging area: page copies held between capture and encoding on the sender, or between arrival
+// and apply on the receiver. Its memory grows in segments, is reused, and shrinks after a peak.
 #pragma once
 
 #include <cstddef>
@@ -13,32 +13,32 @@ namespace mycelium {
 
 class PageStaging {
  public:
-  // A place for the content of one page. kZeroSlot needs no place.
+  // The handle of storage for one page. kZeroSlot is a zero page and needs no storage.
   using Slot = uint32_t;
   static constexpr Slot kZeroSlot = 0;
 
-  // For pages 0 .. pages - 1. Throws std::out_of_range beyond kPagesMax, SystemFailure.
+  // Covers pages 0 .. pages - 1. Throws std::out_of_range beyond kPagesMax, or SystemFailure.
   explicit PageStaging(size_t pages);
 
   const PageBitmap& pages() const { return staged_; }
   size_t count() const { return count_; }
   bool Has(size_t page) const { return staged_.Test(page); }
-  // kZeroSlot also if the page is not staged.
+  // Returns the slot of a page, or kZeroSlot if it is not staged.
   Slot SlotOf(size_t page) const { return staged_.Test(page) ? Slots()[page] : kZeroSlot; }
-  // kPageBytes, valid until the slot is dropped.
+  // Returns a slot's kPageBytes, which are valid until it is dropped.
   const uint8_t* Data(Slot slot) const;
-  // The same for writing; not for kZeroSlot.
+  // Like Data, but writable. `slot` must not be kZeroSlot.
   uint8_t* Room(Slot slot);
 
-  // A slot with any content. Throws SystemFailure or std::bad_alloc: nothing has changed.
+  // Allocates an uninitialized slot. Throws SystemFailure or std::bad_alloc, with nothing changed.
   Slot Take();
-  // For a slot that was taken and not given to a page.
+  // Frees a slot that was taken but not assigned to a page.
   void Drop(Slot slot);
-  // The page's content is from now on that of `slot`; what it had before is dropped.
+  // Makes `slot` the content of `page`, and frees the page's previous slot.
   void Assign(size_t page, Slot slot);
-  // No page is staged any more.
+  // Unstages all pages.
   void Clear();
-  // What is taken from the system for contents.
+  // The memory allocated for page contents.
   size_t memory_bytes() const { return segments_.size() * segment_pages_ * kPageBytes; }
 
  private:
@@ -46,12 +46,12 @@ class PageStaging {
 
   PageBitmap staged_;
   size_t count_ = 0;
-  AnonymousMemory slots_;  // a Slot per page, meaningful where `staged_` has the page
+  AnonymousMemory slots_;  // a Slot per page, valid for the staged pages
   std::vector<AnonymousMemory> segments_;
   size_t segment_pages_;
   std::vector<Slot> free_;
-  size_t used_ = 0;         // slots that were ever taken since Clear
-  size_t recent_peak_ = 0;  // of `used_`, decaying
+  size_t used_ = 0;         // the slots allocated since Clear
+  size_t recent_peak_ = 0;  // the decaying peak of `used_`
 };
 
 }  // namespace mycelium

@@ -17,18 +17,18 @@
 namespace mycelium {
 namespace {
 
-// A process has at most 65,530 mappings by default (vm.max_map_count); a line is at most a path
-// long. More is refused instead of read without end.
+// The most bytes read from /proc/PID/maps. By default a process has at most 65,530 mappings
+// (vm.max_map_count), each on a line of about one path's length.
 constexpr size_t kMapsBytesMax = size_t{64} << 20;
 
 std::string Describe(pid_t pid) { return "process " + std::to_string(pid); }
 
-// Takes fields off the front of a line. Not sscanf: a new libc binds it to a version of its own.
+// Parses the fields of a line. It avoids sscanf, which a new libc binds to a new symbol version.
 class FieldReader {
  public:
   explicit FieldReader(std::string_view line) : left_(line) {}
 
-  // A number and the letter after it, which may be missing at the end of the line.
+  // Reads a number and the separator after it, which may be missing at the end of the line.
   bool Number(uint64_t& out, int base, char after) {
     const char* const end = left_.data() + left_.size();
     const auto [stop, error] = std::from_chars(left_.data(), end, out, base);
@@ -78,7 +78,7 @@ std::string ReadWhole(const std::string& path, const std::string& about) {
 ProcessWatch::ProcessWatch(pid_t pid) : pid_(pid) {
   if (pid <= 0) throw std::invalid_argument("pid must be positive, got " + std::to_string(pid));
   pidfd_.reset(static_cast<int>(syscall(SYS_pidfd_open, pid, 0)));
-  // EINVAL: the number of a thread that does not lead its process.
+  // EINVAL means that `pid` is a thread other than its process's main thread.
   if (!pidfd_.valid()) ThrowErrno("pidfd_open", Describe(pid));
 }
 

@@ -1,4 +1,4 @@
-// A process that may end, and whose number may be given to another.
+// A handle on another process that is safe against its exit and the reuse of its pid.
 #pragma once
 
 #include <sys/types.h>
@@ -23,8 +23,8 @@ class ProcessWatch {
   pid_t pid() const { return pid_; }
   int pidfd() const { return pidfd_.get(); }
 
-  // Throws std::system_error ESRCH if the process has ended. What was opened under /proc/PID
-  // before a check that passes belongs to this process, not to a later one with its number.
+  // Throws std::system_error (ESRCH) if the process has exited. If it passes, anything opened
+  // earlier under /proc/PID belongs to this process, and not to a later one with the same pid.
   void CheckAlive() const;
 
  private:
@@ -39,25 +39,25 @@ struct ProcessMapping {
   bool writable;
   bool shared;
   uint64_t offset;
-  uint64_t device;  // as makedev gives it
+  uint64_t device;  // as returned by makedev
   uint64_t inode;
   std::string name;
 };
 
-// Nothing for a line that is not understood.
+// Parses a line of /proc/PID/maps. Returns nothing if it is malformed.
 std::optional<ProcessMapping> ParseMapping(const std::string& line);
 
-// Throws std::system_error (EACCES: the process belongs to somebody else).
+// Reads /proc/PID/maps. Throws std::system_error (EACCES if another user owns the process).
 std::vector<ProcessMapping> ReadMappings(const ProcessWatch& process);
 
-// The process does not map the memory (EINVAL): the caller named the wrong one, or too early.
+// The process does not map the memory (EINVAL): it is the wrong one, or has not mapped it yet.
 class MappingMissing : public SystemFailure {
  public:
   using SystemFailure::SystemFailure;
 };
 
-// Where `process` maps all of `memory`: its largest shared, writable mapping of the same file from
-// the beginning. Throws MappingMissing, std::system_error.
+// Returns the address at which `process` maps all of `memory`: its largest shared, writable mapping
+// of the same file from offset 0. Throws MappingMissing, std::system_error.
 uint64_t FindMapping(const ProcessWatch& process, const Memory& memory);
 
 }  // namespace mycelium

@@ -16,11 +16,11 @@ namespace {
 
 constexpr size_t kHostPages = 32;
 
-// Machine pages that are written, in both runs and by different hands.
+// The host pages that each round writes, from user mode and from the kernel.
 constexpr std::array<size_t, 3> kByUser = {0, 5, kHostPages - 1};
 constexpr size_t kByKernel = 17;
 
-// Pages nobody wrote may be reported (the kernel is free to move pages about), but not always.
+// The number of attempts. The kernel may move pages, which causes occasional false positives.
 constexpr int kSelfTestsMax = 3;
 
 [[noreturn]] void Refuse(TrackerTier tier, const std::string& what) {
@@ -28,7 +28,7 @@ constexpr int kSelfTestsMax = 3;
                       std::string("self-test of tier '") + TierName(tier) + "': " + what);
 }
 
-// read(2) into the memory: the kernel is the one who writes.
+// Makes the kernel write to the memory, by calling read(2) into it.
 void WriteByKernel(TrackerTier tier, const UniqueFd& source, uint8_t* to, uint8_t value) {
   if (pwrite(source.get(), &value, 1, 0) != 1) ThrowErrno("pwrite");
   if (pread(source.get(), to, 1, 0) == 1 && *to == value) return;
@@ -52,7 +52,7 @@ class Trial {
   }
 
   void Run() {
-    Scan();  // what stood there before
+    Scan();  // discard the initial writes
     for (int attempt = 1; attempt <= kSelfTestsMax; ++attempt) {
       if (Round(static_cast<uint8_t>(1 + attempt))) return;
     }
@@ -60,7 +60,7 @@ class Trial {
   }
 
  private:
-  // False if pages were reported that nobody wrote.
+  // Runs one round. Returns false if unwritten pages were reported.
   bool Round(uint8_t value) {
     for (const size_t page : kByUser) Write(page, value);
     WriteByKernel(tier_, source_, memory_->data() + kByKernel * host_page_, value);
@@ -86,8 +86,8 @@ class Trial {
     *static_cast<volatile uint8_t*>(memory_->data() + host_page * host_page_) = value;
   }
 
-  // Tiers that compare contents see the one page of ours that changed, the others the whole
-  // machine page.
+  // Marks a write as expected. Tiers that compare content report only the changed 4 KiB page; the
+  // others report the whole host page.
   void Expect(size_t host_page) {
     const size_t first = host_page * host_page_ / kPageBytes;
     expected_.SetRange(first, first + (ComparesContent(tier_) ? 1 : host_page_ / kPageBytes));

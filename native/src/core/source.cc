@@ -15,10 +15,10 @@ namespace mycelium {
 
 namespace {
 
-// Buffers for chunks that so many epochs had no use for are given back.
+// Chunk buffers that stay unused for this many checkpoints are freed.
 constexpr size_t kEncodingsPerTrim = 16;
 
-// st_blocks counts in these, whatever the block size of the file system (stat(2)).
+// The unit of st_blocks, whatever the file system's block size (stat(2)).
 constexpr size_t kStatBlockBytes = 512;
 
 }  // namespace
@@ -52,10 +52,10 @@ void Source::SetHash(size_t page, uint64_t hash) {
   hashes_[page] = hash;
 }
 
-// Returns whether the page may have changed. Nothing says that it will be written again, so its
-// copy is kept only where that costs little.
+// Reads a page into the shadow, and returns whether it may have changed. It may never be written
+// again, so a copy is kept only while the cache is below its minimum size.
 bool Source::AbsorbPage(size_t page, bool populated) {
-  // The hash is that of a copy: the page may be written meanwhile.
+  // Hash a copy, because the page may be written concurrently.
   alignas(64) uint8_t content[kPageBytes];
   if (populated) std::memcpy(content, Page(page), kPageBytes);
   tracker_->Taken(page, populated ? content : nullptr);
@@ -73,7 +73,7 @@ size_t Source::Seed() {
   seeded_ = false;
   staging_.Clear();
   held_.reset();
-  tracker_->Scan(found_);  // what it finds is taken with everything else
+  tracker_->Scan(found_);  // arms the tracker; all pages are read below anyway
   found_.ClearAll();
   PageBitmap populated(pages());
   memory_->PopulatedPages(populated);
@@ -101,7 +101,7 @@ bool Source::IsPopulated(size_t page, size_t& hole_end) const {
   const off_t at = static_cast<off_t>(page * kPageBytes);
   const off_t data = lseek(memory_->fd(), at, SEEK_DATA);
   if (data < 0) {
-    // ENXIO: a hole up to the end. Anything else: the file system does not tell, so read the page.
+    // ENXIO means a hole up to the end. After any other error, assume that the page has data.
     if (errno == ENXIO) hole_end = pages();
     return errno != ENXIO;
   }
@@ -110,17 +110,17 @@ bool Source::IsPopulated(size_t page, size_t& hole_end) const {
   return page >= hole_end;
 }
 
-// Fewer pages than were known: holes were punched. What was punched while as much was populated
-// goes unseen; such pages are read, which gives zeroes as it should, and costs their memory again.
+// Detects punched holes by a drop in the file's allocated size. Holes that are offset by new pages
+// go unnoticed. Reading them correctly gives zeroes, but allocates them again.
 bool Source::SomePageWasPunched() const {
   struct stat status;
   if (fstat(memory_->fd(), &status) != 0) return true;
   return static_cast<size_t>(status.st_blocks) < populated_count_ * (kPageBytes / kStatBlockBytes);
 }
 
-// Reading a hole through the mapping would make the kernel allocate it: 4 KiB for nothing. Asking
-// the file costs a system call a page, which is too much for each page of each capture; so the
-// file is asked for pages not seen before, and for all pages once holes have been punched.
+// Calls `take` for each found page, saying whether it is populated. Reading a hole through the
+// mapping would allocate it, but an lseek per page is too slow for every capture. So only unknown
+// pages are checked, or all of them once holes have been punched.
 template <typename Take>
 void Source::TakeFound(Take take) {
   const bool ask_for_all = SomePageWasPunched();
@@ -163,7 +163,7 @@ void Source::CopyFound() {
 
 Absorption Source::Absorb() {
   Absorption absorption{Find(), PageBitmap(pages())};
-  seeded_ = false;  // the shadow moves on, and a failure would lose what changed
+  seeded_ = false;  // a failure below would lose changes, so it must force a new Seed
   staging_.pages().ForEach([&](size_t page) { found_.Set(page); });
   staging_.Clear();
   held_.reset();
@@ -174,8 +174,8 @@ Absorption Source::Absorb() {
   return absorption;
 }
 
-// Returns whether the page may have changed. Equal hashes are no proof: whoever writes the memory
-// could make two contents with one hash.
+// Encodes a staged page, and returns whether it may have changed. Equal hashes prove nothing,
+// because the writer could craft a collision.
 bool Source::EncodePage(size_t page, ChunkWriter& writer) {
   const PageStaging::Slot slot = staging_.SlotOf(page);
   const uint8_t* const content = staging_.Data(slot);
@@ -214,7 +214,7 @@ Encoding Source::Encode(const EncodeOptions& options) {
   PageBitmap changed(pages());
   if (++encodings_ % kEncodingsPerTrim == 0) pool_->Trim();
   if (!std::exchange(holds_next_, false)) held_.reset();
-  seeded_ = false;  // the shadow moves on while chunks can still be lost for lack of memory
+  seeded_ = false;  // a failure below would lose chunks, so it must force a new Seed
   staging_.pages().ForEach([&](size_t page) {
     if (EncodePage(page, writer)) changed.Set(page);
   });
@@ -231,7 +231,7 @@ void Source::HoldPage(size_t page, const uint8_t* content) {
   held_->Assign(page, slot);
 }
 
-// What is taken from the memory and is not the shadow's is captured again, and Encode holds that.
+// A page read from memory that differs from the shadow is captured again, and Encode then pins it.
 void Source::Hold(const PageBitmap& pages) {
   Require(pages);
   held_.emplace(this->pages());
@@ -242,8 +242,8 @@ void Source::Hold(const PageBitmap& pages) {
   });
 }
 
-// Of a page that is not zero. Without a copy, any write makes it count as changed; but a tracker
-// that compares does not see one that was undone.
+// Returns the best available content of a non-zero page. Without a copy, any write marks it as
+// changed. But a tracker that compares content misses a reverted write, so that is checked here.
 const uint8_t* Source::Recall(size_t page, uint8_t* room) {
   if (const uint8_t* const copy = copies_.Find(page)) return copy;
   if (held_.has_value() && held_->Has(page)) return held_->Data(held_->SlotOf(page));

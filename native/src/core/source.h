@@ -1,5 +1,5 @@
-// The sending side of a replicated memory: what receivers have (the shadow), what changed since.
-// Of the shadow it has the hash of every page, and copies of some: those travel as differences.
+// The sending side of replicated memory. It tracks what receivers have (the shadow) and what has
+// changed since. The shadow is every page's hash, plus copies of some pages for computing deltas.
 #pragma once
 
 #include <cstddef>
@@ -20,13 +20,13 @@
 
 namespace mycelium {
 
-// Capture or encoding before Seed, or after a failure that only Seed can repair.
+// The source was used before Seed, or after a failure that requires another Seed.
 class NotSeededError : public CodedFailure {
  public:
   NotSeededError() : CodedFailure("ERR_RAM_NOT_SEEDED", "the source must be seeded first") {}
 };
 
-// What one Encode made. All chunks together bring an image from the old shadow to the new one.
+// The result of Encode. Its chunks take an image from the old shadow to the new one.
 struct Encoding {
   std::vector<Chunk> chunks;
   PageBitmap changed;
@@ -34,56 +34,57 @@ struct Encoding {
   uint64_t root;
 };
 
-// At most one chunk of complete pages, and the pages that are left.
+// The result of EncodeShadow: at most one chunk of full pages, and the pages that are left.
 struct ShadowEncoding {
   std::optional<Chunk> chunk;
   PageBitmap left;
   EncodingCounts counts;
 };
 
-// What one Absorb found.
+// The result of Absorb.
 struct Absorption {
   size_t found;
   PageBitmap changed;
 };
 
-// Of how many pages copies are kept: the larger of the two.
+// The number of page copies to keep: the larger of these two limits.
 struct CopyBound {
   size_t pages = 8192;  // 32 MiB
-  double part = 0.2;    // of the pages that are populated
+  double part = 0.2;    // a fraction of the populated pages
 };
 
-// Not for two threads at once. The memory may be written all the while; what it is written during
-// a call may reach this capture torn, but is then found by the next.
+// A Source is not thread-safe, but the memory may be written at any time. A page written during a
+// call may be captured torn, and is then found again by the next capture.
 class Source {
  public:
   // `tracker` watches `memory`. Throws SystemFailure, std::bad_alloc, std::out_of_range.
   Source(std::shared_ptr<Memory> memory, std::shared_ptr<DirtyTracker> tracker,
          CopyBound copies = {});
 
-  // Arms the tracker and makes the shadow what the memory holds; drops what was staged. Returns
-  // the number of populated pages. Throws SystemFailure, std::bad_alloc.
+  // Arms the tracker, reads the memory into the shadow, and drops the staged pages. Returns the
+  // number of populated pages. Throws SystemFailure, std::bad_alloc.
   size_t Seed();
-  // Scans. Returns the number of pages that were found and are not copied yet. Throws
-  // NotSeededError, SystemFailure.
+  // Scans for dirty pages. Returns the number found and not yet copied. Throws NotSeededError,
+  // SystemFailure.
   size_t Find();
-  // Copies the pages found to the staging area, over what it had of them. Throws SystemFailure; no
-  // page found is ever lost: what could not be copied is copied by the next call.
+  // Copies the found pages to the staging area, replacing earlier copies. Throws SystemFailure; the
+  // next call then copies the remaining pages, so none is lost.
   void CopyFound();
-  // Both. Returns the number of pages found.
+  // Calls Find and CopyFound. Returns the number of pages found.
   size_t Capture();
-  // A page of which there is no copy counts as changed. Throws NotSeededError, std::out_of_range,
-  // and std::bad_alloc or SystemFailure, after which Seed is needed.
+  // Encodes the staged pages and updates the shadow. A page without a copy counts as changed.
+  // Throws NotSeededError or std::out_of_range. After std::bad_alloc or SystemFailure, Seed is
+  // needed.
   Encoding Encode(const EncodeOptions& options);
-  // As Capture and Encode, without chunks, and without memory for the pages on their way.
+  // Does the work of Capture and Encode without staging pages or producing chunks.
   Absorption Absorb();
-  // Before the captures of an epoch: from its Encode until the next, EncodeShadow gives exactly
-  // what the shadow has of these pages and of those that changed. Throws NotSeededError,
-  // std::out_of_range, std::bad_alloc, SystemFailure.
+  // Pins pages before the captures of a checkpoint. From its Encode until the next, EncodeShadow
+  // returns exactly the shadow's content of these pages and of the changed ones. Throws
+  // NotSeededError, std::out_of_range, std::bad_alloc, SystemFailure.
   void Hold(const PageBitmap& pages);
-  // Other pages it may take from the memory. If that has something else than the shadow, the page
-  // is among the changed ones, at the latest when a capture that begins after this call is encoded.
-  // Throws NotSeededError, std::out_of_range, std::bad_alloc.
+  // Encodes one chunk of full pages. Unpinned pages may be read from memory. If one differs from
+  // the shadow, it is reported as changed no later than the encoding of the next capture that
+  // starts after this call. Throws NotSeededError, std::out_of_range, std::bad_alloc.
   ShadowEncoding EncodeShadow(PageBitmap pages, const EncodeOptions& options);
 
   uint64_t root() const { return root_; }
@@ -91,9 +92,9 @@ class Source {
   size_t staged_pages() const { return staging_.count(); }
   size_t copied_pages() const { return copies_.count(); }
   TrackerTier tier() const { return tracker_->tier(); }
-  // One hash per page of the shadow.
+  // The shadow's page hashes.
   std::span<const uint64_t> hashes() const { return hashes_; }
-  // Pages of the shadow that are not zero.
+  // Returns the shadow's non-zero pages.
   PageBitmap ShadowPages() const;
 
  private:
@@ -101,7 +102,7 @@ class Source {
   void Require(const PageBitmap& pages) const;
   size_t Capacity() const;
   void SetHash(size_t page, uint64_t hash);
-  // Whether the page may hold something, as far as the file knows. Never makes the kernel allocate.
+  // Returns true unless the file has a hole at the page. It never makes the kernel allocate.
   bool IsPopulated(size_t page, size_t& hole_end) const;
   bool SomePageWasPunched() const;
   template <typename Take>
@@ -114,14 +115,14 @@ class Source {
   std::shared_ptr<Memory> memory_;
   std::shared_ptr<DirtyTracker> tracker_;
   const PageOps& ops_ = BestPageOps();
-  std::vector<uint64_t> hashes_;  // 0: a page of zeroes, of which there is never a copy
+  std::vector<uint64_t> hashes_;  // 0 for a zero page, which never has a copy
   uint64_t root_ = 0;
   CopyBound bound_;
   PageCache copies_;
   std::optional<PageStaging> held_;
-  bool holds_next_ = false;  // `held_` is for the next Encode, and not of the last
+  bool holds_next_ = false;  // `held_` belongs to the next Encode, not the last
   PageStaging staging_;
-  PageBitmap found_;      // by scans, not yet copied
+  PageBitmap found_;      // found by scans and not yet copied
   PageBitmap populated_;  // known to have been populated: reading them allocates nothing
   size_t populated_count_ = 0;
   bool seeded_ = false;

@@ -15,25 +15,24 @@
 namespace mycelium {
 namespace {
 
-// A thread in an uninterruptible wait (a dead NFS server) cannot be stopped.
+// The time limit for stopping a thread. One in uninterruptible sleep (on dead NFS) never stops.
 constexpr int64_t kStopNsMax = 2'000'000'000;
 
-// Once its registers are changed, letting go would break it: then only patience helps. Longer than
-// any pause by a CPU quota or a snapshot of the machine.
+// The time limit once the registers are changed, when giving up would break the tracee. It is
+// longer than any pause caused by a CPU quota or a machine snapshot.
 constexpr int64_t kFinishNsMax = 30'000'000'000;
 
-// Stops that are none of ours (signals that were on their way): more than a process can hold
-// pending of the standard ones.
+// The most unrelated stops (pending signals) tolerated. It exceeds the number of standard signals.
 constexpr int kForeignStopsMax = 128;
 
-// Waiting is by asking again: this often without sleeping, for a stop takes some microseconds.
+// The number of polls before the wait starts to sleep. A stop takes only microseconds.
 constexpr int kAsksAwakeMax = 200;
 constexpr long kAskPauseNs = 50'000;
 
 // The kernel's set of signals has 64 bits.
 constexpr size_t kSignalMaskBytes = 8;
 
-// The first bytes of a vDSO that are searched; it has 8 KiB on x86-64 and 4 KiB on arm64.
+// The most bytes of the vDSO that are searched. It has 8 KiB on x86-64 and 4 KiB on arm64.
 constexpr size_t kSearchBytesMax = 32768;
 
 int64_t NowNs() {
@@ -45,13 +44,13 @@ int64_t NowNs() {
 #if defined(__x86_64__)
 
 constexpr std::array<uint8_t, 2> kSyscallInstruction = {0x0f, 0x05};  // syscall
-constexpr size_t kInstructionAlignment = 1;  // it works as well in the middle of another one
+constexpr size_t kInstructionAlignment = 1;  // the bytes also work inside another instruction
 
 void PrepareCall(user_regs_struct& registers, uint64_t instruction, uint64_t number,
                  const std::array<uint64_t, 3>& arguments) {
   registers.rip = instruction;
   registers.rax = number;
-  registers.orig_rax = ~uint64_t{0};  // in no system call: nothing to restart
+  registers.orig_rax = ~uint64_t{0};  // not in a system call, so nothing is restarted
   registers.rdi = arguments[0];
   registers.rsi = arguments[1];
   registers.rdx = arguments[2];
@@ -64,9 +63,8 @@ long ResultOf(const user_regs_struct& registers) { return static_cast<long>(regi
 constexpr std::array<uint8_t, 4> kSyscallInstruction = {0x01, 0x00, 0x00, 0xd4};  // svc #0
 constexpr size_t kInstructionAlignment = 4;
 
-// The kernel has already turned back to the interrupted call when it shows us the registers, and
-// has forgotten its number: to restore them is enough. Only a timeout of an interrupted wait then
-// begins anew.
+// On arm64 the kernel has already rewound to the interrupted call and cleared its number, so
+// restoring the registers is enough. Only the timeout of an interrupted wait starts over.
 void PrepareCall(user_regs_struct& registers, uint64_t instruction, uint64_t number,
                  const std::array<uint64_t, 3>& arguments) {
   registers.pc = instruction;
@@ -91,7 +89,7 @@ bool Tracee::FailWith(int error, const char* step) {
 
 bool Tracee::Fail(const char* step) { return FailWith(errno, step); }
 
-// The next stop; kNone if none comes.
+// Waits for the next stop. Returns kNone on failure or timeout.
 Tracee::Stop Tracee::Wait(int64_t deadline_ns, int& signal) {
   for (int asks = 0;; ++asks) {
     siginfo_t info{};
@@ -105,8 +103,8 @@ Tracee::Stop Tracee::Wait(int64_t deadline_ns, int& signal) {
       if (info.si_status >> 8 == PTRACE_EVENT_STOP) return Stop::kEvent;
       return info.si_status == (SIGTRAP | 0x80) ? Stop::kSyscall : Stop::kSignal;
     }
-    // Has it ended? Only a look: its end stays for its parent to see. (A tracer is shown stops
-    // here too, asked or not.)
+    // Check for an exit without reaping it, so that its parent still sees it. A tracer is also
+    // shown stops here, whether it asks for them or not.
     siginfo_t ended{};
     if (waitid(P_PID, static_cast<id_t>(pid_), &ended, WEXITED | WNOHANG | WNOWAIT | __WALL) == 0 &&
         ended.si_pid == pid_ && ended.si_code != CLD_TRAPPED && ended.si_code != CLD_STOPPED) {
@@ -126,7 +124,7 @@ Tracee::Stop Tracee::Wait(int64_t deadline_ns, int& signal) {
   }
 }
 
-// The stop that PTRACE_INTERRUPT asked for. Signals that come first are delivered.
+// Waits for the stop that PTRACE_INTERRUPT requested, and delivers any signals that come first.
 bool Tracee::WaitForEvent(int64_t deadline_ns) {
   for (int stops = 0; stops < kForeignStopsMax; ++stops) {
     int signal = 0;
@@ -145,7 +143,7 @@ bool Tracee::WaitForSyscallStop(int64_t deadline_ns) {
     const Stop stop = Wait(deadline_ns, signal);
     if (stop == Stop::kNone) return false;
     if (stop == Stop::kSyscall) return true;
-    // All signals are blocked but SIGSTOP, which stops the process once we let it go.
+    // All signals are blocked except SIGSTOP, which stops the process after we detach.
     const int deliver = stop == Stop::kSignal ? signal : 0;
     if (ptrace(PTRACE_SYSCALL, pid_, nullptr, deliver) != 0) return Fail("PTRACE_SYSCALL");
   }
@@ -197,12 +195,12 @@ bool Tracee::Call(uint64_t instruction, uint64_t number, std::array<uint64_t, 3>
   return true;
 }
 
-// Registers are restored in the same kind of stop in which they were saved, on the way out of
-// signal handling: from there the kernel restarts an interrupted system call. At the exit from a
-// system call it would not, and the program would see the kernel's inner code for "restart me".
+// Restores the registers in the same kind of stop in which they were saved: during signal handling,
+// from where the kernel restarts an interrupted system call. At a syscall-exit stop it would not,
+// and the program would see the kernel's internal restart code.
 bool Tracee::Restore() {
   if (ptrace(PTRACE_INTERRUPT, pid_, nullptr, nullptr) != 0) return Fail("PTRACE_INTERRUPT");
-  // This fails if it runs already, after a failure in the middle of a call; the stop comes anyway.
+  // This fails if it is already running, after a failed call. The stop still arrives.
   ptrace(PTRACE_CONT, pid_, nullptr, nullptr);
   if (!WaitForEvent(NowNs() + kFinishNsMax) || !SetRegisters(saved_)) return false;
   return ptrace(PTRACE_SETSIGMASK, pid_, kSignalMaskBytes, &signal_mask_) == 0 ||
@@ -213,7 +211,7 @@ bool Tracee::Release() {
   if (!seized_) return true;
   seized_ = false;
   const bool restored = !changed_ || Restore();
-  if (!held_) return restored;  // it is let go when the tracing thread ends
+  if (!held_) return restored;  // it is detached when the tracing thread exits
   if (ptrace(PTRACE_DETACH, pid_, nullptr, nullptr) != 0) return Fail("PTRACE_DETACH");
   return restored;
 }

@@ -1,5 +1,5 @@
-// A thread of another process under ptrace. Takes no memory and throws nothing, because it works
-// in a helper process that shares the address space of its parent.
+// A thread of another process under ptrace. This code neither allocates nor throws, because it runs
+// in a helper process that shares its parent's address space.
 #pragma once
 
 #include <signal.h>
@@ -11,9 +11,9 @@
 
 namespace mycelium {
 
-// Why a step could not be made.
+// The step that failed, and why.
 struct TraceFailure {
-  int error = 0;  // errno; 0: none
+  int error = 0;  // an errno, or 0 for success
   const char* step = "";
 };
 
@@ -22,15 +22,15 @@ class Tracee {
   explicit Tracee(pid_t pid) : pid_(pid) {}
   Tracee(const Tracee&) = delete;
   Tracee& operator=(const Tracee&) = delete;
-  // Restores and lets go, if it is held.
+  // Restores and detaches the thread, if it is held.
   ~Tracee() { Release(); }
 
-  // Stops it and saves its registers and signal mask.
+  // Stops the thread, and saves its registers and signal mask.
   bool Hold();
-  // Makes it execute a system call at the instruction found at `instruction`. False on failure to
-  // do so; what the call itself returned (-errno) is in `result`.
+  // Makes the thread execute a system call, using the instruction at address `instruction`. Returns
+  // false if that fails. The call's own return value (or -errno) is stored in `result`.
   bool Call(uint64_t instruction, uint64_t number, std::array<uint64_t, 3> arguments, long& result);
-  // Undoes all and lets it run on. Idempotent.
+  // Restores the thread and lets it run. It is idempotent.
   bool Release();
 
   const TraceFailure& failure() const { return failure_; }
@@ -56,7 +56,7 @@ class Tracee {
   TraceFailure failure_;
 };
 
-// An address in [start, end) of the process `pid` where a system call instruction stands; 0: none.
+// Returns the address of a system call instruction in [start, end) of process `pid`, or 0.
 uint64_t FindSyscallInstruction(pid_t pid, uint64_t start, uint64_t end);
 
 }  // namespace mycelium

@@ -22,7 +22,7 @@ enum class TrackerTier {
   kShadow,  // D: comparison with a copy
 };
 
-// Best first.
+// All tiers, best first.
 inline constexpr std::array kTrackerTiers = {TrackerTier::kAsync, TrackerTier::kSync,
                                              TrackerTier::kLog, TrackerTier::kHash,
                                              TrackerTier::kShadow};
@@ -42,19 +42,19 @@ class DirtyTracker {
   // during the call is reported by this scan or by the next.
   // Not for two threads at once. Throws std::system_error (the watched process has gone: ESRCH).
   virtual void Scan(PageBitmap& out) = 0;
-  // Tells what was copied of a page while writers ran; null: a page of zeroes. A tracker that
-  // compares content compares with that from now on: a page that was written before it was copied,
-  // and back afterwards, as the word of a lock is, would pass for unwritten otherwise.
+  // Reports the content that was copied from a page (null for zeroes), which trackers that compare
+  // content use as their baseline. Otherwise they would miss a page that was changed before the
+  // copy and changed back after it, as happens to a lock word.
   virtual void Taken(size_t /*page*/, const uint8_t* /*copy*/) {}
 };
 
-// How a userfaultfd of another process is had (tiers A and B).
+// How another process's userfaultfd is obtained, for tiers A and B.
 enum class DescriptorMethod { kInject, kShim };
 
 struct TrackerOptions {
-  std::optional<TrackerTier> tier;  // none: the best one that passes the self-test
-  // 0: writes through Memory's own mapping by this process. Otherwise: writes by that process
-  // through its own (largest) mapping of the same file.
+  std::optional<TrackerTier> tier;  // by default, the best that passes the self-test
+  // The process whose writes are tracked, through its own (largest) mapping of the same file. With
+  // 0, this process's writes through the Memory's mapping are tracked.
   pid_t pid = 0;
   DescriptorMethod method = DescriptorMethod::kInject;
   // A connected unix socket on which the shim sends its descriptor. kShim needs it, and kInject
@@ -62,7 +62,7 @@ struct TrackerOptions {
   int shim_socket = -1;
   // A connected unix socket on which the writer serves its dirty log. Without it kLog is not tried.
   int log_socket = -1;
-  // The writer runs a guest in this memory by KVM, whose page tables a scan must leave alone.
+  // True if the writer runs a KVM guest in this memory, whose page tables a scan must preserve.
   bool uses_kvm = false;
 };
 
@@ -76,10 +76,9 @@ struct TrackerReport {
   std::vector<TrackerRejection> rejected;  // tiers tried before, best first
 };
 
-// Makes a tracker. Each tier must first prove itself on a small memory of its own (for another
-// process: in this process, by the same kernel interface, with a write from user mode and one by
-// the kernel); kLog is tested by its writer. Throws std::system_error if a forced tier cannot
-// serve; kShadow always can.
+// Creates a tracker. Each tier must first pass a self-test on a small memory in this process, with
+// writes from user mode and from the kernel. kLog is tested by its writer instead. Throws
+// std::system_error if a forced tier does not work; kShadow always does.
 TrackerReport MakeTracker(const std::shared_ptr<Memory>& memory, const TrackerOptions& options);
 
 }  // namespace mycelium

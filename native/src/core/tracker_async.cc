@@ -1,4 +1,4 @@
-// Tier A: the kernel notes writes in the page tables, nobody waits for anybody.
+// Tier A (`async`): the kernel records writes in the page tables, so writers never wait.
 #include <fcntl.h>
 #include <sys/ioctl.h>
 #include <unistd.h>
@@ -21,8 +21,8 @@ constexpr uint64_t kAsyncFeatures = kernel::kFeaturePagefaultFlagWp |
                                     kernel::kFeatureWpHugetlbfsShmem |
                                     kernel::kFeatureWpUnpopulated | kernel::kFeatureWpAsync;
 
-// Regions per call of the kernel. 4,096 of them take 96 KiB and more would save nothing: the
-// kernel itself works on 512 at a time.
+// The regions returned per ioctl. 4,096 take 96 KiB, and more would save nothing because the kernel
+// works on 512 at a time.
 constexpr size_t kRegionsPerCall = 4096;
 
 class AsyncTracker final : public DirtyTracker {
@@ -34,8 +34,8 @@ class AsyncTracker final : public DirtyTracker {
         uffd_(std::move(uffd)),
         regions_(kRegionsPerCall) {}
 
-  // Closing is not enough: a child that was just forked has the descriptor too, and the next
-  // tracker would be refused.
+  // Closing is not enough: a freshly forked child also has the descriptor, so the next tracker
+  // could not register.
   ~AsyncTracker() override { Unregister(uffd_.get(), start_, target_.memory->bytes()); }
 
   TrackerTier tier() const override { return TrackerTier::kAsync; }
@@ -47,14 +47,14 @@ class AsyncTracker final : public DirtyTracker {
   }
 
  private:
-  // Finds written pages and protects them again. Exactly these masks take the kernel's fast path,
-  // which also reports entries of the page table that are not populated.
+  // Finds the written pages and write-protects them again. Exactly these masks select the kernel's
+  // fast path, which also reports unpopulated page table entries.
   //
-  // A scan that protects in the same step invalidates its whole range for KVM, which then takes a
-  // fault for every page that the guest merely reads. So under KVM the scan only reads, and each
-  // run is protected by a call of its own. A page stays "written" until then, and the caller
-  // copies it afterwards, so no write is lost. Runs must not be joined across a gap: a write to the
-  // gap between the two steps would be.
+  // A scan that also protects invalidates its whole range for KVM, which then faults on every page
+  // that the guest merely reads. So under KVM the scan only reads, and each run is protected by a
+  // separate call. A page stays "written" until then and is copied afterwards, so no write is lost.
+  // Runs must not be merged across a gap, or a write to the gap between the two steps would be
+  // lost.
   uint64_t ScanOnce(uint64_t from, uint64_t end, PageBitmap& out) {
     const bool protects_runs = target_.options.uses_kvm;
     kernel::PagemapScanArg scan{};
@@ -75,7 +75,7 @@ class AsyncTracker final : public DirtyTracker {
     }
     for (int index = 0; index < count; ++index) {
       const kernel::PageRegion& region = regions_[static_cast<size_t>(index)];
-      // Regions are whole machine pages, which may be several of ours.
+      // Regions consist of host pages, each of which may span several 4 KiB pages.
       out.SetRange((region.start - start_) / kPageBytes, (region.end - start_) / kPageBytes);
       if (protects_runs) {
         SetWriteProtection(uffd_.get(), region.start, region.end - region.start, true);
@@ -85,10 +85,9 @@ class AsyncTracker final : public DirtyTracker {
     return scan.walk_end;
   }
 
-  // On some kernels a scan of an address space that is gone finds nothing and succeeds (6.18 says
-  // ESRCH). So what was found counts only if the address space is still there afterwards: a read
-  // of pagemap then gives an entry, else end of file. (The process itself is no witness: it loses
-  // its address space first, and it keeps its number when it executes another program.)
+  // Throws if the address space is gone. On some kernels, scanning it then succeeds and finds
+  // nothing (6.18 returns ESRCH). A read of pagemap returns an entry only while it exists. Checking
+  // the process is not enough: it loses its address space first, and keeps its pid across exec.
   void CheckAddressSpace() const {
     if (target_.process == nullptr) return;
     uint64_t entry = 0;
@@ -128,8 +127,8 @@ std::unique_ptr<DirtyTracker> MakeAsyncTracker(const TrackerTarget& target) {
   EnableFeatures(uffd.get(), kAsyncFeatures);
   RegisterForWriteProtection(uffd.get(), start, target.memory->bytes());
   auto tracker = std::make_unique<AsyncTracker>(target, start, std::move(pagemap), std::move(uffd));
-  // Nothing is protected yet, so nothing is lost: the first scan of the caller reports whatever
-  // is populated, and protects.
+  // Nothing is protected yet, so nothing is lost: the first scan reports every populated page and
+  // protects it.
   return tracker;
 }
 

@@ -1,6 +1,5 @@
-// Tier C: a hash of each page. Works everywhere, costs a read of all populated memory per scan,
-// and reports the pages whose content changed. Two contents of a page with the same hash are taken
-// for equal: 2^-64 for each page that changed.
+// Tier C (`hash`): compares a hash of each page. It works everywhere, but each scan reads all
+// populated memory. A hash collision hides a change, with probability 2^-64 per changed page.
 #include <algorithm>
 #include <atomic>
 #include <thread>
@@ -16,9 +15,9 @@ namespace {
 // The pages that a thread takes at a time: 4 MiB, about half a millisecond. It is a multiple of 64,
 // so that no two threads write to one word of a bitmap.
 constexpr size_t kPagesPerSlice = 1024;
-// A thread is started for every so many slices, so that starting it costs a few per cent at most.
+// The minimum number of slices per thread, which keeps its startup cost to a few percent.
 constexpr size_t kSlicesPerThreadMin = 4;
-// The bound on the threads of a scan. More would mostly wait for the memory bus.
+// The maximum number of threads per scan. More would mostly wait for the memory bus.
 constexpr size_t kThreadsMax = 8;
 
 class HashTracker final : public DirtyTracker {
@@ -54,7 +53,7 @@ class HashTracker final : public DirtyTracker {
                                      size_t{std::thread::hardware_concurrency()}, kThreadsMax});
     std::vector<std::jthread> helpers;
     try {
-      const BlockedSignals blocked;  // signals of the program are for its own threads
+      const BlockedSignals blocked;  // leave signals to the program's own threads
       while (helpers.size() + 1 < threads) helpers.emplace_back(work);
     } catch (const std::system_error&) {
       // The limit on threads is reached. Those that run do all the work.
@@ -62,8 +61,8 @@ class HashTracker final : public DirtyTracker {
     work();
   }
 
-  // A page that is written while it is hashed gets the hash of a mixture, which the next scan will
-  // find to differ, unless it was read as it then stays; in both cases it is reported.
+  // A page written while it is hashed may get the hash of torn content. The next scan then finds a
+  // difference, unless the hash was of the final content. Either way the write is reported.
   void CompareSlice(size_t first, const PageBitmap& populated, PageBitmap& out) {
     const uint8_t* const data = target_.memory->data();
     for (size_t page = first; page < std::min(first + kPagesPerSlice, hashes_.size()); ++page) {

@@ -31,8 +31,8 @@ class LogTracker final : public DirtyTracker {
   }
 
  private:
-  // The writer forgets what it has sent. So after a failure no later response is complete, and the
-  // connection is shut down: all further scans fail too.
+  // The writer clears the bits that it has sent, so after a failure no later response is complete.
+  // The connection is then shut down, which makes all further scans fail too.
   void Request() {
     try {
       Exchange();
@@ -67,8 +67,8 @@ class LogTracker final : public DirtyTracker {
     if (used != 0) response_.words().back() &= (uint64_t{1} << used) - 1;
   }
 
-  // There is no time limit: QEMU does not respond while it waits for a slow disk, and that must
-  // not end the guest. The end of the writer closes the connection.
+  // There is no time limit: QEMU does not respond while it waits for a slow disk, and that must not
+  // end the guest. The connection closes when the writer exits.
   void Receive(std::span<std::byte> room) {
     while (!room.empty()) {
       const ssize_t got = recv(socket_.get(), room.data(), room.size(), MSG_DONTWAIT);

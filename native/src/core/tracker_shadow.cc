@@ -1,5 +1,5 @@
-// Tier D: a copy of the memory to compare with. Depends on nothing at all, and costs the memory a
-// second time. Reports the pages whose content changed.
+// Tier D (`shadow`): compares the memory with a full copy. It needs no kernel support, but doubles
+// the memory use.
 #include <cstring>
 
 #include "core/anonymous_memory.h"
@@ -51,11 +51,11 @@ class ShadowTracker final : public DirtyTracker {
       if (populated.Test(page)) {
         const uint8_t* now = memory.data() + page * kPageBytes;
         if (std::memcmp(now, shadow, kPageBytes) == 0) continue;
-        // Later than the comparison: what is written in between is in the copy and reported, what
-        // is written during the copy differs from it at the next scan.
+        // The copy follows the comparison. A write in between is in the copy and is reported now. A
+        // write during the copy shows up as a difference in the next scan.
         Keep(page, now);
         out.Set(page);
-      } else if (copied_.Test(page)) {  // became a hole, which is zeroes; reading would populate it
+      } else if (copied_.Test(page)) {  // now a hole (zero); reading would allocate it
         Forget(page);
         out.Set(page);
       }

@@ -1,4 +1,4 @@
-// Tier B: the first write to each page waits until a thread of ours has noted it.
+// Tier B (`sync`): the first write to each page blocks until a handler thread has recorded it.
 #include <poll.h>
 #include <sys/eventfd.h>
 #include <unistd.h>
@@ -24,11 +24,11 @@ namespace {
 constexpr uint64_t kSyncFeatures =
     kernel::kFeaturePagefaultFlagWp | kernel::kFeatureWpHugetlbfsShmem;
 
-// Faults taken per read of the descriptor.
+// The most faults fetched per read of the descriptor.
 constexpr size_t kMessagesPerRead = 64;
 
-// Words of the set that one turn of a scan takes while writers wait: 4,096 pages, some
-// milliseconds if all of them are dirty.
+// The bitmap words scanned per hold of the lock, which blocks writers: 4,096 pages, or a few
+// milliseconds if all are dirty.
 constexpr size_t kWordsPerTurn = 64;
 
 class SyncTracker final : public DirtyTracker {
@@ -59,14 +59,15 @@ class SyncTracker final : public DirtyTracker {
     for (size_t word = 0; word < words; word += kWordsPerTurn) {
       ScanTurn(word, std::min(word + kWordsPerTurn, words), out);
     }
-    // The set is complete even if the process ended meanwhile: each write was noted before it was
-    // let through.
+    // The set is complete even if the process has exited, because each write was recorded before it
+    // could proceed.
     if (target_.process != nullptr) target_.process->CheckAlive();
   }
 
  private:
-  // Takes pages and protects them again as one step, as the handler notes and lets through as one
-  // step. Else it could let a page through that was just taken, and its next writes would be lost.
+  // Collects and reprotects pages under the lock with which the handler records and unprotects
+  // them. Otherwise the handler could unprotect a page just collected, and later writes would be
+  // lost.
   void ScanTurn(size_t first_word, size_t end_word, PageBitmap& out) {
     const std::lock_guard<std::mutex> lock(mutex_);
     if (failure_) std::rethrow_exception(failure_);
@@ -78,7 +79,7 @@ class SyncTracker final : public DirtyTracker {
                          (run_end - run_first) * kPageBytes, true);
     };
     for (size_t index = first_word; index < end_word; ++index) {
-      // Left in the set until all is protected: if that fails, nothing is lost.
+      // Pages stay in the set until all are protected, so a failure loses nothing.
       for (uint64_t word = written_.words()[index]; word != 0; word &= word - 1) {
         const size_t page = index * 64 + static_cast<size_t>(std::countr_zero(word));
         out.Set(page);
@@ -95,7 +96,7 @@ class SyncTracker final : public DirtyTracker {
   }
 
   void StartHandler() {
-    const BlockedSignals blocked;  // signals of the program are for its own threads
+    const BlockedSignals blocked;  // leave signals to the program's own threads
     handler_ = std::thread([this] { HandleFaults(); });
   }
 
@@ -113,12 +114,12 @@ class SyncTracker final : public DirtyTracker {
     } catch (...) {
       const std::lock_guard<std::mutex> lock(mutex_);
       failure_ = std::current_exception();
-      // Nobody answers any more: let all writers go. Scans fail from now on.
+      // Faults are no longer handled, so release all writers. Scans fail from now on.
       Unregister(uffd_.get(), start_, target_.memory->bytes());
     }
   }
 
-  // False when the tracker ends.
+  // Waits for a fault. Returns false when the tracker is stopping.
   bool WaitForFaults() {
     std::array<pollfd, 2> sources{{{uffd_.get(), POLLIN, 0}, {stop_.get(), POLLIN, 0}}};
     while (poll(sources.data(), sources.size(), -1) < 0) {
@@ -133,7 +134,7 @@ class SyncTracker final : public DirtyTracker {
   void ReadFaults() {
     std::array<uffd_msg, kMessagesPerRead> messages;
     const ssize_t got = read(uffd_.get(), messages.data(), sizeof(messages));
-    if (got < 0 && (errno == EAGAIN || errno == EINTR)) return;  // the writer was woken otherwise
+    if (got < 0 && (errno == EAGAIN || errno == EINTR)) return;  // the fault is already resolved
     if (got < 0) ThrowErrno("read", "userfaultfd");
     const size_t count = static_cast<size_t>(got) / sizeof(uffd_msg);
     for (size_t index = 0; index < count; ++index) {
@@ -152,7 +153,7 @@ class SyncTracker final : public DirtyTracker {
   uint64_t host_page_;
   UniqueFd uffd_;
   UniqueFd stop_;
-  std::mutex mutex_;  // guards the set together with the protection, and failure_
+  std::mutex mutex_;  // guards `written_`, the write protection and `failure_`
   PageBitmap written_;
   std::exception_ptr failure_;
   std::thread handler_;
@@ -164,8 +165,8 @@ std::unique_ptr<DirtyTracker> MakeSyncTracker(const TrackerTarget& target) {
   const ProcessWatch* process = target.process.get();
   const uint64_t start = process == nullptr ? reinterpret_cast<uint64_t>(target.memory->data())
                                             : FindMapping(*process, *target.memory);
-  // Without the privilege a write by the kernel into a protected page would fail with EFAULT: the
-  // watched program would break. So then this tier does not serve.
+  // This tier needs the privilege to handle kernel-mode faults. Without it, a kernel write to a
+  // protected page would fail with EFAULT and break the tracked program.
   UniqueFd uffd = process == nullptr
                       ? OpenUserfaultfd(FaultScope::kKernelToo)
                       : DescriptorOf(*process, target.options, FaultScope::kKernelToo);

@@ -1,4 +1,4 @@
-// The tiers, each on its own. MakeTracker chooses between them.
+// The factories of the individual tracking methods (tiers). MakeTracker chooses among them.
 #pragma once
 
 #include <functional>
@@ -10,15 +10,15 @@
 
 namespace mycelium {
 
-// What a tracker watches: writes by this process through the mapping of `memory`, or, if there is
-// a `process`, by that one through its own mapping.
+// What a tracker watches: this process's writes through `memory`, or those of `process` through its
+// own mapping.
 struct TrackerTarget {
   std::shared_ptr<Memory> memory;
-  std::shared_ptr<const ProcessWatch> process;  // none: this process
+  std::shared_ptr<const ProcessWatch> process;  // null for this process
   TrackerOptions options;
 };
 
-// Each throws std::system_error, saying why, if it cannot serve.
+// Each factory throws std::system_error, with the reason, if its tier is unavailable.
 std::unique_ptr<DirtyTracker> MakeAsyncTracker(const TrackerTarget& target);
 std::unique_ptr<DirtyTracker> MakeSyncTracker(const TrackerTarget& target);
 std::unique_ptr<DirtyTracker> MakeLogTracker(const TrackerTarget& target);
@@ -27,17 +27,17 @@ std::unique_ptr<DirtyTracker> MakeShadowTracker(const TrackerTarget& target);
 
 std::unique_ptr<DirtyTracker> MakeTierTracker(TrackerTier tier, const TrackerTarget& target);
 
-// Something that makes trackers as MakeTierTracker does: tests put in others.
+// A function like MakeTierTracker. Tests substitute their own.
 using TrackerFactory =
     std::function<std::unique_ptr<DirtyTracker>(TrackerTier, const TrackerTarget&)>;
 
 const char* TierName(TrackerTier tier);
 
-// Lets a tracker of `tier` watch a small memory of our own, and throws std::system_error (ENOTSUP)
-// if it misses a write, by user mode or by the kernel, or keeps reporting pages nobody wrote.
+// Tests a tier on a small private memory. Throws std::system_error (ENOTSUP) if it misses a write
+// from user mode or the kernel, or keeps reporting unwritten pages.
 void SelfTest(TrackerTier tier, const TrackerFactory& make = MakeTierTracker);
 
-// MakeTracker with trackers of `make`.
+// Like MakeTracker, but creates the trackers with `make`.
 TrackerReport ChooseTracker(const std::shared_ptr<Memory>& memory, const TrackerOptions& options,
                             const TrackerFactory& make);
 

@@ -13,11 +13,11 @@
 namespace mycelium {
 namespace {
 
-// EAGAIN means that the address space is changing right now (an event is being delivered); we ask
-// for no events, so it should never be seen at all.
+// The retry limit for EAGAIN, which means that an address space change is being delivered as an
+// event. No events are requested, so it should never occur.
 constexpr int kAttemptsMax = 1000;
 
-// On the machines of those who may open it, no capability is needed.
+// Creates a userfaultfd through /dev/userfaultfd, which needs access to it but no capability.
 UniqueFd OpenByDevice() {
   const UniqueFd device(open("/dev/userfaultfd", O_RDWR | O_CLOEXEC));
   if (!device.valid()) return UniqueFd();

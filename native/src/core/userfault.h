@@ -1,4 +1,4 @@
-// A userfaultfd and the operations of it that trackers need.
+// The userfaultfd operations that trackers need.
 #pragma once
 
 #include <cstddef>
@@ -8,20 +8,21 @@
 
 namespace mycelium {
 
-// Whose writes must not fail while pages are protected.
+// The kinds of faults that a userfaultfd can handle.
 enum class FaultScope {
   kUserMode,   // no privilege needed; enough for asynchronous write protection
-  kKernelToo,  // also writes by the kernel (read(2) into the memory) can wait for a handler
+  kKernelToo,  // also kernel-mode faults, such as from read(2) into the memory
 };
 
-// Of this process. Throws std::system_error (EPERM: no privilege for kKernelToo; ENOSYS).
+// Creates a userfaultfd for this process. Throws std::system_error: EPERM if kKernelToo is not
+// permitted, or ENOSYS.
 UniqueFd OpenUserfaultfd(FaultScope scope);
 
-// The first operation on a userfaultfd. Throws std::system_error (EINVAL: the kernel lacks one of
-// `features`).
+// Performs the API handshake, which must come first. Throws std::system_error (EINVAL if the kernel
+// lacks one of `features`).
 void EnableFeatures(int uffd, uint64_t features);
 
-// Watches a range of the address space that `uffd` belongs to for write protection.
+// Registers a range of the address space of `uffd` for write protection.
 void RegisterForWriteProtection(int uffd, uint64_t start, uint64_t bytes);
 void Unregister(int uffd, uint64_t start, uint64_t bytes);
 

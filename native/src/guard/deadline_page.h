@@ -1,7 +1,7 @@
-// The page that a host process and the guard of its QEMU share: one page of a memory file, mapped
-// by both. Integers are of the machine's byte order, aligned, and each has one writer.
+// The page of a memory file that a host process shares with the guard of its QEMU. Integers are
+// aligned and in native byte order. Each field has one writer, which its comment names first.
 //
-// packages/endophyte/src/guard.ts holds the same layout; its test compares the two.
+// packages/endophyte/src/guard.ts has the same layout, and its test compares the two.
 #pragma once
 
 #include <atomic>
@@ -11,7 +11,7 @@
 namespace mycelium::guard {
 
 inline constexpr std::size_t kPageBytes = 4096;
-/// "MYCGUARD" in memory, read as a little-endian integer.
+// "MYCGUARD" in memory, read as a little-endian integer.
 inline constexpr std::uint64_t kMagic = 0x44524155'4743594d;
 inline constexpr std::uint64_t kVersion = 1;
 inline constexpr std::size_t kReleaseBytesMax = 1024;
@@ -25,20 +25,21 @@ enum class State : std::uint64_t {
   kFailed = 3,   // could not be started; `status` holds errno
 };
 
-/// Why the guarded process is dead.
+// Why the guarded process is dead.
 enum class Reason : std::uint64_t {
   kNone = 0,
-  kOwnExit = 1,      // it ended by itself
+  kOwnExit = 1,      // it exited on its own
   kDeadline = 2,     // the deadline passed
   kHostDied = 3,     // the host process died
   kSignal = 4,       // the guard was asked to end
-  kBadDeadline = 5,  // the deadline was beyond all reason
+  kBadDeadline = 5,  // the deadline was implausibly far ahead
 };
 
-/// Where somebody listens: an address of IPv6, or of IPv4 mapped into it.
+// The TCP address of a successor: a host to notify when the program has died. IPv4 addresses are
+// mapped into IPv6.
 struct Heir {
   std::uint8_t address[16];
-  std::uint8_t port[2];  // the higher byte first
+  std::uint8_t port[2];  // big-endian
   std::uint8_t reserved[2];
 };
 static_assert(sizeof(Heir) == 20);
@@ -55,16 +56,16 @@ struct DeadlinePage {
   Word state;          // guard: State
   Word reason;         // guard: Reason, before state becomes kDead
   Word status;         // guard: exit code, or 128 + signal, before state becomes kDead
-  Word armed_ns;       // guard: the deadline for which the kernel's timer stands
+  Word armed_ns;       // guard: the deadline to which the kernel's timer is set
   Word died_at_ns;     // guard: when the guarded process was reaped
   Word is_locked;      // guard: 1 if its memory is locked
   Word release_bytes;  // host: length of `release`, written last; 0: none
   Word will_bytes;     // host: length of `will`, written last; 0: none
   Word heirs;          // host: how many of `heir` are set, before `will_bytes`
   std::uint8_t reserved[16];
-  std::uint8_t release[kReleaseBytesMax];  // host
-  std::uint8_t will[kWillBytesMax];        // host: for whoever listens at an heir's address
-  Heir heir[kHeirsMax];                    // host
+  std::uint8_t release[kReleaseBytesMax];  // host: the lease release for --release-path
+  std::uint8_t will[kWillBytesMax];        // host: the lease release to send to each successor
+  Heir heir[kHeirsMax];                    // host: the successors
 };
 static_assert(offsetof(DeadlinePage, release_bytes) == 88);
 static_assert(offsetof(DeadlinePage, will_bytes) == 96);

@@ -1,21 +1,22 @@
-// mycelium-guard: runs one program (QEMU) and makes sure that it does not outlive its lease.
+// mycelium-guard runs one program (QEMU) and ensures that it does not outlive its lease.
 //
 //   mycelium-guard --deadline-fd N --host-pid P [--uid U --gid G [--group G]]
 //                  [--keep-fd N]... [--ready-fd N] [--release-path PATH] -- PROGRAM ARG...
 //
-// One byte comes over --ready-fd when the program runs; then it is closed.
+// When the program has started, one byte is written to --ready-fd, which is then closed.
 //
-// The program dies when the deadline in the shared page (deadline_page.h) passes, when the host
-// process dies, and when this process is asked to end. Three things see to it, each alone enough:
-//  1. this process polls, and kills the program shortly before the deadline;
-//  2. a timer of the kernel sends SIGKILL to this process at the deadline, also while it is stopped
-//     or gets no CPU time;
-//  3. the program was started with PR_SET_PDEATHSIG: it dies with this process, also while stopped.
-// The kernel's timer follows the page when this process polls. If it cannot, the timer stands for
-// an older, so earlier, deadline: an error on the safe side.
+// The program is killed when the deadline in the shared page (deadline_page.h) passes, when the
+// host process dies, or when this process is asked to exit. Three mechanisms back each other up:
+// 1. This process polls, and kills the program shortly before the deadline.
+// 2. A kernel timer sends SIGKILL to this process at the deadline, even if it is stopped or gets no
+//    CPU time.
+// 3. The program has PR_SET_PDEATHSIG, so it dies with this process, even while stopped.
 //
-// No memory is allocated after the start, all is locked, there is one thread and no library but
-// libc, linked statically.
+// Each poll moves the kernel timer to the page's deadline. If this process cannot run, the timer
+// keeps an older and therefore earlier deadline, which errs on the safe side.
+//
+// The guard allocates nothing after startup, locks its memory, has one thread, and links only libc,
+// statically.
 #include <fcntl.h>
 #include <grp.h>
 #include <linux/close_range.h>
@@ -51,16 +52,16 @@ using namespace mycelium::guard;
 using Nanoseconds = std::uint64_t;
 
 constexpr Nanoseconds kMillisecond = 1'000'000;
-/// How long before the deadline the program is killed, so that it is reaped and reported before
-/// the kernel's timer ends this process. Killing takes below 1 ms unless memory must be given back.
+// How long before the deadline the program is killed, so that it is reaped and reported before the
+// kernel timer kills this process. Killing takes under 1 ms unless memory must be freed.
 constexpr Nanoseconds kKillLead = 5 * kMillisecond;
-/// A deadline grows at every third of the time to live (100 ms to 60 s). A twentieth of what is
-/// left keeps the kernel's timer close to the page, at no more than 1,000 polls a second.
+// The bounds of the poll interval, which is a twentieth of the time left. The deadline is extended
+// every third of the TTL (100 ms to 60 s), so this keeps the kernel timer close to it.
 constexpr Nanoseconds kPollMin = 1 * kMillisecond;
 constexpr Nanoseconds kPollMax = 50 * kMillisecond;
-/// Twice the longest time to live. Beyond it the page holds something else than a deadline.
+// The furthest plausible deadline: twice the longest TTL. Anything later is a corrupt value.
 constexpr Nanoseconds kAheadMax = 120'000 * kMillisecond;
-/// For all heirs together: whoever has not answered by then hears nothing.
+// The total time for notifying successors. Any that have not connected by then are skipped.
 constexpr Nanoseconds kBequeathMax = 1'000 * kMillisecond;
 constexpr int kKeptMax = 64;
 
@@ -75,7 +76,7 @@ struct Options {
   bool has_user = false;
   uid_t uid = 0;
   gid_t gid = 0;
-  /// The one supplementary group that the program keeps, if `group_count` is 1.
+  // The one supplementary group that the program keeps, if `group_count` is 1.
   gid_t group = 0;
   std::size_t group_count = 0;
   const char* release_path = nullptr;
@@ -151,8 +152,7 @@ Options ParseArguments(char** arguments) {
   return options;
 }
 
-// ---- System calls that older C libraries do not wrap
-// ---------------------------------------------
+// ---- System calls that older C libraries do not wrap --------------------------------------------
 
 int PidfdOpen(pid_t pid) { return static_cast<int>(syscall(SYS_pidfd_open, pid, 0)); }
 
@@ -167,26 +167,26 @@ Nanoseconds Now() {
          static_cast<Nanoseconds>(time.tv_nsec);
 }
 
-/// The kernel's watchdog over this process.
+// A kernel timer that kills this process at the deadline.
 class KillTimer {
  public:
   void Create() {
     sigevent event{};
     event.sigev_notify = SIGEV_SIGNAL;
     event.sigev_signo = SIGKILL;
-    // The raw call: the C library would hand out an address of its own as the timer's name.
+    // Use the raw system call, because libc would return its own pointer as the timer id.
     if (syscall(SYS_timer_create, CLOCK_BOOTTIME, &event, &id_) != 0) {
       Fail(kExitSystem, "timer_create", errno);
     }
   }
 
-  /// At an absolute time; one that has passed fires at once. 0: never.
+  // Sets the timer to an absolute time. A past time fires at once, and 0 disarms it.
   void Arm(Nanoseconds at) const {
     itimerspec spec{};
     spec.it_value.tv_sec = static_cast<time_t>(at / (1'000 * kMillisecond));
     spec.it_value.tv_nsec = static_cast<long>(at % (1'000 * kMillisecond));
     if (syscall(SYS_timer_settime, id_, TIMER_ABSTIME, &spec, nullptr) != 0) {
-      Fail(kExitSystem, "timer_settime", errno);  // and the program dies with this process
+      Fail(kExitSystem, "timer_settime", errno);  // exiting also kills the program
     }
   }
 
@@ -194,10 +194,9 @@ class KillTimer {
   int id_ = 0;
 };
 
-// ---- The guarded program
-// -------------------------------------------------------------------------
+// ---- The guarded program ------------------------------------------------------------------------
 
-/// In the child. Reports errno through `report`, which exec closes, and does not return.
+// Executes the program in the child. On failure it writes errno to `report`, which exec closes.
 [[noreturn]] void RunProgram(const Options& options, pid_t guard, int report) {
   sigset_t none;
   sigemptyset(&none);
@@ -207,7 +206,8 @@ class KillTimer {
       !options.has_user || (setgroups(options.group_count, &options.group) == 0 &&
                             setresgid(options.gid, options.gid, options.gid) == 0 &&
                             setresuid(options.uid, options.uid, options.uid) == 0);
-  // After the change of user, which clears it. If the guard died before this line, no signal comes.
+  // This must follow the change of user, which clears it. If the guard has already died, no signal
+  // will come, so the parent is checked next.
   const bool dies_with_guard = is_user_set && prctl(PR_SET_PDEATHSIG, SIGKILL) == 0;
   if (dies_with_guard && getppid() != guard) _exit(kExitNotStarted);
   bool is_ready = dies_with_guard && prctl(PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0) == 0 &&
@@ -230,7 +230,7 @@ class Guard {
     MapPage();
     TakeSignals();
     timer_.Create();
-    FollowDeadline();  // armed before there is anything to guard
+    FollowDeadline();  // arm the timer before the program starts
     if (reason_ != Reason::kNone)
       Fail(kExitSystem, "the deadline has passed, or makes no sense", 0);
     Start();
@@ -254,7 +254,7 @@ class Guard {
     if (prctl(PR_SET_PDEATHSIG, SIGTERM) != 0) Fail(kExitSystem, "PR_SET_PDEATHSIG", errno);
     host_ = PidfdOpen(options_.host);
     if (host_ < 0) Fail(kExitSystem, "pidfd_open of the host", errno);
-    // Still its child, so the descriptor means the host and not one who got its number later.
+    // The host is still our parent, so the pidfd cannot refer to a process that reused its pid.
     if (getppid() != options_.host) Fail(kExitSystem, "the host is not the parent", 0);
   }
 
@@ -265,7 +265,8 @@ class Guard {
     void* address =
         mmap(nullptr, kPageBytes, PROT_READ | PROT_WRITE, MAP_SHARED, options_.deadline_fd, 0);
     if (address == MAP_FAILED) Fail(kExitSystem, "mmap of --deadline-fd", errno);
-    // SAFETY: page-aligned, at least one page, and every member is an integer that any bytes make.
+    // SAFETY: it is page-aligned and one page long, and any bytes are valid for its integer
+    // members.
     page_ = static_cast<DeadlinePage*>(address);
     if (page_->magic != kMagic || page_->version != kVersion) {
       Fail(kExitUsage, "--deadline-fd is no deadline page of this version", 0);
@@ -297,7 +298,8 @@ class Guard {
     page_->child_pid = static_cast<std::uint64_t>(child);
   }
 
-  /// Each is a help under load, none a condition: a small limit or a container may forbid it.
+  // Locks memory and requests real-time priority. Both help under load, but neither is required,
+  // since a resource limit or a container may forbid them.
   void LockMemory() {
     page_->is_locked = mlockall(MCL_CURRENT | MCL_FUTURE) == 0 ? 1 : 0;
     sched_param parameter{};
@@ -305,7 +307,7 @@ class Guard {
     sched_setscheduler(0, SCHED_FIFO | SCHED_RESET_ON_FORK, &parameter);
   }
 
-  /// Brings the kernel's timer to the page's deadline, and kills when it is near.
+  // Moves the kernel timer to the page's deadline, and kills the program when that is near.
   void FollowDeadline() {
     const Nanoseconds deadline = page_->deadline_ns;
     const Nanoseconds now = Now();
@@ -332,12 +334,12 @@ class Guard {
     if (watched[0].revents != 0) {
       signalfd_siginfo ignored;
       while (read(signals_, &ignored, sizeof ignored) > 0) continue;
-      // PR_SET_PDEATHSIG comes a moment before the host's pidfd tells.
+      // The parent death signal arrives slightly before the host's pidfd becomes readable.
       Kill(getppid() == options_.host ? Reason::kSignal : Reason::kHostDied);
     }
     if (watched[1].revents != 0) {
       Kill(Reason::kHostDied);
-      host_ = -1;  // poll passes over it
+      host_ = -1;  // poll ignores negative descriptors
     }
     if (watched[3].revents != 0) ReadReport();
   }
@@ -354,7 +356,7 @@ class Guard {
     PidfdSignal(child_, SIGKILL);
   }
 
-  /// Nothing means that exec succeeded.
+  // Reads the child's startup report. End of file means that exec succeeded.
   void ReadReport() {
     if (read(report_, &start_error_, sizeof start_error_) <= 0) {
       page_->state = static_cast<std::uint64_t>(State::kRunning);
@@ -390,7 +392,7 @@ class Guard {
     page_->state = static_cast<std::uint64_t>(state);
   }
 
-  /// Best effort: without it the lease runs out by itself.
+  // Sends the lease release to the local socket. It is best effort: the lease expires anyway.
   void Release() {
     const std::size_t length = page_->release_bytes;
     if (options_.release_path == nullptr || length == 0 || length > kReleaseBytesMax) return;
@@ -407,15 +409,15 @@ class Guard {
     close(server);
   }
 
-  /// Tells others on the network, for the case that nobody on this machine is left to do it. Best
-  /// effort as well; all at once, and none for long.
+  // Sends the lease release to the successors, in case no local process is left to do so. It is
+  // best effort too. The connections are made in parallel, with a short time limit.
   void Bequeath() {
     const std::size_t length = page_->will_bytes;
     if (page_->release_bytes == 0 || length == 0 || length > kWillBytesMax) return;
     pollfd connections[kHeirsMax];
     const std::size_t count = std::min<std::size_t>(page_->heirs, kHeirsMax);
     for (std::size_t i = 0; i < count; i++) {
-      connections[i] = {ConnectTo(page_->heir[i]), POLLOUT, 0};  // below 0: poll passes over it
+      connections[i] = {ConnectTo(page_->heir[i]), POLLOUT, 0};  // poll ignores -1
     }
     const Nanoseconds until = Now() + kBequeathMax;
     for (std::size_t left = count; left > 0;) {
@@ -431,7 +433,7 @@ class Guard {
         }
         [[maybe_unused]] const ssize_t sent =
             send(connection.fd, page_->will, length, MSG_NOSIGNAL | MSG_DONTWAIT);
-        close(connection.fd);  // what was sent still goes
+        close(connection.fd);  // queued data is still sent
         connection.fd = -1;
       }
     }
@@ -460,7 +462,7 @@ class Guard {
     return -1;
   }
 
-  /// Ends as the program ended.
+  // Exits with the program's exit code or signal.
   [[noreturn]] void Mirror() {
     if (start_error_ != 0) Fail(kExitNotStarted, options_.program[0], start_error_);
     if (is_exit_) _exit(code_);

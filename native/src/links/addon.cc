@@ -1,5 +1,5 @@
-// Registers the addon `links`. The contract is packages/rhizomorph/src/addon.ts. OpenSSL is that of
-// Node itself: where a Node lacks some of it the addon does not load.
+// Registers the `links` addon, whose interface is in packages/rhizomorph/src/addon.ts. It uses
+// Node's own OpenSSL, and does not load if that lacks a needed symbol.
 #include <fcntl.h>
 #include <napi.h>
 
@@ -77,7 +77,7 @@ class StreamObject : public Napi::ObjectWrap<StreamObject> {
     ShareMemory(info, blocks * block_bytes);
     loop_ = &Loop::Next();
     name_ = loop_->Add(stream_);
-    // After that of the teller, so that it runs before it.
+    // Hooks run in reverse order, so this one runs before that of the thread-safe function.
     napi_add_env_cleanup_hook(info.Env(), EndNow, this);
   }
 
@@ -86,7 +86,7 @@ class StreamObject : public Napi::ObjectWrap<StreamObject> {
   }
 
  private:
-  // When the environment ends, while the teller is there: memory of both is freed after it.
+  // Closes the stream at environment teardown, before it and `teller_` are freed.
   static void EndNow(void* self) { static_cast<StreamObject*>(self)->Over(); }
 
   void LetGo() {
@@ -102,7 +102,7 @@ class StreamObject : public Napi::ObjectWrap<StreamObject> {
     teller_.Release();
   }
 
-  // What is read lies in it. It outlives this object and the connection.
+  // Exposes the receive buffer as `memory`. It may outlive this object and the connection.
   void ShareMemory(const Napi::CallbackInfo& info, size_t bytes) {
     auto* kept = new std::shared_ptr<uint8_t[]>(stream_->memory());
     const auto let_go = [](Napi::Env, void*, std::shared_ptr<uint8_t[]>* memory) { delete memory; };
@@ -164,7 +164,7 @@ class StreamObject : public Napi::ObjectWrap<StreamObject> {
   }
 
   Teller teller_;
-  std::shared_ptr<TlsStream> stream_;  // none once it is closed and that was told
+  std::shared_ptr<TlsStream> stream_;  // null once the close has been reported
   Loop* loop_ = nullptr;
   uint64_t name_ = 0;
 };
@@ -178,7 +178,7 @@ Napi::Object Init(Napi::Env env, Napi::Object exports) {
 }  // namespace
 }  // namespace mycelium
 
-// The macro's names must be found outside of the namespace.
+// NODE_API_MODULE needs a function outside the namespace.
 static Napi::Object InitLinks(Napi::Env env, Napi::Object exports) {
   return mycelium::Init(env, exports);
 }

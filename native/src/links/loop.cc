@@ -16,15 +16,15 @@ namespace mycelium {
 namespace {
 
 constexpr unsigned kThreadsMax = 4;
-constexpr uint64_t kWakeUp = 0;  // no stream has this name
+constexpr uint64_t kWakeUp = 0;  // no stream has this id
 
 std::vector<std::unique_ptr<Loop>>& Loops() {
-  // Never destroyed: a thread may still use it when the process ends.
+  // The loops are never destroyed, because a thread may still use them at exit.
   static auto* const loops = [] {
     auto* made = new std::vector<std::unique_ptr<Loop>>();
     const unsigned threads = std::clamp(std::thread::hardware_concurrency(), 1U, kThreadsMax);
     for (unsigned number = 0; number < threads; number++) made->push_back(std::make_unique<Loop>());
-    // OpenSSL is taken down by such a function too, which was registered before.
+    // This runs before OpenSSL's own atexit cleanup, which was registered earlier.
     atexit([] {
       for (const auto& loop : Loops()) loop->Stop();
     });
@@ -49,7 +49,7 @@ Loop::Loop()
   event.events = EPOLLIN;
   event.data.u64 = kWakeUp;
   if (epoll_ctl(epoll_.get(), EPOLL_CTL_ADD, event_.get(), &event) != 0) ThrowErrno("epoll_ctl");
-  const BlockedSignals blocked;  // they belong to the main thread
+  const BlockedSignals blocked;  // leave signals to the main thread
   thread_ = std::thread([this] { Run(); });
 }
 
@@ -105,7 +105,7 @@ void Loop::Run() {
   }
 }
 
-// Waits if nothing is runnable.
+// Adds the streams with socket events to `runnable`. It blocks only if that is empty.
 void Loop::WaitForEvents(std::vector<uint64_t>& runnable) {
   std::array<epoll_event, 64> events;
   const int longest = soon_.empty() ? -1 : 1;
@@ -130,7 +130,7 @@ void Loop::WaitForEvents(std::vector<uint64_t>& runnable) {
   }
 }
 
-// Each gets one turn; those that can go on stay.
+// Runs each stream once, and keeps those that have more work in `runnable`.
 void Loop::Carry(std::vector<uint64_t>& runnable) {
   std::sort(runnable.begin(), runnable.end());
   runnable.erase(std::unique(runnable.begin(), runnable.end()), runnable.end());

@@ -1,4 +1,4 @@
-// Threads that carry connections, some each.
+// An epoll thread that serves several TLS connections.
 #pragma once
 
 #include <cstdint>
@@ -15,13 +15,13 @@ namespace mycelium {
 
 class Loop {
  public:
-  // One of those of this process, each in its turn. They run until the process ends.
+  // Returns one of the process's loops, round robin. They run until the process exits.
   static Loop& Next();
 
   Loop();
-  // Carries it until it is over. Its name for `Wake`.
+  // Serves a stream until it closes. Returns its id for `Wake`.
   uint64_t Add(std::shared_ptr<TlsStream> stream);
-  // It was told something.
+  // Schedules a stream to run, after its owner has given it work.
   void Wake(uint64_t stream);
   void Stop();
 
@@ -34,16 +34,16 @@ class Loop {
   UniqueFd epoll_;
   UniqueFd event_;
 
-  std::mutex mutex_;  // for what follows, up to the next empty line
+  std::mutex mutex_;  // guards the fields up to the next empty line
   std::vector<std::pair<uint64_t, std::shared_ptr<TlsStream>>> added_;
   std::vector<uint64_t> woken_;
   uint64_t last_ = 0;
   bool is_stopping_ = false;
-  // The thread looks at these before it waits: no need to wake it.
+  // True if the thread will check these fields before it waits, so it needs no wake-up.
   bool is_awake_ = false;
 
-  std::unordered_map<uint64_t, std::shared_ptr<TlsStream>> streams_;  // of the thread
-  std::vector<uint64_t> soon_;  // run after the next wait, which is short
+  std::unordered_map<uint64_t, std::shared_ptr<TlsStream>> streams_;  // loop thread only
+  std::vector<uint64_t> soon_;  // streams to run after the next wait, which is short
   std::thread thread_;
 };
 

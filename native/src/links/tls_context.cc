@@ -18,7 +18,7 @@ SslPtr<BIO> Reading(const std::string& text) {
   return SslPtr<BIO>(BIO_new_mem_buf(text.data(), static_cast<int>(text.size())));
 }
 
-// The key is compared by whoever uses the connection.
+// Accepts every certificate chain, because the caller verifies the peer's key itself.
 int AcceptAnyChain(int, X509_STORE_CTX*) { return 1; }
 
 }  // namespace
@@ -47,16 +47,16 @@ TlsContext::TlsContext(const TlsInit& init)
               SSL_CTX_set_max_proto_version(context, TLS1_3_VERSION) == 1 &&
               SSL_CTX_set_ciphersuites(context, init.ciphers.c_str()) == 1,
           "TLS 1.3");
-  // Without tickets and without a store for them a session cannot be resumed.
+  // Disable session resumption: no tickets and no session cache.
   SSL_CTX_set_num_tickets(context, 0);
   SSL_CTX_set_session_cache_mode(context, SSL_SESS_CACHE_OFF);
   SSL_CTX_set_verify(context, SSL_VERIFY_PEER | SSL_VERIFY_FAIL_IF_NO_PEER_CERT, AcceptAnyChain);
   const auto* alpn = reinterpret_cast<const unsigned char*>(alpn_.data());
   SSL_CTX_set_alpn_protos(context, alpn, static_cast<unsigned int>(alpn_.size()));  // 0 is success
   SSL_CTX_set_alpn_select_cb(context, ChooseAlpn, this);
-  // Whoever uses the connection says himself that he has ended.
+  // The protocol above TLS signals the end of its data itself.
   SSL_CTX_set_options(context, SSL_OP_IGNORE_UNEXPECTED_EOF);
-  SSL_CTX_set_mode(context, SSL_MODE_RELEASE_BUFFERS);  // an idle link holds none
+  SSL_CTX_set_mode(context, SSL_MODE_RELEASE_BUFFERS);  // idle links hold no buffers
 }
 
 int TlsContext::ChooseAlpn(SSL*, const unsigned char** out, unsigned char* out_length,

@@ -1,4 +1,4 @@
-// What all connections of one certificate share.
+// The TLS configuration that all connections with one certificate share.
 #pragma once
 
 #include <openssl/ssl.h>
@@ -11,8 +11,8 @@ namespace mycelium {
 struct TlsInit {
   std::string certificate;  // PEM
   std::string private_key;  // PEM
-  std::string alpn;         // the only protocol that is spoken
-  std::string ciphers;      // of TLS 1.3, the best first, separated by colons
+  std::string alpn;         // the only accepted protocol
+  std::string ciphers;      // TLS 1.3 suites, best first, separated by colons
 };
 
 struct FreeSsl {
@@ -25,8 +25,8 @@ struct FreeSsl {
 template <typename T>
 using SslPtr = std::unique_ptr<T, FreeSsl>;
 
-// TLS 1.3 only, a certificate at both ends, no tickets and so no resumption. Whoever uses it
-// compares the key of the peer itself: chains and names are not looked at.
+// A context for mutual TLS 1.3 without resumption. Chains and names are not verified, so the caller
+// must check the peer's key.
 class TlsContext {
  public:
   // Throws CodedFailure `ERR_RHIZOMORPH_CREDENTIALS`.
@@ -39,10 +39,10 @@ class TlsContext {
                         const unsigned char* in, unsigned int in_length, void* self);
 
   SslPtr<SSL_CTX> context_;
-  std::string alpn_;  // as on the wire: its length, then itself
+  std::string alpn_;  // in wire format, with a length prefix
 };
 
-// What OpenSSL says went wrong in this thread, in words; its queue of errors is empty afterwards.
+// Returns the text of this thread's last OpenSSL error, and clears its error queue.
 std::string LastSslError();
 
 }  // namespace mycelium

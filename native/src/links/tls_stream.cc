@@ -15,19 +15,20 @@ namespace mycelium {
 namespace {
 
 constexpr size_t kExportedBytes = 32;
-// Plain bytes that are encrypted in one call: four records.
+// The plaintext bytes encrypted per call: four TLS records.
 constexpr size_t kPieceBytes = 64 * 1024;
-// Encrypted bytes that go to the system in one call.
+// The encrypted bytes collected for one send.
 constexpr size_t kSendBytes = 256 * 1024;
-// What one call to the system may bring.
+// The most bytes fetched by one recv.
 constexpr size_t kReceiveBytes = 256 * 1024;
-// While much flows the owner is told of so many bytes at a time, or of what there is after so long:
-// waking it costs more than what it does with a few records. Otherwise it is told at once.
+// Under heavy traffic, the owner is notified after this many bytes or this much time, because
+// waking it costs more than handling a few records. Otherwise it is notified at once.
 constexpr size_t kToldBytes = 1024 * 1024;
 constexpr std::chrono::milliseconds kToldAfter{1};
-// In so long: then much flows.
+// The bytes per kToldAfter above which traffic counts as heavy.
 constexpr size_t kFlowBytes = 512 * 1024;
-// Whoever gave so much, and all of it is written, may wait for that before he gives more.
+// The owner is notified at once if this much was written and the queue is empty, because it may be
+// waiting for that before it writes more.
 constexpr size_t kGivenBytes = 256 * 1024;
 
 }  // namespace
@@ -99,7 +100,7 @@ TlsStream::Next TlsStream::Run() {
   const Next next = Work();
   if (next != Next::kOver) return next;
   ssl_.reset();
-  shutdown(socket_.get(), SHUT_RDWR);  // also where a copy of the descriptor is open
+  shutdown(socket_.get(), SHUT_RDWR);  // works even if a duplicate descriptor is open
   parts_.clear();
   news_.is_closed = true;
   news_.error = error_;
@@ -170,7 +171,7 @@ bool TlsStream::Handshake() {
   return true;
 }
 
-// Up to the end of a block. True: there may be more.
+// Decrypts up to the end of one block. Returns true if there may be more to read.
 bool TlsStream::Read() {
   if (!can_read_ || has_ended_) return false;
   if (news_.filled.empty() || news_.filled.back().bytes == block_bytes_) {
@@ -204,7 +205,7 @@ bool TlsStream::Read() {
   return can_read_ && !has_ended_ && error_.empty();
 }
 
-// As much as goes to the system in one call. True: there is more, and it takes more.
+// Encrypts and sends one batch. Returns true if more is queued and the socket accepts more.
 bool TlsStream::Write() {
   if (!can_write_) return false;
   while (!parts_.empty() && collected_.size() < kSendBytes) {
@@ -229,7 +230,7 @@ bool TlsStream::Encrypt() {
   return true;
 }
 
-// True: all is with the system.
+// Sends the encrypted bytes. Returns true if the kernel has accepted them all.
 bool TlsStream::Flush() {
   while (sent_ < collected_.size()) {
     const ssize_t bytes = send(socket_.get(), collected_.data() + sent_, collected_.size() - sent_,
@@ -248,7 +249,7 @@ bool TlsStream::Flush() {
   return true;
 }
 
-// False: there is something to tell, and it is not urgent.
+// Notifies the owner if that is due. Returns false if a notification was deferred.
 bool TlsStream::TellInTime() {
   if (news_.filled.empty() && news_.written == 0) return true;
   const auto now = std::chrono::steady_clock::now();
@@ -301,8 +302,8 @@ bool TlsStream::IsDone(int outcome, const char* what) {
   }
 }
 
-// ---- what OpenSSL reads from and writes to: memory that is exchanged with the system in large
-// pieces. Its own reading ahead moves all that was read with every record.
+// ---- The BIO that OpenSSL uses: buffers that are exchanged with the kernel in large pieces.
+// OpenSSL's own read-ahead would move all buffered data for every record.
 
 int TlsStream::Draw(BIO* bio, char* to, size_t size, size_t* drawn) {
   auto* self = static_cast<TlsStream*>(BIO_get_data(bio));
@@ -318,7 +319,7 @@ int TlsStream::Draw(BIO* bio, char* to, size_t size, size_t* drawn) {
   return 1;
 }
 
-// False: nothing has come; `errno` says why, unless the peer has ended.
+// Refills the receive buffer. Returns false if nothing arrived, with errno set unless at EOF.
 bool TlsStream::Receive() {
   drawn_ = received_ = 0;
   if (receiving_ == nullptr) receiving_.reset(new uint8_t[kReceiveBytes]);
@@ -350,7 +351,7 @@ long TlsStream::Control(BIO* bio, int command, long, void*) {
 }
 
 BIO_METHOD* TlsStream::CarryingMethod() {
-  // For ever: connections of the last moment may use it.
+  // It is never freed, because connections may use it until the process exits.
   static BIO_METHOD* const method = [] {
     BIO_METHOD* made = BIO_meth_new(BIO_get_new_index() | BIO_TYPE_SOURCE_SINK, "carrying");
     if (made == nullptr) throw std::bad_alloc();

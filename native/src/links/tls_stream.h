@@ -1,4 +1,4 @@
-// One connection of TLS 1.3, encrypted and read on a thread of its own.
+// A TLS 1.3 connection whose I/O and encryption run on a background thread.
 #pragma once
 
 #include <chrono>
@@ -19,28 +19,28 @@
 
 namespace mycelium {
 
-// Bytes of somebody else, who keeps them as they are until they are told to be written.
+// A buffer to write. Its owner must leave it unchanged until it is reported as written.
 using Part = std::span<const uint8_t>;
 
-// A part of the stream's memory that holds what was read. Goes back with `Free`.
+// A block of the stream's memory that holds received data. `Free` returns it.
 struct Filled {
   uint32_t block;
   uint32_t bytes;
 };
 
 struct Opened {
-  std::vector<uint8_t> certificate;  // of the peer, DER
-  std::vector<uint8_t> exported;     // RFC 8446, 7.5
+  std::vector<uint8_t> certificate;  // the peer's certificate, in DER
+  std::vector<uint8_t> exported;     // exported keying material (RFC 8446, 7.5)
 };
 
-// What has happened since the last one.
+// The events since the previous report.
 struct Report {
   std::optional<Opened> opened;
   std::vector<Filled> filled;
-  size_t written = 0;      // parts whose memory is not read any more
-  bool has_ended = false;  // the peer sends nothing more
-  bool is_closed = false;  // the last report: no memory is touched any more
-  std::string error;       // why, unless both wanted it
+  size_t written = 0;      // the number of parts whose memory is released
+  bool has_ended = false;  // the peer has finished sending
+  bool is_closed = false;  // the final report: no buffer is accessed any more
+  std::string error;       // the reason, unless the close was clean
 };
 
 struct StreamInit {
@@ -50,29 +50,29 @@ struct StreamInit {
   std::string exporter_label;
   size_t blocks;
   size_t block_bytes;
-  std::function<void()> tell;  // from the loop's thread: there is something to take
+  std::function<void()> tell;  // called on the loop's thread when a report is ready
 };
 
-// The first group is for the owner's thread, the second for the loop's.
+// The first group of methods is for the owner's thread, and the second for the loop's.
 class TlsStream {
  public:
   explicit TlsStream(StreamInit init);
 
   Report Take();
   void Write(std::span<const Part> parts);
-  // True: nothing is read without it, so the loop must know.
+  // Returns a block. True means that reading is stalled on it, so the loop must be woken.
   bool Free(uint32_t block);
-  // Once all is written: the peer is told that nothing follows.
+  // Sends close_notify once all queued data is written.
   void End();
-  // At once.
+  // Closes the connection without flushing.
   void Close();
-  // Until no memory is touched any more, which is soon after `Close`.
+  // Blocks until no buffer is accessed any more, which is soon after `Close`.
   void WaitUntilOver();
   const std::shared_ptr<uint8_t[]>& memory() const { return memory_; }
 
   int socket() const { return socket_.get(); }
   void Ready(bool readable, bool writable);
-  // `kSoon`: after a millisecond at the latest, whatever happens.
+  // When to call `Run` next. `kSoon` means within a millisecond, even without an event.
   enum class Next { kAgain, kSoon, kWait, kOver };
   Next Run();
 
@@ -87,7 +87,7 @@ class TlsStream {
   bool TellInTime();
   void Tell();
   bool Fail(const std::string& why);
-  // What a call of SSL came to: false if it waits or has failed.
+  // Checks the result of an SSL call. Returns false if it would block or has failed.
   bool IsDone(int outcome, const char* what);
   static int Draw(BIO* bio, char* to, size_t size, size_t* drawn);
   bool Receive();
@@ -102,7 +102,7 @@ class TlsStream {
   const std::shared_ptr<uint8_t[]> memory_;
   const std::function<void()> tell_;
 
-  std::mutex mutex_;  // for what follows, up to the next empty line
+  std::mutex mutex_;  // guards the fields up to the next empty line
   Report report_;
   bool is_told_ = false;
   std::vector<Part> given_;
@@ -113,7 +113,7 @@ class TlsStream {
   bool is_over_ = false;
   std::condition_variable over_;
 
-  // Of the loop's thread.
+  // The fields below belong to the loop's thread.
   SslPtr<SSL> ssl_;
   bool is_open_ = false;
   bool can_read_ = true;
@@ -123,18 +123,18 @@ class TlsStream {
   std::string error_;
   std::vector<uint32_t> free_;
   std::deque<Part> parts_;
-  // Encrypted, up to `received_`, and taken by OpenSSL up to `drawn_`.
+  // The received ciphertext, valid up to `received_` and consumed by OpenSSL up to `drawn_`.
   std::unique_ptr<uint8_t[]> receiving_;
   size_t received_ = 0;
   size_t drawn_ = 0;
   bool is_socket_ended_ = false;
-  // Not told yet, and when something was told last.
+  // The events not yet reported to the owner, and the state that times the next report.
   Report news_;
   size_t untold_bytes_ = 0;
-  size_t unsaid_bytes_ = 0;  // those of them that were written
+  size_t unsaid_bytes_ = 0;  // the part of `untold_bytes_` that was written
   std::chrono::steady_clock::time_point told_at_;
   bool flows_ = false;
-  // Encrypted, and taken by the system up to `sent_`.
+  // The outgoing ciphertext, which the kernel has accepted up to `sent_`.
   std::vector<uint8_t> collected_;
   size_t sent_ = 0;
 };

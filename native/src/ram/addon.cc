@@ -1,4 +1,4 @@
-// Registers the addon `ram`. The contract is packages/ram/src/addon.ts.
+// Registers the `ram` addon, whose interface is in packages/ram/src/addon.ts.
 #include <napi.h>
 #include <time.h>
 #include <unistd.h>
@@ -50,7 +50,7 @@ Napi::Object Init(Napi::Env env, Napi::Object exports) {
 }  // namespace
 }  // namespace mycelium
 
-// The macro's names must be found outside of the namespace.
+// NODE_API_MODULE needs a function outside the namespace.
 static Napi::Object InitRam(Napi::Env env, Napi::Object exports) {
   return mycelium::Init(env, exports);
 }

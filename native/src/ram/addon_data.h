@@ -1,4 +1,4 @@
-// What the addon keeps for each environment (main thread or worker): nothing is static.
+// The addon's state for one environment (main thread or worker). Nothing is static.
 #pragma once
 
 #include <napi.h>
@@ -12,8 +12,8 @@ struct AddonData {
   Napi::FunctionReference tracker;
   Napi::FunctionReference source;
   Napi::FunctionReference image;
-  // What the constructor of NativeTracker is to take, set only while openTracker calls it: scripts
-  // cannot construct one.
+  // The argument of the NativeTracker constructor. It is set only while openTracker calls that, so
+  // scripts cannot construct one.
   TrackerMade* tracker_made = nullptr;
 };
 

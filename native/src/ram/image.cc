@@ -14,15 +14,15 @@ namespace mycelium {
 
 namespace {
 
-// A larger buffer is not kept from one chunk to the next.
+// The largest payload buffer that is reused for the next chunk.
 constexpr size_t kPayloadBytesKept = size_t{16} << 20;
 
-// Differences of about kSmallPagesMax pages, as guests write them.
+// The largest payload that counts as small work: typical guest deltas of kSmallPagesMax pages.
 constexpr size_t kSmallPayloadBytesMax = size_t{128} << 10;
 
 constexpr const char* kClosed = "the image is closed";
 
-// What a call leaves behind, told to the thread of the environment.
+// The state after a call, passed back to the JavaScript thread.
 struct Outcome {
   size_t pages;
   size_t staged_pages;
@@ -39,7 +39,7 @@ Napi::Uint8Array ReadPayload(const Napi::Value& value) {
   return bytes;
 }
 
-// One payload of a call of `fill`, in memory of JavaScript.
+// One payload of a `fill` call, in memory that JavaScript owns.
 struct Filling {
   std::span<const uint8_t> payload;
   uint64_t checksum;
@@ -58,7 +58,7 @@ ImageObject::ImageObject(const Napi::CallbackInfo& info) : Napi::ObjectWrap<Imag
   throw Napi::RangeError::New(info.Env(), "the memory of an image must be writable");
 }
 
-// On the pool: it hashes the memory.
+// Runs on the thread pool, because it hashes the memory.
 Napi::Value ImageObject::Open(const Napi::CallbackInfo& info) {
   const Napi::Env env = info.Env();
   if (state_->memory == nullptr) return RejectedPromise(env, "ERR_RAM_CLOSED", kClosed);
@@ -152,9 +152,9 @@ Napi::Value ImageObject::Fill(const Napi::CallbackInfo& info) {
   }
   return Run(
       info.Env(),
-      // SAFETY: addon.ts has the caller leave the memory where it is until the promise settles, and
-      // until then `owners` keep it, which are let go on the thread of the environment. Should its
-      // bytes change meanwhile, pages come out wrong, but the core reads each length only once.
+      // SAFETY: addon.ts requires the caller not to detach the memory until the promise settles.
+      // `owners` keep it alive until then, and are released on the JavaScript thread. If the bytes
+      // change meanwhile, pages come out wrong, but the core reads each length only once.
       [fillings = std::move(fillings)](Image& core) {
         size_t pages = 0;
         for (const Filling& one : fillings) pages += core.Fill(one.payload, one.checksum);
@@ -184,7 +184,7 @@ Napi::Value ImageObject::Hashes(const Napi::CallbackInfo& info) {
 
 void ImageObject::Close(const Napi::CallbackInfo& info) {
   if (state_->memory == nullptr) return;
-  // On the pool: to unmap much memory takes milliseconds.
+  // Release it on the thread pool, because unmapping much memory takes milliseconds.
   RunOnPool(
       info.Env(), {},
       [core = std::exchange(state_->core, nullptr),

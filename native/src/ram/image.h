@@ -1,4 +1,4 @@
-// NativeImage of packages/ram/src/addon.ts.
+// Implements NativeImage of packages/ram/src/addon.ts.
 #pragma once
 
 #include <napi.h>
@@ -20,16 +20,16 @@ class ImageObject : public Napi::ObjectWrap<ImageObject> {
   explicit ImageObject(const Napi::CallbackInfo& info);
 
  private:
-  // Shared with the work on the pool, which may outlive this object. Only the thread of the
-  // environment touches what lies here directly.
+  // The state shared with pending work, which may outlive this object. Only the JavaScript thread
+  // accesses these fields directly.
   struct State {
-    std::shared_ptr<Memory> memory;  // none once closed
-    std::shared_ptr<Image> core;     // none before it is open, and once closed
+    std::shared_ptr<Memory> memory;  // null once closed
+    std::shared_ptr<Image> core;     // null before open and after close
     uint64_t root = 0;
     size_t staged_pages = 0;
   };
-  // What `stage` copies to, used again: fresh memory costs more than the copy. Belongs to the call
-  // at work while there is one.
+  // The buffer into which `stage` copies. It is reused, because fresh memory costs more than the
+  // copy. The running call owns it.
   using Payload = std::vector<uint8_t>;
   std::shared_ptr<Payload> TakePayload(const Napi::Uint8Array& bytes);
 
@@ -37,7 +37,7 @@ class ImageObject : public Napi::ObjectWrap<ImageObject> {
 
   template <typename Work, typename Convert>
   Napi::Value Run(Napi::Env env, Work work, Convert convert, bool is_small = false);
-  // What is wrong if there is no core: a code and a text.
+  // Returns the error code and message for an image that is closed or not yet open.
   std::pair<const char*, const char*> Absence() const;
   Image& RequireIdle(Napi::Env env) const;
 

@@ -1,5 +1,5 @@
-// Integers from JavaScript, with checks. Each throws Napi::TypeError or Napi::RangeError that
-// begins with the name of the argument.
+// Validated conversions of JavaScript integers. Each throws a Napi::TypeError or Napi::RangeError
+// that starts with the argument's name.
 #pragma once
 
 #include <napi.h>
@@ -23,7 +23,7 @@ inline double ReadInteger(const Napi::Value& value, const char* name, double lea
                                                value.ToString().Utf8Value());
 }
 
-// Bytes of a memory; whether they are whole pages is checked by the core.
+// Reads a memory size in bytes. The core checks that it is a whole number of pages.
 inline size_t ReadSize(const Napi::Value& value, const char* name) {
   constexpr double kSafeIntegerMax = 9007199254740991.0;
   return static_cast<size_t>(ReadInteger(value, name, 1, kSafeIntegerMax));

@@ -1,4 +1,4 @@
-// Turns what the core throws into errors of JavaScript.
+// Converts the core's exceptions to JavaScript errors.
 #pragma once
 
 #include <napi.h>
@@ -14,7 +14,7 @@
 
 namespace mycelium {
 
-// `EPERM` for EPERM. (strerrorname_np needs a newer libc than Node itself does.)
+// Returns an errno's name, such as `EPERM`. strerrorname_np needs a newer libc than Node does.
 inline std::string ErrnoName(int error) {
   static constexpr std::pair<int, const char*> kNames[] = {
       {EPERM, "EPERM"},
@@ -65,8 +65,8 @@ inline Napi::Error CodedError(Napi::Env env, const std::string& code, const std:
   return error;
 }
 
-// Call it inside a catch block. std::invalid_argument becomes a RangeError, for types are checked
-// before the core sees a value; an error of the system carries `code`, `errno` and `syscall`.
+// Converts the current exception, so call it in a catch block. std::invalid_argument becomes a
+// RangeError, since types are checked earlier. A system error gets `code`, `errno` and `syscall`.
 inline Napi::Error CurrentExceptionToJs(Napi::Env env) {
   try {
     throw;
@@ -92,7 +92,7 @@ inline Napi::Error CurrentExceptionToJs(Napi::Env env) {
   }
 }
 
-// Runs `body`, for synchronous functions: what it throws arrives in JavaScript.
+// Runs `body` synchronously, and rethrows its exceptions as JavaScript errors.
 template <typename F>
 auto OrThrowJs(Napi::Env env, F&& body) {
   try {

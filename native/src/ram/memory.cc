@@ -15,7 +15,7 @@ namespace {
 
 constexpr napi_type_tag kTag = {0x6d7963656c69756d, 0x72616d2e6d656d31};
 
-// Of the whole image, as it is now. Holes are not read: that would populate them.
+// Hashes every page. Holes are not read, because that would allocate them.
 std::vector<uint64_t> HashesOf(const Memory& memory) {
   PageBitmap populated(memory.pages());
   memory.PopulatedPages(populated);
@@ -68,7 +68,7 @@ Napi::Value MemoryObject::ArrayBuffer(const Napi::CallbackInfo& info) {
   const Napi::Env env = info.Env();
   const std::shared_ptr<Memory> memory = core();
   if (!memory->writable()) {
-    // A write through it would end the whole process.
+    // A write to a read-only mapping would crash the process.
     throw CodedError(env, "ERR_RAM_READ_ONLY", "the memory was adopted read-only");
   }
   if (!array_buffer_.IsEmpty()) return array_buffer_.Value();
@@ -94,7 +94,7 @@ void MemoryObject::Close(const Napi::CallbackInfo& info) {
   std::vector<std::shared_ptr<Memory>> owners = {std::exchange(core_, nullptr)};
   if (!array_buffer_.IsEmpty()) {
     Napi::ArrayBuffer buffer = array_buffer_.Value();
-    // Where a script has transferred it, the mapping lives on with what it was transferred to.
+    // If a script has transferred the buffer, the new buffer keeps the mapping alive.
     if (!buffer.IsDetached()) {
       owners.push_back(std::exchange(view_->memory, nullptr));
       buffer.Detach();
@@ -102,7 +102,7 @@ void MemoryObject::Close(const Napi::CallbackInfo& info) {
     view_ = nullptr;
     array_buffer_.Reset();
   }
-  // On the pool: to unmap much memory takes milliseconds.
+  // Release it on the thread pool, because unmapping much memory takes milliseconds.
   RunOnPool(
       info.Env(), {}, [owners = std::move(owners)] { return true; },
       [](Napi::Env env, bool) { return env.Undefined(); });

@@ -1,4 +1,4 @@
-// NativeMemory of packages/ram/src/addon.ts.
+// Implements NativeMemory of packages/ram/src/addon.ts.
 #pragma once
 
 #include <napi.h>
@@ -15,14 +15,14 @@ class MemoryObject : public Napi::ObjectWrap<MemoryObject> {
   // createMemory(bytes, name), adoptMemory(fd, bytes, writable)
   explicit MemoryObject(const Napi::CallbackInfo& info);
 
-  // Throws Napi::TypeError, naming the argument, if `value` is something else.
+  // Unwraps `value`. Throws Napi::TypeError, naming the argument, if it has another type.
   static const MemoryObject& Require(const Napi::Value& value, const char* name);
 
   // Throws Napi::Error (ERR_RAM_CLOSED).
   std::shared_ptr<Memory> core() const;
 
  private:
-  // Keeps the mapping while the array buffer over it lives. Belongs to the array buffer.
+  // Keeps the mapping alive for the array buffer, which owns this object.
   struct View {
     std::shared_ptr<Memory> memory;
   };
@@ -35,11 +35,11 @@ class MemoryObject : public Napi::ObjectWrap<MemoryObject> {
   Napi::Value HashPages(const Napi::CallbackInfo& info);
   void Close(const Napi::CallbackInfo& info);
 
-  std::shared_ptr<Memory> core_;  // none once closed
+  std::shared_ptr<Memory> core_;  // null once closed
   size_t bytes_ = 0;
   std::shared_ptr<CallSlot> slot_ = std::make_shared<CallSlot>();
-  Napi::Reference<Napi::ArrayBuffer> array_buffer_;  // empty until it is asked for
-  View* view_ = nullptr;                             // of array_buffer_
+  Napi::Reference<Napi::ArrayBuffer> array_buffer_;  // created on first use
+  View* view_ = nullptr;                             // owned by array_buffer_
 };
 
 // Adds createMemory and adoptMemory.

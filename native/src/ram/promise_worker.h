@@ -1,5 +1,4 @@
-// Work on a thread of libuv's pool, or so little that it is done at once, seen from JavaScript as a
-// promise.
+// Runs native work on libuv's thread pool, or inline if it is small, and returns a promise.
 #pragma once
 
 #include <napi.h>
@@ -16,8 +15,8 @@
 
 namespace mycelium {
 
-// Held while a call on an object is at work: one call at a time. Only the thread of the
-// environment touches it, so it needs no lock.
+// A busy flag that limits an object to one call at a time. Only the JavaScript thread accesses it,
+// so it needs no lock.
 class CallSlot {
  public:
   bool busy() const { return busy_; }
@@ -30,8 +29,8 @@ class CallSlot {
 
 using CallSlots = std::vector<std::shared_ptr<CallSlot>>;
 
-// Deletes itself after completion. Node waits for work at hand before it ends an environment, and
-// then completes it with JavaScript forbidden: so nothing may throw out of Complete.
+// One job on the thread pool, which deletes itself on completion. At environment teardown, Node
+// waits for running jobs and completes them with JavaScript disabled, so Complete must not throw.
 template <typename Work, typename Convert>
 class PromiseWorker {
  public:
@@ -75,7 +74,7 @@ class PromiseWorker {
     } catch (...) {
       self->failure_ = std::current_exception();
     }
-    // Here and not on the thread of the environment: the last owner of a mapping may be in it.
+    // Destroy the work here and not on the JavaScript thread, since it may have to unmap memory.
     self->work_.reset();
   }
 
@@ -87,7 +86,7 @@ class PromiseWorker {
       const Napi::HandleScope scope(env);
       self->Settle();
     } catch (...) {
-      // The environment is ending: there is nobody left to tell.
+      // The environment is shutting down, so there is nobody to report to.
     }
   }
 
@@ -114,7 +113,7 @@ class PromiseWorker {
   std::exception_ptr failure_;
 };
 
-// A promise that is rejected with a code, for calls on a closed object.
+// Returns a promise that is rejected with a coded error.
 inline Napi::Promise RejectedPromise(Napi::Env env, const char* code, const char* message) {
   const auto deferred = Napi::Promise::Deferred::New(env);
   deferred.Reject(CodedError(env, code, message).Value());
@@ -125,12 +124,13 @@ inline bool IsAnyBusy(const CallSlots& slots) {
   return std::ranges::any_of(slots, [](const auto& slot) { return slot->busy(); });
 }
 
-// Runs `work()` on the pool, then `convert(env, result)` on the thread of the environment, and
-// resolves to what it gives. What either throws rejects the promise: see CurrentExceptionToJs.
-// Rejects with ERR_RAM_BUSY at once if one of `slots` is held; holds them until the end.
-// `work` must own (shared_ptr) all it touches: the objects of JavaScript may be closed or
-// collected meanwhile. It is destroyed on the pool.
-// `is_small`: both run here and now instead, which saves waking two threads.
+// Runs `work()` on the thread pool, then `convert(env, result)` on the JavaScript thread, and
+// resolves to its value. An exception from either rejects the promise (see CurrentExceptionToJs).
+// It holds `slots` throughout, and rejects with ERR_RAM_BUSY if one is already held.
+//
+// `work` must own everything that it uses (by shared_ptr), because the JavaScript objects may be
+// closed or collected meanwhile. It is destroyed on the pool. With `is_small`, both run inline
+// instead, which saves two thread wake-ups.
 template <typename Work, typename Convert>
 Napi::Promise RunOnPool(Napi::Env env, CallSlots slots, Work work, Convert convert,
                         bool is_small = false) {
@@ -150,7 +150,7 @@ Napi::Promise RunOnPool(Napi::Env env, CallSlots slots, Work work, Convert conve
   return deferred.Promise();
 }
 
-// Pages that take about a millisecond to copy, encode or apply.
+// The most pages that count as small work: about a millisecond to copy, encode or apply.
 inline constexpr size_t kSmallPagesMax = 1024;
 
 }  // namespace mycelium

@@ -13,7 +13,7 @@ namespace mycelium {
 
 namespace {
 
-// 2 GiB, which the kernel looks through in a millisecond.
+// The largest memory whose scan counts as small work: 2 GiB, which takes the kernel a millisecond.
 constexpr size_t kSmallScanPagesMax = size_t{1} << 19;
 
 // True if a scan may run on the event loop. The tier `log` never may: its writer can be waiting for
@@ -50,7 +50,7 @@ SourceObject::SourceObject(const Napi::CallbackInfo& info) : Napi::ObjectWrap<So
   });
 }
 
-// One call at a time, and none beside a call on the tracker: a capture scans with it.
+// Runs one call at a time. It also excludes calls on the tracker, which a capture uses.
 template <typename Work, typename Convert>
 Napi::Value SourceObject::Run(Napi::Env env, Work work, Convert convert, bool is_small) {
   if (state_->core == nullptr) {
@@ -97,7 +97,7 @@ Napi::Value SourceObject::Capture(const Napi::CallbackInfo& info) {
     try {
       found = state_->core->Find();
     } catch (const std::exception&) {
-      // It fails again on the pool, and is told from there.
+      // The retry on the thread pool fails too, and reports the error.
     }
     if (found.has_value()) {
       const auto copy = [count = *found](Source& core) {
@@ -191,7 +191,7 @@ Napi::Value SourceObject::ShadowPages(const Napi::CallbackInfo& info) {
 
 void SourceObject::Close(const Napi::CallbackInfo& info) {
   if (state_->core == nullptr) return;
-  // On the pool: to unmap gigabytes takes tens of milliseconds.
+  // Release it on the thread pool, because unmapping gigabytes takes tens of milliseconds.
   RunOnPool(
       info.Env(), {}, [core = std::exchange(state_->core, nullptr)] { return true; },
       [](Napi::Env env, bool) { return env.Undefined(); });

@@ -1,4 +1,4 @@
-// NativeSource of packages/ram/src/addon.ts.
+// Implements NativeSource of packages/ram/src/addon.ts.
 #pragma once
 
 #include <napi.h>
@@ -17,10 +17,10 @@ class SourceObject : public Napi::ObjectWrap<SourceObject> {
   explicit SourceObject(const Napi::CallbackInfo& info);
 
  private:
-  // Shared with the work on the pool, which may outlive this object. Only the thread of the
-  // environment touches what lies here directly.
+  // The state shared with pending work, which may outlive this object. Only the JavaScript thread
+  // accesses these fields directly.
   struct State {
-    std::shared_ptr<Source> core;  // none once closed
+    std::shared_ptr<Source> core;  // null once closed
     uint64_t root = 0;
   };
 
@@ -28,7 +28,7 @@ class SourceObject : public Napi::ObjectWrap<SourceObject> {
 
   template <typename Work, typename Convert>
   Napi::Value Run(Napi::Env env, Work work, Convert convert, bool is_small = false);
-  // Whether small work may be done at once, and the core may be looked at for that.
+  // Returns true if small work may run inline, and the core is idle and safe to inspect.
   bool MayBlock() const;
   const Source& RequireIdle(Napi::Env env) const;
 

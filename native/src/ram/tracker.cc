@@ -69,7 +69,7 @@ TrackerOptions ReadOptions(const Napi::Value& value) {
   return options;
 }
 
-// The work on the pool has descriptors of its own: the caller may close a socket at any moment.
+// Duplicates a descriptor for work on the thread pool, since the caller may close it at any time.
 UniqueFd Duplicate(int fd, const char* name) {
   if (fd < 0) return UniqueFd();
   UniqueFd own(fcntl(fd, F_DUPFD_CLOEXEC, 0));
@@ -164,7 +164,7 @@ Napi::Value TrackerObject::Scan(const Napi::CallbackInfo& info) {
 
 void TrackerObject::Close(const Napi::CallbackInfo& info) {
   if (made_.report.tracker == nullptr) return;
-  // On the pool: it may wait for a thread, and free a copy of the memory.
+  // Release it on the thread pool, because it may join a thread or free a copy of the memory.
   RunOnPool(
       info.Env(), {},
       [tracker = std::exchange(made_.report.tracker, nullptr),

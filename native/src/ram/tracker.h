@@ -1,4 +1,4 @@
-// NativeTracker of packages/ram/src/addon.ts.
+// Implements NativeTracker of packages/ram/src/addon.ts.
 #pragma once
 
 #include <napi.h>
@@ -17,17 +17,17 @@ struct TrackerMade {
 
 class TrackerObject : public Napi::ObjectWrap<TrackerObject> {
  public:
-  // Only by openTracker: see AddonData::tracker_made.
+  // Only openTracker may call this (see AddonData::tracker_made).
   explicit TrackerObject(const Napi::CallbackInfo& info);
 
-  // Throws Napi::TypeError, naming the argument, if `value` is something else.
+  // Unwraps `value`. Throws Napi::TypeError, naming the argument, if it has another type.
   static const TrackerObject& Require(const Napi::Value& value, const char* name);
 
   // Throws Napi::Error (ERR_RAM_CLOSED).
   std::shared_ptr<DirtyTracker> core() const;
-  // What it watches. Throws Napi::Error (ERR_RAM_CLOSED).
+  // Returns the tracked memory. Throws Napi::Error (ERR_RAM_CLOSED).
   std::shared_ptr<Memory> memory() const;
-  // Held during every use of the core: it is not for two threads at once.
+  // The slot to hold during every use of the core, which is not thread-safe.
   const std::shared_ptr<CallSlot>& slot() const { return slot_; }
 
  private:
@@ -38,7 +38,7 @@ class TrackerObject : public Napi::ObjectWrap<TrackerObject> {
   Napi::Value Scan(const Napi::CallbackInfo& info);
   void Close(const Napi::CallbackInfo& info);
 
-  TrackerMade made_;  // its tracker and memory are none once closed
+  TrackerMade made_;  // its tracker and memory are null once closed
   TrackerTier tier_ = TrackerTier::kShadow;
   std::shared_ptr<CallSlot> slot_ = std::make_shared<CallSlot>();
 };

@@ -1,4 +1,4 @@
-// Between values of JavaScript and of the core, with checks.
+// Validated conversions between JavaScript values and the core's types.
 #pragma once
 
 #include <napi.h>
@@ -16,19 +16,19 @@ namespace mycelium {
 // All Read* functions throw Napi::TypeError or Napi::RangeError, with the name of the argument.
 
 Napi::Uint8Array ReadBytes(const Napi::Value& value, const char* name);
-// A bigint in 0 .. 2^64 - 1.
+// Reads a bigint in 0 .. 2^64 - 1.
 uint64_t ReadU64(const Napi::Value& value, const char* name);
-// Undefined also where there are no options.
+// Returns one option, or undefined if `options` is undefined.
 Napi::Value OptionOf(const Napi::Value& options, const char* name);
-// { lz4, chunkBytesMax }
+// Reads { lz4, chunkBytesMax }.
 EncodeOptions ReadEncodeOptions(const Napi::Value& value);
-// One bit per page: exactly as many bytes as `pages` needs, no bit beyond.
+// Reads a page bitmap. It must have exactly the bytes that `pages` needs, and no bit set beyond.
 PageBitmap ReadPages(const Napi::Value& value, size_t pages, const char* name);
 
 Napi::Value PagesToJs(Napi::Env env, const PageBitmap& pages);
 Napi::Value HashesToJs(Napi::Env env, std::span<const uint64_t> hashes);
 Napi::Value CountsToJs(Napi::Env env, const EncodingCounts& counts);
-// The bytes are not copied: JavaScript owns them from now on.
+// Converts a chunk without copying. JavaScript takes ownership of its bytes.
 Napi::Value ChunkToJs(Napi::Env env, Chunk chunk);
 Napi::Value ChunksToJs(Napi::Env env, std::vector<Chunk> chunks);
 

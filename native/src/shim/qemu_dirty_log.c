@@ -36,7 +36,7 @@ struct snapshot {
   uint64_t words[];
 };
 
-/* A function of the program that loaded the shim, or null if it exports none of this name. */
+/* Declares a weak symbol of QEMU, which is null if the program does not export it. */
 #define OF_QEMU extern __attribute__((weak, visibility("default")))
 
 OF_QEMU void qemu_add_machine_init_done_notifier(struct notifier *notifier);
@@ -118,7 +118,7 @@ static bool respond(void) {
   return is_sent;
 }
 
-/* QEMU's main loop calls it, and holds the big lock that the functions above need. */
+/* Serves one request. QEMU's main loop calls it with the big lock that the functions above need. */
 static void serve_request(void *unused) {
   (void)unused;
   char request;

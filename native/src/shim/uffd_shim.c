@@ -1,13 +1,15 @@
-/* LD_PRELOAD library for programs that must not be traced: makes a userfaultfd in the program's
- * own address space and sends it over the unix socket that MYCELIUM_UFFD_SOCKET names. The program
- * starts all the same if anything fails; whoever waits at the socket learns why, or times out.
+/*
+ * An LD_PRELOAD library for programs that must not be traced. It creates a userfaultfd in the
+ * program's address space, and sends it to the unix socket that MYCELIUM_UFFD_SOCKET names. If
+ * anything fails, the program still starts, and the receiver gets the error or times out.
  *
- * A program without privileges gets a userfaultfd that also holds up writes by the kernel, if it
- * inherits /dev/userfaultfd as the descriptor that MYCELIUM_UFFD_DEVICE names. The shim closes both
- * before main(), so the program itself has neither.
+ * An unprivileged program gets a userfaultfd that also handles kernel-mode faults if it inherits
+ * /dev/userfaultfd as the descriptor that MYCELIUM_UFFD_DEVICE names. The shim closes both before
+ * main(), so the program itself has neither.
  *
- * It serves the first program that loads it: start the program directly, not through a shell.
- * It takes itself out of the environment, so that children of the program do not load it. */
+ * It serves the first program that loads it, so start the program directly and not through a shell.
+ * It removes itself from the environment, so that child processes do not load it.
+ */
 #ifndef _GNU_SOURCE
 #define _GNU_SOURCE
 #endif
@@ -47,7 +49,7 @@ static void send_descriptor(int socket_fd, int uffd, struct mycelium_uffd_messag
     rights->cmsg_len = CMSG_LEN(sizeof(int));
     memcpy(CMSG_DATA(rights), &uffd, sizeof(int));
   }
-  /* One small message into an empty socket: it goes as a whole or not at all. */
+  /* A small message to an empty socket is sent whole or not at all. */
   while (sendmsg(socket_fd, &header, MSG_NOSIGNAL) < 0 && errno == EINTR) {
   }
 }
@@ -68,7 +70,7 @@ __attribute__((constructor)) static void mycelium_uffd_shim(void) {
   if (path == NULL) return;
   struct mycelium_uffd_message message = {MYCELIUM_UFFD_MAGIC, MYCELIUM_UFFD_VERSION, getpid(), 0,
                                           0};
-  /* With the privilege synchronous tracking works too; without it, the asynchronous one does. */
+  /* A privileged descriptor supports both tracking tiers; a user-mode one only `async`. */
   int uffd = open_by_device();
   if (uffd < 0) uffd = (int)syscall(SYS_userfaultfd, O_CLOEXEC | O_NONBLOCK);
   if (uffd < 0) {

@@ -1,5 +1,8 @@
-/* What the shim sends, once, together with the descriptor (SCM_RIGHTS). Both ends run on one
- * machine, so the byte order is its own. Plain C: the shim is loaded into foreign programs. */
+/*
+ * The message that the shim sends once, with the descriptor (SCM_RIGHTS). Both ends are on one
+ * machine, so it uses native byte order. The shim is plain C, since it is loaded into other
+ * programs.
+ */
 #ifndef MYCELIUM_UFFD_SHIM_H
 #define MYCELIUM_UFFD_SHIM_H
 
@@ -12,7 +15,7 @@ struct mycelium_uffd_message {
   uint32_t magic;
   uint32_t version;
   int32_t pid;
-  int32_t error;      /* errno of userfaultfd(2), and then no descriptor comes along; else 0 */
+  int32_t error;      /* errno of userfaultfd(2), in which case no descriptor is sent; else 0 */
   uint32_t user_mode; /* 1: the descriptor has UFFD_USER_MODE_ONLY */
 };
 

@@ -1,5 +1,5 @@
-// Registers the addon `storage`. The contract is packages/storage/src/native/addon.ts. OpenSSL and
-// zlib are those of Node itself: where a Node lacks some of them the addon does not load.
+// Registers the `storage` addon, whose interface is in packages/storage/src/native/addon.ts. It
+// uses Node's own OpenSSL and zlib, and does not load if they lack a needed symbol.
 #include <fcntl.h>
 #include <napi.h>
 
@@ -131,7 +131,8 @@ double Extend(Loop& loop, Info info) {
   return waited_ms;
 }
 
-// The log in one buffer: thousands of small ones would take ten times as long.
+// Ends a delegation and returns its state. The log is returned in one buffer, because thousands of
+// small ones would take ten times as long.
 Value Recall(Loop& loop, Info info) {
   const Napi::Env env = info.Env();
   const auto mandate = Named<Front>(loop, info[0])->Recall();
@@ -225,7 +226,7 @@ class LoopObject : public Napi::ObjectWrap<LoopObject> {
       return std::make_unique<Loop>([this] { teller_.NonBlockingCall(); });
     });
     teller_ = Teller::New(info.Env(), info[0].As<Napi::Function>(), "storage", 0, 1);
-    // After that of the teller, so that it runs before it.
+    // Hooks run in reverse order, so this one runs before that of the thread-safe function.
     napi_add_env_cleanup_hook(info.Env(), End, this);
   }
 
@@ -253,7 +254,7 @@ class LoopObject : public Napi::ObjectWrap<LoopObject> {
     return OrThrowJs(info.Env(), [&] {
       if (loop_ == nullptr) throw std::runtime_error("the loop was stopped");
       const auto lock = loop_->Lock();
-      // SAFETY: `Method` has put it there.
+      // SAFETY: `Method` stored a Body as the callback's data.
       return (*static_cast<const Body*>(info.Data()))(*loop_, info);
     });
   }

@@ -16,9 +16,10 @@ namespace {
   return _mm_clmulepi64_si128(bits, by, 0x00) ^ _mm_clmulepi64_si128(bits, by, 0x11);
 }
 
-// The zlib of Node uses tables here, which took half of the thread's time. This folds a block into
-// 16 bytes of the same remainder (Gopal et al., Fast CRC Computation for Generic Polynomials Using
-// PCLMULQDQ Instruction, 2009). To move by n bits: x^(n-32) and x^(n+32) modulo P, reflected.
+// Computes a block's CRC-32 with PCLMULQDQ. Node's zlib uses tables here, which took half of the
+// thread's time. The block is folded into 16 bytes with the same remainder (Gopal et al., Fast CRC
+// Computation for Generic Polynomials Using PCLMULQDQ Instruction, 2009). The constants for a shift
+// by n bits are x^(n-32) and x^(n+32) modulo P, reflected.
 [[gnu::target("pclmul")]] uLong FoldedCrc(const uint8_t* block) {
   const __m128i by_512 = _mm_set_epi64x(0x1c6e41596, 0x154442bd4);
   const __m128i by_128 = _mm_set_epi64x(0x0ccaa009e, 0x1751997d0);
@@ -37,7 +38,7 @@ uLong CrcOf(const uint8_t* block) {
 #if defined(__x86_64__)
   if (__builtin_cpu_supports("pclmul")) return FoldedCrc(block);
 #endif
-  // With this call the zlib of Node finds out which instructions the processor has.
+  // This call makes Node's zlib detect the CPU's features.
   static const uLong start = crc32(0, nullptr, 0);
   return crc32(start, block, kBlockBytes);
 }

@@ -1,4 +1,4 @@
-// Memory that several hold at once: a request, the log, a socket and the kernel.
+// Reference-counted buffers, which a request, the log, a socket and the kernel can share.
 #pragma once
 
 #include <algorithm>
@@ -25,8 +25,8 @@ struct Bytes {
   Bytes Part(size_t at, size_t length) const { return {{memory, data() + at}, length}; }
 };
 
-// malloc gives what a flush frees back to the system, and the next writes fault it in again.
-// Outlives all that it has given.
+// A buffer pool. With malloc, the memory that a flush frees would return to the system and be
+// faulted in again by the next writes. The pool must outlive its buffers.
 class BytesPool {
  public:
   Bytes Take(size_t size) {
@@ -50,7 +50,7 @@ class BytesPool {
 
  private:
   using Memory = std::unique_ptr<uint8_t[]>;
-  // A full log, and what is on its way into it.
+  // The most idle memory kept: enough for a full log and the writes in flight.
   static constexpr size_t kFreeBytesMax = 48 << 20;
 
   void Keep(Memory memory, size_t rank) {

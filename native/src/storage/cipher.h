@@ -1,4 +1,4 @@
-// As packages/storage/src/cipher.ts: AES-256-XTS for each block, whose number is the tweak.
+// Encrypts each block with AES-256-XTS, with its number as tweak (packages/storage/src/cipher.ts).
 #pragma once
 
 #include <openssl/evp.h>
@@ -14,7 +14,7 @@ class Cipher {
  public:
   enum Way { kDecrypt, kEncrypt };
 
-  // Without a key it changes nothing.
+  // With an empty key, the cipher leaves data unchanged.
   Cipher(std::span<const uint8_t> key, Way way) : way_(way) {
     if (key.empty()) return;
     context_.reset(EVP_CIPHER_CTX_new(), EVP_CIPHER_CTX_free);
@@ -25,7 +25,7 @@ class Cipher {
     }
   }
 
-  // In place. Stored zeroes stay zeroes.
+  // Encrypts or decrypts in place. A stored all-zero block decrypts to zeroes.
   void Apply(uint64_t offset, const Bytes& bytes) const {
     if (context_ == nullptr) return;
     for (size_t at = 0; at < bytes.size; at += kBlockBytes) {

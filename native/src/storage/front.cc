@@ -6,7 +6,7 @@ namespace mycelium::storage {
 
 namespace {
 
-// Of the NBD protocol; packages/nbd/src/wire.ts has all of it.
+// The NBD protocol constants used here. packages/nbd/src/wire.ts has the full set.
 constexpr uint32_t kRequestMagic = 0x25609513;
 constexpr uint32_t kSimpleMagic = 0x67446698;
 constexpr uint32_t kChunkMagic = 0x668e33ef;
@@ -28,15 +28,16 @@ struct [[gnu::packed]] DataChunk {
   uint64_t offset;
 };
 
-// Of one client, as the server in JavaScript has it.
+// The maximum number of open requests per client, the same as in the JavaScript server.
 constexpr size_t kOpenMax = 128;
-// Of reads under way or unsent, and of what JavaScript has not taken: then the client waits.
+// The limits on pending read data and on data queued for JavaScript. Beyond them the client waits.
 constexpr size_t kReadingBytesMax = 4 << 20;
 constexpr size_t kPassedBytesMax = 1 << 20;
-// A mandate costs each copy two flushes: a volume that is hardly used does without.
+// The consecutive ordinary requests that justify a delegation. It costs each replica two flushes,
+// so a mostly idle volume goes without.
 constexpr size_t kWorthMandate = 16;
 
-// Room for whole replies, as far as the system allows: else each takes several turns.
+// Enlarges the send buffer, as far as the system allows, so that a reply fits in one send.
 UniqueFd Widened(UniqueFd socket) {
   const int bytes = 1 << 20;
   setsockopt(socket.get(), SOL_SOCKET, SO_SNDBUF, &bytes, sizeof bytes);
@@ -64,7 +65,7 @@ bool Front::IsDrained() const {
 
 void Front::Serve(const MandateInit& init) {
   if (mandate_ != nullptr || !IsDrained()) throw std::invalid_argument("front must be drained");
-  // It is closed before the front goes, and calls nothing after that.
+  // Capturing `this` is safe: the delegation is closed first, and then calls nothing.
   mandate_ = std::make_shared<Mandate>(loop_, init, [this] { Changed(); });
   is_holding_ = false;
   Changed();
@@ -92,7 +93,7 @@ void Front::Changed() {
     if (has_ended) client->PassOpen();
     client->Wake();
   }
-  // Each gets its turn at the room in the log.
+  // Rotate the clients, so that they share free log space fairly.
   if (!clients_.empty()) std::rotate(clients_.begin(), clients_.begin() + 1, clients_.end());
 }
 
@@ -230,8 +231,9 @@ void Client::Pass(const Head& head) {
   Tell();
 }
 
-// A write is in the log already and must not be numbered again. A flush under its cookie has the
-// same reply, and gets it when all copies have the write.
+// Passes the unanswered requests to JavaScript. A write is already in the log and must not be
+// sequenced again, so it becomes a flush with the same cookie. That has the same reply, which is
+// sent when all replicas have the write.
 void Client::PassOpen() {
   for (const auto& [number, head] : std::exchange(open_, {})) {
     const bool is_write = be16toh(head.command) == kWrite;

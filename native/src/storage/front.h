@@ -1,5 +1,6 @@
-// The NBD clients of one volume, after their handshake. Under a mandate, ordinary requests are
-// answered here. Any other ends it; without one, all are passed on to JavaScript as they came.
+// The NBD front end of one volume, which serves its clients after their handshake. During a
+// delegation (Mandate), it handles ordinary reads, writes and flushes natively. Any other request
+// ends the delegation. Without one, all requests are passed to JavaScript unchanged.
 #pragma once
 
 #include <optional>
@@ -11,24 +12,25 @@ namespace mycelium::storage {
 
 class Client;
 
-// Tells now and then while it `is_busy`, when it `IsDrained`, and when the mandate has ended.
+// Notifies JavaScript periodically while `is_busy`, when `IsDrained`, and when a delegation ends.
 class Front : public Actor {
  public:
   using Actor::Actor;
 
   void Join(const std::shared_ptr<Client>& client);
-  // So many ordinary requests were passed on in a row that a mandate would pay.
+  // True if enough consecutive ordinary requests were passed on to justify a delegation.
   bool is_busy() const;
-  // Requests wait until `Serve` or `Recall`.
+  // Holds back new requests until `Serve` or `Recall`.
   void Hold();
-  // It holds, and JavaScript has answered all.
+  // True if requests are held back and JavaScript has answered all earlier ones.
   bool IsDrained() const;
-  // Throws unless it is drained.
+  // Starts a delegation. Throws unless the front end is drained.
   void Serve(const MandateInit& init);
-  // Requests are passed on again, the unanswered ones first. Gives up the mandate, if there is one.
+  // Ends and returns the delegation, if any. Requests go to JavaScript again, unanswered ones
+  // first.
   std::shared_ptr<const Mandate> Recall();
   void Close() override { Recall(); }
-  // None once it has ended.
+  // Returns the active delegation, or null.
   Mandate* mandate() const { return mandate_ && !mandate_->has_ended() ? mandate_.get() : nullptr; }
 
  private:
@@ -43,13 +45,14 @@ class Front : public Actor {
   bool is_holding_ = false;
 };
 
-// Tells when there is something to take, when replies have left, and when it is over.
+// One NBD connection. It notifies JavaScript when it has requests to pass on, when replies have
+// been sent, and when it ends.
 class Client : public Stream {
  public:
   struct Init {
     std::shared_ptr<Front> front;
     bool is_structured;
-    // Read from the socket already, and not yet written to it.
+    // The bytes already read from the socket, and those still to be written to it.
     std::span<const uint8_t> received;
     std::span<const uint8_t> unsent;
   };
@@ -57,17 +60,17 @@ class Client : public Stream {
   Client(Loop& loop, UniqueFd socket, const Init& init);
 
   std::vector<uint8_t> TakePassed();
-  // Nothing more will be passed on.
+  // True if no more requests will be passed on.
   bool is_exhausted() const { return has_ended() && open_.empty() && passed_.empty(); }
-  // The whole reply to one request that was passed on.
+  // Queues the complete reply to a request that was passed on.
   void Reply(std::span<const uint8_t> bytes);
-  // Whether at most so many bytes wait to be sent. If not, it tells when that is so.
+  // Returns true if at most `left_bytes` are unsent. Otherwise it notifies when that is so.
   bool HasSent(size_t left_bytes);
   void Close() override;
 
  private:
   friend class Front;
-  // Big-endian, as on the wire.
+  // An NBD request header, big-endian as on the wire.
   struct [[gnu::packed]] Head {
     uint32_t magic;
     uint16_t flags;
@@ -80,7 +83,7 @@ class Client : public Stream {
   };
 
   void Run() override;
-  // Each says whether it has got on.
+  // Each of these returns true if it made progress.
   bool TakeRequest();
   bool PassPayload();
   bool Begin(Mandate& mandate);
@@ -94,12 +97,12 @@ class Client : public Stream {
   size_t head_filled_ = 0;
   Bytes payload_;
   size_t payload_filled_ = 0;
-  // With the mandate, by number.
+  // The requests that the delegation is handling, by sequence number.
   std::map<uint64_t, Head> open_;
   uint64_t last_ = 0;
   size_t reading_bytes_ = 0;
   std::vector<uint8_t> passed_;
-  // Of a write that is not ordinary: passed on as they come.
+  // The remaining payload of a non-ordinary write, which is passed on as it arrives.
   size_t passing_bytes_ = 0;
   size_t unreplied_ = 0;
   std::optional<size_t> awaited_left_bytes_;

@@ -1,4 +1,4 @@
-// A copy as a mandate sees it, here or on another node.
+// The interface through which a delegation (Mandate) reaches a local or remote replica.
 #pragma once
 
 #include <functional>
@@ -7,12 +7,12 @@
 
 namespace mycelium::storage {
 
-// Of a read or write: twice what qemu-img sends. Longer ones are left to JavaScript.
+// The largest read or write handled natively: twice what qemu-img sends. JavaScript gets the rest.
 inline constexpr size_t kRequestBytesMax = 4 << 20;
-// REGION_BYTES of packages/storage: what one mark stands for.
+// The bytes that one dirty mark covers: REGION_BYTES of packages/storage.
 inline constexpr uint64_t kMarkBytes = 4 << 20;
 
-// Whole blocks, and not too many.
+// Returns true if a range is block-aligned and small enough to be handled natively.
 inline bool IsOrdinaryRange(uint64_t offset, uint64_t length) {
   return length > 0 && length <= kRequestBytesMax && (offset | length) % kBlockBytes == 0 &&
          offset < uint64_t{1} << 62;
@@ -20,11 +20,11 @@ inline bool IsOrdinaryRange(uint64_t offset, uint64_t length) {
 
 struct Order {
   enum Kind : uint32_t { kRead, kWrite, kFlush };
-  // Once, perhaps from within `Ask`. With the bytes of a read that is done.
+  // Called once, possibly from within `Ask`. A successful read passes its data.
   using Done = std::function<void(bool is_done, const Bytes&)>;
 
   Kind kind;
-  // The name under which each copy has lent its disk.
+  // The id under which every replica has lent its disk image (see Loan).
   uint64_t loan;
   uint64_t offset;
   uint32_t length;
@@ -35,7 +35,7 @@ struct Order {
 class Keeper {
  public:
   virtual ~Keeper() = default;
-  // Orders that overlap take effect in turn; a flush covers all earlier writes.
+  // Submits a request. Overlapping ones take effect in order; a flush covers all earlier writes.
   virtual void Ask(Order order) = 0;
 };
 

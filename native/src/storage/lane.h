@@ -1,4 +1,4 @@
-// A connection from the thread of an owner to that of a copy: orders go, replies come back.
+// A lane: the connection from an owner's storage thread to a replica's, for requests and replies.
 #pragma once
 
 #include <string>
@@ -9,7 +9,7 @@
 
 namespace mycelium::storage {
 
-// As on the wire. The bytes of a write, or of the reply to a read, follow.
+// A frame header, as on the wire. The data of a write, or of a read's reply, follows.
 struct Frame {
   enum Reply : uint32_t { kDone = 128, kRefused };
 
@@ -21,14 +21,14 @@ struct Frame {
 };
 static_assert(sizeof(Frame) == 32 && std::endian::native == std::endian::little);
 
-// A frame that makes no sense closes it.
+// The framing that both ends of a lane share. An invalid frame closes the connection.
 class Lane : public Tls {
  public:
   using Tls::Tls;
 
  protected:
   virtual bool HasRoom() const { return true; }
-  // The bytes that follow it; below 0: it makes no sense.
+  // Returns the length of the frame's payload, or a negative value if the frame is invalid.
   virtual int64_t Measure(const Frame& frame) const = 0;
   virtual void Handle(const Frame& frame, Bytes bytes) = 0;
   void Post(const Frame& frame, const Bytes& bytes);
@@ -49,7 +49,7 @@ class OwnerLane : public Lane, public Keeper {
 
   void Ask(Order order) override;
   void Close() override;
-  // All orders are answered, those of mandates that have ended too.
+  // True if all requests are answered, including those of delegations that have ended.
   bool is_idle() const { return asked_.empty(); }
 
  private:
@@ -76,7 +76,7 @@ class CopyLane : public Lane {
   void Handle(const Frame& frame, Bytes bytes) override;
 
   const std::string copy_;
-  // Of orders under way; each counts a block more than it has.
+  // The size of the requests in progress, plus one block of overhead for each.
   size_t held_bytes_ = 0;
 };
 

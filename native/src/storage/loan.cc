@@ -9,7 +9,7 @@ namespace mycelium::storage {
 namespace {
 
 constexpr uint64_t kPageBytes = kPageBlocks * kBlockBytes;
-// Each newcomer is compared with all of them.
+// The maximum number of concurrent I/Os. Each new one is checked for overlap with all of them.
 constexpr size_t kRunningMax = 64;
 
 }  // namespace
@@ -21,7 +21,7 @@ void Loan::Ask(Order order) {
   const bool is_flush = order.kind == Order::kFlush;
   if (!is_flush && order.offset + order.length > size_bytes_) Close();
   if (is_closed_) return order.done(false, {});
-  if (!is_flush) IsGranted(order);  // now, so that those who wait share the writing of marks
+  if (!is_flush) IsGranted(order);  // ask early, so that queued writes share one mark update
   waiting_.push_back({std::move(order), ++last_});
   Wake();
 }
@@ -103,7 +103,8 @@ void Loan::Start(std::list<Job>::iterator job) {
   entry.off = job->offset;
 }
 
-// Blocks that a write has not reached keep their sums.
+// Verifies the checksums of a read, or updates those of the blocks that a write completed. Returns
+// false on a mismatch or a short result.
 bool Loan::Settle(const Job& job, int result) {
   const size_t count = std::max(result, 0);
   for (size_t at = 0; at + kBlockBytes <= count; at += kBlockBytes) {
@@ -123,7 +124,7 @@ void Loan::Flush() {
   }
   const auto ended = [this, self = shared_from_this(), done = flushes_.front().done](int result) {
     is_flushing_ = false;
-    // Cancelled, it has never begun: the kernel could start no worker. The disk is not to blame.
+    // ECANCELED means that the kernel could not start a worker, so the disk is not at fault.
     has_flush_failed_ = result < 0 && result != -ECANCELED;
     if (result < 0) Close();
     done(!is_closed_, {});

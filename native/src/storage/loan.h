@@ -1,6 +1,6 @@
-// The image of a copy while JavaScript has lent it. It is read only where sums were granted, and
-// written only where the disk has both kinds of marks: no other file is touched here. After the
-// first thing that goes wrong, all orders are refused.
+// A replica's disk image while JavaScript has lent it to the native thread. It reads only where
+// JavaScript has granted the checksums, and writes only where both kinds of dirty marks are on
+// disk, so it touches no other file. After the first error, it rejects all requests.
 #pragma once
 
 #include <list>
@@ -13,28 +13,28 @@
 
 namespace mycelium::storage {
 
-// REGION_BLOCKS of packages/volume: the sums in a page.
+// The number of block checksums in one page: REGION_BLOCKS of packages/volume.
 inline constexpr size_t kPageBlocks = 1023;
 
 class Loan : public Actor, public Keeper {
  public:
-  // What it waits for is told as the number of a page or mark, times `kWants`, plus one of these.
+  // The kinds of grants. A grant is requested as (page or mark number) * `kWants` + kind.
   enum Want : uint32_t { kToRead, kToWrite, kMark, kWants };
   using Page = std::array<uint32_t, kPageBlocks>;
 
   Loan(Loop& loop, UniqueFd image, uint64_t size_bytes, std::string copy);
 
-  // Only lanes for the copy of this name reach it.
+  // The name of the replica. Only lanes for that replica may use this image.
   const std::string& copy() const { return copy_; }
 
   void Ask(Order order) override;
-  // Tells when it has wants, and when it `is_over`.
+  // Returns the newly needed grants. JavaScript is notified of them, and when it `is_over`.
   std::vector<uint32_t> TakeWants() { return std::exchange(wants_, {}); }
-  // `sums`: of a page, else none.
+  // Grants a request. `sums` are the page's checksums, and are empty for a mark.
   void Grant(uint32_t want, std::span<const uint32_t> sums);
   void Close() override;
 
-  // The kernel does nothing to the image any more, and the pages are final.
+  // True once the kernel has finished with the image, so the checksum pages are final.
   bool is_over() const { return is_closed_ && running_.empty() && !is_flushing_; }
   bool has_flush_failed() const { return has_flush_failed_; }
   const std::unordered_map<uint32_t, Page>& pages() const { return pages_; }
@@ -45,7 +45,7 @@ class Loan : public Actor, public Keeper {
   };
 
   void Run() override;
-  // Asks for what is missing.
+  // Returns true if the request has all its grants, and asks for any that are missing.
   bool IsGranted(const Order& order);
   bool MustWait(const Order& order) const;
   void Start(std::list<Job>::iterator job);
@@ -56,12 +56,12 @@ class Loan : public Actor, public Keeper {
   const uint64_t size_bytes_;
   const std::string copy_;
   std::unordered_map<uint32_t, Page> pages_;
-  // Whether each has been granted.
+  // The requested grants, and whether each has been given.
   std::unordered_map<uint32_t, bool> asked_;
   std::vector<uint32_t> wants_;
   std::list<Job> waiting_;
   std::list<Job> running_;
-  // All before them has been started.
+  // The flushes whose preceding requests have all been started.
   std::list<Job> flushes_;
   uint64_t last_ = 0;
   bool is_flushing_ = false;

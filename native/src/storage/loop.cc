@@ -28,7 +28,7 @@ void Actor::Tell() {
 Loop::Loop(std::function<void()> tell)
     : tell_(std::move(tell)), event_(eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK)) {
   if (!event_.valid()) ThrowErrno("eventfd");
-  const BlockedSignals blocked;  // they belong to the main thread
+  const BlockedSignals blocked;  // leave signals to the main thread
   thread_ = std::thread([this] { Run(); });
 }
 

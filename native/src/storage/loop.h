@@ -1,5 +1,5 @@
-// The one thread of an engine, and what runs on it. It waits for nothing but its ring, and not
-// under its lock: so another thread may take that, and call any actor.
+// The storage engine's single thread, and the actors that run on it. It blocks only in io_uring,
+// and without its lock, so another thread may take the lock and call any actor.
 #pragma once
 
 #include <deque>
@@ -20,15 +20,15 @@ class Actor : public std::enable_shared_from_this<Actor> {
   explicit Actor(Loop& loop) : loop_(loop) {}
   virtual ~Actor() = default;
 
-  // `Run` follows, once for all calls so far.
+  // Schedules `Run`. Several calls result in one run.
   void Wake();
-  // All that it has in the ring ends soon. May be called again.
+  // Closes the actor, so that its pending I/O ends soon. It is idempotent.
   virtual void Close() = 0;
 
  protected:
-  // On the loop's thread: only from here may the ring be used.
+  // Does the actor's work on the loop's thread. Only this thread may use the ring.
   virtual void Run() = 0;
-  // Whoever added it should look at it.
+  // Notifies JavaScript that this actor has something to report.
   void Tell();
 
   Loop& loop_;
@@ -41,17 +41,17 @@ class Actor : public std::enable_shared_from_this<Actor> {
 
 class Loop {
  public:
-  // `tell`: `TakeTold` has something. Called under the lock.
+  // `tell` is called, with the lock held, when `TakeTold` has something to return.
   explicit Loop(std::function<void()> tell);
   // Closes all actors, and waits for the kernel.
   ~Loop();
 
-  // For all that follows, and for all methods of actors.
+  // Takes the lock that all methods below, and all methods of actors, require.
   std::unique_lock<std::mutex> Lock() { return std::unique_lock(mutex_); }
 
   // Throws if the name is taken.
   void Add(uint64_t name, std::shared_ptr<Actor> actor);
-  // Closes it.
+  // Closes and removes an actor.
   void Remove(uint64_t name);
   template <typename T>
   std::shared_ptr<T> Find(uint64_t name) const {
@@ -62,7 +62,7 @@ class Loop {
 
   BytesPool pool;
   Ring ring;
-  // Requests of clients that mandates have answered.
+  // The number of client requests answered natively.
   uint64_t answered = 0;
 
  private:
@@ -82,7 +82,7 @@ class Loop {
   std::thread thread_;
 };
 
-// Goes on while the machine sleeps, as leases do.
+// Returns CLOCK_BOOTTIME in milliseconds. Like leases, it keeps running during suspend.
 double NowMs();
 
 }  // namespace mycelium::storage

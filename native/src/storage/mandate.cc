@@ -86,7 +86,7 @@ void Mandate::Release(Waiters& waiters, uint64_t sequence) {
   }
 }
 
-// All answers are given here, after the look at the time.
+// Sends all replies, so that each is preceded by the deadline check.
 void Mandate::Run() {
   if (has_ended_ || was_refused_ || !(NowMs() < until_ms_)) return Close();
   uint64_t applied = last_;
@@ -102,7 +102,7 @@ void Mandate::Run() {
   if (forgotten() < durable) changed_();
   for (; forgotten() < durable; log_.pop_front()) log_bytes_ -= log_.front().bytes.size;
   if (log_bytes_ >= log_bytes_max_ / 2 && durable >= wanted_durable_) wanted_durable_ = last_;
-  // One flush at a time: all who ask meanwhile share the next.
+  // Each replica runs one flush at a time. Requests that arrive meanwhile share the next.
   for (Copy& copy : copies_) {
     if (copy.durable >= wanted_durable_ || std::exchange(copy.is_flushing, true)) continue;
     Ask(copy, Order::kFlush, {}, 0, [&copy, sequence = last_](const Bytes&) {

@@ -1,6 +1,7 @@
-// What the core of an owner lends while all is well (packages/storage/src/core/delegation.ts): to
-// number writes, send them to all copies, and answer when all have them. It decides nothing: at the
-// first refusal, or when its time is over, it stops, and its state is the account for the core.
+// A delegation: the fast path that an owner's core hands to native code while the volume is healthy
+// (packages/storage/src/core/delegation.ts). It sequences writes, sends them to all replicas, and
+// replies when all have them. It makes no decisions: at the first rejection or at its deadline it
+// stops, and the core takes over its state.
 #pragma once
 
 #include "storage/cipher.h"
@@ -15,14 +16,14 @@ struct MandateInit {
   size_t piece_bytes;
   size_t log_bytes_max;
   double until_ms;
-  // The first is read from.
+  // The replicas. Reads go to the first.
   std::vector<std::shared_ptr<Keeper>> keepers;
   std::span<const uint8_t> key;
 };
 
 class Mandate : public Actor {
  public:
-  // Never called after the end.
+  // The reply callback. It is never called after the delegation has ended.
   using Answer = std::function<void(const Bytes&)>;
   struct Change {
     uint64_t offset;
@@ -30,32 +31,33 @@ class Mandate : public Actor {
   };
   struct Copy {
     std::shared_ptr<Keeper> keeper;
-    // It has confirmed all changes up to these; they are numbered from 1.
+    // The last writes up to which the replica has applied and flushed all. They are numbered from
+    // 1.
     uint64_t applied = 0;
     uint64_t durable = 0;
-    // For each change after `applied`, whether it has confirmed it.
+    // Whether the replica has confirmed each write after `applied`.
     std::deque<bool> confirmed = {};
-    // When each order was given that it has not answered.
+    // The start times of its unanswered requests.
     std::multiset<double> asked_ms = {};
     bool is_flushing = false;
 
     double WaitedMs() const { return asked_ms.empty() ? 0 : NowMs() - *asked_ms.begin(); }
   };
 
-  // `changed`: it has ended, or has room again.
+  // `changed` is called when the delegation ends or its log has room again.
   Mandate(Loop& loop, const MandateInit& init, std::function<void()> changed);
 
   bool Covers(uint64_t offset, size_t length) const { return offset + length <= size_bytes_; }
   bool HasRoom(size_t length) const { return log_bytes_ + length <= log_bytes_max_; }
   void Read(uint64_t offset, uint32_t length, Answer answer);
-  // It is in the log on return, and its bytes are the mandate's.
+  // Starts a write, which is in the log on return. It takes ownership of `bytes`.
   void Write(uint64_t offset, const Bytes& bytes, bool is_durable, Answer answer);
   void Flush(Answer answer);
   void Extend(double until_ms) { until_ms_ = until_ms; }
   void Close() override;
 
   bool has_ended() const { return has_ended_; }
-  // So many changes are durable everywhere. The log has all others.
+  // The number of writes that are durable on every replica. The log holds all later ones.
   uint64_t forgotten() const { return last_ - log_.size(); }
   const std::deque<Change>& log() const { return log_; }
   const std::vector<Copy>& copies() const { return copies_; }
@@ -66,7 +68,7 @@ class Mandate : public Actor {
   using Waiters = std::deque<std::pair<uint64_t, Answer>>;
 
   void Run() override;
-  // `then` runs if it was done, and the mandate has not ended.
+  // Sends a request to a replica. `then` runs if it succeeds before the delegation ends.
   template <typename Then>
   void Ask(Copy& copy, Order::Kind kind, const Change& change, size_t length, Then then);
   void Release(Waiters& waiters, uint64_t sequence);

@@ -18,7 +18,7 @@ constexpr unsigned kCompletions = 4096;
 }  // namespace
 
 Ring::Ring() {
-  // Linux 5.19 has the second: completions do not interrupt the thread.
+  // Try COOP_TASKRUN first (Linux 5.19), with which completions do not interrupt the thread.
   for (const unsigned more : {IORING_SETUP_COOP_TASKRUN, 0U}) {
     params_ = {};
     params_.flags = IORING_SETUP_CQSIZE | more;
@@ -27,7 +27,7 @@ Ring::Ring() {
     if (fd_.valid() || errno != EINVAL) break;
   }
   if (!fd_.valid()) ThrowErrno("io_uring_setup");
-  // Only workers that are threads of the process have stopped writing when it is gone.
+  // Workers must be threads of this process, so that no write can land after it has exited.
   if ((params_.features & IORING_FEAT_NATIVE_WORKERS) == 0) {
     throw std::runtime_error("io_uring is that of a Linux before 5.12");
   }
@@ -74,7 +74,7 @@ void Ring::Enter(unsigned wanted) {
 void Ring::Complete() {
   const std::atomic_ref head(*Word(params_.cq_off.head));
   const unsigned tail = std::atomic_ref(*Word(params_.cq_off.tail)).load(std::memory_order_acquire);
-  // SAFETY: the kernel has its completions there, and gives `user_data` back as `Add` set it.
+  // SAFETY: the kernel's completions are at this offset, with the `user_data` that `Add` set.
   const auto* all = reinterpret_cast<const io_uring_cqe*>(Word(params_.cq_off.cqes));
   for (unsigned at = head.load(std::memory_order_relaxed); at != tail; at++) {
     const io_uring_cqe& entry = all[at % kCompletions];

@@ -1,4 +1,4 @@
-// As much of io_uring(7) as one thread needs.
+// A minimal io_uring(7) wrapper for a single thread.
 #pragma once
 
 #include <linux/io_uring.h>
@@ -13,15 +13,15 @@ namespace mycelium::storage {
 
 class Ring {
  public:
-  // Gets what the system call would return, or minus errno. Holds all that the kernel uses.
+  // Receives the system call's result, or -errno. It must own all memory that the kernel uses.
   using Completion = std::function<void(int)>;
 
-  // Throws if the kernel has none, forbids it, or is older than 5.12.
+  // Throws if the kernel lacks or forbids io_uring, or is older than 5.12.
   Ring();
 
-  // To be filled in before the next call of any method.
+  // Queues an operation. Fill in the returned entry before calling any other method.
   io_uring_sqe& Add(int opcode, int fd, Completion completion);
-  // Submits, and waits for so many completions.
+  // Submits the queued operations, and waits for `wanted` completions.
   void Enter(unsigned wanted);
   void Complete();
   bool is_idle() const { return under_way_ == 0; }

@@ -7,7 +7,7 @@ namespace mycelium::storage {
 namespace {
 
 constexpr size_t kBoxBytes = 256 << 10;
-// From here on a copy costs more than another entry in the ring.
+// The size from which copying a buffer costs more than an extra ring entry.
 constexpr size_t kLongBytes = 32 << 10;
 
 }  // namespace
@@ -18,7 +18,7 @@ Stream::Stream(Loop& loop, UniqueFd socket, std::span<const uint8_t> early)
       inbox_(loop.pool.Take(std::max(kBoxBytes, early.size()))),
       received_(early.size()) {
   std::copy(early.begin(), early.end(), inbox_.data());
-  // Older rings answer EAGAIN for such a socket instead of waiting.
+  // Older io_uring versions return EAGAIN for a non-blocking socket instead of waiting.
   fcntl(socket_.get(), F_SETFL, fcntl(socket_.get(), F_GETFL) & ~O_NONBLOCK);
 }
 

@@ -1,4 +1,4 @@
-// An actor with a connected socket. It is woken when bytes have come or gone.
+// An actor with a connected socket. It is woken when bytes have been received or sent.
 #pragma once
 
 #include <sys/socket.h>
@@ -11,7 +11,7 @@ namespace mycelium::storage {
 
 class Stream : public Actor {
  public:
-  // `early` was read from the socket before.
+  // `early` holds bytes that were already read from the socket.
   Stream(Loop& loop, UniqueFd socket, std::span<const uint8_t> early = {});
 
   void Close() override;
@@ -19,18 +19,18 @@ class Stream : public Actor {
   size_t unsent_bytes() const { return unsent_bytes_; }
 
  protected:
-  // Of what has come. If that is nothing, more is asked for.
+  // Copies up to `size` received bytes and returns their count. If there are none, it reads more.
   size_t Take(void* to, size_t size);
-  // Whether `filled`, a member that says how far it is, has reached the end.
+  // Continues to fill `to`, and returns true when it is full. `filled` must be a member variable.
   bool Fill(void* to, size_t size, size_t& filled);
-  // The same; long ones are filled by the kernel.
+  // Like the above, but the kernel writes long payloads directly into `to`.
   bool Fill(const Bytes& to, size_t& filled);
-  // The peer sends no more, and all is taken.
+  // True if the peer has finished sending and all its data has been consumed.
   bool has_ended() const { return has_ended_; }
 
   void Put(const void* from, size_t size);
   void Put(const Bytes& bytes);
-  // What was put.
+  // Starts sending the data queued by `Put`.
   void Send();
 
  private:
@@ -41,10 +41,10 @@ class Stream : public Actor {
   Bytes inbox_;
   size_t received_ = 0;
   size_t taken_ = 0;
-  // After a long payload comes another, as a rule: little of that should pass the inbox.
+  // True after a long payload. Another usually follows, so little is read into the inbox next.
   bool was_long_ = false;
   std::deque<Bytes> outbox_;
-  // What is left of the memory into which `Put` copies.
+  // The unused rest of the buffer into which `Put` copies.
   Bytes room_;
   bool is_room_next_ = false;
   size_t unsent_bytes_ = 0;

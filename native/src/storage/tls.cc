@@ -13,7 +13,7 @@ namespace {
 
 constexpr size_t kRecordBytes = 16 << 10;
 
-// Those of SHA-256, which a key from these callbacks goes with.
+// Returns the cipher suites. They use SHA-256, which the PSK callbacks below require.
 const char* Ciphers() {
 #if defined(__aarch64__)
   const bool has_aes = (getauxval(AT_HWCAP) & HWCAP_AES) != 0;
@@ -96,7 +96,7 @@ bool Tls::IsDone(int outcome) {
 
 void Tls::Run() {
   if (!has_shaken_ && !is_closed() && IsDone(SSL_do_handshake(ssl_.get()))) {
-    // A server may pass the key over and show a certificate, which proves nothing here.
+    // A server could ignore the key and present a certificate, which proves nothing here.
     if (SSL_session_reused(ssl_.get()) != 1) Close();
     has_shaken_ = true;
     Tell();

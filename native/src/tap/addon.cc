@@ -1,4 +1,4 @@
-// The addon `tap`. The contract is packages/gateway/src/addon.ts.
+// Registers the `tap` addon, whose interface is in packages/gateway/src/addon.ts.
 #include <napi.h>
 
 #include <algorithm>
@@ -16,12 +16,12 @@
 namespace mycelium {
 namespace {
 
-// Batches that may wait for JavaScript. When it is late, frames wait in the kernel's queue, which
-// drops what does not fit: the network slows down instead of memory filling up.
+// The maximum number of batches queued for JavaScript. Further frames wait in the kernel's queue,
+// which drops any excess, so the network slows down instead of memory filling up.
 constexpr size_t kWaitingMax = 16;
 
-// A Tap or a Card with the thread that reads it. Everything but the thread's loop happens on the
-// thread of JavaScript.
+// A Tap or a Card with its reader thread. Everything except that thread's loop runs on the
+// JavaScript thread.
 template <typename Device>
 class OpenDevice {
  public:
@@ -31,7 +31,7 @@ class OpenDevice {
         thread_([this] { Read(); }) {}
   ~OpenDevice() { Close(); }
 
-  // None once it is closed.
+  // Returns the device, or null once it is closed.
   Device* device() { return device_.get(); }
 
   void Close() {
@@ -57,7 +57,7 @@ class OpenDevice {
         static_cast<void>(batch.release());
       }
     } catch (const std::exception& error) {
-      // Somebody has deleted the interface.
+      // The interface was deleted.
       auto reason = std::make_unique<std::string>(error.what());
       const auto tell = [](Napi::Env env, Napi::Function deliver, std::string* text) {
         const std::unique_ptr<std::string> owned(text);
@@ -161,7 +161,7 @@ Napi::Object Init(Napi::Env env, Napi::Object exports) {
 }  // namespace
 }  // namespace mycelium
 
-// The macro's names must be found outside of the namespace.
+// NODE_API_MODULE needs a function outside the namespace.
 static Napi::Object InitTap(Napi::Env env, Napi::Object exports) {
   return mycelium::Init(env, exports);
 }

@@ -21,14 +21,14 @@
 namespace mycelium {
 namespace {
 
-// Of a virtio_net_hdr.
+// The size of a virtio_net_hdr.
 constexpr size_t kOffloadBytes = 10;
 constexpr uint32_t kFrameBytesMax = ETH_HLEN + 65535;
-// A batch is handed over once it is so long.
+// The size at which a batch is delivered.
 constexpr size_t kBatchBytes = 64 * 1024;
-// 30 ms of a gigabit.
+// The socket buffer size: 30 ms at 1 Gbit/s.
 constexpr int kQueueBytes = 4 * 1024 * 1024;
-// Where a frame has its parts.
+// The offsets of fields in an Ethernet frame.
 constexpr uint32_t kTypeAt = 12;
 constexpr size_t kArpSenderAt = 28;
 constexpr size_t kIpTargetAt = 30;
@@ -38,7 +38,7 @@ void Set(int socket, int level, int option, const Value& value) {
   if (setsockopt(socket, level, option, &value, sizeof value) != 0) ThrowErrno("setsockopt");
 }
 
-// The machine's own traffic stays in the kernel, and so does that of other VLANs.
+// Accepts only untagged ARP frames and those for `mac`. All other traffic stays in the kernel.
 void Filter(int socket, const Mac& mac) {
   const auto pair = [&mac](size_t at) { return static_cast<uint32_t>(mac[at] << 8 | mac[at + 1]); };
   const auto extra = [](int what) { return static_cast<uint32_t>(SKF_AD_OFF + what); };
@@ -95,7 +95,7 @@ Card::Card(const CardInit& init)
   Filter(cable_.get(), init.mac);
   Set(cable_.get(), SOL_PACKET, PACKET_VNET_HDR, 1);
   for (const int queue : {SO_RCVBUFFORCE, SO_SNDBUFFORCE}) {
-    // Refused in a user namespace, where the default must do.
+    // This fails in a user namespace, where the default size is used.
     setsockopt(cable_.get(), SOL_SOCKET, queue, &kQueueBytes, sizeof kQueueBytes);
   }
   packet_mreq member{};
@@ -106,9 +106,9 @@ Card::Card(const CardInit& init)
   Set(cable_.get(), SOL_PACKET, PACKET_ADD_MEMBERSHIP, member);
   sockaddr_ll link{};
   link.sll_family = AF_PACKET;
-  link.sll_protocol = htons(ETH_P_ALL);  // no other sees what this machine sends
+  link.sll_protocol = htons(ETH_P_ALL);  // only ETH_P_ALL sees this machine's own frames
   link.sll_ifindex = index;
-  // SAFETY: bind(2) takes the address of any family so.
+  // SAFETY: bind(2) takes the address of any family as a sockaddr.
   if (bind(cable_.get(), reinterpret_cast<sockaddr*>(&link), sizeof link) != 0) ThrowErrno("bind");
 }
 
@@ -122,8 +122,8 @@ size_t Card::Send(std::span<const uint8_t> frame) {
   return writev(cable_.get(), parts, 2) > 0;
 }
 
-// No switch sends a frame back to where it came from. So packets go by the loopback interface, and
-// an answer of ARP goes into the cache, where it ages as any other.
+// Delivers a frame to this machine, since no switch sends a frame back out of its source port. IP
+// packets go through loopback. An ARP reply is put into the ARP cache, where it ages normally.
 bool Card::SendToMachine(std::span<const uint8_t> frame) {
   if ((frame[kTypeAt] << 8 | frame[kTypeAt + 1]) == ETH_P_ARP) {
     arpreq entry{};
@@ -148,7 +148,7 @@ bool Card::Receive(std::vector<uint8_t>* batch) {
     if (ready[0].revents != 0) return false;
     while (batch->size() < kBatchBytes) {
       const ssize_t length = recv(cable_.get(), received_.data(), received_.size(), 0);
-      // EINVAL: a frame was dropped whose offload the header has no word for.
+      // EINVAL means that a frame was dropped because the header cannot describe its offload.
       if (length < 0 && errno != EAGAIN && errno != EINVAL) ThrowErrno("recv", name_);
       if (length <= 0) break;
       for (const int shift : {24, 16, 8, 0})

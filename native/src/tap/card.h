@@ -1,4 +1,4 @@
-// A second network card on the cable of an interface, made of a packet socket (packet(7)).
+// A virtual network card on the LAN of an existing interface, built on a packet socket (packet(7)).
 #pragma once
 
 #include <array>
@@ -15,14 +15,14 @@ namespace mycelium {
 using Mac = std::array<uint8_t, 6>;
 
 struct CardInit {
-  // Of the interface.
+  // The name of the existing interface.
   std::string name;
   Mac mac;
 };
 
-// Receives ARP and what is sent to its MAC address, by others and by this machine. It configures no
-// address and no route, so nothing answers for it while this process does not run.
-// One thread may receive while another sends.
+// Receives ARP and the frames that other machines or this one send to its MAC address. It
+// configures no address or route, so nothing responds for it unless this process runs. One thread
+// may receive while another sends.
 class Card {
  public:
   // Throws SystemFailure.
@@ -30,14 +30,14 @@ class Card {
 
   const std::string& name() const { return name_; }
 
-  // Sends one frame, without a length before it. Returns 1 if the kernel took it, else 0.
+  // Sends one frame, without a length prefix. Returns 1 if the kernel accepted it, or else 0.
   size_t Send(std::span<const uint8_t> frame);
 
-  // As Tap::Receive, but each frame begins with a virtio_net_hdr: its checksum may be unfinished,
-  // and it may stand for several. Throws SystemFailure when the interface goes down.
+  // Like Tap::Receive, but each frame starts with a virtio_net_hdr: its checksum may be incomplete,
+  // and it may be several coalesced segments. Throws SystemFailure when the interface goes down.
   bool Receive(std::vector<uint8_t>* batch);
 
-  // Ends every Receive, now and later. From any thread.
+  // Makes current and future calls of Receive return false. It is thread-safe.
   void Stop();
 
  private:

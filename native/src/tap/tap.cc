@@ -19,9 +19,9 @@ namespace mycelium {
 namespace {
 
 constexpr size_t kLengthBytes = 4;
-// Enough for about forty frames: the price of waking JavaScript up is paid once for all of them.
+// The size of a batch: about forty frames, which share the cost of waking JavaScript.
 constexpr size_t kBatchBytesMax = 64 * 1024;
-// Destination, source, type and one VLAN tag.
+// The largest Ethernet header: destination, source, type and one VLAN tag.
 constexpr size_t kFrameHeadBytesMax = 18;
 
 void CopyName(ifreq* request, const std::string& name) {
@@ -57,7 +57,7 @@ void Configure(const std::string& name, const TapInit& init) {
   if (ioctl(socket.get(), SIOCSIFMTU, &request) != 0) ThrowErrno("SIOCSIFMTU");
   if (!init.address.empty()) {
     SetAddress(socket.get(), &request, SIOCSIFADDR, "SIOCSIFADDR", ParseAddress(init.address));
-    // Of the 64-bit number the lower half has as many ones at its top as the prefix is long.
+    // The shift uses 64 bits, so that a prefix length of 0 is well defined.
     const uint64_t mask = (uint64_t{0xffffffff} << (32 - init.prefix_length)) & 0xffffffff;
     SetAddress(socket.get(), &request, SIOCSIFNETMASK, "SIOCSIFNETMASK",
                {.s_addr = htonl(static_cast<uint32_t>(mask))});
@@ -101,7 +101,7 @@ size_t Tap::Send(std::span<const uint8_t> batch) {
     if (length == 0 || length > batch.size() - kLengthBytes) {
       throw std::invalid_argument("frames must be whole");
     }
-    // What the kernel does not take is lost, as in any network.
+    // A frame that the kernel does not accept is dropped, as on any network.
     const ssize_t written = write(tap_.get(), batch.data() + kLengthBytes, length);
     if (written == static_cast<ssize_t>(length)) taken++;
     batch = batch.subspan(kLengthBytes + length);
@@ -134,7 +134,7 @@ bool Tap::Receive(std::vector<uint8_t>* batch) {
 
 void Tap::Stop() {
   const uint64_t one = 1;
-  // Cannot fail: the counter never comes near its end.
+  // This cannot fail, because the counter never nears its limit.
   [[maybe_unused]] const ssize_t written = write(stop_.get(), &one, sizeof one);
 }
 

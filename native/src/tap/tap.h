@@ -1,4 +1,4 @@
-// A TAP interface of Linux: what the kernel sends to it we read, what we write it receives.
+// A Linux TAP interface. This process reads the frames that the kernel sends to it, and vice versa.
 #pragma once
 
 #include <atomic>
@@ -13,19 +13,19 @@
 namespace mycelium {
 
 struct TapInit {
-  // At most 15 characters; `%d` stands for the first free number.
+  // The interface name, of at most 15 characters. `%d` becomes the first free number.
   std::string name;
   int mtu;
-  // IPv4 address of this machine on the interface, as 10.0.0.1; empty: none.
+  // This machine's IPv4 address on the interface, such as 10.0.0.1, or empty for none.
   std::string address;
   int prefix_length;
 };
 
-// Frames are in batches, each behind its length: 4 bytes, big-endian. Without offloads: the kernel
-// finishes checksums and segments before we read. One thread may receive while another sends.
+// Frames travel in batches, each after a 4-byte big-endian length. Offloads are off, so the kernel
+// completes checksums and segmentation first. One thread may receive while another sends.
 class Tap {
  public:
-  // Makes the interface in the network namespace of the calling thread, and sets it up. It goes
+  // Creates the interface in the calling thread's network namespace and brings it up. It is removed
   // with this object. Throws SystemFailure.
   explicit Tap(const TapInit& init);
 
@@ -35,10 +35,10 @@ class Tap {
   // the batch ends in the middle of a frame.
   size_t Send(std::span<const uint8_t> batch);
 
-  // Waits for frames and puts them into `batch`. False after Stop. Throws SystemFailure.
+  // Waits for frames and puts them into `batch`. Returns false after Stop. Throws SystemFailure.
   bool Receive(std::vector<uint8_t>* batch);
 
-  // Ends every Receive, now and later. From any thread.
+  // Makes current and future calls of Receive return false. It is thread-safe.
   void Stop();
 
  private:

@@ -1,6 +1,6 @@
-// Process 1 of the guest that scripts/manual/arm64-guest.ts boots: mounts what the tests look at, runs
-// them with its own arguments and environment (the kernel passes both on from its command line),
-// says how they ended, and powers the guest off.
+// Process 1 of the guest that scripts/manual/arm64-guest.ts boots: mounts what the tests look at,
+// runs them with its own arguments and environment (the kernel passes both on from its command
+// line), says how they ended, and powers the guest off.
 #define _GNU_SOURCE
 #include <stdio.h>
 #include <sys/mount.h>
