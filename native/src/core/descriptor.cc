@@ -67,7 +67,7 @@ UniqueFd Receive(int socket, mycelium_uffd_message& message) {
   }
   if (got != sizeof(message) || message.magic != MYCELIUM_UFFD_MAGIC ||
       message.version != MYCELIUM_UFFD_VERSION) {
-    throw SystemFailure(EPROTO, "recvmsg", "what came from the shim socket is not its message");
+    throw SystemFailure(EPROTO, "recvmsg", "the shim socket sent an invalid message");
   }
   return first;
 }

@@ -62,7 +62,7 @@ uint64_t* Image::StagedHashes() const {
 }
 
 size_t Image::Stage(std::span<const uint8_t> payload, uint64_t checksum) {
-  if (HashBytes(payload) != checksum) throw ChunkError("the payload does not have its checksum");
+  if (HashBytes(payload) != checksum) throw ChunkError("the payload checksum does not match");
   Batch batch;
   try {
     Expand(payload, batch);
@@ -130,8 +130,9 @@ void Image::Keep(size_t page, PageStaging::Slot slot, uint64_t hash) {
 }
 
 size_t Image::Fill(std::span<const uint8_t> payload, uint64_t checksum) {
-  if (staging_.count() > 0) throw CodedFailure("ERR_RAM_ORDER", "a fill in the middle of an epoch");
-  if (HashBytes(payload) != checksum) throw ChunkError("the payload does not have its checksum");
+  if (staging_.count() > 0)
+    throw CodedFailure("ERR_RAM_ORDER", "a fill in the middle of a checkpoint");
+  if (HashBytes(payload) != checksum) throw ChunkError("the payload checksum does not match");
   Arrivals arrivals;
   const auto end = [&] {
     if (arrivals.has_slots) staging_.Clear();

@@ -91,7 +91,7 @@ TrackerReport ChooseTracker(const std::shared_ptr<Memory>& memory, const Tracker
       report.rejected.push_back({tier, error.what()});
     }
   }
-  throw SystemFailure(ENOTSUP, "self-test", "no tracker serves: " + report.rejected.back().reason);
+  throw SystemFailure(ENOTSUP, "self-test", "no tracker works: " + report.rejected.back().reason);
 }
 
 }  // namespace mycelium

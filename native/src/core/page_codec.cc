@@ -141,7 +141,7 @@ std::span<const uint8_t> RecordReader::Take(size_t bytes) {
 bool RecordReader::Next(PageRecord& out) {
   record_offset_ = offset_;
   if (offset_ == payload_.size()) {
-    if (offset_ == 0) Refuse("there is none");
+    if (offset_ == 0) Refuse("the payload is empty");
     return false;
   }
   const uint32_t head = LoadU32(Take(kRecordHeadBytes).data());

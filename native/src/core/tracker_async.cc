@@ -69,7 +69,7 @@ class AsyncTracker final : public DirtyTracker {
     const int count = ioctl(pagemap_.get(), kernel::kPagemapScan, &scan);
     if (count < 0 && errno == ESRCH) ThrowEnded();
     if (count < 0) {
-      ThrowErrno("ioctl", errno == EPERM ? "PAGEMAP_SCAN: the memory was mapped anew and is not "
+      ThrowErrno("ioctl", errno == EPERM ? "PAGEMAP_SCAN: the memory was remapped and is not "
                                            "watched any more"
                                          : "PAGEMAP_SCAN");
     }

@@ -86,7 +86,7 @@ void SetWriteProtection(int uffd, uint64_t start, uint64_t bytes, bool is_protec
       throw SystemFailure(ESRCH, "ioctl", "UFFDIO_WRITEPROTECT: the process has ended");
     }
     if (errno == ENOENT) {
-      throw SystemFailure(EFAULT, "ioctl", "UFFDIO_WRITEPROTECT: the memory is mapped no more");
+      throw SystemFailure(EFAULT, "ioctl", "UFFDIO_WRITEPROTECT: the memory is no longer mapped");
     }
     if (errno != EAGAIN || attempt == kAttemptsMax) ThrowErrno("ioctl", "UFFDIO_WRITEPROTECT");
   }

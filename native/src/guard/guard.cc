@@ -232,7 +232,7 @@ class Guard {
     timer_.Create();
     FollowDeadline();  // arm the timer before the program starts
     if (reason_ != Reason::kNone)
-      Fail(kExitSystem, "the deadline has passed, or makes no sense", 0);
+      Fail(kExitSystem, "the deadline has passed, or is implausible", 0);
     Start();
     LockMemory();
     while (!IsReaped()) {
@@ -269,7 +269,7 @@ class Guard {
     // members.
     page_ = static_cast<DeadlinePage*>(address);
     if (page_->magic != kMagic || page_->version != kVersion) {
-      Fail(kExitUsage, "--deadline-fd is no deadline page of this version", 0);
+      Fail(kExitUsage, "--deadline-fd is not a deadline page of this version", 0);
     }
     page_->guard_pid = static_cast<std::uint64_t>(getpid());
   }

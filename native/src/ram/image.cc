@@ -102,7 +102,7 @@ Napi::Value ImageObject::Run(Napi::Env env, Work work, Convert convert, bool is_
 
 Image& ImageObject::RequireIdle(Napi::Env env) const {
   if (slot_->busy() && state_->memory != nullptr) {
-    throw CodedError(env, "ERR_RAM_BUSY", "another call on this object is at work");
+    throw CodedError(env, "ERR_RAM_BUSY", "another call on this object is in progress");
   }
   if (state_->core == nullptr) {
     const auto [code, text] = Absence();

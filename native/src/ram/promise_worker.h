@@ -135,7 +135,7 @@ template <typename Work, typename Convert>
 Napi::Promise RunOnPool(Napi::Env env, CallSlots slots, Work work, Convert convert,
                         bool is_small = false) {
   if (IsAnyBusy(slots)) {
-    return RejectedPromise(env, "ERR_RAM_BUSY", "another call on this object is at work");
+    return RejectedPromise(env, "ERR_RAM_BUSY", "another call on this object is in progress");
   }
   if (!is_small) {
     return PromiseWorker<Work, Convert>::Start(env, std::move(slots), std::move(work),

@@ -69,7 +69,7 @@ bool SourceObject::MayBlock() const {
 const Source& SourceObject::RequireIdle(Napi::Env env) const {
   if (state_->core == nullptr) throw CodedError(env, "ERR_RAM_CLOSED", "the source is closed");
   if (slot_->busy()) {
-    throw CodedError(env, "ERR_RAM_BUSY", "another call on this object is at work");
+    throw CodedError(env, "ERR_RAM_BUSY", "another call on this object is in progress");
   }
   return *state_->core;
 }

@@ -14,7 +14,8 @@ Mandate::Mandate(Loop& loop, const MandateInit& init, std::function<void()> chan
       until_ms_(init.until_ms) {
   if (init.keepers.empty() || !IsOrdinaryRange(0, piece_bytes_) ||
       log_bytes_max_ < 2 * kRequestBytesMax) {
-    throw std::invalid_argument("mandate must have a copy, pieces of blocks and room for a log");
+    throw std::invalid_argument(
+        "delegation must have a replica, whole-block pieces and a larger log");
   }
   for (const auto& keeper : init.keepers) copies_.push_back({keeper});
 }

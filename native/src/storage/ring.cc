@@ -29,7 +29,7 @@ Ring::Ring() {
   if (!fd_.valid()) ThrowErrno("io_uring_setup");
   // Workers must be threads of this process, so that no write can land after it has exited.
   if ((params_.features & IORING_FEAT_NATIVE_WORKERS) == 0) {
-    throw std::runtime_error("io_uring is that of a Linux before 5.12");
+    throw std::runtime_error("io_uring needs Linux 5.12 or later");
   }
   queues_ = Map(std::max(params_.sq_off.array + kEntries * sizeof(unsigned),
                          params_.cq_off.cqes + kCompletions * sizeof(io_uring_cqe)),

@@ -44,7 +44,7 @@ export class ProposalUnknownError extends KnownError<typeof ProposalUnknownError
   }
 
   constructor(options?: ErrorOptions) {
-    super('the member ceased to lead before it knew what became of the proposal', options)
+    super('the outcome of the proposal is unknown: the member lost leadership', options)
   }
 }
 
@@ -53,7 +53,10 @@ export class ReadDroppedError extends KnownError<typeof ReadDroppedError> {
   static readonly kind = { name: 'ReadDroppedError', code: 'ERR_RAFT_READ_DROPPED' as const }
 
   constructor(options?: ErrorOptions) {
-    super('the read was dropped: too many wait, or the member does not run or was removed', options)
+    super(
+      'the read was dropped: too many are waiting, or the member is stopped or removed',
+      options,
+    )
   }
 }
 
@@ -125,7 +128,7 @@ export class LogVersionError extends KnownError<typeof LogVersionError> {
   readonly version: number
 
   constructor(file: string, { version, known }: { version: number; known: number }) {
-    super(`${file} has version ${version}, known is ${known}`)
+    super(`${file} has version ${version}, but only ${known} is supported`)
     this.file = file
     this.version = version
   }
@@ -162,7 +165,7 @@ export class DiskError extends KnownError<typeof DiskError> {
   readonly path: string
 
   constructor(path: string, options?: ErrorOptions) {
-    super(`the disk fails at ${path}: ${reasonOf(options?.cause)}`, options)
+    super(`disk I/O failed at ${path}: ${reasonOf(options?.cause)}`, options)
     this.path = path
   }
 }

@@ -134,7 +134,7 @@ class Member<Result> extends TypedTarget<RaftMemberEvents> implements RaftMember
   }
 
   status(): RaftStatus {
-    if (this.#driver === undefined) throw new TypeError('member must run to have a status')
+    if (this.#driver === undefined) throw new TypeError('member must be running to have a status')
     return this.#driver.status()
   }
 
@@ -171,7 +171,8 @@ class Member<Result> extends TypedTarget<RaftMemberEvents> implements RaftMember
   }
 
   #checkAlive(): void {
-    if (this.#life.signal.aborted) throw new TypeError('member must not be started when it ended')
+    if (this.#life.signal.aborted)
+      throw new TypeError('member must not be started after it has stopped')
   }
 
   /** Persists the bootstrap snapshot before anything builds on it. */

@@ -90,13 +90,13 @@ export class PeerInbox {
     const { clock, group, mayTakePart } = this.#deps
     if (!mayTakePart(from)) {
       this.foreignMessages++
-      throw new StreamError('it is of a node that may not take part')
+      throw new StreamError('the sender is not allowed in this group')
     }
     try {
       const chunk = decodeChunk(bytes, group)
       if (chunk === undefined) {
         this.foreignMessages++
-        throw new StreamError('it is for another group')
+        throw new StreamError('the chunk is for another group')
       }
       const whole = this.#reassembly.add(from, chunk, clock.now())
       if (whole !== undefined) {

@@ -123,9 +123,9 @@ export class PeerLinks {
     const { to } = message
     const lane = this.#laneOf(to)
     const isOne = lane.waiting.some((one) => !(one instanceof Uint8Array))
-    if (this.#isClosed) return this.#deps.onSnapshot(to, new Error('the member ends'))
+    if (this.#isClosed) return this.#deps.onSnapshot(to, new Error('the member is stopping'))
     if (isOne || this.#snapshots >= SNAPSHOTS_SENDING_MAX) {
-      return this.#deps.onSnapshot(to, new Error('too many are under way'))
+      return this.#deps.onSnapshot(to, new Error('too many snapshots are in flight'))
     }
     this.#snapshots++
     const head = encodeMessage(message)
@@ -197,7 +197,7 @@ export class PeerLinks {
    * Sends a message in chunks. Resolves with the error, or `undefined` on success; never rejects.
    */
   async #sendLong(lane: Lane, { headLength, parts }: Long): Promise<unknown> {
-    if (this.#isClosed) return new Error('the member ends')
+    if (this.#isClosed) return new Error('the member is stopping')
     const controller = new AbortController()
     lane.abort = controller
     const patience = new Patience(this.#deps.clock, controller)
@@ -253,7 +253,7 @@ class Patience {
   renew(): void {
     this.#cancel()
     this.#cancel = this.#clock.schedule(this.#clock.now() + CHUNK_TIMEOUT_MS, () => {
-      this.#controller.abort(new Error(`nothing arrived in ${CHUNK_TIMEOUT_MS} ms`))
+      this.#controller.abort(new Error(`no chunk was acknowledged in ${CHUNK_TIMEOUT_MS} ms`))
     })
   }
 

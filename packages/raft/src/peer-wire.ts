@@ -56,10 +56,10 @@ export function encodeChunkHead(
  */
 export function decodeLong({ headLength, bytes }: Assembled): Message {
   if (headLength === 0) return decodeMessage(bytes)
-  if (headLength > bytes.byteLength) throw new WireError('cut off')
+  if (headLength > bytes.byteLength) throw new WireError('the data is truncated')
   const message = decodeMessage(bytes.subarray(0, headLength))
   if (message.type !== 'snapshot' || message.snapshot.data.byteLength > 0) {
-    throw new WireError('only a snapshot has data beside it')
+    throw new WireError('only a snapshot may have separate data')
   }
   return { ...message, snapshot: { ...message.snapshot, data: bytes.subarray(headLength) } }
 }
@@ -70,7 +70,7 @@ export function decodeLong({ headLength, bytes }: Assembled): Message {
  */
 function open(bytes: Uint8Array, kind: number, group: Uint8Array): ByteReader | undefined {
   const reader = new ByteReader(bytes, WIRE_BYTES_MAX)
-  if (reader.number(CHUNK) !== kind) throw new WireError('no such kind')
+  if (reader.number(CHUNK) !== kind) throw new WireError('unexpected kind of transport message')
   const told = reader.view(GROUP_BYTES_MAX)
   const isOurs =
     told.byteLength === group.byteLength && told.every((byte, at) => byte === group[at])

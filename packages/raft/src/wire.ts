@@ -250,7 +250,7 @@ function readSnapshot(reader: ByteReader): Snapshot {
 export function decodeMessage(bytes: Uint8Array): Message {
   const reader = new ByteReader(bytes, WIRE_BYTES_MAX)
   const type = MESSAGE_TYPES[reader.number(MESSAGE_TYPES.length) - 1]
-  if (type === undefined) throw new WireError('no such message')
+  if (type === undefined) throw new WireError('unknown message type')
   const head = { from: readName(reader), to: readName(reader), term: reader.number() }
   const message = { ...head, ...readBody(reader, type) } as Message
   reader.end()

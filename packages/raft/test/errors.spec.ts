@@ -17,7 +17,7 @@ it('classes, exports and the table of the README agree', () => {
     new api.MembershipChangeError('x'),
     new api.WireError('x'),
     new api.LogCorruptError('log-1', 12),
-    new api.LogIncompleteError('log-1', 'log-2 is there'),
+    new api.LogIncompleteError('log-1', 'log-2 exists'),
     new api.LogForeignError('log-1', 'it is of another disk'),
     new api.LogVersionError('log-1', { version: 2, known: 1 }),
     new api.LogLockedError('/folder'),
@@ -31,6 +31,6 @@ it('classes, exports and the table of the README agree', () => {
   const messages = errors.map(({ message }) => message)
   expect(messages).toContain('the proposal was dropped: no-leader')
   expect(messages).toContain('log-1 is damaged at byte 12')
-  expect(messages).toContain('log-1 has version 2, known is 1')
+  expect(messages).toContain('log-1 has version 2, but only 1 is supported')
   expect(messages).toContain('no room for /folder/log-1: ENOSPC')
 })

@@ -333,15 +333,15 @@ describe('damage', () => {
         for (const number of numbers) segments.delete(number)
       })
     }
-    expect(missing([2])).toThrow(new LogIncompleteError(two, `${three} is there`))
-    expect(missing([3])).toThrow(new LogIncompleteError(three, `${two} says it was there`))
+    expect(missing([2])).toThrow(new LogIncompleteError(two, `${three} exists`))
+    expect(missing([3])).toThrow(new LogIncompleteError(three, `${two} refers to it`))
     expect(missing([1, 2, 3])).toThrow(new LogIncompleteError(one, 'there is no segment'))
     expect(() => usableSnapshots(missing([1])())).toThrow(LogIncompleteError)
     const copied = after(({ segments }) => segments.set(4, segments.get(1) ?? new Uint8Array()))
-    expect(copied).toThrow(new LogForeignError(segmentName(4), 'it says that it is 1, 0'))
+    expect(copied).toThrow(new LogForeignError(segmentName(4), 'its header identifies it as 1, 0'))
     const head = (diskId: string): Uint8Array => sealSegmentHead({ diskId, number: 2 }, FORMAT)
     const foreign = change(2, 0, head('00112233445566aa'))
-    const why = 'it is of disk 00112233445566aa, not of 00112233445566ff'
+    const why = 'it belongs to disk 00112233445566aa, not 00112233445566ff'
     expect(foreign).toThrow(new LogForeignError(two, why))
     const future = head(DISK_ID)
     future[8] = 2

@@ -125,7 +125,7 @@ describe('frames in a file', () => {
     const [one, two, three] = [1, 2, 3].map((byte) => {
       return fileOf([new Uint8Array(9).fill(byte)], { format, number: byte })
     }) as [Buffer, Buffer, Buffer]
-    const wrong = 'f is damaged at byte 512: record 3 stands where 2 belongs'
+    const wrong = 'f is damaged at byte 512: expected record 2, found 3'
     expect(() => read(Buffer.concat([one, three]), { format, number: 1 })).toThrow(wrong)
     expect(() => read(Buffer.concat([one, three, two]), { format, number: 1 })).toThrow(wrong)
     expect(() => read(Buffer.concat([two, three]), { format, number: 1 })).toThrow(LogCorruptError)

@@ -141,7 +141,7 @@ describe('links to other members', () => {
     await clock.advance(CHUNK_TIMEOUT_MS - 1)
     expect(snapshots).toEqual([])
     await clock.advance(1)
-    expect([snapshots, isEnded]).toEqual([['b/1 nothing arrived in 10000 ms'], true])
+    expect([snapshots, isEnded]).toEqual([['b/1 no chunk was acknowledged in 10000 ms'], true])
   })
 
   it('send few snapshots at once, one to each member, and none that is of no use', async () => {
@@ -149,7 +149,7 @@ describe('links to other members', () => {
     const { links, clock, snapshots, answerAll } = setUp({ names })
     const ids = names.slice(1).map((name) => `${name}/1`)
     for (const id of ids) links.sendSnapshot(snapshotTo(id), [new Uint8Array(9_000)])
-    expect(snapshots).toEqual([`${ids.at(-1)} too many are under way`])
+    expect(snapshots).toEqual([`${ids.at(-1)} too many snapshots are in flight`])
     await answerAll()
     expect(snapshots.slice(1)).toEqual(ids.slice(0, -1).map((id) => `${id} received`))
     links.sendSnapshot(snapshotTo('n1/1'), [new Uint8Array(9_000)])
@@ -159,10 +159,10 @@ describe('links to other members', () => {
     expect(snapshots.at(-1)).toBe('n1/1 not leader any more')
     links.sendSnapshot(snapshotTo('n1/1'), [])
     await links.close()
-    expect(snapshots.at(-1)).toMatch(/^n1\/1 (?:the member ends|not leader any more)$/)
+    expect(snapshots.at(-1)).toMatch(/^n1\/1 (?:the member is stopping|not leader any more)$/)
     links.sendSnapshot(snapshotTo('n2/1'), [])
     links.send('n2/1', [append(2, 10, { to: 'n2/1' })])
-    expect(snapshots.at(-1)).toBe('n2/1 the member ends')
+    expect(snapshots.at(-1)).toBe('n2/1 the member is stopping')
   })
 
   it('say that a member is unreachable when it is', async () => {

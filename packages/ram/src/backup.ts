@@ -105,12 +105,12 @@ export class BackupReplica extends TypedTarget<RamBackupEvents> implements RamBa
   async promote(): Promise<Version> {
     this.#checkOpen()
     this.#isStopped = true
-    await this.#detach(new RamClosedError('the backup was promoted'))
+    await this.#detach(new RamClosedError('the standby was promoted'))
     const { applied } = this.#core
     if (applied !== undefined) this.#promotedHashes = this.#image.hashes()
     this.#image.close()
     if (applied === undefined) {
-      throw new NotPromotableError('the backup holds no complete epoch')
+      throw new NotPromotableError('the standby holds no complete checkpoint')
     }
     return applied
   }
@@ -118,7 +118,7 @@ export class BackupReplica extends TypedTarget<RamBackupEvents> implements RamBa
   async stop(): Promise<void> {
     if (this.#isStopped) return
     this.#isStopped = true
-    await this.#detach(new RamClosedError('the backup is stopped'))
+    await this.#detach(new RamClosedError('the standby is stopped'))
     this.#image.close()
   }
 
@@ -127,7 +127,7 @@ export class BackupReplica extends TypedTarget<RamBackupEvents> implements RamBa
   }
 
   #checkOpen(): void {
-    if (this.#isStopped) throw new RamClosedError('the backup is stopped or promoted')
+    if (this.#isStopped) throw new RamClosedError('the standby is stopped or promoted')
   }
 
   /** Aborts the channel, waits for the current message, and discards the staged chunks. */
@@ -280,7 +280,7 @@ export class BackupReplica extends TypedTarget<RamBackupEvents> implements RamBa
       await this.#init.onApplied?.(epoch)
     } catch (cause) {
       const text = cause instanceof Error ? cause.message : String(cause)
-      throw new RejectedError(`the epoch was not taken: ${text}`, { cause })
+      throw new RejectedError(`the checkpoint was rejected: ${text}`, { cause })
     }
     this.#isImageChanged = false
   }

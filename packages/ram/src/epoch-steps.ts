@@ -59,7 +59,7 @@ export class EpochSteps implements EpochCapture {
   }
 
   async #run<T>(work: () => Promise<T>): Promise<T> {
-    if (this.#isOver) throw new OrderError('this epoch is sealed or abandoned')
+    if (this.#isOver) throw new OrderError('this checkpoint is sealed or abandoned')
     try {
       return await work()
     } catch (error) {

@@ -187,7 +187,7 @@ export class PrimaryReplicator extends TypedTarget<RamPrimaryEvents> implements 
   async beginEpoch(): Promise<EpochCapture> {
     await this.#lastSettled
     this.#source.checkOpen()
-    if (this.#isCapturing) throw new OrderError('another epoch is being captured')
+    if (this.#isCapturing) throw new OrderError('another checkpoint is being captured')
     this.#isCapturing = true
     try {
       await this.#step({ type: 'begun' })
@@ -244,7 +244,7 @@ export class PrimaryReplicator extends TypedTarget<RamPrimaryEvents> implements 
 
   /** Receives from one backup until its channel ends. */
   async #serve(id: NodeId, channel: BulkChannel): Promise<void> {
-    let reason: Error = new RamClosedError('the backup closed the channel')
+    let reason: Error = new RamClosedError('the standby closed the channel')
     try {
       for await (const { bytes } of channel.receive()) {
         if (this.#channels.get(id) !== channel) return
@@ -295,7 +295,7 @@ export class PrimaryReplicator extends TypedTarget<RamPrimaryEvents> implements 
       case 'fill':
       case 'footer':
       case 'offer':
-        throw new OrderError(`a backup does not send ${message.type}`)
+        throw new OrderError(`a standby does not send ${message.type}`)
     }
   }
 
@@ -346,7 +346,7 @@ export class PrimaryReplicator extends TypedTarget<RamPrimaryEvents> implements 
         return undefined
       case 'send-epoch':
         return this.#serving(effect.backup, async (channel) => {
-          if (this.#outgoing === undefined) throw new OrderError('there is no epoch to send')
+          if (this.#outgoing === undefined) throw new OrderError('there is no checkpoint to send')
           await this.#sender.epoch(channel, this.#outgoing, effect)
         })
     }

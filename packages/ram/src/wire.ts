@@ -231,7 +231,7 @@ export function decodeMessage(bytes: Uint8Array, regionBytes: number, hash: Hash
   const view = viewOf(bytes)
   if (view.getUint32(0, true) !== MAGIC) throw new FrameError('not a message of this protocol')
   if (hash(bytes.subarray(0, 56)) !== view.getBigUint64(56, true)) {
-    throw new FrameError('the head does not have its checksum')
+    throw new FrameError('the header checksum does not match')
   }
   const version = view.getUint8(4)
   if (version !== PROTOCOL_VERSION) throw new FrameError(`protocol version ${version}`)
@@ -255,7 +255,7 @@ export function decodeMessage(bytes: Uint8Array, regionBytes: number, hash: Hash
     const packed = unpackedBytes === 0 ? {} : { unpackedBytes }
     return { type, ...address, index, payload, checksum, ...packed }
   }
-  if (hash(payload) !== checksum) throw new FrameError('the payload does not have its checksum')
+  if (hash(payload) !== checksum) throw new FrameError('the payload checksum does not match')
   const message = decodePayload(type, address, payload, regionBytes)
   const isUnusable = message.type === 'ack' && view.getUint32(32, true) === UNUSABLE
   return isUnusable ? { ...message, isUnusable } : message

@@ -393,7 +393,7 @@ describe('what travels beside the pages', () => {
     expect(by).toEqual([])
     expect(await refused).toEqual({
       code: 'ERR_RAM_REJECTED',
-      text: 'the epoch was not taken: no room for it',
+      text: 'the checkpoint was rejected: no room for it',
     })
     expect(other.backup.applied).toBeUndefined()
     fails = false

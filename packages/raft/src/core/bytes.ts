@@ -139,7 +139,8 @@ export class ByteWriter {
    * @throws {RangeError} if there are more than `max`
    */
   list<T>(max: number, values: readonly T[], write: (value: T) => void): void {
-    if (values.length > max) throw new RangeError(`list must have ${max}, got ${values.length}`)
+    if (values.length > max)
+      throw new RangeError(`list must have at most ${max} items, got ${values.length}`)
     this.number(values.length)
     for (const value of values) write(value)
   }
@@ -222,7 +223,7 @@ export class ByteReader {
 
   #byte(): number {
     const byte = this.#bytes[this.#at]
-    if (byte === undefined) throw new WireError('cut off')
+    if (byte === undefined) throw new WireError('the data is truncated')
     this.#at++
     return byte
   }
@@ -246,7 +247,7 @@ export class ByteReader {
   #skip(max: number): { from: number; to: number } {
     const length = this.number(max)
     const from = this.#at
-    if (length > this.#bytes.length - from) throw new WireError('cut off')
+    if (length > this.#bytes.length - from) throw new WireError('the data is truncated')
     this.#at = from + length
     return { from, to: this.#at }
   }
@@ -264,7 +265,7 @@ export class ByteReader {
   /** Reads a list. Each item must take at least one byte, so the input bounds the allocation. */
   list<T>(max: number, read: (at: number) => T): readonly T[] {
     const count = this.number(max)
-    if (count > this.#bytes.length - this.#at) throw new WireError('cut off')
+    if (count > this.#bytes.length - this.#at) throw new WireError('the data is truncated')
     const values: T[] = []
     for (let at = 0; at < count; at++) values.push(read(at))
     return values

@@ -329,7 +329,7 @@ export class RaftDriver<Result> {
 
   #pump(): void {
     for (let rounds = 0; ; rounds++) {
-      if (rounds > ROUNDS_MAX) throw new InvariantError('ready finds no end')
+      if (rounds > ROUNDS_MAX) throw new InvariantError('the node keeps producing Ready batches')
       this.#noteState()
       this.#beginRead()
       if (!this.#node.hasReady) return

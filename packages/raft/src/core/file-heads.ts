@@ -57,10 +57,11 @@ export function readFileHead(
     readonly checksum: Checksum
   },
 ): FileHead {
-  if (bytes.length < FILE_HEAD_BYTES) throw new LogCorruptError(file, bytes.length, 'cut off')
+  if (bytes.length < FILE_HEAD_BYTES)
+    throw new LogCorruptError(file, bytes.length, 'the header is truncated')
   const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength)
   if (view.getUint32(SUM_AT, true) !== checksum(bytes.subarray(0, SUM_AT), 0)) {
-    throw new LogCorruptError(file, 0, 'its head does not fit')
+    throw new LogCorruptError(file, 0, 'the header checksum does not match')
   }
   const found = String.fromCharCode(...bytes.subarray(0, VERSION_AT))
   if (found !== magic) throw new LogForeignError(file, `it begins with ${found}, not with ${magic}`)
@@ -77,9 +78,9 @@ export function checkFileHead(
   { file, expected }: { readonly file: string; readonly expected: Omit<FileHead, 'magic'> },
 ): void {
   if (diskId !== expected.diskId) {
-    throw new LogForeignError(file, `it is of disk ${diskId}, not of ${expected.diskId}`)
+    throw new LogForeignError(file, `it belongs to disk ${diskId}, not ${expected.diskId}`)
   }
   if (numbers[0] !== expected.numbers[0] || numbers[1] !== expected.numbers[1]) {
-    throw new LogForeignError(file, `it says that it is ${numbers.join(', ')}`)
+    throw new LogForeignError(file, `its header identifies it as ${numbers.join(', ')}`)
   }
 }

@@ -35,7 +35,7 @@ function checkChange(raft: Raft, change: MembershipChange): void {
     throw new MembershipChangeError('change must wait: another is not applied yet')
   }
   if (isJoint(raft.membership) && !isLeave(change)) {
-    throw new MembershipChangeError('change must wait: a joint one is in force')
+    throw new MembershipChangeError('change must wait: a joint configuration is active')
   }
   changed(raft.membership, change)
 }
@@ -107,7 +107,7 @@ function sendSnapshot(raft: Raft, to: RaftId, progress: Progress): boolean {
   if (!progress.isActive) return false
   const snapshot = raft.log.snapshot()
   if (snapshot === undefined) return false
-  if (snapshot.id.index === 0) throw new InvariantError('an empty snapshot replaces nothing')
+  if (snapshot.id.index === 0) throw new InvariantError('the snapshot to send is empty')
   progress.becomeSnapshot(snapshot.id.index)
   raft.send({ type: 'snapshot', to, snapshot })
   return true

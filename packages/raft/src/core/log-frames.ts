@@ -121,7 +121,7 @@ export function readFrames(
       throw new LogCorruptError(file, at)
     }
     if (expected !== undefined && head.number !== expected) {
-      throw new LogCorruptError(file, at, `record ${head.number} stands where ${expected} belongs`)
+      throw new LogCorruptError(file, at, `expected record ${expected}, found ${head.number}`)
     }
     const content = bytes.subarray(at + HEAD_BYTES, at + HEAD_BYTES + head.length)
     if (content.length < head.length) break

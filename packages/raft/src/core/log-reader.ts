@@ -66,11 +66,11 @@ export class LogReader {
     const written = this.#position
     const before = this.#empty ?? written?.segment
     if (before !== undefined && number !== before + 1) {
-      throw new LogIncompleteError(segmentName(before + 1), `${file} is there`)
+      throw new LogIncompleteError(segmentName(before + 1), `${file} exists`)
     }
     if (this.#empty !== undefined) {
       // A segment is created only after the previous one has a frame.
-      const why = `it has no record, and ${file} is there`
+      const why = `it has no record, and ${file} exists`
       throw new LogCorruptError(segmentName(this.#empty), begin, why)
     }
     const head = readFileHead(bytes, { file, magic: 'MYRAFTlg', checksum: format.checksum })
@@ -157,7 +157,7 @@ export class LogReader {
     if (written === undefined) throw new LogIncompleteError(segmentName(1), 'there is no segment')
     const next = written.segment + 1
     if (this.#isEnded && this.#empty === undefined) {
-      throw new LogIncompleteError(segmentName(next), `${segmentName(next - 1)} says it was there`)
+      throw new LogIncompleteError(segmentName(next), `${segmentName(next - 1)} refers to it`)
     }
     const { alignment } = this.#format
     return {

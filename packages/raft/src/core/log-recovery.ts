@@ -67,7 +67,7 @@ export function storageOf(found: FoundLog, snapshot: Snapshot | undefined): Memo
   const first = entries.at(0)?.index ?? index + 1
   const at = entries[index - first]
   if (snapshot !== undefined && at !== undefined && at.term !== snapshot.id.term) {
-    throw new InvariantError(`entry ${index} is of term ${at.term}, its snapshot is not`)
+    throw new InvariantError(`entry ${index} has term ${at.term}, unlike its snapshot`)
   }
   const base = entries[Math.max(first, Math.min(keepFrom - 1, index)) - first]
   if (snapshot === undefined || at === undefined || base === undefined || base === at) {

@@ -82,7 +82,8 @@ export function changed(config: Config, change: MembershipChange): Config {
 
 /** Adds or removes at most one voter, so old and new majorities overlap (section 4.1). */
 function simple(config: Config, changes: readonly SingleChange[]): Config {
-  if (isJoint(config)) throw new MembershipChangeError('change must wait: a joint one is in force')
+  if (isJoint(config))
+    throw new MembershipChangeError('change must wait: a joint configuration is active')
   const next = applied(config, changes)
   const differences = [...votersOf(config), ...next.incoming].filter(
     (id) => config.incoming.has(id) !== next.incoming.has(id),
@@ -94,7 +95,8 @@ function simple(config: Config, changes: readonly SingleChange[]): Config {
 }
 
 function enterJoint(config: Config, changes: readonly SingleChange[], autoLeave: boolean): Config {
-  if (isJoint(config)) throw new MembershipChangeError('change must wait: a joint one is in force')
+  if (isJoint(config))
+    throw new MembershipChangeError('change must wait: a joint configuration is active')
   if (config.incoming.size === 0) {
     throw new MembershipChangeError('change must not be joint: there are no voters')
   }
@@ -103,7 +105,8 @@ function enterJoint(config: Config, changes: readonly SingleChange[], autoLeave:
 }
 
 function leaveJoint(config: Config): Config {
-  if (!isJoint(config)) throw new MembershipChangeError('change must not leave: none is in force')
+  if (!isJoint(config))
+    throw new MembershipChangeError('change must not leave: the configuration is not joint')
   const next = {
     incoming: config.incoming,
     outgoing: new Set<RaftId>(),

@@ -71,14 +71,14 @@ export class Reassembly {
         : this.#partials.get(sender)
     if (partial?.stream !== stream || partial.parts.length !== number) {
       this.drop(sender)
-      throw new StreamError(`chunk ${number} does not follow`)
+      throw new StreamError(`chunk ${number} is out of order`)
     }
     const length = bytes.byteLength
     const isTooMuch =
       partial.length + length > LONG_BYTES_MAX || this.#bytes + length > this.#bytesMax
     if (isTooMuch) {
       this.drop(sender)
-      throw new StreamError(`${length} bytes more are too many`)
+      throw new StreamError(`${length} more bytes would exceed the reassembly limit`)
     }
     this.#partials.set(sender, partial)
     partial.parts.push(bytes)

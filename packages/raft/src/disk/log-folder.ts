@@ -73,7 +73,7 @@ export async function listLogFiles(folder: string): Promise<LogFiles> {
   const known = new Set([...unfinished, ...snapshots, ...segments.map(segmentName)])
   const unknown = names.find((name) => !known.has(name))
   if (unknown !== undefined) {
-    throw new LogForeignError(unknown, 'no segment and no snapshot has such a name')
+    throw new LogForeignError(unknown, 'it is not named like a segment or a snapshot')
   }
   return { segments: segments.sort((a, b) => a - b), snapshots, unfinished }
 }

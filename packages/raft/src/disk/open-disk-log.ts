@@ -106,7 +106,7 @@ async function clear(
   const { segments, snapshots, unfinished } = await listLogFiles(folder)
   const names = [...segments.map(segmentName), ...snapshots]
   if (!isUnfinished && names[0] !== undefined) {
-    throw new LogIncompleteError(IDENTITY_FILE_NAME, `${names[0]} is there`)
+    throw new LogIncompleteError(IDENTITY_FILE_NAME, `${names[0]} exists`)
   }
   for (const name of [...names, ...unfinished]) {
     await onDisk(join(folder, name), () => rm(join(folder, name)))

@@ -85,7 +85,8 @@ async function readSegments(
   for (const number of segments) {
     signal?.throwIfAborted()
     const segment = await openSegment(folder, number)
-    if (segment === undefined) throw new LogIncompleteError(segmentName(number), 'it was there')
+    if (segment === undefined)
+      throw new LogIncompleteError(segmentName(number), 'it disappeared during recovery')
     open.push({ number, ...segment })
     for (const old of open.splice(0, open.length - 2)) {
       release(old)
@@ -141,7 +142,7 @@ async function rewriteLast(
 function checkUntouched({ number, bytes }: OpenSegment): void {
   const end = endOf(bytes, ALIGNMENT)
   if (end === ALIGNMENT) return
-  throw new LogCorruptError(segmentName(number), end - 1, 'nothing was written to it yet')
+  throw new LogCorruptError(segmentName(number), end - 1, 'an unused segment contains data')
 }
 
 /** Zeroes a torn tail and returns its size. It needs no free space unless the file is short. */

@@ -152,7 +152,7 @@ async function readState(
     sum = checksum(chunk, sum)
   }
   if (sum !== reference.sum) {
-    throw new LogCorruptError(name, FILE_HEAD_BYTES, 'its sum is not what the log says')
+    throw new LogCorruptError(name, FILE_HEAD_BYTES, 'its checksum does not match the log')
   }
   return state
 }

@@ -24,9 +24,9 @@ describe('reassembly', () => {
     for (const wrong of [chunk(2, 'c'), chunk(1, 'b', { stream: 2 }), chunk(3, '')]) {
       const all = new Reassembly()
       all.add('a', chunk(0, 'a'), 0)
-      expect(() => all.add('a', wrong, 0)).toThrow('does not follow')
+      expect(() => all.add('a', wrong, 0)).toThrow('is out of order')
       expect([all.count, all.bytes]).toEqual([0, 0])
-      expect(() => all.add('a', chunk(1, 'b'), 0)).toThrow('chunk 1 does not follow')
+      expect(() => all.add('a', chunk(1, 'b'), 0)).toThrow('chunk 1 is out of order')
     }
   })
 
@@ -43,7 +43,7 @@ describe('reassembly', () => {
     const all = new Reassembly(5)
     all.add('a', chunk(0, 'abc'), 0)
     all.add('b', chunk(0, 'ab'), 0)
-    expect(() => all.add('a', chunk(1, 'd'), 0)).toThrow('1 bytes more are too many')
+    expect(() => all.add('a', chunk(1, 'd'), 0)).toThrow('1 more bytes would exceed')
     expect([all.count, all.bytes]).toEqual([1, 2])
     all.add('a', chunk(0, 'abc'), 0)
   })

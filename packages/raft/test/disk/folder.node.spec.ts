@@ -147,11 +147,14 @@ describe('a folder', () => {
       expect(log.storage.snapshot()).toEqual(START)
     }
     rmSync(path)
-    const missing = within(folder, new LogIncompleteError('disk', `${segmentName(1)} is there`))
+    const missing = within(folder, new LogIncompleteError('disk', `${segmentName(1)} exists`))
     await expect(open(folder)).rejects.toThrow(missing)
     identity[30] = 9
     writeFileSync(path, identity, { mode: 0o600 })
-    const damaged = within(folder, new LogCorruptError('disk', 0, 'its head does not fit'))
+    const damaged = within(
+      folder,
+      new LogCorruptError('disk', 0, 'the header checksum does not match'),
+    )
     await expect(open(folder)).rejects.toThrow(damaged)
   })
 
@@ -181,7 +184,9 @@ describe('a folder', () => {
     expect(foreign).toBeInstanceOf(LogForeignError)
     expect(foreign).toMatchObject({ file: two })
     const copy = await attempt(() => copyFileSync(at(one), at(two)))
-    expect(copy).toEqual(within(folder, new LogForeignError(two, 'it says that it is 1, 0')))
+    expect(copy).toEqual(
+      within(folder, new LogForeignError(two, 'its header identifies it as 1, 0')),
+    )
     const twice = await attempt(() => copyFileSync(at(one), at(`${one}~`)))
     expect(twice).toBeInstanceOf(LogForeignError)
     const missing = await attempt(() => rmSync(at(two)))

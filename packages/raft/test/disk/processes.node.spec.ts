@@ -56,7 +56,7 @@ test('a write that fails is an end, and loses nothing that was called back', asy
   const { lines, complaint } = runLimited('failing-log.ts', [folder.path], 'ulimit -f 250')
   expect(complaint).toBe('')
   const [failure, ...more] = lines
-  expect(failure).toMatch(/^ERR_RAFT_DISK the disk fails at .*\/log-0000000000000002: EFBIG/)
+  expect(failure).toMatch(/^ERR_RAFT_DISK disk I\/O failed at .*\/log-0000000000000002: EFBIG/)
   expect(more).toEqual(['snapshot: true'])
   await using log = await openDiskLog({ folder: folder.path, segmentBytes: SEGMENT_BYTES })
   expect(log.storage.lastIndex).toBe(2)

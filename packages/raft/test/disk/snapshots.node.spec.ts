@@ -156,7 +156,7 @@ describe('snapshots', () => {
     await expect(open(folder)).rejects.toThrow(within(folder, new LogCorruptError(name, 100, why)))
     whole[60] = 1
     writeFileSync(join(folder.path, name), whole)
-    const sum = 'its sum is not what the log says'
+    const sum = 'its checksum does not match the log'
     await expect(open(folder)).rejects.toThrow(within(folder, new LogCorruptError(name, 40, sum)))
     rmSync(join(folder.path, name))
     await expect(open(folder)).rejects.toThrow(

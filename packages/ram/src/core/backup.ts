@@ -103,7 +103,7 @@ export class BackupCore {
   #message(message: RamMessage): BackupEffect[] {
     if (this.#isDeaf && message.type !== 'offer') return []
     if (message.region !== this.#config.region) {
-      return this.#refuseError(new RegionError('this is another region'))
+      return this.#refuseError(new RegionError('the message is for a different region'))
     }
     if (message.fencing < this.#fencing) {
       const text = `fencing epoch ${message.fencing} is older than ${this.#fencing}`
@@ -169,7 +169,7 @@ export class BackupCore {
    * Checks that a message belongs to the checkpoint being received. Checkpoints never interleave.
    */
   #enterEpoch({ fencing, counter }: EpochName): Error | undefined {
-    if (this.#mode === undefined) return new OrderError('an epoch came before an offer')
+    if (this.#mode === undefined) return new OrderError('a checkpoint arrived before an offer')
     const name = { fencing, counter }
     this.#building ??= { name, chunks: 0, hashes: false }
     const { name: current } = this.#building
@@ -190,7 +190,7 @@ export class BackupCore {
     const version: Version = { name: building.name, root: message.root }
     if (message.base !== undefined && !sameVersion(message.base, this.#applied)) {
       const have = this.#applied === undefined ? 'none' : formatName(this.#applied.name)
-      const text = `it builds on ${formatName(message.base.name)}, but ${have} is applied`
+      const text = `the delta is based on ${formatName(message.base.name)}, but ${have} is applied`
       return this.#refuseError(new BaseError(text))
     }
     this.#applying = { version, attachment: message.attachment }

@@ -322,7 +322,7 @@ export class PrimaryCore {
 
   #seal({ version, changed }: SealedEpoch): PrimaryEffect[] {
     if (this.#inFlight !== undefined) {
-      throw new OrderError(`${formatName(this.#inFlight.version.name)} is still on its way`)
+      throw new OrderError(`${formatName(this.#inFlight.version.name)} is still in flight`)
     }
     const effects: PrimaryEffect[] = []
     const base = this.#current
@@ -358,7 +358,7 @@ export class PrimaryCore {
   }
 
   #precopied(changed: Uint8Array): PrimaryEffect[] {
-    if (!this.mayPrecopy) throw new OrderError('a backup is in sync')
+    if (!this.mayPrecopy) throw new OrderError('a standby is in sync')
     for (const { missing } of this.#lost.values()) unite(missing, changed)
     for (const { missing } of this.#backups.values()) unite(missing, changed)
     return [...this.#backups].flatMap(([id, backup]) => this.#continueFilling(id, backup))
@@ -378,7 +378,7 @@ export class PrimaryCore {
       return this.#drop(id, new OrderError(`${id} acknowledged ${names}`))
     }
     if (version.root !== inFlight.version.root) {
-      return this.#drop(id, new ImageError(`${id} applied another image than was sent`))
+      return this.#drop(id, new ImageError(`${id} applied a different image than was sent`))
     }
     backup.applied = inFlight.version
     backup.missing.fill(0)
