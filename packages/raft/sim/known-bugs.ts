@@ -202,7 +202,7 @@ export const KNOWN_BUGS: readonly KnownBug[] = [
     name: 'a captured state is looked at later',
     seed: 6,
     file: 'core/driver.ts',
-    right: 'this.#policy.measured(begun(this.#machine.capture()))',
+    right: 'this.#policy.measured(startEagerly(this.#machine.capture()))',
     wrong: 'this.#policy.measured(this.#machine.capture())',
   },
   {

@@ -162,7 +162,7 @@ export class SimLog {
 
   #removeSuperfluous(): void {
     const { disk, coverage } = this.#deps
-    const { segments, snapshots } = this.#writer.takeSuperfluous()
+    const { segments, snapshots } = this.#writer.takeObsolete()
     for (const _ of segments) coverage.hit('segment removed')
     for (const file of [...segments.map(segmentName), ...snapshots.map(snapshotName)]) {
       disk.remove(file)

@@ -33,7 +33,7 @@ export type { ProgressState } from './core/progress.ts'
 export { type MemberProgress, type RaftStatus, RawNode } from './core/raw-node.ts'
 export type { StateMachine } from './core/state-machine.ts'
 export type { LogStorage } from './core/storage.ts'
-export type { ThirdVoter } from './core/third-relay.ts'
+export type { ThirdVoter, ThirdVoter as WitnessVoter } from './core/witness-relay.ts'
 export type {
   Addressed,
   Entry,

@@ -20,7 +20,7 @@ import type {
 import type { MemoryStorage } from './core/memory-storage.ts'
 import type { RaftStatus } from './core/raw-node.ts'
 import type { StateMachine } from './core/state-machine.ts'
-import type { ThirdVoter } from './core/third-relay.ts'
+import type { ThirdVoter } from './core/witness-relay.ts'
 import type {
   Entry,
   EntryId,

@@ -5,7 +5,7 @@ import { withClockAndRandom } from '@mycelium/interface/system'
 import { RaftDriver } from './core/driver.ts'
 import type { DriverPorts, DriverState, ProposalOutcome, ReadOutcome } from './core/driver-ports.ts'
 import { type RaftStatus, RawNode } from './core/raw-node.ts'
-import { durableEnd, ThirdRelay } from './core/third-relay.ts'
+import { durableEnd, WitnessRelay } from './core/witness-relay.ts'
 import type { EntryId, MembershipChange, Message, RaftId, Snapshot } from './core/types.ts'
 import { ProposalDroppedError, ProposalUnknownError, ReadDroppedError } from './errors.ts'
 import { type MemberConfig, resolveMemberInit } from './member-config.ts'
@@ -24,7 +24,7 @@ import { nodeOf, PeerLinks } from './peer-link.ts'
 export const ENTRY_BYTES_MAX: number = 16 * 2 ** 20
 
 const SILENT: Logger = { log: () => {} }
-const NOBODY: DriverState = { role: 'follower', leader: undefined, term: 0 }
+const STOPPED_STATE: DriverState = { role: 'follower', leader: undefined, term: 0 }
 
 /**
  * Creates a Raft member.
@@ -49,10 +49,10 @@ class Member<Result> extends TypedTarget<RaftMemberEvents> implements RaftMember
   readonly #logger: Logger
   readonly #inbox: PeerInbox
   readonly #links: PeerLinks
-  readonly #third: ThirdRelay | undefined
+  readonly #witnessRelay: WitnessRelay | undefined
   readonly #observers = new Set<{ readonly observer: RaftObserver<Result> }>()
   /** Aborts when the member ends, which removes its listeners. */
-  readonly #life = new AbortController()
+  readonly #lifetime = new AbortController()
   readonly #failure = new AbortController()
   /** The driver, while the member is running. */
   #driver: RaftDriver<Result> | undefined
@@ -66,7 +66,7 @@ class Member<Result> extends TypedTarget<RaftMemberEvents> implements RaftMember
   #isTurnDue = false
   /** True if a record was written in this turn. */
   #hasWritten = false
-  #isApplyPutOff = false
+  #isApplyDeferred = false
   #timerAt = Infinity
   #cancelTimer: () => void = () => {}
   #turns = 0
@@ -81,7 +81,7 @@ class Member<Result> extends TypedTarget<RaftMemberEvents> implements RaftMember
     this.#deps = deps
     this.#config = config
     this.#logger = logger
-    this.#third = deps.thirdVoter && new ThirdRelay(deps.thirdVoter)
+    this.#witnessRelay = deps.thirdVoter && new WitnessRelay(deps.thirdVoter)
     const { group } = config
     this.#inbox = new PeerInbox({
       clock,
@@ -117,7 +117,7 @@ class Member<Result> extends TypedTarget<RaftMemberEvents> implements RaftMember
   }
 
   get state(): DriverState {
-    return this.#driver?.state ?? NOBODY
+    return this.#driver?.state ?? STOPPED_STATE
   }
 
   get stats(): RaftMemberStats {
@@ -151,7 +151,7 @@ class Member<Result> extends TypedTarget<RaftMemberEvents> implements RaftMember
     const { bootstrap, core } = this.#config
     this.#checkAlive()
     log.failed.throwIfAborted()
-    const { signal } = this.#life
+    const { signal } = this.#lifetime
     log.failed.addEventListener('abort', () => this.#fail(log.failed.reason), { signal })
     const { storage } = log
     const isEmpty = storage.lastIndex === 0 && storage.hardState.term === 0
@@ -171,7 +171,7 @@ class Member<Result> extends TypedTarget<RaftMemberEvents> implements RaftMember
   }
 
   #checkAlive(): void {
-    if (this.#life.signal.aborted)
+    if (this.#lifetime.signal.aborted)
       throw new TypeError('member must not be started after it has stopped')
   }
 
@@ -181,7 +181,7 @@ class Member<Result> extends TypedTarget<RaftMemberEvents> implements RaftMember
     const { term, index: commit } = snapshot.id
     const record = { hardState: { term, vote: undefined, commit }, snapshot, entries: [] }
     await new Promise<void>((resolve, reject) => {
-      this.#life.signal.addEventListener('abort', () => {
+      this.#lifetime.signal.addEventListener('abort', () => {
         reject(this.failed.aborted ? this.failed.reason : new TypeError('member was stopped'))
       })
       log.append(record, true, resolve)
@@ -208,7 +208,7 @@ class Member<Result> extends TypedTarget<RaftMemberEvents> implements RaftMember
   }
 
   #end(): void {
-    this.#life.abort()
+    this.#lifetime.abort()
     this.#cancelTimer()
     void this.#links.close()
     const driver = this.#driver
@@ -220,7 +220,7 @@ class Member<Result> extends TypedTarget<RaftMemberEvents> implements RaftMember
 
   /** Stops the member at once, so that it never acknowledges anything that is not durable. */
   #fail(error: unknown): void {
-    if (this.#life.signal.aborted) return
+    if (this.#lifetime.signal.aborted) return
     this.#failure.abort(error)
     this.#end()
     this.#logger.log('error', 'raft member failed', { id: this.id, error: String(error) })
@@ -256,8 +256,9 @@ class Member<Result> extends TypedTarget<RaftMemberEvents> implements RaftMember
     this.#turns++
     const before = driver.applied.index
     try {
-      this.#carryOut(driver)
-      if (this.#third) this.#receive(this.#third.answers(durableEnd(this.#deps.log.storage)))
+      this.#execute(driver)
+      if (this.#witnessRelay)
+        this.#receive(this.#witnessRelay.answers(durableEnd(this.#deps.log.storage)))
     } catch (error) {
       this.#fail(error)
       return
@@ -267,10 +268,10 @@ class Member<Result> extends TypedTarget<RaftMemberEvents> implements RaftMember
     if (index > before) this.emit('applied', { index })
     const events = this.#events
     this.#events = []
-    for (const tell of events) tell()
+    for (const emit of events) emit()
   }
 
-  #carryOut(driver: RaftDriver<Result>): void {
+  #execute(driver: RaftDriver<Result>): void {
     const now = this.#deps.clock.now()
     const [incoming, actions] = [this.#incoming, this.#actions]
     this.#incoming = []
@@ -283,8 +284,9 @@ class Member<Result> extends TypedTarget<RaftMemberEvents> implements RaftMember
     if (!driver.isApplying) return
     // A write starts when the turn ends, and the leader is waiting for it. So a follower defers
     // applying by one turn, but never twice in a row.
-    this.#isApplyPutOff = !this.#isApplyPutOff && this.#hasWritten && driver.state.role !== 'leader'
-    if (this.#isApplyPutOff) return this.#turnSoon()
+    this.#isApplyDeferred =
+      !this.#isApplyDeferred && this.#hasWritten && driver.state.role !== 'leader'
+    if (this.#isApplyDeferred) return this.#turnSoon()
     driver.apply(now)
     driver.flush(now)
     if (driver.isApplying) this.#turnSoon()
@@ -306,7 +308,7 @@ class Member<Result> extends TypedTarget<RaftMemberEvents> implements RaftMember
     const { log } = this.#deps
     return {
       send: (to, messages) => {
-        if (!this.#third?.take(to, messages)) this.#links.send(to, messages)
+        if (!this.#witnessRelay?.take(to, messages)) this.#links.send(to, messages)
       },
       keepsNoState: (id) => this.#deps.thirdVoter?.has(id) === true,
       sendSnapshot: (message, parts) => this.#links.sendSnapshot(message, parts),
@@ -329,7 +331,7 @@ class Member<Result> extends TypedTarget<RaftMemberEvents> implements RaftMember
       },
       changed: (state) => this.#changed(state),
       membershipChanged: (membership, index) => {
-        this.#third?.keepOnly([...membership.voters, ...membership.votersOutgoing])
+        this.#witnessRelay?.keepOnly([...membership.voters, ...membership.votersOutgoing])
         this.#events.push(() => this.emit('membership', { membership, index }))
       },
     }
@@ -391,14 +393,14 @@ class Member<Result> extends TypedTarget<RaftMemberEvents> implements RaftMember
   }
 
   async propose(data: Uint8Array, options?: AbortOptions): Promise<Result> {
-    const outcome = await this.#asked<ProposalOutcome<Result>>(options, (settle) => {
+    const outcome = await this.#request<ProposalOutcome<Result>>(options, (settle) => {
       this.submit(data, settle)
     })
     return this.#appliedOf(outcome).result as Result
   }
 
   async proposeChange(change: MembershipChange, options?: AbortOptions): Promise<EntryId> {
-    const outcome = await this.#asked<ProposalOutcome<Result>>(options, (settle) => {
+    const outcome = await this.#request<ProposalOutcome<Result>>(options, (settle) => {
       if (this.#driver === undefined) return settle(this.#notRunning())
       this.#driver.proposeChange(change, settle)
       this.#turnSoon()
@@ -427,23 +429,23 @@ class Member<Result> extends TypedTarget<RaftMemberEvents> implements RaftMember
   }
 
   async readIndex(options?: AbortOptions): Promise<void> {
-    const outcome = await this.#asked<ReadOutcome>(options, (settle) => {
+    const outcome = await this.#request<ReadOutcome>(options, (settle) => {
       this.whenReadable(settle)
     })
     if (outcome === 'dropped') throw new ReadDroppedError(this.cause)
   }
 
   /** Turns a callback request into an abortable promise. An outcome after the abort is ignored. */
-  async #asked<Outcome>(
+  async #request<Outcome>(
     { signal }: AbortOptions = {},
-    ask: (settle: (outcome: Outcome) => void) => void,
+    start: (settle: (outcome: Outcome) => void) => void,
   ): Promise<Outcome> {
     signal?.throwIfAborted()
     const { promise, resolve, reject } = Promise.withResolvers<Outcome>()
     const onAbort = (): void => reject(signal?.reason)
     signal?.addEventListener('abort', onAbort)
     try {
-      ask(resolve)
+      start(resolve)
       return await promise
     } finally {
       signal?.removeEventListener('abort', onAbort)

@@ -45,16 +45,16 @@ export interface PeerLinksDeps {
 }
 
 /** A message that is sent in chunks. */
-interface Long {
+interface ChunkedMessage {
   /** The length of a snapshot's message before its data, or 0 if this is not a snapshot. */
   readonly headLength: number
   readonly parts: Iterable<Uint8Array>
 }
 
 /** The messages to one member that are queued behind a chunked message. */
-interface Lane {
+interface PeerQueue {
   readonly to: RaftId
-  readonly waiting: (Long | Uint8Array)[]
+  readonly waiting: (ChunkedMessage | Uint8Array)[]
   waitingBytes: number
   isSending: boolean
   /** Aborts the chunked message that is being sent. */
@@ -69,7 +69,7 @@ interface Lane {
 export class PeerLinks {
   readonly #deps: PeerLinksDeps
   readonly #prefix: Uint8Array
-  readonly #lanes = new Map<RaftId, Lane>()
+  readonly #queues = new Map<RaftId, PeerQueue>()
   readonly #running = new Set<Promise<void>>()
   #stream: number
   #snapshots = 0
@@ -88,9 +88,9 @@ export class PeerLinks {
     const batch = this.#batch(to)
     for (const message of messages) {
       const bytes = encodeMessage(message)
-      const lane = this.#lanes.get(to)
-      if (message.type === 'append' && lane?.isSending) this.#wait(lane, bytes)
-      else if (!batch.add(bytes)) this.#wait(this.#laneOf(to), bytes)
+      const queue = this.#queues.get(to)
+      if (message.type === 'append' && queue?.isSending) this.#wait(queue, bytes)
+      else if (!batch.add(bytes)) this.#wait(this.#queueOf(to), bytes)
     }
     batch.end()
   }
@@ -121,21 +121,21 @@ export class PeerLinks {
   /** Sends a snapshot. Its data is in `parts`, not in `message`. */
   sendSnapshot(message: MessageOf<'snapshot'>, parts: Iterable<Uint8Array>): void {
     const { to } = message
-    const lane = this.#laneOf(to)
-    const isOne = lane.waiting.some((one) => !(one instanceof Uint8Array))
+    const queue = this.#queueOf(to)
+    const isOne = queue.waiting.some((one) => !(one instanceof Uint8Array))
     if (this.#isClosed) return this.#deps.onSnapshot(to, new Error('the member is stopping'))
     if (isOne || this.#snapshots >= SNAPSHOTS_SENDING_MAX) {
       return this.#deps.onSnapshot(to, new Error('too many snapshots are in flight'))
     }
     this.#snapshots++
     const head = encodeMessage(message)
-    lane.waiting.push({ headLength: head.byteLength, parts: after(head, parts) })
-    this.#pump(lane)
+    queue.waiting.push({ headLength: head.byteLength, parts: after(head, parts) })
+    this.#pump(queue)
   }
 
   /** Aborts the chunked messages in flight, which are useless once leadership is lost. */
   cancel(): void {
-    for (const lane of this.#lanes.values()) lane.abort?.abort(new Error('not leader any more'))
+    for (const queue of this.#queues.values()) queue.abort?.abort(new Error('not leader any more'))
   }
 
   /** Stops sending, and resolves when nothing is in flight. */
@@ -146,61 +146,61 @@ export class PeerLinks {
     await Promise.all(this.#running)
   }
 
-  #laneOf(to: RaftId): Lane {
-    const known = this.#lanes.get(to)
+  #queueOf(to: RaftId): PeerQueue {
+    const known = this.#queues.get(to)
     if (known !== undefined) return known
-    const lane = { to, waiting: [], waitingBytes: 0, isSending: false, abort: undefined }
-    this.#lanes.set(to, lane)
-    return lane
+    const queue = { to, waiting: [], waitingBytes: 0, isSending: false, abort: undefined }
+    this.#queues.set(to, queue)
+    return queue
   }
 
-  #wait(lane: Lane, bytes: Uint8Array): void {
-    if (lane.waitingBytes + bytes.byteLength > WAITING_BYTES_MAX) {
-      return this.#deps.onUnreachable(lane.to)
+  #wait(queue: PeerQueue, bytes: Uint8Array): void {
+    if (queue.waitingBytes + bytes.byteLength > WAITING_BYTES_MAX) {
+      return this.#deps.onUnreachable(queue.to)
     }
-    lane.waiting.push(bytes)
-    lane.waitingBytes += bytes.byteLength
-    this.#pump(lane)
+    queue.waiting.push(bytes)
+    queue.waitingBytes += bytes.byteLength
+    this.#pump(queue)
   }
 
-  #pump(lane: Lane): void {
-    if (lane.isSending) return
-    lane.isSending = true
-    const running = this.#drain(lane).finally(() => this.#running.delete(running))
+  #pump(queue: PeerQueue): void {
+    if (queue.isSending) return
+    queue.isSending = true
+    const running = this.#drain(queue).finally(() => this.#running.delete(running))
     this.#running.add(running)
   }
 
   /** Sends the member's queued messages in order. It never rejects. */
-  async #drain(lane: Lane): Promise<void> {
-    const { to } = lane
-    for (let next = lane.waiting.shift(); next !== undefined; next = lane.waiting.shift()) {
+  async #drain(queue: PeerQueue): Promise<void> {
+    const { to } = queue
+    for (let next = queue.waiting.shift(); next !== undefined; next = queue.waiting.shift()) {
       if (next instanceof Uint8Array) {
-        lane.waitingBytes -= next.byteLength
+        queue.waitingBytes -= next.byteLength
         const batch = this.#batch(to)
         if (batch.add(next)) {
           batch.end()
           continue
         }
         const long = { headLength: 0, parts: [next] }
-        if ((await this.#sendLong(lane, long)) !== undefined) this.#deps.onUnreachable(to)
+        if ((await this.#sendChunked(queue, long)) !== undefined) this.#deps.onUnreachable(to)
       } else {
-        const error = await this.#sendLong(lane, next)
+        const error = await this.#sendChunked(queue, next)
         this.#snapshots--
         this.#deps.onSnapshot(to, error)
       }
     }
-    lane.isSending = false
-    if (lane.waiting.length === 0) this.#lanes.delete(to)
+    queue.isSending = false
+    if (queue.waiting.length === 0) this.#queues.delete(to)
   }
 
   /**
    * Sends a message in chunks. Resolves with the error, or `undefined` on success; never rejects.
    */
-  async #sendLong(lane: Lane, { headLength, parts }: Long): Promise<unknown> {
+  async #sendChunked(queue: PeerQueue, { headLength, parts }: ChunkedMessage): Promise<unknown> {
     if (this.#isClosed) return new Error('the member is stopping')
     const controller = new AbortController()
-    lane.abort = controller
-    const patience = new Patience(this.#deps.clock, controller)
+    queue.abort = controller
+    const idleTimeout = new IdleTimeout(this.#deps.clock, controller)
     const { transport, group } = this.#deps
     const { signal } = controller
     const stream = this.#stream++
@@ -214,8 +214,8 @@ export class PeerLinks {
         const { isLast } = chunk
         const first = encodeChunkHead(group, { stream, number: number++, isLast, headLength })
         const one = transport
-          .request(nodeOf(lane.to), [first, ...chunk.parts], { signal })
-          .then(() => patience.renew())
+          .request(nodeOf(queue.to), [first, ...chunk.parts], { signal })
+          .then(() => idleTimeout.renew())
         const settled = one.finally(() => inFlight.delete(settled))
         inFlight.add(settled)
         settled.catch(() => {}) // The code that awaits it handles the error.
@@ -227,8 +227,8 @@ export class PeerLinks {
       await Promise.allSettled(inFlight)
       return error ?? new Error('no reason was given')
     } finally {
-      patience.end()
-      lane.abort = undefined
+      idleTimeout.end()
+      queue.abort = undefined
     }
   }
 }
@@ -239,7 +239,7 @@ function* after(head: Uint8Array, parts: Iterable<Uint8Array>): Iterable<Uint8Ar
 }
 
 /** Aborts when no chunk has been acknowledged for {@link CHUNK_TIMEOUT_MS}. */
-class Patience {
+class IdleTimeout {
   readonly #clock: Clock
   readonly #controller: AbortController
   #cancel: () => void = () => {}

@@ -1,6 +1,6 @@
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
-import { FILE_HEAD_BYTES } from '../src/core/file-heads.ts'
+import { FILE_HEAD_BYTES } from '../src/core/file-headers.ts'
 import type { LogItem } from '../src/core/log-items.ts'
 import type { FoundLog } from '../src/core/log-reader.ts'
 import { usableSnapshots } from '../src/core/log-recovery.ts'
@@ -170,7 +170,7 @@ function writeAll(
       disk.write(frame)
     }
     model = after
-    const { segments, snapshots } = writer.takeSuperfluous()
+    const { segments, snapshots } = writer.takeObsolete()
     const replaces = items.some((item) => item.type === 'record' && item.record.snapshot)
     if (replaces) expect(writer.segmentCount).toBe(1)
     for (const number of segments) {

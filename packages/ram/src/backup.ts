@@ -21,7 +21,7 @@ import {
   RejectedError,
 } from './errors.ts'
 import { resolveName } from './primary-config.ts'
-import { giveBackTo } from './give-back.ts'
+import { recycleBuffer } from './free-buffer.ts'
 import { ImageFiller } from './image-filler.ts'
 import { nativeOf } from './region.ts'
 import { unpack } from './compression.ts'
@@ -162,7 +162,7 @@ export class BackupReplica extends TypedTarget<RamBackupEvents> implements RamBa
       const message = await unpack(decodeMessage(bytes, this.#deps.region.bytes, hash64))
       await this.#step({ type: 'message', message })
       // A staged chunk has been copied. Other messages may still be referenced.
-      if (message.type === 'chunk') giveBackTo(channel, bytes)
+      if (message.type === 'chunk') recycleBuffer(channel, bytes)
     } catch (error) {
       await this.#refuse(error)
     }
@@ -182,7 +182,7 @@ export class BackupReplica extends TypedTarget<RamBackupEvents> implements RamBa
   async #fill({ payload, checksum }: Extract<BackupEffect, { type: 'fill' }>): Promise<void> {
     const channel = this.#channel
     const bytes = this.#received
-    const onRead = (): void => giveBackTo(channel, bytes)
+    const onRead = (): void => recycleBuffer(channel, bytes)
     await this.#filler.add({ payload, checksum, onRead }, (error) => {
       // A checkpoint that arrives before the refusal is rejected too, by its image hash.
       const refused = this.#work.run(async () => {

@@ -37,7 +37,7 @@ export const FILL_CHUNKS_MAX = 64
  * The maximum number of fill chunks in flight. A higher value keeps a high-latency link busy (16
  * give 160 MB/s at 100 ms). A lower one uses less memory, which then stays in the CPU caches.
  */
-export const FILL_CHUNKS_UNDER_WAY_MAX = 16
+export const FILL_CHUNKS_IN_FLIGHT_MAX = 16
 
 /**
  * The maximum number of fill chunks queued at a backup (8 MiB). With a higher value, the image

@@ -1,6 +1,6 @@
 import type { BulkChannel } from '@mycelium/interface'
-import { FILL_CHUNKS_UNDER_WAY_MAX } from './constants.ts'
-import { giveBack } from './give-back.ts'
+import { FILL_CHUNKS_IN_FLIGHT_MAX } from './constants.ts'
+import { freeBuffer } from './free-buffer.ts'
 
 /** Sends fill chunks with a bounded number in flight per channel, and frees their memory. */
 export class FillSender {
@@ -18,10 +18,10 @@ export class FillSender {
     underWay.push(promise)
     await channel.send(message, {
       onReleased: () => {
-        giveBack(message)
+        freeBuffer(message)
         resolve()
       },
     })
-    if (underWay.length >= FILL_CHUNKS_UNDER_WAY_MAX) await underWay.shift()
+    if (underWay.length >= FILL_CHUNKS_IN_FLIGHT_MAX) await underWay.shift()
   }
 }

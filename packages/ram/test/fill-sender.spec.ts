@@ -1,6 +1,6 @@
 import { createMemoryChannelPair } from '@mycelium/interface/testing'
 import { describe, expect, it } from 'vitest'
-import { FILL_CHUNKS_UNDER_WAY_MAX } from '../src/constants.ts'
+import { FILL_CHUNKS_IN_FLIGHT_MAX } from '../src/constants.ts'
 import { FillSender } from '../src/fill-sender.ts'
 
 const turn = async (): Promise<void> => {
@@ -14,7 +14,7 @@ describe('the sender of fills', () => {
     const pair = createMemoryChannelPair()
     const sender = new FillSender()
     pair.suspend()
-    const messages = Array.from({ length: FILL_CHUNKS_UNDER_WAY_MAX }, () => new Uint8Array(100))
+    const messages = Array.from({ length: FILL_CHUNKS_IN_FLIGHT_MAX }, () => new Uint8Array(100))
     const last = messages.pop() ?? new Uint8Array()
     for (const message of messages) await sender.send(pair.opener, message)
     let isDone = false
@@ -37,7 +37,7 @@ describe('the sender of fills', () => {
     const pair = createMemoryChannelPair()
     const sender = new FillSender()
     pair.suspend()
-    const sends = Array.from({ length: FILL_CHUNKS_UNDER_WAY_MAX + 5 }, () =>
+    const sends = Array.from({ length: FILL_CHUNKS_IN_FLIGHT_MAX + 5 }, () =>
       sender.send(pair.opener, new Uint8Array(100)),
     )
     pair.lose()

@@ -45,7 +45,7 @@ const STEPS_MAX_DEFAULT = 5_000_000
 /**
  * The fraction of the step budget for the first pass. It is wasted on a partition that needs more.
  */
-const FIRST_LOOK_SHARE = 0.01
+const FIRST_PASS_SHARE = 0.01
 
 /**
  * Checks a history for linearizability. It searches for an order of all completed operations, and
@@ -73,7 +73,7 @@ export function findViolation<State, Input, Output>(
     partitions.set(partition, list)
   }
   // A quick pass comes first, so that a hard partition cannot hide an obviously wrong one.
-  for (const steps of [stepsMax * FIRST_LOOK_SHARE, stepsMax]) {
+  for (const steps of [stepsMax * FIRST_PASS_SHARE, stepsMax]) {
     for (const [partition, list] of partitions) {
       const verdict = new Search(model, list).run(steps)
       if (verdict === 'refuted') return { partition, operations: list }

@@ -136,7 +136,7 @@ class Process implements SimulatedProcess {
       if (this.#frozen !== undefined) this.#frozen.push(() => (isAlive ? task() : undefined))
       else task()
     }
-    const own = new MortalClock(this.#machine, run)
+    const own = new ProcessClock(this.#machine, run)
     trace.add(`${clock.now()} start ${this.name} ${incarnation}`)
     const receive = this.#boot({
       name: this.name,
@@ -268,7 +268,7 @@ class MachineClock implements Clock {
 }
 
 /** A view of the machine's clock for one run of a process. A crash cancels its timers. */
-class MortalClock implements Clock {
+class ProcessClock implements Clock {
   readonly #clock: Clock
   readonly #run: (task: () => void) => void
   readonly #cancels = new Set<() => void>()

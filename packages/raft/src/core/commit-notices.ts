@@ -11,7 +11,7 @@ interface Follower {
   /** When the first notice since the last entries was produced. */
   noticedAt: MonotonicMs | undefined
   /** True if the last entries closely followed a notice, so the next ones probably will too. */
-  isInRow: boolean
+  isInBurst: boolean
   held: Message | undefined
 }
 
@@ -38,15 +38,15 @@ export class CommitNotices {
     const held = known?.held
     if (known !== undefined) known.held = undefined
     if (append === undefined) return held === undefined ? messages : [held, ...messages]
-    const follower = known ?? { noticedAt: undefined, isInRow: false, held: undefined }
+    const follower = known ?? { noticedAt: undefined, isInBurst: false, held: undefined }
     this.#followers.set(to, follower)
     if (append.entries.length > 0) {
-      follower.isInRow = now - (follower.noticedAt ?? -Infinity) < NOTICE_WAIT_MS
+      follower.isInBurst = now - (follower.noticedAt ?? -Infinity) < NOTICE_WAIT_MS
       follower.noticedAt = undefined
       return messages
     }
     follower.noticedAt ??= now
-    if (!follower.isInRow || messages.length > 1) return messages
+    if (!follower.isInBurst || messages.length > 1) return messages
     follower.held = append
     return []
   }

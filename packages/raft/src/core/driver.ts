@@ -5,7 +5,7 @@
  */
 import type { MonotonicMs, Random } from '@mycelium/interface'
 import { InvariantError, MembershipChangeError, ProposalDroppedError } from '../errors.ts'
-import { begun } from './begun-parts.ts'
+import { startEagerly } from './eager-parts.ts'
 import { CommitNotices } from './commit-notices.ts'
 import type {
   DriverInit,
@@ -20,7 +20,7 @@ import { Outgoing } from './outgoing.ts'
 import { ProposalQueue } from './proposal-queue.ts'
 import { isFromLeader } from './raft.ts'
 import type { RaftStatus, RawNode } from './raw-node.ts'
-import { LIFE_BYTES, ReadRounds } from './read-rounds.ts'
+import { RUN_ID_BYTES, ReadRounds } from './read-rounds.ts'
 import { SnapshotPolicy } from './snapshot-policy.ts'
 import type { StateMachine } from './state-machine.ts'
 import type {
@@ -138,7 +138,7 @@ export class RaftDriver<Result> {
     this.#outgoing = new Outgoing(appendBytesMax)
     this.#proposals = new ProposalQueue(node, proposalsMax)
     const own = random.fork('driver')
-    this.#reads = new ReadRounds(own.bytes(LIFE_BYTES), Math.max(1, electionTicks >> 1))
+    this.#reads = new ReadRounds(own.bytes(RUN_ID_BYTES), Math.max(1, electionTicks >> 1))
     this.#failover = new Failover(own, heartbeatTicks * tickMs)
     const snapshot = storage.snapshot()
     this.#policy = new SnapshotPolicy(init, snapshot?.data.byteLength ?? 0)
@@ -207,7 +207,7 @@ export class RaftDriver<Result> {
     this.advanceTo(now)
     for (const message of messages) this.#node.step(message)
     if (messages.some(isFromLeader)) this.#ledAt = this.#ticks
-    if (this.#node.takeGivenWay()) this.#failover.gaveWay(now)
+    if (this.#node.takeGivenWay()) this.#failover.yielded(now)
   }
 
   /** Queues a proposal for the next `flush`. `data` must not be empty or be modified later. */
@@ -304,7 +304,7 @@ export class RaftDriver<Result> {
     this.advanceTo(now)
     this.#finishSaving()
     this.#finishWrites()
-    this.#proposals.handIn()
+    this.#proposals.submitBatch()
     this.#pump()
     for (const [to, all] of this.#outgoing.take()) {
       const messages = this.notices.pass(to, all, this.#now)
@@ -313,14 +313,14 @@ export class RaftDriver<Result> {
     for (const notice of this.notices.take(this.#now)) this.#ports.send(notice.to, [notice])
     // Settle the confirmed reads whose index is already applied.
     this.#reads.applied(this.#applied.index)
-    if (this.#isLeftOut()) this.#reads.drop()
+    if (this.#isRemoved()) this.#reads.drop()
   }
 
   /**
    * True if this member was removed, so no leader will answer its reads. A joining member is not
    * listed either, but it hears from a leader.
    */
-  #isLeftOut(): boolean {
+  #isRemoved(): boolean {
     const { role, config } = this.#node
     if (role === 'leader' || this.#ticks - this.#ledAt < config.electionTicks) return false
     const { voters, votersOutgoing, learners } = this.#membership
@@ -376,7 +376,7 @@ export class RaftDriver<Result> {
     if (snapshot.id.index < message.snapshot.id.index) {
       throw new InvariantError(`applied ${snapshot.id.index} is behind the snapshot`)
     }
-    this.#ports.sendSnapshot({ ...message, snapshot }, begun(this.#machine.capture()))
+    this.#ports.sendSnapshot({ ...message, snapshot }, startEagerly(this.#machine.capture()))
   }
 
   /**
@@ -511,7 +511,7 @@ export class RaftDriver<Result> {
     this.#saving = saving
     this.#keepFrom = this.#policy.keepFrom(this.#storage, id.index)
     this.#policy.begun()
-    const parts = this.#policy.measured(begun(this.#machine.capture()))
+    const parts = this.#policy.measured(startEagerly(this.#machine.capture()))
     const { membership } = saving
     this.#ports.saveSnapshot({ id, membership, parts }, this.#keepFrom, () => {
       saving.isDone = true

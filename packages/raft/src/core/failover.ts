@@ -7,7 +7,7 @@ const TRIES_MAX = 4
  * The one-way message delays needed to win: the pre-vote response, the vote request, its response,
  * and the first message as leader.
  */
-const WAYS = 4
+const ELECTION_HOPS = 4
 
 /**
  * Schedules early elections after the transport has lost the leader, long before the election
@@ -51,8 +51,9 @@ export class Failover {
    * Postpones the campaign after this member granted a pre-vote to another. All members lost the
    * leader together, so the time since then is about one message delay; winning takes four.
    */
-  gaveWay(now: MonotonicMs): void {
-    if (this.#at !== undefined) this.#at = now + WAYS * (now - this.#lostAt) + this.#roundMs
+  yielded(now: MonotonicMs): void {
+    if (this.#at !== undefined)
+      this.#at = now + ELECTION_HOPS * (now - this.#lostAt) + this.#roundMs
   }
 
   /** Cancels the campaign, because there is a leader again. */

@@ -27,7 +27,7 @@ export function handleAppend(raft: Raft, message: MessageOf<'append'>): void {
  * acknowledged in that term, when both entries and term were durable. If the term was lost, the
  * local entries may differ from the leader's. Call this before adopting the message's term.
  */
-export function checkRemembered(raft: Raft, { term, commit }: MessageOf<'heartbeat'>): void {
+export function checkNoDataLost(raft: Raft, { term, commit }: MessageOf<'heartbeat'>): void {
   const { lastIndex, committed } = raft.log
   if (term < raft.term || commit <= committed) return
   if (term === raft.term && commit <= lastIndex) return

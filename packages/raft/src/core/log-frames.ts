@@ -138,7 +138,7 @@ export function readFrames(
   return { frames, end: at, number: expected }
 }
 
-interface Place {
+interface FramePosition {
   readonly bytes: Uint8Array
   readonly view: DataView
   readonly at: number
@@ -152,7 +152,7 @@ interface FrameHead {
 }
 
 /** Returns the frame header at an offset, or `undefined` if its checksum does not match. */
-function headAt({ bytes, view, at, format }: Place): FrameHead | undefined {
+function headAt({ bytes, view, at, format }: FramePosition): FrameHead | undefined {
   const summed = bytes.subarray(at, at + SUMMED_BYTES)
   if (view.getUint32(at + SUMMED_BYTES, true) !== format.checksum(summed, format.salt)) {
     return undefined
@@ -169,7 +169,7 @@ function checkNoneFollows({
   file,
   expected,
   ...place
-}: Place & { readonly file: string; readonly expected: number | undefined }): void {
+}: FramePosition & { readonly file: string; readonly expected: number | undefined }): void {
   const { bytes, at, format } = place
   for (let later = at + format.alignment; later + HEAD_BYTES <= bytes.length;) {
     const head = headAt({ ...place, at: later })

@@ -1,6 +1,6 @@
 import { LogCorruptError, LogIncompleteError, WireError } from '../errors.ts'
 import type { LogRecord } from '../wire.ts'
-import { checkFileHead, readFileHead } from './file-heads.ts'
+import { checkFileHead, readFileHead } from './file-headers.ts'
 import { type Frame, type FrameFormat, readFrames } from './log-frames.ts'
 import { decodeItems, type LogItem, type ReferredSnapshot } from './log-items.ts'
 import {

@@ -1,6 +1,6 @@
 /** File names, positions and index ranges of a segmented log. */
 import type { LogRecord } from '../wire.ts'
-import { type FileHead, sealFileHead } from './file-heads.ts'
+import { type FileHead, sealFileHead } from './file-headers.ts'
 import type { FrameFormat } from './log-frames.ts'
 import type { EntryId, LogIndex } from './types.ts'
 

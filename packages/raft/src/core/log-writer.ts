@@ -13,7 +13,7 @@ export interface PlacedFrame {
 }
 
 /** The files that are no longer needed, oldest first. */
-export interface Superfluous {
+export interface ObsoleteFiles {
   /** The segment numbers. Each deletion must be durable before the next begins. */
   readonly segments: readonly number[]
   readonly snapshots: readonly EntryId[]
@@ -155,7 +155,7 @@ export class LogWriter {
   }
 
   /** Returns and forgets the files to delete. Call it when all placed frames are durable. */
-  takeSuperfluous(): Superfluous {
+  takeObsolete(): ObsoleteFiles {
     const newest = this.#snapshots.at(-1)?.id.index ?? 0
     const needed = Math.min(this.#keepFrom, newest + 1)
     const found = this.#segments.findIndex(({ last }) => last >= needed)

@@ -48,7 +48,7 @@ export class ProposalQueue<Result> {
   }
 
   /** Passes the batched proposals to the Raft node. */
-  handIn(): void {
+  submitBatch(): void {
     if (this.#gathered.length === 0) return
     const gathered = this.#gathered
     this.#gathered = []

@@ -1,7 +1,7 @@
 import type { Random } from '@mycelium/interface'
 import { InvariantError, ProposalDroppedError } from '../errors.ts'
 import type { RaftConfig } from './config.ts'
-import { checkRemembered, handleAppend, handleHeartbeat, handleSnapshot } from './follower.ts'
+import { checkNoDataLost, handleAppend, handleHeartbeat, handleSnapshot } from './follower.ts'
 import {
   appendProposals,
   broadcastAppends,
@@ -63,7 +63,7 @@ export class Raft {
   earlyReads: MessageOf<'read-index'>[] = []
   transferee: RaftId | undefined
   /** Set when this member grants a pre-vote to one with a lower id. The reader resets it. */
-  hasGivenWay = false
+  hasYielded = false
   /** True once this leader has told another member to campaign, which overrides leases. */
   hasHandedOver = false
   /** The leader accepts no membership change until this index is applied. */
@@ -234,10 +234,10 @@ export class Raft {
     if (this.role === 'leader' || !this.isPromotable) return
     // With a committed but unapplied membership change, the wrong majority could be counted.
     if (this.#hasUnappliedChange()) return
-    this.#standFor(kind)
+    this.#requestVotes(kind)
   }
 
-  #standFor(kind: Campaign): void {
+  #requestVotes(kind: Campaign): void {
     const isPre = kind === 'pre-election'
     if (isPre) this.#becomePreCandidate()
     else this.#becomeCandidate()
@@ -284,7 +284,7 @@ export class Raft {
     const isGranted = mayVote && this.log.isUpToDate(last)
     // Two simultaneous candidates would split the vote, so the higher id yields. On slow links this
     // is the normal case, because each starts before it hears from the other.
-    if (isGranted && type === 'pre-vote' && from < this.id) this.#giveWay()
+    if (isGranted && type === 'pre-vote' && from < this.id) this.#yieldElection()
     if (isGranted && type === 'vote') {
       this.electionElapsed = 0
       this.vote = from
@@ -295,8 +295,8 @@ export class Raft {
     this.sendAfterPersist({ type: `${type}-response`, ...answer })
   }
 
-  #giveWay(): void {
-    this.hasGivenWay = true
+  #yieldElection(): void {
+    this.hasYielded = true
     if (this.role === 'pre-candidate') this.becomeFollower(this.term, undefined)
   }
 
@@ -311,7 +311,7 @@ export class Raft {
   }
 
   step(message: Message): void {
-    if (message.type === 'heartbeat') checkRemembered(this, message)
+    if (message.type === 'heartbeat') checkNoDataLost(this, message)
     if (message.term > this.term && !this.#followTerm(message)) return
     if (message.term < this.term && !isTermless(message)) return this.#answerOldTerm(message)
     if (message.type === 'vote' || message.type === 'pre-vote') return this.#answerVote(message)
@@ -397,7 +397,7 @@ export class Raft {
     } else if (result === 'won') {
       // This member may have been removed in the meantime.
       if (!this.isPromotable) return this.becomeFollower(this.term, undefined)
-      if (this.role === 'pre-candidate') return this.#standFor('election')
+      if (this.role === 'pre-candidate') return this.#requestVotes('election')
       this.#becomeLeader()
       broadcastAppends(this)
     }

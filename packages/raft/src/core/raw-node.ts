@@ -112,9 +112,9 @@ export class RawNode {
 
   /** Returns true once each time this member has yielded to another candidate. */
   takeGivenWay(): boolean {
-    const { hasGivenWay } = this.#raft
-    this.#raft.hasGivenWay = false
-    return hasGivenWay
+    const { hasYielded } = this.#raft
+    this.#raft.hasYielded = false
+    return hasYielded
   }
 
   get role(): Role {

@@ -6,7 +6,7 @@ type Settle = (outcome: ReadOutcome) => void
 /** The maximum number of waiting reads, at a few bytes each. More are dropped. */
 const READS_WAITING_MAX = 65_536
 /** The size of the random id of one run of a member. Two ids collide with probability 2^-64. */
-export const LIFE_BYTES = 8
+export const RUN_ID_BYTES = 8
 
 /**
  * Batches this member's linearizable reads into ReadIndex rounds. Reads that arrive during a round
@@ -14,7 +14,7 @@ export const LIFE_BYTES = 8
  */
 export class ReadRounds {
   /** The id of this run, sent with each round. A response to an earlier run could be stale. */
-  readonly #life: Uint8Array
+  readonly #runId: Uint8Array
   /** The ticks after which a round counts as lost. */
   readonly #lostTicks: number
   /** The unconfirmed reads, by the first round that started after them, ascending. */
@@ -28,8 +28,8 @@ export class ReadRounds {
   /** The tick at which the round in flight started, if there is one. */
   #begunAt: number | undefined
 
-  constructor(life: Uint8Array, lostTicks: number) {
-    this.#life = life
+  constructor(runId: Uint8Array, lostTicks: number) {
+    this.#runId = runId
     this.#lostTicks = lostTicks
   }
 
@@ -52,19 +52,20 @@ export class ReadRounds {
     if (this.#open.length > 0) this.#asked.push({ round: this.#round, settles: this.#open })
     this.#open = []
     this.#begunAt = tick
-    const context = new Uint8Array(LIFE_BYTES + 8)
-    context.set(this.#life)
-    new DataView(context.buffer).setFloat64(LIFE_BYTES, this.#round)
+    const context = new Uint8Array(RUN_ID_BYTES + 8)
+    context.set(this.#runId)
+    new DataView(context.buffer).setFloat64(RUN_ID_BYTES, this.#round)
     return context
   }
 
   /** Handles a response, even a late one. It confirms all reads made before its round started. */
   answered({ context, index }: ReadState): void {
     const isOurs =
-      context.byteLength === LIFE_BYTES + 8 && this.#life.every((byte, at) => byte === context[at])
+      context.byteLength === RUN_ID_BYTES + 8 &&
+      this.#runId.every((byte, at) => byte === context[at])
     if (!isOurs) return
     const view = new DataView(context.buffer, context.byteOffset, context.byteLength)
-    const round = view.getFloat64(LIFE_BYTES)
+    const round = view.getFloat64(RUN_ID_BYTES)
     while (this.#asked[0] !== undefined && this.#asked[0].round <= round) {
       const settles = this.#asked.shift()?.settles ?? []
       this.#confirmed.push({ index, settles })

@@ -2,7 +2,7 @@
 import { readdir } from 'node:fs/promises'
 import { join } from 'node:path'
 import { readAll, TEMPORARY_SUFFIX } from '@mycelium/disk'
-import { FILE_HEAD_BYTES, readFileHead, sealFileHead } from '../core/file-heads.ts'
+import { FILE_HEAD_BYTES, readFileHead, sealFileHead } from '../core/file-headers.ts'
 import { numberOfSegment, segmentName } from '../core/log-segments.ts'
 import { LogForeignError } from '../errors.ts'
 import { checksum, type DiskIdentity } from './disk-format.ts'
@@ -12,7 +12,7 @@ export const IDENTITY_FILE_NAME = 'disk'
 const OURS = /^(?:log-|snapshot-)/
 const SNAPSHOT_NAME = /^snapshot-[\da-f]{16}-[\da-f]{16}$/
 /** The values of the second number in the identity file's header. */
-const [IN_THE_MAKING, IN_USE] = [0, 1]
+const [CREATING, IN_USE] = [0, 1]
 
 export interface FoundIdentity extends DiskIdentity {
   /** False if the log's creation never finished, so nothing in it was acknowledged. */
@@ -46,7 +46,7 @@ export async function writeIdentity(
   folder: string,
   { diskId, salt, isInUse }: FoundIdentity,
 ): Promise<void> {
-  const numbers = [salt, isInUse ? IN_USE : IN_THE_MAKING] as const
+  const numbers = [salt, isInUse ? IN_USE : CREATING] as const
   const head = sealFileHead({ magic: 'MYRAFTid', diskId, numbers }, checksum)
   const file = await createWholeFile(join(folder, IDENTITY_FILE_NAME), head)
   await file.close()

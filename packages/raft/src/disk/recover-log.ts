@@ -51,7 +51,7 @@ export async function recoverLog(
   const open: OpenSegment[] = []
   try {
     const found = await readSegments(opening, files, { open, ...(signal && { signal }) })
-    const snapshot = await takeSnapshot(opening, found)
+    const snapshot = await loadSnapshot(opening, found)
     const storage = storageOf(found, snapshot?.snapshot)
     const isThere = ({ id }: Snapshot): boolean => files.snapshots.includes(snapshotName(id))
     const snapshots = keptSnapshots(found, { taken: snapshot?.taken, isThere })
@@ -62,7 +62,7 @@ export async function recoverLog(
     if (current === undefined) throw new TypeError('current must be open')
     await rewriteLast(found, open)
     if (spare !== undefined) checkUntouched(spare)
-    const tornBytes = await cutOff(current, { found, segmentBytes })
+    const tornBytes = await zeroTornTail(current, { found, segmentBytes })
     await sweep(folder, { files, writer })
     for (const one of open.splice(0)) {
       release(one)
@@ -107,7 +107,7 @@ function release({ bytes }: OpenSegment): void {
 }
 
 /** Returns the newest readable snapshot, or `undefined` if the log has none. */
-async function takeSnapshot(
+async function loadSnapshot(
   { folder, identity }: Opening,
   found: FoundLog,
 ): Promise<{ taken: ReferredSnapshot; snapshot: Snapshot } | undefined> {
@@ -146,7 +146,7 @@ function checkUntouched({ number, bytes }: OpenSegment): void {
 }
 
 /** Zeroes a torn tail and returns its size. It needs no free space unless the file is short. */
-async function cutOff(
+async function zeroTornTail(
   { file, bytes }: OpenSegment,
   { found, segmentBytes }: { readonly found: FoundLog; readonly segmentBytes: number },
 ): Promise<number> {
@@ -171,7 +171,7 @@ async function sweep(
   folder: string,
   { files, writer }: { readonly files: LogFiles; readonly writer: LogWriter },
 ): Promise<void> {
-  for (const number of writer.takeSuperfluous().segments) {
+  for (const number of writer.takeObsolete().segments) {
     await removeFile(join(folder, segmentName(number)))
   }
   const needed = new Set(writer.snapshots.map(({ id }) => snapshotName(id)))

@@ -2,7 +2,7 @@ import type { FileHandle } from 'node:fs/promises'
 import { join } from 'node:path'
 import { decodeReference, encodeReference, type LogItem } from '../core/log-items.ts'
 import { segmentName, snapshotName } from '../core/log-segments.ts'
-import type { LogWriter, Superfluous } from '../core/log-writer.ts'
+import type { LogWriter, ObsoleteFiles } from '../core/log-writer.ts'
 import type { MemoryStorage } from '../core/memory-storage.ts'
 import { bytesOf } from '../core/storage.ts'
 import type { LogIndex, Snapshot } from '../core/types.ts'
@@ -45,7 +45,7 @@ export class SegmentedLog implements DiskLog {
   #lastIndex: LogIndex
   #newestSnapshot: LogIndex
   /** The queue that serializes snapshot writes and file deletions. */
-  #others: Promise<unknown> = Promise.resolve()
+  #fileTasks: Promise<unknown> = Promise.resolve()
   #isSaving = false
   readonly #failing = new AbortController()
   readonly #closing = new AbortController()
@@ -62,7 +62,7 @@ export class SegmentedLog implements DiskLog {
       (error) => this.#fail(error),
     )
     const deps = { writer, segments: this.#segments }
-    this.#commits = new GroupCommit(deps, (jobs) => this.#tidy(jobs))
+    this.#commits = new GroupCommit(deps, (jobs) => this.#deleteObsolete(jobs))
     this.#lastIndex = storage.lastIndex
     this.#newestSnapshot = storage.snapshot()?.id.index ?? 0
   }
@@ -168,20 +168,20 @@ export class SegmentedLog implements DiskLog {
     how: { readonly chunkBytes: number; readonly signal: AbortSignal },
   ): ReturnType<typeof writeSnapshot> {
     const { identity, folder } = this.#init
-    return this.#afterOthers(() => writeSnapshot({ ...identity, folder, id }, { parts, ...how }))
+    return this.#queueFileTask(() => writeSnapshot({ ...identity, folder, id }, { parts, ...how }))
   }
 
   async #keep(item: Extract<LogItem, { type: 'kept' }>): Promise<void> {
     const { id } = item.snapshot
     if (id.index <= this.#newestSnapshot) {
-      return await this.#afterOthers(() => this.#remove({ segments: [], snapshots: [id] }))
+      return await this.#queueFileTask(() => this.#remove({ segments: [], snapshots: [id] }))
     }
     this.#newestSnapshot = id.index
     await this.#unlessFailed(
       new Promise((done) => this.#commits.push({ item, bytes: 0, isHint: false, done })),
     )
     // Wait until the obsolete files are deleted.
-    await this.#others
+    await this.#fileTasks
     this.failed.throwIfAborted()
   }
 
@@ -196,21 +196,21 @@ export class SegmentedLog implements DiskLog {
   }
 
   /** Deletes the files that a newly durable snapshot has made obsolete. */
-  #tidy(jobs: readonly Job[]): void {
+  #deleteObsolete(jobs: readonly Job[]): void {
     if (!jobs.some(({ item }) => refersToSnapshot(item))) return
-    const superfluous = this.#writer.takeSuperfluous()
-    this.#afterOthers(() => this.#remove(superfluous)).catch((error) => this.#fail(error))
+    const obsoleteFiles = this.#writer.takeObsolete()
+    this.#queueFileTask(() => this.#remove(obsoleteFiles)).catch((error) => this.#fail(error))
   }
 
   /** Deletes files durably one by one, so that a crash cannot leave a gap. */
-  async #remove({ segments, snapshots }: Superfluous): Promise<void> {
+  async #remove({ segments, snapshots }: ObsoleteFiles): Promise<void> {
     const names = [...segments.map(segmentName), ...snapshots.map(snapshotName)]
     for (const name of names) await removeFile(join(this.#init.folder, name))
   }
 
-  #afterOthers<T>(task: () => Promise<T>): Promise<T> {
-    const result = this.#others.then(task)
-    this.#others = result.catch(() => undefined)
+  #queueFileTask<T>(task: () => Promise<T>): Promise<T> {
+    const result = this.#fileTasks.then(task)
+    this.#fileTasks = result.catch(() => undefined)
     return result
   }
 
@@ -231,7 +231,7 @@ export class SegmentedLog implements DiskLog {
     }
     this.#commits.stop()
     await this.#commits.idle()
-    await this.#others
+    await this.#fileTasks
     await this.#segments.close().finally(this.#init.unlock)
   }
 }

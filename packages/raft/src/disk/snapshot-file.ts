@@ -8,7 +8,7 @@ import {
   type FileHead,
   readFileHead,
   sealFileHead,
-} from '../core/file-heads.ts'
+} from '../core/file-headers.ts'
 import {
   decodeReference,
   type ReferredSnapshot,
@@ -26,12 +26,12 @@ const SNAPSHOT_BYTES_MAX = WIRE_BYTES_MAX
 /** The bytes read and checksummed at once, which takes about 1 ms. */
 const READ_BYTES = 4 * 2 ** 20
 
-interface SnapshotPlace extends DiskIdentity {
+interface SnapshotLocation extends DiskIdentity {
   readonly folder: string
   readonly id: EntryId
 }
 
-function headOf({ diskId, id }: SnapshotPlace): FileHead {
+function headOf({ diskId, id }: SnapshotLocation): FileHead {
   return { magic: 'MYRAFTsn', diskId, numbers: [id.index, id.term] }
 }
 
@@ -43,7 +43,7 @@ function headOf({ diskId, id }: SnapshotPlace): FileHead {
  * @throws {RangeError} if the snapshot exceeds `bytesMax`, 256 MiB by default
  */
 export async function writeSnapshot(
-  place: SnapshotPlace,
+  place: SnapshotLocation,
   {
     parts,
     chunkBytes,
@@ -106,7 +106,7 @@ function* chunksOf(parts: Iterable<Uint8Array>, chunkBytes: number): Iterable<Ui
  * @throws {LogForeignError} `ERR_RAFT_LOG_FOREIGN`
  */
 export async function readSnapshot(
-  place: Omit<SnapshotPlace, 'id'>,
+  place: Omit<SnapshotLocation, 'id'>,
   { id, membership, data }: ReferredSnapshot,
 ): Promise<Snapshot> {
   const name = snapshotName(id)

@@ -15,7 +15,7 @@ import {
 import { join } from 'node:path'
 import { crc32 } from 'node:zlib'
 import { describe, expect, it } from 'vitest'
-import { sealFileHead } from '../../src/core/file-heads.ts'
+import { sealFileHead } from '../../src/core/file-headers.ts'
 import { segmentName, snapshotName } from '../../src/core/log-segments.ts'
 import { checksum } from '../../src/disk/disk-format.ts'
 import {

@@ -62,7 +62,7 @@ export class BackupCore {
   #building: { readonly name: EpochName; chunks: number; hashes: boolean } | undefined
   #applying: { readonly version: Version; readonly attachment: Attachment } | undefined
   /** True from a refusal until the next offer. Messages still in flight are ignored. */
-  #isDeaf = false
+  #isAwaitingOffer = false
 
   constructor(config: BackupConfig) {
     this.#config = config
@@ -82,7 +82,7 @@ export class BackupCore {
     switch (input.type) {
       case 'attached': {
         this.#mode = undefined
-        this.#isDeaf = false
+        this.#isAwaitingOffer = false
         const applied = this.#applied
         return [...this.#abandon(), { type: 'hello', ...(applied && { applied }) }]
       }
@@ -94,14 +94,14 @@ export class BackupCore {
         // The pages were applied but their attachment was rejected, so the checkpoint is unusable.
         if (input.isImageChanged === true) this.#applied = undefined
         // Send only one refusal, because the primary responds to each with an offer.
-        return this.#isDeaf ? [] : this.#refuse(input.code, input.text)
+        return this.#isAwaitingOffer ? [] : this.#refuse(input.code, input.text)
       case 'detached':
         return this.#abandon()
     }
   }
 
   #message(message: RamMessage): BackupEffect[] {
-    if (this.#isDeaf && message.type !== 'offer') return []
+    if (this.#isAwaitingOffer && message.type !== 'offer') return []
     if (message.region !== this.#config.region) {
       return this.#refuseError(new RegionError('the message is for a different region'))
     }
@@ -139,7 +139,7 @@ export class BackupCore {
       )
     }
     this.#mode = message.mode
-    this.#isDeaf = false
+    this.#isAwaitingOffer = false
     const effects = this.#abandon()
     // Pages will be overwritten one by one, so the image is inconsistent until the next checkpoint.
     if (message.mode !== 'resume') this.#applied = undefined
@@ -221,7 +221,7 @@ export class BackupCore {
 
   #refuse(code: string, text: string): BackupEffect[] {
     this.#mode = undefined
-    this.#isDeaf = true
+    this.#isAwaitingOffer = true
     return [...this.#abandon(), { type: 'refuse', code, text }]
   }
 

@@ -75,15 +75,15 @@ const BOUNDS_MS = [10, 100] as const
  * A peer moves to a faster class only below this fraction of the bound. With a lower value, a peer
  * near the bound switches less often; with a higher one, a faster link is recognized sooner.
  */
-const RETURN_PART = 0.8
+const HYSTERESIS_FACTOR = 0.8
 /** How long all samples must indicate another class, so that brief queueing changes nothing. */
-const DOUBT_MS = 2_000
+const SWITCH_DELAY_MS = 2_000
 
 /** Tracks the latency class of one peer, with hysteresis. */
 export class LatencySwitch {
   #current: LatencyClass | undefined
   /** The time since which every sample has indicated another class. */
-  #doubtedSince: MonotonicMs | undefined
+  #differsSince: MonotonicMs | undefined
 
   /** The current class. It is `medium` before the first sample. */
   get current(): LatencyClass {
@@ -97,21 +97,22 @@ export class LatencySwitch {
   step(roundTripMs: number, now: MonotonicMs): LatencyClass {
     const found = this.#classOf(roundTripMs)
     if (found === this.#current) {
-      this.#doubtedSince = undefined
+      this.#differsSince = undefined
       return found
     }
-    this.#doubtedSince ??= now
+    this.#differsSince ??= now
     // The first sample takes effect at once.
-    if (this.#current !== undefined && now < this.#doubtedSince + DOUBT_MS) return this.#current
+    if (this.#current !== undefined && now < this.#differsSince + SWITCH_DELAY_MS)
+      return this.#current
     this.#current = found
-    this.#doubtedSince = undefined
+    this.#differsSince = undefined
     return found
   }
 
   #classOf(roundTripMs: number): LatencyClass {
     const index = this.#current === undefined ? 0 : CLASSES.indexOf(this.#current)
     const reached = BOUNDS_MS.filter(
-      (bound, below) => roundTripMs >= (index > below ? bound * RETURN_PART : bound),
+      (bound, below) => roundTripMs >= (index > below ? bound * HYSTERESIS_FACTOR : bound),
     )
     return CLASSES[reached.length] ?? 'high'
   }

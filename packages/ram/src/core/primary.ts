@@ -413,17 +413,17 @@ export class PrimaryCore {
     backup: Backup,
     { code, text }: Extract<PrimaryInput, { type: 'refused' }>,
   ): PrimaryEffect[] {
-    if (!CURABLE_CODES.has(code) || ++backup.resyncs > RESYNC_MAX) {
+    if (!RECOVERABLE_CODES.has(code) || ++backup.resyncs > RESYNC_MAX) {
       return this.#drop(id, new RefusedError(code, text))
     }
-    this.#excuse(id)
+    this.#stopAwaiting(id)
     backup.missing.fill(0)
     return [...this.#resynchronise(id, backup, false), ...this.#complete()]
   }
 
   #lose(id: NodeId, backup: Backup): PrimaryEffect[] {
     this.#backups.delete(id)
-    const inFlight = this.#excuse(id) ? this.#inFlight : undefined
+    const inFlight = this.#stopAwaiting(id) ? this.#inFlight : undefined
     // The backup may have applied the checkpoint in flight, with the acknowledgement lost.
     const versions = [
       ...(backup.applied === undefined ? [] : [backup.applied]),
@@ -444,7 +444,7 @@ export class PrimaryCore {
    *
    * @returns whether it was awaited
    */
-  #excuse(id: NodeId): boolean {
+  #stopAwaiting(id: NodeId): boolean {
     this.#acknowledgers = this.#acknowledgers.filter((other) => other !== id)
     return this.#inFlight?.awaited.delete(id) === true
   }
@@ -453,7 +453,7 @@ export class PrimaryCore {
     const backup = this.#backups.get(id)
     if (backup === undefined) return []
     this.#backups.delete(id)
-    this.#excuse(id)
+    this.#stopAwaiting(id)
     return [{ type: 'drop', backup: id, error }, ...this.#complete()]
   }
 
@@ -465,7 +465,7 @@ export class PrimaryCore {
 }
 
 /** The refusals that can be repaired by comparing images and sending a full checkpoint. */
-const CURABLE_CODES: ReadonlySet<string> = new Set([
+const RECOVERABLE_CODES: ReadonlySet<string> = new Set([
   'ERR_RAM_BASE',
   'ERR_RAM_IMAGE',
   'ERR_RAM_REJECTED',

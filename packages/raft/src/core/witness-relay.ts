@@ -31,7 +31,7 @@ export function durableEnd(storage: Pick<LogStorage, 'lastIndex' | 'term'>): Ent
  * Relays messages between a member and its {@link ThirdVoter}. Entries are sent before they are
  * durable, so it redelivers them when they are.
  */
-export class ThirdRelay {
+export class WitnessRelay {
   readonly #voter: ThirdVoter
   #sent: Message[] = []
   /** The last append or snapshot sent to each witness. */

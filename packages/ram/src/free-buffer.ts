@@ -7,16 +7,16 @@ import type { BulkChannel } from '@mycelium/interface'
  * a backup (two CPUs under load), collections and allocation took 0.25 s of the 0.75 s of CPU time
  * at both ends together.
  */
-export function giveBack(bytes: Uint8Array): void {
+export function freeBuffer(bytes: Uint8Array): void {
   const { buffer, byteLength } = bytes
   if (buffer instanceof ArrayBuffer && buffer.byteLength === byteLength) buffer.transfer(0)
 }
 
 /** Frees a received message, or returns it to the channel if that can reuse it. */
-export function giveBackTo(
+export function recycleBuffer(
   channel: (BulkChannel & { recycle?(bytes: Uint8Array): void }) | undefined,
   bytes: Uint8Array,
 ): void {
-  if (channel?.recycle === undefined) giveBack(bytes)
+  if (channel?.recycle === undefined) freeBuffer(bytes)
   else channel.recycle(bytes)
 }

@@ -2,7 +2,7 @@
  * Reads the first part eagerly, so that a `capture` written as a generator sees the state as it is
  * now, and not as it is when the parts are consumed.
  */
-export function begun(parts: Iterable<Uint8Array>): Iterable<Uint8Array> {
+export function startEagerly(parts: Iterable<Uint8Array>): Iterable<Uint8Array> {
   const iterator = parts[Symbol.iterator]()
   const first = iterator.next()
   return resumed(iterator, first)
