@@ -1,8 +1,7 @@
 /**
- * Durable appends to the log of a member with 1, 16 and 256 of them waiting at any time, beside a
- * bare loop that writes the same bytes to the end of a file and calls `fdatasync` after each lot;
- * and what framing costs beside a copy and a checksum. Alternating, on the disk of the folder for
- * temporary files (`TMPDIR`).
+ * Measures durable appends to the Raft log with 1, 16 and 256 in flight, against a bare loop that
+ * appends the same bytes to a file and calls `fdatasync` after each batch. It also measures framing
+ * against a copy and a checksum. Samples alternate, on the disk of `TMPDIR`.
  */
 import { fdatasync, write } from 'node:fs'
 import { mkdtemp, open, rm } from 'node:fs/promises'
@@ -15,11 +14,11 @@ import { formatOf } from '../src/disk/disk-format.ts'
 import { type DiskLog, encodeRecord, type LogRecord, openDiskLog } from '../src/index.ts'
 
 const SAMPLES = 31
-/** Of one sample. */
+/** The duration of one sample. */
 const SAMPLE_MS = 100
 const SMALL_BYTES = 100
 const LARGE_BYTES = 64 * 2 ** 10
-/** Records in one frame, and frames in one sample, where only the processor works. */
+/** The records per frame and frames per sample in the CPU-only framing benchmark. */
 const FRAMED_RECORDS = 256
 const FRAMES = 40
 
@@ -28,7 +27,7 @@ function recordOf(index: number, bytes: number): LogRecord {
   return { entries: [{ kind: 'normal', term: 1, index, data }] }
 }
 
-/** Appends per second, with so many waiting at any time. */
+/** Returns the appends per second with `waiting` appends in flight. */
 function appendRate(log: DiskLog, waiting: number, bytes: number): Promise<number> {
   const { promise, resolve } = Promise.withResolvers<number>()
   const startedAt = performance.now()
@@ -47,7 +46,7 @@ function appendRate(log: DiskLog, waiting: number, bytes: number): Promise<numbe
 }
 let lastIndex = 0
 
-/** Records per second, of which so many are written and synchronised at once. */
+/** Returns the records per second of the bare loop, which writes and syncs `together` at a time. */
 async function bareRate(folder: string, together: number, bytes: number): Promise<number> {
   const lot = Buffer.alloc(together * encodeRecord(recordOf(1e6, bytes)).length, 1)
   const path = join(folder, 'bare')
@@ -132,7 +131,7 @@ async function appends(): Promise<readonly object[]> {
   }
 }
 
-/** Microseconds of the processor for each of the records that `frame` takes. */
+/** Returns the CPU time of `frame` per record, in microseconds. */
 function framingUs(frame: (records: readonly LogRecord[]) => void): number {
   const records = Array.from({ length: FRAMED_RECORDS }, (_, at) => recordOf(at + 1, SMALL_BYTES))
   const before = process.cpuUsage()

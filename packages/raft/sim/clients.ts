@@ -1,4 +1,4 @@
-/** Clients that note what they asked and what they were told; the history must be linearizable. */
+/** Simulated clients that record their requests and responses. The history must be linearizable. */
 import assert from 'node:assert/strict'
 import type { Host, SimulatedProcess, World } from '@mycelium/simulator'
 import { findViolation, type Operation } from '@mycelium/simulator'
@@ -13,7 +13,7 @@ import type { Judge } from './judge.ts'
 import type { Reply, Request } from './sim-node.ts'
 
 const KEYS = ['x', 'y']
-/** Until it does so when told to. */
+/** The delay before a rejected request is retried. */
 const REFUSED_MS = 20
 const ATTEMPTS_MAX = 12
 
@@ -24,7 +24,7 @@ interface Noted {
   output: string | undefined
 }
 
-/** All that clients saw, with one clock. */
+/** The operations of all clients, on one logical clock. */
 export class History {
   readonly noted: Noted[] = []
   #sequence = 0
@@ -37,7 +37,7 @@ export class History {
     return this.noted.filter(({ output }) => output !== undefined).length
   }
 
-  /** Writes that began at `since` or later, and were acknowledged. */
+  /** Counts the acknowledged writes that started at `since` or later. */
   freshWrites(since: number): number {
     return this.noted.filter(({ request, invokedAt, output }) => {
       return request.kind !== 'get' && invokedAt >= since && output !== undefined
@@ -45,8 +45,8 @@ export class History {
   }
 
   /**
-   * What was never answered counts as what the log says of it: done, with that answer, or never.
-   * That is stricter than needed, and without it each such operation would double the search.
+   * Checks linearizability. An unanswered operation gets the outcome that the log shows. That is
+   * stricter than necessary, but each undecided operation would otherwise double the search.
    */
   check(judge: Judge): void {
     const outcomes = replay(judge)
@@ -84,7 +84,7 @@ function describe({ client, input, output, invokedAt, returnedAt }: Operation<Co
   return `${invokedAt}..${returnedAt} ${client} ${serial} ${kind} ${expected}>${value} = ${output}`
 }
 
-/** What each command did, by the log that all agree on; and what proposers were told is true. */
+/** Replays the committed log to find each command's output, and checks the reported outcomes. */
 function replay(judge: Judge): ReadonlyMap<string, string> {
   const machine = new RegisterMachine()
   const outcomes = new Map<string, string>()
@@ -110,15 +110,17 @@ export interface ClientInit {
   readonly name: string
   readonly nodes: readonly string[]
   readonly history: History
-  /** Longest pause between operations. */
+  /** The longest pause between operations. */
   readonly thinkMsMax: number
-  /** Until it asks somebody else. */
+  /** The timeout after which the client retries. */
   readonly patienceMs: number
-  /** Never writes, and stays with one node for long. */
+  /** If true, the client only reads, and sticks to one node. */
   readonly isReader: boolean
 }
 
-/** One client: an operation at a time, repeated with the same serial until it gives up. */
+/**
+ * Starts a client that runs one operation at a time, and retries it with the same serial number.
+ */
 export function startClient(world: World, init: ClientInit): SimulatedProcess {
   return world.start(init.name, (host) => {
     const client = new Client(init, host)
@@ -132,10 +134,10 @@ class Client {
   #serial = 0
   #open: Noted | undefined
   #attempts = 0
-  /** Answered last. */
+  /** The node that answered last, or was named as leader. */
   #favourite: string | undefined
   #asked = ''
-  /** Who stays with one node notices when that does not know what others know. */
+  /** A reader's usual node. Sticking to one node exposes stale reads. */
   #home: string | undefined
 
   constructor(init: ClientInit, host: Host) {

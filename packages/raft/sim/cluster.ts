@@ -1,4 +1,4 @@
-/** Machines, their members, and what befalls them. */
+/** The simulated machines and their Raft members. */
 import { createDisk } from '@mycelium/simulator'
 import type { SimulatedDisk, SimulatedProcess, World } from '@mycelium/simulator'
 import { describeMembership, LogCorruptError, type RaftId, type Snapshot } from '../src/index.ts'
@@ -10,9 +10,9 @@ export interface Machine {
   readonly id: RaftId
   readonly disk: SimulatedDisk
   readonly process: SimulatedProcess
-  /** While its process runs and its disk is whole. */
+  /** The member, while its process is running and its disk is intact. */
   node: SimNode | undefined
-  /** Its disk is damaged: it must stay away. */
+  /** True if its disk is corrupt, so it must not rejoin. */
   isLost: boolean
 }
 
@@ -84,7 +84,7 @@ export class Cluster {
     return machine
   }
 
-  /** @param withPower - what was not synchronised is lost with the power */
+  /** @param withPower - true for a power loss, which drops unsynced data */
   crash(machine: Machine, withPower: boolean): void {
     if (!machine.process.isRunning) return
     machine.process.crash()
@@ -96,7 +96,7 @@ export class Cluster {
     if (!machine.process.isRunning && !machine.isLost) machine.process.restart()
   }
 
-  /** Those that can be asked now. */
+  /** The machines that are running and not paused. */
   get awake(): readonly Machine[] {
     return this.machines.filter(({ node, process }) => node !== undefined && !process.isPaused)
   }
@@ -105,7 +105,7 @@ export class Cluster {
     return this.awake.filter(({ node }) => node?.status().role === 'leader')
   }
 
-  /** One line for each machine. */
+  /** Describes each machine on one line. */
   describe(): string {
     const lines = this.machines.map(({ id, node, process, isLost }) => {
       const state = process.isPaused ? 'paused' : isLost ? 'lost' : ''
@@ -121,7 +121,7 @@ export class Cluster {
     return `${JSON.stringify(this.options)}\n${lines.join('\n')}`
   }
 
-  /** Asks a member that leads, if there is one. */
+  /** Runs `action` on a random leader, if there is one. */
   askLeader(action: (node: SimNode) => void): void {
     const { leaders } = this
     const { random } = this.world

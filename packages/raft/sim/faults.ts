@@ -1,4 +1,4 @@
-/** What goes wrong, and what operators ask for, in one seed: a swarm of both. */
+/** The faults and operator actions of the simulation. Each seed enables a random subset. */
 import { chooseSwarm, type World } from '@mycelium/simulator'
 import type { MembershipChange, SingleChange } from '../src/index.ts'
 import type { Cluster, Machine } from './cluster.ts'
@@ -35,7 +35,7 @@ export function chooseFeatures(world: World): ReadonlySet<Feature> {
   return chooseSwarm({ random: world.random.fork('features'), coverage }, FEATURES)
 }
 
-/** Lets things go wrong until {@link Faults.stop}. */
+/** Injects faults until {@link Faults.stop}. */
 export class Faults {
   readonly #cluster: Cluster
   readonly #features: ReadonlySet<Feature>
@@ -43,7 +43,7 @@ export class Faults {
   readonly #random: World['random']
   #isOver = false
   #cuts = 0
-  /** No other fault begins before: a long chain of events is under way. */
+  /** No other fault starts before this time, because a multi-step scenario is running. */
   #calmUntil = 0
 
   constructor(cluster: Cluster, features: ReadonlySet<Feature>, isLease: boolean) {
@@ -77,13 +77,16 @@ export class Faults {
     )
     this.#often('unreachable reports', 300, () => this.#report())
     this.#often('lost connections', 900, () => this.#loseLeader())
-    // A leap is a clock that runs unequally fast: leases may not be used then.
+    // A clock jump violates the bound on clock drift that leases need.
     if (!isLease) this.#often('clock leaps', 1_500, () => this.#leap())
-    // With changes of membership nobody knows how many members may be lost.
+    // With membership changes, the number of members that may be lost is unknown.
     if (!features.has('membership')) this.#often('bit rot', 3_000, () => this.#rot())
   }
 
-  /** @param meanMs - between two */
+  /**
+   * Repeats `action` if the feature is enabled.
+   * @param meanMs - the mean interval
+   */
   #often(feature: Feature, meanMs: number, action: () => void): void {
     if (!this.#features.has(feature)) return
     const { clock } = this.#world
@@ -153,7 +156,7 @@ export class Faults {
     this.#healLater(1_500)
   }
 
-  /** Not what was cut since. */
+  /** Heals the network later, unless another cut has been made by then. */
   #healLater(msMax: number): void {
     const number = ++this.#cuts
     this.#later(msMax, () => {
@@ -161,7 +164,7 @@ export class Faults {
     })
   }
 
-  /** Who led is still asked by some clients, while others elect a new one, and write. */
+  /** Isolates the leader with half of the clients, while the rest elect a new leader and write. */
   #leaveAlone(): void {
     const { network, coverage } = this.#world
     const old = this.#pick(this.#cluster.leaders)
@@ -177,7 +180,7 @@ export class Faults {
     this.#healLater(1_500)
   }
 
-  /** One that hears nothing of the leader stands for election when all others have just begun. */
+  /** Cuts one member off from the leader, and makes it campaign just after all others restart. */
   #restartBridge(): void {
     const { network, coverage } = this.#world
     const { awake, leaders } = this.#cluster
@@ -206,7 +209,7 @@ export class Faults {
     })
   }
 
-  /** Hands leadership over, and hears nothing of what follows. */
+  /** Makes the leader transfer leadership, and then receive nothing more. */
   #deafen(): void {
     const { network, coverage } = this.#world
     const { awake, leaders } = this.#cluster
@@ -220,8 +223,8 @@ export class Faults {
   }
 
   /**
-   * The last that a leader hears are old answers to its heartbeats. It is asked to read while the
-   * others elect another, and later it leads again.
+   * Delays the heartbeat responses to a leader, then isolates it. It is asked to read while the
+   * others elect a new leader, and later it leads again.
    */
   #answerLate(): void {
     const { network, coverage, clock } = this.#world
@@ -284,7 +287,7 @@ export class Faults {
     this.#any()?.process.leapClock(1 + this.#random.below(400))
   }
 
-  /** Only as many as may be lost; found when it starts again. */
+  /** Corrupts a disk, up to a minority of the voters. The damage is found at the restart. */
   #rot(): void {
     const { machines, judge } = this.#cluster
     const damaged = machines.filter((machine) => this.#damaged.has(machine))
@@ -303,7 +306,7 @@ export class Faults {
     this.#any()?.node?.ask((driver, now) => driver.reportUnreachable(other, now))
   }
 
-  /** Some members, or all, lose their connection with the leader, which is alive or not. */
+  /** Makes some or all members lose their connection to the leader, which may have crashed. */
   #loseLeader(): void {
     const { awake, leaders } = this.#cluster
     const old = this.#pick(leaders)
@@ -334,7 +337,7 @@ export class Faults {
   #change(): void {
     this.#cluster.askLeader((node) => {
       node.change(this.#randomChange(node))
-      // An impatient operator: the second must wait for the first.
+      // A second change before the first is applied must be rejected.
       if (this.#random.below(2) === 0) node.change(this.#randomChange(node))
     })
   }
@@ -356,7 +359,7 @@ export class Faults {
     return { transition, changes: Array.from({ length: count }, one) }
   }
 
-  /** Nothing goes wrong any more; what was cut, frozen, skewed or full is right again. */
+  /** Stops injecting faults, and undoes all cuts, pauses, clock skew and full disks. */
   stop(): void {
     this.#isOver = true
     const { network } = this.#world

@@ -1,4 +1,4 @@
-/** What must hold in every step of every member. Sees all of them at once; they do not see it. */
+/** Checks Raft's invariants at every step, with a global view of all members. */
 import assert from 'node:assert/strict'
 import type { Coverage } from '@mycelium/simulator'
 import { describeProposal } from '../src/index.ts'
@@ -16,16 +16,16 @@ import type {
   Term,
 } from '../src/index.ts'
 
-/** One member as the judge knows it; it outlives the processes. */
+/** The checker's view of one member, which survives restarts. */
 export interface Witnessed {
   readonly id: RaftId
-  /** What is durable. */
+  /** The member's durable log. */
   storage: MemoryStorage
 }
 
 interface Member {
   readonly witnessed: Witnessed
-  /** Terms of the log, also of what is not durable yet, by index. */
+  /** The term of each entry by index, including entries that are not durable yet. */
   terms: Map<LogIndex, Term>
   base: LogIndex
   last: LogIndex
@@ -38,9 +38,9 @@ interface Member {
 interface Committed {
   readonly term: Term
   readonly text: string
-  /** Of a normal entry. */
+  /** The data of a normal entry. */
   readonly data: Uint8Array | undefined
-  /** Of the leader that committed it. */
+  /** The term of the leader that committed it. */
   readonly inTerm: Term
 }
 
@@ -62,20 +62,20 @@ export class Judge {
   readonly #members = new Map<RaftId, Member>()
   readonly #leaders = new Map<Term, RaftId>()
   readonly #votes = new Map<string, RaftId>()
-  /** Highest that was seen on its disk; it outlives the processes. */
+  /** The highest term seen on each member's disk. */
   readonly #termsDurable = new Map<RaftId, Term>()
-  /** Every entry that ever was, by term and index, and the term of the one before it. */
+  /** Every entry ever seen, by term and index, with the term of its predecessor. */
   readonly #entries = new Map<string, Known>()
   readonly committed = new Map<LogIndex, Committed>()
   readonly #states = new Map<LogIndex, string>()
-  /** What proposers were told of their proposals; compared with the log at the end. */
+  /** The outcomes reported to proposers, which are compared with the log at the end. */
   readonly told = new Map<string, 'applied' | 'dropped'>()
-  /** Passed on to a leader in a message, which a network may deliver twice. */
+  /** The proposals forwarded to a leader. The network may duplicate them. */
   readonly forwarded = new Set<string>()
-  /** By their context: what was committed when they began, and who was asked in which term. */
+  /** The reads by context: the commit index at their start, and who was asked in which term. */
   readonly #reads = new Map<string, { readonly commit: LogIndex; readonly asked: Set<string> }>()
   commit = 0
-  /** The newest configuration that somebody applied. */
+  /** The newest configuration that any member has applied. */
   membership: Membership
   #membershipIndex = 0
 
@@ -89,7 +89,7 @@ export class Judge {
     return this.#leaders.size
   }
 
-  /** A process begins with what its disk holds. */
+  /** Checks a starting member against what it had persisted. */
   started(witnessed: Witnessed, status: RaftStatus): void {
     const { id, storage } = witnessed
     const before = this.#members.get(id)
@@ -113,7 +113,7 @@ export class Judge {
     if (member !== undefined) member.isUp = false
   }
 
-  /** A `Ready` is about to be carried out. */
+  /** Checks a `Ready` before it is executed. */
   ready(id: RaftId, ready: Ready, node: RawNode): void {
     const member = this.#member(id)
     this.#seeTerm(member)
@@ -130,7 +130,7 @@ export class Judge {
     read.asked.add(`${id} ${term}`)
   }
 
-  /** Clients notice an old read only if its key was written, and their member still waits. */
+  /** Checks reads directly. Clients see a stale one only if its key changed and they still wait. */
   #checkReads(id: RaftId, { readStates, messages }: Ready): void {
     const answers = messages.filter((message) => message.type === 'read-index-response')
     for (const { context, index } of [...readStates, ...answers]) {
@@ -143,7 +143,7 @@ export class Judge {
     }
   }
 
-  /** After each call: the configuration by which it committed is still in force. */
+  /** Checks new commits after each call, while their configuration is still in effect. */
   watch(id: RaftId, raw: RawNode): void {
     if (raw.commit > this.commit) this.#committedNow(this.#member(id), raw.status())
   }
@@ -159,7 +159,7 @@ export class Judge {
     return member
   }
 
-  /** Log matching; committed entries stay. */
+  /** Checks log matching, and that committed entries are never replaced. */
   #checkLog(member: Member, { entries, snapshot }: Ready): void {
     const { witnessed } = member
     if (snapshot !== undefined) {
@@ -207,7 +207,7 @@ export class Judge {
     Object.assign(member, { term, commit, applied })
   }
 
-  /** Election safety; leader completeness. */
+  /** Checks election safety and leader completeness. */
   #elected(member: Member, term: Term): void {
     const { id } = member.witnessed
     const other = this.#leaders.get(term)
@@ -221,7 +221,7 @@ export class Judge {
     }
   }
 
-  /** Whoever is first to commit an entry leads, and a majority has it on its disks. */
+  /** Checks that the first member to commit an entry is a leader, and that a majority stored it. */
   #committedNow(member: Member, { commit, term, membership }: RaftStatus): void {
     const { id } = member.witnessed
     for (let index = this.commit + 1; index <= commit; index++) {
@@ -250,7 +250,7 @@ export class Judge {
     return index < storage.firstIndex - 1 || storage.term(index) === term
   }
 
-  /** Leaders that were elected before somebody older committed. */
+  /** Checks leader completeness for leaders elected before an older leader committed this entry. */
   #checkLeaders(index: LogIndex, entryTerm: Term, inTerm: Term): void {
     for (const [term, id] of this.#leaders) {
       const member = this.#members.get(id)
@@ -259,21 +259,21 @@ export class Judge {
     }
   }
 
-  /** State machine safety. */
+  /** Checks state machine safety. */
   #checkCommitted(id: RaftId, entry: Entry): void {
     const known = this.committed.get(entry.index)
     assert.ok(known !== undefined, `${id} applies ${entry.index}, which nobody committed`)
     assert.equal(textOf(entry), known.text, `${id} applies something else at ${entry.index}`)
   }
 
-  /** A message leaves. What it promises must be on the disk. */
+  /** Checks that what an outgoing message promises is durable. */
   sent(id: RaftId, message: Message): void {
     const member = this.#member(id)
     this.#seeTerm(member)
     const { storage } = member.witnessed
     const { hardState } = storage
     const { type, term, from } = message
-    if (from !== id) return // passed on
+    if (from !== id) return // It is a forwarded request.
     if (type === 'vote' || (type === 'vote-response' && message.isGranted)) {
       const vote = type === 'vote' ? id : message.to
       const key = `${id} ${term}`
@@ -285,7 +285,7 @@ export class Judge {
       assert.ok(isDurable, `${id} votes in term ${term} before that is durable`)
     } else if (type === 'append-response' && message.rejected === undefined) {
       const { index } = message
-      // Of an older term: a later leader has replaced it meanwhile, which the disk knows.
+      // A leader of a later, persisted term may have replaced the entries since.
       const isDurable = index <= storage.lastIndex || hardState.term > term
       assert.ok(isDurable, `${id} acknowledges ${index} before it is durable`)
       assert.ok(hardState.term >= term, `${id} answers in term ${term} before that is durable`)
@@ -303,7 +303,7 @@ export class Judge {
     assert.ok(membership.voters.length > 0, `${id} applied a membership without voters`)
   }
 
-  /** The state at one index is the same at all, and in all snapshots. */
+  /** Checks that the state at an index is the same on all members and in all snapshots. */
   state(id: RaftId, index: LogIndex, state: Uint8Array): void {
     const text = Buffer.from(state).toString('latin1')
     const known = this.#states.get(index)

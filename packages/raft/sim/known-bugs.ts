@@ -1,17 +1,17 @@
 /**
- * Bugs that others had, or we; each is put back alone, and the simulation must find it. What needs
- * a rarer chain of events than 200 seeds show is held by the transcripts and by unit tests.
+ * A known Raft bug, as a source patch. Each is applied alone, and the simulation must find it. Bugs
+ * too rare for 200 seeds are covered by the transcripts and unit tests.
  */
 export interface KnownBug {
   readonly name: string
-  /** Below `src/`. */
+  /** The path below `src/`. */
   readonly file: string
-  /** What stands there once. */
+  /** The correct text, which must occur exactly once. */
   readonly right: string
   readonly wrong: string
-  /** Found it; any other may do so too. */
+  /** A seed that finds the bug. */
   readonly seed: number
-  /** Needed for the first to matter. */
+  /** A second patch, without which the first has no effect. */
   readonly also?: { readonly right: string; readonly wrong: string }
 }
 

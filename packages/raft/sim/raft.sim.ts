@@ -1,9 +1,10 @@
 /**
- * Groups of 3 or 5 members, and spare ones, whose network, disks, clocks and processes misbehave as
- * the seed says, while operators change the membership and clients read and write.
+ * Simulates groups of 3 or 5 members, plus spares, with network, disk, clock and process faults,
+ * while operators change the membership and clients read and write.
  *
- * In every step the invariants of `judge.ts` hold. What clients saw is linearizable. Once the
- * faults are over, there is one leader, one membership, one state, and clients are answered.
+ * The invariants of `invariant-checker.ts` must hold at every step, and the history must be
+ * linearizable. After the faults end, the members must agree on leader, membership and state, and
+ * serve clients.
  */
 import assert from 'node:assert/strict'
 import { createWorld, type SimulationResult, type World } from '@mycelium/simulator'
@@ -16,11 +17,14 @@ import { type NodeOptions, TICK_MS } from './sim-node.ts'
 export const name = 'raft'
 
 const FAULTS_MS = 6_000
-/** Time for elections, catching up, and leaving of joint configurations, one after the other. */
+/**
+ * The election timeouts allowed for electing a leader, catching up and leaving a joint
+ * configuration.
+ */
 const HEALING_ELECTIONS = 20
-/** Until all members have applied what was committed when the last client went. */
+/** The time allowed for all members to apply everything after the clients stop. */
 const DRAINING_MS = 2_000
-/** Between two tries of an operator. */
+/** The interval between an operator's retries. */
 const OPERATOR_MS = 200
 const STEPS_MAX = 2_000_000
 const CLIENTS = 5
@@ -35,7 +39,7 @@ function chooseOptions(random: World['random']): NodeOptions {
     reads,
     preVote: coin(),
     checkQuorum: reads === 'lease' || random.below(3) === 0,
-    // Long ones leave time in which two lead: with leases that must do no harm.
+    // A long timeout lets two leaders overlap, which must be harmless with leases.
     electionTicks: reads === 'lease' && coin() ? 30 : 10,
     heartbeatTicks: 1 + random.below(3),
     stepsDownOnRemoval: random.below(4) > 0,
@@ -100,10 +104,7 @@ export function simulate(seed: number): SimulationResult {
   return world.result()
 }
 
-/**
- * Who can comes back: all, or, if it is certain who votes, now and then only a majority, while the
- * others stay as they are.
- */
+/** Restarts all machines. If the voters are fixed, it sometimes keeps only a majority running. */
 function heal(cluster: Cluster, mayBeChanging: boolean): void {
   const { machines, world, judge } = cluster
   const able = machines.filter(({ isLost }) => !isLost)
@@ -115,15 +116,15 @@ function heal(cluster: Cluster, mayBeChanging: boolean): void {
   for (const machine of able.toSorted((one, other) => running(one) - running(other))) {
     if (isWhole || upCount < majority) cluster.restart(machine)
     else cluster.crash(machine, false)
-    // Only now may it be known that its disk is damaged.
+    // A corrupt disk is detected only at the restart.
     if (machine.node !== undefined) upCount++
   }
 }
 
-/** An operator finishes what was begun, and asks again: a leader may refuse for a while. */
+/** Leaves an explicit joint configuration, with retries because a leader may reject that. */
 function leaveJoint(cluster: Cluster, untilMs: number): void {
   const { clock } = cluster.world
-  // A leader that was removed late, and does not step down, would refuse all writes for ever.
+  // A leader that was removed late and does not step down would reject all writes forever.
   settle(cluster)
   cluster.askLeader((node) => {
     const { votersOutgoing, autoLeave } = node.status().membership
@@ -134,12 +135,12 @@ function leaveJoint(cluster: Cluster, untilMs: number): void {
   clock.schedule(clock.now() + OPERATOR_MS, () => leaveJoint(cluster, untilMs))
 }
 
-/** Who is no member any more is stopped. */
+/** Stops the machines that are no longer members. */
 function settle(cluster: Cluster): void {
   const { judge, machines } = cluster
   const { voters, votersOutgoing, learners } = judge.membership
   const members = new Set([...voters, ...votersOutgoing, ...learners])
-  // Until those who stay know of it, they may need the vote of who goes.
+  // Until the remaining voters know of the removal, they may need the removed member's vote.
   const areInformed = machines.every(({ id, node }) => {
     const known = node === undefined ? undefined : describeMembership(node.status().membership)
     return !voters.includes(id) || known === describeMembership(judge.membership)
@@ -166,7 +167,7 @@ function checkAgreement(cluster: Cluster): void {
   }
 }
 
-/** All that was committed is applied by all members, and has made the same of them. */
+/** Checks that all members have applied every committed entry and have the same state. */
 function checkStates(cluster: Cluster): void {
   const { judge, awake } = cluster
   const members = new Set([...judge.membership.voters, ...judge.membership.learners])

@@ -1,20 +1,20 @@
-/** Registers by name with sessions: what the simulated members agree on. */
+/** A command of the simulated state machine: named registers with client sessions. */
 
 export interface Command {
   readonly client: string
-  /** Of this client's commands, growing: who repeats one is given the same answer. */
+  /** The client's sequence number. A repeated command gets the same response. */
   readonly serial: number
   readonly kind: 'swap' | 'compare-and-set' | 'get'
   readonly key: string
-  /** Written. */
+  /** The value to write. */
   readonly value: string
-  /** Of `compare-and-set`. */
+  /** The value that `compare-and-set` expects. */
   readonly expected: string
-  /** Names the proposal, of which there may be several for one command. */
+  /** The id of the proposal. One command may be proposed several times. */
   readonly by?: string
 }
 
-/** What an operation does to one register. `swap` and `get` answer with the old value. */
+/** Applies an operation to one register. `swap` and `get` return the old value. */
 export function applyToRegister(
   old: string,
   { kind, value, expected }: Pick<Command, 'kind' | 'value' | 'expected'>,
@@ -37,7 +37,7 @@ export class RegisterMachine {
     return this.#registers.get(key) ?? ''
   }
 
-  /** The answer; `undefined`: a later one of this client was applied before. */
+  /** Applies a command. Returns `undefined` if a later one of this client was already applied. */
   apply(command: Command): string | undefined {
     const last = this.#sessions.get(command.client)
     if (last !== undefined && command.serial <= last.serial) {
@@ -55,7 +55,7 @@ export class RegisterMachine {
     return encode([sorted(this.#registers), sorted(this.#sessions)])
   }
 
-  /** Without data: the first state. */
+  /** Loads a saved state. Empty data means the initial state. */
   load(data: Uint8Array): void {
     const [registers, sessions] = data.length === 0 ? [[], []] : (decode(data) as never)
     this.#registers = new Map(registers)

@@ -1,6 +1,6 @@
 /**
- * The log of a member on a simulated disk, with the ports of a driver: places, frames and recovery
- * are those of the real one (`src/disk`), only files and time are others.
+ * A member's log on a simulated disk. It shares its layout, framing and recovery with the real log
+ * (`src/disk`); only files and time are simulated.
  */
 import { crc32 } from 'node:zlib'
 import type { Clock, Random } from '@mycelium/interface'
@@ -29,11 +29,11 @@ import {
   type Snapshot,
 } from '../src/index.ts'
 
-/** Small, so that segments end and go often. */
+/** Segments are small, so that they are often ended and deleted. */
 const SEGMENT_BYTES = 2_048
 const FORMAT: FrameFormat = { checksum: crc32, salt: 1, alignment: 64 }
 const DISK_ID = '0123456789abcdef'
-/** Longest time until the state of a snapshot is in its file. */
+/** The longest time that saving a snapshot takes. */
 const SAVE_MS_MAX = 20
 
 export interface SimLogDeps {
@@ -41,15 +41,15 @@ export interface SimLogDeps {
   readonly clock: Clock
   readonly random: Random
   readonly coverage: Coverage
-  /** Longest time for one synchronisation. 0: at once. */
+  /** The longest time that a sync takes, or 0 for none. */
   readonly syncMsMax: number
-  /** Something was done that the driver has to hear of. */
+  /** Called when I/O has completed, so the driver must run. */
   onDone(): void
-  /** The disk takes no more. */
+  /** Called when the disk is full. */
   onFull(): void
 }
 
-/** A state that was captured. */
+/** A captured state whose bytes are read later. */
 export interface Capture {
   readonly index: LogIndex
   snapshot(): Snapshot
@@ -60,7 +60,7 @@ interface Job {
   readonly done: () => void
 }
 
-/** What a new disk holds: whoever starts a group knows its members. */
+/** Writes the initial log of a new disk, with the bootstrap snapshot for a founder. */
 export function writeStart(disk: SimulatedDisk, snapshot: Snapshot | undefined): void {
   const storage = new MemoryStorage(snapshot && { snapshot })
   const found = {
@@ -78,7 +78,10 @@ function headOf(number: number): Uint8Array {
   return sealSegmentHead({ diskId: DISK_ID, number }, FORMAT)
 }
 
-/** The state is durable before the log refers to it. @throws {DiskFullError} */
+/**
+ * Writes a snapshot durably, before the log refers to it.
+ * @throws {DiskFullError}
+ */
 function writeSnapshot(disk: SimulatedDisk, snapshot: Snapshot): ReferredSnapshot {
   const { data } = snapshot
   disk.replace(snapshotName(snapshot.id), data)
@@ -87,22 +90,22 @@ function writeSnapshot(disk: SimulatedDisk, snapshot: Snapshot): ReferredSnapsho
 }
 
 export class SimLog {
-  /** What was found; the driver keeps it up to date. */
+  /** The recovered log, which the driver keeps up to date. */
   readonly storage: MemoryStorage
   readonly #deps: SimLogDeps
   readonly #writer: LogWriter
   #queue: Job[] = []
-  /** On their way. */
+  /** The jobs being written. */
   #writing: readonly Job[] = []
-  /** Of what was given to this log. */
+  /** The index of the newest snapshot passed to this log. */
   #newestSnapshot: LogIndex
 
-  /** @throws `ERR_RAFT_LOG_CORRUPT`: the disk is damaged: the member must not start */
+  /** @throws `ERR_RAFT_LOG_CORRUPT` if the disk is corrupt, so the member must not start */
   constructor(deps: SimLogDeps) {
     this.#deps = deps
     const { disk } = deps
     if (disk.files.length === 0) writeStart(disk, undefined)
-    // What another process wrote and did not synchronise may be here, and still be lost.
+    // The previous process may have left unsynced data, which a power loss could still drop.
     for (const file of disk.files) disk.sync(file)
     const reader = new LogReader(FORMAT, DISK_ID)
     for (const file of disk.files) {
@@ -143,7 +146,7 @@ export class SimLog {
     if (length > offset) coverage.hit('torn end of a log cut off')
     disk.truncate(file, offset)
     if (length >= offset) return
-    // Of the padding of the last frame; on a real disk its block is taken already.
+    // Restore the last frame's padding. On a real disk its block is already allocated.
     const { capacityBytes } = disk
     disk.capacityBytes = Infinity
     disk.append(file, new Uint8Array(offset - length))
@@ -169,7 +172,7 @@ export class SimLog {
     }
   }
 
-  /** Writes under way. */
+  /** The number of pending writes. */
   get depth(): number {
     return this.#queue.length + this.#writing.length
   }
@@ -190,7 +193,7 @@ export class SimLog {
     })
   }
 
-  /** A snapshot of the own state, whose bytes are taken only when they are written. */
+  /** Saves a local snapshot. Its bytes are read only when they are written. */
   save(take: Capture, keepFrom: LogIndex, done: () => void): void {
     const { clock, random, disk, coverage, onDone } = this.#deps
     clock.schedule(clock.now() + random.below(SAVE_MS_MAX + 1), () => {
@@ -226,7 +229,7 @@ export class SimLog {
     const { segment, offset, bytes } = frame
     const file = segmentName(segment)
     this.#orFull(() => {
-      // The next segment is there before this one ends.
+      // The next segment must exist before this one is ended.
       if (more.length > 0) disk.replace(segmentName(segment + 1), headOf(segment + 1))
       if (offset === FORMAT.alignment) coverage.hit('segment begun')
       disk.append(file, bytes)

@@ -1,4 +1,4 @@
-/** A member as a shell would run it: a driver, its ticks, its disk, its network, its clients. */
+/** A simulated member: the production driver with simulated ticks, disk, network and clients. */
 import type { Coverage, Host, SimulatedDisk } from '@mycelium/simulator'
 import { RaftDriver } from '../src/core/driver.ts'
 import {
@@ -27,13 +27,13 @@ import { SimLog } from './sim-log.ts'
 import { WatchedNode, type Watcher } from './watched-node.ts'
 
 export const TICK_MS = 10
-/** Turns in one moment that find no end are a livelock. */
+/** The maximum number of turns at one instant. More indicates a livelock. */
 const ROUNDS_MAX = 1_000
 
 export interface NodeOptions extends Omit<RaftInit, 'storage' | 'appliedIndex' | 'membership'> {
-  /** Longest time for one synchronisation. 0: at once. */
+  /** The longest time that a sync takes, or 0 for none. */
   readonly syncMsMax: number
-  /** Longest time until committed entries are applied, with `isAsync`. */
+  /** The longest delay before committed entries are applied, with `isAsync`. */
   readonly applyMsMax: number
   /** Entries applied at once. */
   readonly applyCountMax: number
@@ -41,7 +41,7 @@ export interface NodeOptions extends Omit<RaftInit, 'storage' | 'appliedIndex' |
   readonly snapshotEvery: number
   /** Entries kept before a snapshot, for followers that are slow. */
   readonly keptEntries: number
-  /** Is what comes in one millisecond carried out together? */
+  /** Whether the input of one millisecond is processed as one batch. */
   readonly gathersTurns: boolean
 }
 
@@ -51,19 +51,19 @@ export interface NodeDeps {
   readonly judge: Judge
   readonly coverage: Coverage
   readonly options: NodeOptions
-  /** The process ends itself: it cannot go on. */
+  /** Crashes the process when it cannot continue. */
   crash(): void
 }
 
-/** What a client asks. */
+/** A client's request. */
 export interface Request extends Command {
-  /** Tells repetitions apart. */
+  /** The number that distinguishes retries. */
   readonly attempt: number
 }
 
 export interface Reply {
   readonly serial: number
-  /** Absent: ask somebody else. */
+  /** The result. If it is absent, the client should retry elsewhere. */
   readonly output?: string
   readonly leader?: string | undefined
 }
@@ -71,7 +71,7 @@ export interface Reply {
 type Outcome = ProposalOutcome<string | undefined>
 type Driver = RaftDriver<string | undefined>
 
-/** One life of a member. */
+/** One run of a member, from start to crash. */
 export class SimNode implements DriverPorts<string | undefined> {
   readonly #deps: NodeDeps
   readonly #host: Host
@@ -84,10 +84,10 @@ export class SimNode implements DriverPorts<string | undefined> {
   #isTurnDue = false
   #isApplyDue = false
   #proposals = 0
-  /** By session: for proposals that were passed on to a leader. */
+  /** The reply callbacks of forwarded proposals, by client and serial number. */
   readonly #waiting = new Map<string, (output: string) => void>()
 
-  /** @throws `ERR_RAFT_LOG_CORRUPT`: the disk is damaged: it must not start */
+  /** @throws `ERR_RAFT_LOG_CORRUPT` if the disk is corrupt, so the member must not start */
   constructor(deps: NodeDeps, host: Host) {
     this.#deps = deps
     this.#host = host
@@ -130,7 +130,7 @@ export class SimNode implements DriverPorts<string | undefined> {
     return this.#driver.status()
   }
 
-  /** Of the machine, as text. */
+  /** The state machine's state, as text. */
   get state(): string {
     return Buffer.from(this.#machine.save()).toString('latin1')
   }
@@ -142,7 +142,7 @@ export class SimNode implements DriverPorts<string | undefined> {
       capture: () => captured(machine),
       restore: (data, id) => {
         machine.load(data)
-        // The first state has no bytes, but is the same as one that was saved.
+        // Skip the initial state: it has no bytes, unlike an equal state that was saved.
         if (data.length > 0) this.#deps.judge.state(this.id, id.index, machine.save())
       },
     }
@@ -183,7 +183,7 @@ export class SimNode implements DriverPorts<string | undefined> {
     if (this.#isAlive) this.#arm()
   }
 
-  /** False: it will be done later. */
+  /** Returns true to apply now, or schedules it for later and returns false. */
   #appliesNow(): boolean {
     const { isAsync, applyMsMax } = this.#deps.options
     if (!isAsync || applyMsMax === 0) return true
@@ -217,7 +217,7 @@ export class SimNode implements DriverPorts<string | undefined> {
     if (message.type === 'timeout-now') coverage.hit('told to campaign at once')
   }
 
-  /** A transport knows after a while how it went, or thinks so. */
+  /** Sends a snapshot, and later reports a random result, which may be wrong. */
   sendSnapshot(message: MessageOf<'snapshot'>, parts: Iterable<Uint8Array>): void {
     const { clock, random } = this.#host
     const { to } = message
@@ -285,7 +285,7 @@ export class SimNode implements DriverPorts<string | undefined> {
         this.#reply(from, { serial, output: this.#machine.get(key) })
       })
     }
-    // Told apart from all others, also from its repetitions.
+    // A unique id, which also distinguishes retries.
     const by = `${this.id}/${this.#host.incarnation}/${++this.#proposals}`
     const command = { client, serial, kind, key, value, expected, by } satisfies Command
     this.#driver.propose(encode(command), (outcome) => this.#settle(from, command, outcome))
@@ -323,7 +323,7 @@ export class SimNode implements DriverPorts<string | undefined> {
     this.#turnSoon()
   }
 
-  /** What is refused is refused. */
+  /** Proposes a membership change without retrying. */
   change(change: MembershipChange): void {
     this.#driver.proposeChange(change, (outcome) => {
       const { coverage } = this.#deps

@@ -1,4 +1,4 @@
-/** The core with somebody who looks at it after each call. */
+/** A `RawNode` that reports every call to a watcher. */
 import type { Random } from '@mycelium/interface'
 import {
   type EntryId,
@@ -15,11 +15,11 @@ import {
 } from '../src/index.ts'
 
 export interface Watcher {
-  /** After each call that may change something. */
+  /** Called after each call that may change the state. */
   watch(node: RawNode): void
-  /** It is asked when the state may be read: by its user, or by another member. */
+  /** Called when a read index is requested, locally or by another member. */
   asked(context: Uint8Array, node: RawNode): void
-  /** A `Ready` is about to be carried out. */
+  /** Called before a `Ready` is executed. */
   ready(ready: Ready, node: RawNode): void
 }
 
@@ -67,7 +67,7 @@ export class WatchedNode extends RawNode {
       this.#watch()
       return membership
     } catch (cause) {
-      // A driver skips it; but no leader of ours may have let it into its log.
+      // A driver would skip it, but no correct leader appends such a change.
       if (!(cause instanceof MembershipChangeError)) throw cause
       throw new Error(`${this.id}: a committed change makes no sense: ${cause.message}`, { cause })
     }

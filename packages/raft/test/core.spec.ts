@@ -1,4 +1,4 @@
-/** The parts of the core, each alone. */
+/** Tests each part of the core in isolation. */
 import { createSeededRandom } from '@mycelium/simulator'
 import { describe, expect, it } from 'vitest'
 import { Inflights, Progress } from '../src/core/progress.ts'

@@ -1,4 +1,4 @@
-/** A few members in one place, all messages by hand: for tests of single sentences. */
+/** A small group with manual message delivery, for testing single statements of the paper. */
 import { createSeededRandom } from '@mycelium/simulator'
 import type {
   Entry,

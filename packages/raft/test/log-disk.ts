@@ -1,4 +1,4 @@
-/** A log in memory, file by file, and what it should hold: for tests of places and recovery. */
+/** In-memory log files and their expected content, for tests of layout and recovery. */
 import { crc32 } from 'node:zlib'
 import { expect } from 'vitest'
 import type { FrameFormat } from '../src/core/log-frames.ts'

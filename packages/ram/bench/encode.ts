@@ -1,6 +1,6 @@
 /**
- * Speed of each part of encoding and applying on one core, in GB/s of pages, beside memcpy of the
- * same pages, in one C++ program, alternating.
+ * Measures each step of encoding and applying on one core, in GB/s of pages, against memcpy of the
+ * same pages. Samples alternate in one C++ program.
  */
 import { runNativeBenchmark } from '@mycelium/test-support/native-build'
 

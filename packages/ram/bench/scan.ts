@@ -1,6 +1,6 @@
 /**
- * Time to find and protect again the pages written: our tracker beside a bare loop over the
- * PAGEMAP_SCAN call of the kernel, in one C++ program, alternating. Target: at most 1.2.
+ * Measures the time to find and reprotect dirty pages, against a bare loop over the kernel's
+ * PAGEMAP_SCAN. Samples alternate in one C++ program. The target ratio is at most 1.2.
  */
 import { runNativeBenchmark } from '@mycelium/test-support/native-build'
 

@@ -1,7 +1,7 @@
 /**
- * What tracking costs, for each tier that works here. For a Node program that writes to a region:
- * the same writes to a region that is replicated and to one that is not, alternating. For a search
- * that finds nothing: beside a comparison with a copy.
+ * Measures the cost of each tracking tier that works here. Writes to a replicated region alternate
+ * with the same writes to a plain one. A scan that finds nothing is measured against a comparison
+ * with a copy.
  */
 import { loadAddon, type TrackerTierName } from '../src/addon.ts'
 import {
@@ -16,12 +16,12 @@ import { median, spread } from '@mycelium/test-support/statistics'
 
 const BYTES: number = 256 * 2 ** 20
 const PAGES: number = BYTES / PAGE_BYTES
-/** Pages that each round writes to for the first time since the last epoch. */
+/** The pages that each round writes for the first time since the last checkpoint. */
 const DIRTY_PAGES = 2_000
 const ROUNDS = 101
 const SCANS = 51
 const TIERS: readonly TrackerTierName[] = ['async', 'sync', 'hash', 'shadow']
-/** Length of an epoch in milliseconds, and how many a program runs for. */
+/** The checkpoint interval, and the number of checkpoints in one run. */
 const EPOCH_MS = 100
 const EPOCHS = 20
 const PROGRAM_SAMPLES = 7
@@ -36,7 +36,7 @@ interface Pair {
 /** A page number that seems random, and is the same for both regions. */
 const scatter = (index: number): number => (Math.imul(index, 0x9e3779b1) >>> 0) % PAGES
 
-/** Nanoseconds for each write of a word to a page of its own. */
+/** Writes one word to each of many pages, and returns the nanoseconds per write. */
 function writeOnce({ buffer }: Region, round: number): number {
   const words = new Uint32Array(buffer.buffer)
   const start = process.hrtime.bigint()
@@ -66,7 +66,7 @@ async function measureFirstWrites({ tracked, untracked, primary }: Pair): Promis
   }
 }
 
-/** Milliseconds to look through memory that is populated, and in which nothing was written. */
+/** Measures the time to scan populated memory that has no dirty pages. */
 async function measureScan(tier: TrackerTierName): Promise<object> {
   const addon = loadAddon()
   const memory = addon.createMemory(BYTES, 'bench')
@@ -98,14 +98,14 @@ async function measureScan(tier: TrackerTierName): Promise<object> {
   }
 }
 
-/** Millions of writes in a second of a program that does nothing else, epochs included. */
+/** Runs a write-only program with checkpoints, and returns its millions of writes per second. */
 async function runProgram({ buffer }: Region, primary: RamPrimary | undefined): Promise<number> {
   const words = new Uint32Array(buffer.buffer)
   const start = performance.now()
   let writes = 0
   for (let epoch = 0; epoch < EPOCHS; epoch++) {
     const end = performance.now() + EPOCH_MS
-    // A working set of 2,000 pages that moves on from epoch to epoch.
+    // The working set has 2,000 pages, and moves with each checkpoint.
     while (performance.now() < end) {
       for (let count = 0; count < WRITES_PER_LOOK; count++, writes++) {
         const page = scatter(epoch * DIRTY_PAGES + (writes % DIRTY_PAGES))
@@ -150,7 +150,7 @@ async function works(tier: TrackerTierName): Promise<boolean> {
   }
 }
 
-/** With a primary of `tier`, or of the best that works. */
+/** Runs `measure` with a primary of `tier`, or of the best tier that works. */
 async function withPair<T>(
   tier: TrackerTierName | undefined,
   measure: (pair: Pair) => Promise<T>,

@@ -8,17 +8,17 @@ import {
   type Version,
 } from '../src/core/epoch.ts'
 
-/** What an epoch is: the memory, and the number that travels beside it. */
+/** The true content of a checkpoint: the memory, and the number sent as its attachment. */
 export interface SealedImage {
   readonly version: Version
   readonly image: Uint8Array
   readonly state: number
 }
 
-/** Where a backup stands, as far as it is nobody's business but the judge's. */
+/** The checker's private record of one backup. */
 export interface BackupBooks {
   readonly id: NodeId
-  /** Every epoch that this process ever held. */
+  /** Every checkpoint that this process has ever held. */
   readonly held: Set<string>
   lastAcknowledged: Version | undefined
   fencing: bigint
@@ -29,7 +29,7 @@ export interface AcknowledgingLink {
   readonly end: { readonly isWell: boolean }
 }
 
-/** Knows the image of every epoch ever sealed, and throws when somebody holds another. */
+/** Knows the image of every sealed checkpoint, and throws if a backup holds a different one. */
 export class Judge {
   readonly #sealed = new Map<string, SealedImage>()
 
@@ -43,7 +43,7 @@ export class Judge {
     return { id, held: new Set(), lastAcknowledged: undefined, fencing: 0n }
   }
 
-  /** Whenever a backup says that it holds an epoch, it does. */
+  /** Checks that a backup really holds the checkpoint that it claims. */
   holds(books: BackupBooks, applied: Version, image: Uint8Array, state: number): void {
     const name = formatName(applied.name)
     const sealed = this.#sealed.get(name)
@@ -54,13 +54,13 @@ export class Judge {
     books.held.add(name)
   }
 
-  /** Who serves a fencing epoch serves no older one. */
+  /** Checks that a backup never goes back to an older fencing epoch. */
   serves(books: BackupBooks, fencing: bigint): void {
     assert.ok(fencing >= books.fencing, `${books.id} serves ${fencing} after ${books.fencing}`)
     books.fencing = fencing
   }
 
-  /** The process at the other end of a session held it, and does as long as the session is well. */
+  /** Checks that an acknowledging backup held the checkpoint, and still does if it is connected. */
   acknowledged(name: EpochName, link: AcknowledgingLink | undefined): void {
     const text = formatName(name)
     assert.ok(link !== undefined, `${text} counts as held by a backup that is not attached`)
@@ -72,7 +72,7 @@ export class Judge {
     assert.ok(applied !== undefined && sameName(applied.name, name), `${id} lost ${text}`)
   }
 
-  /** Over a session that keeps its promises, nobody has anything to refuse but these. */
+  /** Checks that a fault-free session sees no refusals except fencing and `onApplied` errors. */
   refused(code: string | undefined, { isHonest }: { readonly isHonest: boolean }): void {
     const isExpected = code === 'ERR_RAM_FENCED' || code === 'ERR_RAM_REJECTED'
     assert.ok(isExpected || !isHonest, `${code} over a session without faults`)

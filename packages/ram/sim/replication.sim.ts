@@ -1,6 +1,6 @@
 /**
- * One primary and its backups under faults, then without: whoever holds an epoch holds its image,
- * and everybody is in sync again soon after the faults end.
+ * Simulates a primary and its backups, first with faults and then without. A backup that holds a
+ * checkpoint must have its exact image, and all must be in sync soon after the faults end.
  */
 import assert from 'node:assert/strict'
 import type { NodeId } from '@mycelium/interface'
@@ -15,13 +15,13 @@ import { chance, type Faults, makeRecords, type ToyWorld } from './toy-world.ts'
 export const name = 'replication'
 
 const FAULTS_MS = 4_000
-/** Time for everybody to come back: some sessions, comparisons and fills. */
+/** The time allowed for all backups to reconnect, compare and fill. */
 const HEALING_MS = 6_000
 /** Pause between attempts to connect. */
 const CONNECT_MS = 40
 /** More events than this in one seed are a livelock. */
 const STEPS_MAX = 400_000
-/** Epochs at the end that every backup must acknowledge. */
+/** The number of final checkpoints that every backup must acknowledge. */
 const CALM_EPOCHS = 3
 
 const NO_FAULTS: Faults = {
@@ -38,7 +38,7 @@ const NO_FAULTS: Faults = {
   rejection: 0,
 }
 
-/** A random part of the faults, each more or less often. */
+/** Picks a random subset of the faults, each with a random rate. */
 function swarm({ random }: Pick<ToyWorld, 'random'>): Faults {
   const some = (perMilleMax: number): number =>
     random.below(2) === 0 ? 0 : 1 + random.below(perMilleMax)
@@ -125,7 +125,7 @@ class Cluster {
     if (chance(world, world.faults.promotion)) this.#promote()
   }
 
-  /** As a new process, with an empty image. Its sessions are lost. */
+  /** Restarts a backup as a new process with an empty image. Its sessions are lost. */
   #restart(backup: ToyBackup, why: string): void {
     this.#world.coverage.hit(why)
     backup.crash()
@@ -137,7 +137,7 @@ class Cluster {
   #promote(): void {
     const world = this.#world
     const backup = this.#backups[this.#random.below(this.#backups.length)]
-    // A message at work is finished first: the next second will do as well.
+    // Skip a backup that is handling a message. There will be another chance.
     if (backup === undefined || !backup.isIdle) return
     const promoted = backup.promote()
     this.#restart(backup, promoted === undefined ? 'not promotable' : 'promotions')

@@ -13,28 +13,28 @@ export const REGION = 77n
 export const REGION_BYTES: number = PAGES * 4096
 /** Hashes travel in several messages, as those of a large region do. */
 const HASHES_PER_MESSAGE = 20
-/** Fills that wait while the image is at work. */
+/** The maximum number of queued fills. */
 const FILLS_WAITING_MAX = 2
 
-/** The shell of a {@link BackupCore}, over a {@link ToyImage}. One process, one life. */
+/** One run of a simulated backup: the shell of a {@link BackupCore} over a {@link ToyImage}. */
 export class ToyBackup extends Process {
   readonly id: NodeId
   readonly books: BackupBooks
   readonly #core = new BackupCore({ region: REGION, regionBytes: REGION_BYTES })
   readonly #memory = new ToyImage()
-  /** What travels beside the pages. */
+  /** The application state, which arrives in attachments. */
   #state = 0
   #keptHashes: Uint8Array | undefined
   #end: ToyEnd | undefined
   readonly #inbox: {
     readonly end: ToyEnd
-    /** A message, news of the link, or what went wrong with a fill meanwhile. */
+    /** A message, a link event, or the error of a background fill. */
     readonly bytes: Uint8Array | 'attached' | 'detached' | ToyError
   }[] = []
   readonly #fills: Extract<BackupEffect, { type: 'fill' }>[] = []
   #isFilling = false
   #isBusy = false
-  /** A refusal is on its way, and its answer is an offer. */
+  /** True from a refusal until the offer that responds to it. */
   #hasRefused = false
   #isImageChanged = false
 
@@ -72,7 +72,7 @@ export class ToyBackup extends Process {
     this.#wake()
   }
 
-  /** What a promotion gives, once the message at work is done. Ends this life as a backup. */
+  /** Ends this backup and returns the promoted image, if any. It must be idle. */
   promote(): { readonly image: Uint8Array; readonly state: number } | undefined {
     this.#end?.abort()
     this.kill()
@@ -82,7 +82,7 @@ export class ToyBackup extends Process {
     return { image: this.#memory.image, state: this.#state }
   }
 
-  /** Its process is gone, with all it held. */
+  /** Kills the process, which loses its image. */
   crash(): void {
     this.#end?.abort()
     this.kill()
@@ -139,14 +139,14 @@ export class ToyBackup extends Process {
     }
   }
 
-  /** After each effect, for a promotion may come at any moment that no message is at work. */
+  /** Checks the image after each effect, because a promotion may follow any message. */
   #check(): void {
     const { applied } = this.#core
     if (applied === undefined || this.#isImageChanged) return
     this.world.judge.holds(this.books, applied, this.#memory.image, this.#state)
   }
 
-  /** All that wait at once; others come and wait meanwhile. */
+  /** Writes all queued fills in one batch, while more may arrive. */
   *#fill(end: ToyEnd): Activity {
     while (this.#fills.length > 0) {
       const fills = this.#fills.splice(0)

@@ -1,18 +1,18 @@
 /**
- * What the native addon does, over 64 pages that hold one small number each. A page of an epoch
- * travels as the difference from the page before, so that a wrong base gives a wrong image.
+ * A model of the native addon, with 64 pages of one small number each. Pages are sent as deltas, so
+ * that a wrong base gives a wrong image.
  */
 import { pageSetBytes } from '../src/core/page-set.ts'
 
 export const PAGES = 64
 const PAGE_VALUES = 256
-/** Pages in one chunk: few, so that epochs have several. */
+/** The pages per chunk. There are few, so that a checkpoint has several chunks. */
 const RECORDS_MAX = 6
 const RECORD_BYTES = 3
 const COMPLETE = 0
 const DIFFERENCE = 1
 
-/** What the addon would reject with. */
+/** A coded error like those of the addon. */
 export class ToyError extends Error {
   readonly code: string
 
@@ -28,7 +28,7 @@ const HASHES: readonly bigint[] = Array.from({ length: PAGES * PAGE_VALUES }, (_
   return value === 0 ? 0n : mix(BigInt(index))
 })
 
-/** The finaliser of SplitMix64 (Steele, Lea, Flood, OOPSLA 2014): a sum of such is no accident. */
+/** The finalizer of SplitMix64 (Steele, Lea, Flood, OOPSLA 2014), so that sums rarely collide. */
 function mix(number: bigint): bigint {
   let hash = BigInt.asUintN(64, (number + 1n) * 0x9e37_79b9_7f4a_7c15n)
   hash = BigInt.asUintN(64, (hash ^ (hash >> 30n)) * 0xbf58_476d_1ce4_e5b9n)
@@ -59,13 +59,13 @@ const remove = (set: Uint8Array, page: number): void => {
   set[page >> 3] = (set[page >> 3] ?? 0) & ~(1 << (page & 7))
 }
 
-/** The others are known by their hashes alone. */
+/** Returns true if the shadow has a copy of the page, and not only its hash. */
 const hasCopy = (page: number): boolean => page % 3 === 0
 
 /** The primary's side. Writers write with {@link ToySource.write}. */
 export class ToySource {
   readonly memory: Uint8Array
-  /** The image of the last epoch, or nearer to the memory. */
+  /** The image of the last checkpoint, or a newer one after a precopy. */
   readonly shadow: Uint8Array
   readonly #dirty = new Set<number>()
   readonly #staged = new Map<number, number>()
@@ -161,7 +161,7 @@ export class ToyImage {
     }
   }
 
-  /** Whole or not at all. */
+  /** Applies the staged pages atomically. */
   apply(root?: bigint): void {
     const image = this.image.slice()
     for (const [page, value] of this.#staged) image[page] = value

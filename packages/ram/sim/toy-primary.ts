@@ -16,12 +16,12 @@ import { hashesOf, PAGES, ToySource } from './toy-memory.ts'
 import type { ToyEnd } from './toy-session.ts'
 import { type Activity, chance, Process, toyHash, type ToyWorld, Turns } from './toy-world.ts'
 
-/** Chunks of a fill from one decision of what to send to the next. */
+/** The maximum number of chunks in one fill round. */
 const FILL_CHUNKS_MAX = 3
 
 interface Link {
   readonly end: ToyEnd
-  /** The process at the other end, for the judge. */
+  /** The backup at the other end, for the checker. */
   readonly backup: ToyBackup
   offered?: OfferMode
 }
@@ -53,7 +53,7 @@ export class ToyPrimary extends Process {
   #state: number
   #outgoing: Outgoing | undefined
   #isFrozen = false
-  /** Epochs acknowledged since the last call of `fullyAcknowledged`, by that many. */
+  /** The number of backups that acknowledged each checkpoint. */
   acknowledgedBy: number[] = []
 
   constructor(world: ToyWorld, init: ToyPrimaryInit) {
@@ -100,7 +100,7 @@ export class ToyPrimary extends Process {
     const { intervalMs, writesPerEpoch } = this.init
     for (;;) {
       yield 1 + random.below(Math.max(1, Math.floor((2 * intervalMs) / writesPerEpoch)))
-      // The rule for writers.
+      // Nothing may be written during a capture.
       if (!this.#isFrozen) this.#source.write(random.below(PAGES), random.below(4) * 50)
     }
   }
@@ -136,7 +136,7 @@ export class ToyPrimary extends Process {
     yield* this.#turns.take(() => this.work())
     const { chunks, changed, root } = this.#source.encode()
     assert.deepEqual(this.#source.shadow, moment, 'a checkpoint is the image of one moment')
-    // As between the encoding and the heads of the chunks: much may happen here.
+    // Other events may occur between encoding the pages and writing the chunk headers.
     yield this.work()
     const step = random.below(256)
     this.#state = (this.#state + step) % 256

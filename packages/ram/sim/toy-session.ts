@@ -1,6 +1,6 @@
 import { chance, type ToyWorld } from './toy-world.ts'
 
-/** Who holds one end of a session. */
+/** The owner of one end of a session. */
 export interface Receiver {
   receive(bytes: Uint8Array): void
   /** The session is gone. Not called after {@link SessionEnd.abort} at this end. */
@@ -10,16 +10,17 @@ export interface Receiver {
 export interface SessionEnd {
   readonly isOpen: boolean
   send(bytes: Uint8Array): void
-  /** At once here; the other end hears of it later. */
+  /** Closes this end at once. The other end learns of it later. */
   abort(): void
 }
 
-/** How long a session lives on once it broke its promise to deliver all, once and in order. */
+/** How long a session survives after a fault has broken its in-order, exactly-once delivery. */
 const DOOMED_MS = 300
 
 /**
- * What a BulkChannel does, and what it must not: in order, exactly once, until it is lost. Each end
- * learns of a loss at a time of its own; what was sent before may or may not arrive.
+ * A model of a BulkChannel, which delivers in order and exactly once until it is lost, except for
+ * injected faults. Each end learns of a loss at its own time, and earlier messages may or may not
+ * arrive.
  */
 export class Session {
   readonly ends: readonly [ToyEnd, ToyEnd]
@@ -35,12 +36,12 @@ export class Session {
     this.ends = [one, other]
   }
 
-  /** No promise was broken. */
+  /** True if no fault has affected delivery. */
   get isHonest(): boolean {
     return !this.#isDoomed
   }
 
-  /** The same, and both ends are open. */
+  /** True if no fault has affected delivery and both ends are open. */
   get isWell(): boolean {
     return this.isHonest && this.ends.every((end) => end.isOpen)
   }
@@ -58,7 +59,7 @@ export class Session {
     }
   }
 
-  /** A promise was broken: real sessions notice, sooner or later. */
+  /** Schedules the loss of the session after a fault, as a real channel would detect it. */
   doom(): void {
     if (this.#isDoomed) return
     this.#isDoomed = true
@@ -91,7 +92,7 @@ export class ToyEnd implements SessionEnd {
     return this.#session.isWell
   }
 
-  /** What arrived before is delivered now. */
+  /** Registers the receiver, and delivers the messages that arrived earlier. */
   hold(receiver: Receiver): void {
     this.#receiver = receiver
     for (const bytes of this.#early.splice(0)) receiver.receive(bytes)

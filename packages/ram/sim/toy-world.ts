@@ -1,4 +1,4 @@
-/** Time, chance, processes and sessions of one seed, and the books that its judge keeps. */
+/** The simulated environment of one seed: time, randomness, processes, sessions and the checker. */
 import type { Random } from '@mycelium/interface'
 import {
   type Coverage,
@@ -12,21 +12,21 @@ import {
 import type { Hasher } from '../src/wire.ts'
 import type { Judge } from './judge.ts'
 
-/** Rates in thousandths. A seed switches on some of them only: faults hide each other. */
+/** Fault rates, in thousandths. Each seed enables only some, because faults mask each other. */
 export interface Faults {
   delayMsMax: number
-  /** Of native work: captures, encodings, applying. */
+  /** The longest time that native work takes: capturing, encoding or applying. */
   workMsMax: number
-  /** Of messages. The session that lost, doubled, swapped or damaged one does not live long. */
+  /** The rates of message faults. The affected session ends soon afterwards. */
   drop: number
   duplicate: number
   swap: number
   corrupt: number
-  /** Chance of each in every second. */
+  /** The probabilities per second of the following events. */
   sessionLoss: number
   backupCrash: number
   promotion: number
-  /** An old primary goes on after a promotion. */
+  /** The probability that the old primary keeps running after a promotion. */
   zombie: number
   /** Chance that a backup cannot take an attachment. */
   rejection: number
@@ -65,10 +65,10 @@ export const toyHash: Hasher = (bytes) => {
   return (BigInt(high >>> 0) << 32n) | BigInt(low >>> 0)
 }
 
-/** Something that happens over time: it yields how many milliseconds to wait. */
+/** A coroutine that yields the milliseconds to wait. */
 export type Activity = Generator<number, void, undefined>
 
-/** Runs activities; none goes on once the process is dead. */
+/** Runs activities until the process is killed. */
 export class Process {
   readonly world: ToyWorld
   isAlive = true
@@ -87,7 +87,7 @@ export class Process {
     })
   }
 
-  /** Milliseconds that native work takes. */
+  /** Returns a random duration of native work, in milliseconds. */
   work(): number {
     const { random, faults } = this.world
     return random.below(faults.workMsMax + 1)
@@ -98,7 +98,7 @@ export class Process {
   }
 }
 
-/** One activity at a time, in the order in which they came. */
+/** A FIFO lock that runs one activity at a time. */
 export class Turns {
   #next = 0
   #serving = 0;

@@ -1,4 +1,4 @@
-/** A backup that is killed at any moment of its work leaves an image from which it can return. */
+/** A backup that is killed at any moment leaves an image from which it can resync. */
 import { type ChildProcess, spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { fileURLToPath } from 'node:url'

@@ -1,4 +1,4 @@
-/** A source and an image of the addon, with what tests and their programs do with them. */
+/** The addon's source and image, with helpers for tests and test programs. */
 import {
   loadAddon,
   type EncodedChunk,

@@ -1,4 +1,4 @@
-/** Replication over real sockets: unix and TLS, cut and mended. */
+/** Tests replication over real unix and TLS sockets that are cut and restored. */
 import type { AddressInfo } from 'node:net'
 import { join } from 'node:path'
 import type { BulkChannel, BulkChannelProvider, NodeId, Startable } from '@mycelium/interface'

@@ -1,4 +1,4 @@
-/** A driver by hand: all that it asks for is noted, and kept back until it is done. */
+/** A manually stepped driver. Its I/O is recorded, and held until the test completes it. */
 import { createSeededRandom } from '@mycelium/simulator'
 import { RaftDriver } from '../../src/core/driver.ts'
 import {

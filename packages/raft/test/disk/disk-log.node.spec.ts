@@ -1,4 +1,4 @@
-/** Logs in folders of their own. */
+/** Tests the durable log in real directories. */
 import { chmodSync, cpSync, statSync } from 'node:fs'
 import { join } from 'node:path'
 import { describe, expect, it } from 'vitest'

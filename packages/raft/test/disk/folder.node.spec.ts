@@ -1,4 +1,4 @@
-/** What was done to the files of a log while it was closed. */
+/** Tests opening a log whose files were changed while it was closed. */
 import {
   chmodSync,
   copyFileSync,

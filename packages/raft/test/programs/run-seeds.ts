@@ -1,4 +1,4 @@
-/** Runs seeds in a thread of its own, so that all processors run some. */
+/** Runs seeds in a worker thread, so that the simulation uses all CPUs. */
 import { parentPort, workerData } from 'node:worker_threads'
 import { runSeeds } from '@mycelium/simulator'
 import * as raft from '../../sim/raft.sim.ts'

@@ -1,4 +1,4 @@
-/** A primary's core over 64 pages, and what tests say to it. */
+/** A primary's core over 64 pages, with helpers that give it inputs. */
 import type { NodeId } from '@mycelium/interface'
 import { expect } from 'vitest'
 import type { Version } from '../../src/core/epoch.ts'

@@ -1,4 +1,4 @@
-/** Writes its count to both ends of each page, over and over; stands still when it is told to. */
+/** Repeatedly writes its count to both ends of each page, and pauses on request. */
 import { workerData } from 'node:worker_threads'
 import { adoptRegion, PAGE_BYTES } from '../../src/index.ts'
 
