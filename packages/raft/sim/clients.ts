@@ -9,7 +9,7 @@ import {
   encode,
   RegisterMachine,
 } from './register-machine.ts'
-import type { Judge } from './judge.ts'
+import type { InvariantChecker } from './invariant-checker.ts'
 import type { Reply, Request } from './sim-node.ts'
 
 const KEYS = ['x', 'y']
@@ -48,8 +48,8 @@ export class History {
    * Checks linearizability. An unanswered operation gets the outcome that the log shows. That is
    * stricter than necessary, but each undecided operation would otherwise double the search.
    */
-  check(judge: Judge): void {
-    const outcomes = replay(judge)
+  check(checker: InvariantChecker): void {
+    const outcomes = replay(checker)
     const operations: Operation<Command, string>[] = []
     for (const { request, invokedAt, returnedAt, output } of this.noted) {
       const { client, serial } = request
@@ -85,21 +85,21 @@ function describe({ client, input, output, invokedAt, returnedAt }: Operation<Co
 }
 
 /** Replays the committed log to find each command's output, and checks the reported outcomes. */
-function replay(judge: Judge): ReadonlyMap<string, string> {
+function replay(checker: InvariantChecker): ReadonlyMap<string, string> {
   const machine = new RegisterMachine()
   const outcomes = new Map<string, string>()
   const committed = new Set<string>()
-  for (const [, { data }] of [...judge.committed].sort(([a], [b]) => a - b)) {
+  for (const [, { data }] of [...checker.committed].sort(([a], [b]) => a - b)) {
     if (data === undefined || data.length === 0) continue
     const command = decode(data) as Command
     const { by = '' } = command
-    const isAgain = committed.has(by) && !judge.forwarded.has(by)
+    const isAgain = committed.has(by) && !checker.forwarded.has(by)
     assert.ok(!isAgain, `proposal ${by} was committed twice`)
     committed.add(by)
     const output = machine.apply(command)
     if (output !== undefined) outcomes.set(`${command.client} ${command.serial}`, output)
   }
-  for (const [proposal, outcome] of judge.told) {
+  for (const [proposal, outcome] of checker.told) {
     const isRight = committed.has(proposal) === (outcome === 'applied')
     assert.ok(isRight, `proposal ${proposal} was told to be ${outcome}, and that is wrong`)
   }
@@ -113,7 +113,7 @@ export interface ClientInit {
   /** The longest pause between operations. */
   readonly thinkMsMax: number
   /** The timeout after which the client retries. */
-  readonly patienceMs: number
+  readonly timeoutMs: number
   /** If true, the client only reads, and sticks to one node. */
   readonly isReader: boolean
 }
@@ -186,7 +186,7 @@ class Client {
     }
     this.#favourite = undefined
     send(this.#asked, encode({ ...noted.request, attempt }))
-    clock.schedule(clock.now() + this.#init.patienceMs, () => this.#attempt(noted, attempt + 1))
+    clock.schedule(clock.now() + this.#init.timeoutMs, () => this.#attempt(noted, attempt + 1))
   }
 
   receive({ serial, output, leader }: Reply): void {

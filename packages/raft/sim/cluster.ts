@@ -2,7 +2,7 @@
 import { createDisk } from '@mycelium/simulator'
 import type { SimulatedDisk, SimulatedProcess, World } from '@mycelium/simulator'
 import { describeMembership, LogCorruptError, type RaftId, type Snapshot } from '../src/index.ts'
-import { Judge } from './judge.ts'
+import { InvariantChecker } from './invariant-checker.ts'
 import { writeStart } from './sim-log.ts'
 import { type NodeOptions, SimNode } from './sim-node.ts'
 
@@ -18,7 +18,7 @@ export interface Machine {
 
 export class Cluster {
   readonly world: World
-  readonly judge: Judge
+  readonly checker: InvariantChecker
   readonly machines: readonly Machine[]
   readonly options: NodeOptions
 
@@ -41,12 +41,12 @@ export class Cluster {
       },
       data: new Uint8Array(),
     }
-    this.judge = new Judge(world.coverage, start)
+    this.checker = new InvariantChecker(world.coverage, start)
     this.machines = ids.map((id, at) => this.#machine(id, at < voters ? start : undefined))
   }
 
   #machine(id: RaftId, start: Snapshot | undefined): Machine {
-    const { world, judge } = this
+    const { world, checker } = this
     const { coverage, random } = world
     const disk = createDisk({ random: random.fork(`disk ${id}`), coverage })
     if (start !== undefined) writeStart(disk, start)
@@ -59,7 +59,7 @@ export class Cluster {
     const process = world.start(id, (host) => {
       holder.node = undefined
       try {
-        const deps = { id, disk, judge, coverage, options: this.options, crash }
+        const deps = { id, disk, checker, coverage, options: this.options, crash }
         holder.node = new SimNode(deps, host)
       } catch (error) {
         if (!(error instanceof LogCorruptError)) throw error
@@ -88,7 +88,7 @@ export class Cluster {
   crash(machine: Machine, withPower: boolean): void {
     if (!machine.process.isRunning) return
     machine.process.crash()
-    this.judge.stopped(machine.id)
+    this.checker.stopped(machine.id)
     if (withPower) machine.disk.crash()
   }
 

@@ -289,10 +289,10 @@ export class Faults {
 
   /** Corrupts a disk, up to a minority of the voters. The damage is found at the restart. */
   #rot(): void {
-    const { machines, judge } = this.#cluster
+    const { machines, checker } = this.#cluster
     const damaged = machines.filter((machine) => this.#damaged.has(machine))
     const machine = this.#pick(machines)
-    const mayBeLost = Math.floor((judge.membership.voters.length - 1) / 2)
+    const mayBeLost = Math.floor((checker.membership.voters.length - 1) / 2)
     if (machine === undefined || damaged.length >= mayBeLost) return
     if (!machine.disk.rot(this.#pick(machine.disk.files) ?? '')) return
     this.#damaged.add(machine)

@@ -71,8 +71,8 @@ export function simulate(seed: number): SimulationResult {
   const clients = Array.from({ length: CLIENTS }, (_, at) => {
     const name = `client${at}`
     const isReader = at < READERS
-    const [thinkMsMax, patienceMs] = isReader ? [12, 30] : [40, 120]
-    return startClient(world, { name, nodes, history, thinkMsMax, patienceMs, isReader })
+    const [thinkMsMax, timeoutMs] = isReader ? [12, 30] : [40, 120]
+    return startClient(world, { name, nodes, history, thinkMsMax, timeoutMs, isReader })
   })
   const faults = new Faults(cluster, features, options.reads === 'lease')
   clock.advanceSync(FAULTS_MS, { stepsMax: STEPS_MAX })
@@ -94,11 +94,11 @@ export function simulate(seed: number): SimulationResult {
   for (const client of clients) client.crash()
   clock.advanceSync(DRAINING_MS, { stepsMax: STEPS_MAX })
   checkStates(cluster)
-  history.check(cluster.judge)
+  history.check(cluster.checker)
   coverage.hit('operations answered', history.answered)
   coverage.hit('operations given up', history.noted.length - history.answered)
-  coverage.hit('entries committed', cluster.judge.commit)
-  coverage.hit('leader terms', cluster.judge.leaderTerms)
+  coverage.hit('entries committed', cluster.checker.commit)
+  coverage.hit('leader terms', cluster.checker.leaderTerms)
   coverage.hit(`options: ${options.isAsync ? 'asynchronous' : 'synchronous'} storage`)
   coverage.hit(`options: ${options.reads ?? 'safe'} reads`)
   return world.result()
@@ -106,9 +106,9 @@ export function simulate(seed: number): SimulationResult {
 
 /** Restarts all machines. If the voters are fixed, it sometimes keeps only a majority running. */
 function heal(cluster: Cluster, mayBeChanging: boolean): void {
-  const { machines, world, judge } = cluster
+  const { machines, world, checker } = cluster
   const able = machines.filter(({ isLost }) => !isLost)
-  const majority = Math.floor(judge.membership.voters.length / 2) + 1
+  const majority = Math.floor(checker.membership.voters.length / 2) + 1
   const isWhole = mayBeChanging || world.random.below(2) === 0
   if (!isWhole) world.coverage.hit('healed: a majority only')
   const running = (machine: Machine): number => (machine.process.isRunning ? 0 : 1)
@@ -137,25 +137,25 @@ function leaveJoint(cluster: Cluster, untilMs: number): void {
 
 /** Stops the machines that are no longer members. */
 function settle(cluster: Cluster): void {
-  const { judge, machines } = cluster
-  const { voters, votersOutgoing, learners } = judge.membership
+  const { checker, machines } = cluster
+  const { voters, votersOutgoing, learners } = checker.membership
   const members = new Set([...voters, ...votersOutgoing, ...learners])
   // Until the remaining voters know of the removal, they may need the removed member's vote.
   const areInformed = machines.every(({ id, node }) => {
     const known = node === undefined ? undefined : describeMembership(node.status().membership)
-    return !voters.includes(id) || known === describeMembership(judge.membership)
+    return !voters.includes(id) || known === describeMembership(checker.membership)
   })
   if (!areInformed) return
   for (const machine of machines) if (!members.has(machine.id)) cluster.crash(machine, false)
 }
 
 function checkAgreement(cluster: Cluster): void {
-  const { judge, leaders, awake } = cluster
+  const { checker, leaders, awake } = cluster
   assert.equal(leaders.length, 1, `${leaders.length} leaders\n${cluster.describe()}`)
   const leader = leaders[0]?.node?.status()
   assert.ok(leader !== undefined)
   const { membership } = leader
-  assert.deepEqual(membership, judge.membership, 'the leader has another membership')
+  assert.deepEqual(membership, checker.membership, 'the leader has another membership')
   assert.equal(membership.votersOutgoing.length, 0, 'a joint configuration was not left')
   const members = new Set([...membership.voters, ...membership.learners])
   for (const { id, node } of awake) {
@@ -169,11 +169,11 @@ function checkAgreement(cluster: Cluster): void {
 
 /** Checks that all members have applied every committed entry and have the same state. */
 function checkStates(cluster: Cluster): void {
-  const { judge, awake } = cluster
-  const members = new Set([...judge.membership.voters, ...judge.membership.learners])
+  const { checker, awake } = cluster
+  const members = new Set([...checker.membership.voters, ...checker.membership.learners])
   const states = awake.flatMap(({ id, node }) => {
     if (node === undefined || !members.has(id)) return []
-    assert.equal(node.status().applied, judge.commit, `${id} is behind\n${cluster.describe()}`)
+    assert.equal(node.status().applied, checker.commit, `${id} is behind\n${cluster.describe()}`)
     return [node.state]
   })
   assert.equal(new Set(states).size, 1, `other states at the end:\n${states.join('\n')}`)

@@ -156,14 +156,14 @@ export class SimLog {
 
   #sweep(): void {
     const { disk } = this.#deps
-    this.#removeSuperfluous()
+    this.#removeObsolete()
     const needed = this.#writer.snapshots.map(({ id }) => snapshotName(id))
     for (const file of disk.files) {
       if (file.startsWith('snapshot-') && !needed.includes(file)) disk.remove(file)
     }
   }
 
-  #removeSuperfluous(): void {
+  #removeObsolete(): void {
     const { disk, coverage } = this.#deps
     const { segments, snapshots } = this.#writer.takeObsolete()
     for (const _ of segments) coverage.hit('segment removed')
@@ -249,7 +249,7 @@ export class SimLog {
   #written(): void {
     const jobs = this.#writing
     this.#writing = []
-    this.#removeSuperfluous()
+    this.#removeObsolete()
     this.#writeNext()
     for (const { done } of jobs) done()
   }

@@ -21,7 +21,7 @@ import {
   type Snapshot,
   type StateMachine,
 } from '../src/index.ts'
-import type { Judge } from './judge.ts'
+import type { InvariantChecker } from './invariant-checker.ts'
 import { type Command, decode, encode, RegisterMachine } from './register-machine.ts'
 import { SimLog } from './sim-log.ts'
 import { WatchedNode, type Watcher } from './watched-node.ts'
@@ -48,7 +48,7 @@ export interface NodeOptions extends Omit<RaftInit, 'storage' | 'appliedIndex' |
 export interface NodeDeps {
   readonly id: RaftId
   readonly disk: SimulatedDisk
-  readonly judge: Judge
+  readonly checker: InvariantChecker
   readonly coverage: Coverage
   readonly options: NodeOptions
   /** Crashes the process when it cannot continue. */
@@ -91,7 +91,7 @@ export class SimNode implements DriverPorts<string | undefined> {
   constructor(deps: NodeDeps, host: Host) {
     this.#deps = deps
     this.#host = host
-    const { id, disk, options, judge, coverage, crash } = deps
+    const { id, disk, options, checker, coverage, crash } = deps
     const { clock, random } = host
     const { syncMsMax, snapshotEvery, keptEntries, applyCountMax } = options
     const onDone = (): void => this.#turnSoon()
@@ -102,16 +102,16 @@ export class SimNode implements DriverPorts<string | undefined> {
     this.#log = new SimLog({ disk, clock, random, coverage, syncMsMax, onDone, onFull })
     const { storage } = this.#log
     const watcher: Watcher = {
-      watch: (one) => judge.watch(id, one),
-      asked: (context, one) => judge.asked(context, one),
+      watch: (one) => checker.watch(id, one),
+      asked: (context, one) => checker.asked(context, one),
       ready: (ready, one) => {
-        judge.ready(id, ready, one)
+        checker.ready(id, ready, one)
         if (options.isAsync) coverage.hit(`ready under way: ${this.#depth}`)
       },
     }
     const init = { ...options, storage }
     const node = new WatchedNode(id, { random: random.fork('raft'), watcher }, init)
-    judge.started({ id, storage }, node.status())
+    checker.started({ id, storage }, node.status())
     const machine = this.#stateMachine()
     this.#driver = new RaftDriver({ node, storage, machine, random, ports: this }, clock.now(), {
       tickMs: TICK_MS,
@@ -143,7 +143,7 @@ export class SimNode implements DriverPorts<string | undefined> {
       restore: (data, id) => {
         machine.load(data)
         // Skip the initial state: it has no bytes, unlike an equal state that was saved.
-        if (data.length > 0) this.#deps.judge.state(this.id, id.index, machine.save())
+        if (data.length > 0) this.#deps.checker.state(this.id, id.index, machine.save())
       },
     }
   }
@@ -211,8 +211,8 @@ export class SimNode implements DriverPorts<string | undefined> {
   }
 
   #send(to: RaftId, message: Message): void {
-    const { judge, id, coverage } = this.#deps
-    judge.sent(id, message)
+    const { checker, id, coverage } = this.#deps
+    checker.sent(id, message)
     this.#host.send(to, encodeMessage(message))
     if (message.type === 'timeout-now') coverage.hit('told to campaign at once')
   }
@@ -223,7 +223,7 @@ export class SimNode implements DriverPorts<string | undefined> {
     const { to } = message
     this.#deps.coverage.hit('snapshot sent')
     const data = joined(parts)
-    this.#deps.judge.state(this.id, message.snapshot.id.index, data)
+    this.#deps.checker.state(this.id, message.snapshot.id.index, data)
     this.#send(to, { ...message, snapshot: { ...message.snapshot, data } })
     clock.schedule(clock.now() + 20 + random.below(100), () => {
       const result = random.below(2) === 0 ? 'received' : 'lost'
@@ -247,10 +247,10 @@ export class SimNode implements DriverPorts<string | undefined> {
     keepFrom: LogIndex,
     done: () => void,
   ): void {
-    const { judge } = this.#deps
+    const { checker } = this.#deps
     const snapshot = (): Snapshot => {
       const data = joined(parts)
-      judge.state(this.id, id.index, data)
+      checker.state(this.id, id.index, data)
       return { id, membership, data }
     }
     this.#log.save({ index: id.index, snapshot }, keepFrom, done)
@@ -271,7 +271,7 @@ export class SimNode implements DriverPorts<string | undefined> {
   changed(): void {}
 
   membershipChanged(membership: Membership, index: LogIndex): void {
-    this.#deps.judge.applied(this.id, index, membership)
+    this.#deps.checker.applied(this.id, index, membership)
   }
 
   // ---- clients
@@ -292,22 +292,22 @@ export class SimNode implements DriverPorts<string | undefined> {
   }
 
   #settle(from: string, { client, serial, by }: Command & { by: string }, outcome: Outcome): void {
-    const { coverage, judge } = this.#deps
+    const { coverage, checker } = this.#deps
     switch (outcome.kind) {
       case 'applied':
-        judge.told.set(by, 'applied')
+        checker.told.set(by, 'applied')
         if (outcome.result !== undefined) this.#reply(from, { serial, output: outcome.result })
         return
       case 'dropped': {
         const { error } = outcome
-        judge.told.set(by, 'dropped')
+        checker.told.set(by, 'dropped')
         coverage.hit(`proposal dropped: ${'reason' in error ? error.reason : error.code}`)
         return this.#reply(from, { serial, leader: this.#driver.state.leader })
       }
       case 'unknown':
         return coverage.hit('proposal unknown')
       case 'forwarded':
-        judge.forwarded.add(by)
+        checker.forwarded.add(by)
         this.#waiting.set(`${client} ${serial}`, (output) => this.#reply(from, { serial, output }))
     }
   }

@@ -5,7 +5,7 @@
 import assert from 'node:assert/strict'
 import type { NodeId } from '@mycelium/interface'
 import type { SimulationResult } from '@mycelium/simulator'
-import { Judge } from './judge.ts'
+import { InvariantChecker } from './invariant-checker.ts'
 import { ToyBackup } from './toy-backup.ts'
 import { PAGES } from './toy-memory.ts'
 import { ToyPrimary } from './toy-primary.ts'
@@ -179,7 +179,7 @@ export function simulate(seed: number): SimulationResult {
   const world: ToyWorld = {
     ...records,
     faults: swarm(records),
-    judge: new Judge(),
+    checker: new InvariantChecker(),
     joinPagesMax: records.random.below(12),
   }
   const cluster = new Cluster(world)

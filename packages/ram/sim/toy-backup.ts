@@ -4,7 +4,7 @@ import { BackupCore, type BackupEffect, type BackupInput } from '../src/core/bac
 import type { Version } from '../src/core/epoch.ts'
 import { countDiffering } from '../src/core/page-set.ts'
 import { type Address, decodeMessage, encodeMessage } from '../src/wire.ts'
-import type { BackupBooks } from './judge.ts'
+import type { BackupRecord } from './invariant-checker.ts'
 import { hashesOf, PAGES, ToyError, ToyImage } from './toy-memory.ts'
 import type { ToyEnd } from './toy-session.ts'
 import { type Activity, chance, Process, toyHash, type ToyWorld } from './toy-world.ts'
@@ -19,7 +19,7 @@ const FILLS_WAITING_MAX = 2
 /** One run of a simulated backup: the shell of a {@link BackupCore} over a {@link ToyImage}. */
 export class ToyBackup extends Process {
   readonly id: NodeId
-  readonly books: BackupBooks
+  readonly record: BackupRecord
   readonly #core = new BackupCore({ region: REGION, regionBytes: REGION_BYTES })
   readonly #memory = new ToyImage()
   /** The application state, which arrives in attachments. */
@@ -41,7 +41,7 @@ export class ToyBackup extends Process {
   constructor(world: ToyWorld, id: NodeId) {
     super(world)
     this.id = id
-    this.books = world.judge.newBooks(id)
+    this.record = world.checker.newRecord(id)
   }
 
   get applied(): Version | undefined {
@@ -78,7 +78,7 @@ export class ToyBackup extends Process {
     this.kill()
     const { applied } = this.#core
     if (applied === undefined) return undefined
-    this.world.judge.promoted(this.books, applied, this.#memory.image, this.#state)
+    this.world.checker.promoted(this.record, applied, this.#memory.image, this.#state)
     return { image: this.#memory.image, state: this.#state }
   }
 
@@ -143,7 +143,7 @@ export class ToyBackup extends Process {
   #check(): void {
     const { applied } = this.#core
     if (applied === undefined || this.#isImageChanged) return
-    this.world.judge.holds(this.books, applied, this.#memory.image, this.#state)
+    this.world.checker.holds(this.record, applied, this.#memory.image, this.#state)
   }
 
   /** Writes all queued fills in one batch, while more may arrive. */
@@ -156,7 +156,7 @@ export class ToyBackup extends Process {
         for (const { payload, checksum } of fills) {
           if (toyHash(payload) !== checksum) throw new ToyError('ERR_RAM_FRAME', 'sum')
           this.#memory.stage(payload)
-          this.world.judge.serves(this.books, this.#core.fencing)
+          this.world.checker.serves(this.record, this.#core.fencing)
           this.#memory.apply()
         }
       } catch (error) {
@@ -201,14 +201,14 @@ export class ToyBackup extends Process {
         return
       case 'ack': {
         const { version, mismatchPages } = effect
-        this.books.lastAcknowledged = version
+        this.record.lastAcknowledged = version
         const ack = { type: 'ack', ...this.#address(version), root: version.root } as const
         return this.#send(end, { ...ack, ...(mismatchPages !== undefined && { mismatchPages }) })
       }
       case 'refuse': {
         const { code, text } = effect
         this.world.coverage.hit(`refused: ${code}`)
-        this.world.judge.refused(code, end)
+        this.world.checker.refused(code, end)
         assert.ok(!this.#hasRefused, 'one refusal for one offer')
         this.#hasRefused = true
         return this.#send(end, { type: 'refuse', ...this.#address(), code, text })
@@ -220,7 +220,7 @@ export class ToyBackup extends Process {
 
   *#apply(end: ToyEnd, effect: Extract<BackupEffect, { type: 'apply' }>): Activity {
     yield this.work()
-    this.world.judge.serves(this.books, effect.version.name.fencing)
+    this.world.checker.serves(this.record, effect.version.name.fencing)
     this.#memory.apply(effect.version.root)
     this.#isImageChanged = true
     const kept = this.#keptHashes

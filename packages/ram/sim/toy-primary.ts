@@ -124,7 +124,7 @@ export class ToyPrimary extends Process {
   }
 
   *#seal(): Activity {
-    const { random, judge, coverage } = this.world
+    const { random, checker, coverage } = this.world
     this.#step({ type: 'begun' })
     yield this.work()
     this.#isFrozen = true
@@ -142,7 +142,7 @@ export class ToyPrimary extends Process {
     this.#state = (this.#state + step) % 256
     const name: EpochName = { fencing: this.init.fencing, counter: ++this.#counter }
     const version: Version = { name, root }
-    judge.sealed({ version, image: moment, state: this.#state })
+    checker.sealed({ version, image: moment, state: this.#state })
     this.#outgoing = {
       version,
       chunks,
@@ -209,14 +209,14 @@ export class ToyPrimary extends Process {
   }
 
   #perform(effect: PrimaryEffect): void {
-    const { coverage, judge } = this.world
+    const { coverage, checker } = this.world
     switch (effect.type) {
       case 'phase':
         coverage.hit(`phase: ${effect.phase}`)
         return
       case 'acknowledged': {
         assert.equal(new Set(effect.by).size, effect.by.length, 'nobody holds an epoch twice')
-        for (const id of effect.by) judge.acknowledged(effect.name, this.#links.get(id))
+        for (const id of effect.by) checker.acknowledged(effect.name, this.#links.get(id))
         this.acknowledgedBy.push(effect.by.length)
         this.#outgoing = undefined
         return
@@ -225,7 +225,7 @@ export class ToyPrimary extends Process {
         const { code, remoteCode } = effect.error as Partial<RefusedError>
         coverage.hit(`dropped: ${code}`)
         const end = this.#links.get(effect.backup)?.end
-        if (end !== undefined) judge.refused(remoteCode ?? code, end)
+        if (end !== undefined) checker.refused(remoteCode ?? code, end)
         this.#links.delete(effect.backup)
         end?.abort()
         return

@@ -10,7 +10,7 @@ import {
   type VirtualClock,
 } from '@mycelium/simulator'
 import type { Hasher } from '../src/wire.ts'
-import type { Judge } from './judge.ts'
+import type { InvariantChecker } from './invariant-checker.ts'
 
 /** Fault rates, in thousandths. Each seed enables only some, because faults mask each other. */
 export interface Faults {
@@ -38,7 +38,7 @@ export interface ToyWorld {
   readonly trace: Trace
   readonly coverage: Coverage
   readonly faults: Faults
-  readonly judge: Judge
+  readonly checker: InvariantChecker
   readonly joinPagesMax: number
 }
 

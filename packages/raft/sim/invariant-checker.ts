@@ -17,14 +17,14 @@ import type {
 } from '../src/index.ts'
 
 /** The checker's view of one member, which survives restarts. */
-export interface Witnessed {
+export interface ObservedMember {
   readonly id: RaftId
   /** The member's durable log. */
   storage: MemoryStorage
 }
 
 interface Member {
-  readonly witnessed: Witnessed
+  readonly observed: ObservedMember
   /** The term of each entry by index, including entries that are not durable yet. */
   terms: Map<LogIndex, Term>
   base: LogIndex
@@ -57,7 +57,7 @@ const textOf = (entry: Entry): string => {
     : `${term} ${Buffer.from(entry.data).toString('latin1')}`
 }
 
-export class Judge {
+export class InvariantChecker {
   readonly #coverage: Coverage
   readonly #members = new Map<RaftId, Member>()
   readonly #leaders = new Map<Term, RaftId>()
@@ -90,8 +90,8 @@ export class Judge {
   }
 
   /** Checks a starting member against what it had persisted. */
-  started(witnessed: Witnessed, status: RaftStatus): void {
-    const { id, storage } = witnessed
+  started(observed: ObservedMember, status: RaftStatus): void {
+    const { id, storage } = observed
     const before = this.#members.get(id)
     const terms = new Map<LogIndex, Term>()
     for (let index = storage.firstIndex - 1; index <= storage.lastIndex; index++) {
@@ -99,7 +99,7 @@ export class Judge {
     }
     const { term, commit, applied, lastIndex: last } = status
     const base = storage.firstIndex - 1
-    this.#members.set(id, { witnessed, terms, base, last, term, commit, applied, isUp: true })
+    this.#members.set(id, { observed, terms, base, last, term, commit, applied, isUp: true })
     if (before === undefined) return
     const known = this.#termsDurable.get(id) ?? 0
     assert.ok(term >= known, `${id}: term ${known} became ${term} by a restart`)
@@ -148,7 +148,7 @@ export class Judge {
     if (raw.commit > this.commit) this.#committedNow(this.#member(id), raw.status())
   }
 
-  #seeTerm({ witnessed: { id, storage } }: Member): void {
+  #seeTerm({ observed: { id, storage } }: Member): void {
     const { term } = storage.hardState
     this.#termsDurable.set(id, Math.max(this.#termsDurable.get(id) ?? 0, term))
   }
@@ -161,31 +161,31 @@ export class Judge {
 
   /** Checks log matching, and that committed entries are never replaced. */
   #checkLog(member: Member, { entries, snapshot }: Ready): void {
-    const { witnessed } = member
+    const { observed } = member
     if (snapshot !== undefined) {
-      assert.ok(snapshot.id.index > member.commit, `${witnessed.id}: snapshot goes backwards`)
+      assert.ok(snapshot.id.index > member.commit, `${observed.id}: snapshot goes backwards`)
       this.#coverage.hit('snapshot restored')
       member.terms = new Map([[snapshot.id.index, snapshot.id.term]])
       member.base = member.last = snapshot.id.index
     }
     const [first] = entries
     if (first === undefined) return
-    assert.ok(first.index > member.commit, `${witnessed.id}: ${first.index} was committed`)
-    assert.ok(first.index <= member.last + 1, `${witnessed.id}: a gap before ${first.index}`)
+    assert.ok(first.index > member.commit, `${observed.id}: ${first.index} was committed`)
+    assert.ok(first.index <= member.last + 1, `${observed.id}: a gap before ${first.index}`)
     if (first.index <= member.last) this.#coverage.hit('entries replaced')
     for (let index = first.index; index <= member.last; index++) member.terms.delete(index)
     for (const entry of entries) {
       const before = member.terms.get(entry.index - 1) ?? -1
       const order = `${before} before ${entry.term}/${entry.index}`
-      assert.ok(entry.term >= before, `${witnessed.id}: terms decrease: ${order}`)
+      assert.ok(entry.term >= before, `${observed.id}: terms decrease: ${order}`)
       const key = `${entry.term}/${entry.index}`
       const known = this.#entries.get(key)
       const text = textOf(entry)
       const data = entry.kind === 'normal' ? entry.data : undefined
       if (known === undefined) this.#entries.set(key, { text, before, data })
       else {
-        assert.equal(text, known.text, `${witnessed.id}: two entries ${key}`)
-        assert.equal(before, known.before, `${witnessed.id}: log matching before ${key}`)
+        assert.equal(text, known.text, `${observed.id}: two entries ${key}`)
+        assert.equal(before, known.before, `${observed.id}: log matching before ${key}`)
       }
       member.terms.set(entry.index, entry.term)
       member.last = entry.index
@@ -193,7 +193,7 @@ export class Judge {
   }
 
   #checkNumbers(member: Member, ready: Ready, node: RawNode): void {
-    const { id, storage } = member.witnessed
+    const { id, storage } = member.observed
     const { term, commit, appliedIndex: applied, lastIndex } = node
     assert.ok(term >= member.term, `${id}: term ${member.term} became ${term}`)
     assert.ok(commit >= member.commit, `${id}: commit ${member.commit} became ${commit}`)
@@ -209,7 +209,7 @@ export class Judge {
 
   /** Checks election safety and leader completeness. */
   #elected(member: Member, term: Term): void {
-    const { id } = member.witnessed
+    const { id } = member.observed
     const other = this.#leaders.get(term)
     assert.ok(other === undefined || other === id, `two leaders in term ${term}: ${other}, ${id}`)
     if (other === undefined) this.#coverage.hit('leader elected')
@@ -223,7 +223,7 @@ export class Judge {
 
   /** Checks that the first member to commit an entry is a leader, and that a majority stored it. */
   #committedNow(member: Member, { commit, term, membership }: RaftStatus): void {
-    const { id } = member.witnessed
+    const { id } = member.observed
     for (let index = this.commit + 1; index <= commit; index++) {
       const entryTerm = member.terms.get(index)
       assert.ok(entryTerm !== undefined, `${id} commits ${index} without having it`)
@@ -245,7 +245,7 @@ export class Judge {
   }
 
   #holds(id: RaftId, { term, index }: { readonly term: Term; readonly index: LogIndex }): boolean {
-    const storage = this.#members.get(id)?.witnessed.storage
+    const storage = this.#members.get(id)?.observed.storage
     if (storage === undefined) return false
     return index < storage.firstIndex - 1 || storage.term(index) === term
   }
@@ -270,7 +270,7 @@ export class Judge {
   sent(id: RaftId, message: Message): void {
     const member = this.#member(id)
     this.#seeTerm(member)
-    const { storage } = member.witnessed
+    const { storage } = member.observed
     const { hardState } = storage
     const { type, term, from } = message
     if (from !== id) return // It is a forwarded request.

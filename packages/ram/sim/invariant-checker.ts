@@ -16,7 +16,7 @@ export interface SealedImage {
 }
 
 /** The checker's private record of one backup. */
-export interface BackupBooks {
+export interface BackupRecord {
   readonly id: NodeId
   /** Every checkpoint that this process has ever held. */
   readonly held: Set<string>
@@ -25,12 +25,12 @@ export interface BackupBooks {
 }
 
 export interface AcknowledgingLink {
-  readonly backup: { readonly books: BackupBooks; readonly applied: Version | undefined }
+  readonly backup: { readonly record: BackupRecord; readonly applied: Version | undefined }
   readonly end: { readonly isWell: boolean }
 }
 
 /** Knows the image of every sealed checkpoint, and throws if a backup holds a different one. */
-export class Judge {
+export class InvariantChecker {
   readonly #sealed = new Map<string, SealedImage>()
 
   sealed(sealed: SealedImage): void {
@@ -39,25 +39,25 @@ export class Judge {
     this.#sealed.set(name, sealed)
   }
 
-  newBooks(id: NodeId): BackupBooks {
+  newRecord(id: NodeId): BackupRecord {
     return { id, held: new Set(), lastAcknowledged: undefined, fencing: 0n }
   }
 
   /** Checks that a backup really holds the checkpoint that it claims. */
-  holds(books: BackupBooks, applied: Version, image: Uint8Array, state: number): void {
+  holds(record: BackupRecord, applied: Version, image: Uint8Array, state: number): void {
     const name = formatName(applied.name)
     const sealed = this.#sealed.get(name)
-    assert.ok(sealed !== undefined, `${books.id} holds ${name}, which nobody sealed`)
-    assert.ok(sameVersion(sealed.version, applied), `${books.id}: another root of ${name}`)
-    assert.deepEqual(image, sealed.image, `the image of ${name} at ${books.id}`)
-    assert.equal(state, sealed.state, `the attachment of ${name} at ${books.id}`)
-    books.held.add(name)
+    assert.ok(sealed !== undefined, `${record.id} holds ${name}, which nobody sealed`)
+    assert.ok(sameVersion(sealed.version, applied), `${record.id}: another root of ${name}`)
+    assert.deepEqual(image, sealed.image, `the image of ${name} at ${record.id}`)
+    assert.equal(state, sealed.state, `the attachment of ${name} at ${record.id}`)
+    record.held.add(name)
   }
 
   /** Checks that a backup never goes back to an older fencing epoch. */
-  serves(books: BackupBooks, fencing: bigint): void {
-    assert.ok(fencing >= books.fencing, `${books.id} serves ${fencing} after ${books.fencing}`)
-    books.fencing = fencing
+  serves(record: BackupRecord, fencing: bigint): void {
+    assert.ok(fencing >= record.fencing, `${record.id} serves ${fencing} after ${record.fencing}`)
+    record.fencing = fencing
   }
 
   /** Checks that an acknowledging backup held the checkpoint, and still does if it is connected. */
@@ -65,7 +65,7 @@ export class Judge {
     const text = formatName(name)
     assert.ok(link !== undefined, `${text} counts as held by a backup that is not attached`)
     const { backup, end } = link
-    const { id, held } = backup.books
+    const { id, held } = backup.record
     assert.ok(held.has(text), `${text} counts as held by ${id}, which never held it`)
     if (!end.isWell) return
     const { applied } = backup
@@ -78,13 +78,13 @@ export class Judge {
     assert.ok(isExpected || !isHonest, `${code} over a session without faults`)
   }
 
-  promoted(books: BackupBooks, applied: Version, image: Uint8Array, state: number): void {
-    this.holds(books, applied, image, state)
-    const { lastAcknowledged: last } = books
+  promoted(record: BackupRecord, applied: Version, image: Uint8Array, state: number): void {
+    this.holds(record, applied, image, state)
+    const { lastAcknowledged: last } = record
     if (last === undefined) return
     const isOlder =
       applied.name.fencing < last.name.fencing ||
       (applied.name.fencing === last.name.fencing && applied.name.counter < last.name.counter)
-    assert.ok(!isOlder, `${books.id}: ${formatName(applied.name)} < ${formatName(last.name)}`)
+    assert.ok(!isOlder, `${record.id}: ${formatName(applied.name)} < ${formatName(last.name)}`)
   }
 }
