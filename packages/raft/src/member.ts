@@ -49,7 +49,7 @@ class Member<Result> extends TypedTarget<RaftMemberEvents> implements RaftMember
   readonly #logger: Logger
   readonly #inbox: PeerInbox
   readonly #links: PeerLinks
-  readonly #witnessRelay: WitnessRelay | undefined
+  readonly #relay: WitnessRelay | undefined
   readonly #observers = new Set<{ readonly observer: RaftObserver<Result> }>()
   /** Aborts when the member ends, which removes its listeners. */
   readonly #lifetime = new AbortController()
@@ -81,7 +81,7 @@ class Member<Result> extends TypedTarget<RaftMemberEvents> implements RaftMember
     this.#deps = deps
     this.#config = config
     this.#logger = logger
-    this.#witnessRelay = deps.thirdVoter && new WitnessRelay(deps.thirdVoter)
+    this.#relay = deps.thirdVoter && new WitnessRelay(deps.thirdVoter)
     const { group } = config
     this.#inbox = new PeerInbox({
       clock,
@@ -257,8 +257,7 @@ class Member<Result> extends TypedTarget<RaftMemberEvents> implements RaftMember
     const before = driver.applied.index
     try {
       this.#execute(driver)
-      if (this.#witnessRelay)
-        this.#receive(this.#witnessRelay.answers(durableEnd(this.#deps.log.storage)))
+      if (this.#relay) this.#receive(this.#relay.answers(durableEnd(this.#deps.log.storage)))
     } catch (error) {
       this.#fail(error)
       return
@@ -308,7 +307,7 @@ class Member<Result> extends TypedTarget<RaftMemberEvents> implements RaftMember
     const { log } = this.#deps
     return {
       send: (to, messages) => {
-        if (!this.#witnessRelay?.take(to, messages)) this.#links.send(to, messages)
+        if (!this.#relay?.take(to, messages)) this.#links.send(to, messages)
       },
       keepsNoState: (id) => this.#deps.thirdVoter?.has(id) === true,
       sendSnapshot: (message, parts) => this.#links.sendSnapshot(message, parts),
@@ -331,7 +330,7 @@ class Member<Result> extends TypedTarget<RaftMemberEvents> implements RaftMember
       },
       changed: (state) => this.#changed(state),
       membershipChanged: (membership, index) => {
-        this.#witnessRelay?.keepOnly([...membership.voters, ...membership.votersOutgoing])
+        this.#relay?.keepOnly([...membership.voters, ...membership.votersOutgoing])
         this.#events.push(() => this.emit('membership', { membership, index }))
       },
     }

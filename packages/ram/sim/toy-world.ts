@@ -42,7 +42,7 @@ export interface ToyWorld {
   readonly joinPagesMax: number
 }
 
-export function makeRecords(seed: number): Omit<ToyWorld, 'faults' | 'judge' | 'joinPagesMax'> {
+export function makeRecords(seed: number): Omit<ToyWorld, 'faults' | 'checker' | 'joinPagesMax'> {
   return {
     clock: createVirtualClock(),
     random: createSeededRandom(seed),
