@@ -171,8 +171,7 @@ class Member<Result> extends TypedTarget<RaftMemberEvents> implements RaftMember
   }
 
   #checkAlive(): void {
-    if (this.#lifetime.signal.aborted)
-      throw new TypeError('member must not be started after it has stopped')
+    if (this.#lifetime.signal.aborted) throw new TypeError('member must not be started after stop')
   }
 
   /** Persists the bootstrap snapshot before anything builds on it. */
