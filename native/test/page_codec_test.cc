@@ -220,7 +220,7 @@ TEST("page codec: each malformed record is refused, and says why") {
     const std::string text = CHECK_THROWS(ChunkError, ReadAll(payload, kPages));
     if (text.find(reason) == std::string::npos) harness::Fail(__FILE__, __LINE__, text);
   };
-  refused({}, "there is none");
+  refused({}, "the payload is empty");
   refused({1, 0, 0}, "truncated");
   for (uint32_t kind = 4; kind < 8; ++kind) refused(Record(kind, 0, raw), "unknown kind");
   refused(Record(1, kPages, raw), "beyond the image");

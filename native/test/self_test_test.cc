@@ -151,7 +151,7 @@ TEST("make tracker: goes on to the next tier with the reason, and says so if non
   CHECK(Says(CHECK_THROWS(SystemFailure, ChooseTracker(memory, forced, broken_but_shadow)),
              "'sync': reports pages"));
   CHECK(Says(CHECK_THROWS(SystemFailure, ChooseTracker(memory, {}, With(Missing(0)))),
-             "no tracker serves: self-test of tier 'shadow': misses a write"));
+             "no tracker works: self-test of tier 'shadow': misses a write"));
 }
 
 }  // namespace self_test_test

@@ -14,7 +14,8 @@ Mandate::Mandate(Loop& loop, const MandateInit& init, std::function<void()> chan
       until_ms_(init.until_ms) {
   if (init.keepers.empty() || !IsOrdinaryRange(0, piece_bytes_) ||
       log_bytes_max_ < 2 * kRequestBytesMax) {
-    throw std::invalid_argument("mandate must have a copy, pieces of blocks and room for a log");
+    throw std::invalid_argument(
+        "delegation must have a replica, whole-block pieces and a larger log");
   }
   for (const auto& keeper : init.keepers) copies_.push_back({keeper});
 }
@@ -86,7 +87,7 @@ void Mandate::Release(Waiters& waiters, uint64_t sequence) {
   }
 }
 
-// All answers are given here, after the look at the time.
+// Sends all replies, so that each is preceded by the deadline check.
 void Mandate::Run() {
   if (has_ended_ || was_refused_ || !(NowMs() < until_ms_)) return Close();
   uint64_t applied = last_;
@@ -102,7 +103,7 @@ void Mandate::Run() {
   if (forgotten() < durable) changed_();
   for (; forgotten() < durable; log_.pop_front()) log_bytes_ -= log_.front().bytes.size;
   if (log_bytes_ >= log_bytes_max_ / 2 && durable >= wanted_durable_) wanted_durable_ = last_;
-  // One flush at a time: all who ask meanwhile share the next.
+  // Each replica runs one flush at a time. Requests that arrive meanwhile share the next.
   for (Copy& copy : copies_) {
     if (copy.durable >= wanted_durable_ || std::exchange(copy.is_flushing, true)) continue;
     Ask(copy, Order::kFlush, {}, 0, [&copy, sequence = last_](const Bytes&) {

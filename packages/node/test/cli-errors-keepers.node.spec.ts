@@ -192,7 +192,7 @@ describe('kv restore', () => {
           const half = state.subarray(0, state.length >> 1)
           return from(sealed(`${JSON.stringify(head)}\n`, half))
         },
-        'the backup cannot be used: its state cannot be read: cut off',
+        'the backup cannot be used: its state cannot be read: the data is truncated',
       ],
       [
         'no state',

@@ -1,4 +1,4 @@
-/** A member as a shell would run it: a driver, its ticks, its disk, its network, its clients. */
+/** A simulated member: the production driver with simulated ticks, disk, network and clients. */
 import type { Coverage, Host, SimulatedDisk } from '@mycelium/simulator'
 import { RaftDriver } from '../src/core/driver.ts'
 import {
@@ -21,19 +21,19 @@ import {
   type Snapshot,
   type StateMachine,
 } from '../src/index.ts'
-import type { Judge } from './judge.ts'
+import type { InvariantChecker } from './invariant-checker.ts'
 import { type Command, decode, encode, RegisterMachine } from './register-machine.ts'
 import { SimLog } from './sim-log.ts'
 import { WatchedNode, type Watcher } from './watched-node.ts'
 
 export const TICK_MS = 10
-/** Turns in one moment that find no end are a livelock. */
+/** The maximum number of turns at one instant. More indicates a livelock. */
 const ROUNDS_MAX = 1_000
 
 export interface NodeOptions extends Omit<RaftInit, 'storage' | 'appliedIndex' | 'membership'> {
-  /** Longest time for one synchronisation. 0: at once. */
+  /** The longest time that a sync takes, or 0 for none. */
   readonly syncMsMax: number
-  /** Longest time until committed entries are applied, with `isAsync`. */
+  /** The longest delay before committed entries are applied, with `isAsync`. */
   readonly applyMsMax: number
   /** Entries applied at once. */
   readonly applyCountMax: number
@@ -41,29 +41,29 @@ export interface NodeOptions extends Omit<RaftInit, 'storage' | 'appliedIndex' |
   readonly snapshotEvery: number
   /** Entries kept before a snapshot, for followers that are slow. */
   readonly keptEntries: number
-  /** Is what comes in one millisecond carried out together? */
+  /** Whether the input of one millisecond is processed as one batch. */
   readonly gathersTurns: boolean
 }
 
 export interface NodeDeps {
   readonly id: RaftId
   readonly disk: SimulatedDisk
-  readonly judge: Judge
+  readonly checker: InvariantChecker
   readonly coverage: Coverage
   readonly options: NodeOptions
-  /** The process ends itself: it cannot go on. */
+  /** Crashes the process when it cannot continue. */
   crash(): void
 }
 
-/** What a client asks. */
+/** A client's request. */
 export interface Request extends Command {
-  /** Tells repetitions apart. */
+  /** The number that distinguishes retries. */
   readonly attempt: number
 }
 
 export interface Reply {
   readonly serial: number
-  /** Absent: ask somebody else. */
+  /** The result. If it is absent, the client should retry elsewhere. */
   readonly output?: string
   readonly leader?: string | undefined
 }
@@ -71,7 +71,7 @@ export interface Reply {
 type Outcome = ProposalOutcome<string | undefined>
 type Driver = RaftDriver<string | undefined>
 
-/** One life of a member. */
+/** One run of a member, from start to crash. */
 export class SimNode implements DriverPorts<string | undefined> {
   readonly #deps: NodeDeps
   readonly #host: Host
@@ -84,14 +84,14 @@ export class SimNode implements DriverPorts<string | undefined> {
   #isTurnDue = false
   #isApplyDue = false
   #proposals = 0
-  /** By session: for proposals that were passed on to a leader. */
+  /** The reply callbacks of forwarded proposals, by client and serial number. */
   readonly #waiting = new Map<string, (output: string) => void>()
 
-  /** @throws `ERR_RAFT_LOG_CORRUPT`: the disk is damaged: it must not start */
+  /** @throws `ERR_RAFT_LOG_CORRUPT` if the disk is corrupt, so the member must not start */
   constructor(deps: NodeDeps, host: Host) {
     this.#deps = deps
     this.#host = host
-    const { id, disk, options, judge, coverage, crash } = deps
+    const { id, disk, options, checker, coverage, crash } = deps
     const { clock, random } = host
     const { syncMsMax, snapshotEvery, keptEntries, applyCountMax } = options
     const onDone = (): void => this.#turnSoon()
@@ -102,16 +102,16 @@ export class SimNode implements DriverPorts<string | undefined> {
     this.#log = new SimLog({ disk, clock, random, coverage, syncMsMax, onDone, onFull })
     const { storage } = this.#log
     const watcher: Watcher = {
-      watch: (one) => judge.watch(id, one),
-      asked: (context, one) => judge.asked(context, one),
+      watch: (one) => checker.watch(id, one),
+      asked: (context, one) => checker.asked(context, one),
       ready: (ready, one) => {
-        judge.ready(id, ready, one)
+        checker.ready(id, ready, one)
         if (options.isAsync) coverage.hit(`ready under way: ${this.#depth}`)
       },
     }
     const init = { ...options, storage }
     const node = new WatchedNode(id, { random: random.fork('raft'), watcher }, init)
-    judge.started({ id, storage }, node.status())
+    checker.started({ id, storage }, node.status())
     const machine = this.#stateMachine()
     this.#driver = new RaftDriver({ node, storage, machine, random, ports: this }, clock.now(), {
       tickMs: TICK_MS,
@@ -130,7 +130,7 @@ export class SimNode implements DriverPorts<string | undefined> {
     return this.#driver.status()
   }
 
-  /** Of the machine, as text. */
+  /** The state machine's state, as text. */
   get state(): string {
     return Buffer.from(this.#machine.save()).toString('latin1')
   }
@@ -142,8 +142,8 @@ export class SimNode implements DriverPorts<string | undefined> {
       capture: () => captured(machine),
       restore: (data, id) => {
         machine.load(data)
-        // The first state has no bytes, but is the same as one that was saved.
-        if (data.length > 0) this.#deps.judge.state(this.id, id.index, machine.save())
+        // Skip the initial state: it has no bytes, unlike an equal state that was saved.
+        if (data.length > 0) this.#deps.checker.state(this.id, id.index, machine.save())
       },
     }
   }
@@ -183,7 +183,7 @@ export class SimNode implements DriverPorts<string | undefined> {
     if (this.#isAlive) this.#arm()
   }
 
-  /** False: it will be done later. */
+  /** Returns true to apply now, or schedules it for later and returns false. */
   #appliesNow(): boolean {
     const { isAsync, applyMsMax } = this.#deps.options
     if (!isAsync || applyMsMax === 0) return true
@@ -211,19 +211,19 @@ export class SimNode implements DriverPorts<string | undefined> {
   }
 
   #send(to: RaftId, message: Message): void {
-    const { judge, id, coverage } = this.#deps
-    judge.sent(id, message)
+    const { checker, id, coverage } = this.#deps
+    checker.sent(id, message)
     this.#host.send(to, encodeMessage(message))
     if (message.type === 'timeout-now') coverage.hit('told to campaign at once')
   }
 
-  /** A transport knows after a while how it went, or thinks so. */
+  /** Sends a snapshot, and later reports a random result, which may be wrong. */
   sendSnapshot(message: MessageOf<'snapshot'>, parts: Iterable<Uint8Array>): void {
     const { clock, random } = this.#host
     const { to } = message
     this.#deps.coverage.hit('snapshot sent')
     const data = joined(parts)
-    this.#deps.judge.state(this.id, message.snapshot.id.index, data)
+    this.#deps.checker.state(this.id, message.snapshot.id.index, data)
     this.#send(to, { ...message, snapshot: { ...message.snapshot, data } })
     clock.schedule(clock.now() + 20 + random.below(100), () => {
       const result = random.below(2) === 0 ? 'received' : 'lost'
@@ -247,10 +247,10 @@ export class SimNode implements DriverPorts<string | undefined> {
     keepFrom: LogIndex,
     done: () => void,
   ): void {
-    const { judge } = this.#deps
+    const { checker } = this.#deps
     const snapshot = (): Snapshot => {
       const data = joined(parts)
-      judge.state(this.id, id.index, data)
+      checker.state(this.id, id.index, data)
       return { id, membership, data }
     }
     this.#log.save({ index: id.index, snapshot }, keepFrom, done)
@@ -271,7 +271,7 @@ export class SimNode implements DriverPorts<string | undefined> {
   changed(): void {}
 
   membershipChanged(membership: Membership, index: LogIndex): void {
-    this.#deps.judge.applied(this.id, index, membership)
+    this.#deps.checker.applied(this.id, index, membership)
   }
 
   // ---- clients
@@ -285,29 +285,29 @@ export class SimNode implements DriverPorts<string | undefined> {
         this.#reply(from, { serial, output: this.#machine.get(key) })
       })
     }
-    // Told apart from all others, also from its repetitions.
+    // A unique id, which also distinguishes retries.
     const by = `${this.id}/${this.#host.incarnation}/${++this.#proposals}`
     const command = { client, serial, kind, key, value, expected, by } satisfies Command
     this.#driver.propose(encode(command), (outcome) => this.#settle(from, command, outcome))
   }
 
   #settle(from: string, { client, serial, by }: Command & { by: string }, outcome: Outcome): void {
-    const { coverage, judge } = this.#deps
+    const { coverage, checker } = this.#deps
     switch (outcome.kind) {
       case 'applied':
-        judge.told.set(by, 'applied')
+        checker.told.set(by, 'applied')
         if (outcome.result !== undefined) this.#reply(from, { serial, output: outcome.result })
         return
       case 'dropped': {
         const { error } = outcome
-        judge.told.set(by, 'dropped')
+        checker.told.set(by, 'dropped')
         coverage.hit(`proposal dropped: ${'reason' in error ? error.reason : error.code}`)
         return this.#reply(from, { serial, leader: this.#driver.state.leader })
       }
       case 'unknown':
         return coverage.hit('proposal unknown')
       case 'forwarded':
-        judge.forwarded.add(by)
+        checker.forwarded.add(by)
         this.#waiting.set(`${client} ${serial}`, (output) => this.#reply(from, { serial, output }))
     }
   }
@@ -323,7 +323,7 @@ export class SimNode implements DriverPorts<string | undefined> {
     this.#turnSoon()
   }
 
-  /** What is refused is refused. */
+  /** Proposes a membership change without retrying. */
   change(change: MembershipChange): void {
     this.#driver.proposeChange(change, (outcome) => {
       const { coverage } = this.#deps

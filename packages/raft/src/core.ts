@@ -1,12 +1,12 @@
 /**
- * Pure parts of `@mycelium/raft` for the cores of other packages: bytes, the words for positions
- * and members, and what drives a member, for their simulations. Nothing here does I/O.
+ * The pure parts of `@mycelium/raft` that the cores and simulations of other packages use: the byte
+ * codec, the types for log positions and members, and the driver. Nothing here does I/O.
  *
  * @packageDocumentation
  */
 export { ByteReader, ByteWriter, type TextBounds, UINT64_MAX, utf8Length } from './core/bytes.ts'
 export { type DriverDeps, RaftDriver } from './core/driver.ts'
-export { durableEnd } from './core/third-relay.ts'
+export { durableEnd } from './core/witness-relay.ts'
 export type {
   EntryId,
   LogIndex,

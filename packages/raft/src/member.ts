@@ -1,11 +1,11 @@
-/** The shell of a member: time, disk and network around a {@link RaftDriver}. */
+/** The I/O shell of a member, which connects a {@link RaftDriver} to clock, disk and network. */
 import type { AbortOptions, Defaulted, Logger, NodeId } from '@mycelium/interface'
 import { TypedTarget } from '@mycelium/interface/events'
 import { withClockAndRandom } from '@mycelium/interface/system'
 import { RaftDriver } from './core/driver.ts'
 import type { DriverPorts, DriverState, ProposalOutcome, ReadOutcome } from './core/driver-ports.ts'
 import { type RaftStatus, RawNode } from './core/raw-node.ts'
-import { durableEnd, ThirdRelay } from './core/third-relay.ts'
+import { durableEnd, WitnessRelay } from './core/witness-relay.ts'
 import type { EntryId, MembershipChange, Message, RaftId, Snapshot } from './core/types.ts'
 import { ProposalDroppedError, ProposalUnknownError, ReadDroppedError } from './errors.ts'
 import { type MemberConfig, resolveMemberInit } from './member-config.ts'
@@ -20,13 +20,16 @@ import type {
 import { PeerInbox } from './peer-inbox.ts'
 import { nodeOf, PeerLinks } from './peer-link.ts'
 
-/** Data of one proposal. */
+/** The maximum size of a proposal's data. */
 export const ENTRY_BYTES_MAX: number = 16 * 2 ** 20
 
 const SILENT: Logger = { log: () => {} }
-const NOBODY: DriverState = { role: 'follower', leader: undefined, term: 0 }
+const STOPPED_STATE: DriverState = { role: 'follower', leader: undefined, term: 0 }
 
-/** @throws {RangeError} something in `init` is out of its range */
+/**
+ * Creates a Raft member.
+ * @throws {RangeError} if a value of `init` is out of range
+ */
 export function createRaftMember<Result>(
   deps: Defaulted<RaftMemberDeps<Result>>,
   init: RaftMemberInit,
@@ -46,24 +49,24 @@ class Member<Result> extends TypedTarget<RaftMemberEvents> implements RaftMember
   readonly #logger: Logger
   readonly #inbox: PeerInbox
   readonly #links: PeerLinks
-  readonly #third: ThirdRelay | undefined
+  readonly #relay: WitnessRelay | undefined
   readonly #observers = new Set<{ readonly observer: RaftObserver<Result> }>()
-  /** Ends what listens. */
-  readonly #life = new AbortController()
+  /** Aborts when the member ends, which removes its listeners. */
+  readonly #lifetime = new AbortController()
   readonly #failure = new AbortController()
-  /** While it runs. */
+  /** The driver, while the member is running. */
   #driver: RaftDriver<Result> | undefined
   #starting: Promise<void> | undefined
   #stopping: Promise<void> | undefined
-  /** What came since the last turn. */
+  /** The input received since the last turn. */
   #incoming: Message[] = []
   #actions: Action<Result>[] = []
-  /** To be told at the end of this turn. */
+  /** The events to emit at the end of this turn. */
   #events: (() => void)[] = []
   #isTurnDue = false
-  /** In this turn. */
+  /** True if a record was written in this turn. */
   #hasWritten = false
-  #isApplyPutOff = false
+  #isApplyDeferred = false
   #timerAt = Infinity
   #cancelTimer: () => void = () => {}
   #turns = 0
@@ -78,7 +81,7 @@ class Member<Result> extends TypedTarget<RaftMemberEvents> implements RaftMember
     this.#deps = deps
     this.#config = config
     this.#logger = logger
-    this.#third = deps.thirdVoter && new ThirdRelay(deps.thirdVoter)
+    this.#relay = deps.thirdVoter && new WitnessRelay(deps.thirdVoter)
     const { group } = config
     this.#inbox = new PeerInbox({
       clock,
@@ -114,7 +117,7 @@ class Member<Result> extends TypedTarget<RaftMemberEvents> implements RaftMember
   }
 
   get state(): DriverState {
-    return this.#driver?.state ?? NOBODY
+    return this.#driver?.state ?? STOPPED_STATE
   }
 
   get stats(): RaftMemberStats {
@@ -131,11 +134,11 @@ class Member<Result> extends TypedTarget<RaftMemberEvents> implements RaftMember
   }
 
   status(): RaftStatus {
-    if (this.#driver === undefined) throw new TypeError('member must run to have a status')
+    if (this.#driver === undefined) throw new TypeError('member must be running to have a status')
     return this.#driver.status()
   }
 
-  // ---- life
+  // ---- lifecycle
 
   async start({ signal }: AbortOptions = {}): Promise<void> {
     signal?.throwIfAborted()
@@ -148,7 +151,7 @@ class Member<Result> extends TypedTarget<RaftMemberEvents> implements RaftMember
     const { bootstrap, core } = this.#config
     this.#checkAlive()
     log.failed.throwIfAborted()
-    const { signal } = this.#life
+    const { signal } = this.#lifetime
     log.failed.addEventListener('abort', () => this.#fail(log.failed.reason), { signal })
     const { storage } = log
     const isEmpty = storage.lastIndex === 0 && storage.hardState.term === 0
@@ -168,16 +171,16 @@ class Member<Result> extends TypedTarget<RaftMemberEvents> implements RaftMember
   }
 
   #checkAlive(): void {
-    if (this.#life.signal.aborted) throw new TypeError('member must not be started when it ended')
+    if (this.#lifetime.signal.aborted) throw new TypeError('member must not be started after stop')
   }
 
-  /** The beginning of a group is durable before anything is built on it. */
+  /** Persists the bootstrap snapshot before anything builds on it. */
   async #writeFirst(snapshot: Snapshot): Promise<void> {
     const { log } = this.#deps
     const { term, index: commit } = snapshot.id
     const record = { hardState: { term, vote: undefined, commit }, snapshot, entries: [] }
     await new Promise<void>((resolve, reject) => {
-      this.#life.signal.addEventListener('abort', () => {
+      this.#lifetime.signal.addEventListener('abort', () => {
         reject(this.failed.aborted ? this.failed.reason : new TypeError('member was stopped'))
       })
       log.append(record, true, resolve)
@@ -191,11 +194,11 @@ class Member<Result> extends TypedTarget<RaftMemberEvents> implements RaftMember
   }
 
   async #stop(): Promise<void> {
-    // The log may still be written to; who closes it waits for that.
+    // This may start a write. Closing the log waits for it.
     this.#driver?.writeCommit()
     this.#end()
     await this.#links.close()
-    // Its failure is for who has called it.
+    // A failed start is reported to the caller of `start`.
     await this.#starting?.catch(() => {})
   }
 
@@ -204,7 +207,7 @@ class Member<Result> extends TypedTarget<RaftMemberEvents> implements RaftMember
   }
 
   #end(): void {
-    this.#life.abort()
+    this.#lifetime.abort()
     this.#cancelTimer()
     void this.#links.close()
     const driver = this.#driver
@@ -214,9 +217,9 @@ class Member<Result> extends TypedTarget<RaftMemberEvents> implements RaftMember
     driver?.end()
   }
 
-  /** Nothing that was not durable may be told any more. */
+  /** Stops the member at once, so that it never acknowledges anything that is not durable. */
   #fail(error: unknown): void {
-    if (this.#life.signal.aborted) return
+    if (this.#lifetime.signal.aborted) return
     this.#failure.abort(error)
     this.#end()
     this.#logger.log('error', 'raft member failed', { id: this.id, error: String(error) })
@@ -225,7 +228,7 @@ class Member<Result> extends TypedTarget<RaftMemberEvents> implements RaftMember
 
   // ---- turns
 
-  /** Called in the same turn of the event loop, it costs nothing. */
+  /** Schedules a turn, unless one is already scheduled. */
   #turnSoon(): void {
     if (this.#isTurnDue || this.#driver === undefined) return
     this.#isTurnDue = true
@@ -244,7 +247,7 @@ class Member<Result> extends TypedTarget<RaftMemberEvents> implements RaftMember
     this.#turnSoon()
   }
 
-  /** Everything that came since the last one, at once. */
+  /** Processes all input received since the last turn as one batch. */
   #turn(): void {
     this.#isTurnDue = false
     const driver = this.#driver
@@ -252,8 +255,8 @@ class Member<Result> extends TypedTarget<RaftMemberEvents> implements RaftMember
     this.#turns++
     const before = driver.applied.index
     try {
-      this.#carryOut(driver)
-      if (this.#third) this.#receive(this.#third.answers(durableEnd(this.#deps.log.storage)))
+      this.#execute(driver)
+      if (this.#relay) this.#receive(this.#relay.answers(durableEnd(this.#deps.log.storage)))
     } catch (error) {
       this.#fail(error)
       return
@@ -263,23 +266,25 @@ class Member<Result> extends TypedTarget<RaftMemberEvents> implements RaftMember
     if (index > before) this.emit('applied', { index })
     const events = this.#events
     this.#events = []
-    for (const tell of events) tell()
+    for (const emit of events) emit()
   }
 
-  #carryOut(driver: RaftDriver<Result>): void {
+  #execute(driver: RaftDriver<Result>): void {
     const now = this.#deps.clock.now()
     const [incoming, actions] = [this.#incoming, this.#actions]
     this.#incoming = []
     this.#actions = []
     this.#hasWritten = false
-    // First: time that passed counts before anything that came meanwhile.
+    // This comes first, because elapsed ticks must be delivered before any other input.
     driver.step(incoming, now)
     for (const action of actions) action(driver, now)
     driver.flush(now)
     if (!driver.isApplying) return
-    // A write begins when the turn ends, and a leader waits for it. Never twice in a row.
-    this.#isApplyPutOff = !this.#isApplyPutOff && this.#hasWritten && driver.state.role !== 'leader'
-    if (this.#isApplyPutOff) return this.#turnSoon()
+    // A write starts when the turn ends, and the leader is waiting for it. So a follower defers
+    // applying by one turn, but never twice in a row.
+    this.#isApplyDeferred =
+      !this.#isApplyDeferred && this.#hasWritten && driver.state.role !== 'leader'
+    if (this.#isApplyDeferred) return this.#turnSoon()
     driver.apply(now)
     driver.flush(now)
     if (driver.isApplying) this.#turnSoon()
@@ -287,7 +292,7 @@ class Member<Result> extends TypedTarget<RaftMemberEvents> implements RaftMember
 
   #arm(driver: RaftDriver<Result>): void {
     const at = driver.nextDeadline
-    // Not when it is later: the earlier one finds nothing to do, and arms anew.
+    // Keep an earlier timer: it finds nothing to do and sets the next one.
     if (at >= this.#timerAt) return
     this.#cancelTimer()
     this.#timerAt = at
@@ -301,7 +306,7 @@ class Member<Result> extends TypedTarget<RaftMemberEvents> implements RaftMember
     const { log } = this.#deps
     return {
       send: (to, messages) => {
-        if (!this.#third?.take(to, messages)) this.#links.send(to, messages)
+        if (!this.#relay?.take(to, messages)) this.#links.send(to, messages)
       },
       keepsNoState: (id) => this.#deps.thirdVoter?.has(id) === true,
       sendSnapshot: (message, parts) => this.#links.sendSnapshot(message, parts),
@@ -324,7 +329,7 @@ class Member<Result> extends TypedTarget<RaftMemberEvents> implements RaftMember
       },
       changed: (state) => this.#changed(state),
       membershipChanged: (membership, index) => {
-        this.#third?.keepOnly([...membership.voters, ...membership.votersOutgoing])
+        this.#relay?.keepOnly([...membership.voters, ...membership.votersOutgoing])
         this.#events.push(() => this.emit('membership', { membership, index }))
       },
     }
@@ -350,7 +355,7 @@ class Member<Result> extends TypedTarget<RaftMemberEvents> implements RaftMember
     this.#events.push(() => this.emit('changed', state))
   }
 
-  /** A node is known by its address; its member is one of those we know. */
+  /** Reports a lost connection for every known member on that node. */
   #peerDown(peer: NodeId): void {
     this.#inbox.drop(peer)
     this.#act((driver, now) => {
@@ -363,7 +368,7 @@ class Member<Result> extends TypedTarget<RaftMemberEvents> implements RaftMember
     })
   }
 
-  // ---- what users ask
+  // ---- requests
 
   submit(data: Uint8Array, settle: (outcome: ProposalOutcome<Result>) => void): void {
     const { byteLength } = data
@@ -380,20 +385,20 @@ class Member<Result> extends TypedTarget<RaftMemberEvents> implements RaftMember
     return { kind: 'dropped', error: new ProposalDroppedError('not-running', cause) }
   }
 
-  /** Why it does not run, if it has failed. */
+  /** The member's failure, if any, as error options. */
   private get cause(): ErrorOptions | undefined {
     return this.failed.aborted ? { cause: this.failed.reason } : undefined
   }
 
   async propose(data: Uint8Array, options?: AbortOptions): Promise<Result> {
-    const outcome = await this.#asked<ProposalOutcome<Result>>(options, (settle) => {
+    const outcome = await this.#request<ProposalOutcome<Result>>(options, (settle) => {
       this.submit(data, settle)
     })
     return this.#appliedOf(outcome).result as Result
   }
 
   async proposeChange(change: MembershipChange, options?: AbortOptions): Promise<EntryId> {
-    const outcome = await this.#asked<ProposalOutcome<Result>>(options, (settle) => {
+    const outcome = await this.#request<ProposalOutcome<Result>>(options, (settle) => {
       if (this.#driver === undefined) return settle(this.#notRunning())
       this.#driver.proposeChange(change, settle)
       this.#turnSoon()
@@ -410,7 +415,7 @@ class Member<Result> extends TypedTarget<RaftMemberEvents> implements RaftMember
       case 'dropped':
         throw outcome.error
       case 'unknown':
-      case 'forwarded': // which this member never does
+      case 'forwarded': // This member never forwards proposals.
         throw new ProposalUnknownError(this.cause)
     }
   }
@@ -422,23 +427,23 @@ class Member<Result> extends TypedTarget<RaftMemberEvents> implements RaftMember
   }
 
   async readIndex(options?: AbortOptions): Promise<void> {
-    const outcome = await this.#asked<ReadOutcome>(options, (settle) => {
+    const outcome = await this.#request<ReadOutcome>(options, (settle) => {
       this.whenReadable(settle)
     })
     if (outcome === 'dropped') throw new ReadDroppedError(this.cause)
   }
 
-  /** What comes after an abort is ignored. */
-  async #asked<Outcome>(
+  /** Turns a callback request into an abortable promise. An outcome after the abort is ignored. */
+  async #request<Outcome>(
     { signal }: AbortOptions = {},
-    ask: (settle: (outcome: Outcome) => void) => void,
+    start: (settle: (outcome: Outcome) => void) => void,
   ): Promise<Outcome> {
     signal?.throwIfAborted()
     const { promise, resolve, reject } = Promise.withResolvers<Outcome>()
     const onAbort = (): void => reject(signal?.reason)
     signal?.addEventListener('abort', onAbort)
     try {
-      ask(resolve)
+      start(resolve)
       return await promise
     } finally {
       signal?.removeEventListener('abort', onAbort)

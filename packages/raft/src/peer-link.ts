@@ -11,23 +11,23 @@ import {
 import { encodeMessage } from './wire.ts'
 
 /**
- * Longest piece of a long message. It shares its connection with heartbeats, which wait behind it:
- * 20 ms at 100 Mbit/s. Shorter ones cost more messages for a snapshot.
+ * The maximum size of a chunk. Heartbeats share the connection and wait behind it, for 20 ms at 100
+ * Mbit/s. Smaller chunks need more messages per snapshot.
  */
 const CHUNK_BYTES_MAX: number = 256 * 1_024
 /**
- * Pieces on their way to one member. At 1 ms there and back they allow 1 GB/s, at 100 ms 10 MB/s.
- * More would fill the queue of a transport (four of its longest messages, by default).
+ * The maximum number of chunks in flight to one member. It allows 1 GB/s at a 1 ms round trip, and
+ * 10 MB/s at 100 ms. More would fill a transport's queue (by default, four maximal messages).
  */
 export const CHUNKS_IN_FLIGHT_MAX = 3
-/** So long without a piece that arrives, and the whole is given up. */
+/** How long a chunked message may go without an acknowledgement before it is abandoned. */
 export const CHUNK_TIMEOUT_MS = 10_000
-/** Bytes of appends that wait behind one that is too long; above, they are dropped. */
+/** The maximum bytes of appends queued behind a chunked message. More are dropped. */
 export const WAITING_BYTES_MAX: number = 32 * 2 ** 20
-/** So many snapshots leave at once; more are reported as lost, and asked for again. */
+/** The maximum number of snapshots sent at once. More are reported as lost and retried. */
 export const SNAPSHOTS_SENDING_MAX = 4
 
-/** Where a member's transport finds it: what stands before the slash of `<node>/<disk>`. */
+/** Returns the transport address of a member: the `<node>` of `<node>/<disk>`. */
 export function nodeOf(id: RaftId): NodeId {
   const slash = id.indexOf('/')
   return (slash < 0 ? id : id.slice(0, slash)) as NodeId
@@ -38,38 +38,38 @@ export interface PeerLinksDeps {
   readonly random: Random
   readonly transport: MessageTransport
   readonly group: Uint8Array
-  /** What was sent to this member did not leave, or not whole. */
+  /** Called when a message to this member could not be sent completely. */
   onUnreachable(to: RaftId): void
-  /** A snapshot has arrived; or why it is lost. */
+  /** Called when a snapshot was delivered (`error` is `undefined`) or lost. */
   onSnapshot(to: RaftId, error: unknown): void
 }
 
-/** A long message. */
-interface Long {
-  /** Bytes of the message of a snapshot, before its data. 0: it is none. */
+/** A message that is sent in chunks. */
+interface ChunkedMessage {
+  /** The length of a snapshot's message before its data, or 0 if this is not a snapshot. */
   readonly headLength: number
   readonly parts: Iterable<Uint8Array>
 }
 
-/** What waits for one member, behind a long message. */
-interface Lane {
+/** The messages to one member that are queued behind a chunked message. */
+interface PeerQueue {
   readonly to: RaftId
-  readonly waiting: (Long | Uint8Array)[]
+  readonly waiting: (ChunkedMessage | Uint8Array)[]
   waitingBytes: number
   isSending: boolean
-  /** Ends the long one that is being sent. */
+  /** Aborts the chunked message that is being sent. */
   abort: AbortController | undefined
 }
 
 /**
- * The way to the other members: short messages of one turn as one message of the transport, long
- * ones in pieces that are acknowledged. Appends stay in order, for one that overtakes another is
- * refused; everything else passes a long message by.
+ * Sends messages to the other members. A turn's short messages are batched, and long ones are sent
+ * as acknowledged chunks. Appends stay in order, because a follower rejects one that arrives early.
+ * All other messages may overtake a long one.
  */
 export class PeerLinks {
   readonly #deps: PeerLinksDeps
   readonly #prefix: Uint8Array
-  readonly #lanes = new Map<RaftId, Lane>()
+  readonly #queues = new Map<RaftId, PeerQueue>()
   readonly #running = new Set<Promise<void>>()
   #stream: number
   #snapshots = 0
@@ -78,24 +78,24 @@ export class PeerLinks {
   constructor(deps: PeerLinksDeps) {
     this.#deps = deps
     this.#prefix = batchPrefix(deps.group)
-    // Other numbers than in an earlier life.
+    // Start at a random number, to avoid the stream ids of an earlier run.
     this.#stream = deps.random.below(2 ** 32)
   }
 
-  /** Best effort. */
+  /** Sends messages, best effort. */
   send(to: RaftId, messages: readonly Message[]): void {
     if (this.#isClosed) return
     const batch = this.#batch(to)
     for (const message of messages) {
       const bytes = encodeMessage(message)
-      const lane = this.#lanes.get(to)
-      if (message.type === 'append' && lane?.isSending) this.#wait(lane, bytes)
-      else if (!batch.add(bytes)) this.#wait(this.#laneOf(to), bytes)
+      const queue = this.#queues.get(to)
+      if (message.type === 'append' && queue?.isSending) this.#wait(queue, bytes)
+      else if (!batch.add(bytes)) this.#wait(this.#queueOf(to), bytes)
     }
     batch.end()
   }
 
-  /** Packs messages into as few of the transport as there can be. */
+  /** Packs messages into as few transport messages as possible. */
   #batch(to: RaftId): { add(bytes: Uint8Array): boolean; end(): void } {
     const { transport } = this.#deps
     const room = transport.messageBytesMax - this.#prefix.byteLength
@@ -118,87 +118,89 @@ export class PeerLinks {
     return { add, end }
   }
 
-  /** `message` without its data, which is `parts`. */
+  /** Sends a snapshot. Its data is in `parts`, not in `message`. */
   sendSnapshot(message: MessageOf<'snapshot'>, parts: Iterable<Uint8Array>): void {
     const { to } = message
-    const lane = this.#laneOf(to)
-    const isOne = lane.waiting.some((one) => !(one instanceof Uint8Array))
-    if (this.#isClosed) return this.#deps.onSnapshot(to, new Error('the member ends'))
+    const queue = this.#queueOf(to)
+    const isOne = queue.waiting.some((one) => !(one instanceof Uint8Array))
+    if (this.#isClosed) return this.#deps.onSnapshot(to, new Error('the member is stopping'))
     if (isOne || this.#snapshots >= SNAPSHOTS_SENDING_MAX) {
-      return this.#deps.onSnapshot(to, new Error('too many are under way'))
+      return this.#deps.onSnapshot(to, new Error('too many snapshots are in flight'))
     }
     this.#snapshots++
     const head = encodeMessage(message)
-    lane.waiting.push({ headLength: head.byteLength, parts: after(head, parts) })
-    this.#pump(lane)
+    queue.waiting.push({ headLength: head.byteLength, parts: after(head, parts) })
+    this.#pump(queue)
   }
 
-  /** This member leads no more: nobody needs the long messages that it still sends. */
+  /** Aborts the chunked messages in flight, which are useless once leadership is lost. */
   cancel(): void {
-    for (const lane of this.#lanes.values()) lane.abort?.abort(new Error('not leader any more'))
+    for (const queue of this.#queues.values()) queue.abort?.abort(new Error('not leader any more'))
   }
 
-  /** Nothing is sent any more. Settles when nothing is under way. */
+  /** Stops sending, and resolves when nothing is in flight. */
   async close(): Promise<void> {
     this.#isClosed = true
     this.cancel()
-    // Those that wait are told before it settles.
+    // Queued messages are reported as lost before this resolves.
     await Promise.all(this.#running)
   }
 
-  #laneOf(to: RaftId): Lane {
-    const known = this.#lanes.get(to)
+  #queueOf(to: RaftId): PeerQueue {
+    const known = this.#queues.get(to)
     if (known !== undefined) return known
-    const lane = { to, waiting: [], waitingBytes: 0, isSending: false, abort: undefined }
-    this.#lanes.set(to, lane)
-    return lane
+    const queue = { to, waiting: [], waitingBytes: 0, isSending: false, abort: undefined }
+    this.#queues.set(to, queue)
+    return queue
   }
 
-  #wait(lane: Lane, bytes: Uint8Array): void {
-    if (lane.waitingBytes + bytes.byteLength > WAITING_BYTES_MAX) {
-      return this.#deps.onUnreachable(lane.to)
+  #wait(queue: PeerQueue, bytes: Uint8Array): void {
+    if (queue.waitingBytes + bytes.byteLength > WAITING_BYTES_MAX) {
+      return this.#deps.onUnreachable(queue.to)
     }
-    lane.waiting.push(bytes)
-    lane.waitingBytes += bytes.byteLength
-    this.#pump(lane)
+    queue.waiting.push(bytes)
+    queue.waitingBytes += bytes.byteLength
+    this.#pump(queue)
   }
 
-  #pump(lane: Lane): void {
-    if (lane.isSending) return
-    lane.isSending = true
-    const running = this.#drain(lane).finally(() => this.#running.delete(running))
+  #pump(queue: PeerQueue): void {
+    if (queue.isSending) return
+    queue.isSending = true
+    const running = this.#drain(queue).finally(() => this.#running.delete(running))
     this.#running.add(running)
   }
 
-  /** Never rejects. */
-  async #drain(lane: Lane): Promise<void> {
-    const { to } = lane
-    for (let next = lane.waiting.shift(); next !== undefined; next = lane.waiting.shift()) {
+  /** Sends the member's queued messages in order. It never rejects. */
+  async #drain(queue: PeerQueue): Promise<void> {
+    const { to } = queue
+    for (let next = queue.waiting.shift(); next !== undefined; next = queue.waiting.shift()) {
       if (next instanceof Uint8Array) {
-        lane.waitingBytes -= next.byteLength
+        queue.waitingBytes -= next.byteLength
         const batch = this.#batch(to)
         if (batch.add(next)) {
           batch.end()
           continue
         }
         const long = { headLength: 0, parts: [next] }
-        if ((await this.#sendLong(lane, long)) !== undefined) this.#deps.onUnreachable(to)
+        if ((await this.#sendChunked(queue, long)) !== undefined) this.#deps.onUnreachable(to)
       } else {
-        const error = await this.#sendLong(lane, next)
+        const error = await this.#sendChunked(queue, next)
         this.#snapshots--
         this.#deps.onSnapshot(to, error)
       }
     }
-    lane.isSending = false
-    if (lane.waiting.length === 0) this.#lanes.delete(to)
+    queue.isSending = false
+    if (queue.waiting.length === 0) this.#queues.delete(to)
   }
 
-  /** Why it did not arrive; `undefined`: all of it has. Never rejects. */
-  async #sendLong(lane: Lane, { headLength, parts }: Long): Promise<unknown> {
-    if (this.#isClosed) return new Error('the member ends')
+  /**
+   * Sends a message in chunks. Resolves with the error, or `undefined` on success; never rejects.
+   */
+  async #sendChunked(queue: PeerQueue, { headLength, parts }: ChunkedMessage): Promise<unknown> {
+    if (this.#isClosed) return new Error('the member is stopping')
     const controller = new AbortController()
-    lane.abort = controller
-    const patience = new Patience(this.#deps.clock, controller)
+    queue.abort = controller
+    const idleTimeout = new IdleTimeout(this.#deps.clock, controller)
     const { transport, group } = this.#deps
     const { signal } = controller
     const stream = this.#stream++
@@ -212,11 +214,11 @@ export class PeerLinks {
         const { isLast } = chunk
         const first = encodeChunkHead(group, { stream, number: number++, isLast, headLength })
         const one = transport
-          .request(nodeOf(lane.to), [first, ...chunk.parts], { signal })
-          .then(() => patience.renew())
+          .request(nodeOf(queue.to), [first, ...chunk.parts], { signal })
+          .then(() => idleTimeout.renew())
         const settled = one.finally(() => inFlight.delete(settled))
         inFlight.add(settled)
-        settled.catch(() => {}) // noticed by whoever waits for it
+        settled.catch(() => {}) // The code that awaits it handles the error.
       }
       await Promise.all(inFlight)
       return undefined
@@ -225,8 +227,8 @@ export class PeerLinks {
       await Promise.allSettled(inFlight)
       return error ?? new Error('no reason was given')
     } finally {
-      patience.end()
-      lane.abort = undefined
+      idleTimeout.end()
+      queue.abort = undefined
     }
   }
 }
@@ -236,8 +238,8 @@ function* after(head: Uint8Array, parts: Iterable<Uint8Array>): Iterable<Uint8Ar
   yield* parts
 }
 
-/** Aborts when nothing has arrived for {@link CHUNK_TIMEOUT_MS}. */
-class Patience {
+/** Aborts when no chunk has been acknowledged for {@link CHUNK_TIMEOUT_MS}. */
+class IdleTimeout {
   readonly #clock: Clock
   readonly #controller: AbortController
   #cancel: () => void = () => {}
@@ -251,7 +253,7 @@ class Patience {
   renew(): void {
     this.#cancel()
     this.#cancel = this.#clock.schedule(this.#clock.now() + CHUNK_TIMEOUT_MS, () => {
-      this.#controller.abort(new Error(`nothing arrived in ${CHUNK_TIMEOUT_MS} ms`))
+      this.#controller.abort(new Error(`no chunk was acknowledged in ${CHUNK_TIMEOUT_MS} ms`))
     })
   }
 

@@ -4,7 +4,7 @@ import { BackupCore, type BackupEffect, type BackupInput } from '../src/core/bac
 import type { Version } from '../src/core/epoch.ts'
 import { countDiffering } from '../src/core/page-set.ts'
 import { type Address, decodeMessage, encodeMessage } from '../src/wire.ts'
-import type { BackupBooks } from './judge.ts'
+import type { BackupRecord } from './invariant-checker.ts'
 import { hashesOf, PAGES, ToyError, ToyImage } from './toy-memory.ts'
 import type { ToyEnd } from './toy-session.ts'
 import { type Activity, chance, Process, toyHash, type ToyWorld } from './toy-world.ts'
@@ -13,35 +13,35 @@ export const REGION = 77n
 export const REGION_BYTES: number = PAGES * 4096
 /** Hashes travel in several messages, as those of a large region do. */
 const HASHES_PER_MESSAGE = 20
-/** Fills that wait while the image is at work. */
+/** The maximum number of queued fills. */
 const FILLS_WAITING_MAX = 2
 
-/** The shell of a {@link BackupCore}, over a {@link ToyImage}. One process, one life. */
+/** One run of a simulated backup: the shell of a {@link BackupCore} over a {@link ToyImage}. */
 export class ToyBackup extends Process {
   readonly id: NodeId
-  readonly books: BackupBooks
+  readonly record: BackupRecord
   readonly #core = new BackupCore({ region: REGION, regionBytes: REGION_BYTES })
   readonly #memory = new ToyImage()
-  /** What travels beside the pages. */
+  /** The application state, which arrives in attachments. */
   #state = 0
   #keptHashes: Uint8Array | undefined
   #end: ToyEnd | undefined
   readonly #inbox: {
     readonly end: ToyEnd
-    /** A message, news of the link, or what went wrong with a fill meanwhile. */
+    /** A message, a link event, or the error of a background fill. */
     readonly bytes: Uint8Array | 'attached' | 'detached' | ToyError
   }[] = []
   readonly #fills: Extract<BackupEffect, { type: 'fill' }>[] = []
   #isFilling = false
   #isBusy = false
-  /** A refusal is on its way, and its answer is an offer. */
+  /** True from a refusal until the offer that responds to it. */
   #hasRefused = false
   #isImageChanged = false
 
   constructor(world: ToyWorld, id: NodeId) {
     super(world)
     this.id = id
-    this.books = world.judge.newBooks(id)
+    this.record = world.checker.newRecord(id)
   }
 
   get applied(): Version | undefined {
@@ -72,17 +72,17 @@ export class ToyBackup extends Process {
     this.#wake()
   }
 
-  /** What a promotion gives, once the message at work is done. Ends this life as a backup. */
+  /** Ends this backup and returns the promoted image, if any. It must be idle. */
   promote(): { readonly image: Uint8Array; readonly state: number } | undefined {
     this.#end?.abort()
     this.kill()
     const { applied } = this.#core
     if (applied === undefined) return undefined
-    this.world.judge.promoted(this.books, applied, this.#memory.image, this.#state)
+    this.world.checker.promoted(this.record, applied, this.#memory.image, this.#state)
     return { image: this.#memory.image, state: this.#state }
   }
 
-  /** Its process is gone, with all it held. */
+  /** Kills the process, which loses its image. */
   crash(): void {
     this.#end?.abort()
     this.kill()
@@ -139,14 +139,14 @@ export class ToyBackup extends Process {
     }
   }
 
-  /** After each effect, for a promotion may come at any moment that no message is at work. */
+  /** Checks the image after each effect, because a promotion may follow any message. */
   #check(): void {
     const { applied } = this.#core
     if (applied === undefined || this.#isImageChanged) return
-    this.world.judge.holds(this.books, applied, this.#memory.image, this.#state)
+    this.world.checker.holds(this.record, applied, this.#memory.image, this.#state)
   }
 
-  /** All that wait at once; others come and wait meanwhile. */
+  /** Writes all queued fills in one batch, while more may arrive. */
   *#fill(end: ToyEnd): Activity {
     while (this.#fills.length > 0) {
       const fills = this.#fills.splice(0)
@@ -156,7 +156,7 @@ export class ToyBackup extends Process {
         for (const { payload, checksum } of fills) {
           if (toyHash(payload) !== checksum) throw new ToyError('ERR_RAM_FRAME', 'sum')
           this.#memory.stage(payload)
-          this.world.judge.serves(this.books, this.#core.fencing)
+          this.world.checker.serves(this.record, this.#core.fencing)
           this.#memory.apply()
         }
       } catch (error) {
@@ -201,14 +201,14 @@ export class ToyBackup extends Process {
         return
       case 'ack': {
         const { version, mismatchPages } = effect
-        this.books.lastAcknowledged = version
+        this.record.lastAcknowledged = version
         const ack = { type: 'ack', ...this.#address(version), root: version.root } as const
         return this.#send(end, { ...ack, ...(mismatchPages !== undefined && { mismatchPages }) })
       }
       case 'refuse': {
         const { code, text } = effect
         this.world.coverage.hit(`refused: ${code}`)
-        this.world.judge.refused(code, end)
+        this.world.checker.refused(code, end)
         assert.ok(!this.#hasRefused, 'one refusal for one offer')
         this.#hasRefused = true
         return this.#send(end, { type: 'refuse', ...this.#address(), code, text })
@@ -220,7 +220,7 @@ export class ToyBackup extends Process {
 
   *#apply(end: ToyEnd, effect: Extract<BackupEffect, { type: 'apply' }>): Activity {
     yield this.work()
-    this.world.judge.serves(this.books, effect.version.name.fencing)
+    this.world.checker.serves(this.record, effect.version.name.fencing)
     this.#memory.apply(effect.version.root)
     this.#isImageChanged = true
     const kept = this.#keptHashes

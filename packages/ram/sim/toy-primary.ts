@@ -16,12 +16,12 @@ import { hashesOf, PAGES, ToySource } from './toy-memory.ts'
 import type { ToyEnd } from './toy-session.ts'
 import { type Activity, chance, Process, toyHash, type ToyWorld, Turns } from './toy-world.ts'
 
-/** Chunks of a fill from one decision of what to send to the next. */
+/** The maximum number of chunks in one fill round. */
 const FILL_CHUNKS_MAX = 3
 
 interface Link {
   readonly end: ToyEnd
-  /** The process at the other end, for the judge. */
+  /** The backup at the other end, for the checker. */
   readonly backup: ToyBackup
   offered?: OfferMode
 }
@@ -53,7 +53,7 @@ export class ToyPrimary extends Process {
   #state: number
   #outgoing: Outgoing | undefined
   #isFrozen = false
-  /** Epochs acknowledged since the last call of `fullyAcknowledged`, by that many. */
+  /** The number of backups that acknowledged each checkpoint. */
   acknowledgedBy: number[] = []
 
   constructor(world: ToyWorld, init: ToyPrimaryInit) {
@@ -100,7 +100,7 @@ export class ToyPrimary extends Process {
     const { intervalMs, writesPerEpoch } = this.init
     for (;;) {
       yield 1 + random.below(Math.max(1, Math.floor((2 * intervalMs) / writesPerEpoch)))
-      // The rule for writers.
+      // Nothing may be written during a capture.
       if (!this.#isFrozen) this.#source.write(random.below(PAGES), random.below(4) * 50)
     }
   }
@@ -124,7 +124,7 @@ export class ToyPrimary extends Process {
   }
 
   *#seal(): Activity {
-    const { random, judge, coverage } = this.world
+    const { random, checker, coverage } = this.world
     this.#step({ type: 'begun' })
     yield this.work()
     this.#isFrozen = true
@@ -136,13 +136,13 @@ export class ToyPrimary extends Process {
     yield* this.#turns.take(() => this.work())
     const { chunks, changed, root } = this.#source.encode()
     assert.deepEqual(this.#source.shadow, moment, 'a checkpoint is the image of one moment')
-    // As between the encoding and the heads of the chunks: much may happen here.
+    // Other events may occur between encoding the pages and writing the chunk headers.
     yield this.work()
     const step = random.below(256)
     this.#state = (this.#state + step) % 256
     const name: EpochName = { fencing: this.init.fencing, counter: ++this.#counter }
     const version: Version = { name, root }
-    judge.sealed({ version, image: moment, state: this.#state })
+    checker.sealed({ version, image: moment, state: this.#state })
     this.#outgoing = {
       version,
       chunks,
@@ -209,14 +209,14 @@ export class ToyPrimary extends Process {
   }
 
   #perform(effect: PrimaryEffect): void {
-    const { coverage, judge } = this.world
+    const { coverage, checker } = this.world
     switch (effect.type) {
       case 'phase':
         coverage.hit(`phase: ${effect.phase}`)
         return
       case 'acknowledged': {
         assert.equal(new Set(effect.by).size, effect.by.length, 'nobody holds an epoch twice')
-        for (const id of effect.by) judge.acknowledged(effect.name, this.#links.get(id))
+        for (const id of effect.by) checker.acknowledged(effect.name, this.#links.get(id))
         this.acknowledgedBy.push(effect.by.length)
         this.#outgoing = undefined
         return
@@ -225,7 +225,7 @@ export class ToyPrimary extends Process {
         const { code, remoteCode } = effect.error as Partial<RefusedError>
         coverage.hit(`dropped: ${code}`)
         const end = this.#links.get(effect.backup)?.end
-        if (end !== undefined) judge.refused(remoteCode ?? code, end)
+        if (end !== undefined) checker.refused(remoteCode ?? code, end)
         this.#links.delete(effect.backup)
         end?.abort()
         return

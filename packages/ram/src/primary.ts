@@ -49,13 +49,13 @@ export class PrimaryReplicator extends TypedTarget<RamPrimaryEvents> implements 
   readonly #source: PageSource
   readonly #writer: EpochWriter
   readonly #regionHash: bigint
-  /** Work for a backup belongs to its channel: the same backup may return over another. */
+  /** The channel of each backup. Work is tied to a channel, since a backup may reconnect. */
   readonly #channels = new Map<NodeId, BulkChannel>()
   readonly #sender: PageSender
   #counter = 0
   #outgoing: OutgoingEpoch | undefined
   #settlers: Settlers | undefined
-  /** Settles, never rejects, when the last epoch is acknowledged or given up. */
+  /** Resolves when the last checkpoint is acknowledged or abandoned. It never rejects. */
   #lastSettled: Promise<unknown> = Promise.resolve()
   #isStopped = false
   #isCapturing = false
@@ -138,12 +138,12 @@ export class PrimaryReplicator extends TypedTarget<RamPrimaryEvents> implements 
     if (channel === undefined) return
     const reason = new RamClosedError('detached')
     this.#lose(id, reason)
-    // What was accepted may still arrive, but a peer that reads nothing must not hold us up.
+    // Let queued data flush, but do not wait forever for a peer that reads nothing.
     const limit = { clock: this.#deps.clock, ms: DETACH_MS_MAX, createError: () => reason }
     try {
       await withTimeout(limit, (signal) => channel.close({ signal }))
     } catch {
-      // It failed already, or did not flush in time: either way it is of no use any more.
+      // The channel has already failed or did not flush in time.
       channel.abort(reason)
     }
   }
@@ -176,14 +176,14 @@ export class PrimaryReplicator extends TypedTarget<RamPrimaryEvents> implements 
   }
 
   async stage(): Promise<void> {
-    // What is found before an epoch is encoded would be part of it, in a version of its own.
+    // Pages captured before a checkpoint is encoded would enter it with newer content.
     if (this.#outgoing !== undefined) await this.#source.capture()
   }
 
   async beginEpoch(): Promise<EpochCapture> {
     await this.#lastSettled
     this.#source.checkOpen()
-    if (this.#isCapturing) throw new OrderError('another epoch is being captured')
+    if (this.#isCapturing) throw new OrderError('another checkpoint is being captured')
     this.#isCapturing = true
     try {
       await this.#step({ type: 'begun' })
@@ -221,7 +221,7 @@ export class PrimaryReplicator extends TypedTarget<RamPrimaryEvents> implements 
   }
 
   async #seal({ attachment, hashes }: Captured): Promise<Checkpoint> {
-    // Before the shadow moves: an epoch that cannot be sealed must not be lost.
+    // Validate before the shadow is updated, or a failed seal would lose the captured pages.
     const attachments = attachmentsOf(attachment)
     const { chunks: encoded, changed, dirtyPages, root } = await this.#source.encode()
     const name: EpochName = { fencing: this.#config.fencing, counter: ++this.#counter }
@@ -240,7 +240,7 @@ export class PrimaryReplicator extends TypedTarget<RamPrimaryEvents> implements 
 
   /** Receives from one backup until its channel ends. */
   async #serve(id: NodeId, channel: BulkChannel): Promise<void> {
-    let reason: Error = new RamClosedError('the backup closed the channel')
+    let reason: Error = new RamClosedError('the standby closed the channel')
     try {
       for await (const { bytes } of channel.receive()) {
         if (this.#channels.get(id) !== channel) return
@@ -291,11 +291,11 @@ export class PrimaryReplicator extends TypedTarget<RamPrimaryEvents> implements 
       case 'fill':
       case 'footer':
       case 'offer':
-        throw new OrderError(`a backup does not send ${message.type}`)
+        throw new OrderError(`a standby does not send ${message.type}`)
     }
   }
 
-  /** Resolves when everything that the input caused is handed over. */
+  /** Runs an input through the core, and resolves when its effects have been handed over. */
   async #step(input: PrimaryInput): Promise<void> {
     await this.#performAll(this.#core.step(input))
   }
@@ -332,7 +332,7 @@ export class PrimaryReplicator extends TypedTarget<RamPrimaryEvents> implements 
           await this.#stepFor(channel, { type: 'missing', backup: effect.backup, pages })
         })
       case 'fill':
-        // Not awaited: it goes on by itself, chunk after chunk.
+        // The fill runs in the background, so it is not awaited.
         void this.#serving(effect.backup, async (channel) => {
           const { backup, pages } = effect
           const isWanted = (): boolean => this.#channels.get(backup) === channel
@@ -342,13 +342,13 @@ export class PrimaryReplicator extends TypedTarget<RamPrimaryEvents> implements 
         return undefined
       case 'send-epoch':
         return this.#serving(effect.backup, async (channel) => {
-          if (this.#outgoing === undefined) throw new OrderError('there is no epoch to send')
+          if (this.#outgoing === undefined) throw new OrderError('there is no checkpoint to send')
           await this.#sender.epoch(channel, this.#outgoing, effect)
         })
     }
   }
 
-  /** What goes wrong with one backup is its loss; the others go on. */
+  /** Runs work for one backup. An error drops that backup and does not affect the others. */
   async #serving(id: NodeId, work: (channel: BulkChannel) => Promise<void>): Promise<void> {
     const channel = this.#channels.get(id)
     if (channel === undefined) return
@@ -359,7 +359,7 @@ export class PrimaryReplicator extends TypedTarget<RamPrimaryEvents> implements 
     }
   }
 
-  /** A step that is void if its backup was lost meanwhile, or is back over another channel. */
+  /** Like `#step`, but ignored if the backup has been lost or has reconnected meanwhile. */
   async #stepFor(
     channel: BulkChannel,
     input: PrimaryInput & { readonly backup: NodeId },
@@ -369,7 +369,7 @@ export class PrimaryReplicator extends TypedTarget<RamPrimaryEvents> implements 
 
   #acknowledge(effect: Extract<PrimaryEffect, { type: 'acknowledged' }>): void {
     this.#outgoing = undefined
-    // The last backup was detached by `stop`: nobody has said anything.
+    // `stop` detached the last backup, so this is not a real acknowledgement.
     if (this.#isStopped) return
     const { name, by, mismatchPages } = effect
     const acknowledgement = { name, by, ...(mismatchPages !== undefined && { mismatchPages }) }
@@ -382,7 +382,7 @@ export class PrimaryReplicator extends TypedTarget<RamPrimaryEvents> implements 
     this.emit('acknowledged', acknowledgement)
   }
 
-  /** Does nothing if the backup is gone already, perhaps while its channel still flushes. */
+  /** Drops a backup and aborts its channel, unless it is already detached and perhaps flushing. */
   #abandon(id: NodeId, channel: BulkChannel, reason: Error): void {
     if (this.#channels.get(id) !== channel) return
     this.#lose(id, reason)
@@ -392,8 +392,8 @@ export class PrimaryReplicator extends TypedTarget<RamPrimaryEvents> implements 
   #lose(id: NodeId, reason: Error): void {
     this.#channels.delete(id)
     const effects = this.#core.step({ type: 'lost', backup: id })
-    // Whoever hears of it may attach the same backup again at once, and must hear of it before an
-    // epoch counts as acknowledged without it.
+    // Listeners must learn of the loss before a checkpoint is acknowledged without this backup.
+    // They may attach it again at once.
     this.emit('backup:lost', { id, reason })
     void this.#performAll(effects)
   }

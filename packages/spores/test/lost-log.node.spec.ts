@@ -94,7 +94,7 @@ it('a damaged log is named, and stays in its place until another node leads', as
   await truncate(file)
   expect((await start(1)).status()).toMatchObject({
     phase: 'failed',
-    message: `${file} is damaged at byte 0: cut off`,
+    message: `${file} is damaged at byte 0: the header is truncated`,
     error: { code: 'ERR_RAFT_LOG_CORRUPT' },
   })
   await stop(1)

@@ -2,7 +2,7 @@ import type { FileHandle } from 'node:fs/promises'
 import { join } from 'node:path'
 import { decodeReference, encodeReference, type LogItem } from '../core/log-items.ts'
 import { segmentName, snapshotName } from '../core/log-segments.ts'
-import type { LogWriter, Superfluous } from '../core/log-writer.ts'
+import type { LogWriter, ObsoleteFiles } from '../core/log-writer.ts'
 import type { MemoryStorage } from '../core/memory-storage.ts'
 import { bytesOf } from '../core/storage.ts'
 import type { LogIndex, Snapshot } from '../core/types.ts'
@@ -15,9 +15,9 @@ import { removeFile } from './private-files.ts'
 import { SegmentWriter } from './segment-writer.ts'
 import { writeSnapshot } from './snapshot-file.ts'
 
-/** Of an own snapshot, at once: see `segment-file.ts`. */
+/** The write size for a local snapshot, which competes with the log (see `segment-file.ts`). */
 const OWN_CHUNK_BYTES = 256 * 2 ** 10
-/** Of a snapshot of the leader, which everything after it waits for. */
+/** The write size for a snapshot from the leader, which blocks all later records. */
 const RECEIVED_CHUNK_BYTES = 4 * 2 ** 20
 
 export interface SegmentedLogInit {
@@ -26,26 +26,26 @@ export interface SegmentedLogInit {
   readonly segmentBytes: number
   readonly storage: MemoryStorage
   readonly writer: LogWriter
-  /** The segment of the writer's position. */
+  /** The segment at the writer's position. */
   readonly current: FileHandle
-  /** The one after it, if it is there. */
+  /** The next segment, if it exists. */
   readonly spare: FileHandle | undefined
   readonly tornBytes: number
-  /** Frees the folder. */
+  /** Releases the directory lock. */
   readonly unlock: () => Promise<void>
 }
 
-/** A log that is open. */
+/** The {@link DiskLog} that stores records in segment files and snapshots beside them. */
 export class SegmentedLog implements DiskLog {
   readonly #init: SegmentedLogInit
   readonly #writer: LogWriter
   readonly #segments: SegmentWriter
   readonly #commits: GroupCommit
-  /** Of what was given to `append`. */
+  /** The last index passed to `append`. */
   #lastIndex: LogIndex
   #newestSnapshot: LogIndex
-  /** Work with other files than segments that are written to: one after the other. */
-  #others: Promise<unknown> = Promise.resolve()
+  /** The queue that serializes snapshot writes and file deletions. */
+  #fileTasks: Promise<unknown> = Promise.resolve()
   #isSaving = false
   readonly #failing = new AbortController()
   readonly #closing = new AbortController()
@@ -62,7 +62,7 @@ export class SegmentedLog implements DiskLog {
       (error) => this.#fail(error),
     )
     const deps = { writer, segments: this.#segments }
-    this.#commits = new GroupCommit(deps, (jobs) => this.#tidy(jobs))
+    this.#commits = new GroupCommit(deps, (jobs) => this.#deleteObsolete(jobs))
     this.#lastIndex = storage.lastIndex
     this.#newestSnapshot = storage.snapshot()?.id.index ?? 0
   }
@@ -102,7 +102,7 @@ export class SegmentedLog implements DiskLog {
     if (snapshot !== undefined) this.#lastIndex = snapshot.id.index
     const first = entries.at(0)?.index ?? 0
     if (first > this.#lastIndex + 1) {
-      // It could not be read again.
+      // A log with a gap could not be recovered.
       return this.#fail(new InvariantError(`entry ${first} does not follow ${this.#lastIndex}`))
     }
     this.#lastIndex = entries.at(-1)?.index ?? this.#lastIndex
@@ -116,7 +116,7 @@ export class SegmentedLog implements DiskLog {
     if (snapshot !== undefined) void this.#saveReceived(job, record, snapshot)
   }
 
-  /** The state goes into a file; the record, which refers to it, decides whether that counts. */
+  /** Writes a received snapshot to its file. It takes effect when the record is durable. */
   async #saveReceived(job: Job, record: LogRecord, snapshot: Snapshot): Promise<void> {
     const { id, membership, data } = snapshot
     this.#newestSnapshot = id.index
@@ -155,7 +155,7 @@ export class SegmentedLog implements DiskLog {
       signal.throwIfAborted()
       await this.#keep({ type: 'kept', snapshot: { id, membership, data }, keepFrom })
     } catch (error) {
-      // What making the parts throws is the caller's.
+      // An error from producing the parts goes to the caller and does not fail the log.
       if (error instanceof DiskError || error instanceof DiskFullError) this.#fail(error)
       throw error
     } finally {
@@ -168,20 +168,20 @@ export class SegmentedLog implements DiskLog {
     how: { readonly chunkBytes: number; readonly signal: AbortSignal },
   ): ReturnType<typeof writeSnapshot> {
     const { identity, folder } = this.#init
-    return this.#afterOthers(() => writeSnapshot({ ...identity, folder, id }, { parts, ...how }))
+    return this.#queueFileTask(() => writeSnapshot({ ...identity, folder, id }, { parts, ...how }))
   }
 
   async #keep(item: Extract<LogItem, { type: 'kept' }>): Promise<void> {
     const { id } = item.snapshot
     if (id.index <= this.#newestSnapshot) {
-      return await this.#afterOthers(() => this.#remove({ segments: [], snapshots: [id] }))
+      return await this.#queueFileTask(() => this.#remove({ segments: [], snapshots: [id] }))
     }
     this.#newestSnapshot = id.index
     await this.#unlessFailed(
       new Promise((done) => this.#commits.push({ item, bytes: 0, isHint: false, done })),
     )
-    // What is superfluous now is being removed.
-    await this.#others
+    // Wait until the obsolete files are deleted.
+    await this.#fileTasks
     this.failed.throwIfAborted()
   }
 
@@ -195,22 +195,22 @@ export class SegmentedLog implements DiskLog {
     failed.throwIfAborted()
   }
 
-  /** A snapshot that is referred to durably makes others superfluous. */
-  #tidy(jobs: readonly Job[]): void {
+  /** Deletes the files that a newly durable snapshot has made obsolete. */
+  #deleteObsolete(jobs: readonly Job[]): void {
     if (!jobs.some(({ item }) => refersToSnapshot(item))) return
-    const superfluous = this.#writer.takeSuperfluous()
-    this.#afterOthers(() => this.#remove(superfluous)).catch((error) => this.#fail(error))
+    const obsoleteFiles = this.#writer.takeObsolete()
+    this.#queueFileTask(() => this.#remove(obsoleteFiles)).catch((error) => this.#fail(error))
   }
 
-  /** Each is gone before the next: whatever a crash leaves has no gap. */
-  async #remove({ segments, snapshots }: Superfluous): Promise<void> {
+  /** Deletes files durably one by one, so that a crash cannot leave a gap. */
+  async #remove({ segments, snapshots }: ObsoleteFiles): Promise<void> {
     const names = [...segments.map(segmentName), ...snapshots.map(snapshotName)]
     for (const name of names) await removeFile(join(this.#init.folder, name))
   }
 
-  #afterOthers<T>(task: () => Promise<T>): Promise<T> {
-    const result = this.#others.then(task)
-    this.#others = result.catch(() => undefined)
+  #queueFileTask<T>(task: () => Promise<T>): Promise<T> {
+    const result = this.#fileTasks.then(task)
+    this.#fileTasks = result.catch(() => undefined)
     return result
   }
 
@@ -231,7 +231,7 @@ export class SegmentedLog implements DiskLog {
     }
     this.#commits.stop()
     await this.#commits.idle()
-    await this.#others
+    await this.#fileTasks
     await this.#segments.close().finally(this.#init.unlock)
   }
 }

@@ -1,4 +1,4 @@
-/** What was done to the files of a log while it was closed. */
+/** Tests opening a log whose files were changed while it was closed. */
 import {
   chmodSync,
   copyFileSync,
@@ -15,7 +15,7 @@ import {
 import { join } from 'node:path'
 import { crc32 } from 'node:zlib'
 import { describe, expect, it } from 'vitest'
-import { sealFileHead } from '../../src/core/file-heads.ts'
+import { sealFileHead } from '../../src/core/file-headers.ts'
 import { segmentName, snapshotName } from '../../src/core/log-segments.ts'
 import { checksum } from '../../src/disk/disk-format.ts'
 import {
@@ -147,11 +147,14 @@ describe('a folder', () => {
       expect(log.storage.snapshot()).toEqual(START)
     }
     rmSync(path)
-    const missing = within(folder, new LogIncompleteError('disk', `${segmentName(1)} is there`))
+    const missing = within(folder, new LogIncompleteError('disk', `${segmentName(1)} exists`))
     await expect(open(folder)).rejects.toThrow(missing)
     identity[30] = 9
     writeFileSync(path, identity, { mode: 0o600 })
-    const damaged = within(folder, new LogCorruptError('disk', 0, 'its head does not fit'))
+    const damaged = within(
+      folder,
+      new LogCorruptError('disk', 0, 'the header checksum does not match'),
+    )
     await expect(open(folder)).rejects.toThrow(damaged)
   })
 
@@ -181,7 +184,9 @@ describe('a folder', () => {
     expect(foreign).toBeInstanceOf(LogForeignError)
     expect(foreign).toMatchObject({ file: two })
     const copy = await attempt(() => copyFileSync(at(one), at(two)))
-    expect(copy).toEqual(within(folder, new LogForeignError(two, 'it says that it is 1, 0')))
+    expect(copy).toEqual(
+      within(folder, new LogForeignError(two, 'its header identifies it as 1, 0')),
+    )
     const twice = await attempt(() => copyFileSync(at(one), at(`${one}~`)))
     expect(twice).toBeInstanceOf(LogForeignError)
     const missing = await attempt(() => rmSync(at(two)))

@@ -1,4 +1,4 @@
-/** What must hold in every step of every member. Sees all of them at once; they do not see it. */
+/** Checks Raft's invariants at every step, with a global view of all members. */
 import assert from 'node:assert/strict'
 import type { Coverage } from '@mycelium/simulator'
 import { describeProposal } from '../src/index.ts'
@@ -16,16 +16,16 @@ import type {
   Term,
 } from '../src/index.ts'
 
-/** One member as the judge knows it; it outlives the processes. */
-export interface Witnessed {
+/** The checker's view of one member, which survives restarts. */
+export interface ObservedMember {
   readonly id: RaftId
-  /** What is durable. */
+  /** The member's durable log. */
   storage: MemoryStorage
 }
 
 interface Member {
-  readonly witnessed: Witnessed
-  /** Terms of the log, also of what is not durable yet, by index. */
+  readonly observed: ObservedMember
+  /** The term of each entry by index, including entries that are not durable yet. */
   terms: Map<LogIndex, Term>
   base: LogIndex
   last: LogIndex
@@ -38,9 +38,9 @@ interface Member {
 interface Committed {
   readonly term: Term
   readonly text: string
-  /** Of a normal entry. */
+  /** The data of a normal entry. */
   readonly data: Uint8Array | undefined
-  /** Of the leader that committed it. */
+  /** The term of the leader that committed it. */
   readonly inTerm: Term
 }
 
@@ -57,25 +57,25 @@ const textOf = (entry: Entry): string => {
     : `${term} ${Buffer.from(entry.data).toString('latin1')}`
 }
 
-export class Judge {
+export class InvariantChecker {
   readonly #coverage: Coverage
   readonly #members = new Map<RaftId, Member>()
   readonly #leaders = new Map<Term, RaftId>()
   readonly #votes = new Map<string, RaftId>()
-  /** Highest that was seen on its disk; it outlives the processes. */
+  /** The highest term seen on each member's disk. */
   readonly #termsDurable = new Map<RaftId, Term>()
-  /** Every entry that ever was, by term and index, and the term of the one before it. */
+  /** Every entry ever seen, by term and index, with the term of its predecessor. */
   readonly #entries = new Map<string, Known>()
   readonly committed = new Map<LogIndex, Committed>()
   readonly #states = new Map<LogIndex, string>()
-  /** What proposers were told of their proposals; compared with the log at the end. */
+  /** The outcomes reported to proposers, which are compared with the log at the end. */
   readonly told = new Map<string, 'applied' | 'dropped'>()
-  /** Passed on to a leader in a message, which a network may deliver twice. */
+  /** The proposals forwarded to a leader. The network may duplicate them. */
   readonly forwarded = new Set<string>()
-  /** By their context: what was committed when they began, and who was asked in which term. */
+  /** The reads by context: the commit index at their start, and who was asked in which term. */
   readonly #reads = new Map<string, { readonly commit: LogIndex; readonly asked: Set<string> }>()
   commit = 0
-  /** The newest configuration that somebody applied. */
+  /** The newest configuration that any member has applied. */
   membership: Membership
   #membershipIndex = 0
 
@@ -89,9 +89,9 @@ export class Judge {
     return this.#leaders.size
   }
 
-  /** A process begins with what its disk holds. */
-  started(witnessed: Witnessed, status: RaftStatus): void {
-    const { id, storage } = witnessed
+  /** Checks a starting member against what it had persisted. */
+  started(observed: ObservedMember, status: RaftStatus): void {
+    const { id, storage } = observed
     const before = this.#members.get(id)
     const terms = new Map<LogIndex, Term>()
     for (let index = storage.firstIndex - 1; index <= storage.lastIndex; index++) {
@@ -99,7 +99,7 @@ export class Judge {
     }
     const { term, commit, applied, lastIndex: last } = status
     const base = storage.firstIndex - 1
-    this.#members.set(id, { witnessed, terms, base, last, term, commit, applied, isUp: true })
+    this.#members.set(id, { observed, terms, base, last, term, commit, applied, isUp: true })
     if (before === undefined) return
     const known = this.#termsDurable.get(id) ?? 0
     assert.ok(term >= known, `${id}: term ${known} became ${term} by a restart`)
@@ -113,7 +113,7 @@ export class Judge {
     if (member !== undefined) member.isUp = false
   }
 
-  /** A `Ready` is about to be carried out. */
+  /** Checks a `Ready` before it is executed. */
   ready(id: RaftId, ready: Ready, node: RawNode): void {
     const member = this.#member(id)
     this.#seeTerm(member)
@@ -130,7 +130,7 @@ export class Judge {
     read.asked.add(`${id} ${term}`)
   }
 
-  /** Clients notice an old read only if its key was written, and their member still waits. */
+  /** Checks reads directly. Clients see a stale one only if its key changed and they still wait. */
   #checkReads(id: RaftId, { readStates, messages }: Ready): void {
     const answers = messages.filter((message) => message.type === 'read-index-response')
     for (const { context, index } of [...readStates, ...answers]) {
@@ -143,12 +143,12 @@ export class Judge {
     }
   }
 
-  /** After each call: the configuration by which it committed is still in force. */
+  /** Checks new commits after each call, while their configuration is still in effect. */
   watch(id: RaftId, raw: RawNode): void {
     if (raw.commit > this.commit) this.#committedNow(this.#member(id), raw.status())
   }
 
-  #seeTerm({ witnessed: { id, storage } }: Member): void {
+  #seeTerm({ observed: { id, storage } }: Member): void {
     const { term } = storage.hardState
     this.#termsDurable.set(id, Math.max(this.#termsDurable.get(id) ?? 0, term))
   }
@@ -159,33 +159,33 @@ export class Judge {
     return member
   }
 
-  /** Log matching; committed entries stay. */
+  /** Checks log matching, and that committed entries are never replaced. */
   #checkLog(member: Member, { entries, snapshot }: Ready): void {
-    const { witnessed } = member
+    const { observed } = member
     if (snapshot !== undefined) {
-      assert.ok(snapshot.id.index > member.commit, `${witnessed.id}: snapshot goes backwards`)
+      assert.ok(snapshot.id.index > member.commit, `${observed.id}: snapshot goes backwards`)
       this.#coverage.hit('snapshot restored')
       member.terms = new Map([[snapshot.id.index, snapshot.id.term]])
       member.base = member.last = snapshot.id.index
     }
     const [first] = entries
     if (first === undefined) return
-    assert.ok(first.index > member.commit, `${witnessed.id}: ${first.index} was committed`)
-    assert.ok(first.index <= member.last + 1, `${witnessed.id}: a gap before ${first.index}`)
+    assert.ok(first.index > member.commit, `${observed.id}: ${first.index} was committed`)
+    assert.ok(first.index <= member.last + 1, `${observed.id}: a gap before ${first.index}`)
     if (first.index <= member.last) this.#coverage.hit('entries replaced')
     for (let index = first.index; index <= member.last; index++) member.terms.delete(index)
     for (const entry of entries) {
       const before = member.terms.get(entry.index - 1) ?? -1
       const order = `${before} before ${entry.term}/${entry.index}`
-      assert.ok(entry.term >= before, `${witnessed.id}: terms decrease: ${order}`)
+      assert.ok(entry.term >= before, `${observed.id}: terms decrease: ${order}`)
       const key = `${entry.term}/${entry.index}`
       const known = this.#entries.get(key)
       const text = textOf(entry)
       const data = entry.kind === 'normal' ? entry.data : undefined
       if (known === undefined) this.#entries.set(key, { text, before, data })
       else {
-        assert.equal(text, known.text, `${witnessed.id}: two entries ${key}`)
-        assert.equal(before, known.before, `${witnessed.id}: log matching before ${key}`)
+        assert.equal(text, known.text, `${observed.id}: two entries ${key}`)
+        assert.equal(before, known.before, `${observed.id}: log matching before ${key}`)
       }
       member.terms.set(entry.index, entry.term)
       member.last = entry.index
@@ -193,7 +193,7 @@ export class Judge {
   }
 
   #checkNumbers(member: Member, ready: Ready, node: RawNode): void {
-    const { id, storage } = member.witnessed
+    const { id, storage } = member.observed
     const { term, commit, appliedIndex: applied, lastIndex } = node
     assert.ok(term >= member.term, `${id}: term ${member.term} became ${term}`)
     assert.ok(commit >= member.commit, `${id}: commit ${member.commit} became ${commit}`)
@@ -207,9 +207,9 @@ export class Judge {
     Object.assign(member, { term, commit, applied })
   }
 
-  /** Election safety; leader completeness. */
+  /** Checks election safety and leader completeness. */
   #elected(member: Member, term: Term): void {
-    const { id } = member.witnessed
+    const { id } = member.observed
     const other = this.#leaders.get(term)
     assert.ok(other === undefined || other === id, `two leaders in term ${term}: ${other}, ${id}`)
     if (other === undefined) this.#coverage.hit('leader elected')
@@ -221,9 +221,9 @@ export class Judge {
     }
   }
 
-  /** Whoever is first to commit an entry leads, and a majority has it on its disks. */
+  /** Checks that the first member to commit an entry is a leader, and that a majority stored it. */
   #committedNow(member: Member, { commit, term, membership }: RaftStatus): void {
-    const { id } = member.witnessed
+    const { id } = member.observed
     for (let index = this.commit + 1; index <= commit; index++) {
       const entryTerm = member.terms.get(index)
       assert.ok(entryTerm !== undefined, `${id} commits ${index} without having it`)
@@ -245,12 +245,12 @@ export class Judge {
   }
 
   #holds(id: RaftId, { term, index }: { readonly term: Term; readonly index: LogIndex }): boolean {
-    const storage = this.#members.get(id)?.witnessed.storage
+    const storage = this.#members.get(id)?.observed.storage
     if (storage === undefined) return false
     return index < storage.firstIndex - 1 || storage.term(index) === term
   }
 
-  /** Leaders that were elected before somebody older committed. */
+  /** Checks leader completeness for leaders elected before an older leader committed this entry. */
   #checkLeaders(index: LogIndex, entryTerm: Term, inTerm: Term): void {
     for (const [term, id] of this.#leaders) {
       const member = this.#members.get(id)
@@ -259,21 +259,21 @@ export class Judge {
     }
   }
 
-  /** State machine safety. */
+  /** Checks state machine safety. */
   #checkCommitted(id: RaftId, entry: Entry): void {
     const known = this.committed.get(entry.index)
     assert.ok(known !== undefined, `${id} applies ${entry.index}, which nobody committed`)
     assert.equal(textOf(entry), known.text, `${id} applies something else at ${entry.index}`)
   }
 
-  /** A message leaves. What it promises must be on the disk. */
+  /** Checks that what an outgoing message promises is durable. */
   sent(id: RaftId, message: Message): void {
     const member = this.#member(id)
     this.#seeTerm(member)
-    const { storage } = member.witnessed
+    const { storage } = member.observed
     const { hardState } = storage
     const { type, term, from } = message
-    if (from !== id) return // passed on
+    if (from !== id) return // It is a forwarded request.
     if (type === 'vote' || (type === 'vote-response' && message.isGranted)) {
       const vote = type === 'vote' ? id : message.to
       const key = `${id} ${term}`
@@ -285,7 +285,7 @@ export class Judge {
       assert.ok(isDurable, `${id} votes in term ${term} before that is durable`)
     } else if (type === 'append-response' && message.rejected === undefined) {
       const { index } = message
-      // Of an older term: a later leader has replaced it meanwhile, which the disk knows.
+      // A leader of a later, persisted term may have replaced the entries since.
       const isDurable = index <= storage.lastIndex || hardState.term > term
       assert.ok(isDurable, `${id} acknowledges ${index} before it is durable`)
       assert.ok(hardState.term >= term, `${id} answers in term ${term} before that is durable`)
@@ -303,7 +303,7 @@ export class Judge {
     assert.ok(membership.voters.length > 0, `${id} applied a membership without voters`)
   }
 
-  /** The state at one index is the same at all, and in all snapshots. */
+  /** Checks that the state at an index is the same on all members and in all snapshots. */
   state(id: RaftId, index: LogIndex, state: Uint8Array): void {
     const text = Buffer.from(state).toString('latin1')
     const known = this.#states.get(index)
