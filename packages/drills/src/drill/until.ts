@@ -1,7 +1,10 @@
 import { setTimeout } from 'node:timers/promises'
 
-/** Between two looks, in milliseconds: how exact a time is that was measured so. */
-const POLL_INTERVAL_MS = 50
+/**
+ * The pause between two looks is this share of the time waited so far, within these bounds. It is
+ * how exact a measured time is. Frequent looks during a long wait take the CPU from a booting guest.
+ */
+const PAUSE = { share: 0.02, msMin: 50, msMax: 500 } as const
 
 /** What a drill promises did not come true. */
 export class BrokenPromiseError extends Error {
@@ -35,7 +38,8 @@ export async function until(
       const seconds = (timeoutMs / 1_000).toFixed(0)
       throw new BrokenPromiseError(`${what} took more than ${seconds} s: ${missing}`)
     }
-    await setTimeout(POLL_INTERVAL_MS, undefined, { signal })
+    const pauseMs = Math.min(Math.max(elapsedMs * PAUSE.share, PAUSE.msMin), PAUSE.msMax)
+    await setTimeout(pauseMs, undefined, { signal })
   }
 }
 
