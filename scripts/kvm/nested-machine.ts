@@ -3,14 +3,20 @@
  * paging, and a stock Debian on it loads kvm_amd. The machine has no network.
  */
 import { spawn } from 'node:child_process'
-import { existsSync, mkdirSync, renameSync, rmSync, symlinkSync } from 'node:fs'
-import { copyFileSync, writeFileSync } from 'node:fs'
+import { hash } from 'node:crypto'
+import { copyFileSync, mkdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { createInterface } from 'node:readline'
+import { openGuestCache } from '../../packages/images/src/guest/cache.ts'
 import { root, runTool } from '../../test-support/system.ts'
 import type { System } from './systems.ts'
 
-const PACKAGES = 'systemd-sysv,udev,dbus,kmod,linux-image-amd64,qemu-system-x86,iproute2,libatomic1'
+/** The cloud kernel has KVM too, and it installs and boots much faster than the generic one. */
+const PACKAGES =
+  'systemd-sysv,udev,dbus,kmod,linux-image-cloud-amd64,qemu-system-x86,iproute2,libatomic1'
+const INSTALLER = 'scripts/kvm/debian-root.sh'
+const QEMU_WRAPPER = '/opt/qemu-without-vme'
+const QEMU_FETCHER = 'test-support/fetch-qemu.ts'
 
 /** The unit that runs the test. The first serial line is the kernel's. */
 const UNIT = `[Unit]
@@ -33,8 +39,8 @@ const UNUSED_UNITS = [
   ...['getty-static.service', 'getty.target', 'timers.target'],
 ]
 
-/** It keeps Debian and the emulator for later runs. */
-export const CACHE: string = join(root, 'node_modules/.cache/kvm')
+/** The directory for the files of a run, and for its console log. */
+export const RUNS: string = join(root, 'node_modules/.cache/kvm')
 
 /** The files of an installed Debian. */
 export interface Debian {
@@ -43,25 +49,52 @@ export interface Debian {
   readonly initrd: string
 }
 
-export function installDebian(suite: System['suite']): Debian {
-  const base = join(CACHE, suite)
-  const debian = { disk: `${base}.disk`, kernel: `${base}.kernel`, initrd: `${base}.initrd` }
-  if (existsSync(debian.disk)) return debian
-  console.log(`# installing Debian ${suite}`)
-  rmSync(base, { recursive: true, force: true })
-  mkdirSync(base, { recursive: true })
-  runTool('unshare', ['--mount', 'sh', 'scripts/kvm/debian-root.sh', base, PACKAGES, suite])
-  writeFileSync(join(base, 'etc/systemd/system/kvm-test.service'), UNIT)
-  symlinkSync('/opt/qemu-without-vme', join(base, 'usr/local/bin/qemu-system-x86_64'))
-  copyFileSync(join(base, 'vmlinuz'), debian.kernel)
-  copyFileSync(join(base, 'initrd.img'), debian.initrd)
-  runTool('mkfs.ext4', ['-q', '-F', '-d', base, `${base}.new`, '8G'])
-  rmSync(base, { recursive: true })
-  renameSync(`${base}.new`, debian.disk)
-  return debian
+/** Makes a directory in the cache of guests, which all checkouts share, once for each recipe. */
+async function cached(
+  kind: string,
+  recipe: readonly string[],
+  make: (directory: string) => void,
+): Promise<string> {
+  const name = `${kind}-${hash('sha256', JSON.stringify(recipe)).slice(0, 16)}`
+  const cache = await openGuestCache()
+  return await cache.madeOnce(name, (directory) => Promise.resolve(make(directory)))
+}
+
+const sourceOf = (file: string): string => readFileSync(join(root, file), 'utf8')
+
+export async function installDebian(suite: System['suite']): Promise<Debian> {
+  const filesIn = (directory: string): Debian => ({
+    disk: join(directory, 'disk'),
+    kernel: join(directory, 'kernel'),
+    initrd: join(directory, 'initrd'),
+  })
+  const recipe = [PACKAGES, UNIT, QEMU_WRAPPER, sourceOf(INSTALLER)]
+  const installed = await cached(`kvm-${suite}`, recipe, (directory) => {
+    console.log(`# installing Debian ${suite}`)
+    const base = join(directory, 'root')
+    const { disk, kernel, initrd } = filesIn(directory)
+    mkdirSync(base)
+    runTool('unshare', ['--mount', 'sh', INSTALLER, base, PACKAGES, suite])
+    writeFileSync(join(base, 'etc/systemd/system/kvm-test.service'), UNIT)
+    symlinkSync(QEMU_WRAPPER, join(base, 'usr/local/bin/qemu-system-x86_64'))
+    copyFileSync(join(base, 'vmlinuz'), kernel)
+    copyFileSync(join(base, 'initrd.img'), initrd)
+    runTool('mkfs.ext4', ['-q', '-F', '-d', base, disk, '8G'])
+    rmSync(base, { recursive: true })
+  })
+  return filesIn(installed)
+}
+
+/** Resolves to the path of a newer QEMU. QEMU 7.2 lacks the symbols that inject-once.c needs. */
+export async function fetchEmulator(): Promise<string> {
+  const fetched = await cached('kvm-emulator', [sourceOf(QEMU_FETCHER)], (directory) => {
+    runTool(process.execPath, [QEMU_FETCHER, join(directory, 'qemu')])
+  })
+  return join(fetched, 'qemu/qemu-system-x86_64')
 }
 
 export interface BootInit {
+  readonly emulator: string
   readonly debian: Debian
   /** The disk that is mounted at /opt. */
   readonly payload: string
@@ -74,11 +107,8 @@ export interface BootInit {
 
 /** Boots the machine, and yields what the test in it prints. Its disks forget all writes. */
 export function boot(init: BootInit): AsyncIterable<string> {
-  const { debian, payload, directory, consoleLog, timeoutMs } = init
-  const emulator = join(CACHE, 'qemu')
+  const { emulator, debian, payload, directory, consoleLog, timeoutMs } = init
   const workaround = join(directory, 'inject-once.so')
-  // QEMU 7.2 lacks the symbols that the workaround needs.
-  runTool(process.execPath, ['test-support/fetch-qemu.ts', emulator])
   runTool('gcc', [
     '-O2',
     '-shared',
@@ -99,8 +129,10 @@ export function boot(init: BootInit): AsyncIterable<string> {
   const machine = spawn(
     'setpriv',
     [
-      ...['--pdeathsig', 'KILL', join(emulator, 'qemu-system-x86_64')],
-      ...['-nodefaults', '-display', 'none', '-no-reboot', '-M', 'q35', '-m', '4096'],
+      ...['--pdeathsig', 'KILL', emulator],
+      ...['-nodefaults', '-display', 'none', '-no-reboot', '-m', '4096'],
+      // Each device costs the emulated boot a driver.
+      ...['-M', 'q35,sata=off,smbus=off,i8042=off'],
       ...['-accel', 'tcg', '-cpu', 'max,vendor=AuthenticAMD,la57=off'],
       // Its time goes by instructions, so no limit runs out because this host is slow or busy.
       ...['-icount', 'shift=0,sleep=off'],

@@ -10,7 +10,7 @@ import { join } from 'node:path'
 import { parseArgs } from 'node:util'
 import { argumentFault } from '../../test-support/system.ts'
 import { describeScanCosts } from './inside/tracking.ts'
-import { boot, CACHE, installDebian } from './nested-machine.ts'
+import { boot, fetchEmulator, installDebian, RUNS } from './nested-machine.ts'
 import { assemblePageToucher, makePayload } from './payload.ts'
 import { END_LINE, PARTS, type Plan, SYSTEMS, type SystemName } from './systems.ts'
 
@@ -51,8 +51,8 @@ function readArguments(): { systems: readonly SystemName[]; parts: Plan['parts']
 
 /** Runs `work` with a directory that is removed afterwards. */
 async function inDirectory(work: (directory: string) => Promise<void>): Promise<void> {
-  mkdirSync(CACHE, { recursive: true })
-  const directory = mkdtempSync(join(CACHE, 'run-'))
+  mkdirSync(RUNS, { recursive: true })
+  const directory = mkdtempSync(join(RUNS, 'run-'))
   try {
     await work(directory)
   } finally {
@@ -61,12 +61,13 @@ async function inDirectory(work: (directory: string) => Promise<void>): Promise<
 }
 
 async function runPlan(plan: Plan, directory: string): Promise<void> {
-  const debian = installDebian(SYSTEMS[plan.system].suite)
+  const emulator = await fetchEmulator()
+  const debian = await installDebian(SYSTEMS[plan.system].suite)
   const payload = await makePayload(plan, directory)
-  const consoleLog = join(CACHE, `${plan.system}.console`)
+  const consoleLog = join(RUNS, `${plan.system}.console`)
   const timeoutMs = plan.parts.length * PART_TIMEOUT_MS
   let isDone = false
-  for await (const line of boot({ debian, payload, directory, consoleLog, timeoutMs })) {
+  for await (const line of boot({ emulator, debian, payload, directory, consoleLog, timeoutMs })) {
     const [, verdict, name] = /^(ok|not ok) - (.*)$/.exec(line) ?? []
     if (line === END_LINE) isDone = true
     else if (verdict !== undefined) report(verdict === 'ok', `${plan.system}: ${name}`)
