@@ -16,6 +16,7 @@ import {
   type Process,
   survivors,
   until,
+  watchSharedMemory,
   withEnvironment,
 } from './process-family.ts'
 
@@ -102,7 +103,7 @@ export async function endCommand(
 ): Promise<Leftovers> {
   const folder = mkdtempSync(join(tmpdir(), 'ended-'))
   chmodSync(folder, 0o711) // started by root, QEMU runs as somebody else
-  const sharedMemory = new Set(readdirSync('/dev/shm'))
+  const sharedMemoryLeft = watchSharedMemory()
   const running = start(way, args, folder)
   const exited = once(running.child, 'exit')
   let output = ''
@@ -116,7 +117,7 @@ export async function endCommand(
       family = familyOf(running.pid)
       return isUnderWay({ family, output }) ? family : undefined
     })
-    const namespaces = foreignNamespaces(family)
+    using namespaces = foreignNamespaces(family)
     way.end(running)
     await survivors(family, way.timeoutMs)
     // Those too that were started at the last moment, and have no parent any more.
@@ -127,7 +128,7 @@ export async function endCommand(
     if (processes.length === 0) await exited
     return {
       processes,
-      sharedMemory: readdirSync('/dev/shm').filter((name) => !sharedMemory.has(name)),
+      sharedMemory: await sharedMemoryLeft(),
       namespaces: namespacesLeft(namespaces),
       files: readdirSync(folder).filter((name) => name.startsWith('mycelium')),
     }

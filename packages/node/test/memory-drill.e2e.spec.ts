@@ -10,7 +10,7 @@ import { probeQemu, probeTiers } from '@mycelium/endophyte'
 import { parseGuestTick, prepareGuestImage } from '@mycelium/images'
 import { describe, expect, it, onTestFinished } from 'vitest'
 import { BUNDLE } from './bundle.ts'
-import { familyOf, survivors, withEnvironment } from './process-family.ts'
+import { familyOf, survivors, watchSharedMemory, withEnvironment } from './process-family.ts'
 
 /** A guest that boots quickly and is small. */
 const SMALL = ['--memory', '96', '--working-set', '8', '--load', '200', '--seconds', '1']
@@ -22,7 +22,7 @@ interface Run {
   readonly progress: string[]
   /** Where the demo makes its own folder. */
   readonly folder: string
-  readonly sharedMemory: readonly string[]
+  readonly sharedMemoryLeft: () => Promise<string[]>
   /** Waits for a line of progress that matches. */
   until(pattern: RegExp): Promise<void>
   /** Exit code or signal. */
@@ -38,7 +38,7 @@ function demo(...args: string[]): Run {
 function demoUnder(prefix: readonly string[], args: readonly string[]): Run {
   const folder = mkdtempSync(join(tmpdir(), 'demo-e2e-'))
   chmodSync(folder, 0o711) // started by root, QEMU runs as somebody else
-  const sharedMemory = readdirSync('/dev/shm').sort()
+  const sharedMemoryLeft = watchSharedMemory()
   const line = [...prefix, process.execPath, BUNDLE, 'drill', 'memory', '-o', 'json', ...args]
   const child = spawn(line[0] ?? '', line.slice(1), {
     stdio: ['ignore', 'pipe', 'pipe'],
@@ -67,7 +67,7 @@ function demoUnder(prefix: readonly string[], args: readonly string[]): Run {
     stdout: text(child.stdout),
     progress,
     folder,
-    sharedMemory,
+    sharedMemoryLeft,
     until: (pattern) =>
       new Promise((resolve, reject) => {
         const check = (): void => {
@@ -226,9 +226,10 @@ describe('mycelium drill memory -o json', () => {
     expect(JSON.parse(await run.stdout)).toMatchObject({ ok: false, failures })
   })
 
-  it('goes on without a log that cannot be written', async () => {
-    const run = demo(...SMALL, '--kills', '0', '--log', '/dev/full')
-    expect(await run.end()).toBe(0)
+  it('takes the tier that it is given, and goes on without a log that cannot be written', async () => {
+    const run = demo(...SMALL, '--kills', '0', '--tier', 'shadow', '--log', '/dev/full')
+    expect(await run.end(), run.progress.join('\n')).toBe(0)
+    expect(JSON.parse(await run.stdout)).toMatchObject({ tracker: 'shadow' })
     const complaints = run.progress.filter((line) => line.includes('/dev/full'))
     expect(complaints).toEqual([
       expect.stringMatching(/^the log \/dev\/full ends here, the demo goes on: ENOSPC/),
@@ -279,14 +280,11 @@ describe('options that make no sense', () => {
   })
 })
 
-it('--tier: one that does not work is refused before anything starts, the others run', async () => {
+it('--tier: one that does not work is refused before anything starts', async () => {
   const { works, rejected } = await probeTiers({
     guests: { qemu: await probeQemu(), guest: await prepareGuestImage() },
   })
   expect(works).toContain('shadow')
-  const right = demo(...SMALL, '--kills', '0', '--tier', 'shadow')
-  expect(await right.end()).toBe(0)
-  expect(JSON.parse(await right.stdout)).toMatchObject({ tracker: 'shadow' })
   for (const { tier } of rejected) {
     const wrong = demo(...SMALL, '--kills', '0', '--tier', tier)
     expect(await wrong.end()).toBe(3)
@@ -351,7 +349,7 @@ describe('mycelium drill memory leaves nothing behind', () => {
     else expect(JSON.parse(said)).toMatchObject({ ok: false, error: { code: 'ERR_NODE_ENDED' } })
     expect(await survivors([...met.values()])).toEqual([])
     expect(await survivors(withEnvironment(run.folder))).toEqual([])
-    expect(readdirSync('/dev/shm').sort()).toEqual(run.sharedMemory)
+    expect(await run.sharedMemoryLeft()).toEqual([])
     // Nobody can remove its folder once it is killed; it holds the log of leases, and no memory.
     const left = () => readdirSync(run.folder).filter((name) => name.startsWith('mycelium'))
     expect(left()).toHaveLength(ending === 'SIGKILL' ? 1 : 0)

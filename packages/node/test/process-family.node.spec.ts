@@ -9,12 +9,13 @@ const reason = isRefused ? ': skipped, this machine refuses namespaces' : ''
 it.skipIf(isRefused)(`finds namespaces as long as they are in use${reason}`, async () => {
   const child = spawn('unshare', [...UNSHARE, 'sleep', '600'], { stdio: 'ignore' })
   const own = familyOf(process.pid).filter(({ pid }) => pid === process.pid)
-  expect([...foreignNamespaces(own)]).toEqual([])
+  using ofThis = foreignNamespaces(own)
+  expect([...ofThis]).toEqual([])
   const family = await until(() => {
     const members = familyOf(child.pid ?? 0)
     return members.some(({ name }) => name === 'sleep') ? members : undefined
   })
-  const namespaces = foreignNamespaces(family)
+  using namespaces = foreignNamespaces(family)
   const kinds = [...namespaces].map((name) => name.replace(/:.*/, ''))
   expect(kinds).toEqual(expect.arrayContaining(['net', 'user']))
   expect(namespacesLeft(namespaces)).toEqual([...namespaces])

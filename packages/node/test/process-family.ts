@@ -1,5 +1,5 @@
 /** Which processes belong to one, and whether they and what they made are gone. */
-import { readdirSync, readFileSync, readlinkSync } from 'node:fs'
+import { closeSync, existsSync, openSync, readdirSync, readFileSync, readlinkSync } from 'node:fs'
 import { setTimeout as delay } from 'node:timers/promises'
 
 /** Bound on the end of everything, in milliseconds: an orphan looks for its parent every 250. */
@@ -91,7 +91,13 @@ export async function survivors(
 
 /** Ends those that are alive, whatever they would like to do first. */
 export function killAll(family: readonly Process[]): void {
-  for (const member of family.filter(isAlive)) process.kill(member.pid, 'SIGKILL')
+  for (const { pid } of family.filter(isAlive)) {
+    try {
+      process.kill(pid, 'SIGKILL')
+    } catch {
+      // It has just ended, perhaps with one that was killed before it.
+    }
+  }
 }
 
 function namespacesOf(pid: number): string[] {
@@ -103,10 +109,28 @@ function namespacesOf(pid: number): string[] {
   }
 }
 
-/** The namespaces, as `net:[4026531840]`, of the family that are not this process's own. */
-export function foreignNamespaces(family: readonly Process[]): Set<string> {
+/**
+ * The namespaces, as `net:[4026531840]`, of the family that are not this process's own. They are
+ * held open until disposal, because Linux gives the number of one that has ended to the next one,
+ * which may belong to another test.
+ */
+export function foreignNamespaces(family: readonly Process[]): ReadonlySet<string> & Disposable {
   const own = new Set(namespacesOf(process.pid))
-  return new Set(family.flatMap(({ pid }) => namespacesOf(pid)).filter((name) => !own.has(name)))
+  const descriptors = family.flatMap(({ pid }) =>
+    readdirSync('/proc/self/ns').flatMap((kind) => {
+      try {
+        return [openSync(`/proc/${pid}/ns/${kind}`, 'r')]
+      } catch {
+        return [] // The process is gone, or is not ours.
+      }
+    }),
+  )
+  const names = descriptors.map((descriptor) => readlinkSync(`/proc/self/fd/${descriptor}`))
+  return Object.assign(new Set(names.filter((name) => !own.has(name))), {
+    [Symbol.dispose]: () => {
+      for (const descriptor of descriptors) closeSync(descriptor)
+    },
+  })
 }
 
 /** Those of `namespaces` that some process is in, or that are mounted (as `ip netns` does). */
@@ -114,4 +138,21 @@ export function namespacesLeft(namespaces: ReadonlySet<string>): string[] {
   const used = new Set(everybody().flatMap(({ pid }) => namespacesOf(pid)))
   const mounts = readFileSync('/proc/self/mountinfo', 'utf8')
   return [...namespaces].filter((name) => used.has(name) || mounts.includes(` ${name} `))
+}
+
+/**
+ * Notes what is in /dev/shm, and returns a function that resolves to what was added and stays.
+ * Other tests use the directory too: their guests for a moment, and their deploys for minutes.
+ */
+export function watchSharedMemory(): () => Promise<string[]> {
+  const before = new Set(readdirSync('/dev/shm'))
+  const isAdded = (name: string): boolean =>
+    !before.has(name) && !name.startsWith('mycelium-project-')
+  return async () => {
+    const added = readdirSync('/dev/shm').filter(isAdded)
+    const left = (): string[] => added.filter((name) => existsSync(`/dev/shm/${name}`))
+    const deadline = performance.now() + END_TIMEOUT_MS
+    while (left().length > 0 && performance.now() < deadline) await delay(50)
+    return left()
+  }
 }
