@@ -64,7 +64,9 @@ it('the demo without unshare(1) shows a guest alone, and says that it is not all
   })
   const { binary } = await probeQemu()
   symlinkSync(binary, join(programs, basename(binary)))
-  const run = await mycelium<FailoverReport>(['demo', '--kills', '0'], { PATH: programs })
+  const run = await mycelium<FailoverReport>(['demo', '--kills', '0', '--seconds', '1'], {
+    PATH: programs,
+  })
   expect(run.code, run.progress).toBe(EXIT_NOT_READY)
   expect(run.report).toMatchObject({ ok: false, connectionSurvived: null })
   expect(run.report.failures).toEqual([expect.stringMatching(/^that connections survive cannot/)])
@@ -72,11 +74,12 @@ it('the demo without unshare(1) shows a guest alone, and says that it is not all
 })
 
 describe.skipIf(why !== '')(name, { timeout: TIMEOUT_MS }, () => {
-  it('with a Redis loses neither keys nor its client, whatever its machines die of', async () => {
-    const deaths = ['node', 'daemon', 'plug', 'loss', 'move', 'cut']
+  // check:first-command has the deaths `node` and `plug`. `loss` waits 30 s for a replacement.
+  it('with a Redis loses neither keys nor its client in a restart, a move and a cut', async () => {
+    const deaths = ['daemon', 'move', 'cut']
     const kills = ['--kills', `${deaths.length}`, '--deaths', deaths.join()]
     const args = ['drill', 'failover', '--seconds', '1', ...kills]
-    const hasStayed = (how: string): boolean => how === 'daemon' || how === 'loss'
+    const hasStayed = (how: string): boolean => how === 'daemon'
     const { code, report, progress, files } = await mycelium<FailoverReport>(args)
     expect(report, progress).toEqual({
       schema: 'mycelium.drill.failover/1',
