@@ -20,8 +20,8 @@ import { BUNDLE } from './bundle.ts'
 /** What is empty around a damaged byte. */
 const EMPTY_BYTES = 2 ** 20
 
-/** Bound on one wait: a busy machine boots a guest in ten seconds. */
-const PATIENCE_MS = 60_000
+/** The bound on all waits of a test together. It ends first, to say what the test waited for. */
+const PATIENCE_MS = 110_000
 
 const PROGRAM = { path: BUNDLE, nodeArguments: [] }
 

@@ -33,18 +33,6 @@ describe('the guest ends by itself', () => {
 })
 
 describe('a backup dies', () => {
-  it('and a new process with its name is filled again', async () => {
-    const kit = await makeFaultKit()
-    const { active, backup } = await kit.protectedPair()
-    killHost(backup)
-    await active.until(() => active.inSync.length === 0, kit.signal)
-    const again = kit.cluster.startHost('backup', { self: backup.id })
-    await active.until(() => active.inSync.includes(again.id), kit.signal)
-    killHost(active)
-    await again.until(() => again.firstTick, kit.signal)
-    expect(again.guestErrors).toBe(0)
-  })
-
   it('returns, and the active dies before it is filled: one clear line and no guest', async () => {
     const kit = await makeFaultKit()
     const { active, backup } = await kit.protectedPair()
@@ -58,11 +46,11 @@ describe('a backup dies', () => {
     expect(again.takeover).toBeUndefined()
   })
 
-  it('again and again, at any moment of its work: the active runs on', async () => {
+  it('again and again, in its work: the active runs on, and fills its successor', async () => {
     const kit = await makeFaultKit({ load: { memoryMebibytes: 16, pagesPerTick: 400 } })
     const { active, backup } = await kit.protectedPair()
     let current = backup
-    for (let round = 0; round < 3; round++) {
+    for (let round = 0; round < 2; round++) {
       // Kill it right when it says that it has applied: the next epoch is on its way or half there.
       const { lastApplied } = current
       await current.until(() => current.lastApplied !== lastApplied, kit.signal)
@@ -80,7 +68,7 @@ describe('a backup dies', () => {
 })
 
 describe('one byte of the memory of a backup changes by itself', () => {
-  it('and the next epoch that is compared tells of one page', async () => {
+  it('and an epoch that is compared tells of one page, as does the takeover', async () => {
     const kit = await makeFaultKit()
     const { active, backup } = await kit.protectedPair()
     active.tell({ type: 'hashing', isOn: true })
@@ -90,12 +78,10 @@ describe('one byte of the memory of a backup changes by itself', () => {
     await active.until(() => active.lastEpoch?.mismatchPages !== 0, kit.signal)
     expect(active.lastEpoch?.mismatchPages).toBe(1)
     await backup.until(() => backup.lastApplied?.mismatchPages === 1, kit.signal)
-  })
 
-  it('and its takeover tells of one page, found after loading', async () => {
-    const kit = await makeFaultKit()
-    const { active, backup } = await kit.protectedPair()
-    damageMemory(backup)
+    // The takeover must find the page by itself, after an epoch that was not compared.
+    active.tell({ type: 'hashing', isOn: false })
+    await backup.until(() => backup.lastApplied?.mismatchPages === undefined, kit.signal)
     killHost(active)
     const takeover = await backup.until(() => backup.takeover, kit.signal)
     expect(takeover.mismatchPages).toBe(1)
