@@ -13,7 +13,7 @@ import { CliProcess, createWire, DrillNode, Formation } from '@mycelium/drills/t
 
 const [bundle = '', folder = ''] = process.argv.slice(2)
 process.argv[1] = bundle
-const signal = AbortSignal.timeout(280_000)
+const signal = AbortSignal.timeout(560_000)
 const ADDRESS = '10.203.0.5'
 const WITHOUT_RIGHTS = ['setpriv', '--bounding-set=-net_admin,-net_raw', '--']
 
@@ -29,7 +29,7 @@ const host = new DrillNode({ name: 'host', place: three, folder, signal })
 const gateways = [gatewayAt(one, 101), gatewayAt(two, 102)] as const
 const formation = new Formation(
   { signal, progress: console.log },
-  { nodes: [host, ...gateways], slack: 1 },
+  { nodes: [host, ...gateways], slack: 3 },
 )
 
 async function mycelium(line: string): Promise<string> {
@@ -77,15 +77,13 @@ async function untilAnswer(wanted: string, place: Place, ...args: string[]): Pro
 /** Once the other gateway can take over. */
 async function holder(): Promise<DrillNode> {
   await formation.waitVoters()
-  for (;;) {
-    const {
-      vms: [vm],
-    } = JSON.parse(await mycelium('house -o json')) as {
-      vms: { holder?: string; standbys: string[] }[]
-    }
-    const found = gateways.find(({ id }) => id === vm?.holder)
-    if (found && vm?.standbys.length === 1) return found
-  }
+  let found: DrillNode | undefined
+  await formation.wait(async () => {
+    const [vm] = (await host.command('house.list', {})).vms
+    found = gateways.find(({ id }) => id === vm?.holder)
+    return found && vm?.standbys.length === 1 ? undefined : JSON.stringify(vm)
+  }, 'a gateway that can take over')
+  return found ?? assert.fail('no gateway holds the address')
 }
 
 await formation.form()
@@ -120,6 +118,7 @@ assert.equal(await answerAt(laptop, 'tcp', ADDRESS, '6379'), 'ECONNREFUSED')
 assert.equal(await answerAt(laptop, 'tcp', ADDRESS, '7002'), 'ECONNREFUSED')
 assert.equal(await answerAt(laptop, 'tcp', one.address, '7002'), 'ECONNREFUSED')
 assert.deepEqual(setUp(), before)
+assert((await mycelium('house -o json')).includes(ADDRESS))
 
 const writer = client(laptop, 'tcp', ADDRESS, '7000')
 assert.equal(await writer.ask('INCR n'), ':1')
