@@ -226,7 +226,7 @@ describe('mycelium drill memory -o json', () => {
     expect(JSON.parse(await run.stdout)).toMatchObject({ ok: false, failures })
   })
 
-  it('takes the tier that it is given, and goes on without a log that cannot be written', async () => {
+  it('takes the tier that it is given, and goes on if its log cannot be written', async () => {
     const run = demo(...SMALL, '--kills', '0', '--tier', 'shadow', '--log', '/dev/full')
     expect(await run.end(), run.progress.join('\n')).toBe(0)
     expect(JSON.parse(await run.stdout)).toMatchObject({ tracker: 'shadow' })

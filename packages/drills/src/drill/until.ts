@@ -2,7 +2,7 @@ import { setTimeout } from 'node:timers/promises'
 
 /**
  * The pause between two looks is this share of the time waited so far, within these bounds. It is
- * how exact a measured time is. Frequent looks during a long wait take the CPU from a booting guest.
+ * how exact a measured time is. Frequent looks in a long wait take the CPU from a booting guest.
  */
 const PAUSE = { share: 0.02, msMin: 50, msMax: 500 } as const
 
