@@ -1,8 +1,9 @@
 /**
- * usage: compose.ts BUNDLE FOLDER, as the first process of a PID namespace
+ * usage: compose.ts BUNDLE FOLDER short|long, as the first process of a PID and a network namespace
  *
  * The life of one project on two machines, since each guest takes a minute to boot. Prints what it
- * does, and fails where a promise is broken.
+ * does, and fails where a promise is broken. The long form also cuts the standby off, and runs
+ * the cases of Compose's keys in the guest.
  */
 import assert from 'node:assert/strict'
 import { spawnSync } from 'node:child_process'
@@ -12,8 +13,10 @@ import type { ProjectView } from '@mycelium/compose/component'
 import { KEY_OBSERVATIONS, observeKeyCases, writeKeyCases } from '@mycelium/compose/testing'
 import { type Deployed, House, ProjectDrill, SHOP } from '@mycelium/drills/testing'
 import { ENGINE_PORT, prepareContainerArchive } from '@mycelium/images'
+import { runFirstContainer } from '../compose-registry.ts'
 
-const [bundle = '', folder = ''] = process.argv.slice(2)
+const [bundle = '', folder = '', form] = process.argv.slice(2)
+const isLong = form === 'long'
 process.argv[1] = bundle
 const SLACK = 3
 const note = (line: string): void => console.log(`${Math.round(process.uptime())} s: ${line}`)
@@ -46,7 +49,7 @@ function knock(prefix: readonly string[], host: string, port: number): string {
 
 // The power cut takes two minutes: `mycelium drill project` has it.
 const init = {
-  kills: 2,
+  kills: isLong ? 2 : 1,
   deaths: ['plug', 'cut'],
   seconds: 1,
   powerCut: false,
@@ -59,7 +62,7 @@ assert.deepEqual(
   [
     { ranGuest: true, heldAddress: true },
     { ranGuest: false, heldAddress: true },
-  ],
+  ].slice(0, init.kills),
 )
 assert(report.acknowledged !== null && report.acknowledged > 0 && report.missing === 0)
 
@@ -95,16 +98,9 @@ assert.match(
 await mycelium(one, 'stop', SHOP, 'web')
 assert.deepEqual(await conditions(), { db: 'healthy', web: 'stopped' })
 
-const keys = join(folder, 'keys')
-await writeKeyCases(keys)
-const { archivePath } = await prepareContainerArchive('busybox')
-const line = ['deploy', keys, '--name', SHOP, '--archive', archivePath, '-o', 'json']
-assert.equal((JSON.parse(await mycelium(one, ...line)) as Deployed).outcome, 'changed')
-const seen = await observeKeyCases(async (service, command) => ({
-  stdout: await mycelium(other, 'exec', SHOP, service, ...command),
-}))
-assert.deepEqual(seen, KEY_OBSERVATIONS)
-assert.equal(knock(house.laptop.prefix, address, 18_080), 'open')
+if (isLong) await runKeyCases()
+note("the README's first container replaces the services")
+await runFirstContainer(house, folder)
 assert.equal(knock(house.laptop.prefix, address, 80), 'ECONNREFUSED')
 
 await assert.rejects(mycelium(one, 'rm', SHOP), /with 4: .*--volumes/)
@@ -117,6 +113,19 @@ note('all held')
 await Promise.all(house.nodes.map((node) => node.stopDaemon()))
 // All that it has started ends with it.
 process.exit(0)
+
+async function runKeyCases(): Promise<void> {
+  const keys = join(folder, 'keys')
+  await writeKeyCases(keys)
+  const { archivePath } = await prepareContainerArchive('busybox')
+  const line = ['deploy', keys, '--name', SHOP, '--archive', archivePath, '-o', 'json']
+  assert.equal((JSON.parse(await mycelium(one, ...line)) as Deployed).outcome, 'changed')
+  const seen = await observeKeyCases(async (service, command) => ({
+    stdout: await mycelium(other, 'exec', SHOP, service, ...command),
+  }))
+  assert.deepEqual(seen, KEY_OBSERVATIONS)
+  assert.equal(knock(house.laptop.prefix, address, 18_080), 'open')
+}
 
 /** Processes end, and logs are replaced. */
 function readOrNothing(path: string): Buffer {
