@@ -1,10 +1,12 @@
 import { KnownError } from '@mycelium/interface/errors'
 
-/** Others could read or replace what lies there, or it is no ordinary file or folder. */
+/**
+ * Thrown when other users could read or replace a path, or it is not a regular file or directory.
+ */
 export class UnsafePathError extends KnownError<typeof UnsafePathError> {
   static readonly kind = { name: 'UnsafePathError', code: 'ERR_DISK_UNSAFE_PATH' } as const
   readonly path: string
-  /** What is wrong with it, for people. */
+  /** A human-readable description of the problem. */
   readonly reason: string
 
   constructor(path: string, reason: string, options?: ErrorOptions) {
@@ -14,7 +16,7 @@ export class UnsafePathError extends KnownError<typeof UnsafePathError> {
   }
 }
 
-/** A folder could not be flushed: nobody knows which of two names a restart will find. */
+/** Thrown when fsync of a directory fails. A restart may find either the old or the new entry. */
 export class FolderSyncError extends KnownError<typeof FolderSyncError> {
   static readonly kind = { name: 'FolderSyncError', code: 'ERR_DISK_FOLDER_SYNC' } as const
   readonly folder: string

@@ -1,8 +1,8 @@
 /**
- * One owner for each folder. Node has no flock; two marks together do its work: a listening socket
- * in the abstract namespace, named after the folder's device and inode, which the kernel gives to
- * one process and frees when it dies (but only within one network namespace), and a file that names
- * the process (but only within one PID namespace). Linux only.
+ * An exclusive lock on a directory, for Linux only. Node has no flock, so two mechanisms are
+ * combined. The first is a listening abstract socket named after the directory's device and inode:
+ * the kernel gives it to one process and frees it on exit, but only within one network namespace.
+ * The second is a file that names the process, which works only within one PID namespace.
  */
 import { readdir, readFile, rename, rm, stat, writeFile } from 'node:fs/promises'
 import { createServer } from 'node:net'
@@ -11,20 +11,21 @@ import { join } from 'node:path'
 import { TEMPORARY_SUFFIX } from './whole-file.ts'
 
 /**
- * The name of a socket has 107 bytes (unix(7), without the last of 108); these are beside a zero,
- * two slashes and two numbers of 20 digits. A name that is cut would be that of another folder.
+ * The maximum length of a lock's `purpose`. A socket name has 107 usable bytes (unix(7)), which
+ * must also fit a zero byte, two slashes and two 20-digit numbers. A truncated name could collide
+ * with that of another directory.
  */
 export const LOCK_PURPOSE_BYTES_MAX = 64
 
 const LOCK_FILE_NAME = 'lock'
 
 /**
- * Locks a folder, which must be there, until the lock is released or the process dies, however that
- * happens. Advisory: it holds off who asks for it. The file `lock` in the folder belongs to it.
+ * Takes an advisory lock on an existing directory, until it is released or the process exits for
+ * any reason. The lock owns the file `lock` in the directory.
  *
- * @param purpose - names the program to whoever lists sockets. Two locks of different purposes on
- *   one folder do not exclude each other reliably: use one purpose for one folder
- * @returns its idempotent release; `undefined`: another holds it, here or in another process
+ * @param purpose - identifies the program in socket listings. Use one purpose per directory: locks
+ * with different purposes do not reliably exclude each other
+ * @returns an idempotent release function, or `undefined` if this or another process holds the lock
  * @throws {RangeError} `purpose` is empty or longer than {@link LOCK_PURPOSE_BYTES_MAX}
  */
 export async function lockFolder(
@@ -45,7 +46,7 @@ export async function lockFolder(
     const own = await processMark('self')
     const other = await readFile(path, 'utf8').catch(() => '')
     const [pid = ''] = other.split(' ')
-    // A process id alone is soon used again; together with its time of start it is not.
+    // PIDs are soon reused, so the mark includes the process's start time.
     if (/^\d+$/.test(pid) && other !== own && (await processMark(pid)) === other) {
       await close()
       return undefined
@@ -61,7 +62,7 @@ export async function lockFolder(
   return () => (released ??= rm(path, { force: true }).finally(close))
 }
 
-/** @returns false: another listens there */
+/** Listens on `path`. Returns false if the address is in use. */
 function listen(server: Server, path: string): Promise<boolean> {
   return new Promise((resolve, reject) => {
     server.once('error', (error: NodeJS.ErrnoException) => {
@@ -72,14 +73,16 @@ function listen(server: Server, path: string): Promise<boolean> {
   })
 }
 
-/** "pid, time of start in clock ticks, boot": one process. Empty: there is none, or it is dead. */
+/**
+ * Identifies a process as "pid, start time in clock ticks, boot id". Empty if it is gone or dead.
+ */
 async function processMark(pid: string): Promise<string> {
   const line = await readFile(`/proc/${pid}/stat`, 'latin1').catch(() => '')
   if (line === '') return ''
   const boot = await readFile('/proc/sys/kernel/random/boot_id', 'latin1')
-  // The name, in brackets, may hold anything; the state is field 3, the time of start 22.
+  // The name in parentheses may contain anything. The state is field 3, the start time field 22.
   const fields = line.slice(line.lastIndexOf(')') + 2).split(' ')
-  // In many containers nobody asks how it ended, and it stays. Its threads may outlive the first.
+  // Many containers never reap zombies. A zombie counts as alive only while it has other threads.
   const threads = fields[0] === 'Z' ? await readdir(`/proc/${pid}/task`).catch(() => []) : undefined
   if (threads !== undefined && threads.length < 2) return ''
   return `${line.slice(0, line.indexOf(' '))} ${fields[19] ?? ''} ${boot.trim()}`

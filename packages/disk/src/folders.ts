@@ -1,11 +1,11 @@
 import { mkdir } from 'node:fs/promises'
 
 /**
- * Makes a folder with all that are missing above it. Where a disk is full or read-only it rejects
- * with that: Node's recursive `mkdir` then says that there is no such folder.
+ * Creates a directory and its missing parents. On a full or read-only disk it rejects with that
+ * error, where Node's recursive `mkdir` reports ENOENT.
  *
- * @param mode - of each that is made
- * @returns the first that was made, if any
+ * @param mode - the mode of each new directory
+ * @returns the first directory created, if any
  */
 export async function makeFolders(path: string, mode = 0o700): Promise<string | undefined> {
   try {

@@ -1,6 +1,6 @@
 /**
- * Files that a crash leaves whole or not at all, files and folders of one user alone, and a lock
- * for a folder. Errors of the system (a full disk, no right) are thrown as they come from Node.
+ * Atomic file writes, files and directories private to one user, and a directory lock. System
+ * errors (a full disk, no permission) are passed through from Node.
  *
  * @packageDocumentation
  */

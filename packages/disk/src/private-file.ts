@@ -1,4 +1,4 @@
-/** Files and folders of one user alone. */
+/** Files and directories that only the current user can access. */
 import { constants } from 'node:fs'
 import { lstat, open, realpath } from 'node:fs/promises'
 import type { FileHandle } from 'node:fs/promises'
@@ -15,8 +15,8 @@ const ACCESS_FLAGS = { read: O_RDONLY, write: O_RDWR, 'write-through': O_RDWR | 
 
 export interface PrivateFileInit {
   /**
-   * `write` is for reading too; with `write-through`, each write is on the disk when it resolves
-   * (`O_DSYNC`).
+   * The access mode. `write` includes reading. With `write-through`, each write is durable when it
+   * resolves (`O_DSYNC`).
    *
    * @default 'read'
    */
@@ -24,9 +24,9 @@ export interface PrivateFileInit {
 }
 
 /**
- * Opens a file that nobody else may read or write: no link, of this user, mode 0600 or less.
+ * Opens a private file: not a symlink, owned by this user, and closed to group and others.
  *
- * @returns the file, which the caller closes; `undefined`: there is none
+ * @returns the file, which the caller closes, or `undefined` if it does not exist
  * @throws {UnsafePathError} `ERR_DISK_UNSAFE_PATH`
  */
 export async function openPrivateFile(
@@ -35,7 +35,7 @@ export async function openPrivateFile(
 ): Promise<FileHandle | undefined> {
   let file: FileHandle
   try {
-    // Without O_NONBLOCK a named pipe would be waited for.
+    // Without O_NONBLOCK, opening a named pipe would block.
     file = await open(path, ACCESS_FLAGS[access] | O_NOFOLLOW | O_NONBLOCK)
   } catch (cause) {
     const { code } = cause as NodeJS.ErrnoException
@@ -58,10 +58,10 @@ export async function openPrivateFile(
 }
 
 /**
- * Reads a private file as a whole.
+ * Reads a whole private file.
  *
- * @returns `undefined`: there is none
- * @throws {UnsafePathError} `ERR_DISK_UNSAFE_PATH`, also if it is longer
+ * @returns `undefined` if it does not exist
+ * @throws {UnsafePathError} `ERR_DISK_UNSAFE_PATH`, also if it is larger than `bytesMax`
  */
 export async function readPrivateFile(path: string, bytesMax: number): Promise<Buffer | undefined> {
   const file = await openPrivateFile(path)
@@ -77,9 +77,8 @@ export async function readPrivateFile(path: string, bytesMax: number): Promise<B
 }
 
 /**
- * Makes a folder that is this user's alone (mode 0700, as are those above it that are missing),
- * durably, or checks the one that is there. It may be reached through links; what counts is the
- * folder itself.
+ * Durably creates a private directory and its missing parents (mode 0700), or checks an existing
+ * one. The path may contain symlinks; only the final directory is checked.
  *
  * @returns its real path
  * @throws {UnsafePathError} `ERR_DISK_UNSAFE_PATH`

@@ -1,7 +1,7 @@
-/** The system may read or write less than it was asked to: these go on until all is done. */
+/** Reads and writes that continue after a short transfer. */
 import type { FileHandle } from 'node:fs/promises'
 
-/** @param position - in the file, in bytes */
+/** Writes all of `bytes` at the byte offset `position`. */
 export async function writeAll(
   file: FileHandle,
   bytes: Uint8Array,
@@ -16,10 +16,10 @@ export async function writeAll(
 }
 
 /**
- * Fills `bytes` as far as the file goes.
+ * Reads into `bytes` until it is full or the file ends.
  *
- * @param position - in the file, in bytes
- * @returns count of the bytes read: fewer than were asked for at the end of the file only
+ * @param position - the byte offset in the file
+ * @returns the number of bytes read, which is short only at the end of the file
  */
 export async function readAll(
   file: FileHandle,

@@ -1,15 +1,18 @@
-/** Why a disk takes nothing. */
+/** Recognises the errors with which a disk rejects writes. */
 import { constants } from 'node:os'
 
+/** The reason why a disk rejects writes. */
 export interface DiskRefusal {
-  /** `full`: room helps. `read-only`: by its mount, or after errors. `broken`: the device fails. */
+  /**
+   * `full` needs space, `read-only` is by mount option or after errors, `broken` is device failure.
+   */
   readonly kind: 'full' | 'read-only' | 'broken'
-  /** As the system says it: `no space left on device`. */
+  /** The system's error text, such as `no space left on device`. */
   readonly words: string
 }
 
 const { EDQUOT, EIO, ENOSPC, EROFS } = constants.errno
-/** By number: not every Node has a code for `EDQUOT`. */
+/** Refusals by errno, because not every Node version has a code for `EDQUOT`. */
 const REFUSALS: ReadonlyMap<number, DiskRefusal> = new Map([
   [ENOSPC, { kind: 'full', words: 'no space left on device' }],
   [EDQUOT, { kind: 'full', words: 'disk quota exceeded' }],
@@ -17,10 +20,12 @@ const REFUSALS: ReadonlyMap<number, DiskRefusal> = new Map([
   [EIO, { kind: 'broken', words: 'i/o error' }],
 ])
 
-/** Causes that are looked at: they may form a circle. */
+/** The maximum number of causes to follow, since the chain may be a cycle. */
 const CAUSES_MAX = 16
 
-/** What the disk said, in an error or one of its causes; `undefined`: it is not the disk. */
+/**
+ * Returns the disk refusal behind an error or one of its causes, or `undefined` if there is none.
+ */
 export function diskRefusalOf(error: unknown): DiskRefusal | undefined {
   let one = error
   for (let count = 0; count < CAUSES_MAX && one instanceof Error; count++, one = one.cause) {

@@ -1,4 +1,4 @@
-/** Files that a crash leaves whole or not at all. */
+/** Atomic file writes: a crash leaves either the old file or the complete new one. */
 import { constants } from 'node:fs'
 import { open, rename, rm } from 'node:fs/promises'
 import type { FileHandle } from 'node:fs/promises'
@@ -6,14 +6,14 @@ import { dirname, join } from 'node:path'
 import { FolderSyncError } from './errors.ts'
 import { writeAll } from './read-write.ts'
 
-/** A file with this suffix was never finished. */
+/** The suffix of a temporary file that has not been renamed into place. */
 export const TEMPORARY_SUFFIX = '.new'
 
 const FILE_MODE = 0o600
 const { O_CREAT, O_DSYNC, O_EXCL, O_NOFOLLOW, O_RDWR } = constants
 
 /**
- * Makes what was created, renamed or removed in a folder durable.
+ * Makes creations, renames and removals in a directory durable.
  *
  * @throws {FolderSyncError} `ERR_DISK_FOLDER_SYNC`
  */
@@ -31,13 +31,15 @@ export async function syncFolder(folder: string): Promise<void> {
 }
 
 /**
- * Writes a file beside (mode 0600), flushes it and gives it its name, durably: a crash leaves the
- * old file or the new one. What had the name is replaced, also a link; its target is not touched.
- * One call at a time for each name.
+ * Writes a temporary file (mode 0600), flushes it and durably renames it to `path`, so that a crash
+ * leaves the old file or the new one. A symlink at `path` is replaced, not followed. Calls for the
+ * same path must not overlap.
  *
- * @param content - all of it, or what writes it; what that throws is thrown, and the old file stays
+ * @param content - the bytes, or a function that writes them. If it throws, the error is rethrown
+ * and the old file stays
  * @returns the file, open for reading and writing; the caller closes it
- * @throws {FolderSyncError} `ERR_DISK_FOLDER_SYNC`: old or new; any other error: the old one
+ * @throws {FolderSyncError} `ERR_DISK_FOLDER_SYNC`: either file may survive. After any other error
+ * the old file stays
  */
 export async function createWholeFile(
   path: string,
@@ -45,12 +47,15 @@ export async function createWholeFile(
   {
     isWriteThrough = false,
   }: {
-    /** Each write is on the disk when it resolves (`O_DSYNC`), also later. @default false */
+    /**
+     * Opens with `O_DSYNC`, so that later writes are durable too.
+     * @default false
+     */
     readonly isWriteThrough?: boolean
   } = {},
 ): Promise<FileHandle> {
   const temporary = path + TEMPORARY_SUFFIX
-  // What lies there, a crash left or somebody put: never write through it.
+  // A crash or another user may have left a file here. Never write through it.
   await rm(temporary, { force: true })
   const flags = O_RDWR | O_CREAT | O_EXCL | O_NOFOLLOW | (isWriteThrough ? O_DSYNC : 0)
   const file = await open(temporary, flags, FILE_MODE)
@@ -67,23 +72,24 @@ export async function createWholeFile(
   return file
 }
 
-/** {@link createWholeFile} for a file that is not written to again. */
+/** Replaces a file atomically with {@link createWholeFile}, and closes it. */
 export async function replaceFile(path: string, bytes: Uint8Array): Promise<void> {
   const file = await createWholeFile(path, bytes)
   await file.close()
 }
 
 /**
- * Removes a file, if it is there, durably.
+ * Durably removes a file if it exists.
  *
- * @throws {FolderSyncError} `ERR_DISK_FOLDER_SYNC`: there or not; any other error: still there
+ * @throws {FolderSyncError} `ERR_DISK_FOLDER_SYNC`: the removal may not be durable. After any other
+ * error the file still exists
  */
 export async function removeFile(path: string): Promise<void> {
   await rm(path, { force: true })
   await syncFolder(dirname(path))
 }
 
-/** Removes what unfinished writes of these files left. The caller holds the folder's lock. */
+/** Removes leftover temporary files of `names`. The caller must hold the directory's lock. */
 export async function removeUnfinished(folder: string, names: readonly string[]): Promise<void> {
   for (const name of names) await rm(join(folder, name + TEMPORARY_SUFFIX), { force: true })
 }

@@ -1,11 +1,11 @@
-/** A method over HTTP/1.1 with JSON, in the form that grpc-gateway 1 gives it. */
+/** Serves a gRPC method as JSON over HTTP/1.1, in the format of grpc-gateway 1. */
 import type { IncomingMessage, ServerResponse } from 'node:http'
 import { GrpcError, malformed, type Status, STATUSES } from './errors.ts'
 import type { Method } from './method.ts'
 import { REQUEST_BYTES_MAX, type ServeInit } from './serve-grpc.ts'
 import { PlainCall, StreamCall } from './stream-call.ts'
 
-/** All others: 500. */
+/** The HTTP status for each gRPC status. All others map to 500. */
 const HTTP_STATUSES: Partial<Record<Status, number>> = {
   INVALID_ARGUMENT: 400,
   OUT_OF_RANGE: 400,
@@ -22,10 +22,10 @@ const HTTP_STATUSES: Partial<Record<Status, number>> = {
 }
 
 /**
- * The body is one request. A streaming method answers with a line `{"result": ...}` for each
- * response. Never rejects.
+ * Handles one HTTP request, whose body is a single request message. A streaming method writes a
+ * line `{"result": ...}` for each response. Never rejects.
  *
- * @param method - absent: there is none at this path
+ * @param method - `undefined` if no method exists at this path
  */
 export async function answerJson(
   method: Method | undefined,
@@ -36,7 +36,7 @@ export async function answerJson(
   response.setHeader('content-type', 'application/json')
   try {
     if (method === undefined) throw new GrpcError('UNIMPLEMENTED', `${url} is not served here`)
-    // Base64 and names make it longer.
+    // The limit is doubled because base64 and field names make JSON longer.
     const asked = method.request.fromJson(await jsonOf(request, 2 * requestBytesMax), 0)
     if (method.type === 'unary') {
       const answer = await method.answer(asked, new PlainCall(headers, response))

@@ -1,21 +1,26 @@
-/** Numbers and lengths as Protocol Buffers have them (its guide "Encoding"). */
+/**
+ * The Protocol Buffers wire format: varints and length-delimited values (see its guide "Encoding").
+ */
 import { malformed } from './errors.ts'
 
+/** The wire type of a varint. */
 export const VARINT = 0
 const FIXED_64 = 1
+/** The wire type of a length-delimited value. */
 export const SIZED = 2
 const FIXED_32 = 5
 
-/** Ten groups of seven bits hold 64. */
+/** A 64-bit varint takes at most ten groups of seven bits. */
 const VARINT_BYTES_MAX = 10
-/** Seven groups are exact in a number. */
+/** A JavaScript number holds seven 7-bit groups exactly. */
 const EXACT_FACTOR = 2 ** 49
 
+/** Writes the wire format into a growing buffer. */
 export class Writer {
   #bytes = Buffer.allocUnsafe(256)
   #at: number
 
-  /** @param headBytes - left free before the first */
+  /** @param headBytes - the number of bytes to reserve at the start */
   constructor(headBytes: number) {
     this.#at = headBytes
   }
@@ -62,7 +67,7 @@ export class Writer {
     this.#at += this.#bytes.write(value, this.#at, length, encoding)
   }
 
-  /** Begins something whose length is not known yet. @returns for {@link close} */
+  /** Begins a length-delimited value of unknown length. Pass the result to {@link close}. */
   open(): number {
     this.#room(1)
     return this.#at++
@@ -80,7 +85,7 @@ export class Writer {
   }
 }
 
-/** Each method throws `INVALID_ARGUMENT` on what is cut off. */
+/** Reads the wire format. Every method throws `INVALID_ARGUMENT` on truncated input. */
 export class Reader {
   readonly #bytes: Buffer
   #at = 0
@@ -105,7 +110,7 @@ export class Reader {
     return this.#at - bytes
   }
 
-  /** Signed; beyond 2^53 the nearest that a number holds. */
+  /** Reads a signed varint. Values beyond 2^53 are rounded. */
   number(): number {
     const from = this.#at
     let value = 0
@@ -118,7 +123,7 @@ export class Reader {
     return Number(this.bigint())
   }
 
-  /** Signed. */
+  /** Reads a signed 64-bit varint. */
   bigint(): bigint {
     let value = 0n
     for (let count = 0; count < VARINT_BYTES_MAX; count++) {
@@ -129,7 +134,7 @@ export class Reader {
     throw malformed('a number is too long')
   }
 
-  /** A view. */
+  /** Reads length-delimited bytes, as a view of the input. */
   bytes(): Uint8Array {
     const length = this.number()
     return new Uint8Array(this.#bytes.buffer, this.#bytes.byteOffset + this.#take(length), length)
@@ -140,7 +145,7 @@ export class Reader {
     return this.#bytes.toString(encoding, from, this.#at)
   }
 
-  /** Reads only what the next length covers, until {@link leave}. @returns for that */
+  /** Limits reading to the next length-delimited value. Pass the result to {@link leave}. */
   enter(): number {
     const outer = this.#end
     const from = this.#take(this.number())

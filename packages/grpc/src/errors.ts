@@ -1,6 +1,6 @@
 import { KnownError } from '@mycelium/interface/errors'
 
-/** By their numbers (gRPC, "Status codes and their use"). */
+/** The gRPC status names, indexed by code (gRPC, "Status codes and their use"). */
 export const STATUSES = [
   'OK',
   'CANCELLED',
@@ -33,7 +33,7 @@ export class GrpcError extends KnownError<typeof GrpcError> {
     this.status = status
   }
 
-  /** What was thrown, as a caller is told: all that is no `GrpcError` is `UNKNOWN`. */
+  /** Converts a thrown value to the error that the client sees. Other errors become `UNKNOWN`. */
   static of(cause: unknown): GrpcError {
     if (cause instanceof GrpcError) return cause
     const message = cause instanceof Error ? cause.message : String(cause)
@@ -41,6 +41,7 @@ export class GrpcError extends KnownError<typeof GrpcError> {
   }
 }
 
+/** Returns the `INVALID_ARGUMENT` error for a message that cannot be decoded. */
 export function malformed(why: string): GrpcError {
   return new GrpcError('INVALID_ARGUMENT', `the message cannot be read: ${why}`)
 }

@@ -1,9 +1,10 @@
-/** Before each message: a byte that says whether it is compressed, and its length. */
+/** The size of the prefix of each message: a compression flag and a 4-byte length. */
 import { GrpcError } from './errors.ts'
 import type { Message } from './message.ts'
 
 const HEAD_BYTES = 5
 
+/** Encodes a value as a length-prefixed gRPC message. */
 export function frameOf(message: Message<unknown, unknown>, value: unknown): Buffer {
   const frame = message.encode(value, HEAD_BYTES)
   frame[0] = 0
@@ -11,6 +12,7 @@ export function frameOf(message: Message<unknown, unknown>, value: unknown): Buf
   return frame
 }
 
+/** Splits a byte stream into gRPC messages. */
 export class FrameReader {
   readonly #bytesMax: number
   #chunks: Buffer[] = []
@@ -21,7 +23,10 @@ export class FrameReader {
     this.#bytesMax = bytesMax
   }
 
-  /** The messages that this chunk completes. @throws {GrpcError} too long, or compressed */
+  /**
+   * Returns the messages that this chunk completes.
+   * @throws {GrpcError} a message is too long or compressed
+   */
   read(chunk: Buffer): Buffer[] {
     this.#chunks.push(chunk)
     this.#bytes += chunk.length

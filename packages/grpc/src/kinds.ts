@@ -1,11 +1,16 @@
-/** What a field can hold, as bytes and as JSON (Protocol Buffers, "ProtoJSON Format"). */
+/** Field types, with their binary and JSON encodings (Protocol Buffers, "ProtoJSON Format"). */
 import { type Reader, SIZED, VARINT, type Writer } from './bytes.ts'
 import { malformed } from './errors.ts'
 
-/** @typeParam Read - what is decoded @typeParam Written - what can be encoded */
+/**
+ * The codec of a field type.
+ *
+ * @typeParam Read - the decoded type
+ * @typeParam Written - the type that can be encoded
+ */
 export interface Kind<Read, Written = Read> {
   readonly wireType: number
-  /** Of a field that was not sent. Nor is it sent. Absent: a message, which is then `undefined`. */
+  /** The default value, which is never sent. Message types have none and default to `undefined`. */
   readonly empty?: Read
   read(reader: Reader, depth: number): Read
   write(writer: Writer, value: Written): void
@@ -13,10 +18,12 @@ export interface Kind<Read, Written = Read> {
   toJson(value: Written): unknown
 }
 
+/** A field type that has a default value. */
 export interface Scalar<Value> extends Kind<Value> {
   readonly empty: Value
 }
 
+/** Returns the error for a JSON value of the wrong type. */
 export function wrongJson(json: unknown, wanted: string): Error {
   const got = typeof json === 'object' ? 'a list or an object' : JSON.stringify(json).slice(0, 40)
   return malformed(`${wanted} is wanted, got ${got}`)
@@ -34,7 +41,7 @@ function base64Of(json: unknown): Buffer {
   throw wrongJson(json, 'base64')
 }
 
-/** Also for `int32` and the unsigned ones, where 53 bits are enough. */
+/** An `int64` as a number. Also serves `int32` and unsigned types where 53 bits are enough. */
 export const int64: Scalar<number> = {
   wireType: VARINT,
   empty: 0,
@@ -44,7 +51,7 @@ export const int64: Scalar<number> = {
   toJson: String,
 }
 
-/** An `int64` of which each bit counts. */
+/** An `int64` as a bigint, for values that need all 64 bits. */
 export const bigInt64: Scalar<bigint> = {
   wireType: VARINT,
   empty: 0n,
@@ -78,7 +85,7 @@ export const string: Scalar<string> = {
   toJson: (value) => value,
 }
 
-/** What is decoded is a view of the message. */
+/** A `bytes` field. The decoded value is a view of the message, not a copy. */
 export const bytes: Scalar<Uint8Array> = {
   wireType: SIZED,
   empty: new Uint8Array(),
@@ -88,7 +95,7 @@ export const bytes: Scalar<Uint8Array> = {
   toJson: (value) => Buffer.from(value.buffer, value.byteOffset, value.length).toString('base64'),
 }
 
-/** `bytes` as a string with one character for each byte: it sorts as they do, and keys a map. */
+/** A `bytes` field as a latin1 string, which sorts bytewise and can be a map key. */
 export const byteString: Scalar<string> = {
   wireType: SIZED,
   empty: '',
@@ -98,7 +105,7 @@ export const byteString: Scalar<string> = {
   toJson: (value) => Buffer.from(value, 'latin1').toString('base64'),
 }
 
-/** Names in the order of their numbers, from 0. Other numbers are refused. */
+/** Declares an enum from its names, numbered from 0. Other numbers are rejected. */
 export function enumeration<const Name extends string>(
   names: readonly [Name, ...Name[]],
 ): Scalar<Name> {

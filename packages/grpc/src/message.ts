@@ -1,49 +1,58 @@
-/** Messages of proto3, declared by their fields. */
+/** Declares proto3 messages by their fields, and encodes and decodes them. */
 import { Reader, SIZED, VARINT, Writer } from './bytes.ts'
 import { malformed } from './errors.ts'
 import { type Kind, wrongJson } from './kinds.ts'
 
-/** Of messages within messages: the stack holds many times as much. */
+/** The maximum nesting depth of messages, far below what the stack holds. */
 const DEPTH_MAX = 100
 
 /**
- * Its number and kind. `repeated`: a list, which is also what a `map` is, of messages with `key` 1
- * and `value` 2. Members of a `oneof` are fields as others.
+ * A field's number and type. `repeated` makes it a list. Declare a `map` as a list of messages with
+ * `key` 1 and `value` 2, and the members of a `oneof` as ordinary fields.
  */
 export type Field = readonly [number: number, kind: Kind<unknown, never>, count?: 'repeated']
 export type Fields = Readonly<Record<string, Field>>
 
+/** The decoded type of a {@link Kind}. */
 export type ReadOf<K> = K extends Kind<infer Read, never> ? Read : never
+/** The type that a {@link Kind} can encode. */
 export type WrittenOf<K> = K extends { write(writer: Writer, value: infer W): void } ? W : never
 
-/** All fields are there; only a message that was not sent is `undefined`. */
+/** A decoded message. Every field has a value, except nested messages that were not sent. */
 export type Decoded<F extends Fields> = {
   readonly [Name in keyof F]: F[Name][2] extends 'repeated'
     ? readonly ReadOf<F[Name][1]>[]
     : ReadOf<F[Name][1]> | (F[Name][1] extends { readonly empty: unknown } ? never : undefined)
 }
 
-/** Each field may be left out. */
+/** A message to encode. Every field is optional. */
 export type Encodable<F extends Fields> = {
   readonly [Name in keyof F]?:
     | (F[Name][2] extends 'repeated' ? readonly WrittenOf<F[Name][1]>[] : WrittenOf<F[Name][1]>)
     | undefined
 }
 
+/** The codec of a message type. */
 export interface Message<Read, Written = Read> extends Kind<Read, Written> {
-  /** Fields that are not declared are skipped. @throws {GrpcError} `INVALID_ARGUMENT` */
+  /**
+   * Decodes a message and skips unknown fields.
+   * @throws {GrpcError} `INVALID_ARGUMENT`
+   */
   decode(bytes: Uint8Array): Read
-  /** @param headBytes - come before it, for the caller to fill @default 0 */
+  /**
+   * @param headBytes - bytes reserved at the start for the caller to fill
+   * @default 0
+   */
   encode(value: Written, headBytes?: number): Buffer
 }
 
-/** @param fields - by their names in the `.proto`, which JSON has too */
+/** Declares a message type. Name `fields` as in the `.proto` file; JSON uses the same names. */
 export function message<const F extends Fields>(fields: F): Message<Decoded<F>, Encodable<F>> {
   // SAFETY: it reads and writes the fields by the kinds from which these types are made.
   return new Declared(fields) as unknown as Message<Decoded<F>, Encodable<F>>
 }
 
-/** For a message that holds itself. */
+/** Refers to a type lazily, for recursive messages. */
 export function later<Read, Written>(get: () => Kind<Read, Written>): Kind<Read, Written> {
   return {
     wireType: SIZED,

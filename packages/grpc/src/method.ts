@@ -1,24 +1,26 @@
-/** What a server offers, whatever carries its messages. */
+/** Method definitions, independent of the transport. */
 import type { IncomingHttpHeaders } from 'node:http'
 import type { Message } from './message.ts'
 
+/** The context of one call. */
 export interface Call {
-  /** With the caller's metadata. */
+  /** The request headers, including the client's metadata. */
   readonly headers: IncomingHttpHeaders
-  /** Aborts when the call is over, also because its caller has given up. */
+  /** Aborts when the call ends, including when the client cancels it. */
   readonly signal: AbortSignal
 }
 
 export interface StreamingCall<Request, Response> extends Call {
-  /** They end when the caller has sent its last. None is given while {@link isFull}. */
+  /** The client's messages, until it half-closes. Iteration pauses while {@link isFull}. */
   readonly requests: AsyncIterable<Request>
   send(response: Response): void
-  /** The caller is behind: who sends on takes memory without a bound. */
+  /** True if the client is not keeping up. Further sends are buffered without limit. */
   readonly isFull: boolean
-  /** Resolves when it is full no more, or over. */
+  /** Resolves when the send buffer has drained or the call has ended. */
   drained(): Promise<void>
 }
 
+/** A method handler with its message types. Create one with {@link unary} or {@link streaming}. */
 export type Method = {
   readonly request: Message<unknown, never>
   readonly response: Message<unknown, unknown>
@@ -27,10 +29,10 @@ export type Method = {
   | { readonly type: 'streaming'; run(call: StreamingCall<unknown, unknown>): Promise<void> }
 )
 
-/** By path, as `/csi.v1.Identity/Probe`. */
+/** Methods by path, such as `/csi.v1.Identity/Probe`. */
 export type Methods = Readonly<Record<string, Method>>
 
-/** One request, one response. */
+/** Declares a method with one request and one response. */
 export function unary<Request, Response>(
   request: Message<Request, never>,
   response: Message<unknown, Response>,
@@ -39,7 +41,9 @@ export function unary<Request, Response>(
   return { type: 'unary', request, response, answer }
 }
 
-/** Any number of both. The call ends when `run` settles. */
+/**
+ * Declares a method that streams in either or both directions. The call ends when `run` settles.
+ */
 export function streaming<Request, Response>(
   request: Message<Request, never>,
   response: Message<unknown, Response>,

@@ -1,4 +1,4 @@
-/** The server's side of "gRPC over HTTP2". */
+/** The server side of "gRPC over HTTP2". */
 import {
   type IncomingHttpHeaders,
   type OutgoingHttpHeaders,
@@ -12,32 +12,35 @@ import type { Method, Methods } from './method.ts'
 import { PlainCall, StreamCall } from './stream-call.ts'
 
 export interface ServeInit {
-  /** Of one request. @default 4 MiB, as other servers have it */
+  /**
+   * The maximum size of a request message.
+   * @default 4 MiB, as in other gRPC servers
+   */
   readonly requestBytesMax?: number
 }
 
 export const REQUEST_BYTES_MAX: number = 4 * 2 ** 20
-/** Of one connection; clients hold further calls back. */
+/** The maximum number of concurrent calls per connection. Clients queue further calls. */
 const CALLS_MAX = 4_096
 /**
- * Cancellations that one connection may send at once, and then each second. Beyond them nghttp2
- * ends the connection with all its watches. Its default of 1,000 and 33 is less than a client that
- * gives up all its open calls sends.
+ * The burst and rate of cancellations allowed per connection. Beyond them nghttp2 closes the
+ * connection with all its streams. Its defaults (1,000 and 33 per second) are too low for a client
+ * that cancels all its open calls.
  */
 const RESETS_BURST = 16 * CALLS_MAX
 const RESETS_PER_SECOND = CALLS_MAX
-/** Of a call and of a connection: with the 64 KiB by default a long request takes many rounds. */
+/** The flow-control window of calls and connections. The default 64 KiB costs many round trips. */
 const WINDOW_BYTES = 2 ** 20
-/** Responses that wait in one connection, in MB. Above, new calls are refused. */
+/** The limit on buffered responses per connection, in MB. Above it, new calls are refused. */
 const WAITING_MEGABYTES_MAX = 256
-/** Clients bound their headers to 8 KiB, and a character takes up to 9 bytes there. */
+/** The longest error message. Clients allow 8 KiB of headers; a character takes up to 9 bytes. */
 const ERROR_CHARACTERS_MAX = 800
 
 const HEADERS = { ':status': 200, 'content-type': 'application/grpc' } as const
 const WITH_TRAILERS = { waitForTrailers: true, sendDate: false } as const
 const OK = { 'grpc-status': '0' } as const
 
-/** Answers the calls of one connection until it ends. Destroying the socket aborts them all. */
+/** Serves the calls of one connection until it ends. Destroying the socket aborts them all. */
 export function serveGrpc(socket: Duplex, methods: Methods, init: ServeInit = {}): void {
   const { requestBytesMax = REQUEST_BYTES_MAX } = init
   const session = performServerHandshake(socket, {
@@ -63,7 +66,7 @@ export function serveGrpc(socket: Duplex, methods: Methods, init: ServeInit = {}
   })
 }
 
-/** What breaks is closed by Node, and its calls hear of that. */
+/** Ignores an error event: Node closes the broken session or stream, which aborts its calls. */
 function ignore(): void {}
 
 interface Incoming {

@@ -2,7 +2,7 @@ import type { IncomingHttpHeaders } from 'node:http'
 import type { Writable } from 'node:stream'
 import type { Call, StreamingCall } from './method.ts'
 
-/** Makes its signal only when asked: most calls are over in less time than that takes. */
+/** A call that creates its abort signal lazily, because that takes longer than most calls. */
 export class PlainCall implements Call {
   readonly headers: IncomingHttpHeaders
   readonly #out: Writable
@@ -29,6 +29,7 @@ export interface StreamCallInit {
   readonly encode: (response: unknown) => Uint8Array | string
 }
 
+/** A streaming call that stops reading requests while its output is backed up. */
 export class StreamCall extends PlainCall implements StreamingCall<unknown, unknown> {
   readonly requests: AsyncIterable<unknown>
   readonly #init: StreamCallInit

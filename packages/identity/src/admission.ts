@@ -29,11 +29,11 @@ export interface AdmissionDeps {
   readonly clock: Clock
   readonly random: Random
   readonly crypto: Crypto
-  /** A certificate that founders signed together. */
+  /** Returns the certificate that the founders signed together for this key, if any. */
   certificateOf(publicKey: Uint8Array): Uint8Array | undefined
 }
 
-/** Tokens, and the nodes that come with them. One call at a time. */
+/** Issues join tokens and admits the nodes that present them. Calls must not overlap. */
 export class Admission {
   readonly #deps: AdmissionDeps
 
@@ -87,7 +87,7 @@ export class Admission {
     return true
   }
 
-  /** Admits a node that has proved its token. What it gets is given only after all is durable. */
+  /** Admits a node that has proved its token. Returns the welcome only after all is durable. */
   async admit(
     tokenId: Uint8Array,
     subject: Uint8Array,
@@ -96,7 +96,7 @@ export class Admission {
     const { records, clock } = this.#deps
     const member = this.#member()
     const token = records.tokenOf(tokenId)
-    // Once more: another connection could have been faster.
+    // Check again, because another connection may have used the token since the proof.
     if (token === undefined || token.isRevoked === true) return 'token-unknown'
     if (token.usedBy !== undefined && !areEqual(token.usedBy, subject)) return 'token-used'
     if (member.state.isNodeRevoked(subject)) return 'revoked'
@@ -119,7 +119,7 @@ export class Admission {
     }
   }
 
-  /** `undefined`: too few authorities can be reached. */
+  /** Issues the certificate. Returns `undefined` if too few authorities are reachable. */
   async #certify(token: TokenRecord, subject: Uint8Array): Promise<Uint8Array | undefined> {
     const { authority, certificateOf } = this.#deps
     const { nodeType, roles } = token
@@ -147,7 +147,7 @@ export class Admission {
     try {
       await authority.state({ kind: 'authority-added', node: subject })
     } catch (error) {
-      // A member all the same; it becomes an authority when enough of them can be reached.
+      // The node is still a member. It becomes an authority when enough authorities are reachable.
       if (!(error instanceof ThresholdError)) throw error
     }
   }
@@ -165,7 +165,7 @@ function stateOf(token: TokenRecord, now: number): TokenInfo['state'] {
   return now >= token.expiresAt ? 'expired' : 'open'
 }
 
-/** What makes authorities and keys, first: without it nothing else can be checked. */
+/** The facts that define authorities and keys. They go first, since the others depend on them. */
 const FIRST: readonly Statement['kind'][] = [
   'authority-added',
   'authority-removed',
@@ -173,7 +173,7 @@ const FIRST: readonly Statement['kind'][] = [
   'isolation-rotated',
 ]
 
-/** As many facts as fit, those that others depend on first. */
+/** Returns as many facts as fit in a welcome, starting with those that others depend on. */
 function factsForWelcome(state: NetworkState): readonly Uint8Array[] {
   const { first = [], others = [] } = Object.groupBy(state.facts(), (envelope) =>
     FIRST.includes(decodeFact(decodeEnvelope(envelope).body).statement.kind) ? 'first' : 'others',

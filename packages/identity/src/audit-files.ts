@@ -1,10 +1,10 @@
-/** Files of an audit log: segments, each named after its first entry, and a head. */
+/** The files of an audit log: segments named after their first entry, and a head file. */
 import { readdir } from 'node:fs/promises'
 import { join } from 'node:path'
 import { AUDIT_PAYLOAD_BYTES_MAX } from './core/audit-codec.ts'
 
 export const AUDIT_HEAD_NAME = 'head'
-/** Bound on what is read of one segment. */
+/** The maximum number of bytes read from one segment. */
 export const AUDIT_SEGMENT_BYTES_MAX: number = 2 ** 26
 export const AUDIT_HEAD_BYTES_MAX: number = AUDIT_PAYLOAD_BYTES_MAX
 
@@ -18,7 +18,7 @@ export function segmentPath(folder: string, first: number): string {
   return join(folder, segmentName(first))
 }
 
-/** First entries of the segments in a folder, ascending. */
+/** Returns the first entry number of each segment in a directory, in ascending order. */
 export async function listSegments(folder: string): Promise<readonly number[]> {
   const names = await readdir(folder)
   const firsts = names.flatMap((name) => {

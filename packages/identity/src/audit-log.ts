@@ -1,4 +1,4 @@
-/** The audit log in a folder of its own (0700, files 0600). */
+/** The audit log, stored in its own directory (mode 0700, files 0600). */
 import { join } from 'node:path'
 import {
   FolderSyncError,
@@ -22,38 +22,39 @@ import { createCrypto } from './crypto.ts'
 import { openPrivateFolder } from './disk/private-paths.ts'
 import { IdentityClosedError, IdentityLockedError, IdentityWriteError } from './disk-errors.ts'
 
-/** 250,000 ordinary entries. */
+/** The default size limit of the log, about 250,000 typical entries. */
 const BYTES_MAX: number = 2 ** 26
-/** A cut drops so much at once, and an opening reads so much. */
+/** The default segment size: what is dropped at a time, and what is read on opening. */
 const SEGMENT_BYTES: number = 2 ** 21
-/** Entries and signatures that wait for the disk: under 2 MiB. What comes above is counted. */
+/** The most entries and signatures queued for the disk (under 2 MiB). More are counted as lost. */
 export const AUDIT_WAITING_MAX = 4_096
-/** Bytes of one write and flush. */
+/** The maximum size of one write and flush. */
 const BATCH_BYTES_MAX: number = 2 ** 18
-/** A full disk is tried again after so long. */
+/** The delay before a failed write is retried. */
 const RETRY_MS = 10_000
 
 export interface AuditLogDeps {
   readonly clock: Clock
   readonly random: Random
   readonly signer: Signer
-  /** Whose log it may have been until now: after a rotation of the node key. */
+  /** The node's previous key, which may have signed the log before a key rotation. */
   readonly formerSigner?: Signer
   readonly logger?: Logger
 }
 
 export interface AuditLogInit {
-  /** Made if it is not there. */
+  /** The log's directory. It is created if missing. */
   readonly folder: string
   /**
-   * Bytes of all files together; above, the oldest segment goes, and a signed entry says so.
+   * The maximum total size of all files. Above it, the oldest segment is deleted and a signed entry
+   * records that.
    *
    * @default 67108864
    */
   readonly bytesMax?: number
   /**
-   * Bytes of one segment, from 65,536 to the half of `bytesMax` less 32,768. Smaller: less is
-   * dropped at once, more files.
+   * The size of a segment, from 65,536 to half of `bytesMax` minus 32,768. Smaller segments drop
+   * less at a time but need more files.
    *
    * @default 2097152
    */
@@ -61,40 +62,44 @@ export interface AuditLogInit {
 }
 
 export interface AuditMetrics {
-  /** Number of the last entry. */
+  /** The number of the last entry. */
   readonly entries: number
-  /** Entries that found no room while the disk took nothing. */
+  /** The number of entries dropped because the disk did not accept writes. */
   readonly lost: number
-  /** Effects that wait for the disk. */
+  /** The number of operations queued for the disk. */
   readonly waiting: number
-  /** Bytes of all segments, those that wait included. */
+  /** The total size of all segments, including queued writes. */
   readonly bytes: number
   readonly isFailing: boolean
-  /** Why, while it is. */
+  /** The write error, while `isFailing` is true. */
   readonly failure?: Error
 }
 
+/** A tamper-evident log of security events. */
 export interface AuditLog extends AuditSink, AsyncDisposable {
   readonly metrics: AuditMetrics
   /**
-   * Resolves when all entries before it are durable, what strangers caused included.
+   * Resolves when all earlier entries are durable, including aggregated entries about
+   * unauthenticated peers.
    *
-   * @throws {IdentityWriteError} they are not, and are tried again (with `doubt`: they are not)
+   * @throws {IdentityWriteError} the write failed. It is retried unless `doubt` is set
    */
   flush(): Promise<void>
-  /** From now on another key signs; the present one says so. Rejects as `flush`. */
+  /**
+   * Switches to a new signing key, in an entry that the current key signs. Rejects like `flush`.
+   */
   rotateKey(signer: Signer): Promise<void>
-  /** Idempotent. Signs and closes. Rejects as `flush`; the folder is free in any case. */
+  /** Signs and closes the log. Idempotent. Rejects like `flush`, but always releases the lock. */
   stop(): Promise<void>
 }
 
 /**
- * Opens or begins a log. What found no room while the disk took nothing is counted in an
- * entry of its own.
+ * Opens or creates an audit log. Entries dropped while the disk rejects writes are counted in a
+ * separate entry.
  *
  * @throws {IdentityLockedError}
  * @throws {IdentityUnsafePathError}
- * @throws {AuditDamagedError} what was signed is not there any more, or the log is of another key
+ * @throws {AuditDamagedError} signed entries are missing, or another key signed the log
  * @throws {IdentityWriteError}
  */
 export async function createAuditLog(
@@ -138,7 +143,7 @@ class FolderAuditLog implements AuditLog {
   readonly #core: AuditCore
   readonly #folder: string
   readonly #release: () => Promise<void>
-  /** What is not durable yet, in order. */
+  /** The effects that are not durable yet, in order. */
   readonly #waiting: AuditEffect[] = []
   #file: OpenSegment | undefined
   #pumping: Promise<void> = Promise.resolve()
@@ -147,7 +152,7 @@ class FolderAuditLog implements AuditLog {
   #retryAt: number | undefined
   #cancelTimer: () => void = () => {}
   #lostAll = 0
-  /** Of those, what no entry tells of yet. */
+  /** The number of lost entries that the log does not record yet. */
   #lost = 0
   #stopped: Promise<void> | undefined
 
@@ -240,7 +245,7 @@ class FolderAuditLog implements AuditLog {
     const { clock } = this.#deps
     const time = { now: clock.now(), unixMs: Math.floor(clock.unixMs()) }
     this.#waiting.push(...this.#core.step(input, time))
-    // After a failure only the timer, or somebody who waits, tries again.
+    // After a failure, only the retry timer or a waiting caller tries again.
     if (this.#failure === undefined) void this.#pump()
     this.#arm()
   }
@@ -258,13 +263,16 @@ class FolderAuditLog implements AuditLog {
     })
   }
 
-  /** Tries at once. @throws {IdentityWriteError} */
+  /**
+   * Writes the queue now.
+   * @throws {IdentityWriteError}
+   */
   async #settle(): Promise<void> {
     await this.#pump()
     if (this.#failure !== undefined) throw this.#failure
   }
 
-  /** Never rejects. */
+  /** Starts draining the queue unless that is under way. Never rejects. */
   #pump(): Promise<void> {
     if (!this.#isPumping) this.#pumping = this.#carryOutAll()
     return this.#pumping
@@ -292,7 +300,7 @@ class FolderAuditLog implements AuditLog {
     this.#failure = isKnown ? cause : new IdentityWriteError(path, doubt, { cause })
     this.#deps.logger?.log('error', 'audit-write-failed', { error: this.#failure })
     if (this.#failure.doubt) {
-      // Nothing is written any more: what waits is lost, as is what comes.
+      // Writing stops for good, so queued and future entries are lost.
       const entries = this.#waiting.filter(({ kind }) => kind === 'append').length
       this.#lostAll += entries
       this.#waiting.length = 0
@@ -302,7 +310,7 @@ class FolderAuditLog implements AuditLog {
     }
   }
 
-  /** One write and one head, or one deletion; what is done goes from the queue. */
+  /** Executes one batch of frames, one head update or one deletion, and dequeues it. */
   async #carryOutSome(): Promise<void> {
     const [next] = this.#waiting
     if (next === undefined) return
@@ -314,7 +322,7 @@ class FolderAuditLog implements AuditLog {
     const batch = batchOf(this.#waiting)
     if (batch.frames.length > 0) {
       await this.#appendFrames(batch.segment, Buffer.concat(batch.frames))
-      // Of the heads among them the last one counts.
+      // Only the last head of the batch needs to be written.
       this.#waiting.splice(0, batch.count, ...(batch.head === undefined ? [] : [batch.head]))
       return
     }
@@ -345,14 +353,14 @@ class FolderAuditLog implements AuditLog {
     try {
       await file.handle.datasync()
     } catch (cause) {
-      // After a failed flush the kernel may have dropped the pages: no second try can be believed.
+      // After a failed flush the kernel may have dropped the pages, so a retry cannot be trusted.
       throw new IdentityWriteError(path, true, { cause })
     }
     file.length += bytes.length
   }
 }
 
-/** The frames at the beginning of the queue that one write takes, and the last head among them. */
+/** Returns the leading frames of the queue that fit in one write, and the last head among them. */
 function batchOf(waiting: readonly AuditEffect[]): {
   readonly segment: number
   readonly frames: readonly Uint8Array[]
@@ -367,7 +375,7 @@ function batchOf(waiting: readonly AuditEffect[]): {
   for (const effect of waiting) {
     if (effect.kind === 'drop') break
     if (effect.kind === 'head') {
-      // One that leads waits for no frames.
+      // A head at the front of the queue is written by itself.
       if (count === 0) break
       head = effect
     } else {

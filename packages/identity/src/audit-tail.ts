@@ -1,4 +1,4 @@
-/** What a log on disk ends with: read, checked, and cut where a crash tore it. */
+/** Recovery of an audit log: reads and checks its end, and truncates a torn write. */
 import { stat } from 'node:fs/promises'
 import type { FileHandle } from 'node:fs/promises'
 import { join } from 'node:path'
@@ -23,7 +23,7 @@ export interface AuditFound {
   readonly file: OpenSegment
 }
 
-/** Looks at the last segment; all of them are for `verifyAudit`. Cuts off a torn tail. */
+/** Checks the last segment and truncates a torn tail. `verifyAudit` checks all segments. */
 export async function findTail(
   folder: string,
   crypto: Crypto,
@@ -75,7 +75,7 @@ export async function findTail(
 
 const NO_KEY = new Uint8Array(0)
 
-/** @throws {AuditDamagedError} more than a torn tail is wrong */
+/** @throws {AuditDamagedError} the damage is more than a torn tail */
 function checkTail(
   { problem, tail }: AuditChecker,
   {
@@ -94,21 +94,21 @@ function checkTail(
   const offset = problem.at?.offset ?? 0
   const isTail = (problem.kind === 'torn' || problem.kind === 'changed') && tail.number >= first
   if (!isTail) throw new AuditDamagedError(path, offset, problem.message)
-  // Entries after it were durable: then this was too, and no crash has torn it.
+  // A valid frame after the damage means that this one was durable, so no crash tore it.
   for (let next = offset; next + FRAME_EXTRA_BYTES < bytes.length; next++) {
     if (typeof frameAt(crypto, bytes, next) === 'string') continue
     throw new AuditDamagedError(path, offset, problem.message)
   }
 }
 
-/** @throws {AuditDamagedError} what the head names is not in the log */
+/** @throws {AuditDamagedError} the entry that the head names is not in the log */
 function checkHead(
   head: Uint8Array | undefined,
   last: number,
   path: string,
 ): { readonly key: Uint8Array | undefined } | undefined {
   if (head === undefined) {
-    // Its first entry is durable before the first head is.
+    // The first entry becomes durable before the first head does.
     if (last === 1) return undefined
     throw new AuditDamagedError(path, 0, 'it is not there')
   }

@@ -28,7 +28,10 @@ import { unixSecondsOf } from './handshake-run.ts'
 import type { MemberRecords, NetworkRecords } from './network-records.ts'
 import { areEqual } from './wire.ts'
 
-/** Adds signatures of other authorities until there are `needed`. @throws {ThresholdError} */
+/**
+ * Collects signatures from other authorities until there are `needed`.
+ * @throws {ThresholdError}
+ */
 export type CoSigner = (
   document: CoSignedDocument,
   envelope: Envelope,
@@ -41,13 +44,14 @@ export interface AuthorityDeps {
   readonly random: Random
   readonly crypto: Crypto
   readonly coSign: CoSigner
-  /** Facts that were made here, durable and in the state: for all members. */
+  /** Called with new facts once they are durable and applied, to send them to all members. */
   made(envelopes: readonly Uint8Array[]): void
 }
 
+/** The fields of a certificate that the requester chooses. */
 export type CertificateWish = Pick<Certificate, 'subject' | 'nodeType' | 'roles' | 'capabilities'>
 
-/** What an authority makes and signs. One call at a time: facts are numbered. */
+/** Issues and signs certificates and facts. Calls must not overlap, because facts are numbered. */
 export class Authority {
   readonly #deps: AuthorityDeps
 
@@ -55,14 +59,14 @@ export class Authority {
     this.#deps = deps
   }
 
-  /** Whether this node may issue at present. */
+  /** True if this node is currently an authority. */
   get isAuthority(): boolean {
     const { records } = this.#deps
     const own = records.signer.publicKey
     return records.member?.state.authorities.some((key) => areEqual(key, own)) ?? false
   }
 
-  /** @returns the envelope of a certificate for 7 days from now */
+  /** Issues a certificate that is valid for 7 days from now, and returns its envelope. */
   async certify(wish: CertificateWish): Promise<Uint8Array> {
     const { state } = this.#member()
     const notBefore = this.#now()
@@ -77,7 +81,7 @@ export class Authority {
     return this.#sign('certificate', body)
   }
 
-  /** States a fact: durable first, then in the state, then for all. */
+  /** Issues a fact: stores it durably, applies it, then publishes it. */
   async state(statement: Statement, init: { expiresAt?: UnixSeconds } = {}): Promise<void> {
     const { records } = this.#deps
     const { state } = this.#member()
@@ -105,14 +109,14 @@ export class Authority {
     }
   }
 
-  /** Ends a certificate; its holder may get another one. */
+  /** Revokes a certificate. Its holder may get another one. */
   revokeCertificate(serial: Uint8Array, reason: RevocationReason): Promise<void> {
-    // For as long as anybody could renew by it.
+    // Keep the fact for as long as the certificate could be used for a renewal.
     const expiresAt = this.#now() + CERTIFICATE_LIFETIME_S + RENEWAL_GRACE_S
     return this.state({ kind: 'certificate-revoked', serial, reason }, { expiresAt })
   }
 
-  /** Ends a node for ever. For `compromised` nobody but members gets the next isolation key. */
+  /** Revokes a node permanently. `compromised` also rotates the isolation key. */
   async revokeNode(node: Uint8Array, reason: RevocationReason): Promise<void> {
     const { state } = this.#member()
     await this.state({ kind: 'node-revoked', node, reason })
@@ -122,7 +126,7 @@ export class Authority {
     }
   }
 
-  /** As {@link revokeNode}, with what a decision says, and only what is not stated yet. */
+  /** Like {@link revokeNode}, but for a quorum decision. Skips facts that are already in effect. */
   async exclude(node: Uint8Array, lastNumber: number): Promise<void> {
     const { state } = this.#member()
     if (!state.isNodeRevoked(node))
@@ -132,8 +136,8 @@ export class Authority {
   }
 
   /**
-   * A member under a new key: a certificate like its present one, and its place as an authority.
-   * The old certificate counts until it expires: that is the overlap.
+   * Moves a member to a new key: issues an equivalent certificate and transfers its role as an
+   * authority. The old certificate stays valid until it expires, which gives the overlap.
    */
   async replaceNode(old: Certificate, newKey: Uint8Array): Promise<Uint8Array> {
     const { state } = this.#member()
@@ -142,7 +146,7 @@ export class Authority {
     if (!state.authorities.some((key) => areEqual(key, subject))) return certificate
     await this.state({ kind: 'authority-added', node: newKey })
     const isSelf = areEqual(subject, this.#deps.records.signer.publicKey)
-    // What an authority says of its own end has to count itself.
+    // An authority that removes itself must include the removal among its valid facts.
     await this.removeAuthority(subject, state.lastNumberOf(subject) + (isSelf ? 1 : 0))
     return certificate
   }
@@ -151,7 +155,9 @@ export class Authority {
     return this.state({ kind: 'authority-removed', node, lastNumber })
   }
 
-  /** The key itself goes to members that ask for it by its hash. */
+  /**
+   * Rotates the isolation key. The fact carries only the hash, by which members request the key.
+   */
   async rotateIsolationKey(key: Uint8Array = this.#deps.random.bytes(KEY_BYTES)): Promise<void> {
     const { records, crypto } = this.#deps
     const statement: Statement = {
@@ -160,12 +166,15 @@ export class Authority {
       overlapUntil: this.#now() + ROTATION_OVERLAP_S,
     }
     this.#checkAllowed(statement)
-    // Before anybody hears of it: a fact whose key nobody has would lock all out.
+    // Store the key first: a fact whose key nobody has would lock everyone out.
     await records.addIsolationKey(key)
     await this.state({ ...statement, overlapUntil: this.#now() + ROTATION_OVERLAP_S })
   }
 
-  /** `scheduled` needs the old key on this node, `emergency` a threshold of authorities. */
+  /**
+   * Rotates the network key. `scheduled` needs the old key on this node, and `emergency` needs a
+   * threshold of authorities.
+   */
   async rotateNetworkKey(
     cause: KeyRotation['cause'],
     newSeed: Uint8Array = this.#deps.random.bytes(KEY_BYTES),
@@ -186,7 +195,7 @@ export class Authority {
       cause,
     })
     const old = cause === 'scheduled' ? await this.networkSigner() : undefined
-    // Whoever lost it rotates by the authorities instead.
+    // Without the old key, only an emergency rotation by the authorities is possible.
     if (cause === 'scheduled' && old === undefined) throw new NotAuthorityError()
     const rotation = old
       ? encodeEnvelope(signEnvelope({ kind: 'key-rotation', body, signers: [old, next] }))
@@ -196,7 +205,7 @@ export class Authority {
     await this.state({ kind: 'key-rotated', rotation })
   }
 
-  /** `undefined`: the present key of the network is not here. */
+  /** Returns a signer for the current network key, or `undefined` if this node does not have it. */
   async networkSigner(): Promise<Signer | undefined> {
     const [present] = this.#member().state.networkKeys(this.#now())
     const seed = await this.#deps.records.readKey('network-key')
@@ -226,7 +235,7 @@ export class Authority {
     return encodeEnvelope(signEnvelope({ kind, body, signers: [this.#deps.records.signer] }))
   }
 
-  /** The next rotation must be dated after the last, also if that was a moment ago. */
+  /** Returns a fact's timestamp. An isolation key rotation must be dated after the previous one. */
   #timeOf(statement: Statement): UnixSeconds {
     const now = this.#now()
     if (statement.kind !== 'isolation-rotated') return now

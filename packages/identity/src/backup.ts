@@ -1,8 +1,8 @@
 /**
- * Everything that a node keeps of its identity in one file: "MYCELBAK", then canonical CBOR
- * `{version, costLog2, salt, nonce, sealed}`, where `sealed` is AES-256-GCM of records and facts
- * with its tag, under scrypt (RFC 7914; r = 8, p = 1) of the passphrase; all other fields are
- * authenticated with it.
+ * Backs up a node's identity in one file: "MYCELBAK", then canonical CBOR `{version, costLog2,
+ * salt, nonce, sealed}`. `sealed` holds the records and facts, encrypted with AES-256-GCM and
+ * followed by the tag. The key is scrypt (RFC 7914; r = 8, p = 1) of the passphrase. All other
+ * fields are authenticated as associated data.
  */
 import { createCipheriv, createDecipheriv } from 'node:crypto'
 import type { AbortOptions, Random } from '@mycelium/interface'
@@ -26,11 +26,13 @@ const VERSION = 1
 const SALT_BYTES = 16
 const NONCE_BYTES = 12
 const TAG_BYTES = 16
-/** Records of at most 1 MiB each, and facts: a network of thousands of nodes has some MiB. */
+/**
+ * The maximum backup size. A record has at most 1 MiB; thousands of nodes need a few MiB of facts.
+ */
 const BACKUP_BYTES_MAX: number = 2 ** 27
 
 /**
- * Packs what `store` holds. Whoever has the result and the passphrase is this node.
+ * Returns an encrypted backup of `store`. Anyone with it and the passphrase can act as this node.
  *
  * @param passphrase - 1..1,024 bytes of UTF-8 after NFKC
  */
@@ -64,11 +66,11 @@ export async function packIdentity(
 }
 
 /**
- * Puts what {@link packIdentity} packed into `store`, which must hold no member of a network.
+ * Restores a backup from {@link packIdentity} into `store`, which must not hold a member.
  *
- * @throws {BackupForeignError} no backup, a damaged one, or one of a newer version
- * @throws {PassphraseWrongError} or somebody changed the backup
- * @throws {BackupNotEmptyError} nothing was changed
+ * @throws {BackupForeignError} the file is not a backup, is damaged, or has a newer version
+ * @throws {PassphraseWrongError} the passphrase is wrong or the backup was modified
+ * @throws {BackupNotEmptyError} the store holds a member and was left unchanged
  */
 export async function unpackIdentity(
   { store }: { readonly store: IdentityStore },
@@ -78,7 +80,7 @@ export async function unpackIdentity(
   const { records, facts } = readPlain(await unseal(backup, passphrase, options))
   if ((await store.read('certificate', options)) !== undefined) throw new BackupNotEmptyError()
   await store.replaceFacts(facts, options)
-  // The certificate comes last: with it the node is a member.
+  // The certificate is written last, because it makes the node a member.
   const names = RECORD_NAMES.filter((name) => name !== 'certificate')
   for (const name of [...names, 'certificate' as const]) {
     const bytes = records.get(name)
@@ -119,7 +121,7 @@ interface Sealed {
   readonly salt: Uint8Array
   readonly nonce: Uint8Array
   readonly sealed: Uint8Array
-  /** What is authenticated besides. */
+  /** The associated data of the cipher. */
   readonly open: Uint8Array
 }
 

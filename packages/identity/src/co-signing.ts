@@ -15,7 +15,7 @@ export interface CoSigningDeps {
 }
 
 /**
- * Adds signatures of connected authorities until there are `needed` of authorities.
+ * Collects signatures from connected authorities until `needed` authorities have signed.
  *
  * @throws {ThresholdError} `ERR_IDENTITY_THRESHOLD`
  */
@@ -33,7 +33,7 @@ export async function gatherSignatures(
     .filter((key) => !all.some(({ publicKey }) => areEqual(publicKey, key)))
     .map(nodeIdOf)
   for await (const one of service?.signatures(document, body, asked) ?? []) {
-    // A wrong one would make the whole envelope worthless.
+    // One bad signature would invalidate the whole envelope.
     if (!crypto.verify(one.publicKey, signedBytes(document, body), one.signature)) continue
     all.push(one)
     count++

@@ -14,30 +14,30 @@ import { HandshakeRefusedError } from './errors.ts'
 import { runHandshake } from './handshake-run.ts'
 import type { HandshakeAnswers } from './handshake-run.ts'
 
-/** Protocol by which libp2p chooses a proof of membership, in front of that of the encryption. */
+/** The libp2p protocol id of the membership handshake. The inner encrypter's id is appended. */
 export const HANDSHAKE_PROTOCOL = '/mycelium/handshake/1.0'
 
-/** Milliseconds that a refused peer has to take the last message. */
+/** How long a refused peer has to receive the last message. */
 const REFUSED_CLOSE_MS = 1_000
 
-/** What libp2p gives to a connection encrypter, as far as this one uses it. */
+/** The libp2p components that this connection encrypter uses. */
 export interface EncrypterComponents {
   readonly privateKey: PrivateKey
 }
 
 export interface HandshakePeer {
-  /** Ed25519, as the encryption proved it. */
+  /** The peer's Ed25519 key, as authenticated by the encryption. */
   readonly publicKey: Uint8Array
-  /** Host without port; `unknown` where the transport has none. */
+  /** The host without the port, or `unknown` if the transport has no address. */
   readonly address: string
-  /** When its handshake began, on our clock: encryption included. */
+  /** When the handshake, including the encryption, began on the local clock. */
   readonly startedAt: MonotonicMs
 }
 
-/** Who holds the membership, as an encrypter sees it. */
+/** The local node's membership, as the encrypter uses it. */
 export interface HandshakeHost {
   readonly publicKey: Uint8Array
-  /** @throws {NotMemberError} nothing can be proved to this peer */
+  /** @throws {NotMemberError} this node has no credentials to show to the peer */
   initiator(peer: HandshakePeer): Handshake
   responder(peer: HandshakePeer): Handshake
   answers(peer: HandshakePeer): HandshakeAnswers
@@ -45,8 +45,9 @@ export interface HandshakeHost {
   refused(refusal: Refusal): void
 }
 
+/** A handshake that either side refused. */
 export interface Refusal {
-  /** Absent: the encryption was not established. */
+  /** The peer's key. Absent if the encryption was not established. */
   readonly publicKey?: Uint8Array
   readonly address: string
   readonly reason: RefusalReason
@@ -60,7 +61,7 @@ export interface EncrypterDeps<Components extends EncrypterComponents> {
   readonly inner: (components: Components) => ConnectionEncrypter
 }
 
-/** Makes a libp2p connection encrypter prove membership before anybody can use the connection. */
+/** Wraps a libp2p connection encrypter so that both sides prove membership before any use. */
 export function createConnectionEncrypter<Components extends EncrypterComponents>(
   { clock, host, inner }: EncrypterDeps<Components>,
   components: Components,
@@ -93,7 +94,7 @@ class MembershipEncrypter implements ConnectionEncrypter {
   ): Promise<SecuredConnection> {
     const address = addressOf(connection)
     if (!this.#enter(address)) {
-      // Before TLS, which costs more than the answer is worth.
+      // Refuse before TLS, which costs more than an explanation is worth.
       const error = new HandshakeRefusedError('busy', false)
       this.#host.refused({ address, reason: 'busy', isInbound: true, isByPeer: false })
       connection.abort(error)
@@ -127,7 +128,7 @@ class MembershipEncrypter implements ConnectionEncrypter {
       ending.abort(new HandshakeRefusedError(why, false))
     }
     const cancel = this.#clock.schedule(startedAt + HANDSHAKE_TIMEOUT_MS, () => end('timeout'))
-    // Of a peer that hung up the encryption may not hear, and would keep its place to the deadline.
+    // The inner encrypter may miss a disconnect and hold its slot until the deadline.
     const onClose = (): void => end('malformed')
     connection.addEventListener('close', onClose)
     const signals = options.signal === undefined ? [] : [options.signal]
@@ -200,7 +201,7 @@ class MembershipEncrypter implements ConnectionEncrypter {
   }
 }
 
-/** In an orderly way, so that `refused` arrives; but a peer that does not read cannot hold us. */
+/** Closes gracefully so that `refused` arrives, with a timeout for peers that do not read. */
 async function closeRefused(clock: Clock, stream: MessageStream, error: Error): Promise<void> {
   if (stream.status !== 'open') return
   const late = Promise.withResolvers<void>()
@@ -208,7 +209,7 @@ async function closeRefused(clock: Clock, stream: MessageStream, error: Error): 
   try {
     await Promise.race([stream.close(), late.promise])
   } catch {
-    // It was closing already: the abort below is the end in any case.
+    // The stream was already closing. The abort below ends it in any case.
   } finally {
     cancel()
     stream.abort(error)
@@ -220,14 +221,17 @@ function ed25519KeyOf(peer: PeerId): Uint8Array {
   throw new HandshakeRefusedError('malformed', false)
 }
 
-/** A transport's connection knows where it leads to; a stream of another kind does not. */
+/** Returns the remote host. Only transport connections have one; other streams give `unknown`. */
 function addressOf(connection: MessageStream): string {
   const { remoteAddr } = connection as { remoteAddr?: { toString(): string } }
   if (remoteAddr === undefined) return 'unknown'
   return hostOf(remoteAddr.toString())
 }
 
-/** `/ip4/192.0.2.1/tcp/4001/p2p/Q..` is `/ip4/192.0.2.1`; relayed: the address of the relay. */
+/**
+ * Returns a multiaddr's host: `/ip4/192.0.2.1/tcp/4001/p2p/Q..` gives `/ip4/192.0.2.1`. For a
+ * relayed connection this is the relay's host.
+ */
 export function hostOf(multiaddr: string): string {
   return multiaddr.split('/').slice(0, 3).join('/') || 'unknown'
 }

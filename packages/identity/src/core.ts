@@ -1,5 +1,5 @@
 /**
- * What the cores of other packages need to sign and to read documents: no I/O, no `node:`.
+ * Signing and decoding of documents for the cores of other packages: no I/O, no `node:` imports.
  *
  * @packageDocumentation
  */

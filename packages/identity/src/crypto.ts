@@ -4,7 +4,7 @@ import { StrictVerifier } from './ed25519.ts'
 
 export { createSigner } from './ed25519.ts'
 
-/** What cores need of cryptography, by `node:crypto`. */
+/** Implements the cryptography that the cores need with `node:crypto`. */
 export function createCrypto(): Crypto {
   const verifier = new StrictVerifier()
   return {

@@ -1,6 +1,6 @@
 import { KnownError } from '@mycelium/interface/errors'
 
-/** Another process, or another object of this one, uses the folder. */
+/** Thrown when another process, or another object in this one, is using the directory. */
 export class IdentityLockedError extends KnownError<typeof IdentityLockedError> {
   static readonly kind = { name: 'IdentityLockedError', code: 'ERR_IDENTITY_LOCKED' } as const
   readonly folder: string
@@ -10,7 +10,7 @@ export class IdentityLockedError extends KnownError<typeof IdentityLockedError> 
   }
 }
 
-/** Others could read or replace the secrets that lie there, or it is no ordinary file or folder. */
+/** Thrown when other users could read or replace secrets, or a path has the wrong file type. */
 export class IdentityUnsafePathError extends KnownError<typeof IdentityUnsafePathError> {
   static readonly kind = {
     name: 'IdentityUnsafePathError',
@@ -23,11 +23,11 @@ export class IdentityUnsafePathError extends KnownError<typeof IdentityUnsafePat
   }
 }
 
-/** What was durable is not there any more, or was changed. Nothing was repaired or deleted. */
+/** Thrown when durable data is missing or has changed. Nothing was repaired or deleted. */
 export class IdentityDamagedError extends KnownError<typeof IdentityDamagedError> {
   static readonly kind = { name: 'IdentityDamagedError', code: 'ERR_IDENTITY_DAMAGED' } as const
   readonly path: string
-  /** In bytes. */
+  /** The byte offset of the damage. */
   readonly offset: number
   constructor(path: string, offset: number, what: string, options?: ErrorOptions) {
     super(`${path} is damaged at byte ${offset}: ${what}`, options)
@@ -36,15 +36,15 @@ export class IdentityDamagedError extends KnownError<typeof IdentityDamagedError
   }
 }
 
-/** The disk did not take it. */
+/** Thrown when a write to the disk fails. */
 export class IdentityWriteError extends KnownError<typeof IdentityWriteError> {
   static readonly kind = { name: 'IdentityWriteError', code: 'ERR_IDENTITY_WRITE' } as const
   readonly path: string
-  /** Nobody knows what a restart will find, and nothing more is written until then. */
+  /** True if it is unknown what a restart will find. Nothing more is written until then. */
   readonly doubt: boolean
   constructor(path: string, doubt: boolean, options?: ErrorOptions) {
     const what = doubt ? 'it is not known whether the disk holds it' : 'nothing was changed'
-    // Without the call and its path, which Node puts behind a comma.
+    // Strip the system call and its path, which Node appends after a comma.
     const why =
       options?.cause instanceof Error && options.cause.message.replace(/, \w+( '.*)?$/, '')
     super(`cannot write ${path}: ${why ? `${why}; ` : ''}${what}`, options)
@@ -53,7 +53,7 @@ export class IdentityWriteError extends KnownError<typeof IdentityWriteError> {
   }
 }
 
-/** The bound on what is kept is reached. */
+/** Thrown when a limit on stored data or pending calls is reached. */
 export class IdentityFullError extends KnownError<typeof IdentityFullError> {
   static readonly kind = { name: 'IdentityFullError', code: 'ERR_IDENTITY_FULL' } as const
   readonly what: string
@@ -65,7 +65,7 @@ export class IdentityFullError extends KnownError<typeof IdentityFullError> {
   }
 }
 
-/** The store or log was closed before. */
+/** Thrown when the store or log is already closed. */
 export class IdentityClosedError extends KnownError<typeof IdentityClosedError> {
   static readonly kind = { name: 'IdentityClosedError', code: 'ERR_IDENTITY_CLOSED' } as const
   constructor(what: string, options?: ErrorOptions) {
@@ -73,7 +73,7 @@ export class IdentityClosedError extends KnownError<typeof IdentityClosedError> 
   }
 }
 
-/** Not a key file of the kind that was asked for. */
+/** Thrown when a file is not a key file of the expected kind. */
 export class KeyFileForeignError extends KnownError<typeof KeyFileForeignError> {
   static readonly kind = { name: 'KeyFileForeignError', code: 'ERR_IDENTITY_KEY_FOREIGN' } as const
   constructor(what: string, options?: ErrorOptions) {
@@ -81,7 +81,7 @@ export class KeyFileForeignError extends KnownError<typeof KeyFileForeignError> 
   }
 }
 
-/** A key file whose bytes changed since it was written. */
+/** Thrown when a key file has changed since it was written. */
 export class KeyFileDamagedError extends KnownError<typeof KeyFileDamagedError> {
   static readonly kind = { name: 'KeyFileDamagedError', code: 'ERR_IDENTITY_KEY_DAMAGED' } as const
   constructor(what: string, options?: ErrorOptions) {
@@ -100,7 +100,7 @@ export class PassphraseMissingError extends KnownError<typeof PassphraseMissingE
   }
 }
 
-/** The key file is whole, but was encrypted with another passphrase. */
+/** The file is intact, but was encrypted with another passphrase. */
 export class PassphraseWrongError extends KnownError<typeof PassphraseWrongError> {
   static readonly kind = {
     name: 'PassphraseWrongError',
@@ -111,7 +111,7 @@ export class PassphraseWrongError extends KnownError<typeof PassphraseWrongError
   }
 }
 
-/** The audit log is not the one that this node wrote. Nothing was repaired or deleted. */
+/** Thrown when the audit log differs from what this node wrote. Nothing was repaired or deleted. */
 export class AuditDamagedError extends KnownError<typeof AuditDamagedError> {
   static readonly kind = { name: 'AuditDamagedError', code: 'ERR_IDENTITY_AUDIT_DAMAGED' } as const
   readonly path: string
@@ -123,7 +123,7 @@ export class AuditDamagedError extends KnownError<typeof AuditDamagedError> {
   }
 }
 
-/** The bytes are no backup of an identity, or damaged, or of a newer version. */
+/** Thrown when a file is not an identity backup, is damaged, or has a newer version. */
 export class BackupForeignError extends KnownError<typeof BackupForeignError> {
   static readonly kind = {
     name: 'BackupForeignError',
@@ -134,7 +134,7 @@ export class BackupForeignError extends KnownError<typeof BackupForeignError> {
   }
 }
 
-/** A backup takes the place of nobody who is a member already. */
+/** Thrown when a restore would overwrite a node that is already a member. */
 export class BackupNotEmptyError extends KnownError<typeof BackupNotEmptyError> {
   static readonly kind = {
     name: 'BackupNotEmptyError',

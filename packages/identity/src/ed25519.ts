@@ -1,21 +1,22 @@
 /**
- * The one rule by which this package verifies Ed25519 (RFC 8032, section 5.1.7), stricter than the
- * RFC where implementations differ ("Taming the many EdDSAs", Chalkias et al. 2020):
+ * Strict Ed25519 verification (RFC 8032, section 5.1.7), used throughout this package. It is
+ * stricter than the RFC where implementations differ ("Taming the many EdDSAs", Chalkias et al.
+ * 2020):
  *
- * 1. the key A and the point R are in their canonical encoding: y below 2^255 - 19, and x = 0
- *    without a sign;
- * 2. neither is one of the 8 points of small order, whose signatures hold for many messages;
- * 3. S is below the order of the group, so that nobody but the signer can make a second signature;
- * 4. the equation without cofactor holds: encode([S]B - [k]A) is R, byte for byte.
+ * 1. The key A and the point R are canonically encoded: y is below 2^255 - 19, and x = 0 has no
+ *    sign.
+ * 2. Neither is one of the 8 points of small order, whose signatures are valid for many messages.
+ * 3. S is below the group order, so that only the signer can make a second signature.
+ * 4. The cofactorless equation holds: encode([S]B - [k]A) equals R, byte for byte.
  *
- * `node:crypto` (OpenSSL) sees to 4 and to most of 3 and 1, but accepts keys of small order, so it
- * stands behind these checks. Checks inside TLS and libp2p are theirs and not by this rule.
+ * `node:crypto` (OpenSSL) checks 4 and most of 3 and 1, but accepts keys of small order, so these
+ * checks run first. TLS and libp2p verify by their own rules.
  */
 import { createPrivateKey, createPublicKey, sign, verify, type KeyObject } from 'node:crypto'
 import { KEY_BYTES, PUBLIC_KEYS_CACHED_MAX, SIGNATURE_BYTES } from './constants.ts'
 import type { Signer } from './core/model.ts'
 
-/** Little-endian. */
+/** The constants below are little-endian. */
 const fromHex = (hex: string): Uint8Array => Uint8Array.from(Buffer.from(hex, 'hex'))
 
 /** 2^255 - 19. */
@@ -40,8 +41,8 @@ function isBelow(bytes: Uint8Array, limit: Uint8Array): boolean {
 }
 
 /**
- * Whether 32 bytes may be the encoding of a public key or of R, as far as it can be told without
- * arithmetic: canonical and not of small order. (x = 0 has y = 1 or -1: both are of small order.)
+ * Returns true if 32 bytes pass the checks on a public key or R that need no arithmetic: canonical
+ * and not of small order. (x = 0 implies y = 1 or -1, which both have small order.)
  */
 export function isStrictPoint(point: Uint8Array): boolean {
   if (point.byteLength !== KEY_BYTES) return false
@@ -53,7 +54,7 @@ export function isStrictPoint(point: Uint8Array): boolean {
   )
 }
 
-/** DER around a raw key: SubjectPublicKeyInfo and PKCS #8 (RFC 8410). */
+/** The DER prefixes of raw keys: SubjectPublicKeyInfo and PKCS #8 (RFC 8410). */
 const PUBLIC_DER = fromHex('302a300506032b6570032100')
 const PRIVATE_DER = fromHex('302e020100300506032b657004220420')
 
@@ -64,12 +65,12 @@ const importPublicKey = (publicKey: Uint8Array): KeyObject =>
     type: 'spki',
   })
 
-/** Verifies by the strict rule, and remembers the imported keys. */
+/** Verifies by the strict rule, and caches imported keys. */
 export class StrictVerifier {
-  /** By the key in latin1, oldest use first. */
+  /** The imported keys by their bytes in latin1, least recently used first. */
   readonly #keys = new Map<string, KeyObject>()
 
-  /** Never throws: what is not a key, or not a signature, is not valid. */
+  /** Never throws: a malformed key or signature is simply invalid. */
   verify(publicKey: Uint8Array, message: Uint8Array, signature: Uint8Array): boolean {
     if (signature.byteLength !== SIGNATURE_BYTES) return false
     if (!isBelow(signature.subarray(KEY_BYTES), GROUP_ORDER)) return false
@@ -81,7 +82,7 @@ export class StrictVerifier {
     }
   }
 
-  /** Imported keys at present: at most 1,024. */
+  /** The number of cached keys, at most 1,024. */
   get cachedCount(): number {
     return this.#keys.size
   }
@@ -100,10 +101,10 @@ export class StrictVerifier {
 }
 
 /**
- * A signer in memory.
+ * Creates a signer that holds its key in memory.
  *
- * @param seed - 32 random bytes, the private key of RFC 8032; not kept
- * @throws {RangeError} `seed` is of another length
+ * @param seed - 32 random bytes, the private key of RFC 8032. The array is not retained
+ * @throws {RangeError} `seed` has another length
  */
 export function createSigner(seed: Uint8Array): Signer {
   if (seed.byteLength !== KEY_BYTES) {

@@ -6,36 +6,36 @@ export class DocumentError extends KnownError<typeof DocumentError> {
   static readonly kind = { name: 'DocumentError', code: 'ERR_IDENTITY_DOCUMENT' } as const
 }
 
-/** A well-formed document that is not signed by those who have to sign it. */
+/** A well-formed document lacks a required signature, or has an invalid one. */
 export class SignatureError extends KnownError<typeof SignatureError> {
   static readonly kind = { name: 'SignatureError', code: 'ERR_IDENTITY_SIGNATURE' } as const
 }
 
-/** A text that is not the id of a node with an Ed25519 key. */
+/** A string is not the id of a node with an Ed25519 key. */
 export class NodeIdError extends KnownError<typeof NodeIdError> {
   static readonly kind = { name: 'NodeIdError', code: 'ERR_IDENTITY_NODE_ID' } as const
 }
 
-/** A text that is not a token, or only a part of one. */
+/** A string is not a token, or is only part of one. */
 export class TokenError extends KnownError<typeof TokenError> {
   static readonly kind = { name: 'TokenError', code: 'ERR_IDENTITY_TOKEN' } as const
 }
 
-/** A token whose time has passed. */
+/** A token has expired. */
 export class TokenExpiredError extends KnownError<typeof TokenExpiredError> {
   static readonly kind = { name: 'TokenExpiredError', code: 'ERR_IDENTITY_TOKEN_EXPIRED' } as const
 }
 
-/** A token of another network than the one that this node is a member of. */
+/** A token belongs to a different network than this node. */
 export class TokenForeignError extends KnownError<typeof TokenForeignError> {
   static readonly kind = { name: 'TokenForeignError', code: 'ERR_IDENTITY_TOKEN_FOREIGN' } as const
 }
 
-/** A peer was refused, or refused us, before its connection was worth anything. */
+/** One side refused the other in the handshake, before the connection could be used. */
 export class HandshakeRefusedError extends KnownError<typeof HandshakeRefusedError> {
   static readonly kind = { name: 'HandshakeRefusedError', code: 'ERR_IDENTITY_REFUSED' } as const
   readonly reason: RefusalReason
-  /** The peer refused us; a stranger is not told why, and reads it as `wrong-network`. */
+  /** True if the peer refused us. A refusal that gives no reason is reported as `wrong-network`. */
   readonly isByPeer: boolean
 
   constructor(reason: RefusalReason, isByPeer: boolean, options?: ErrorOptions) {
@@ -45,7 +45,7 @@ export class HandshakeRefusedError extends KnownError<typeof HandshakeRefusedErr
   }
 }
 
-/** No network yet: nothing can be proved to a peer. */
+/** This node has not created or joined a network yet. */
 export class NotMemberError extends KnownError<typeof NotMemberError> {
   static readonly kind = { name: 'NotMemberError', code: 'ERR_IDENTITY_NOT_MEMBER' } as const
 
@@ -54,7 +54,7 @@ export class NotMemberError extends KnownError<typeof NotMemberError> {
   }
 }
 
-/** This node is a member already: it would have to leave first. */
+/** This node is already a member, and must leave its network first. */
 export class MemberAlreadyError extends KnownError<typeof MemberAlreadyError> {
   static readonly kind = {
     name: 'MemberAlreadyError',
@@ -68,7 +68,7 @@ export class MemberAlreadyError extends KnownError<typeof MemberAlreadyError> {
   }
 }
 
-/** Only an authority may do this, and this node is none. */
+/** The operation needs an authority, and this node is not one. */
 export class NotAuthorityError extends KnownError<typeof NotAuthorityError> {
   static readonly kind = { name: 'NotAuthorityError', code: 'ERR_IDENTITY_NOT_AUTHORITY' } as const
 
@@ -77,7 +77,7 @@ export class NotAuthorityError extends KnownError<typeof NotAuthorityError> {
   }
 }
 
-/** The members decide this together, and have not. Nothing was changed. */
+/** The operation needs a quorum decision that has not been made. Nothing was changed. */
 export class UndecidedError extends KnownError<typeof UndecidedError> {
   static readonly kind = { name: 'UndecidedError', code: 'ERR_IDENTITY_UNDECIDED' } as const
 
@@ -86,7 +86,7 @@ export class UndecidedError extends KnownError<typeof UndecidedError> {
   }
 }
 
-/** Not enough authorities signed: they cannot be reached, or they do not want to. */
+/** Too few authorities signed, because they are unreachable or they declined. */
 export class ThresholdError extends KnownError<typeof ThresholdError> {
   static readonly kind = { name: 'ThresholdError', code: 'ERR_IDENTITY_THRESHOLD' } as const
   readonly signed: number
@@ -102,7 +102,7 @@ export class ThresholdError extends KnownError<typeof ThresholdError> {
 /** None of the nodes that a token names admitted its holder. */
 export class JoinError extends KnownError<typeof JoinError> {
   static readonly kind = { name: 'JoinError', code: 'ERR_IDENTITY_JOIN' } as const
-  /** What the node that was reached last said; absent: none was reached. */
+  /** The reason that the last issuer reached gave, or `undefined` if none was reached. */
   readonly reason: RefusalReason | undefined
 
   constructor(why: string, reason: RefusalReason | undefined, options?: ErrorOptions) {
@@ -111,7 +111,7 @@ export class JoinError extends KnownError<typeof JoinError> {
   }
 }
 
-/** A peer did not keep to the membership protocol, or does not do what it was asked for. */
+/** A peer violated the membership protocol, or did not fulfil a request. */
 export class ExchangeError extends KnownError<typeof ExchangeError> {
   static readonly kind = { name: 'ExchangeError', code: 'ERR_IDENTITY_EXCHANGE' } as const
 }

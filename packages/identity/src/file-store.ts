@@ -1,9 +1,9 @@
 /**
- * A folder (0700) with one file (0600) for each record and one for facts.
+ * An identity store in a directory (0700), with one file (0600) per record and one for facts.
  *
- * Record: "MYCELREC", 32 bytes of SHA-256 over name, 0 and content, content. It is written beside,
- * flushed and renamed. Facts: a {@link FrameLog}; each frame is a group of envelopes, each behind
- * its length (u32, big-endian).
+ * A record file is "MYCELREC", the SHA-256 of name, a zero byte and content, and then the content.
+ * It is written to a temporary file, flushed and renamed. Facts go to a {@link FrameLog}. Each
+ * frame is a group of envelopes, each prefixed by its length (u32, big-endian).
  */
 import { createHash } from 'node:crypto'
 import { join } from 'node:path'
@@ -27,38 +27,44 @@ const MAGIC = Buffer.from('MYCELREC')
 const HEAD_BYTES = MAGIC.length + 32
 const FACTS_NAME = 'facts.log'
 const FACTS_MAGIC = 'MYCELFCT'
-/** 128 of the longest facts, or thousands of ordinary ones: one flush for all. */
+/**
+ * The maximum frame size. One flush covers 128 of the longest facts, or thousands of typical ones.
+ */
 const FRAME_BYTES_MAX: number = 2 ** 20
-/** 65,536 facts of 1 KiB; ordinary ones take a third. They are all in memory as well. */
+/**
+ * The maximum size of the facts log: 65,536 facts of 1 KiB. Typical facts take a third of that. All
+ * are also held in memory.
+ */
 const FACTS_BYTES_MAX: number = 2 ** 26
-/** A node is who it is without these: others tell where they are, and tokens are made anew. */
+/** The records that a node can lose: peers announce their addresses, and tokens can be reissued. */
 const DISPENSABLE: readonly RecordName[] = ['peers', 'tokens']
 
 export interface FileStoreInit {
-  /** Made if it is not there. */
+  /** The store's directory. It is created if missing. */
   readonly folder: string
   /**
-   * For a disk that takes nothing: no lock is taken, and writes reject `ERR_IDENTITY_WRITE`.
+   * Opens the store on a disk that rejects writes. No lock is taken, and writes reject with
+   * `ERR_IDENTITY_WRITE`.
    *
    * @default false
    */
   readonly isReadOnly?: boolean
-  /** With it, damaged `peers` and `tokens` are told here, removed, and read as absent. */
+  /** If set, damaged `peers` and `tokens` records are reported here, removed and read as absent. */
   readonly onDropped?: (damage: IdentityDamagedError) => void
 }
 
 export interface FileStore extends IdentityStore {
-  /** Bytes of an unfinished write of facts that were cut off; 0: none. */
+  /** The size of an unfinished write of facts that was dropped on opening, or 0. */
   readonly tornBytes: number
 }
 
 /**
- * Opens the store and locks its folder until it is disposed of, or the process dies.
+ * Opens the store, and locks its directory until it is disposed of or the process exits.
  *
- * @throws {IdentityLockedError} another holds it
- * @throws {IdentityUnsafePathError} others can read or write there, or a link lies there
- * @throws {IdentityDamagedError} facts are damaged
- * @throws {IdentityWriteError} there is no room for the lock
+ * @throws {IdentityLockedError} the directory is in use
+ * @throws {IdentityUnsafePathError} other users have access, or a file is a symlink
+ * @throws {IdentityDamagedError} the facts are damaged
+ * @throws {IdentityWriteError} the lock file cannot be written
  */
 export async function createFileStore(init: FileStoreInit): Promise<FileStore> {
   const folder = await openPrivateFolder(init.folder)
@@ -181,7 +187,7 @@ class FolderStore implements FileStore {
   }
 
   #pathOf(name: RecordName): string {
-    // A name from elsewhere would be a path.
+    // An unchecked name could be any path.
     if (!RECORD_NAMES.includes(name)) throw new TypeError(`name: no record is called ${name}`)
     return join(this.#folder, name)
   }
@@ -222,7 +228,7 @@ function openRecord(path: string, name: RecordName, file: Buffer): Uint8Array {
   return Uint8Array.from(content)
 }
 
-/** As few as fit the bound on a frame, in order. */
+/** Packs envelopes, in order, into as few frames as possible. */
 function groupsOf(envelopes: readonly Uint8Array[]): readonly (readonly Uint8Array[])[] {
   const groups: Uint8Array[][] = []
   let room = 0
@@ -252,7 +258,7 @@ function openGroup(path: string, payload: Uint8Array): Uint8Array[] {
   const bytes = Buffer.from(payload.buffer, payload.byteOffset, payload.length)
   const envelopes: Uint8Array[] = []
   for (let offset = 0; offset < bytes.length;) {
-    // The checksum is right, so this is what was written, by whatever wrote it.
+    // The checksum matched, so a bad length here is the writer's fault.
     const end = offset + 4 + (offset + 4 <= bytes.length ? bytes.readUInt32BE(offset) : Infinity)
     if (end > bytes.length) throw new IdentityDamagedError(path, 0, 'a record is no group of facts')
     envelopes.push(Uint8Array.from(bytes.subarray(offset + 4, end)))

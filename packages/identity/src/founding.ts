@@ -32,21 +32,24 @@ export interface FoundingDeps {
 
 interface Proposal {
   readonly genesis: Uint8Array
-  /** One for each founder. */
+  /** One certificate per founder. */
   readonly certificates: readonly Uint8Array[]
 }
 
-/** How a network begins: its genesis, signed by every founder, and the first certificate. */
+/** Founds a network: creates the genesis, which every founder signs, and the first certificates. */
 export class Founding {
   readonly #deps: FoundingDeps
-  /** Signed by all founders: with a threshold above 1 nobody could certify the second one alone. */
+  /**
+   * The founders' certificates, signed by all of them. With a threshold above 1, the first founder
+   * could not certify the second alone.
+   */
   #certificates: readonly Uint8Array[] = []
 
   constructor(deps: FoundingDeps) {
     this.#deps = deps
   }
 
-  /** Keeps the keys of the network to be; nothing else of it is kept before it is founded. */
+  /** Creates a proposal and stores the new network's keys. The rest is stored by `found`. */
   async propose(
     init: CreateNetworkInit & { readonly compatibility: number },
     founders: readonly NodeId[],
@@ -130,7 +133,9 @@ export class Founding {
     return verified.network
   }
 
-  /** Of a founder, until this process ends: others join before that. */
+  /**
+   * Returns a founder's certificate. It is only in memory, so founders must join before a restart.
+   */
   certificateOf(publicKey: Uint8Array): Uint8Array | undefined {
     return this.#certificates.find((envelope) =>
       areEqual(decodeCertificate(decodeEnvelope(envelope).body).subject, publicKey),

@@ -6,20 +6,20 @@ import { decodeServiceMessage, encodeServiceMessage } from './core/service-messa
 import type { ServiceMessage } from './core/service-messages.ts'
 import { ExchangeError } from './errors.ts'
 
-/** Messages of one exchange, within its bounds of bytes and time. Only one `read` at a time. */
+/** The message stream of one exchange, limited in bytes and time. Reads must not overlap. */
 export interface FramedStream {
-  /** @throws {ExchangeError} `ERR_IDENTITY_EXCHANGE`: no message came, or another kind of one */
+  /** @throws {ExchangeError} `ERR_IDENTITY_EXCHANGE`: no message, or one of another kind */
   read<Kind extends ServiceMessage['kind']>(
     ...kinds: readonly Kind[]
   ): Promise<Extract<ServiceMessage, { kind: Kind }>>
-  /** Resolves when the stream has room again. */
+  /** Sends a message, and resolves when the stream has room again. */
   write(message: ServiceMessage): Promise<void>
 }
 
 /**
- * Runs an exchange on a stream and closes it, in an orderly way if `body` resolves.
+ * Runs an exchange on a stream, then closes the stream, or aborts it if `body` fails.
  *
- * @throws {ExchangeError} `ERR_IDENTITY_EXCHANGE`: the peer did not keep to it, or was too slow
+ * @throws {ExchangeError} `ERR_IDENTITY_EXCHANGE`: the peer broke the protocol or was too slow
  */
 export async function exchange<T>(
   clock: Clock,

@@ -12,14 +12,14 @@ import type { Certificate, RefusalReason } from './core/model.ts'
 import type { CheckedWelcome, Welcome } from './core/welcome.ts'
 import { HandshakeRefusedError } from './errors.ts'
 
-/** What a handshake asks of whoever keeps the membership. */
+/** The operations that a handshake needs from the local membership. */
 export interface HandshakeAnswers {
   /** Resolves once the use of the token is durable. */
   admit(tokenId: Uint8Array): Promise<Welcome | RefusalReason>
   renew(certificate: Certificate): Promise<Welcome | RefusalReason>
-  /** Resolves once what was given is durable. */
+  /** Resolves once the welcome is durable. */
   store(welcome: CheckedWelcome): Promise<void>
-  /** Facts that count from now on; they need not be durable before the handshake goes on. */
+  /** Reports new facts. The handshake does not wait for them to be durable. */
   learned(envelopes: readonly Uint8Array[]): void
 }
 
@@ -30,17 +30,17 @@ export interface HandshakeRunDeps {
 
 export interface HandshakeRunInit {
   readonly handshake: Handshake
-  /** Begins with the first message instead of waiting for it. */
+  /** True to send the first message, false to wait for it. */
   readonly isInitiator: boolean
   readonly signal?: AbortSignal | undefined
 }
 
-/** Seconds since 1970 of a clock. */
+/** Returns a clock's time in seconds since 1970. */
 export const unixSecondsOf = (clock: Clock): number => Math.floor(clock.unixMs() / 1000)
 
 /**
- * Carries a handshake out on a stream. Bytes behind its last message stay on the stream for whoever
- * reads next. The caller closes the stream after a failure.
+ * Runs a handshake on a stream. Bytes after its last message stay on the stream for the next
+ * reader. The caller closes the stream after a failure.
  *
  * @throws {HandshakeRefusedError} `ERR_IDENTITY_REFUSED`
  */
@@ -75,7 +75,7 @@ class HandshakeRun {
       this.#reader.push(data.subarray())
       this.#readFrames()
     }
-    // Also a peer that ends in the middle: what came is not a handshake.
+    // A peer that disconnects midway has sent an incomplete handshake.
     const onClose = (): void => this.#input({ kind: 'malformed' })
     const onAbort = (): void => this.#fail(signal?.reason as Error)
     this.#stream.addEventListener('message', onMessage)
@@ -141,7 +141,7 @@ class HandshakeRun {
     }
   }
 
-  /** A peer that hung up hears nothing: it is judged by what it sent. */
+  /** Sends a frame unless the peer has disconnected. The result still depends on what it sent. */
   #send(frame: Uint8Array): void {
     if (this.#stream.status === 'open') this.#stream.send(addFrameHeader(frame))
   }
@@ -154,7 +154,7 @@ class HandshakeRun {
             ? { kind: 'denied', reason: given }
             : { kind: 'admitted', welcome: given },
         ),
-      // The disk failed, say: the peer may come again.
+      // A local failure, such as a disk error: the peer may retry.
       (error: unknown) => {
         this.#input({ kind: 'denied', reason: 'busy' })
         this.#fail(error as Error)
@@ -164,7 +164,7 @@ class HandshakeRun {
 
   #end(peer: ProvenPeer): void {
     this.#isOver = true
-    // At once: the next bytes may come before a promise settles, and are not ours.
+    // Detach now, because the connection's next bytes may arrive before a promise settles.
     this.#detach()
     const rest = this.#reader.rest()
     if (rest.byteLength > 0) this.#stream.unshift(rest)

@@ -1,6 +1,6 @@
 /**
- * Identity of networks and nodes: certificates of membership, join tokens, a proof of membership
- * inside each connection, an audit log.
+ * Identity for networks and nodes: membership certificates, join tokens, a membership handshake on
+ * every connection, and an audit log.
  *
  * @packageDocumentation
  */

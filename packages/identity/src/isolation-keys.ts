@@ -3,8 +3,8 @@ import type { Libp2pMembershipService } from './membership-service.ts'
 import { areEqual } from './wire.ts'
 
 /**
- * Asks connected members for isolation keys by their hashes, one member after the other. What none
- * of them gives is asked for again by the next call.
+ * Requests isolation keys by hash from each connected member in turn. A key that nobody supplies is
+ * left for the next call.
  */
 export async function fetchIsolationKeys(
   { service, crypto }: { readonly service: Libp2pMembershipService; readonly crypto: Crypto },

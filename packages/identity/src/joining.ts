@@ -3,15 +3,15 @@ import { decodeToken, isTokenExpired } from './core/token.ts'
 import { JoinError, MemberAlreadyError, TokenExpiredError, TokenForeignError } from './errors.ts'
 import type { JoinInit } from './membership-types.ts'
 
-/** A token that is being shown, and what was said to it. */
+/** A join in progress: the token, and the refusal if there was one. */
 export interface Joining {
   readonly token: JoinToken
   refused?: RefusalReason
-  /** Why this node could not keep its admission: a dial does not tell. */
+  /** The error with which storing the admission failed. The dial itself does not report it. */
   unstored?: Error
 }
 
-/** What people are told; the rest speaks for itself. */
+/** User-facing explanations of refusals. Other reasons are shown as they are. */
 const JOIN_REASONS: Partial<Record<RefusalReason, string>> = {
   'wrong-network': 'the token is not known there, or of another network',
   'token-unknown': 'the token was revoked',
@@ -26,9 +26,9 @@ const JOIN_REASONS: Partial<Record<RefusalReason, string>> = {
 }
 
 /**
- * A token that this node may show.
+ * Decodes a token and checks that this node can use it.
  *
- * @param init - `network`: that this node is a member of
+ * @param init - `network` is the network that this node already belongs to, if any
  */
 export function readToken(
   text: string,
@@ -46,8 +46,7 @@ export function readToken(
 }
 
 /**
- * Dials those who made a token, one address after the other, until one of them has admitted us or
- * said why not.
+ * Dials the token's issuers address by address, until one admits this node or refuses it.
  *
  * @throws {JoinError} `ERR_IDENTITY_JOIN`
  */
@@ -66,7 +65,7 @@ export async function dialIssuers(
       } catch (error) {
         failure = error
       }
-      // A dial may fail after all was stored: the token is used, and this node is a member.
+      // A dial can fail after the welcome was stored. The token is then used, and we are a member.
       if (isMember()) return
       const { unstored: cause } = joining
       if (cause !== undefined) throw new JoinError(cause.message, undefined, { cause })

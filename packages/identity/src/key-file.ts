@@ -1,10 +1,11 @@
 /**
- * The file of a private key: "MYCELKEY", 32 bytes of SHA-256 over the rest, canonical CBOR.
+ * A private key file: "MYCELKEY", the SHA-256 of the rest, and canonical CBOR.
  *
- * Plain: `{version, kind, publicKey, seed}`. With a passphrase: `{version, kind, publicKey,
- * costLog2, salt, nonce, sealed}`, where `sealed` is AES-256-GCM of the seed with its tag, under
- * scrypt (RFC 7914; r = 8, p = 1) of the passphrase; all other fields are authenticated with it.
- * The checksum tells damage from a wrong passphrase; it proves nothing against who can write there.
+ * A plain file holds `{version, kind, publicKey, seed}`. An encrypted one holds `{version, kind,
+ * publicKey, costLog2, salt, nonce, sealed}`. `sealed` is the seed under AES-256-GCM, followed by
+ * the tag, and the key is scrypt (RFC 7914; r = 8, p = 1) of the passphrase. All other fields are
+ * authenticated as associated data. The checksum distinguishes damage from a wrong passphrase; it
+ * does not protect against someone with write access.
  */
 import { createCipheriv, createDecipheriv, createHash } from 'node:crypto'
 import type { AbortOptions, Random } from '@mycelium/interface'
@@ -36,12 +37,13 @@ const KINDS: readonly KeyKind[] = ['node-key', 'network-key']
 
 export interface SealKeyInit {
   readonly kind: KeyKind
-  /** 32 bytes (RFC 8032). */
+  /** The 32-byte private key (RFC 8032). */
   readonly seed: Uint8Array
-  /** 1..1,024 bytes of UTF-8 after NFKC, so that every keyboard types the same. */
+  /** Encrypts the key. 1..1,024 bytes of UTF-8 after NFKC, which makes all keyboards agree. */
   readonly passphrase?: string | undefined
   /**
-   * Logarithm of scrypt's N, 14..20. One more doubles time and memory, of opening as of guessing.
+   * The base-2 logarithm of scrypt's N, 14..20. Each step doubles the time and memory needed to
+   * open the file or to guess.
    *
    * @default 17
    */
@@ -51,18 +53,19 @@ export interface SealKeyInit {
 export interface KeyFileInfo {
   readonly kind: KeyKind
   readonly publicKey: Uint8Array
-  /** Its passphrase is needed. */
+  /** True if the file is encrypted and needs a passphrase. */
   readonly isSealed: boolean
 }
 
 export interface OpenedKey extends KeyFileInfo {
-  /** 32 bytes; the caller's. */
+  /** The 32-byte private key, which the caller owns. */
   readonly seed: Uint8Array
 }
 
 /**
- * @returns the bytes of the file; with a passphrase, only its holder reads the seed
- * @throws {RangeError} a length or cost out of bounds
+ * Returns the bytes of a key file, encrypted if a passphrase is given.
+ *
+ * @throws {RangeError} a length or cost is out of bounds
  */
 export async function sealKeyFile(
   { random = createSystemRandom() }: { readonly random?: Random },
@@ -89,7 +92,7 @@ export async function sealKeyFile(
 }
 
 /**
- * What a key file says without its passphrase.
+ * Returns the public information in a key file, without needing its passphrase.
  *
  * @throws {KeyFileForeignError}
  * @throws {KeyFileDamagedError}
@@ -100,8 +103,10 @@ export function describeKeyFile(bytes: Uint8Array): KeyFileInfo {
 }
 
 /**
- * @param init - `passphrase` is not looked at if the file is not encrypted: see `isSealed`
- * @throws {KeyFileForeignError} no key file, one of another kind, or of a newer version
+ * Reads the private key from a key file.
+ *
+ * @param init - `passphrase` is ignored if the file is not encrypted; see `isSealed`
+ * @throws {KeyFileForeignError} it is not a key file, is of another kind, or has a newer version
  * @throws {KeyFileDamagedError}
  * @throws {PassphraseMissingError}
  * @throws {PassphraseWrongError}
@@ -126,7 +131,7 @@ interface Sealed {
   readonly salt: Uint8Array
   readonly nonce: Uint8Array
   readonly sealed: Uint8Array
-  /** What is authenticated besides. */
+  /** The associated data of the cipher. */
   readonly open: Uint8Array
 }
 

@@ -7,19 +7,20 @@ import type { MandatedState } from './core/network-state.ts'
 import { NotMemberError } from './errors.ts'
 import type { NetworkRecords } from './network-records.ts'
 
-/** A member of a network that decides together about members and keys. */
+/** The controls of a member whose network changes members and keys by quorum decision. */
 export interface Mandated {
   readonly state: MandatedState
   /**
-   * Holds from this call on; `undefined`: an authority's signature is enough again. It is not
-   * stored: give it again before the node listens. Resolves when the facts that it frees are.
+   * Applies a quorum policy at once. With `undefined`, an authority's signature is enough again.
+   * The policy is not stored, so set it again before the node listens. Resolves when the facts that
+   * it releases are durable.
    */
   obey(mandate: Mandate | undefined): Promise<void>
-  /** States what is missing of an exclusion. Its facts up to `lastNumber` go on counting. */
+  /** Issues the facts still needed to exclude a node. Its facts up to `lastNumber` stay valid. */
   exclude(node: NodeId, lastNumber: number): Promise<void>
   /** @param secret - 32 bytes: the next isolation key, or the seed of the next network key */
   rotate(what: 'isolation-key' | 'network-key', secret: Uint8Array): Promise<void>
-  /** Only the node that has it can rotate it. */
+  /** Resolves to true if this node has the network key, which it needs to rotate that key. */
   hasNetworkKey(): Promise<boolean>
 }
 
@@ -27,7 +28,7 @@ export interface MandatedDeps {
   readonly records: NetworkRecords
   readonly authority: Authority
   readonly serial: Serial
-  /** Tells of facts that count from now on, and closes what may stand no longer. */
+  /** Publishes newly valid facts, and closes the connections that they invalidate. */
   readonly kept: (envelopes: readonly Uint8Array[]) => void
 }
 

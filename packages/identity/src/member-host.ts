@@ -43,14 +43,14 @@ export interface MemberHostDeps {
   readonly versions: { readonly min: number; readonly max: number }
   readonly approve: NonNullable<MembershipInit['approve']>
   emit<Type extends keyof MembershipEvents>(type: Type, detail: MembershipEvents[Type]): void
-  /** Addresses of members that a new one could dial. */
+  /** Returns member addresses that a new member could dial. */
   peers(): readonly PeerAddresses[]
-  /** Facts are kept from now on: tell others but the one they came from, close what they end. */
+  /** Forwards new facts to all members but their sender, and closes connections they revoke. */
   spread(envelopes: readonly Uint8Array[], from: NodeId | undefined): void
   sweep(): void
 }
 
-/** Reasons that a peer is refused for before it has proved the network. */
+/** The refusal reasons that apply before a peer has proved the network. */
 const STRANGERS: readonly RefusalReason[] = [
   'malformed',
   'timeout',
@@ -62,20 +62,22 @@ const STRANGERS: readonly RefusalReason[] = [
   'slowed',
 ]
 
-/** Milliseconds for the answer to a node that leaves; its connection ends then. */
+/** How long a leaving node's connection stays open, so that it receives the response. */
 const LEAVE_MS = 2_000
 
-/** Peers that are remembered to have found our certificate early: one authority is enough. */
+/**
+ * The most peers remembered as having found our certificate not yet valid. One authority suffices.
+ */
 const OBJECTORS_MAX = 1_024
 
-/** What handshakes and members ask of a node. */
+/** The node's side of handshakes and of requests from other members. */
 export class MemberHost implements HandshakeHost, ServiceHost {
   joining: Joining | undefined
   readonly #deps: MemberHostDeps
   readonly #tries = createAuthThrottle()
-  /** Nodes that said that they leave, and until when their connection may stand for the answer. */
+  /** The nodes that are leaving, each with the time until which its connection stays open. */
   readonly #leaving = new Map<NodeId, number>()
-  /** Peers that said at our last call that our certificate has not begun. */
+  /** The peers that refused our last dial because our certificate was not yet valid. */
   readonly #objectors = new Set<NodeId>()
 
   constructor(deps: MemberHostDeps) {
@@ -100,7 +102,8 @@ export class MemberHost implements HandshakeHost, ServiceHost {
     const { member } = records
     if (member !== undefined) {
       const isExpired = this.#unix() > member.own.notAfter
-      // Not by our clock alone: if that is behind, the certificate is good, and a new one is not.
+      // A peer must agree. If only our clock is behind, the certificate is good and a new one is
+      // not.
       const isEarly =
         this.#objectors.delete(nodeIdOf(publicKey)) && isRenewableEarly(member.own, this.#unix())
       return createInitiator(this.#handshakeDeps(), {
@@ -125,7 +128,7 @@ export class MemberHost implements HandshakeHost, ServiceHost {
     })
   }
 
-  /** Once more on an open connection: an expired certificate does not end it. */
+  /** Creates a handshake for re-authentication, where an expired certificate is tolerated. */
   handshake(peer: Uint8Array, { isInitiator }: { readonly isInitiator: boolean }): Handshake {
     const { records, clock } = this.#deps
     const { member } = records
@@ -216,7 +219,7 @@ export class MemberHost implements HandshakeHost, ServiceHost {
     return this.#member().state.missing(vector, bytesMax)
   }
 
-  /** @param from - who told them; absent: they stood where all can read */
+  /** @param from - the member that sent the facts. Absent if they came from shared storage */
   async takeFacts(envelopes: readonly Uint8Array[], from?: NodeId): Promise<void> {
     const { records, logger } = this.#deps
     const { state } = this.#member()
@@ -229,7 +232,7 @@ export class MemberHost implements HandshakeHost, ServiceHost {
       }
     }
     if (fresh.length === 0) return
-    // At once: a revocation does not wait for the disk. Lost by a crash, it comes again.
+    // Apply first, so that a revocation does not wait for the disk. Peers resend it after a crash.
     this.kept(fresh, from)
     await records.appendFacts(fresh)
   }
@@ -242,7 +245,7 @@ export class MemberHost implements HandshakeHost, ServiceHost {
     })
   }
 
-  /** Facts that are kept from now on, of this node or of others. */
+  /** Reports and forwards newly kept facts, whether issued here or received. */
   kept(envelopes: readonly Uint8Array[], from?: NodeId): void {
     const { emit, audit, spread, records } = this.#deps
     for (const envelope of envelopes) {
@@ -250,7 +253,7 @@ export class MemberHost implements HandshakeHost, ServiceHost {
       emit('fact', { envelope, kind: statement.kind })
       audit?.append({ event: `fact:${statement.kind}`, ...(from !== undefined && { node: from }) })
       if (statement.kind === 'node-revoked') {
-        // It may be kept as evidence alone.
+        // The fact may be kept only as evidence, without effect.
         if (records.member?.state.isNodeRevoked(statement.node) !== true) continue
         emit('member:revoked', { node: nodeIdOf(statement.node), reason: statement.reason })
       } else if (statement.kind === 'certificate-revoked') {
@@ -290,7 +293,7 @@ export class MemberHost implements HandshakeHost, ServiceHost {
     this.#deps.sweep()
   }
 
-  /** A new certificate in place of one that is known to be the peer's. */
+  /** Issues a replacement for a certificate that the peer has proved to be its own. */
   #renew({ serial, subject, ...rest }: Certificate): Promise<Welcome | RefusalReason> {
     const { authority, audit, serial: queue } = this.#deps
     return queue.run(async () => {
@@ -398,7 +401,7 @@ export class MemberHost implements HandshakeHost, ServiceHost {
   #handshakeInit(peer: Uint8Array, startedAt: number): HandshakeInit {
     const { random, records, versions } = this.#deps
     const { member } = records
-    // A network can ask for more than the program's least, never for more than its most.
+    // A network may raise the minimum version, but never above the program's maximum.
     const floor = member?.state.genesis.compatibility ?? versions.min
     const min = Math.min(Math.max(versions.min, floor), versions.max)
     return {
@@ -421,7 +424,7 @@ export class MemberHost implements HandshakeHost, ServiceHost {
   }
 }
 
-/** What others may know of a session. */
+/** Returns the public view of a session. */
 export function describeSession({ node, peer }: Session): MemberSession {
   const { nodeType, roles, notAfter: certificateUntil } = peer.certificate
   const { score, isDegraded } = peer

@@ -66,12 +66,13 @@ export interface MemberNodeDeps extends MembershipDeps {
 const SILENT: Logger = { log: () => undefined }
 const NEUTRAL: TrustSource = { historyOf: () => undefined, consensusOf: () => undefined }
 
+/** Implements {@link Membership} by wiring records, authority, admission and the libp2p service. */
 export class MemberNode extends TypedTarget<MembershipEvents> implements Membership {
   readonly #deps: MemberNodeDeps
   readonly #records: NetworkRecords
   readonly #versions: { readonly min: number; readonly max: number }
   readonly #sessions: Sessions
-  /** Whatever issues or stores. Facts of others do not wait for it. */
+  /** Serialises operations that issue or store. Facts from peers bypass it. */
   readonly #serial = new Serial()
   readonly #authority: Authority
   readonly #founding: Founding
@@ -307,7 +308,7 @@ export class MemberNode extends TypedTarget<MembershipEvents> implements Members
     const verdict = state.checkCertificate(envelope, own.subject, now)
     if ('refused' in verdict) throw new ThresholdError(0, state.genesis.quorum.authorityThreshold)
     await this.#records.setCertificate(envelope)
-    // The clock may be set in a moment, and then the next one is needed.
+    // Allow the next renewal at once, because the clock may be corrected at any moment.
     if (!isRenewalDue(this.#member(), now)) this.#renewAt = 0
     this.#deps.audit?.append({ event: 'certificate:renewed', node: this.node })
     this.#service?.proveAgain()
@@ -341,7 +342,7 @@ export class MemberNode extends TypedTarget<MembershipEvents> implements Members
     await this.#deps.store[Symbol.asyncDispose]()
   }
 
-  /** An authority certifies itself, if one signature is enough or others sign too. */
+  /** Issues this node's own certificate, if it is an authority and can reach the threshold. */
   async #certifySelf(): Promise<Uint8Array | undefined> {
     if (!this.#authority.isAuthority) return undefined
     const { subject, nodeType, roles, capabilities } = this.#member().own
@@ -398,7 +399,7 @@ export class MemberNode extends TypedTarget<MembershipEvents> implements Members
     })
   }
 
-  /** A fact names a key that this node has not got: members that have it give it. */
+  /** Fetches from other members any isolation key that a fact names and this node lacks. */
   #askForIsolationKeys(): void {
     const { member } = this.#records
     if (member === undefined || this.#asked !== undefined) return

@@ -30,12 +30,12 @@ import { runHandshake, unixSecondsOf } from './handshake-run.ts'
 import type { HandshakeAnswers } from './handshake-run.ts'
 import type { Session, Sessions } from './sessions.ts'
 
-/** Facts, renewals and co-signing among members. */
+/** The protocol for facts, renewals and co-signing among members. */
 export const MEMBERSHIP_PROTOCOL = '/mycelium/membership/1.0'
-/** The handshake once more, on an open connection. */
+/** The protocol that repeats the handshake on an open connection. */
 export const REAUTHENTICATION_PROTOCOL = '/mycelium/reauthentication/1.0'
 
-/** What libp2p gives to a service, as far as this one uses it. */
+/** The libp2p components that this service uses. */
 export interface MembershipComponents {
   readonly peerId: PeerId
   readonly registrar: {
@@ -51,22 +51,22 @@ export interface MembershipComponents {
   readonly events: TypedEventTarget<Libp2pEvents>
 }
 
-/** Who holds the membership, as the service sees it. */
+/** The local node's membership, as the service uses it. */
 export interface ServiceHost {
   readonly node: NodeId
   readonly sessions: Sessions
-  /** Why this peer must not be connected any more, as far as is known now. */
+  /** Returns whether a peer may stay connected. `isThorough` rechecks its whole certificate. */
   verdictOf(session: Session, isThorough?: boolean): 'member' | 'degraded' | 'refused'
   handshake(peer: Uint8Array, init: { readonly isInitiator: boolean }): Handshake
   answers(): HandshakeAnswers
   proven(peer: ProvenPeer, address: string): void
   vector(): ReadonlyMap<string, number>
   missing(vector: ReadonlyMap<string, number>, bytesMax: number): readonly Uint8Array[]
-  /** Takes facts of a peer. Resolves once those that are kept are durable. */
+  /** Adds facts from a peer. Resolves once the kept ones are durable. */
   takeFacts(envelopes: readonly Uint8Array[], from: NodeId): Promise<void>
-  /** Answers a request that is not about facts. */
+  /** Handles a request other than a fact push or sync. */
   answer(request: ServiceRequest, from: Session): Promise<ServiceMessage>
-  /** Looks after what time brings: renewal, missing keys. */
+  /** Does the periodic work: certificate renewal and fetching missing keys. */
   sweep(): void
 }
 
@@ -77,16 +77,16 @@ export interface MembershipServiceDeps {
   readonly host: ServiceHost
 }
 
-/** The part of a membership that lives inside a libp2p node. */
+/** The libp2p service of a membership. */
 export interface MembershipService extends Startable {
-  /** Addresses of this node, for tokens. */
+  /** Returns this node's addresses, for use in tokens. */
   addresses(): readonly string[]
 }
 
 export class Libp2pMembershipService implements MembershipService {
   readonly #deps: MembershipServiceDeps
   readonly #components: MembershipComponents
-  /** Facts to be told, by node; while a push to it runs, they gather. */
+  /** The facts queued for each node. They accumulate while a push to that node is running. */
   readonly #pushes = new Map<NodeId, Uint8Array[]>()
   readonly #running = new Set<Promise<void>>()
   readonly #reproving = new Set<NodeId>()
@@ -130,13 +130,13 @@ export class Libp2pMembershipService implements MembershipService {
     return this.#components.addressManager.getAddresses().map((address) => address.toString())
   }
 
-  /** Proven members that are connected, in no order. */
+  /** Returns the sessions of connected members, in no particular order. */
   connected(): readonly Session[] {
     const nodes = new Set(this.#connections().map(({ remotePeer }) => nodeOf(remotePeer)))
     return this.#deps.host.sessions.all().filter(({ node }) => nodes.has(node))
   }
 
-  /** Where connected members were dialled. */
+  /** Returns the addresses at which this node dialled its connected members. */
   peerAddresses(): readonly PeerAddresses[] {
     return this.#connections()
       .filter(({ direction }) => direction === 'outbound')
@@ -146,12 +146,12 @@ export class Libp2pMembershipService implements MembershipService {
       }))
   }
 
-  /** When everything that was begun is over: pushes of facts, exchanges. */
+  /** Resolves when all background pushes and exchanges have finished. */
   async settled(): Promise<void> {
     while (this.#running.size > 0) await Promise.allSettled(this.#running)
   }
 
-  /** Tells facts to all connected members but the one they came from. */
+  /** Sends facts to all connected members other than `except`. */
   push(envelopes: readonly Uint8Array[], except?: NodeId): void {
     if (!this.#isStarted || envelopes.length === 0) return
     for (const { node } of this.connected()) {
@@ -162,11 +162,14 @@ export class Libp2pMembershipService implements MembershipService {
         this.#background('push of facts', this.#pushTo(node))
       } else if (waiting.length + envelopes.length <= PUSH_FACTS_MAX) {
         waiting.push(...envelopes)
-      } // else the next exchange brings them
+      } // Otherwise the next sync delivers them.
     }
   }
 
-  /** Asks a member. @throws {ExchangeError} it does not answer, or with another kind of message */
+  /**
+   * Sends a request to a member.
+   * @throws {ExchangeError} no response, or one of another kind
+   */
   request<Kind extends ServiceMessage['kind']>(
     node: NodeId,
     message: ServiceRequest,
@@ -178,7 +181,7 @@ export class Libp2pMembershipService implements MembershipService {
     })
   }
 
-  /** Asks connected authorities for their signatures, one after the other. */
+  /** Requests signatures from the connected authorities, one at a time. */
   async *signatures(
     document: CoSignedDocument,
     body: Uint8Array,
@@ -196,7 +199,9 @@ export class Libp2pMembershipService implements MembershipService {
     }
   }
 
-  /** Closes what must not be open: revoked members, proofs that ran out. Thorough: after facts. */
+  /**
+   * Closes connections of revoked members and expired sessions. Use `isThorough` after new facts.
+   */
   enforce(isThorough = false): void {
     const { host, clock } = this.#deps
     for (const connection of this.#connections()) {
@@ -212,7 +217,9 @@ export class Libp2pMembershipService implements MembershipService {
     }
   }
 
-  /** Only those that went through our encrypter: others are no business of this network. */
+  /**
+   * Returns the open connections that passed our handshake. Others are not this network's concern.
+   */
   #connections(): readonly Connection[] {
     return this.#components.connectionManager
       .getConnections()
@@ -230,8 +237,8 @@ export class Libp2pMembershipService implements MembershipService {
   }
 
   /**
-   * Forgets proofs that no connection stands on. Not at once: one that was just given belongs to a
-   * connection that is about to open, also if another one to the same node closes meanwhile.
+   * Drops sessions that have no connection. Recent ones stay: their connection may be about to
+   * open, even if another connection to the same node has just closed.
    */
   #prune(): void {
     const { clock, host } = this.#deps
@@ -277,7 +284,7 @@ export class Libp2pMembershipService implements MembershipService {
     }
   }
 
-  /** Gives and takes the facts that the other lacks. */
+  /** Exchanges the facts that either side lacks. */
   #sync(node: NodeId): Promise<void> {
     const { host } = this.#deps
     return this.#exchange(node, async (framed) => {
@@ -338,7 +345,7 @@ export class Libp2pMembershipService implements MembershipService {
     this.#prune()
     const now = clock.now()
     for (const connection of this.#connections()) {
-      // One side is enough: the one that dialled.
+      // Only the side that dialled starts the re-authentication.
       const session = host.sessions.get(nodeOf(connection.remotePeer))
       const isDue = session !== undefined && now >= session.endsAt - SESSION_MARGIN_MS
       if (isDue && connection.direction === 'outbound') this.#proveAgain(connection)
@@ -353,9 +360,10 @@ export class Libp2pMembershipService implements MembershipService {
   }
 
   /**
-   * Shows a new certificate on every connection: by its serial it may be revoked. Not to a peer
-   * whose own has not begun by our clock, which was set back: the proof would end the connection.
-   * Any new fact ends that one, and so does every revocation.
+   * Presents a new certificate on every connection, so that a revocation of its serial takes
+   * effect. It skips peers whose certificate is not yet valid by our clock, which must have been
+   * set back: the handshake would close the connection. Any new fact, including a revocation,
+   * closes it anyway.
    */
   proveAgain(): void {
     const now = unixSecondsOf(this.#deps.clock)
@@ -365,7 +373,7 @@ export class Libp2pMembershipService implements MembershipService {
     }
   }
 
-  /** Streams go on meanwhile. */
+  /** Re-authenticates a connection without interrupting its streams. */
   #proveAgain(connection: Connection): void {
     const node = nodeOf(connection.remotePeer)
     if (this.#reproving.has(node)) return
@@ -404,8 +412,8 @@ export class Libp2pMembershipService implements MembershipService {
       await stream.close()
     } catch (error) {
       stream.abort(error as Error)
-      // What the peer could not prove now, it never proves on this connection; a lost stream may be
-      // tried again until the session ends.
+      // A refusal is final for this connection. A lost stream may be retried until the session
+      // ends.
       if (error instanceof HandshakeRefusedError && !isTransient(error)) {
         host.sessions.end(node)
         connection.abort(error)
@@ -421,7 +429,7 @@ export class Libp2pMembershipService implements MembershipService {
     this.#running.add(running)
   }
 
-  /** Failures of one peer are its own: they are told to the log. */
+  /** Runs an exchange with one peer, and logs a failure instead of throwing it. */
   async #run(what: string, body: () => Promise<void>): Promise<void> {
     try {
       await body()

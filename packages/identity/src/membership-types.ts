@@ -19,67 +19,105 @@ import type { MembershipComponents, MembershipService } from './membership-servi
 import type { IdentityStore } from './store.ts'
 
 export interface MembershipDeps {
-  /** Where the identity is kept. The membership disposes of it. */
+  /** The store of the identity. The membership disposes of it. */
   readonly store: IdentityStore
-  /** @default the system's */
+  /** @default the system clock */
   readonly clock?: Clock
   /** @default the system's CSPRNG */
   readonly random?: Random
-  /** @default none */
+  /**
+   * Receives security events.
+   * @default none
+   */
   readonly audit?: AuditSink
-  /** @default nothing is known of anybody */
+  /**
+   * Supplies the trust scores of peers.
+   * @default all scores are unknown
+   */
   readonly trust?: TrustSource
   /** @default none */
   readonly logger?: Logger
 }
 
 export interface MembershipInit {
-  /** Encrypts private keys at rest. @default none: files are protected by their mode alone */
+  /**
+   * Encrypts private keys at rest.
+   * @default none; only the file mode protects them
+   */
   readonly passphrase?: string
-  /** Compatibility versions that the program speaks. @default 1 to 1 */
+  /**
+   * The compatibility versions that the program supports.
+   * @default 1 to 1
+   */
   readonly versions?: { readonly min: number; readonly max: number }
   /**
-   * Whether this authority signs what another one asks for, all rules having been checked. Only
-   * with a threshold above 1. @default yes
+   * Decides whether this authority co-signs a request that has passed all checks. Only used with a
+   * threshold above 1.
+   * @default always true
    */
   readonly approve?: (request: CoSignRequest, requester: NodeId) => boolean | Promise<boolean>
 }
 
 export interface CreateNetworkInit {
-  /** For people: 1..64 characters. */
+  /** The display name, 1..64 characters. */
   readonly name: string
-  /** Of this node. @default 'sclerotium-dedicated' */
+  /**
+   * The type of this node.
+   * @default 'sclerotium-dedicated'
+   */
   readonly nodeType?: NodeType
-  /** Of this node, at most 16. @default none */
+  /**
+   * The roles of this node, at most 16.
+   * @default none
+   */
   readonly roles?: readonly string[]
-  /** Compatibility version below which nobody is let in. @default the lowest that we speak */
+  /**
+   * The lowest compatibility version that is admitted.
+   * @default the lowest that we support
+   */
   readonly compatibility?: number
   /**
-   * Signatures that certificates and authorities need. More: one stolen machine admits nobody.
-   * Fewer: fewer machines must be reachable to admit and renew. @default 1
+   * The number of signatures that a certificate or a change of authorities needs. Above 1, one
+   * stolen machine cannot admit anyone, but more machines must be reachable to admit and renew.
+   * @default 1
    */
   readonly authorityThreshold?: number
-  /** Of 1000. @default 700 */
+  /**
+   * The score, out of 1000, that a node must exceed to be admitted.
+   * @default 700
+   */
   readonly admissionThreshold?: number
   /** Days between scheduled rotations of the network key. @default 90 */
   readonly rotationDays?: number
 }
 
 export interface CreateTokenInit {
-  /** Milliseconds for which the token is good, up to 30 days. @default 1 hour */
+  /**
+   * The token's lifetime, up to 30 days.
+   * @default 1 hour
+   */
   readonly ttlMs?: number
-  /** Of the node that joins. @default 'sclerotium-dynamic' */
+  /**
+   * The type of the joining node.
+   * @default 'sclerotium-dynamic'
+   */
   readonly nodeType?: NodeType
-  /** Of the node that joins, at most 16. @default none */
+  /**
+   * The roles of the joining node, at most 16.
+   * @default none
+   */
   readonly roles?: readonly string[]
-  /** Multiaddrs of this node. @default those that the libp2p node of the service listens on */
+  /**
+   * The multiaddrs of this node.
+   * @default those on which its libp2p node listens
+   */
   readonly addresses?: readonly string[]
 }
 
 export interface CreatedToken {
-  /** Secret: whoever has it gets in, once. */
+  /** The secret token. Anyone who has it can join, once. */
   readonly text: string
-  /** In hex; names the token where the secret must not be seen. */
+  /** The token's id in hex, for use where the secret must not appear. */
   readonly id: string
   readonly expiresAt: UnixSeconds
 }
@@ -100,22 +138,22 @@ export interface JoinInit extends AbortOptions {
 
 export interface MembershipStatus {
   readonly node: NodeId
-  /** Absent: member of no network. */
+  /** Absent if this node is not a member of a network. */
   readonly network?: {
     readonly id: NetworkId
     readonly name: string
     readonly certificate: Certificate
-    /** Its certificate has expired: connections go on, new ones are refused. */
+    /** True if its certificate has expired. Open connections stay, but new ones are refused. */
     readonly isDegraded: boolean
     readonly isAuthority: boolean
-    /** The newest isolation key is still to come: members that have it are asked. */
+    /** True while this node is still fetching an isolation key from other members. */
     readonly lacksIsolationKey: boolean
     readonly authorities: readonly NodeId[]
     readonly authorityThreshold: number
     readonly rotations: number
-    /** Facts that are kept. */
+    /** The number of kept facts. */
     readonly facts: number
-    /** Facts that wait for others before they are kept. */
+    /** The number of facts that wait for other facts before they are kept. */
     readonly factsHeld: number
   }
   readonly members: readonly MemberSession[]
@@ -126,20 +164,20 @@ export interface MemberSession {
   readonly node: NodeId
   readonly nodeType: NodeType
   readonly roles: readonly string[]
-  /** Of 1000. */
+  /** The authentication score, out of 1000. */
   readonly score: number
-  /** Its certificate has expired. */
+  /** True if its certificate has expired. */
   readonly isDegraded: boolean
-  /** When it expires, or has. */
+  /** The expiry time of its certificate. */
   readonly certificateUntil: UnixSeconds
 }
 
 export interface MembershipEvents {
-  /** This node let another one in by a token, or it was founded or joined itself. */
+  /** This node admitted another with a token, or itself founded or joined a network. */
   'member:admitted': { readonly node: NodeId; readonly nodeType: NodeType }
   /** A node proved its membership on a connection. */
   'member:proven': MemberSession
-  /** Somebody was refused, or refused us. */
+  /** This node refused a peer, or a peer refused this node. */
   'member:refused': {
     readonly reason: RefusalReason
     readonly isByPeer: boolean
@@ -149,86 +187,100 @@ export interface MembershipEvents {
   /** A fact revoked a node, or a certificate of a connected one. */
   'member:revoked': { readonly node?: NodeId; readonly reason: RevocationReason }
   'certificate:renewed': { readonly certificate: Certificate }
-  /** A fact is kept from now on, or counts again. Others may overrule it. */
+  /** A fact became kept, or counts again. Other facts may overrule it. */
   fact: { readonly envelope: Uint8Array; readonly kind: string }
 }
 
-/** A node's identity, and its place in a network. */
+/** A node's identity and its membership in a network. */
 export interface Membership extends TypedEvents<MembershipEvents>, AsyncDisposable {
   readonly node: NodeId
   readonly publicKey: Uint8Array
-  /** What all members know; absent: member of no network. */
+  /** The network's state, or `undefined` if this node is not a member. */
   readonly state: NetworkState | undefined
-  /** The encryption and proof of membership of each connection: for `connectionEncrypters`. */
+  /** Adds the membership handshake to an encrypter. Pass the result in `connectionEncrypters`. */
   secure<Components extends EncrypterComponents>(
     encryption: (components: Components) => ConnectionEncrypter,
   ): (components: Components) => ConnectionEncrypter
-  /** For `services`: one libp2p node for one membership. */
+  /** The factory to pass in libp2p's `services`. Use one libp2p node per membership. */
   readonly service: (components: MembershipComponents) => MembershipService
-  /** 64 bytes for `privateKeyFromRaw`: libp2p has to have the key of this node. Secret. */
+  /**
+   * Returns this node's secret key as 64 bytes for `privateKeyFromRaw`. libp2p must use this key.
+   */
   nodePrivateKey(): Uint8Array
   status(): MembershipStatus
-  /** Where members were when this node joined, and what it learned since. */
+  /** Returns the stored addresses of members, as received when this node joined. */
   peers(): readonly PeerAddresses[]
 
-  /** @throws {MemberAlreadyError} `ERR_IDENTITY_MEMBER_ALREADY` */
+  /**
+   * Founds a network of one node.
+   * @throws {MemberAlreadyError} `ERR_IDENTITY_MEMBER_ALREADY`
+   */
   createNetwork(init: CreateNetworkInit): Promise<NetworkId>
   /**
-   * Begins a network of several founders: each signs its genesis. The result goes from one founder
-   * to the next, each calls {@link signNetwork}; the first calls {@link foundNetwork} with the
-   * result of the last, the others then join with a token. It holds nothing secret.
+   * Proposes a network with several founders, who all sign its genesis. Pass the result, which
+   * holds no secret, to each founder in turn for {@link signNetwork}. The proposer then calls
+   * {@link foundNetwork} with the last result, and the others join with a token.
    *
-   * @param founders - all but this node
+   * @param founders - all founders except this node
    */
   proposeNetwork(init: CreateNetworkInit, founders: readonly NodeId[]): Promise<Uint8Array>
-  /** @throws {DocumentError} `ERR_IDENTITY_DOCUMENT` this node is none of the founders */
+  /** @throws {DocumentError} `ERR_IDENTITY_DOCUMENT`: this node is not a founder */
   signNetwork(proposal: Uint8Array): Promise<Uint8Array>
-  /** @throws {SignatureError} `ERR_IDENTITY_SIGNATURE` not everybody has signed */
+  /** @throws {SignatureError} `ERR_IDENTITY_SIGNATURE`: not every founder has signed */
   foundNetwork(proposal: Uint8Array): Promise<NetworkId>
 
   /** @throws {NotAuthorityError} `ERR_IDENTITY_NOT_AUTHORITY` */
   createToken(init?: CreateTokenInit): Promise<CreatedToken>
   tokens(): readonly TokenInfo[]
-  /** @param id - in hex. Resolves to false: there is no such token here. */
+  /** Revokes a token by its hex id. Resolves to false if this node has no such token. */
   revokeToken(id: string): Promise<boolean>
   /**
-   * Becomes a member by a token.
+   * Joins a network with a token.
    *
    * @throws {TokenError} `ERR_IDENTITY_TOKEN`
    * @throws {TokenExpiredError} `ERR_IDENTITY_TOKEN_EXPIRED`
-   * @throws {TokenForeignError} `ERR_IDENTITY_TOKEN_FOREIGN`: of another network than this node's
+   * @throws {TokenForeignError} `ERR_IDENTITY_TOKEN_FOREIGN`: this node is in another network
    * @throws {MemberAlreadyError} `ERR_IDENTITY_MEMBER_ALREADY`
    * @throws {JoinError} `ERR_IDENTITY_JOIN`
    */
   join(token: string, init: JoinInit): Promise<NetworkId>
 
-  /** Connected nodes close within moments. `compromised` rotates the isolation key as well. */
+  /**
+   * Revokes a node or one certificate. Members close its connections as soon as they hear of it.
+   * Revoking a node as `compromised` also rotates the isolation key.
+   */
   revoke(
     target: { readonly node: NodeId } | { readonly serial: Uint8Array },
     reason: RevocationReason,
   ): Promise<void>
   /**
-   * Gives the node a new key, with the certificate and place of the old one, and with it a new id.
-   * It holds from the next start on: end the libp2p node, dispose of this, create both anew. The
-   * old certificate counts until it expires, at most 7 days. If its key was stolen, revoke instead.
+   * Gives the node a new key, and so a new id, with the same certificate fields and authority role.
+   * It applies from the next start: stop the libp2p node, dispose of this object, and create both
+   * again. The old certificate stays valid until it expires, at most 7 days, so revoke a stolen key
+   * instead.
    *
-   * @returns the id that the node will have
-   * @throws {ThresholdError} `ERR_IDENTITY_THRESHOLD`: nobody can be reached that may
+   * @returns the node's new id
+   * @throws {ThresholdError} `ERR_IDENTITY_THRESHOLD`: too few authorities are reachable
    */
   rotateNodeKey(): Promise<NodeId>
-  /** `scheduled` needs the network key, which the founder has; `emergency` the authorities. */
+  /**
+   * `scheduled` needs the network key, which the founder has. `emergency` needs the authorities.
+   */
   rotateNetworkKey(cause: KeyRotation['cause']): Promise<void>
   rotateIsolationKey(): Promise<void>
   /**
-   * Takes facts from elsewhere than a connection, as from a state that the network shares: those
-   * of authorities are kept, told on, and weighed with the rest; others are ignored. Resolves when
+   * Adds facts from a source other than a connection, such as the shared state. Facts of
+   * authorities are kept, forwarded and evaluated with the rest; others are ignored. Resolves when
    * they are durable.
    *
    * @throws {NotMemberError} `ERR_IDENTITY_NOT_MEMBER`
    */
   learnFacts(envelopes: readonly Uint8Array[]): Promise<void>
-  /** Asks for a new certificate now. @throws {ThresholdError} nobody can be reached that may */
+  /**
+   * Renews the certificate now.
+   * @throws {ThresholdError} too few authorities are reachable
+   */
   renew(): Promise<void>
-  /** Tells the authorities, and forgets the network. Resolves to false: nobody heard it. */
+  /** Notifies an authority and forgets the network. Resolves to false if none acknowledged it. */
   leave(): Promise<boolean>
 }

@@ -5,7 +5,7 @@ import { MemberNode } from './member-node.ts'
 import type { Membership, MembershipDeps, MembershipInit } from './membership-types.ts'
 import { NetworkRecords } from './network-records.ts'
 
-/** Reads the identity of a node, or gives it one. */
+/** Loads a node's identity from the store, or creates one. */
 export async function createMembership(
   deps: MembershipDeps,
   init: MembershipInit = {},
@@ -18,7 +18,7 @@ export async function createMembership(
 }
 
 /**
- * For a network whose members decide together about members and keys.
+ * Returns the controls for a network that changes members and keys by quorum decision.
  *
  * @throws {NotMemberError} `ERR_IDENTITY_NOT_MEMBER`
  */

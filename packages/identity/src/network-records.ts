@@ -33,24 +33,24 @@ import type { IdentityStore } from './store.ts'
 import { areEqual, encodeCanonical } from './wire.ts'
 import type { CborValue } from './wire.ts'
 
-/** Facts in the log that are kept no more, until it is written anew. */
+/** The number of obsolete facts in the log above which it is compacted. */
 const STALE_FACTS_MAX = 1_024
 
-/** A token as its issuer keeps it. */
+/** A token as its issuer stores it. */
 export interface TokenRecord extends KeptToken {
   readonly tokenId: Uint8Array
   readonly nodeType: NodeType
   readonly roles: readonly string[]
 }
 
-/** A node in its network. */
+/** The records of a node that is a member of a network. */
 export interface MemberRecords extends OwnMembership {
   readonly state: MandatedState
   readonly genesis: Uint8Array
   readonly own: Certificate
 }
 
-/** What a new member, or the founder of a network, begins with. */
+/** The initial records of a new member or founder. */
 export interface NetworkStart {
   readonly genesis: Uint8Array
   readonly certificate: Uint8Array
@@ -67,7 +67,9 @@ export interface NetworkRecordsDeps {
   readonly passphrase: string | undefined
 }
 
-/** What a node keeps, in memory as on its disk: the disk first. One change at a time. */
+/**
+ * A node's persistent records, cached in memory and written disk first. Changes must not overlap.
+ */
 export class NetworkRecords {
   readonly signer: Signer
   readonly node: NodeId
@@ -86,7 +88,7 @@ export class NetworkRecords {
     this.node = nodeIdOf(this.signer.publicKey)
   }
 
-  /** Reads what is there; a node without a key gets one. */
+  /** Loads the records, and generates a node key if there is none. */
   static async open(deps: NetworkRecordsDeps): Promise<NetworkRecords> {
     const { store, random } = deps
     await finishRotation(store)
@@ -105,12 +107,12 @@ export class NetworkRecords {
     return this.#tokens
   }
 
-  /** Where members were when this node joined, or were seen since. */
+  /** The stored addresses of other members. */
   get peers(): readonly PeerAddresses[] {
     return this.#peers
   }
 
-  /** Seed and public key: what libp2p calls the raw private key. */
+  /** Returns the seed followed by the public key, which libp2p calls the raw private key. */
   privateKey(): Uint8Array {
     return Uint8Array.from([...this.#seed, ...this.signer.publicKey])
   }
@@ -124,7 +126,7 @@ export class NetworkRecords {
     await store.write(kind, await sealKeyFile({ random }, { kind, seed, passphrase }))
   }
 
-  /** From now on this node is a member. What comes last makes it one, so a crash leaves nothing. */
+  /** Makes this node a member. The certificate is written last, so a crash leaves a non-member. */
   async begin(start: NetworkStart): Promise<void> {
     const { store } = this.#deps
     await store.write('genesis', start.genesis)
@@ -136,10 +138,10 @@ export class NetworkRecords {
     await this.#load()
   }
 
-  /** Forgets the network; the node's own key stays. */
+  /** Deletes the network's records, and keeps the node's own key. */
   async end(): Promise<void> {
     const { store } = this.#deps
-    // The certificate first: without it the rest means nothing.
+    // The certificate goes first, because the other records mean nothing without it.
     await store.remove('certificate')
     this.#member = undefined
     await store.remove('genesis')
@@ -154,8 +156,8 @@ export class NetworkRecords {
   }
 
   /**
-   * A new key and its certificate, for whoever opens the store next: both or none, also after a
-   * crash. This object goes on with the old ones.
+   * Atomically stores a new key and its certificate, for the next time the store is opened. This
+   * object keeps using the old ones.
    */
   async replaceKey(seed: Uint8Array, certificate: Uint8Array): Promise<void> {
     const { store, random, passphrase } = this.#deps
@@ -166,27 +168,27 @@ export class NetworkRecords {
   }
 
   async setCertificate(certificate: Uint8Array): Promise<void> {
-    // On the disk stands that of the next key.
+    // After a key rotation, the disk holds the next key's certificate, which must stay.
     if (!this.#isReplaced) await this.#deps.store.write('certificate', certificate)
     this.#setMember(this.#member?.genesis, certificate, this.#member?.state)
   }
 
-  /** @param key - of a hash that the network's state names */
+  /** Stores an isolation key, whose hash a fact names or is about to name. */
   async addIsolationKey(key: Uint8Array): Promise<void> {
     if (this.#isolationKeys.some((one) => areEqual(one, key))) return
-    // The two that count, and one that a fact still to come may name.
+    // Keep the two valid keys, and spares that facts not yet received may name.
     const keys = [key, ...this.#isolationKeys].slice(0, 4)
     await this.#deps.store.write('isolation-keys', encodeKeys(keys))
     this.#isolationKeys = keys
   }
 
-  /** The key of a hash, if this node has it. */
+  /** Returns the isolation key with this hash, if this node has it. */
   isolationKeyOf(hash: Uint8Array): Uint8Array | undefined {
     const { crypto } = this.#deps
     return this.#isolationKeys.find((key) => areEqual(crypto.sha256(key), hash))
   }
 
-  /** Replaces the record of this token, or adds it. Forgets those that ended a day ago. */
+  /** Adds or replaces a token's record, and drops tokens that expired over a day ago. */
   async putToken(token: TokenRecord): Promise<void> {
     const now = unixSecondsOf(this.#deps.clock)
     const others = this.#tokens.filter(
@@ -231,10 +233,10 @@ export class NetworkRecords {
     const facts = await store.facts()
     const state = new FactNetworkState({ crypto }, { genesis, facts, areFactsVerified: true })
     this.#setMember(genesis, certificate, state)
-    // Facts expire: a log that is mostly of such is written anew.
+    // Compact the log if it holds many expired facts.
     if (facts.length <= state.factCount + STALE_FACTS_MAX) return
     await store.replaceFacts(state.facts()).catch((error: unknown) => {
-      // The longer one is as good, until the disk takes something.
+      // The uncompacted log is still valid, so a clean write failure is harmless.
       if (!(error instanceof IdentityWriteError) || error.doubt) throw error
     })
   }
@@ -281,13 +283,13 @@ function decodeKeys(bytes: Uint8Array): readonly Uint8Array[] {
   )
 }
 
-/** A new key of this node as a key file, and its certificate: on their way to their places. */
+/** A pending key rotation: the new key file and its certificate. */
 interface NextKey {
   readonly key: Uint8Array
   readonly certificate: Uint8Array
 }
 
-/** Does again, after a crash, what may have been half done. */
+/** Completes a pending key rotation, which a crash may have interrupted. */
 async function finishRotation(store: IdentityStore): Promise<void> {
   const record = await store.read('tokens')
   if (record === undefined) return

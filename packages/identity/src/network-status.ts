@@ -4,7 +4,7 @@ import type { UnixSeconds } from './core/model.ts'
 import type { MembershipStatus } from './membership-types.ts'
 import type { MemberRecords } from './network-records.ts'
 
-/** What a member says of its network, and of its place in it. */
+/** Returns the `network` part of a member's status. */
 export function networkStatusOf(
   member: MemberRecords,
   isAuthority: boolean,

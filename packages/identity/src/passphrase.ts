@@ -1,20 +1,23 @@
-/** Keys made from passphrases: scrypt (RFC 7914; r = 8, p = 1). */
+/** Derives keys from passphrases with scrypt (RFC 7914; r = 8, p = 1). */
 import { scrypt } from 'node:crypto'
 import type { AbortOptions } from '@mycelium/interface'
 import { KEY_BYTES } from './constants.ts'
 
-/** 2^17 x 8 x 128 bytes = 128 MiB for a third of a second: OWASP's advice for scrypt. */
+/** The default cost, as OWASP advises: 2^17 x 8 x 128 bytes = 128 MiB, and a third of a second. */
 export const COST_LOG2 = 17
-/** Below, guessing is cheap. Above, a file from elsewhere could take all memory (1 GiB). */
+/**
+ * The cost limits. Below, guessing is cheap; above (1 GiB), a crafted file could exhaust memory.
+ */
 export const COST_LOG2_MIN = 14
 export const COST_LOG2_MAX = 20
 const BLOCK_SIZE = 8
 const PASSPHRASE_BYTES_MAX = 1024
 
 /**
- * 32 bytes from a passphrase, in a thread of the pool; an abort is seen before and after.
+ * Derives 32 bytes from a passphrase in the thread pool. The signal is checked only before and
+ * after.
  *
- * @throws {RangeError} the passphrase has not 1..1,024 bytes of UTF-8 after NFKC
+ * @throws {RangeError} the passphrase is not 1..1,024 bytes of UTF-8 after NFKC
  */
 export async function deriveKey(
   passphrase: string,
@@ -28,7 +31,7 @@ export async function deriveKey(
   }
   signal?.throwIfAborted()
   const cost = 2 ** costLog2
-  // Node's bound is 32 MiB if it is not told otherwise.
+  // Node's default limit is only 32 MiB.
   const maxmem = 2 * 128 * cost * BLOCK_SIZE
   try {
     return await new Promise<Buffer>((resolve, reject) => {

@@ -1,7 +1,8 @@
 /**
- * Secrets for one node, which needs no key but the one in its id. A new X25519 key meets the node's
- * key on the Montgomery curve (RFC 7748, section 4.1); HKDF-SHA256 makes of that the key of one
- * ChaCha20-Poly1305 message. Bytes: version, new public key, text, tag. Nothing says who sealed it.
+ * Encrypts secrets for one node, using only the key in its id. An ephemeral X25519 key is combined
+ * with the node's key, mapped to the Montgomery curve (RFC 7748, section 4.1). HKDF-SHA256 then
+ * derives the key of one ChaCha20-Poly1305 message. The format is version, ephemeral public key,
+ * ciphertext, tag. The sender is not authenticated.
  */
 import {
   createCipheriv,
@@ -22,15 +23,16 @@ const VERSION = 1
 const HEAD_BYTES = 1 + KEY_BYTES
 const TAG_BYTES = 16
 const CIPHER = 'chacha20-poly1305'
-/** Each key encrypts once. */
+/** A fixed nonce is safe, because each key encrypts only once. */
 const NONCE = new Uint8Array(12)
 const PRIME = 2n ** 255n - 19n
-/** DER around a raw key of X25519 (RFC 8410). */
+/** The DER prefixes of raw X25519 keys (RFC 8410). */
 const PUBLIC_DER = Buffer.from('302a300506032b656e032100', 'hex')
 const PRIVATE_DER = Buffer.from('302e020100300506032b656e04220420', 'hex')
 
 /**
- * @param to - `purpose`: what it is for. It opens for the same purpose only.
+ * Encrypts a secret that only the given node can open, and only for the same `purpose`.
+ *
  * @throws {NodeIdError} `ERR_IDENTITY_NODE_ID`
  */
 export function sealForNode(
@@ -46,14 +48,16 @@ export function sealForNode(
 }
 
 /**
- * @param by - `seed`: the private key of the node, 32 bytes
- * @throws {DocumentError} `ERR_IDENTITY_DOCUMENT`: damaged, or for another node or purpose
+ * Decrypts a secret from {@link sealForNode}.
+ *
+ * @param by - `seed` is the node's 32-byte private key
+ * @throws {DocumentError} `ERR_IDENTITY_DOCUMENT`: it is damaged, or for another node or purpose
  */
 export function openSealed(
   sealed: Uint8Array,
   by: { readonly seed: Uint8Array; readonly purpose: string },
 ): Uint8Array {
-  // The scalar with which it signs (RFC 8032, section 5.1.5).
+  // The X25519 key is the node's signing scalar (RFC 8032, section 5.1.5).
   const own = privateKeyOf(createHash('sha512').update(by.seed).digest().subarray(0, KEY_BYTES))
   const [head, rest] = [sealed.subarray(0, HEAD_BYTES), sealed.subarray(HEAD_BYTES)]
   try {
@@ -81,7 +85,9 @@ function rawPublicKeyOf(key: KeyObject): Uint8Array {
   return createPublicKey(key).export({ format: 'der', type: 'spki' }).subarray(PUBLIC_DER.length)
 }
 
-/** u = (1 + y) / (1 - y), by Fermat. Of a public key, so its time tells nothing. */
+/**
+ * Computes u = (1 + y) / (1 - y) by Fermat inversion. The input is public, so timing is harmless.
+ */
 function montgomeryOf(publicKey: Uint8Array): Uint8Array {
   const y = BigInt.asUintN(255, BigInt(`0x${Buffer.from(publicKey).reverse().toString('hex')}`))
   let u = 1n + y

@@ -7,21 +7,21 @@ import type { RefusalReason } from './core/model.ts'
 
 export interface SecurityMonitorDeps {
   readonly clock: Clock
-  /** Gets all that the monitor gets, and its findings. */
+  /** Receives every entry that the monitor receives, and the findings. */
   readonly audit: AuditSink
-  /** What is to be done about a finding, besides the entry; the default is nothing. */
+  /** Called for each finding, in addition to the audit entry. */
   readonly respond?: (finding: SecurityFinding) => void
 }
 
 /**
- * Stands before an audit log: passes entries on, learns from refusals by this node, and adds
- * `security:finding` entries when a rule is broken.
+ * Intrusion detection in front of an audit log. It forwards entries, counts this node's refusals,
+ * and adds a `security:finding` entry when a rule is violated.
  */
 export interface SecurityMonitor extends AuditSink {
   readonly metrics: SecurityMetrics
-  /** For what is no entry. */
+  /** Counts an event that has no audit entry. */
   observe(event: SecurityEvent): void
-  /** Idempotent. Events after it are still passed on. */
+  /** Stops monitoring. Later entries are still forwarded. Idempotent. */
   stop(): void
 }
 

@@ -3,17 +3,17 @@ import { SESSION_MS } from './constants.ts'
 import type { ProvenPeer } from './core/handshake.ts'
 import { nodeIdOf } from './core/ids.ts'
 
-/** A proof of membership, on whatever connections there are to the node. */
+/** A peer's proof of membership, which covers all connections to that node. */
 export interface Session {
   readonly node: NodeId
   readonly peer: ProvenPeer
   readonly address: string
   readonly provenAt: MonotonicMs
-  /** When it must have been proved again. */
+  /** The time by which the peer must re-authenticate. */
   readonly endsAt: MonotonicMs
 }
 
-/** The latest proof of each peer; bounded by the connections that a host allows. */
+/** The latest session of each peer. The host's connection limit bounds their number. */
 export class Sessions {
   readonly #clock: Clock
   readonly #byNode = new Map<NodeId, Session>()
@@ -34,7 +34,7 @@ export class Sessions {
     return this.#byNode.get(node)
   }
 
-  /** A copy: it may change while somebody goes through it. */
+  /** Returns a copy, because sessions may change while the caller iterates. */
   all(): readonly Session[] {
     return [...this.#byNode.values()]
   }

@@ -3,7 +3,7 @@ import { Serial } from '@mycelium/interface/serial'
 import { IdentityClosedError, IdentityFullError } from './disk-errors.ts'
 import { FACT_BYTES_MAX, RECORD_BYTES_MAX, STORE_CALLS_MAX } from './store.ts'
 
-/** One call after the other, as the contract of a store says. */
+/** Runs a store's calls one at a time, as {@link IdentityStore} requires. */
 export class StoreCalls {
   readonly #serial = new Serial()
   #count = 0
@@ -32,7 +32,10 @@ export class StoreCalls {
   }
 }
 
-/** @returns a copy @throws {RangeError} */
+/**
+ * Checks a record's size and returns a copy.
+ * @throws {RangeError}
+ */
 export function checkedRecord(bytes: Uint8Array): Uint8Array {
   if (bytes.length > RECORD_BYTES_MAX) {
     throw new RangeError(`bytes: at most ${RECORD_BYTES_MAX} in one record, got ${bytes.length}`)
@@ -40,7 +43,10 @@ export function checkedRecord(bytes: Uint8Array): Uint8Array {
   return Uint8Array.from(bytes)
 }
 
-/** @returns copies @throws {RangeError} */
+/**
+ * Checks the sizes of facts and returns copies.
+ * @throws {RangeError}
+ */
 export function checkedFacts(envelopes: readonly Uint8Array[]): readonly Uint8Array[] {
   return envelopes.map((one, index) => {
     if (one.length > 0 && one.length <= FACT_BYTES_MAX) return Uint8Array.from(one)

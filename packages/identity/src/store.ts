@@ -1,10 +1,9 @@
 import type { AbortOptions } from '@mycelium/interface'
 
-/** What a node keeps besides facts. All but `genesis`, `certificate` and `rotations` is secret. */
+/** The records that a node stores besides facts. All but `genesis` and `certificate` are secret. */
 export type RecordName =
   'node-key' | 'network-key' | 'genesis' | 'certificate' | 'isolation-keys' | 'tokens' | 'peers'
 
-/** All of them. */
 export const RECORD_NAMES: readonly RecordName[] = [
   'node-key',
   'network-key',
@@ -15,42 +14,42 @@ export const RECORD_NAMES: readonly RecordName[] = [
   'peers',
 ]
 
-/** Bound on one record. */
+/** The maximum size of a record. */
 export const RECORD_BYTES_MAX: number = 2 ** 20
-/** Bound on one envelope of a fact. */
+/** The maximum size of a fact's envelope. */
 export const FACT_BYTES_MAX = 8192
-/** Calls that wait for those before them; one more is refused. */
+/** The maximum number of pending calls. Further calls are refused. */
 export const STORE_CALLS_MAX = 256
 
 /**
- * Where a node keeps its identity. One process at a time. Resolved writes survive a power loss.
+ * The persistent store of a node's identity, for one process at a time. A resolved write survives a
+ * power loss.
  *
- * Calls may overlap: they are carried out in the order in which they were made, at most
- * 256 at once. Bytes are copied, in and out. An abort takes a waiting call
- * back; what has begun is finished.
+ * Up to 256 calls may overlap, and they run in the order in which they were made. Bytes are copied
+ * in and out. An abort cancels a waiting call, but one that has begun completes.
  *
- * All reject with `ERR_IDENTITY_CLOSED` after disposal, which waits for calls before it; all that
- * write with `ERR_IDENTITY_WRITE` if the disk does not take it (field `doubt`: nobody knows), and
- * with `ERR_IDENTITY_FULL` if a bound is reached; all that read with `ERR_IDENTITY_DAMAGED` if
- * something else lies there than was written.
+ * Disposal waits for earlier calls; later ones reject with `ERR_IDENTITY_CLOSED`. Writes reject
+ * with `ERR_IDENTITY_WRITE` if the disk fails (`doubt` means that the outcome is unknown), and with
+ * `ERR_IDENTITY_FULL` at a limit. Reads reject with `ERR_IDENTITY_DAMAGED` if the data has changed.
  */
 export interface IdentityStore extends AsyncDisposable {
   read(name: RecordName, options?: AbortOptions): Promise<Uint8Array | undefined>
   /**
-   * Replaces the record at once: a reader, or a crash, finds the old one or the new one.
+   * Replaces a record atomically: a reader, or a restart after a crash, sees the old or the new
+   * one.
    *
-   * @throws {RangeError} more than 1 MiB
+   * @throws {RangeError} it is larger than 1 MiB
    */
   write(name: RecordName, bytes: Uint8Array, options?: AbortOptions): Promise<void>
   remove(name: RecordName, options?: AbortOptions): Promise<void>
-  /** Envelopes of facts in the order in which they were appended. */
+  /** Returns the envelopes of all facts, in the order in which they were appended. */
   facts(options?: AbortOptions): Promise<readonly Uint8Array[]>
   /**
-   * A crash before it resolves leaves the first few of them, or none.
+   * Appends facts. A crash before it resolves leaves a prefix of them, possibly empty.
    *
    * @throws {RangeError} one is empty or longer than 8 KiB
    */
   appendFacts(envelopes: readonly Uint8Array[], options?: AbortOptions): Promise<void>
-  /** Keeps these alone, at once, as `write` does: for what expired. Throws as `appendFacts`. */
+  /** Atomically replaces all facts, to drop expired ones. Throws like `appendFacts`. */
   replaceFacts(envelopes: readonly Uint8Array[], options?: AbortOptions): Promise<void>
 }

@@ -1,6 +1,6 @@
 /**
- * For tests of what implements or uses the contracts of this package: a store in memory whose disk
- * can fail, hold and crash, and the compliance suite of stores, free of any test runner.
+ * Test support: an in-memory store whose disk can fail, stall and crash, and a compliance suite for
+ * stores that works with any test runner.
  *
  * @packageDocumentation
  */

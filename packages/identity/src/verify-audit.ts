@@ -1,4 +1,4 @@
-/** Reading an audit log, also while its node writes it, and also a copy of its folder. */
+/** Reads and verifies an audit log, even while its node writes it, or a copy of its directory. */
 import { open } from 'node:fs/promises'
 import { join } from 'node:path'
 import type { AbortOptions } from '@mycelium/interface'
@@ -18,15 +18,17 @@ import { createCrypto } from './crypto.ts'
 import { AuditDamagedError } from './disk-errors.ts'
 import { bytesOfText, textOf } from './wire.ts'
 
-/** The oldest segment may go while we read, and the last entry be half written. */
+/**
+ * Verification is retried, because a live log may drop a segment or be in the middle of a write.
+ */
 const ATTEMPTS_MAX = 3
 
 export interface VerifyAuditInit {
-  /** Of the node whose log it has to be. */
+  /** The public key of the node that must own the log. */
   readonly publicKey: Uint8Array
   /**
-   * A head that was kept elsewhere, from an earlier verdict. Without one, a whole folder that was
-   * put back to an earlier state passes.
+   * A head from an earlier verdict, stored elsewhere. Without it, a rollback of the whole directory
+   * goes undetected.
    */
   readonly expected?: AuditHead
 }
@@ -36,18 +38,18 @@ export type AuditVerdict =
   | {
       readonly ok: false
       readonly kind: AuditProblemKind
-      /** One line. */
+      /** A one-line description of the problem. */
       readonly message: string
-      /** Where it shows first; absent: in no file that is there. */
+      /** The file in which the problem first shows. Absent if it is in no existing file. */
       readonly file?: string
-      /** In bytes. */
+      /** The byte offset in that file. */
       readonly offset?: number
     }
 
 /**
- * Proves that nothing was cut out of the log or changed: what can be proved, see the README.
+ * Verifies that nothing in the log was removed or changed. The README states the limits.
  *
- * @throws what the file system says: the folder is not there, or not readable
+ * @throws the file system's error if the directory is missing or unreadable
  */
 export async function verifyAudit(
   folder: string,
@@ -71,7 +73,7 @@ async function verifyOnce(
   { publicKey, expected }: VerifyAuditInit,
   signal: AbortSignal | undefined,
 ): Promise<AuditVerdict> {
-  // The head first: then the segments have at least what it names.
+  // Read the head first, so that the segments contain at least the entry that it names.
   const head = await readHead(folder)
   const checker = new AuditChecker(createCrypto(), { head, publicKey, expected })
   const firsts = await listSegments(folder)
@@ -90,9 +92,9 @@ async function verifyOnce(
 }
 
 /**
- * All entries, oldest first. Nothing is verified but checksums.
+ * Yields all entries, oldest first. Only checksums are verified.
  *
- * @throws {AuditDamagedError} bytes that are no entry, where one would have to be
+ * @throws {AuditDamagedError} an entry is damaged
  */
 export async function* readAudit(
   folder: string,
@@ -106,7 +108,7 @@ export async function* readAudit(
     for (let offset = SEGMENT_MAGIC.length; offset < bytes.length;) {
       signal?.throwIfAborted()
       const frame = frameAt(crypto, bytes, offset)
-      // Being written, or left by a crash.
+      // The last entry is still being written, or a crash tore it.
       if (frame === 'short' && index === firsts.length - 1) return
       if (typeof frame === 'string') throw new AuditDamagedError(path, offset, 'no entry')
       yield recordOf(decodeAuditPayload(frame.payload))
@@ -115,12 +117,12 @@ export async function* readAudit(
   }
 }
 
-/** As `42:9f86d0...`: to be kept elsewhere, on paper if need be. */
+/** Formats a head as `42:9f86d0...`, for storing elsewhere, even on paper. */
 export function formatAuditHead({ number, hash }: AuditHead): string {
   return `${number}:${textOf(hash, 'hex')}`
 }
 
-/** @returns `undefined`: {@link formatAuditHead} does not write this */
+/** Parses the output of {@link formatAuditHead}. Returns `undefined` for any other text. */
 export function parseAuditHead(text: string): AuditHead | undefined {
   const [number, hash] = text.length > 100 ? [] : text.split(':')
   const bytes = bytesOfText(hash ?? '', 'hex', 64)
@@ -137,7 +139,7 @@ async function readHead(folder: string): Promise<Uint8Array | undefined> {
   }
 }
 
-/** At most so many bytes; a file that has more is not one of ours, and fails its check. */
+/** Reads at most `bytesMax`. A larger file is not ours, and fails its check. */
 async function readBounded(path: string, bytesMax: number): Promise<Uint8Array> {
   const file = await open(path, 'r')
   try {

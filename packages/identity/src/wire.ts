@@ -1,8 +1,8 @@
 /**
- * Canonical CBOR (RFC 8949, section 4.2.1), of which we use a part: integers that JavaScript holds
- * exactly, byte strings, text, arrays, maps with text keys, booleans and null; no floats, no tags,
- * no indefinite lengths. One value has one encoding, so that a signature and a hash mean a value.
- * Also the texts made of bytes: base58btc and base64url.
+ * A subset of canonical CBOR (RFC 8949, section 4.2.1): safe integers, byte strings, text, arrays,
+ * maps with text keys, booleans and null. There are no floats, tags or indefinite lengths. Each
+ * value has exactly one encoding, so a signature or hash identifies a value. This file also encodes
+ * bytes as base58btc, base64url and hex.
  */
 import { decode, encode, rfc8949EncodeOptions, Tokenizer, Type, type Token } from 'cborg'
 import { equals } from 'uint8arrays/equals'
@@ -16,9 +16,9 @@ export type CborValue =
   number | string | boolean | null | Uint8Array | readonly CborValue[] | CborMap
 
 /**
- * The one encoding of a value.
+ * Returns the canonical encoding of a value.
  *
- * @throws {TypeError} the value holds something else than {@link CborValue} names
+ * @throws {TypeError} the value is not a {@link CborValue}
  */
 export function encodeCanonical(value: CborValue): Uint8Array {
   checkEncodable(value, 0)
@@ -58,16 +58,19 @@ function checkEncodable(value: CborValue | undefined, depth: number): void {
 }
 
 export interface DecodeLimits {
-  /** Longer input is refused before it is read. */
+  /** The maximum input size, checked before decoding. */
   readonly bytesMax: number
-  /** Values of any kind. One of a single byte can take 200 in memory. @default no bound */
+  /**
+   * The maximum number of items. A one-byte item can take 200 bytes of memory.
+   * @default no limit
+   */
   readonly itemsMax?: number
 }
 
 /**
- * Reads a value. Byte strings are copies.
+ * Decodes a value. Byte strings are copied.
  *
- * @throws {DocumentError} `ERR_IDENTITY_DOCUMENT`: anything but the one encoding of a value
+ * @throws {DocumentError} `ERR_IDENTITY_DOCUMENT`: the input is not a canonical encoding
  */
 export function decodeCanonical(
   input: Uint8Array,
@@ -87,12 +90,12 @@ export function decodeCanonical(
     if (cause instanceof DocumentError) throw cause
     throw new DocumentError(`not canonical CBOR: ${(cause as Error).message}`, { cause })
   }
-  // Finds what the decoder bears: other orders of keys, text that is not UTF-8.
+  // Re-encoding catches what the decoder tolerates: unsorted keys and invalid UTF-8.
   if (!equals(again, bytes)) throw new DocumentError('CBOR that is not canonical')
   return value
 }
 
-/** A view that is no `Buffer`, whose `slice` would give views where others give copies. */
+/** Returns a plain `Uint8Array` view, because `slice` on a `Buffer` does not copy. */
 const plain = (bytes: Uint8Array): Uint8Array =>
   bytes.constructor === Uint8Array
     ? bytes
@@ -108,9 +111,9 @@ const STRICT = {
   rejectDuplicateMapKeys: true,
 } as const
 
-/** Refuses what we never write before a decoder follows it down. */
+/** Rejects floats, tags, and excess depth or items before the decoder descends into them. */
 class BoundedTokenizer extends Tokenizer {
-  /** Items that each open array or map still lacks, outermost first. */
+  /** The number of items still expected in each open array or map, outermost first. */
   readonly #lacking: number[] = []
   #itemsLeft: number
 
@@ -142,15 +145,15 @@ class BoundedTokenizer extends Tokenizer {
 
 export type TextBase = 'base58btc' | 'base64url' | 'hex'
 
-/** Bytes as text, without padding and without the prefix of multibase. */
+/** Encodes bytes as text, without padding or a multibase prefix. */
 export function textOf(bytes: Uint8Array, base: TextBase): string {
   return toString(bytes, base)
 }
 
 /**
- * The bytes of a text that {@link textOf} would write; `undefined` for any other.
+ * Decodes the output of {@link textOf}. Returns `undefined` for any other text.
  *
- * @param charsMax - longer text is refused before it is read: base58 takes quadratic time
+ * @param charsMax - the maximum length, checked first because base58 takes quadratic time
  */
 export function bytesOfText(
   text: string,
@@ -166,5 +169,5 @@ export function bytesOfText(
   }
 }
 
-/** Whether bytes are equal. Not in constant time: for what is public. */
+/** Compares bytes. It is not constant-time, so use it only for public data. */
 export const areEqual: (one: Uint8Array, other: Uint8Array) => boolean = equals

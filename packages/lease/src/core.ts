@@ -1,6 +1,6 @@
 /**
- * Leases as cores without I/O, and their encoding: for who grants or holds leases in a way of its
- * own, as a group of nodes does. Nothing here needs Node.
+ * The lease state machines and their encoding, without I/O or Node APIs. Use them to build another
+ * grantor or holder, such as a replicated one.
  *
  * @packageDocumentation
  */

@@ -1,6 +1,6 @@
 import { KnownError } from '@mycelium/interface/errors'
 
-/** Another holds the lease, and the caller did not want to wait. */
+/** Another node holds the lease, and the caller chose not to wait. */
 export class LeaseHeldError extends KnownError<typeof LeaseHeldError> {
   static readonly kind = { name: 'LeaseHeldError', code: 'ERR_LEASE_HELD' } as const
   readonly lease: string
@@ -11,7 +11,7 @@ export class LeaseHeldError extends KnownError<typeof LeaseHeldError> {
   }
 }
 
-/** Holder or record changed since the expected version: read the view and decide anew. */
+/** The holder or record changed since the expected version. Read the lease and decide again. */
 export class LeaseChangedError extends KnownError<typeof LeaseChangedError> {
   static readonly kind = { name: 'LeaseChangedError', code: 'ERR_LEASE_CHANGED' } as const
   readonly lease: string
@@ -22,7 +22,7 @@ export class LeaseChangedError extends KnownError<typeof LeaseChangedError> {
   }
 }
 
-/** The grantor cannot be reached or cannot make it durable: it has no effect. */
+/** The grantor is unreachable or cannot persist the request. The request had no effect. */
 export class LeaseUnavailableError extends KnownError<typeof LeaseUnavailableError> {
   static readonly kind = { name: 'LeaseUnavailableError', code: 'ERR_LEASE_UNAVAILABLE' } as const
   readonly lease: string
@@ -33,7 +33,7 @@ export class LeaseUnavailableError extends KnownError<typeof LeaseUnavailableErr
   }
 }
 
-/** The change may or may not have happened: read the view before relying on either. */
+/** The change may or may not have happened. Read the lease to find out. */
 export class LeaseOutcomeUnknownError extends KnownError<typeof LeaseOutcomeUnknownError> {
   static readonly kind = {
     name: 'LeaseOutcomeUnknownError',
@@ -47,7 +47,7 @@ export class LeaseOutcomeUnknownError extends KnownError<typeof LeaseOutcomeUnkn
   }
 }
 
-/** The lease is over; `loss` says how. Final. */
+/** The lease has ended for good. `loss` gives the cause. */
 export class LeaseLostError extends KnownError<typeof LeaseLostError> {
   static readonly kind = { name: 'LeaseLostError', code: 'ERR_LEASE_LOST' } as const
   readonly lease: string
@@ -61,7 +61,7 @@ export class LeaseLostError extends KnownError<typeof LeaseLostError> {
   }
 }
 
-/** A bound of the grantor is reached: names, or those who wait for or watch one lease. */
+/** The grantor has reached its limit on names, or on the waiters or watchers of one lease. */
 export class LeaseFullError extends KnownError<typeof LeaseFullError> {
   static readonly kind = { name: 'LeaseFullError', code: 'ERR_LEASE_FULL' } as const
   readonly lease: string
@@ -81,7 +81,7 @@ export class LeaseClosedError extends KnownError<typeof LeaseClosedError> {
   }
 }
 
-/** A frame of the other side is malformed. */
+/** The peer sent a malformed frame. */
 export class LeaseFrameError extends KnownError<typeof LeaseFrameError> {
   static readonly kind = { name: 'LeaseFrameError', code: 'ERR_LEASE_FRAME' } as const
 
@@ -90,11 +90,11 @@ export class LeaseFrameError extends KnownError<typeof LeaseFrameError> {
   }
 }
 
-/** The log of the lease server is damaged where it was durable: it must not be guessed at. */
+/** Durable data in the lease server's log is damaged. The server does not guess at its content. */
 export class LeaseLogCorruptError extends KnownError<typeof LeaseLogCorruptError> {
   static readonly kind = { name: 'LeaseLogCorruptError', code: 'ERR_LEASE_LOG_CORRUPT' } as const
   readonly path: string
-  /** Where the damage begins, in bytes. */
+  /** The byte offset at which the damage begins. */
   readonly offset: number
 
   constructor(path: string, offset: number, what: string, options?: ErrorOptions) {
@@ -104,7 +104,7 @@ export class LeaseLogCorruptError extends KnownError<typeof LeaseLogCorruptError
   }
 }
 
-/** Another lease server uses the folder. */
+/** Another lease server is using the directory. */
 export class LeaseFolderLockedError extends KnownError<typeof LeaseFolderLockedError> {
   static readonly kind = {
     name: 'LeaseFolderLockedError',
@@ -118,7 +118,7 @@ export class LeaseFolderLockedError extends KnownError<typeof LeaseFolderLockedE
   }
 }
 
-/** A record could not be written. `doubt`: it may be found after a restart all the same. */
+/** A record could not be written. With `doubt`, it may still appear after a restart. */
 export class LeaseLogWriteError extends KnownError<typeof LeaseLogWriteError> {
   static readonly kind = { name: 'LeaseLogWriteError', code: 'ERR_LEASE_LOG_WRITE' } as const
   readonly path: string

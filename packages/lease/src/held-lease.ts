@@ -29,33 +29,33 @@ import { encodeLeaseClientFrame, withLength } from './wire.ts'
 
 export interface HeldLeaseEvents {
   /**
-   * Told synchronously, in the turn in which the answer arrived: the host writes the deadline into
-   * the guard's page here.
+   * Fires synchronously when a renewal's reply arrives, so that the host can write the new deadline
+   * into the guard's page.
    */
   renewed: CustomEvent<{ readonly validUntil: MonotonicMs }>
 }
 
-/** A fencing lease of the lease server, and what a guard needs to give it back. */
+/** A held fencing lease, with renewal events and the message that lets a guard release it. */
 export interface HeldLease
   extends FencingLease, TypedEvents<{ renewed: { readonly validUntil: MonotonicMs } }> {
-  /** What, sent to the lease server's socket, releases this lease: secret. About 200 bytes. */
+  /** Returns a secret message of about 200 bytes that releases this lease if sent to the server. */
   releaseMessage(): Uint8Array
 }
 
-/** The id in a guard's message; nobody reads the answer. */
+/** The request id in a guard's message. Nobody reads the reply. */
 const GUARD_REQUEST_ID = 0
 
-/** What a held lease needs of its client. */
+/** The client operations that a lease driver uses. */
 export interface HeldLeaseHost {
   readonly clock: Clock
   nextId(): number
   send(id: number, request: LeaseRequest): void
   cancel(id: number): void
-  /** There is nothing more to do for this lease. */
+  /** Called when the driver has nothing more to do. */
   ended(lease: LeaseDriver): void
 }
 
-/** @internal */
+/** Converts a refusal to its error. @internal */
 export function refusalError(name: string, why: LeaseRefusal): Error {
   switch (why) {
     case 'held':
@@ -73,7 +73,7 @@ export function refusalError(name: string, why: LeaseRefusal): Error {
   }
 }
 
-/** Carries out what the core of a lease says, and shows it to the holder as a lease. */
+/** Executes the effects of a {@link LeaseHolder}, and presents it as a {@link HeldLease}. */
 export class LeaseDriver extends TypedTarget<{ renewed: HeldLeaseEvents['renewed']['detail'] }> {
   readonly #host: HeldLeaseHost
   readonly #core: LeaseHolder
@@ -106,7 +106,7 @@ export class LeaseDriver extends TypedTarget<{ renewed: HeldLeaseEvents['renewed
     this.#step({ type: 'reply', id, reply })
   }
 
-  /** The client stops: nothing of this lease goes on. */
+  /** Abandons the lease because the client is stopping. */
   close(reason: Error): void {
     this.#acquired.reject(reason)
     this.#step({ type: 'abandon' })
@@ -118,7 +118,7 @@ export class LeaseDriver extends TypedTarget<{ renewed: HeldLeaseEvents['renewed
   }
 
   #step(input: LeaseHolderInput): void {
-    // The clock is read before anything leaves: `sentAt` must not be later than the sending.
+    // Read the clock before sending, because `sentAt` must not be later than the send.
     for (const effect of this.#core.step(input, this.#host.clock.now())) this.#carryOut(effect)
     this.#cancelTimer?.()
     const deadline = this.#core.nextDeadline()
@@ -206,13 +206,13 @@ export class LeaseDriver extends TypedTarget<{ renewed: HeldLeaseEvents['renewed
     if (this.#change !== undefined) {
       throw new TypeError(`${change.op}: one change of a lease at a time`)
     }
-    this.#step({ type: 'tick' }) // running out may be noticed only now
+    this.#step({ type: 'tick' }) // the lease may have expired unnoticed
     if (this.#lost.signal.aborted) throw this.#lost.signal.reason
     const pending = Promise.withResolvers<FencingEpoch>()
     this.#change = pending
     this.#step({ type: 'change', change })
     return await this.#untilAborted(pending, signal, () => {
-      // Perhaps it happens all the same; a later change supersedes it.
+      // The change may still happen. A later change supersedes it.
       if (this.#change === pending) this.#change = undefined
     })
   }

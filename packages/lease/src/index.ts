@@ -1,6 +1,6 @@
 /**
- * Fencing leases: at most one holder acts, under epochs that never repeat. A client over a unix
- * socket or any other link, and a server that keeps what it grants in one file.
+ * Fencing leases: at most one holder acts at a time, under epochs that never repeat. Includes a
+ * client for a unix socket or any other link, and a server that stores its grants in one file.
  *
  * @packageDocumentation
  */

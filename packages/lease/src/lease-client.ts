@@ -33,28 +33,37 @@ import { socketPathOf } from './socket-path.ts'
 import { UnixLink } from './unix-link.ts'
 import { decodeLeaseClientFrame, FrameCutter } from './wire.ts'
 
-/** QEMU is killed by a signal: milliseconds, also on a busy machine. */
+/** The default stop budget. Killing QEMU by signal takes milliseconds, even on a busy machine. */
 const STOP_BUDGET_MS = 20
-/** Longer than a restart of the lease server takes. */
+/** The default wait for a connection, longer than a restart of the lease server. */
 const UNAVAILABLE_AFTER_MS = 5_000
-/** Reading it changes nothing, whether there is such a lease or not. */
+/** The name that `ready` reads. A read changes nothing, whether or not the lease exists. */
 const ANY_NAME = 'any'
-/** Acquisitions, reads and watches under way in one client. */
+/** The maximum number of acquisitions, reads and watches in progress per client. */
 export const REQUESTS_MAX = 256
 
 export interface LeaseClientOverDeps {
-  /** Must go on while the machine sleeps. @default `createUptimeClock()` */
+  /**
+   * A clock that keeps running during suspend.
+   * @default `createUptimeClock()`
+   */
   readonly clock: Clock
-  /** For the tokens of leases, which nobody may guess. @default `createSystemRandom()` */
+  /**
+   * The source of lease tokens, which must be unguessable.
+   * @default `createSystemRandom()`
+   */
   readonly random?: Random
   readonly link: LeaseLinkFactory
 }
 
 export interface LeaseClientDeps {
-  /** Must go on while the machine sleeps. @default `createUptimeClock()` */
+  /**
+   * A clock that keeps running during suspend.
+   * @default `createUptimeClock()`
+   */
   readonly clock: Clock
   /**
-   * Begins a connection; the stream says `connect` when it stands.
+   * Opens a connection. The stream must emit `connect` when it is established.
    *
    * @default a unix socket at `socketPath`
    */
@@ -62,17 +71,17 @@ export interface LeaseClientDeps {
 }
 
 export interface LeaseClientOverInit {
-  /** Who holds what this client acquires: 1 to 128 UTF-8 bytes. */
+  /** The holder id of this client's leases, 1 to 128 UTF-8 bytes. */
   readonly self: NodeId
   /**
-   * Milliseconds that the holder needs to stop what a lease protects; `validUntil` is earlier by
-   * it. Larger: safer on a slow machine. Smaller: more of the time to live is of use.
+   * The time that the holder needs to stop what a lease protects. It is subtracted from
+   * `validUntil`. A larger value is safer on a slow machine, but leaves less of the TTL usable.
    *
    * @default 20
    */
   readonly stopBudgetMs?: number
   /**
-   * Milliseconds without a link after which reads and acquisitions fail.
+   * How long reads and acquisitions wait without a link before they fail.
    *
    * @default 5_000
    */
@@ -80,33 +89,33 @@ export interface LeaseClientOverInit {
 }
 
 export interface LeaseClientInit extends LeaseClientOverInit {
-  /** Of the lease server. */
+  /** The path of the lease server's socket. */
   readonly socketPath: string
 }
 
 export interface LeaseClient extends FencingLeases, AsyncDisposable {
   /**
-   * Resolves when leases are granted, however long that takes: until then `acquire` and `read`
-   * wait only for so long. Rejects `ERR_LEASE_CLOSED`, or with `signal.reason`.
+   * Resolves when the grantor responds. Unlike `acquire` and `read`, it has no timeout. Rejects
+   * with `ERR_LEASE_CLOSED` or `signal.reason`.
    */
   ready(options?: AbortOptions): Promise<void>
   acquire(name: string, init: LeaseInit, options?: AbortOptions): Promise<HeldLease>
   /**
-   * Gives back what somebody else holds, who cannot any more: `message` is the `releaseMessage` of
-   * its {@link HeldLease}. One that is over or unknown is given back already.
+   * Releases a lease on behalf of a holder that no longer can. `message` is the `releaseMessage` of
+   * its {@link HeldLease}. An ended or unknown lease counts as released.
    *
-   * Rejects `ERR_LEASE_FRAME` if it is none, and `ERR_LEASE_CLOSED`.
+   * Rejects with `ERR_LEASE_FRAME` for any other message, and with `ERR_LEASE_CLOSED`.
    */
   giveBack(message: Uint8Array, options?: AbortOptions): Promise<void>
   /**
-   * Stops renewing (what is held is lost and runs out), ends watches, rejects what waits.
-   * Idempotent.
+   * Stops the client: held leases are lost and left to expire, watches end, and pending calls
+   * reject. Idempotent.
    */
   stop(): Promise<void>
 }
 
 /**
- * The client of a lease server.
+ * Creates a client of a lease server.
  *
  * @throws {RangeError} `self`, `socketPath` or a time is out of range
  */
@@ -121,7 +130,7 @@ export function createLeaseClient(
 }
 
 /**
- * The client of whoever answers at the other end of a link: of a group of nodes, of a test.
+ * Creates a client of any grantor behind a link, such as a replicated group or a test double.
  *
  * @throws {RangeError} `self` or a time is out of range
  */
@@ -132,7 +141,7 @@ export function createLeaseClientOver(
   return new LinkedLeaseClient(withClock(deps, createUptimeClock), init)
 }
 
-/** What may be asked any number of times: again whenever the connection comes back. */
+/** An idempotent request, which is sent again whenever the connection returns. */
 interface Question {
   readonly request: LeaseRequest
   readonly isOver: (reply: LeaseReply) => boolean
@@ -219,7 +228,7 @@ class LinkedLeaseClient implements LeaseClient {
   }
 
   async ready({ signal }: AbortOptions = {}): Promise<void> {
-    // Whatever the answer is: who gives one about any name gives them about all.
+    // Any reply will do, because a grantor that serves one name serves all.
     await this.#answerTo({ op: 'read', name: ANY_NAME }, signal)
   }
 
@@ -234,7 +243,7 @@ class LinkedLeaseClient implements LeaseClient {
     await this.#answerTo(releaseIn(message), signal)
   }
 
-  /** Asks until there is an answer; rejects `ERR_LEASE_UNAVAILABLE` if there is none in time. */
+  /** Retries a request until it gets a reply. Rejects with `ERR_LEASE_UNAVAILABLE` on timeout. */
   async #answerTo(
     request: LeaseRequest,
     signal: AbortSignal | undefined,
@@ -295,7 +304,7 @@ class LinkedLeaseClient implements LeaseClient {
       for (;;) {
         if (over !== undefined && 'error' in over) throw over.error
         if (over !== undefined) return
-        // After a reconnect the server begins with a view that may be known.
+        // After a reconnect, the server starts with a view that may be a duplicate.
         if (newest !== undefined && newest.version > shown) {
           shown = newest.version
           yield newest
@@ -332,7 +341,7 @@ class LinkedLeaseClient implements LeaseClient {
     }
   }
 
-  /** @returns its end; idempotent */
+  /** Sends an idempotent request. Returns a function that cancels it and is safe to repeat. */
   #ask(request: LeaseRequest, isOver: Question['isOver']): () => void {
     const id = ++this.#lastId
     this.#questions.set(id, { request, isOver })

@@ -3,23 +3,23 @@ import { LeaseFrameError } from './errors.ts'
 import { FrameCutter, decodeLeaseClientFrame, encodeLeaseServerFrame, withLength } from './wire.ts'
 import type { LeaseClientFrame, LeaseServerFrame } from './wire.ts'
 
-/** Unanswered requests and watches of one connection. */
+/** The maximum number of unanswered requests and watches per connection. */
 export const REQUESTS_MAX = 512
-/** Unread answers: who does not read them is cut off. */
+/** The most unsent reply bytes. A client that does not read them is disconnected. */
 export const UNSENT_BYTES_MAX: number = 2 ** 20
 
 interface LeaseConnectionHandlers {
-  /** False: read no more until {@link LeaseConnection.resume}. */
+  /** Returns false to pause reading until {@link LeaseConnection.resume}. */
   readonly onFrame: (frame: LeaseClientFrame) => boolean
-  /** Once, with an error if the peer broke the rules. */
+  /** Called once, with an error if the peer violated the protocol. */
   readonly onClose: (error?: LeaseFrameError) => void
 }
 
 /** The server's end of one client's socket. */
 export class LeaseConnection {
-  /** The client's ids of what is unanswered, with the keys that the server gave them. */
+  /** The server's key for each unanswered request, by the client's id. */
   readonly keys: Map<number, number> = new Map()
-  /** Of each acquire that is unanswered, by lease and token: the key of its newest try. */
+  /** The key of the latest attempt of each unanswered acquire, by lease and token. */
   readonly acquires: Map<string, number> = new Map()
   readonly #socket: Socket
   readonly #handlers: LeaseConnectionHandlers

@@ -1,34 +1,34 @@
 import type { LeaseClientFrame, LeaseServerFrame } from './wire.ts'
 
 /**
- * What carries the frames of one lease client to whoever grants, and the answers back.
+ * The transport between one lease client and the grantor.
  *
- * While it is up, frames arrive in order and none twice. Any may be lost; a link that knows of it
- * (a connection ended, somebody else grants now) goes down and comes up again, and then all that is
- * unanswered is asked once more. Without that a read waits in vain, a watch stands still, and a
- * request about a lease is repeated after a third of its time to live. No lease is ever believed in
- * too long because of a link, whatever it does.
+ * While the link is up, frames arrive in order and without duplicates, but any may be lost. A link
+ * that detects a possible loss (a closed connection, a new grantor) goes down and up again, and the
+ * client then resends all unanswered requests. After an undetected loss, a read times out, a watch
+ * stalls, and a request about a lease is retried after a third of its TTL. No behaviour of a link
+ * can make a holder use a lease for too long.
  */
 export interface LeaseLink {
   readonly isUp: boolean
-  /** There is something to ask: from now on the link comes up by itself. Idempotent. */
+  /** Starts connecting, and reconnects automatically from then on. Idempotent. */
   want(): void
   /**
-   * Sends now or never: nothing is queued while the link is down, and what must be said is said
-   * again when it is up.
+   * Sends a frame, or drops it while the link is down. The client resends what it needs when the
+   * link is up.
    */
   send(frame: LeaseClientFrame): void
-  /** Idempotent. Settles when the last resource is gone; then no handler is called any more. */
+  /** Closes the link. Once it settles, no handler is called again. Idempotent. */
   close(): Promise<void>
 }
 
-/** What a link tells its client; never from within a call that the client makes. */
+/** The client's callbacks. A link never calls them synchronously from a call by the client. */
 export interface LeaseLinkHandlers {
   readonly onUp: () => void
   readonly onDown: () => void
-  /** In the turn in which it arrived, and only while up. */
+  /** Called as soon as a frame arrives, and only while the link is up. */
   readonly onFrame: (frame: LeaseServerFrame) => void
 }
 
-/** Makes the link of a client; it does nothing before it is wanted. */
+/** Creates a client's link, which stays idle until `want` is called. */
 export type LeaseLinkFactory = (handlers: LeaseLinkHandlers) => LeaseLink

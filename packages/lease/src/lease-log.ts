@@ -1,16 +1,15 @@
 /**
- * Durable entries of the lease server: one file, a header and then frames.
+ * The lease server's log of durable entries: one file with a header and frames.
  *
- * Header: "MYCLEASE", u32 version, u32 salt (random per file), u32 count of the frames that the
- * file was made with, u32 CRC-32 of all that. Frame: u32 length of the payload, u32 number (from 1,
- * growing by one), u32 CRC-32 over salt, length, number and payload; the payload is a CBOR array of
- * entries, one frame per group commit. All integers big-endian.
+ * The header is "MYCLEASE", u32 version, u32 salt (random per file), u32 count of the initial
+ * frames, and a u32 CRC-32 of all that. A frame is u32 payload length, u32 sequence number (from
+ * 1), a u32 CRC-32 of salt, length, number and payload, and then the payload, a CBOR array of
+ * entries. Each group commit is one frame. Integers are big-endian.
  *
- * A frame is acknowledged after fdatasync, and the next one is begun only then. So damage that no
- * valid frame follows was never acknowledged (a torn tail: cut off), and damage that one follows
- * was (refused), like damage in what the file was made with. Damage in the very last frame cannot
- * be told from a torn one. Compaction writes a new file with all entries beside the old one and
- * renames it.
+ * A frame is acknowledged after fdatasync, and only then is the next one written. Damage with no
+ * valid frame after it is therefore taken for a torn, unacknowledged write and truncated; damage to
+ * the last frame looks the same. Damage before a valid frame, or in the initial frames, is an
+ * error. Compaction writes all entries to a new file and renames it over the old one.
  */
 import { randomBytes } from 'node:crypto'
 import { open, readFile } from 'node:fs/promises'
@@ -24,15 +23,17 @@ import type { LeaseEntry } from './core/lease-entry.ts'
 import { LeaseFrameError, LeaseLogCorruptError, LeaseLogWriteError } from './errors.ts'
 import { decodeLeaseEntry, encodeLeaseEntry } from './wire.ts'
 
-/** Entries of one group commit: a bound on a frame, and on what one failed write undoes. */
+/** The most entries per group commit, which limits a frame and what a failed write rolls back. */
 export const LOG_BATCH_ENTRIES_MAX = 256
-/** 256 entries with a record of 4 KiB each, their names, tokens and CBOR. */
+/** The maximum payload: 256 entries, each with a 4 KiB record, name, tokens and CBOR overhead. */
 const FRAME_PAYLOAD_BYTES_MAX = 2 ** 21
-/** Below this, compaction gains nothing worth a rename. */
+/** The log size below which compaction is not worthwhile. */
 const COMPACT_BYTES_MIN = 2 ** 18
-/** Compacts when the log has grown to so many times its size after the last compaction. */
+/** The log is compacted when it has grown by this factor since the last compaction. */
 export const COMPACT_GROWTH = 4
-/** A log that cannot be compacted (full disk) grows no further: 4,096 entries take under 32 MiB. */
+/**
+ * The size limit of a log that cannot be compacted (full disk). 4,096 entries take under 32 MiB.
+ */
 export const LOG_BYTES_MAX: number = 2 ** 27
 
 const MAGIC = Buffer.from('MYCLEASE')
@@ -48,7 +49,7 @@ interface Frame {
 }
 
 export interface LeaseLogRecovery {
-  /** Bytes of a torn tail that were cut off; 0: none. */
+  /** The size of the torn tail that was truncated, or 0. */
   readonly tornBytes: number
 }
 
@@ -60,13 +61,14 @@ export class LeaseLog {
   #number = 0
   #length = 0
   #compactedLength = 0
-  /** What the file holds is not known any more: nothing more is written. */
+  /** True once the file's content is unknown. Nothing more is written then. */
   #isInDoubt = false
 
   /**
-   * The caller holds the folder's lock. One call at a time, like all of this class.
+   * Opens or creates the log. The caller must hold the directory's lock, and calls to the log must
+   * not overlap.
    *
-   * @throws {LeaseLogCorruptError} what was durable is damaged
+   * @throws {LeaseLogCorruptError} durable data is damaged
    */
   static async open(folder: string): Promise<{ log: LeaseLog; recovery: LeaseLogRecovery }> {
     const path = join(folder, FILE_NAME)
@@ -111,16 +113,16 @@ export class LeaseLog {
     return join(this.#folder, FILE_NAME)
   }
 
-  /** What is durable, by name. */
+  /** The durable entries, by name. */
   get entries(): ReadonlyMap<string, LeaseEntry> {
     return this.#durable
   }
 
   /**
-   * Resolves when all entries are durable; of one name the last counts.
+   * Appends entries and resolves when all are durable. The last entry of a name wins.
    *
    * @param entries - at most {@link LOG_BATCH_ENTRIES_MAX}
-   * @throws {LeaseLogWriteError} none is, or with `doubt`: nobody knows
+   * @throws {LeaseLogWriteError} none was written, or with `doubt` the outcome is unknown
    */
   async append(entries: readonly LeaseEntry[]): Promise<void> {
     if (this.#isInDoubt) throw new LeaseLogWriteError(this.path, false)
@@ -137,7 +139,7 @@ export class LeaseLog {
     try {
       await this.#file.datasync()
     } catch (cause) {
-      // After a failed flush the kernel may have dropped the pages: no second try can be believed.
+      // After a failed flush the kernel may have dropped the pages, so a retry cannot be trusted.
       this.#isInDoubt = true
       throw new LeaseLogWriteError(this.path, true, { cause })
     }
@@ -146,7 +148,7 @@ export class LeaseLog {
     for (const entry of entries) this.#durable.set(entry.name, entry)
   }
 
-  /** Cuts off what a failed write left, durably. */
+  /** Durably truncates what a failed write left. */
   async #undo(cause: unknown): Promise<void> {
     try {
       await this.#file.truncate(this.#length)
@@ -163,9 +165,9 @@ export class LeaseLog {
   }
 
   /**
-   * Writes all entries that must be kept into a new file that replaces the log.
+   * Replaces the log with a new file of the entries that must be kept.
    *
-   * @throws {LeaseLogWriteError} the old log stays in use, or with `doubt`: none is
+   * @throws {LeaseLogWriteError} the old log stays in use, or with `doubt` neither does
    */
   async compact(): Promise<void> {
     const salt = randomBytes(4).readUInt32BE()
@@ -177,7 +179,7 @@ export class LeaseLog {
       const payload = encodeEntries(all.slice(i, i + LOG_BATCH_ENTRIES_MAX))
       frames.push(sealFrame(salt, ++number, payload))
     }
-    // Whether it works or not, the next try comes only after more growth.
+    // Even if this fails, the next attempt waits for more growth.
     this.#compactedLength = this.#length
     try {
       const created = await createFile(this.#folder, frames, salt)
@@ -197,7 +199,7 @@ export class LeaseLog {
     await this.#file.close()
   }
 
-  /** @param framesMin - durable since the file has its name */
+  /** @param framesMin - the number of initial frames, which were durable before the rename */
   #recover(path: string, bytes: Buffer, framesMin: number): void {
     for (;;) {
       const frame = frameAt(bytes, this.#length, this.#salt)
@@ -249,7 +251,7 @@ function sealHead(salt: number, frames: number): Buffer {
   return head
 }
 
-/** Whole and flushed under its final name, or not at all. */
+/** Atomically creates the log file. */
 async function createFile(
   folder: string,
   frames: readonly Buffer[],
@@ -283,7 +285,7 @@ function sealFrame(salt: number, number: number, payload: Uint8Array): Buffer {
   return frame
 }
 
-/** `frame` begins with length and number; its checksum field is not read. */
+/** Computes a frame's CRC-32, skipping its checksum field. */
 function checksum(salt: number, frame: Buffer, length: number): number {
   const start = crc32(frame.subarray(0, 8), salt)
   return crc32(frame.subarray(FRAME_HEAD_BYTES, FRAME_HEAD_BYTES + length), start)

@@ -16,31 +16,37 @@ import { LOG_BATCH_ENTRIES_MAX, LeaseLog } from './lease-log.ts'
 import { socketPathOf } from './socket-path.ts'
 import type { LeaseClientFrame } from './wire.ts'
 
-/** Hosts, backups and their guards on one machine: some dozens. */
+/** The connection limit. The hosts, standbys and guards of one machine need a few dozen. */
 export const CONNECTIONS_MAX = 256
-/** Answers and changes that wait for the disk. Above, connections are not read. */
+/** The number of replies waiting for the disk at which the server stops reading connections. */
 export const GATED_MAX = 4096
 
 export interface LeaseServerDeps {
-  /** Must go on while the machine sleeps. @default `createUptimeClock()` */
+  /**
+   * A clock that keeps running during suspend.
+   * @default `createUptimeClock()`
+   */
   readonly clock: Clock
   readonly logger?: Logger
 }
 
 export interface LeaseServerInit {
-  /** Made with mode 0700 if missing. Holds the log, the lock and the socket. */
+  /** The directory of the log, the lock and the socket. It is created with mode 0700 if missing. */
   readonly folder: string
-  /** @default `lease.sock` in `folder`; the folder of another path must be 0700 as well */
+  /** @default `lease.sock` in `folder`. Any other path must also be in a 0700 directory */
   readonly socketPath?: string
 }
 
-/** Grants fencing leases over a unix socket, each durable before it is told. */
+/**
+ * Grants fencing leases over a unix socket. Each grant is durable before the client hears of it.
+ */
 export interface LeaseServer extends Startable {
   readonly socketPath: string
 }
 
 /**
- * `start` rejects with `ERR_LEASE_FOLDER_LOCKED` or `ERR_LEASE_LOG_CORRUPT`.
+ * Creates a lease server. `start` may reject with `ERR_LEASE_FOLDER_LOCKED` or
+ * `ERR_LEASE_LOG_CORRUPT`.
  *
  * @throws {RangeError} the socket's path is too long for a unix socket
  */
@@ -51,14 +57,14 @@ export function createLeaseServer(
   return new UnixLeaseServer(withClock(deps, createUptimeClock), init)
 }
 
-/** Whose a key of the table is. */
+/** The client request behind a key of the table. */
 interface Asker {
   readonly connection: LeaseConnection
-  /** The connection's own number of it. */
+  /** The request id on that connection. */
   readonly id: number
-  /** Of an acquire: lease and token. */
+  /** The token and lease name, if the request is an acquire. */
   readonly acquire?: string
-  /** By the table; the answer may wait for the disk. */
+  /** True once the table has replied. The reply may still be waiting for the disk. */
   isAnswered: boolean
 }
 
@@ -113,8 +119,8 @@ class UnixLeaseServer implements LeaseServer {
       const { log, recovery } = await LeaseLog.open(this.#folder)
       this.#log = log
       if (recovery.tornBytes > 0) this.#logger?.log('warn', 'lease:torn-tail', recovery)
-      await rm(this.socketPath, { force: true }) // ours by the lock: a dead server left it
-      // Read after recovery, however long that took: every lease counts as renewed now.
+      await rm(this.socketPath, { force: true }) // we hold the lock, so the socket is stale
+      // Read the clock after recovery, however long it took: every lease counts as renewed now.
       this.#table = new LeaseTable(log.entries.values(), this.#clock.now())
       await this.#listen()
     } catch (error) {
@@ -191,7 +197,7 @@ class UnixLeaseServer implements LeaseServer {
     const before = connection.acquires.get(acquire)
     connection.acquires.set(acquire, key)
     this.#step({ type: 'request', key, request })
-    // One that waits is asked again under another number, and only the newest will be answered.
+    // A waiting acquire is retried under a new id, and only the latest attempt gets a reply.
     if (before !== undefined && this.#askers.get(before)?.isAnswered === false) this.#forget(before)
   }
 
@@ -206,7 +212,7 @@ class UnixLeaseServer implements LeaseServer {
 
   #cancel(connection: LeaseConnection, id: number): void {
     const key = connection.keys.get(id)
-    // Answered through the table like everything else, now or when what it waits for is durable.
+    // The reply comes from the table as usual, once what it depends on is durable.
     if (key !== undefined) this.#step({ type: 'cancel', key })
   }
 
@@ -245,7 +251,7 @@ class UnixLeaseServer implements LeaseServer {
     }
   }
 
-  /** One batch after the other, until there is nothing left to write. */
+  /** Writes batches one at a time until none are left. */
   async #write(): Promise<void> {
     const log = this.#log
     while (this.#gate.hasUnwritten && log !== undefined) {
@@ -266,7 +272,7 @@ class UnixLeaseServer implements LeaseServer {
     for (const connection of this.#connections) connection.resume()
   }
 
-  /** The table goes back to what is durable. */
+  /** Rolls the table back to the durable state. */
   #onWriteFailure(log: LeaseLog, batch: readonly LeaseEntry[], error: unknown): void {
     const doubt = !(error instanceof LeaseLogWriteError) || error.doubt
     this.#logger?.log('error', 'lease:write', { error, doubt })

@@ -1,7 +1,10 @@
-/** `sun_path` has 108 bytes, one of them for the end. */
+/** `sun_path` has 108 bytes, including the terminating zero. */
 const SOCKET_PATH_BYTES_MAX = 107
 
-/** @throws {RangeError} the kernel would cut the path off */
+/**
+ * Checks the length of a socket path.
+ * @throws {RangeError} the kernel would truncate it
+ */
 export function socketPathOf(path: string): string {
   const bytes = Buffer.byteLength(path)
   if (bytes > SOCKET_PATH_BYTES_MAX) {

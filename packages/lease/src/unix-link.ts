@@ -5,14 +5,14 @@ import type { LeaseLink, LeaseLinkHandlers } from './lease-link.ts'
 import { FrameCutter, decodeLeaseServerFrame, encodeLeaseClientFrame, withLength } from './wire.ts'
 import type { LeaseClientFrame } from './wire.ts'
 
-/** A lease server that restarts is back within some tens of milliseconds. */
+/** The first reconnect delay. A restarting lease server is back within tens of milliseconds. */
 const BACKOFF_MS_MIN = 5
-/** Longer waits would eat the time to live of a lease that is still held. */
+/** The longest reconnect delay. Longer waits would use up the TTL of a held lease. */
 const BACKOFF_MS_MAX = 250
-/** What a server that does not read may leave here; then the connection is given up. */
+/** The most bytes buffered for a server that does not read. Above it, the connection is dropped. */
 const UNSENT_BYTES_MAX = 2 ** 20
 
-/** A connection to the lease server that comes back by itself while it is wanted. */
+/** A connection to the lease server that reconnects automatically. */
 export class UnixLink implements LeaseLink {
   readonly #clock: Clock
   readonly #connect: () => Duplex
@@ -34,13 +34,13 @@ export class UnixLink implements LeaseLink {
     return this.#isUp
   }
 
-  /** Connects, and keeps connected until {@link UnixLink.close}. */
+  /** Connects, and stays connected until {@link UnixLink.close}. */
   want(): void {
     this.#isWanted = true
     if (this.#stream === undefined && this.#cancelRetry === undefined) this.#open()
   }
 
-  /** Nothing is queued while the link is down: what matters is sent again when it is up. */
+  /** Drops the frame while the link is down. The client resends what it needs. */
   send(frame: LeaseClientFrame): void {
     if (!this.#isUp || this.#stream === undefined) return
     this.#stream.write(withLength(encodeLeaseClientFrame(frame)))

@@ -1,8 +1,8 @@
 /**
- * Leases as bytes: frames between clients and grantors, and durable entries, each one CBOR map.
- * Strict on input: no indefinite lengths, no tags, no duplicate or unknown keys, every length
- * bounded before memory is taken for it. One value is always encoded in the same way. On a byte
- * stream a u32 big-endian length goes before each frame; elsewhere its message says how long it is.
+ * The encoding of lease frames and durable entries, each as one CBOR map. Decoding is strict: no
+ * indefinite lengths, tags, or duplicate or unknown keys, and lengths are checked before memory is
+ * allocated. Encoding is deterministic. On a byte stream each frame has a u32 big-endian length
+ * prefix; other transports delimit frames themselves.
  */
 import { decode, encode } from 'cborg'
 import type { LeaseView, NodeId } from '@mycelium/interface'
@@ -18,32 +18,36 @@ import type { LeaseRefusal, LeaseReply, LeaseRequest } from './core/lease-messag
 import type { LeaseEntry } from './core/lease-entry.ts'
 import { LeaseFrameError } from './errors.ts'
 
-/** A record, a name, two node ids, tokens and keys, with room. */
+/** The maximum frame size, with ample room for a record, a name, two node ids, tokens and keys. */
 export const LEASE_FRAME_BYTES_MAX = 8192
-/** A record, a name, a node id, two tokens and keys, with room. */
+/** The maximum entry size, with ample room for a record, a name, a node id, two tokens and keys. */
 export const LEASE_ENTRY_BYTES_MAX = 8192
-/** The length before a frame on a byte stream. */
+/** The size of a frame's length prefix on a byte stream. */
 const HEAD_BYTES = 4
 
-/** What a client says. Answers carry the id of what they answer. */
+/** A frame from a client. A reply carries the id of its request. */
 export type LeaseClientFrame =
   | { readonly id: number; readonly request: LeaseRequest }
-  /** Ends the watch, or the waiting acquire, with this id. */
+  /** Cancels the watch or waiting acquire with this id. */
   | { readonly cancel: number }
 
-/** What a grantor answers: once to a request, any number of times to a watch. */
+/** A frame from the grantor: one per request, and any number per watch. */
 export interface LeaseServerFrame {
   readonly id: number
   readonly reply: LeaseReply
 }
 
-/** At most {@link LEASE_FRAME_BYTES_MAX} bytes, without a length. */
+/**
+ * Encodes a client frame in at most {@link LEASE_FRAME_BYTES_MAX} bytes, without a length prefix.
+ */
 export function encodeLeaseClientFrame(frame: LeaseClientFrame): Uint8Array {
   if ('cancel' in frame) return encodeMap({ op: 'cancel', id: frame.cancel })
   return encodeMap({ id: frame.id, ...frame.request })
 }
 
-/** At most {@link LEASE_FRAME_BYTES_MAX} bytes, without a length. */
+/**
+ * Encodes a server frame in at most {@link LEASE_FRAME_BYTES_MAX} bytes, without a length prefix.
+ */
 export function encodeLeaseServerFrame({ id, reply }: LeaseServerFrame): Uint8Array {
   if (reply.kind !== 'view') return encodeMap({ id, ...reply })
   const { kind, view } = reply
@@ -51,7 +55,7 @@ export function encodeLeaseServerFrame({ id, reply }: LeaseServerFrame): Uint8Ar
 }
 
 /**
- * @returns values of its own, none of them a view of `body`
+ * Decodes a client frame. The result shares no memory with `body`.
  * @throws {LeaseFrameError} `ERR_LEASE_FRAME`
  */
 export function decodeLeaseClientFrame(body: Uint8Array): LeaseClientFrame {
@@ -96,7 +100,7 @@ function readRequest(map: FieldReader, op: string, name: string): LeaseRequest {
 }
 
 /**
- * @returns values of its own, none of them a view of `body`
+ * Decodes a server frame. The result shares no memory with `body`.
  * @throws {LeaseFrameError} `ERR_LEASE_FRAME`
  */
 export function decodeLeaseServerFrame(body: Uint8Array): LeaseServerFrame {
@@ -148,13 +152,13 @@ function readRefusal(why: string): LeaseRefusal {
   }
 }
 
-/** An entry for whoever keeps it: at most {@link LEASE_ENTRY_BYTES_MAX} bytes. */
+/** Encodes an entry for storage, in at most {@link LEASE_ENTRY_BYTES_MAX} bytes. */
 export function encodeLeaseEntry({ prior, ...entry }: LeaseEntry): Uint8Array {
   return encodeMap({ ...entry, priorEpoch: prior?.epoch, priorToken: prior?.token })
 }
 
 /**
- * @returns values of its own, none of them a view of `bytes`
+ * Decodes an entry. The result shares no memory with `bytes`.
  * @throws {LeaseFrameError} `ERR_LEASE_FRAME`
  */
 export function decodeLeaseEntry(bytes: Uint8Array): LeaseEntry {
@@ -187,11 +191,11 @@ function encodeMap(fields: object): Uint8Array {
   return bytes
 }
 
-/** Takes the fields of one CBOR map, each checked and each once. */
+/** Reads and checks the fields of one CBOR map, each once. */
 class FieldReader {
   readonly #fields: Map<string, unknown>
 
-  /** @throws {LeaseFrameError} not exactly one CBOR map with text keys, or too long */
+  /** @throws {LeaseFrameError} `body` is too long, or not exactly one CBOR map */
   constructor(body: Uint8Array, bytesMax: number) {
     if (body.length > bytesMax) {
       throw new LeaseFrameError(`${body.length} bytes, more than ${bytesMax}`)
@@ -251,7 +255,7 @@ class FieldReader {
     return value
   }
 
-  /** An unsigned 64-bit integer; CBOR does not tell small ones from numbers. */
+  /** Reads an unsigned 64-bit integer. The decoder returns small ones as numbers. */
   big(key: string): bigint {
     const value = this.#take(key)
     const isInteger = typeof value === 'bigint' || Number.isSafeInteger(value)
@@ -266,7 +270,7 @@ class FieldReader {
     return value
   }
 
-  /** @throws {LeaseFrameError} a field was not asked for */
+  /** @throws {LeaseFrameError} a field was not read */
   end(): void {
     const [key] = this.#fields.keys()
     if (key !== undefined) throw new LeaseFrameError(`unknown field ${JSON.stringify(key)}`)
@@ -283,7 +287,7 @@ function utf8Bytes(text: string): number {
   return new TextEncoder().encode(text).length
 }
 
-/** A frame as it goes onto a byte stream: its length, then itself. */
+/** Returns a frame with its length prefix, for a byte stream. */
 export function withLength(body: Uint8Array): Uint8Array {
   const frame = new Uint8Array(HEAD_BYTES + body.length)
   new DataView(frame.buffer).setUint32(0, body.length)
@@ -291,13 +295,13 @@ export function withLength(body: Uint8Array): Uint8Array {
   return frame
 }
 
-/** Cuts a byte stream into frame bodies, holding at most one incomplete frame. */
+/** Splits a byte stream into frame bodies, and buffers at most one incomplete frame. */
 export class FrameCutter {
   #rest: Uint8Array = new Uint8Array(0)
 
   /**
-   * @returns bodies, valid until the next call
-   * @throws {LeaseFrameError} a length of 0 or over the bound; the stream is of no use any more
+   * @returns the complete bodies, valid until the next call
+   * @throws {LeaseFrameError} a length is 0 or too large, which makes the stream unusable
    */
   push(chunk: Uint8Array): Uint8Array[] {
     const bytes = this.#rest.length === 0 ? chunk : joined(this.#rest, chunk)

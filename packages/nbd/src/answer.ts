@@ -16,7 +16,7 @@ import {
   type StatusExtent,
 } from './wire.ts'
 
-/** What the errors of a volume are for a client. Others are `EIO`. */
+/** The NBD error for each volume error. All others become `EIO`. */
 const ERRORS: ReadonlyMap<string, ErrorName> = new Map([
   ['ERR_VOLUME_FULL', 'ENOSPC'],
   ['ERR_VOLUME_FENCED', 'EPERM'],
@@ -24,7 +24,7 @@ const ERRORS: ReadonlyMap<string, ErrorName> = new Map([
   ['ERR_VOLUME_CLOSED', 'ESHUTDOWN'],
 ])
 
-/** Carries a request out. @returns the whole reply, whatever happens */
+/** Executes a request and returns the encoded reply, which may be an error reply. Never rejects. */
 export async function answer(
   request: Request,
   served: ServedVolume,
@@ -54,7 +54,7 @@ function failed({ cookie }: Request, { error, message }: Refusal, isStructured: 
   return encodeError(cookie, error, message.slice(0, MESSAGE_LENGTH_MAX))
 }
 
-/** UTF-8 has at most 3 bytes for each unit of a string, and the protocol 4,096 for a message. */
+/** The longest error message. The protocol allows 4,096 bytes, and a UTF-16 unit takes up to 3. */
 const MESSAGE_LENGTH_MAX = 1_000
 
 async function read(
@@ -90,7 +90,7 @@ async function change(request: Request, { volume, bytes }: ServedVolume): Promis
     case COMMANDS.FLUSH:
       await volume.flush()
       return
-    case COMMANDS.CACHE: // a hint, for which a BlockVolume has no word
+    case COMMANDS.CACHE: // only a hint, which BlockVolume does not support
   }
 }
 

@@ -5,28 +5,29 @@ import { type Agreement, type ExportView, Handshake } from './core/handshake.ts'
 import { type Request, Requests } from './core/requests.ts'
 import type { ServedVolume } from './served-volume.ts'
 
-/** How long a client that does not read may hold up the end of its connection. */
+/** How long a client that does not read may delay the closing of its connection. */
 const LINGER_MS = 5_000
 
-/** A connection whose client has chosen its export. */
+/** A connection that has finished the handshake and chosen its export. */
 export interface NbdTransmission {
   readonly stream: Duplex
-  /** Whether reads are answered by structured replies. */
+  /** True if reads get structured replies. */
   readonly isStructured: boolean
-  /** Read from the stream already: the beginning of the requests. */
+  /** Bytes already read from the stream, which are the start of the requests. */
   readonly received: Uint8Array
-  /** The end of the handshake, which is still to be written. */
+  /** The last bytes of the handshake, which still have to be written. */
   readonly unsent: Uint8Array
 }
 
+/** The server, as a connection uses it. */
 export interface ConnectionHost {
   readonly interpose: ((transmission: NbdTransmission) => Duplex) | undefined
-  /** Now. */
+  /** Returns the current exports. */
   exports(): readonly ExportView[]
-  /** Of an export that is there. */
+  /** Returns the volume of an export, if it still exists. */
   serve(exportName: string): ServedVolume | undefined
   readonly handshakeTimeoutMs: number
-  /** A client does not keep the protocol. */
+  /** Reports a protocol violation by the client. */
   fault(why: string): void
 }
 
@@ -36,7 +37,7 @@ interface Session {
   readonly served: ServedVolume
 }
 
-/** One client, from the greeting to the end. */
+/** One client connection, from the greeting until it closes. */
 export class Connection {
   #stream: Duplex
   readonly #host: ConnectionHost
@@ -45,7 +46,7 @@ export class Connection {
   readonly #timeout: NodeJS.Timeout
   #linger: NodeJS.Timeout | undefined
   #session: Session | undefined
-  /** Requests whose effects on the volume may still come. */
+  /** The number of requests that may still affect the volume. */
   #underWay = 0
   #isCorked = false
   #isEnding = false
@@ -69,7 +70,7 @@ export class Connection {
       this.#proceed()
     })
     stream.once('end', () => stream === this.#stream && this.end())
-    stream.on('error', () => {}) // a client may go at any moment: `close` follows
+    stream.on('error', () => {}) // a client may vanish at any time; `close` follows
     stream.once('close', () => {
       if (stream !== this.#stream) return
       clearTimeout(this.#timeout)
@@ -79,7 +80,7 @@ export class Connection {
     })
   }
 
-  /** Settles when the client is gone and the volume has done all that it asked for. */
+  /** Settles when the client is gone and the volume has finished all its requests. */
   get ended(): Promise<void> {
     return this.#ended.promise
   }
@@ -93,7 +94,7 @@ export class Connection {
     return this.#session?.agreement.exportName
   }
 
-  /** Takes no more requests, answers those that it has, and closes. */
+  /** Stops accepting requests, replies to those in flight, and closes. */
   end(): void {
     if (this.#isEnding) return
     this.#isEnding = true
@@ -106,7 +107,7 @@ export class Connection {
     if (!this.#isEnding || this.#underWay > 0 || this.#isClosed) return
     if (this.#linger !== undefined) return
     this.#linger = setTimeout(() => this.#stream.destroy(), LINGER_MS)
-    // The end of what the client sends is of no interest any more.
+    // Do not wait for the client to close its side.
     this.#stream.end(() => this.#stream.destroy())
   }
 
@@ -128,7 +129,7 @@ export class Connection {
       this.#stream.resume()
       return
     }
-    // One option at a time: a client that does not read gets no more answers.
+    // Handle one option at a time, so that a client that does not read gets no more replies.
     this.#stream.pause()
     if (action.type !== 'transmit' || !this.#interpose(action.agreement, action.bytes))
       this.#stream.write(action.bytes, () => this.#proceed())
@@ -144,7 +145,7 @@ export class Connection {
     else this.#session = { agreement, served, requests: new Requests(this.#queue, agreement) }
   }
 
-  /** @returns whether the host takes connections over */
+  /** Passes the connection to the host's `interpose`. Returns false if it has none. */
   #interpose({ isStructured }: Agreement, unsent: Uint8Array): boolean {
     const { interpose } = this.#host
     if (interpose === undefined) return false
@@ -174,7 +175,7 @@ export class Connection {
       }
       void this.#answer(session, action.request)
     }
-    // What there is no room for waits in the client.
+    // Apply backpressure, so that excess requests wait in the client.
     if (requests.isFull) this.#stream.pause()
     else this.#stream.resume()
   }
@@ -190,7 +191,7 @@ export class Connection {
     })
   }
 
-  /** Answers of one turn of the event loop leave together. */
+  /** Writes a reply. The replies of one event loop turn are sent together. */
   #send(bytes: Uint8Array, then: () => void): void {
     if (!this.#stream.writable) {
       then()

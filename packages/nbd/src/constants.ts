@@ -1,35 +1,35 @@
 /**
- * Longest read or write: what the protocol says a client should keep to that knows of no bound
- * (2^25 bytes, "Block size constraints").
+ * The largest read or write: the protocol's default for clients that know no limit (2^25 bytes,
+ * "Block size constraints").
  */
 export const PAYLOAD_BYTES_MAX: number = 2 ** 25
 
 /**
- * Requests of one connection that are under way, until the answer has left. Fewer: a fast disk
- * waits. QEMU sends 16, libnbd 64 and more.
+ * The most requests in flight per connection, counted until the reply is sent. Fewer would leave a
+ * fast disk idle: QEMU sends 16, and libnbd 64 or more.
  */
 export const REQUESTS_MAX = 128
 
-/** Bytes of their reads and writes: room for one of the longest while another one leaves. */
+/** The most payload in flight per connection: one largest request while another is being sent. */
 export const REQUEST_BYTES_MAX: number = 2 * PAYLOAD_BYTES_MAX
 
-/** Bytes of UTF-8 of names, descriptions and messages: the protocol's bound on strings. */
+/** The protocol's limit on names, descriptions and messages, in UTF-8 bytes. */
 export const STRING_BYTES_MAX = 4_096
 
-/** Bytes of an option: a name and some queries. What is longer is skipped and refused. */
+/** The largest option, enough for a name and some queries. Larger ones are skipped and refused. */
 export const OPTION_BYTES_MAX = 65_536
 
-/** Exports of a server: its list of them is an answer of some MiB at most. */
+/** The maximum number of exports, which keeps their list to a few MiB. */
 export const EXPORTS_MAX = 1_024
 
-/** Connections of a server, if `init` says nothing. */
+/** The default connection limit of a server. */
 export const CONNECTIONS_MAX_DEFAULT = 64
 
 /**
- * Until when a client must have chosen an export. Shorter: clients on a machine that is busy fail.
- * Longer: who says nothing keeps a connection from others for as long.
+ * The default time within which a client must choose an export. If it is too short, clients on a
+ * busy machine fail. If it is too long, silent clients hold connection slots.
  */
 export const HANDSHAKE_TIMEOUT_MS_DEFAULT = 30_000
 
-/** Smallest block size that is preferred: the protocol's default. */
+/** The smallest preferred block size, which is the protocol's default. */
 export const PREFERRED_BYTES_MIN = 4_096

@@ -1,6 +1,6 @@
 import { KnownError } from '@mycelium/interface/errors'
 
-/** Another server listens in the folder. */
+/** Another server is listening in the directory. */
 export class NbdFolderLockedError extends KnownError<typeof NbdFolderLockedError> {
   static readonly kind = { name: 'NbdFolderLockedError', code: 'ERR_NBD_FOLDER_LOCKED' } as const
   readonly folder: string

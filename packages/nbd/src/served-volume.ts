@@ -1,12 +1,12 @@
 import { type BlockVolume, VOLUME_OPERATIONS_MAX } from '@mycelium/interface'
 import { type ByteAccess, createByteAccess } from '@mycelium/volume'
 
-/** What all connections to a volume share: the order of their writes, and its bound. */
+/** The state that all connections to a volume share: write ordering and the operation limit. */
 export class ServedVolume {
   readonly volume: BlockVolume
   readonly bytes: ByteAccess
   #underWay = 0
-  /** At most as many as requests of all connections. */
+  /** The requests waiting for a slot, bounded by the connections' own limits. */
   readonly #waiting: (() => void)[] = []
 
   constructor(volume: BlockVolume) {
@@ -14,7 +14,9 @@ export class ServedVolume {
     this.bytes = createByteAccess(volume)
   }
 
-  /** Settles when the volume takes one more operation; {@link leave} follows. */
+  /**
+   * Takes an operation slot, and returns a promise if it must wait. Call {@link leave} afterwards.
+   */
   enter(): Promise<void> | undefined {
     if (this.#underWay < VOLUME_OPERATIONS_MAX) {
       this.#underWay++
@@ -28,6 +30,6 @@ export class ServedVolume {
   leave(): void {
     const next = this.#waiting.shift()
     if (next === undefined) this.#underWay--
-    else next() // its place is taken over
+    else next() // the slot passes to the waiter
   }
 }

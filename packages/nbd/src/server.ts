@@ -16,12 +16,12 @@ import type { ExportView } from './core/handshake.ts'
 import { NbdClosedError, NbdFolderLockedError } from './errors.ts'
 import { ServedVolume } from './served-volume.ts'
 
-/** A volume under the name by which clients ask for it. */
+/** A volume and the name under which clients request it. */
 export interface NbdExport {
-  /** At most 4,096 bytes of UTF-8. Who names none gets the one called '', or the only one. */
+  /** At most 4,096 bytes of UTF-8. A client that names no export gets '', or the only one. */
   readonly name: string
   readonly volume: BlockVolume
-  /** For people who list exports. */
+  /** A description, shown when exports are listed. */
   readonly description?: string
 }
 
@@ -29,47 +29,53 @@ export interface NbdServerInit {
   /** See {@link NbdServer.setExports}. @default none */
   readonly exports?: readonly NbdExport[]
   /**
-   * Made with mode 0700 if missing: the server listens on the socket `nbd` in it. Without it there
-   * are only connections that are given to {@link NbdServer.accept}.
+   * The directory of the listening socket `nbd`, created with mode 0700 if missing. Without it, the
+   * server serves only connections passed to {@link NbdServer.accept}.
    */
   readonly folder?: string
-  /** Connections at a time; further ones are closed. @default 64 */
+  /**
+   * The maximum number of connections. Further ones are closed.
+   * @default 64
+   */
   readonly connectionsMax?: number
-  /** Milliseconds in which a client must have chosen its export. @default 30_000 */
+  /**
+   * The time within which a client must choose its export.
+   * @default 30_000
+   */
   readonly handshakeTimeoutMs?: number
-  /** Told of clients that do not keep the protocol, as warnings `nbd:fault`. */
+  /** Receives an `nbd:fault` warning for each protocol violation by a client. */
   readonly logger?: Logger
   /**
-   * Takes each connection over at the end of its handshake. The server goes on with the stream that
-   * it returns: it reads requests there, and writes each reply as one chunk. If it throws, the
-   * client is disconnected.
+   * Wraps each connection at the end of its handshake. The server then reads requests from the
+   * returned stream, and writes each reply to it as one chunk. If it throws, the client is
+   * disconnected.
    */
   readonly interpose?: (transmission: NbdTransmission) => Duplex
 }
 
-/** Serves volumes to NBD clients. Does not close them. */
+/** Serves volumes to NBD clients. It does not close the volumes. */
 export interface NbdServer extends Startable {
-  /** Where it listens, if it has a folder. */
+  /** The path of the listening socket, if `folder` is set. */
   readonly socketPath: string | undefined
-  /** Rejects `ERR_NBD_FOLDER_LOCKED`, or `ERR_NBD_CLOSED` after `stop`. */
+  /** Starts listening. Rejects with `ERR_NBD_FOLDER_LOCKED`, or `ERR_NBD_CLOSED` after `stop`. */
   start(): Promise<void>
-  /** Answers what is under way, closes all connections, and settles when no volume is in use. */
+  /** Finishes requests in flight, closes all connections, and settles when no volume is in use. */
   stop(): Promise<void>
   /**
-   * The exports are these now. Clients of one that is gone, or has another volume, are answered
-   * what they have asked and then disconnected.
+   * Replaces the exports. Clients of an export that was removed or has another volume get their
+   * pending replies, and are then disconnected.
    *
-   * @throws {TypeError} a name is there twice
-   * @throws {RangeError} more than 1,024 exports, or a name or description is too long
+   * @throws {TypeError} a name occurs twice
+   * @throws {RangeError} there are more than 1,024 exports, or a name or description is too long
    */
   setExports(exports: readonly NbdExport[]): void
-  /** Serves one connection that was made elsewhere, from now until it ends. */
+  /** Serves an existing connection until it ends. */
   accept(connection: Duplex): void
 }
 
 const SOCKET_NAME = 'nbd'
 const LOCK_PURPOSE = 'mycelium-nbd'
-/** `sun_path` of Linux has 108 bytes with its final zero; a longer path is cut without a word. */
+/** Linux's `sun_path` has 108 bytes including the final zero, and longer paths are silently cut. */
 const SOCKET_PATH_BYTES_MAX = 107
 
 class VolumeServer implements NbdServer {
@@ -115,7 +121,7 @@ class VolumeServer implements NbdServer {
       }
       if (served.has(name)) throw new TypeError(`exports must have names of their own: ${name}`)
       const one = before.get(volume) ?? new ServedVolume(volume)
-      before.set(volume, one) // under two names it is still one
+      before.set(volume, one) // a volume with two names is shared
       served.set(name, one)
     }
     this.#served = served
@@ -138,10 +144,10 @@ class VolumeServer implements NbdServer {
     const release = await lockFolder(folder, LOCK_PURPOSE)
     if (release === undefined) throw new NbdFolderLockedError(folder)
     try {
-      await rm(this.socketPath, { force: true }) // ours by the lock: a dead server left it
+      await rm(this.socketPath, { force: true }) // we hold the lock, so the socket is stale
       const server = createServer({ allowHalfOpen: true }, (socket) => this.accept(socket))
       await listen(server, this.socketPath)
-      // Until now the folder kept others out.
+      // Until this point the directory's mode kept other users out.
       await chmod(this.socketPath, 0o600)
       server.on('error', ({ message }) => this.#host.fault(message))
       this.#server = server
@@ -155,7 +161,7 @@ class VolumeServer implements NbdServer {
   accept(stream: Duplex): void {
     const max = this.#init.connectionsMax ?? CONNECTIONS_MAX_DEFAULT
     if (this.#stopping !== undefined || this.#connections.size >= max) {
-      stream.once('error', () => {}) // nobody is interested any more
+      stream.once('error', () => {}) // errors no longer matter
       stream.destroy()
       return
     }
@@ -206,9 +212,9 @@ function listen(server: Server, path: string): Promise<void> {
 }
 
 /**
- * Serves volumes over the NBD protocol.
+ * Creates a server that serves volumes over the NBD protocol.
  *
- * @throws {TypeError | RangeError} see {@link NbdServer.setExports}; or `folder` is too long
+ * @throws {TypeError | RangeError} as {@link NbdServer.setExports} does, or `folder` is too long
  */
 export function createNbdServer(init: NbdServerInit = {}): NbdServer {
   return new VolumeServer(init)

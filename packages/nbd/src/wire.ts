@@ -1,9 +1,9 @@
 /**
- * Bytes of the NBD protocol, as https://github.com/NetworkBlockDevice/nbd/blob/master/doc/proto.md
- * has them. Big-endian.
+ * The NBD wire format (big-endian), as specified in
+ * https://github.com/NetworkBlockDevice/nbd/blob/master/doc/proto.md.
  */
 
-/** Replies to a request, as `errno` values of Linux. */
+/** The error codes of replies, which are Linux `errno` values. */
 export const ERRORS = {
   EPERM: 1,
   EIO: 5,
@@ -73,7 +73,7 @@ export const COMMAND_FLAGS = {
   FAST_ZERO: 0x10,
 } as const
 
-/** Of `base:allocation`. */
+/** The status flags of `base:allocation`. */
 export const STATES = { HOLE: 1, ZERO: 2 } as const
 
 const CHUNKS = { NONE: 0, OFFSET_DATA: 1, BLOCK_STATUS: 5, ERROR: 2 ** 15 + 1 } as const
@@ -92,7 +92,7 @@ export const OPTION_HEAD_BYTES = 16
 export const REQUEST_BYTES = 28
 const SIMPLE_HEAD_BYTES = 16
 const CHUNK_HEAD_BYTES = 20
-/** After the reply to `EXPORT_NAME`, for clients that want them. */
+/** The zero padding after the reply to `EXPORT_NAME`, unless the client opted out. */
 const ZEROES_BYTES = 124
 
 const encoder = new TextEncoder()
@@ -101,7 +101,7 @@ const decoder = new TextDecoder()
 const viewOf = (bytes: Uint8Array): DataView =>
   new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength)
 
-/** Also of a number above 2^32, as far as a number goes. */
+/** Writes a safe integer as 64 bits. */
 function setUint64(view: DataView, at: number, value: number): void {
   view.setUint32(at, Math.floor(value / WORD))
   view.setUint32(at + 4, value % WORD)
@@ -127,7 +127,7 @@ export interface OptionHead {
   readonly length: number
 }
 
-/** @returns `undefined`: it is none */
+/** Decodes an option header. Returns `undefined` if its magic is wrong. */
 export function decodeOptionHead(bytes: Uint8Array): OptionHead | undefined {
   const view = viewOf(bytes)
   const isHead = view.getUint32(0) === HAVE_OPTION[0] && view.getUint32(4) === HAVE_OPTION[1]
@@ -149,7 +149,7 @@ export function encodeOptionReply(
   return bytes
 }
 
-/** A number of so many bits, or text as it is. */
+/** A field to encode: a string without a length prefix, or an integer of the given width. */
 export type Field = string | readonly [type: 'u16' | 'u32' | 'u64', value: number]
 
 export function encodeFields(...fields: readonly Field[]): Uint8Array {
@@ -172,10 +172,10 @@ export function encodeFields(...fields: readonly Field[]): Uint8Array {
   return bytes
 }
 
-/** Bytes of a text in UTF-8. */
+/** Returns the length of a string in UTF-8. */
 export const textBytes = (text: string): number => encoder.encode(text).length
 
-/** What `EXPORT_NAME` is answered with. */
+/** Encodes the reply to `EXPORT_NAME`. */
 export function encodeExport(sizeBytes: number, flags: number, hasZeroes: boolean): Uint8Array {
   const fields = encodeFields(['u64', sizeBytes], ['u16', flags])
   const bytes = new Uint8Array(fields.length + (hasZeroes ? ZEROES_BYTES : 0))
@@ -183,7 +183,7 @@ export function encodeExport(sizeBytes: number, flags: number, hasZeroes: boolea
   return bytes
 }
 
-/** Reads the data of an option; past its end it is not valid any more. */
+/** Reads an option's data. Reading past the end makes the reader invalid. */
 export class OptionReader {
   readonly #bytes: Uint8Array
   #at = 0
@@ -208,7 +208,7 @@ export class OptionReader {
     return viewOf(this.#take(4)).getUint32(0)
   }
 
-  /** With its length before it. */
+  /** Reads a string with a u32 length prefix. */
   text(): string {
     return this.rest(this.u32())
   }
@@ -218,18 +218,18 @@ export class OptionReader {
     return this.#isValid ? decoder.decode(bytes) : ''
   }
 
-  /** Whether everything was there, and nothing is left. */
+  /** True if all reads succeeded and no data is left. */
   get isComplete(): boolean {
     return this.#isValid && this.#at === this.#bytes.length
   }
 
-  /** Whether everything was there until now. */
+  /** True if all reads so far succeeded. */
   get isValid(): boolean {
     return this.#isValid
   }
 }
 
-/** How a client names a request: 64 bits in two halves. */
+/** The client's 64-bit id of a request, in two halves. */
 export interface Cookie {
   readonly high: number
   readonly low: number
@@ -239,12 +239,12 @@ export interface RequestHead {
   readonly flags: number
   readonly command: number
   readonly cookie: Cookie
-  /** Exact up to 2^53, which no volume reaches. */
+  /** The byte offset. It is exact up to 2^53, which no volume reaches. */
   readonly offset: number
   readonly length: number
 }
 
-/** @returns `undefined`: it is none */
+/** Decodes a request header. Returns `undefined` if its magic is wrong. */
 export function decodeRequest(bytes: Uint8Array): RequestHead | undefined {
   const view = viewOf(bytes)
   if (view.getUint32(0) !== REQUEST) return undefined
@@ -274,7 +274,7 @@ export function encodeSimpleReply(cookie: Cookie, error?: ErrorName): Uint8Array
   return bytes
 }
 
-/** The only chunk of its reply. */
+/** Writes the header of a chunk that is the only one of its reply. */
 function setChunkHead(
   view: DataView,
   {
@@ -290,11 +290,11 @@ function setChunkHead(
   view.setUint32(16, length)
 }
 
-/** Bytes of {@link setReadHead}. */
+/** Returns the size of the header that {@link setReadHead} writes. */
 export const readHeadBytes = (isStructured: boolean): number =>
   isStructured ? CHUNK_HEAD_BYTES + 8 : SIMPLE_HEAD_BYTES
 
-/** Writes what comes before the data of a read to the begin of `bytes`. */
+/** Writes the header of a read reply at the start of `bytes`. */
 export function setReadHead(
   bytes: Uint8Array,
   { cookie, offset, length }: RequestHead,
@@ -309,14 +309,14 @@ export function setReadHead(
   }
 }
 
-/** A structured reply of nothing. */
+/** Encodes an empty structured reply. */
 export function encodeNothing(cookie: Cookie): Uint8Array {
   const bytes = new Uint8Array(CHUNK_HEAD_BYTES)
   setChunkHead(viewOf(bytes), { cookie, type: CHUNKS.NONE, length: 0 })
   return bytes
 }
 
-/** @param message - for people, at most `STRING_BYTES_MAX` */
+/** Encodes a structured error reply. `message` must fit in `STRING_BYTES_MAX`. */
 export function encodeError(cookie: Cookie, error: ErrorName, message: string): Uint8Array {
   const text = encoder.encode(message)
   const bytes = new Uint8Array(CHUNK_HEAD_BYTES + 6 + text.length)

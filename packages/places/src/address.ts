@@ -1,8 +1,10 @@
-/** No message here repeats what it was given: somebody may have put a secret into the URL. */
+/** Parses witness URLs. No error message repeats the input, because it may contain a secret. */
 import { fileURLToPath, pathToFileURL } from 'node:url'
 import { TEXT_LENGTH_MAX } from './constants.ts'
 
-/** `url` is the normal spelling; `base` is where requests go, and ends with a slash. */
+/**
+ * A parsed witness URL. `url` is normalised, and `base`, which ends in a slash, prefixes requests.
+ */
 export type PlaceAddress = { readonly url: string } & (
   | { readonly kind: 'folder'; readonly folder: string }
   | { readonly kind: 's3'; readonly base: string; readonly region: string }
@@ -10,13 +12,13 @@ export type PlaceAddress = { readonly url: string } & (
 )
 
 const FORMS = 'file:///FOLDER, s3://BUCKET/PREFIX?endpoint=URL, davs://HOST/FOLDER or https://HOST'
-/** What stores without regions expect in a signature. */
+/** The region that stores without regions expect in a signature. */
 const REGION_DEFAULT = 'us-east-1'
 
 /**
- * Takes an absolute path for a `file:` URL.
+ * Parses the URL of a witness. An absolute path counts as a `file:` URL.
  *
- * @throws {RangeError} it names no place, or holds a log-in
+ * @throws {RangeError} the URL has no supported form, or contains credentials
  */
 export function parsePlaceUrl(text: string): PlaceAddress {
   const url = text.startsWith('/') ? pathToFileURL(text).href : text
@@ -48,7 +50,7 @@ function bucketAt({ host, pathname, searchParams }: URL): PlaceAddress {
   return { kind: 's3', url: `s3://${path}?${query}`, base: `${endpoint}/${path}/`, region }
 }
 
-/** Garage checks a signature against the path as it was sent. */
+/** Encodes a path segment as it is signed, because Garage verifies the path exactly as sent. */
 function asSigned(name: string): string {
   return encodeURIComponent(decodeURIComponent(name)).replace(
     /[!'()*]/g,

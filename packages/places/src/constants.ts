@@ -1,22 +1,24 @@
-/** Disks of a NAS that sleep take some seconds to spin up. */
+/** The default timeout of a call. The sleeping disks of a NAS take seconds to spin up. */
 export const TIMEOUT_MS_DEFAULT = 10_000
-/** An hour; far below what a timer takes. */
+/** The maximum timeout: an hour, far below the limit of a timer. */
 export const TIMEOUT_MS_MAX = 3_600_000
-/** Calls under way at one opened place: a file for each of 1,000 nodes. */
+/** The most calls in progress per opened witness: enough for a file for each of 1,000 nodes. */
 export const CALLS_MAX = 1_024
-/** Characters of a URL, and of each half of a log-in. */
+/** The maximum length of a URL, a user name and a password. */
 export const TEXT_LENGTH_MAX = 2_048
-/** Processes of one folder that were killed, and that a dead mount does not let go. */
+/** The most killed helper processes per directory that may still be stuck on a hung mount. */
 export const PROCESSES_MAX = 4
-/** Connections to one server; further requests wait. */
+/** The maximum number of connections to one server. Further requests wait. */
 export const CONNECTIONS_MAX = 16
-/** Of a request on a connection that the server had just closed. */
+/** The maximum number of attempts when the server has just closed the connection. */
 export const TRIES_MAX = 5
-/** Of a request to a bucket that is busy. The pauses between them add up to 1.6 to 3.2 s. */
+/** The maximum number of attempts on a busy bucket. The pauses add up to 1.6 to 3.2 s. */
 export const BUSY_TRIES_MAX = 7
-/** Names of a race. A flaw that shows at one name in ten passes one race in 200. */
+/**
+ * The default number of names in a race. A flaw that hits one name in ten passes one race in 200.
+ */
 export const RACE_NAMES_DEFAULT = 50
-/** Who create one name at once, at each machine. At SeaweedFS 4.18 the last of 8 waits 12 s. */
+/** The number of writers per machine and name. With 8, the last waits 12 s on SeaweedFS 4.18. */
 export const RACE_WRITERS_COUNT = 2
-/** Names that are raced for at once: their writers have a connection each. */
+/** The number of names raced for at once, so that each writer has its own connection. */
 export const RACE_LANES_COUNT = 8

@@ -1,5 +1,6 @@
 import { KnownError } from '@mycelium/interface/errors'
 
+/** The way in which a witness failed the race test. */
 export type PlaceFlaw = 'not-shared' | 'two-winners' | 'wrong-content'
 
 const WORDS: Readonly<Record<PlaceFlaw, string>> = {
@@ -8,7 +9,7 @@ const WORDS: Readonly<Record<PlaceFlaw, string>> = {
   'wrong-content': 'it does not give back what the winner of a name has written',
 }
 
-/** The race has shown that a place cannot decide between two machines. */
+/** Thrown when the race test shows that a witness cannot break ties between machines. */
 export class PlaceUnfitError extends KnownError<typeof PlaceUnfitError> {
   static readonly kind = { name: 'PlaceUnfitError', code: 'ERR_PLACE_UNFIT' } as const
   readonly flaw: PlaceFlaw

@@ -1,6 +1,6 @@
 /**
- * Small files that machines share, of which each is created once (`@mycelium/places`): in a folder
- * on a NAS, in a bucket, by WebDAV.
+ * Witness backends: small shared files that can each be created only once, in a directory on a NAS,
+ * in an S3 bucket or over WebDAV. The API calls a witness a "place".
  *
  * @packageDocumentation
  */

@@ -5,7 +5,11 @@ export function isSame(known: Uint8Array, found: Uint8Array | undefined): boolea
   return found !== undefined && Buffer.compare(known, found) === 0
 }
 
-/** @throws {PlaceChangedError} for the first of `beside` that `read` does not find as it is */
+/**
+ * Checks that known files are unchanged.
+ *
+ * @throws {PlaceChangedError} for the first file of `beside` that is missing or differs
+ */
 export async function checkKnown(
   url: string,
   beside: readonly PlaceFile[],

@@ -1,7 +1,7 @@
 /**
- * How files lie in a folder, be it mounted or served. A created file is a folder with the file in
- * it, which gets its name by a rename: that fails where such a folder stands, while a renamed file
- * replaces. No path has an `@`, so these names meet no others.
+ * The file layout in a mounted or WebDAV directory. A created file is stored inside its own
+ * directory, which is renamed into place. That rename fails if the target exists, whereas renaming
+ * a file would replace it. Paths never contain `@`, so these names cannot collide with others.
  */
 import { randomBytes } from 'node:crypto'
 
@@ -19,12 +19,12 @@ export function unfinishedName(): string {
   return `${randomBytes(12).toString('hex')}@unfinished`
 }
 
-/** `a/` and `a/b/` for `a/b/c`. */
+/** Returns the parent paths: `a/` and `a/b/` for `a/b/c`. */
 export function foldersOf(path: string): readonly string[] {
   return [...path.matchAll(/\//g)].map(({ index }) => path.slice(0, index + 1))
 }
 
-/** `a` and `b` for `a/b/c`. */
+/** Returns the parent names: `a` and `b` for `a/b/c`. */
 export function folderNamesOf(path: string): readonly string[] {
   return path.split('/').slice(0, -1)
 }

@@ -15,12 +15,12 @@ import { Bucket } from './web/bucket.ts'
 import { WebDav, WebFolder } from './web/web-folder.ts'
 
 /**
- * Touches nothing before the first call, so a place that is away can be opened. An idle one keeps
- * no process from ending.
+ * Opens a witness. It does no I/O before the first call, so an unreachable witness can be opened.
+ * An idle one does not keep the process alive.
  *
  * @param url - `file:///mnt/nas/garden`, `s3://bucket/garden?endpoint=https://host&region=name`,
- *   `davs://nas/garden` (`dav:` without TLS), or `https://host/garden`, which can only be read
- * @throws {RangeError} `url` or a value of `init` is wrong
+ * `davs://nas/garden` (`dav:` without TLS), or the read-only `https://host/garden`
+ * @throws {RangeError} `url` or a value of `init` is invalid
  */
 export function openPlace(url: string, init: PlaceInit = {}): OpenedPlace {
   const { login, timeoutMs = TIMEOUT_MS_DEFAULT } = init
@@ -60,7 +60,7 @@ function backendOf(address: PlaceAddress, login: PlaceLogin | undefined): Backen
   }
 }
 
-/** What all kinds share: arguments, time, the count of calls, the end. */
+/** Adds what all backends share: argument checks, timeouts, the call limit and disposal. */
 class BoundedPlace implements OpenedPlace {
   readonly url: string
   readonly #backend: Backend
@@ -106,7 +106,9 @@ class BoundedPlace implements OpenedPlace {
     this.#backend.close()
   }
 
-  /** Work whose caller gave up goes on within its time, so that it leaves nothing half made. */
+  /**
+   * Runs a call. If its caller aborts, it continues until its timeout so as not to stop halfway.
+   */
   async #run<T>(work: (signal: AbortSignal) => Promise<T>, options?: AbortOptions): Promise<T> {
     const { url } = this
     if (this.#isClosed) throw new PlaceClosedError(url)
@@ -122,7 +124,7 @@ class BoundedPlace implements OpenedPlace {
     }, this.#timeoutMs)
     const done = unlessAborted(work(call.signal), call.signal)
       .catch((cause: NodeJS.ErrnoException) => {
-        call.abort(cause) // requests that ran beside the one that failed
+        call.abort(cause) // cancel the call's other requests
         if (cause instanceof CodedError) throw cause
         throw new PlaceUnavailableError(url, cause.code ?? cause.message, { cause })
       })

@@ -2,7 +2,7 @@ import { lookup } from 'node:dns/promises'
 import { BlockList } from 'node:net'
 import { networkInterfaces } from 'node:os'
 
-/** Does a name or an address lead to this machine? */
+/** Resolves to true if a host name or address refers to this machine. */
 export async function isOwnHost(host: string): Promise<boolean> {
   const own = new BlockList()
   own.addSubnet('127.0.0.0', 8)

@@ -1,3 +1,4 @@
+/** The race test, which checks that a witness lets exactly one writer create each name. */
 import { randomBytes } from 'node:crypto'
 import { setTimeout as delay } from 'node:timers/promises'
 import type { AbortOptions, Place } from '@mycelium/interface'
@@ -6,31 +7,35 @@ import { PlaceUnfitError } from './errors.ts'
 import { isSame } from './known-files.ts'
 
 export interface PlaceRaceOptions extends AbortOptions {
-  /** @default 50 */
+  /**
+   * The number of names to race for.
+   * @default 50
+   */
   readonly namesCount?: number
   /**
-   * Also tests that a file in a subfolder is seen by a machine that has missed it before. Pass
-   * `false` for views that only take names at the top.
+   * Also tests that a machine sees a new file in a subdirectory after a failed lookup of it. Pass
+   * `false` for views that accept only top-level names.
    *
    * @default true
    */
   readonly hasSubfolders?: boolean
 }
 
+/** The size of a race test that passed. */
 export interface PlaceProof {
   readonly namesCount: number
-  /** Who tried each name at once. */
+  /** The number of writers that tried each name at once. */
   readonly writersCount: number
 }
 
 type View = Pick<Place, 'create' | 'read' | 'remove'>
 
 /**
- * Lets machines race for names in a place, and removes them again. A place that passes
- * is the same for all, and let one win each time; a flaw that is rare enough can pass.
+ * Tests a witness: machines race to create names, which are then removed. A pass means that all saw
+ * the same files and each name had one winner. A rare flaw can go undetected.
  *
- * @param views - the place as each machine has opened it; calls may be passed on over a network
- * @throws {PlaceUnfitError} and whatever a view throws
+ * @param views - the witness as each machine opened it. Calls may be forwarded over a network
+ * @throws {PlaceUnfitError} and any error of a view
  */
 export async function provePlace(
   views: readonly Pick<Place, 'create' | 'read' | 'remove'>[],
@@ -50,7 +55,7 @@ export async function provePlace(
     const length = Math.min(RACE_LANES_COUNT, namesCount - first)
     const rounds = Array.from({ length }, (_, at) => first + at)
     await allOf(rounds, (round) => {
-      // Who is nearer would always be first: it waits, from nothing up to its whole lead.
+      // The nearest machine would always win, so delay it by anything up to its whole lead.
       const waitsMs = readsMs.map((ms) => ((Math.max(...readsMs) - ms) * round) / namesCount)
       return withName(views, (path) => race({ views, path, abort }, waitsMs))
     })
@@ -69,15 +74,15 @@ async function withName<T>(owners: readonly View[], use: (path: string) => Promi
   try {
     return await use(path)
   } finally {
-    // A log-in that may not delete is fit all the same, and another failure is the one to tell.
+    // Ignore errors: credentials need no right to delete, and an earlier failure matters more.
     await Promise.allSettled(owners.map((view) => view.remove(path)))
   }
 }
 
-/** One creates, all read. Gives how long each read took. */
+/** Has one view create a file and all views read it. Returns the duration of each read. */
 async function show({ views, path, abort }: Round, owner: View): Promise<number[]> {
   const data = randomBytes(16)
-  // Amazon answers 403 for what is missing, if the key may not list.
+  // Read a missing file first: Amazon returns 403 for it if the key may not list the bucket.
   if ((await owner.read(path, abort)) !== undefined) throw new PlaceUnfitError('wrong-content')
   await owner.create(path, data, abort)
   if (!isSame(data, await owner.read(path, abort))) throw new PlaceUnfitError('wrong-content')
@@ -89,8 +94,8 @@ async function show({ views, path, abort }: Round, owner: View): Promise<number[
 }
 
 /**
- * All read a file of a subfolder and miss the next one, which one then creates. That is how
- * machines follow a series of records, and a client that caches misses fails at it.
+ * Has all views look up two files of a subdirectory in turn, before and after one view creates
+ * each. Machines follow a series of records in this way, and a client that caches misses fails.
  */
 async function showNext({ views, path, abort }: Round, owner: View): Promise<void> {
   const [first, next] = [`${path}/1`, `${path}/2`]
@@ -118,14 +123,14 @@ async function race({ views, path, abort }: Round, waitsMs: readonly number[]): 
   const winners = writers.filter(({ hasWon }) => hasWon)
   if (winners.length > 1) throw new PlaceUnfitError('two-winners')
   const found = await allOf(views, (view) => view.read(path, abort))
-  // A winner whose answer was lost is told `false` when the request is repeated.
+  // A winner whose response was lost gets `false` when the request is retried.
   const possible = winners.length > 0 ? winners : writers
   if (!possible.some(({ data }) => found.every((one) => isSame(data, one)))) {
     throw new PlaceUnfitError('wrong-content')
   }
 }
 
-/** Fails only when all have ended, so that nothing is created after its name was removed. */
+/** Like `Promise.all`, but waits for all first, so that nothing is created after its removal. */
 async function allOf<T, R>(
   items: readonly T[],
   work: (item: T, at: number) => Promise<R>,

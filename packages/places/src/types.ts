@@ -1,29 +1,36 @@
 import type { AbortOptions, Place, PlaceFile } from '@mycelium/interface'
 
-/** For S3: the id of the access key, and its secret. */
+/** The credentials of a witness. For S3 they are the access key id and its secret. */
 export interface PlaceLogin {
   readonly user: string
   readonly password: string
 }
 
 export interface PlaceInit {
-  /** The only source of a log-in: no variable, file or service is asked. @default none */
+  /**
+   * The credentials. They are never taken from a variable, file or service.
+   * @default none
+   */
   readonly login?: PlaceLogin | undefined
-  /** Until a call without an answer rejects with `ERR_PLACE_UNAVAILABLE`. @default 10_000 */
+  /**
+   * The time after which a call rejects with `ERR_PLACE_UNAVAILABLE`.
+   * @default 10_000
+   */
   readonly timeoutMs?: number
 }
 
+/** An opened witness. */
 export interface OpenedPlace extends Place {
-  /** In its normal spelling. It holds no secret. */
+  /** The normalised URL, which contains no secret. */
   readonly url: string
   /**
-   * Is it on a disk of this machine, or at one of its addresses? Then it dies with it. A server in
-   * a guest or container of this machine that has an address of its own is not recognised.
+   * Resolves to true if the witness is on a disk or address of this machine, and so fails with it.
+   * A server in a local guest or container with its own address is not detected.
    */
   isServedHere(options?: AbortOptions): Promise<boolean>
 }
 
-/** One kind of place. Arguments are checked; `signal` says that the time of a call is over. */
+/** One kind of witness. Its arguments are already checked, and `signal` aborts on timeout. */
 export interface Backend {
   create(file: PlaceFile, beside: readonly PlaceFile[], signal: AbortSignal): Promise<boolean>
   read(path: string, signal: AbortSignal): Promise<Uint8Array | undefined>

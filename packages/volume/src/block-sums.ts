@@ -1,20 +1,22 @@
 /**
- * Sums of blocks, and the pages that hold them on disk: a seal, then the sum of each block of a
- * region, u32 in the byte order of the machine.
+ * Block checksums and their pages on disk. A page holds a seal (a checksum of the page) and then
+ * the checksum of each block of a region, all as u32 in the machine's byte order.
  */
 import { crc32 } from 'node:zlib'
 import { BLOCK_BYTES, REGION_BLOCKS } from './constants.ts'
 
-/** Nothing is stored: it reads as zeroes. What a sparse file of sums is made of. */
+/**
+ * The checksum of an unallocated block, which reads as zeroes. A sparse `sums` file holds these.
+ */
 export const HOLE = 0
-/** Zeroes that take room. */
+/** The checksum of an allocated block of zeroes. */
 export const ZERO = 1
-/** In the place of a sum that was damaged: a block fits it as rarely as any wrong one. */
+/** Replaces a damaged checksum. A block matches it as rarely as any other wrong checksum. */
 export const LOST = 0xffff_ffff
 
-/** The seal of a region that was never written to. */
+/** The seal of a region that was never written. */
 export const UNTOUCHED = 0
-/** The seal of sums that say nothing: the blocks may have been written to since. */
+/** The seal of a dirty region, whose checksums on disk may be out of date. */
 export const VOID = 1
 
 const ZEROES = Buffer.alloc(BLOCK_BYTES)
@@ -22,28 +24,30 @@ const ZEROES = Buffer.alloc(BLOCK_BYTES)
 const isZero = (block: Uint8Array): boolean =>
   block[0] === 0 && block[BLOCK_BYTES - 1] === 0 && ZEROES.equals(block)
 
-/** The sum of one block, which hardly any other content has. */
+/** Returns a block's checksum: its CRC-32, adjusted to avoid `HOLE` and `ZERO`. */
 export function sumOf(block: Uint8Array): number {
   if (isZero(block)) return ZERO
   const sum = crc32(block)
   return sum > ZERO ? sum : sum + 2
 }
 
-/** Whether a block is what its sum says. */
+/** Returns true if a block matches its checksum. */
 export function fits(block: Uint8Array, sum: number): boolean {
   return sumOf(block) === (sum === HOLE ? ZERO : sum)
 }
 
-/** Seal and sums of one region. */
+/** The seal and checksums of one region. */
 export type SumPage = Uint32Array
 
-/** What is written when the sums can be relied on: it is that of nothing else. */
+/**
+ * Returns the seal that marks a page's checksums as valid: their CRC-32, never a reserved value.
+ */
 export function sealOf(page: SumPage): number {
   const seal = crc32(new Uint8Array(page.buffer, page.byteOffset + 4, REGION_BLOCKS * 4))
   return seal > VOID ? seal : seal + 2
 }
 
-/** Whether the sums are what was sealed. */
+/** Returns true if a page's checksums match its seal. */
 export function isSealed(page: SumPage): boolean {
   return page[0] === UNTOUCHED ? page.every((sum) => sum === HOLE) : page[0] === sealOf(page)
 }

@@ -2,9 +2,9 @@ import type { AbortOptions, BlockVolume } from '@mycelium/interface'
 import { RangeQueue } from './range-queue.ts'
 
 /**
- * A {@link BlockVolume} with offsets and lengths of any bytes. What does not fill a block costs
- * reading it first. All that is written through one of these objects is in order among itself;
- * what is written beside it into the same block may get lost.
+ * Access to a {@link BlockVolume} at any byte offset and length. A partial block write costs a read
+ * first. Writes through one such object are ordered, but a write to the same block that bypasses it
+ * may be lost.
  */
 export interface ByteAccess {
   read: BlockVolume['read']
@@ -14,21 +14,21 @@ export interface ByteAccess {
     options?: AbortOptions & { readonly fua?: boolean },
   ): Promise<void>
   writeZeroes: BlockVolume['writeZeroes']
-  /** Of blocks that are not covered as a whole, nothing is discarded. */
+  /** Discards only the blocks that the range covers completely. */
   discard: BlockVolume['discard']
   extents: BlockVolume['extents']
 }
 
 class VolumeBytes implements ByteAccess {
   readonly #volume: BlockVolume
-  /** Whoever writes parts of blocks reads them before: nobody may write them meanwhile. */
+  /** Keeps other writers out of a block during a read-modify-write. */
   readonly #writes = new RangeQueue()
 
   constructor(volume: BlockVolume) {
     this.#volume = volume
   }
 
-  /** The blocks that hold a range, in bytes. */
+  /** Expands a byte range to block boundaries. */
   #around(offset: number, length: number): readonly [start: number, end: number] {
     const { blockBytes } = this.#volume
     const start = offset - (offset % blockBytes)
@@ -94,8 +94,8 @@ class VolumeBytes implements ByteAccess {
   }
 
   /**
-   * What a range covers of whole blocks, if `end` is above `start`, and the bytes before them: all
-   * of them if it ends inside of its first block.
+   * Shrinks a byte range to the whole blocks inside it; there are none unless `end` > `start`.
+   * `head` is the number of bytes before the first block boundary, at most `length`.
    */
   #within(
     offset: number,
@@ -126,7 +126,7 @@ class VolumeBytes implements ByteAccess {
   }
 }
 
-/** Any bytes of a volume. Take one for all that write to it. */
+/** Creates byte-level access to a volume. All writers of the volume must share one. */
 export function createByteAccess(volume: BlockVolume): ByteAccess {
   return new VolumeBytes(volume)
 }

@@ -1,36 +1,36 @@
-/** Bytes of a block of a file volume: a page, which is what filesystems and databases write. */
+/** The block size of a file volume: one page, the unit that file systems and databases write. */
 export const BLOCK_BYTES = 4_096
 
-/** Blocks of a region: with the seal, their sums fill one page. */
+/** The number of blocks per region. Their checksums and the seal fill one page. */
 export const REGION_BLOCKS = 1_023
 
-/** Bytes of a region, not quite 4 MiB. */
+/** The size of a region, just under 4 MiB. */
 export const REGION_BYTES: number = REGION_BLOCKS * BLOCK_BYTES
 
-/** Bytes of the sums of a region, with their seal. */
+/** The size of a region's checksums and seal. */
 export const PAGE_BYTES: number = (REGION_BLOCKS + 1) * Uint32Array.BYTES_PER_ELEMENT
 
 /**
- * Regions whose sums are in memory: 16 MiB of them, for 16 GiB that are in use. Fewer: writes all
- * over a larger disk wait more often for sums to be saved.
+ * The most regions whose checksums are cached: 16 MiB for 16 GiB of disk. With fewer, scattered
+ * writes on a large disk wait more often for checksums to be saved.
  */
 export const REGIONS_MAX = 4_096
 
 /**
- * Regions that one operation keeps in memory at a time: 64 MiB of disk. With 256 operations these
- * are as many as {@link REGIONS_MAX}.
+ * The most regions that one operation pins at a time: 64 MiB of disk. 256 operations then pin
+ * {@link REGIONS_MAX}.
  */
 export const SPAN_REGIONS_MAX = 16
 
 /**
- * How long a region must not have been written to until its sums are saved. Longer: after a crash
- * more of what was written is taken as it is found. Shorter: a region that is written to now and
- * then is marked again and again, each time for one flush.
+ * How long a region must go without writes before its checksums are saved. A longer time leaves
+ * more data unverified after a crash. A shorter one marks an occasionally written region dirty more
+ * often, at one flush each.
  */
 export const QUIET_MS = 10_000
 
-/** Regions that one answer of `extents` looks at: 4 GiB, some 10 ms if none is in memory. */
+/** The most regions that one `extents` call examines: 4 GiB, about 10 ms if none is cached. */
 export const EXTENT_REGIONS_MAX = 1_024
 
-/** Shortest run of blocks that is worth a hole: writing 1 MiB of zeroes costs as much. */
+/** The shortest run worth punching a hole for, which costs as much as writing 1 MiB of zeroes. */
 export const HOLE_BYTES_MIN: number = 2 ** 20

@@ -1,6 +1,6 @@
 import { KnownError } from '@mycelium/interface/errors'
 
-/** Another has the volume open, here or in another process. */
+/** The volume is already open, in this or another process. */
 export class VolumeLockedError extends KnownError<typeof VolumeLockedError> {
   static readonly kind = { name: 'VolumeLockedError', code: 'ERR_VOLUME_LOCKED' } as const
   readonly folder: string
@@ -11,7 +11,7 @@ export class VolumeLockedError extends KnownError<typeof VolumeLockedError> {
   }
 }
 
-/** There is no volume, and no size was given to make one. */
+/** The volume does not exist, and no size was given to create it. */
 export class VolumeNotFoundError extends KnownError<typeof VolumeNotFoundError> {
   static readonly kind = { name: 'VolumeNotFoundError', code: 'ERR_VOLUME_NOT_FOUND' } as const
   readonly folder: string
@@ -22,7 +22,7 @@ export class VolumeNotFoundError extends KnownError<typeof VolumeNotFoundError> 
   }
 }
 
-/** What says how a volume is kept cannot be read, or is of another version. */
+/** The volume's header is unreadable or has another version. */
 export class VolumeFormatError extends KnownError<typeof VolumeFormatError> {
   static readonly kind = { name: 'VolumeFormatError', code: 'ERR_VOLUME_FORMAT' } as const
   readonly path: string

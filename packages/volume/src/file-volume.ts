@@ -30,18 +30,18 @@ import { regionOf, Span } from './span.ts'
 import type { StoredFile } from './stored-file.ts'
 import { SumStore } from './sum-store.ts'
 
-/** Who may write: a {@link FencingLease}, or what stands for one. */
+/** The authority to write: a {@link FencingLease}, or any object with an epoch. */
 export type VolumeWriter = Pick<FencingLease, 'epoch'> & Partial<Pick<FencingLease, 'lost'>>
 
 export interface FileVolumeInit {
   readonly id: string
-  /** The blocks and nothing else. */
+  /** The raw image, which holds only the blocks. */
   readonly image: StoredFile
   readonly sums: StoredFile
   readonly sizeBytes: number
-  /** So many regions held something before there were sums. */
+  /** The number of leading regions that held data before the volume had checksums. */
   readonly foreignRegions: number
-  /** `undefined`: it can only be read. */
+  /** The writer, or `undefined` for a read-only volume. */
   readonly writer: VolumeWriter | undefined
   /** Called once, when the files are closed. */
   readonly release: () => Promise<void>
@@ -56,7 +56,7 @@ type Blocks = readonly [start: number, end: number]
 
 const ZEROES = new Uint8Array(HOLE_BYTES_MIN)
 
-/** A volume in a file, with a sum of each block in another one. */
+/** A volume stored in one file, with a checksum of each block in another. */
 export class FileVolume implements BlockVolume {
   readonly id: string
   readonly blockBytes: number = BLOCK_BYTES
@@ -65,7 +65,7 @@ export class FileVolume implements BlockVolume {
   readonly #image: StoredFile
   readonly #sync: SharedSync
   readonly #store: SumStore
-  /** A block that is written to has no sum that is right: nobody reads it meanwhile. */
+  /** Keeps readers out of blocks that are being written, whose checksums are not yet correct. */
   readonly #blocks = new RangeQueue()
   readonly #saving: NodeJS.Timeout
   #sizeBytes: number
@@ -83,7 +83,7 @@ export class FileVolume implements BlockVolume {
     this.#sync = new SharedSync(() => init.image.sync())
     this.#store = new SumStore({ ...init, syncImage: () => this.#sync.run() })
     this.#saving = setInterval(() => {
-      // What goes wrong here goes wrong again for the next write or flush, which says so.
+      // An error here recurs in the next write or flush, which reports it.
       if (init.writer !== undefined) this.#store.saveQuiet().catch(() => {})
     }, init.quietMs ?? QUIET_MS)
     this.#saving.unref()
@@ -130,7 +130,7 @@ export class FileVolume implements BlockVolume {
   }
 
   async flush(options?: AbortOptions): Promise<void> {
-    // Who can only read has nothing to lose.
+    // A read-only volume has nothing to flush.
     await this.#run(options, this.writer !== undefined, async () => {
       if (this.writer !== undefined) await this.#sync.run()
     })
@@ -215,7 +215,7 @@ export class FileVolume implements BlockVolume {
   async lend(): Promise<ImageLoan | undefined> {
     return await this.#run(undefined, true, async () => {
       const file = await this.#image.reopen?.()
-      // After it was opened: the system does not tell it of a loss that was told before.
+      // Flush after opening: the new descriptor is not told of write errors reported before.
       await this.#sync.run().catch(async (error: unknown) => {
         await file?.close()
         throw error
@@ -225,7 +225,7 @@ export class FileVolume implements BlockVolume {
     })
   }
 
-  /** Saves the sums, so that the next one to open the volume trusts them. */
+  /** Closes the volume and saves the checksums, so that the next open can trust them. */
   async [Symbol.asyncDispose](): Promise<void> {
     await (this.#closing ??= this.#close())
   }
@@ -238,7 +238,7 @@ export class FileVolume implements BlockVolume {
       })
     }
     try {
-      // If they cannot be saved, they are marked as such, and summed anew by the next one.
+      // If saving fails, the regions stay marked dirty and the next open recomputes them.
       if (this.writer !== undefined) await this.#store.saveAll().catch(() => {})
       await Promise.all([this.#image.close(), this.#init.sums.close()])
     } finally {
@@ -268,7 +268,7 @@ export class FileVolume implements BlockVolume {
     }
   }
 
-  /** What the system says, in the words of the contract. */
+  /** Converts a system error to the matching `BlockVolume` error. */
   #errorOf(cause: unknown): unknown {
     if (cause instanceof CodedError || cause instanceof RangeError) return cause
     const { code, message } = cause as NodeJS.ErrnoException
@@ -281,7 +281,7 @@ export class FileVolume implements BlockVolume {
     return [offset / BLOCK_BYTES, (offset + length) / BLOCK_BYTES]
   }
 
-  /** So many regions at a time as an operation may keep in memory. */
+  /** Runs an operation over a range in spans of at most `SPAN_REGIONS_MAX` regions. */
   async #inSpans(
     [start, end]: Blocks,
     operation: (span: Span, start: number, end: number) => Promise<void>,
@@ -300,9 +300,9 @@ export class FileVolume implements BlockVolume {
   }
 
   /**
-   * Runs what writes to blocks and sets their sums.
+   * Marks the regions dirty and runs `write`, which writes blocks and sets their checksums.
    *
-   * @param bytes - what it writes; `undefined`: zeroes
+   * @param bytes - the data that it writes, or `undefined` for zeroes
    */
   async #change(
     span: Span,
@@ -318,13 +318,13 @@ export class FileVolume implements BlockVolume {
       try {
         await write()
       } catch (error) {
-        // A part of them was written, nobody knows which: they are what they are now.
+        // An unknown part was written, so take the checksums from what is on disk now.
         const found = new Uint8Array((end - start) * BLOCK_BYTES)
         await this.#image.read(found, start * BLOCK_BYTES).then(
           () => setSums(span, start, found),
-          () => {}, // then neither can anybody else read them
+          () => {}, // then nobody else can read them either
         )
-        // But a repair that failed must not give the damage a sum that fits.
+        // But a failed repair must not give the damaged block a matching checksum.
         for (const [index, sum] of before.entries()) {
           const wanted = bytes ? blockAt(bytes, index) : blockAt(ZEROES, 0)
           if (sum === LOST || fits(wanted, sum)) span.set(start + index, sum)
@@ -336,7 +336,7 @@ export class FileVolume implements BlockVolume {
     }
   }
 
-  /** Calls `write` for the runs of blocks whose sums are wanted, if they are long enough. */
+  /** Calls `write` for each run of blocks whose checksums pass `isWanted`, if it has `bytesMin`. */
   async #empty(
     range: Blocks,
     isWanted: (sum: number) => boolean,
@@ -353,7 +353,9 @@ export class FileVolume implements BlockVolume {
     )
   }
 
-  /** @returns false: too short for a hole, or there can be none; nothing happened */
+  /**
+   * Punches a hole. Returns false, with no change, if the run is too short or that is unsupported.
+   */
   async #punch(span: Span, [start, end]: Blocks): Promise<boolean> {
     const length = (end - start) * BLOCK_BYTES
     if (length < HOLE_BYTES_MIN) return false
@@ -377,7 +379,7 @@ function setSums(span: Span, start: number, bytes: Uint8Array): void {
   }
 }
 
-/** @returns the first block that is not what its sum says */
+/** Returns the first block that does not match its checksum. */
 function firstDamaged(span: Span, start: number, bytes: Uint8Array): number | undefined {
   for (let index = 0; index < bytes.length / BLOCK_BYTES; index++) {
     const block = start + index

@@ -1,12 +1,12 @@
 import { type AbortOptions, type BlockVolume, VolumeCorruptError } from '@mycelium/interface'
 
-/** Bytes of one read, a multiple of any block: with so many a disk is at its full speed. */
+/** The size of one read: a multiple of any block size, and large enough for full disk speed. */
 const STEP_BYTES = 2 ** 20
 
 /**
- * Reads all that is stored in a volume, and names the blocks that are not what was written.
+ * Scrubs a volume: reads all stored data and yields the damaged blocks.
  *
- * @returns offsets in bytes, ascending
+ * @returns their byte offsets, ascending
  */
 export async function* findDamage(
   volume: BlockVolume,

@@ -2,9 +2,9 @@ import { type ChildProcess, spawn } from 'node:child_process'
 import { createInterface } from 'node:readline'
 
 /**
- * Answers each line "position length" by whether it is a hole now. A shell that stays, because Node
- * starts a program by copying its own page tables: with 600 MB of memory its threads stand still
- * for as long as writing 100 MB of zeroes takes.
+ * A shell loop that punches a hole for each line "position length" and prints yes or no. It is
+ * long-lived because Node copies its page tables to start a program: with 600 MB of memory, that
+ * pauses its threads for as long as writing 100 MB of zeroes takes.
  */
 const SCRIPT = `while read -r position length; do
   fallocate --punch-hole --offset "$position" --length "$length" /proc/self/fd/3 2>/dev/null &&
@@ -12,21 +12,23 @@ const SCRIPT = `while read -r position length; do
 done`
 
 /**
- * Gives room of a file back. Node has no fallocate(2); the program of that name is part of
- * util-linux. It starts with the first hole and ends with this process, however that ends.
+ * Punches holes in a file. Node has no fallocate(2), so this uses util-linux's `fallocate`. The
+ * helper shell starts with the first hole, and exits whenever this process does.
  */
 export class HolePuncher {
   readonly #fd: number
   #shell: ChildProcess | undefined
   #isBroken = false
-  /** Of those who wait for an answer, in order. */
+  /** The callbacks of pending requests, in order. */
   readonly #waiting: ((isHole: boolean) => void)[] = []
 
   constructor(fd: number) {
     this.#fd = fd
   }
 
-  /** @returns false: not here, not on this filesystem, or not any more */
+  /**
+   * Resolves to false if the program is missing, the file system has no holes, or the shell died.
+   */
   punch(position: number, length: number): Promise<boolean> {
     if (this.#isBroken) return Promise.resolve(false)
     this.#shell ??= this.#start()
@@ -53,7 +55,7 @@ export class HolePuncher {
     return shell
   }
 
-  /** Settles when the shell is gone. */
+  /** Settles when the shell has exited. */
   async close(): Promise<void> {
     const shell = this.#shell
     if (shell === undefined || this.#isBroken) return

@@ -2,18 +2,20 @@ import type { FileHandle } from 'node:fs/promises'
 import { REGIONS_MAX } from './constants.ts'
 import type { Region, SumStore } from './sum-store.ts'
 
-/** The file `image` for native code. Until `end`, the volume must not be used or closed. */
+/** The file `image`, lent to native code. Do not use or close the volume until `end`. */
 export interface ImageLoan {
-  /** Opened for this loan, so that its flushes learn of every write that the system loses. */
+  /** A descriptor opened for this loan, so that its flushes report every lost write. */
   readonly fd: number
   /**
-   * Before the 1,023 blocks of a region are read or written. Rejects with the system's error, or
-   * with a `RangeError` for more than 4,096 regions.
+   * Pins a region, which is required before its 1,023 blocks are read or written. Rejects with the
+   * system's error, or with a `RangeError` beyond 4,096 regions.
    *
-   * @returns their sums: whoever writes makes them right before `end`
+   * @returns the blocks' checksums, which a writer must update before `end`
    */
   pin(region: number, use: 'read' | 'write'): Promise<Uint32Array>
-  /** Once, when nothing is under way. After a failed flush, all flushes of the volume fail. */
+  /**
+   * Ends the loan. Call it once, with no I/O in flight. After a failed flush, all later ones fail.
+   */
   end(outcome: { readonly hasFlushFailed: boolean }): Promise<void>
 }
 

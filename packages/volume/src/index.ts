@@ -1,5 +1,5 @@
 /**
- * Volumes in local files, for whoever takes a `BlockVolume`, and what can be done with any of them.
+ * A `BlockVolume` in local files, and tools that work on any `BlockVolume`.
  *
  * @packageDocumentation
  */

@@ -19,33 +19,33 @@ import { decodeHeader, encodeHeader, HEADER_BYTES_MAX, type VolumeHeader } from 
 
 export interface FileVolumeOptions {
   /**
-   * Makes the volume if there is none, in bytes, a multiple of 4,096. One that is there keeps its
-   * size.
+   * The size with which to create a missing volume, a multiple of 4,096. An existing volume keeps
+   * its size.
    */
   readonly sizeBytes?: number
   /**
-   * Who writes: a fencing lease fits. Older epochs are refused from then on, and nothing is written
-   * once it is lost. Without it the volume can only be read.
+   * The writer, such as a fencing lease. Older epochs are refused from then on, and writes stop
+   * once it is lost. Without it the volume is read-only.
    */
   readonly writer?: VolumeWriter
 }
 
-/** Files in the folder of a volume. */
+/** The files in a volume's directory. */
 const IMAGE = 'image'
 const SUMS = 'sums'
 const HEADER = 'volume.json'
 const LOCK_PURPOSE = 'mycelium-volume'
 
 /**
- * Opens the volume in a folder of its own (mode 0700), which nobody else can open meanwhile. Its
- * blocks are those of the file `image`: one that you put there is taken as it is.
+ * Opens and locks the volume in its own directory (mode 0700). The blocks are in the file `image`;
+ * an image that you put there is adopted as it is.
  *
  * @throws {VolumeLockedError} `ERR_VOLUME_LOCKED`
  * @throws {VolumeNotFoundError} `ERR_VOLUME_NOT_FOUND`
  * @throws {VolumeFormatError} `ERR_VOLUME_FORMAT`
  * @throws {VolumeFencedError} `ERR_VOLUME_FENCED`: there was a newer writer
- * @throws {UnsafePathError} `ERR_DISK_UNSAFE_PATH`: others have access
- * @throws {RangeError} `sizeBytes` is no multiple of a block
+ * @throws {UnsafePathError} `ERR_DISK_UNSAFE_PATH`: other users have access
+ * @throws {RangeError} `sizeBytes` is not a multiple of the block size
  */
 export async function openFileVolume(
   folder: string,
@@ -55,7 +55,7 @@ export async function openFileVolume(
 }
 
 /**
- * Flushes a volume of {@link openFileVolume} that has a writer, and lends its image.
+ * Flushes a writable volume from {@link openFileVolume}, and lends out its image.
  *
  * @throws {TypeError} it is another kind of volume
  */
@@ -66,17 +66,17 @@ export async function lendImage(volume: BlockVolume): Promise<ImageLoan> {
 }
 
 /**
- * Whether the image in a folder ends before a region of 4 MiB that was written, as after a
- * truncation. It reads no block, and the volume may be open. Rejects as `stat` does for the image.
+ * Resolves to true if a directory's image ends before a 4 MiB region that was written, as after a
+ * truncation. It reads no blocks, and the volume may be open. Rejects if `stat` of the image fails.
  */
 export async function isImageTruncated(folder: string): Promise<boolean> {
-  // The sums come first, because the image of an open volume may grow and be written meanwhile.
+  // Check `sums` first, because the image of an open volume may grow and be written meanwhile.
   const sums = await stat(join(folder, SUMS)).catch(() => ({ size: 0 }))
   const image = await stat(join(folder, IMAGE))
   return Math.ceil(sums.size / PAGE_BYTES) > Math.ceil(image.size / REGION_BYTES)
 }
 
-/** All that a {@link FileVolume} is made of. */
+/** Opens and locks the files that a {@link FileVolume} needs. */
 export async function openVolumeFiles(
   folder: string,
   { sizeBytes, writer }: FileVolumeOptions,
@@ -84,7 +84,7 @@ export async function openVolumeFiles(
   if (sizeBytes !== undefined && !(sizeBytes >= 0 && sizeBytes % BLOCK_BYTES === 0)) {
     throw new RangeError(`sizeBytes must be a multiple of ${BLOCK_BYTES}, got ${sizeBytes}`)
   }
-  // Looking for a volume must not make its folder.
+  // Looking for a volume must not create its directory.
   if (sizeBytes === undefined) {
     await access(join(folder, IMAGE)).catch(() => {
       throw new VolumeNotFoundError(folder)
@@ -102,7 +102,7 @@ export async function openVolumeFiles(
     const regions = isNew ? 0 : Math.ceil(size / REGION_BYTES)
     const id = basename(real)
     const { sums, foreignRegions } = await openSums(real, { id, regions, writer })
-    open.move() // all of it is the caller's now
+    open.move() // the caller owns these resources now
     const files = { image: createStoredFile(image), sums: createStoredFile(sums) }
     return { id, ...files, sizeBytes: size, foreignRegions, writer, release }
   } catch (error) {
@@ -122,12 +122,12 @@ async function openImage(
     return { image: await createWholeFile(path, (file) => file.truncate(sizeBytes)), isNew: true }
   }
   const { size } = await found.stat()
-  // An image from elsewhere may end with half a block.
+  // An imported image may end with a partial block.
   if (size % BLOCK_BYTES > 0) await found.truncate(size + BLOCK_BYTES - (size % BLOCK_BYTES))
   return { image: found, isNew: false }
 }
 
-/** @param regions - of the image that hold something, if there are no sums of them */
+/** @param regions - the number of regions that hold data, used if there are no checksums yet */
 async function openSums(
   folder: string,
   {
@@ -145,7 +145,7 @@ async function openSums(
   const header = bytes && decodeHeader(headerPath, bytes)
   const newest = header?.writer ?? 0n
   if (writer !== undefined && writer.epoch < newest) throw new VolumeFencedError(id)
-  // Without a header nobody knows of what these are the sums.
+  // Without a header, the checksums may belong to another image.
   const known = header && (await openPrivateFile(sumsPath, { access: 'write' }))
   const next: VolumeHeader = {
     writer: writer?.epoch ?? newest,

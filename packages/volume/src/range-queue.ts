@@ -8,7 +8,7 @@ interface Waiting extends RangeUse {
 export class RangeQueue {
   readonly #lock = new RangeLock<Waiting>()
 
-  /** @param end - not included */
+  /** Runs an operation under the lock of a range, which excludes `end`. */
   async run<T>(
     [start, end]: readonly [start: number, end: number],
     isExclusive: boolean,

@@ -1,7 +1,7 @@
 /**
- * Makes a file durable for several at once: who comes while it is done shares the next time. After
- * a failure it fails for ever: the system may have dropped what it could not write, and says so
- * only once (Rebello et al., Can Applications Recover from fsync Failures?, 2020).
+ * Coalesces flushes of a file: callers that arrive during one share the next. A failure is
+ * permanent, because the system may have dropped the unwritten data and reports that only once
+ * (Rebello et al., Can Applications Recover from fsync Failures?, 2020).
  */
 export class SharedSync {
   #sync: () => Promise<void>
@@ -12,12 +12,12 @@ export class SharedSync {
     this.#sync = sync
   }
 
-  /** One that was made elsewhere has failed. */
+  /** Records that a flush made elsewhere has failed. */
   fail(error: Error): void {
     this.#sync = () => Promise.reject(error)
   }
 
-  /** Settles with the end of one that began after this call. */
+  /** Settles with the result of a flush that began after this call. */
   run(): Promise<void> {
     this.#next ??= this.#last.then(async () => {
       this.#last = this.#next ?? this.#last

@@ -4,7 +4,7 @@ import type { Region } from './sum-store.ts'
 
 export const regionOf = (block: number): number => Math.floor(block / REGION_BLOCKS)
 
-/** The sums of the blocks of some regions in a row, while an operation uses them. */
+/** The block checksums of consecutive regions, while an operation has them pinned. */
 export class Span {
   readonly regions: readonly Region[]
   readonly #first: number
@@ -24,12 +24,12 @@ export class Span {
     if (region !== undefined) region.page[1 + (block % REGION_BLOCKS)] = sum
   }
 
-  /** The regions of some of the blocks; `end` is not included. */
+  /** Returns the regions of a range of blocks, which excludes `end`. */
   regionsOf(start: number, end: number): readonly Region[] {
     return this.regions.slice(regionOf(start) - this.#first, regionOf(end - 1) - this.#first + 1)
   }
 
-  /** The longest runs of blocks, from `start` up to `end`, with sums that are wanted. */
+  /** Yields the maximal runs of blocks in a range whose checksums pass `isWanted`. */
   *runs(
     start: number,
     end: number,

@@ -2,24 +2,24 @@ import { fdatasync, ftruncate, read, write } from 'node:fs'
 import { type FileHandle, open } from 'node:fs/promises'
 import { HolePuncher } from './hole-puncher.ts'
 
-/** What a volume needs of a file. Positions and lengths in bytes. */
+/** The file operations that a volume needs. Positions and lengths are in bytes. */
 export interface StoredFile {
-  /** Fills `target`; what lies behind the end of the file reads as zeroes. */
+  /** Fills `target`. Bytes beyond the end of the file read as zeroes. */
   read(target: Uint8Array, position: number): Promise<void>
   write(source: Uint8Array, position: number): Promise<void>
-  /** What was written before is durable, and as much of the length as it takes to read it. */
+  /** Makes earlier writes durable, with the metadata needed to read them (fdatasync). */
   sync(): Promise<void>
   resize(sizeBytes: number): Promise<void>
-  /** Gives room back. @returns whether the range reads as zeroes now; if not, nothing happened */
+  /** Deallocates a range. Resolves to true if it now reads as zeroes, false if nothing changed. */
   punchHole(position: number, length: number): Promise<boolean>
-  /** The same file once more, if it is one of the system. */
+  /** Opens another descriptor of the file, if it is a real one. */
   reopen?(): Promise<FileHandle>
   close(): Promise<void>
 }
 
 type Done = (error: NodeJS.ErrnoException | null, count: number) => void
 
-/** Calls a function of `node:fs`, which costs a fifth less than the same method of a FileHandle. */
+/** Calls a callback function of `node:fs`, which costs a fifth less than the FileHandle method. */
 function call(begin: (done: Done) => void): Promise<number> {
   return new Promise((resolve, reject) => {
     begin((error, count) => {
@@ -87,7 +87,7 @@ class SystemFile implements StoredFile {
   }
 }
 
-/** @param file - open for reading and writing; closed with the result */
+/** Wraps a file that is open for reading and writing. Closing the result closes the file. */
 export function createStoredFile(file: FileHandle): StoredFile {
   return new SystemFile(file)
 }

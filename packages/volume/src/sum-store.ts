@@ -3,21 +3,21 @@ import { BLOCK_BYTES, PAGE_BYTES, REGION_BLOCKS, REGION_BYTES, REGIONS_MAX } fro
 import { SharedSync } from './shared-sync.ts'
 import type { StoredFile } from './stored-file.ts'
 
-/** The sums of a region in memory, which are right as long as they are there. */
+/** The cached checksums of a region, which are always current. */
 export interface Region {
   readonly index: number
   readonly page: SumPage
-  /** The disk knows that its sums say nothing: only then may its blocks be written to. */
+  /** True if the region is durably marked dirty. Only then may its blocks be written. */
   isMarked: boolean
-  /** Operations that use it: it stays in memory. */
+  /** The number of operations that pin the region in memory. */
   usersCount: number
-  /** Those of them that write, and how many did so far. */
+  /** The number of current writers, and of all writes so far. */
   writersCount: number
   writesCount: number
-  /** Since the last look for regions that can go, or whose sums can be saved. */
+  /** Whether it was used since the last eviction scan, and written since the last save scan. */
   isUsed: boolean
   isWritten: boolean
-  /** What is being written about it: its last seal, or its mark. */
+  /** The write of its seal or of its dirty mark, while that is in progress. */
   sealing: Promise<void> | undefined
   marking: Promise<void> | undefined
 }
@@ -27,7 +27,7 @@ export interface SumStoreInit {
   readonly sums: StoredFile
   /** Makes the image durable. */
   readonly syncImage: () => Promise<void>
-  /** So many regions held something before there were sums. */
+  /** The number of leading regions that held data before the volume had checksums. */
   readonly foreignRegions: number
   /** @default REGIONS_MAX */
   readonly regionsMax?: number
@@ -35,17 +35,17 @@ export interface SumStoreInit {
 
 const VOID_SEAL = new Uint8Array(Uint32Array.of(VOID).buffer)
 
-/** A part of what is full goes at once, so that not each newcomer has to look. */
+/** The share of a full cache that is evicted at once, so that not every load has to scan. */
 const ROOM_SHARE = 1 / 8
 
 const bytesOf = (page: SumPage): Uint8Array => new Uint8Array(page.buffer)
 
 /**
- * The sums of all blocks. They are computed when blocks are written and checked when these are
- * read, in memory; the disk has them later. So that nobody takes a block whose sum is not there yet
- * for a damaged one, a region is marked on disk before it is written to, and sealed again when it
- * has been quiet: its blocks are durable, then its sums, then the seal over these. What a crash
- * leaves marked is summed anew as it is found.
+ * The checksums of all blocks. They are computed on writes and verified on reads in memory, and
+ * saved later. So that a block with an unsaved checksum never looks damaged, a region is marked
+ * dirty on disk before it is written. Once quiet it is sealed again: first its blocks are made
+ * durable, then its checksums, and then the seal is written. After a crash, the checksums of dirty
+ * regions are recomputed from the data on disk.
  */
 export class SumStore {
   readonly #init: SumStoreInit
@@ -63,7 +63,7 @@ export class SumStore {
     this.#syncSums = new SharedSync(() => init.sums.sync())
   }
 
-  /** The regions from `first` to `last`, for one operation, which gives them back. */
+  /** Loads and pins the regions from `first` to `last`. The caller must release them. */
   async use(first: number, last: number): Promise<readonly Region[]> {
     const regions: Region[] = []
     try {
@@ -71,7 +71,7 @@ export class SumStore {
         let region = this.#regions.get(index)
         while (region === undefined) {
           await this.#load(index)
-          region = this.#regions.get(index) // gone again, if there was no room for it
+          region = this.#regions.get(index) // it may have been evicted again
         }
         region.usersCount++
         region.isUsed = true
@@ -88,7 +88,7 @@ export class SumStore {
     for (const region of regions) region.usersCount--
   }
 
-  /** Before blocks of a region are written to; {@link endWrite} follows. */
+  /** Marks a region dirty before its blocks are written. Call {@link endWrite} afterwards. */
   async beginWrite(region: Region): Promise<void> {
     region.writersCount++
     region.writesCount++
@@ -104,7 +104,7 @@ export class SumStore {
   }
 
   async #mark(region: Region): Promise<void> {
-    await region.sealing?.catch(() => {}) // the mark takes the place of the seal, or of none
+    await region.sealing?.catch(() => {}) // the mark must land after any seal in flight
     await this.#init.sums.write(VOID_SEAL, region.index * PAGE_BYTES)
     await this.#syncSums.run()
     region.isMarked = true
@@ -121,7 +121,7 @@ export class SumStore {
   }
 
   async #read(index: number): Promise<void> {
-    // If all are in use there will be more of them: at most as many as operations use.
+    // If all regions are pinned, the cache grows, but only by what operations have pinned.
     if (this.#regions.size + this.#loading.size > this.#regionsMax) {
       this.#makingRoom ??= this.#makeRoom().finally(() => (this.#makingRoom = undefined))
       await this.#makingRoom
@@ -145,9 +145,9 @@ export class SumStore {
   }
 
   /**
-   * The sums of a region that is only looked at.
+   * Returns a region's checksums without caching them.
    *
-   * @returns `undefined`: to know them, all of its blocks would have to be read
+   * @returns `undefined` if they could only be found by reading all its blocks
    */
   async look(index: number): Promise<SumPage | undefined> {
     const region = this.#regions.get(index)
@@ -162,12 +162,14 @@ export class SumStore {
     return page
   }
 
-  /** Whether the sums on disk say nothing about the blocks. */
+  /** Returns true if the checksums on disk do not describe the blocks. */
   #isVoid(index: number, page: SumPage): boolean {
     return page[0] === VOID || (page[0] === UNTOUCHED && index < this.#init.foreignRegions)
   }
 
-  /** One region at a time: each takes memory for all of its blocks. */
+  /**
+   * Recomputes a region's checksums. Regions take turns, since each needs a buffer for all blocks.
+   */
   #sumAnew(index: number, page: SumPage): Promise<void> {
     const summing = this.#summing.then(async () => {
       const blocks = new Uint8Array(REGION_BYTES)
@@ -181,7 +183,7 @@ export class SumStore {
     return summing
   }
 
-  /** Forgets regions that nobody used for a while; if need be, their sums are saved before. */
+  /** Evicts regions that were not used recently, and first saves their checksums if necessary. */
   async #makeRoom(): Promise<void> {
     const wanted = Math.ceil(this.#regionsMax * ROOM_SHARE)
     if (this.#forget(wanted) > 0) return
@@ -190,7 +192,7 @@ export class SumStore {
     this.#forget(wanted)
   }
 
-  /** Of those that can go, the ones that were used since the last look stay if others do. */
+  /** Evicts clean, unpinned regions, preferring those unused since the last scan. */
   #forget(countMax: number): number {
     const idle = [...this.#regions.values()].filter(
       ({ isMarked, usersCount, sealing }) => !isMarked && usersCount === 0 && sealing === undefined,
@@ -202,7 +204,7 @@ export class SumStore {
     return gone.length
   }
 
-  /** Saves the sums of regions that were not written to since the last call. */
+  /** Saves the checksums of regions that were not written since the last call. */
   async saveQuiet(): Promise<void> {
     const quiet: Region[] = []
     for (const region of this.#regions.values()) {
@@ -212,7 +214,7 @@ export class SumStore {
     await this.save(quiet)
   }
 
-  /** Saves the sums of all regions that nobody writes to. */
+  /** Saves the checksums of all regions that have no writer. */
   saveAll(): Promise<void> {
     return this.save([...this.#regions.values()])
   }
@@ -238,7 +240,7 @@ export class SumStore {
     await Promise.all(sealed.map(({ region }) => this.#seal(region)))
   }
 
-  /** Not durable, which does no harm: the mark is there until the seal is. */
+  /** Writes the seal without flushing. That is safe, because a lost seal leaves the dirty mark. */
   #seal(region: Region): Promise<void> {
     region.isMarked = false
     const seal = (region.page[0] = sealOf(region.page))

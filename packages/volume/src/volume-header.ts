@@ -1,17 +1,17 @@
-/** What is written down about a file volume beside its blocks and their sums. */
+/** The header of a file volume, stored next to its blocks and checksums. */
 import type { FencingEpoch } from '@mycelium/interface'
 import { VolumeFormatError } from './errors.ts'
 
 export interface VolumeHeader {
-  /** The newest writer there was; 0: none. */
+  /** The epoch of the newest writer, or 0 if there was none. */
   readonly writer: FencingEpoch
-  /** So many regions held something before there were sums. */
+  /** The number of leading regions that held data before the volume had checksums. */
   readonly foreignRegions: number
 }
 
 const FORMAT = 1
 
-/** Longest text of a header: an epoch has 20 digits. */
+/** The maximum size of a header. An epoch has up to 20 digits. */
 export const HEADER_BYTES_MAX = 256
 
 export function encodeHeader({ writer, foreignRegions }: VolumeHeader): Uint8Array {

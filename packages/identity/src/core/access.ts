@@ -1,8 +1,8 @@
-/** What a trusted node may do: six levels by trust, in integers of 1000. */
+/** What a node may do. The level follows from its trust score, an integer from 0 to 1000. */
 
 export type AccessLevel = 'full' | 'standard' | 'limited' | 'read-only' | 'restricted' | 'none'
 
-/** Levels with the least trust that each needs, highest first. */
+/** The access levels with the minimum trust of each, highest first. */
 export const ACCESS_LEVELS: readonly {
   readonly level: AccessLevel
   readonly trustMin: number
@@ -16,10 +16,10 @@ export const ACCESS_LEVELS: readonly {
 ]
 
 /**
- * The level that some trust gives.
+ * Returns the access level for a trust score.
  *
- * @param trust - integer from 0 to 1000
- * @throws {RangeError} it is something else
+ * @param trust - an integer from 0 to 1000
+ * @throws {RangeError} `trust` is anything else
  */
 export function accessLevelOf(trust: number): AccessLevel {
   const found = ACCESS_LEVELS.find(({ trustMin }) => trust >= trustMin)
@@ -29,7 +29,7 @@ export function accessLevelOf(trust: number): AccessLevel {
   return found.level
 }
 
-/** Whether a level allows what needs another. */
+/** Returns true if `level` is `needed` or higher. */
 export function isAccessAtLeast(level: AccessLevel, needed: AccessLevel): boolean {
   const rank = (name: AccessLevel): number =>
     ACCESS_LEVELS.findIndex((entry) => entry.level === name)

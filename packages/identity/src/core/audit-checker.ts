@@ -1,9 +1,10 @@
 /**
- * Reads an audit log and finds the first thing in it that this node did not write.
+ * Verifies an audit log and reports the first thing in it that this node did not write.
  *
- * What who can write to the folder, without the key, can do unseen: change or remove entries after
- * the last signature (at most 64, or those of 10 s, of a log that was not closed); put the whole
- * folder back to what it was at an earlier signature. A head kept elsewhere finds that.
+ * An attacker with write access but without the key can do two things undetected. One is to change
+ * or remove entries after the last signature of an unclosed log (at most 64, or 10 s of them). The
+ * other is to roll the directory back to an earlier signature, which a head stored elsewhere
+ * detects.
  */
 import { DocumentError } from '../errors.ts'
 import { areEqual } from '../wire.ts'
@@ -22,46 +23,47 @@ import { signedBytes } from './envelope.ts'
 import type { Crypto } from './model.ts'
 
 export type AuditProblemKind =
-  /** Bytes are not those that were written. */
+  /** Bytes differ from those that were written. */
   | 'changed'
-  /** Entries are not there that were written before others that are. */
+  /** Entries are missing before others that exist. */
   | 'missing'
-  /** Entries do not stand in the order of their numbers. */
+  /** Entries are out of order. */
   | 'order'
-  /** A signature is not valid, or of another key than it has to be. */
+  /** A signature is invalid or made with the wrong key. */
   | 'signature'
-  /** There is no signature where one has to be. */
+  /** A required signature is missing. */
   | 'unsigned'
-  /** Entries are not there that were signed, at the end. */
+  /** Signed entries are missing at the end. */
   | 'truncated'
-  /** The file ends within an entry: a crash leaves this, and the next start cuts it off. */
+  /** The file ends inside an entry. A crash causes this, and the next start truncates it. */
   | 'torn'
-  /** The log of another key. */
+  /** The log belongs to another key. */
   | 'foreign'
-  /** The file of the head is missing, or not one. */
+  /** The head file is missing or invalid. */
   | 'head'
 
 export interface AuditProblem {
   readonly kind: AuditProblemKind
-  /** Where it shows: the first entry of a segment, and a byte in it; absent: in no segment. */
+  /** The location: the segment's first entry number and a byte offset. Absent if in no segment. */
   readonly at?: { readonly segment: number; readonly offset: number }
   readonly message: string
 }
 
-/** One signed entry, as a short proof of all before it. */
+/** A reference to a signed entry, which vouches for all entries before it. */
 export interface AuditHead {
   readonly number: number
-  /** SHA-256 of its payload. */
+  /** The SHA-256 of the entry's payload. */
   readonly hash: Uint8Array
 }
 
+/** The description of a log that passed verification. */
 export interface AuditSummary {
-  /** Numbers; entries before the first were dropped for the budget. */
+  /** The first and last entry numbers. Earlier entries were dropped to meet the size limit. */
   readonly first: number
   readonly last: number
-  /** Entries after the last signature. */
+  /** The number of entries after the last signature. */
   readonly unsigned: number
-  /** False: the node still writes, or was killed. */
+  /** False if the node is still writing or was killed. */
   readonly isClosed: boolean
   readonly head: AuditHead
 }
@@ -69,11 +71,11 @@ export interface AuditSummary {
 export type AuditResult = { readonly summary: AuditSummary } | { readonly problem: AuditProblem }
 
 export interface AuditCheckerInit {
-  /** Payload of the file of the head; `undefined`: there is none. */
+  /** The content of the head file, or `undefined` if there is none. */
   readonly head: Uint8Array | undefined
-  /** Whose log it has to be now. */
+  /** The key that must be the log's current signer. */
   readonly publicKey: Uint8Array
-  /** A head that was kept elsewhere. Not looked at if its entry was dropped for the budget. */
+  /** A head that was stored elsewhere. Ignored if its entry was dropped to meet the size limit. */
   readonly expected?: AuditHead | undefined
 }
 
@@ -82,7 +84,7 @@ interface Signed extends AuditHead {
   readonly event: string
 }
 
-/** Feed it segments in order, then ask for the result. */
+/** Verifies a log incrementally. Add the segments in order, then call `result`. */
 export class AuditChecker {
   readonly #crypto: Pick<Crypto, 'sha256' | 'verify'>
   readonly #init: AuditCheckerInit
@@ -94,9 +96,9 @@ export class AuditChecker {
   #hash: Uint8Array = NOTHING_BEFORE
   #unsigned = 0
   #signed: Signed | undefined
-  /** Whose signature the next one has to be. */
+  /** The key that must make the next signature. */
   #key: Uint8Array | undefined
-  /** Entries below may be missing. */
+  /** Entries with a lower number may have been dropped. */
   #cut = 1
   #isClosed = false
   #length = 0
@@ -116,7 +118,7 @@ export class AuditChecker {
     return this.#problem
   }
 
-  /** What a writer goes on from. `length`: bytes of the last segment that are whole entries. */
+  /** The state that a writer resumes from. `length` is the valid byte count of the last segment. */
   get tail(): {
     readonly number: number
     readonly hash: Uint8Array
@@ -134,8 +136,10 @@ export class AuditChecker {
   }
 
   /**
-   * @param segment - `first`: the number that the name of the file gives
-   * @returns whether there is no problem so far
+   * Checks the next segment.
+   *
+   * @param segment - `first` is the entry number in the file name
+   * @returns true if no problem has been found so far
    */
   addSegment(segment: {
     readonly first: number

@@ -1,7 +1,8 @@
 /**
- * Bytes of the audit log. A segment is "MYCELAU1" and frames; a frame is u32 length of the payload
- * (big-endian), payload, SHA-256 of the payload. A payload is canonical CBOR: `[body]` or
- * `[body, signature]`; the body is a map. Each body holds the SHA-256 of the payload before it.
+ * The binary format of the audit log. A segment is "MYCELAU1" followed by frames. A frame is the
+ * payload's length (u32, big-endian), the payload, and its SHA-256. A payload is canonical CBOR,
+ * `[body]` or `[body, signature]`. The body is a map that includes the SHA-256 of the previous
+ * payload.
  */
 import type { NodeId } from '@mycelium/interface'
 import { KEY_BYTES, SIGNATURE_BYTES } from '../constants.ts'
@@ -14,12 +15,15 @@ import type { Fields } from './fields.ts'
 import type { Crypto } from './model.ts'
 
 export const SEGMENT_MAGIC: Uint8Array = new TextEncoder().encode('MYCELAU1')
-/** The longest entry that {@link checkEntry} lets through takes three quarters of it. */
+/**
+ * The maximum payload size. The longest entry that {@link checkEntry} allows fills three quarters.
+ */
 export const AUDIT_PAYLOAD_BYTES_MAX = 16_384
+/** The overhead of a frame: its length and its hash. */
 export const FRAME_EXTRA_BYTES: number = 4 + 32
-/** Events of the log about itself begin so. */
+/** The prefix of events that the log writes about itself. */
 export const OWN_PREFIX = 'audit:'
-/** SHA-256 has no such value: nothing was before the first entry. */
+/** The `previous` hash of the first entry: all zeros. */
 export const NOTHING_BEFORE: Uint8Array = new Uint8Array(32)
 
 export const AUDIT_TEXT_CHARS_MAX = 256
@@ -29,7 +33,7 @@ const NAME_CHARS_MAX = 64
 const EVENT = /^[a-z0-9:-]{1,64}$/
 const DETAIL_NAME = /^[A-Za-z0-9_.-]{1,64}$/
 
-/** What an entry says of itself, before it is signed. */
+/** The content of an entry, without its signature. */
 export interface AuditBody {
   readonly number: number
   readonly at: number
@@ -40,23 +44,24 @@ export interface AuditBody {
   readonly reason?: string
   readonly detail?: Readonly<Record<string, string | number>>
   readonly count?: number
-  /** Whose signature it is. */
+  /** The public key that signed this entry. */
   readonly key?: Uint8Array
-  /** Whose signatures follow: in `audit:key`. */
+  /** The key that signs from the next entry on. Only in `audit:key`. */
   readonly nextKey?: Uint8Array
 }
 
 export interface AuditPayload {
   readonly body: AuditBody
-  /** What is signed. */
+  /** The encoded body, which the signature covers. */
   readonly bodyBytes: Uint8Array
   readonly signature?: Uint8Array
 }
 
 /**
- * An entry within all bounds: texts are cut and made well-formed, for they may come from strangers.
+ * Validates an entry. Strings are truncated and made well-formed, because they may come from
+ * unauthenticated peers.
  *
- * @throws {RangeError} the event or the detail is not as {@link AuditEntry} says
+ * @throws {RangeError} the event or the detail breaks the rules of {@link AuditEntry}
  */
 export function checkEntry(entry: AuditEntry): AuditEntry {
   const { event, node, address, reason, detail, isStranger } = entry
@@ -90,7 +95,7 @@ function checkDetail(
 }
 
 function cutText(text: string, charsMax: number): string {
-  // Half a pair and a leading byte order mark have no place in canonical text.
+  // Canonical text allows neither a lone surrogate nor a leading byte order mark.
   const cut = text.length <= charsMax ? text : `${text.slice(0, charsMax - 1)}…`
   return cut.toWellFormed().replace(/^\ufeff+/, '')
 }
@@ -149,7 +154,7 @@ function readDetail(value: CborValue): Readonly<Record<string, string | number>>
   return value as Readonly<Record<string, string | number>>
 }
 
-/** What readers of the log get. */
+/** Converts a decoded payload to the record that readers of the log see. */
 export function recordOf({ body, signature }: AuditPayload): AuditRecord {
   const { previous: _, key: __, nextKey: ___, node, ...record } = body
   return {
@@ -159,6 +164,7 @@ export function recordOf({ body, signature }: AuditPayload): AuditRecord {
   }
 }
 
+/** Builds a frame from a payload and its hash. */
 export function sealFrame(payload: Uint8Array, hash: Uint8Array): Uint8Array {
   const frame = new Uint8Array(FRAME_EXTRA_BYTES + payload.length)
   new DataView(frame.buffer).setUint32(0, payload.length)
@@ -169,7 +175,7 @@ export function sealFrame(payload: Uint8Array, hash: Uint8Array): Uint8Array {
 
 export type FrameResult =
   | { readonly payload: Uint8Array; readonly hash: Uint8Array; readonly end: number }
-  /** The bytes end before the frame does. */
+  /** The input ends before the frame does. */
   | 'short'
   | 'changed'
 

@@ -1,36 +1,41 @@
 import type { NodeId, UnixMs } from '@mycelium/interface'
 
 /**
- * Something that happened, for the audit log. Texts longer than their bound are cut, with an
- * ellipsis: some come from strangers.
+ * An event for the audit log. Overlong strings are truncated with an ellipsis, because some come
+ * from unauthenticated peers.
  */
 export interface AuditEntry {
-  /** As `member:admitted`: 1..64 characters `[a-z0-9:-]`, not beginning with `audit:`. */
+  /**
+   * The event name, such as `member:admitted`: 1..64 of `[a-z0-9:-]`, not starting with `audit:`.
+   */
   readonly event: string
-  /** At most 128 characters. */
+  /** The node concerned, at most 128 characters. */
   readonly node?: NodeId
-  /** Where the peer is, as text: at most 256 characters. */
+  /** The peer's address, at most 256 characters. */
   readonly address?: string
-  /** At most 256 characters. */
+  /** The cause of the event, at most 256 characters. */
   readonly reason?: string
-  /** At most 16 pairs; names of 1..64 characters, texts of at most 256, safe integers. */
+  /**
+   * Up to 16 extra fields. Names have 1..64 characters; values are safe integers or strings of at
+   * most 256.
+   */
   readonly detail?: Readonly<Record<string, string | number>>
   /**
-   * The cause is a peer that did not prove the network. Entries of one event, reason and address
-   * become one each 10 s, with their count, so that no stranger fills the log.
+   * True if an unauthenticated peer caused the event. Such entries are merged by event, reason and
+   * address into one per 10 s, with a count, so that outsiders cannot flood the log.
    */
   readonly isStranger?: boolean
 }
 
-/** Where events go. Never waits and never fails because of a disk. */
+/** A destination for audit entries. It never blocks, and never fails because of the disk. */
 export interface AuditSink {
-  /** @throws {RangeError} the entry is none: a mistake of the caller */
+  /** @throws {RangeError} the entry is invalid, which is a bug in the caller */
   append(entry: AuditEntry): void
 }
 
-/** An entry as the log holds it. */
+/** An entry as stored in the log. */
 export interface AuditRecord {
-  /** 1 for the first entry of the log; the next has one more. */
+  /** The sequence number, starting at 1. */
   readonly number: number
   readonly at: UnixMs
   readonly event: string
@@ -38,8 +43,8 @@ export interface AuditRecord {
   readonly address?: string
   readonly reason?: string
   readonly detail?: Readonly<Record<string, string | number>>
-  /** How many events it stands for, if not one. */
+  /** The number of merged events. Absent for a single event. */
   readonly count?: number
-  /** Whether the node signed this entry, and with it all before. */
+  /** True if the node signed this entry, which covers all earlier ones. */
   readonly isSigned: boolean
 }

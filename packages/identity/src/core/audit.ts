@@ -1,7 +1,7 @@
 /**
- * The audit log without its disk: numbers and chains entries, signs the chain, divides it into
- * segments, keeps to the budget, and counts strangers. Effects are carried out in order; each is
- * durable before the next is begun.
+ * The audit log's logic, without I/O. It numbers, chains and signs entries, splits them into
+ * segments, enforces the size limit, and merges events from unauthenticated peers. Effects must be
+ * executed in order, each durable before the next begins.
  */
 import type { MonotonicMs, UnixMs } from '@mycelium/interface'
 import { textOf } from '../wire.ts'
@@ -21,13 +21,15 @@ import { StrangerWindows } from './stranger-windows.ts'
 import type { Counted } from './stranger-windows.ts'
 
 /**
- * After so many entries without a signature the node signs. Until then who can write to the folder
- * can change them unseen. Fewer: a signature (200 bytes, one flush) more often.
+ * The number of unsigned entries after which the node signs. Until then, anyone with write access
+ * can change them undetected. A lower value costs more signatures (200 bytes and a flush each).
  */
 export const AUDIT_UNSIGNED_MAX = 64
-/** And after so long. */
+/** The longest time that an entry stays unsigned. */
 export const AUDIT_UNSIGNED_MS = 10_000
-/** Room for what stands between the end of a segment and the deletion of the oldest. */
+/**
+ * Space reserved for entries written between the end of a segment and the deletion of the oldest.
+ */
 const AUDIT_RESERVE_BYTES = 65_536
 
 export interface AuditTime {
@@ -36,34 +38,34 @@ export interface AuditTime {
 }
 
 export interface AuditSegment {
-  /** Number of its first entry. */
+  /** The number of the segment's first entry. */
   readonly first: number
   readonly bytes: number
 }
 
-/** What a log on disk ends with. */
+/** The state at the end of an existing log. */
 export interface AuditTail {
   readonly number: number
-  /** SHA-256 of its last payload. */
+  /** The SHA-256 of the last payload. */
   readonly hash: Uint8Array
-  /** Entries since the last signature. */
+  /** The number of entries since the last signature. */
   readonly unsigned: number
-  /** Oldest first; the last one is written on. */
+  /** The segments, oldest first. New entries go to the last one. */
   readonly segments: readonly AuditSegment[]
 }
 
 export type AuditInput =
-  /** Of a new log. 16 random bytes tell it from all others. */
+  /** Starts a new log, identified by 16 random bytes. */
   | { readonly kind: 'begin'; readonly id: Uint8Array }
   | {
       readonly kind: 'resume'
       readonly tail: AuditTail
       readonly tornBytes: number
-      /** Whose signatures the log has so far, if not those of the signer. */
+      /** The key that has signed the log so far, if it is not the current signer. */
       readonly former?: Signer
     }
   | { readonly kind: 'entry'; readonly entry: AuditEntry }
-  /** So many entries never came here. */
+  /** Records that `count` entries were dropped before they reached the core. */
   | { readonly kind: 'lost'; readonly count: number }
   | { readonly kind: 'rotate'; readonly signer: Signer }
   | { readonly kind: 'flush' }
@@ -71,16 +73,16 @@ export type AuditInput =
   | { readonly kind: 'close' }
 
 export type AuditEffect =
-  /** To a segment: a new file if this is its first frame. */
+  /** Appends a frame to a segment. The first frame creates the file. */
   | { readonly kind: 'append'; readonly segment: number; readonly frame: Uint8Array }
-  /** The newest signed payload takes the place of the one before in the file of the head. */
+  /** Replaces the head file with the newest signed payload. */
   | { readonly kind: 'head'; readonly payload: Uint8Array }
   | { readonly kind: 'drop'; readonly segment: number }
 
 export interface AuditCoreInit {
-  /** Bound on all files together. */
+  /** The maximum total size of all files. */
   readonly bytesMax: number
-  /** Bound on one segment. */
+  /** The maximum size of one segment. */
   readonly segmentBytes: number
 }
 
@@ -98,7 +100,7 @@ export class AuditCore {
   #closed: AuditSegment[] = []
   #segment: { first: number; bytes: number } | undefined
 
-  /** @throws {RangeError} the budget has no room for two segments */
+  /** @throws {RangeError} `segmentBytes` is too small, or `bytesMax` does not fit two segments */
   constructor(
     deps: { readonly crypto: Pick<Crypto, 'sha256'>; readonly signer: Signer },
     init: AuditCoreInit,
@@ -116,7 +118,7 @@ export class AuditCore {
     this.#init = init
   }
 
-  /** Number of the last entry; 0: none. */
+  /** The number of the last entry, or 0 if there is none. */
   get number(): number {
     return this.#number
   }
@@ -125,7 +127,7 @@ export class AuditCore {
     return this.#closedBytes() + (this.#segment?.bytes ?? 0)
   }
 
-  /** @throws {RangeError} an entry that is none; nothing changed */
+  /** @throws {RangeError} the entry is invalid; the state is unchanged */
   step(input: AuditInput, time: AuditTime): readonly AuditEffect[] {
     switch (input.kind) {
       case 'begin':
@@ -177,7 +179,7 @@ export class AuditCore {
     ]
   }
 
-  /** What the present signer signs last. */
+  /** Writes the old key's last entry, which names the next key. */
   #rotate(former: Signer, next: Signer, time: AuditTime): readonly AuditEffect[] {
     this.#signer = former
     const effects = this.#sign({ event: 'audit:key', nextKey: next.publicKey }, time)
@@ -197,7 +199,7 @@ export class AuditCore {
     this.#signAt ??= time.now + AUDIT_UNSIGNED_MS
     const isSegmentNew = this.#segment?.first === this.#number
     if (this.#unsigned >= AUDIT_UNSIGNED_MAX) return [...effects, ...this.#signHead(time)]
-    // Not later: until the next signature there may come more than the reserve holds.
+    // Cut now, because the entries up to the next signature could exceed the reserve.
     return isSegmentNew ? [...effects, ...this.#cut(time)] : effects
   }
 
@@ -230,7 +232,7 @@ export class AuditCore {
     return { effects: [{ kind: 'append', segment, frame }], payload }
   }
 
-  /** @returns the segment that gets the next frame */
+  /** Assigns the next frame to a segment, and returns that segment's first entry number. */
   #place(bytes: number): number {
     let segment = this.#segment
     if (segment !== undefined && segment.bytes + bytes > this.#init.segmentBytes) {
@@ -243,7 +245,7 @@ export class AuditCore {
     return segment.first
   }
 
-  /** Drops the oldest segments if the budget asks for it, and says so before. */
+  /** Drops the oldest segments if the size limit requires it, after a signed entry that says so. */
   #cut(time: AuditTime): readonly AuditEffect[] {
     const { bytesMax, segmentBytes } = this.#init
     const room = bytesMax - segmentBytes - AUDIT_RESERVE_BYTES

@@ -8,20 +8,23 @@ import {
   TRIES_WINDOW_MS,
 } from '../constants.ts'
 
-/** Counts wrong tries per address, and says how long the answer to the next one waits. */
+/**
+ * Counts failed authentication attempts per address, and decides how long to delay the response.
+ */
 export interface AuthThrottle {
   /**
-   * Counts a wrong try. Milliseconds that its answer waits: 0 for the first 5 of an address in a
-   * minute, then twice as long each time up to a bound. `drop`: too many answers wait already, give
-   * none. Whoever got a wait above 0 calls {@link answered} when it is over.
+   * Counts a failed attempt and returns the delay of its response, in milliseconds: 0 for an
+   * address's first 5 in a minute, then doubling up to a limit. `drop` means that too many
+   * responses are already delayed, so send none. Call {@link answered} when a nonzero delay has
+   * ended.
    */
   failed(address: string, now: MonotonicMs): number | 'drop'
   answered(): void
 }
 
 /**
- * Bounded in memory: 1,024 addresses; the one that was quiet for longest is forgotten first. So a
- * flood from many addresses can make it forget, which costs the attacker as many addresses.
+ * Creates a throttle that tracks 1,024 addresses and evicts the least recently seen. An attacker
+ * needs that many addresses to reset a counter.
  */
 export function createAuthThrottle(): AuthThrottle {
   return new AddressTries()
@@ -33,7 +36,7 @@ interface Window {
 }
 
 class AddressTries implements AuthThrottle {
-  /** In order of the last try. */
+  /** The window of each address, least recently used first. */
   readonly #windows = new Map<string, Window>()
   #waiting = 0
 
@@ -44,7 +47,7 @@ class AddressTries implements AuthThrottle {
     if (beyond <= 0) return 0
     if (this.#waiting >= SLOWED_MAX) return 'drop'
     this.#waiting++
-    // The exponent is bounded first: 2 ** 2000 is no number of milliseconds.
+    // Limit the exponent first, because 2 ** 2000 overflows.
     return Math.min(TRIES_DELAY_MIN_MS * 2 ** Math.min(beyond - 1, 16), TRIES_DELAY_MAX_MS)
   }
 

@@ -1,23 +1,23 @@
 /**
- * The score of a node that connects, from four factors. Cryptographic proof and proof of the
- * network are mandatory besides: no sum makes up for them.
+ * Scores a connecting node on four factors. The cryptographic proof and the network proof are also
+ * mandatory, whatever the score.
  */
 import { SCORE_NEUTRAL, SCORE_WEIGHTS, SCORE_WHOLE } from '../constants.ts'
 
 export interface Factors {
-  /** Certificate, possession of its key, not revoked. */
+  /** True if the node has a valid, unrevoked certificate and holds its key. */
   readonly crypto: boolean
-  /** Isolation key, genesis, chain of keys. */
+  /** True if the node proved the isolation key and has the same genesis and key chain. */
   readonly network: boolean
-  /** Behaviour, of 1000; `undefined`: nothing is known. */
+  /** The node's past behaviour, from 0 to 1000, or `undefined` if unknown. */
   readonly history: number | undefined
-  /** Part in decisions, as {@link history}. */
+  /** The node's participation in consensus, on the same scale as {@link history}. */
   readonly consensus: number | undefined
 }
 
 /**
- * The score: an integer of 1000. An unknown factor counts as half of its weight. A history of 0 is
- * proven misbehaviour: then taking part in decisions counts as 0 too, known or not.
+ * Returns the score, an integer from 0 to 1000. An unknown factor counts as half its weight. A
+ * history of 0 means proven misbehaviour, and makes the consensus factor 0 too.
  *
  * @throws {RangeError} a factor is not an integer from 0 to 1000
  */
@@ -39,9 +39,9 @@ function shareOf(name: string, value: number | undefined): number {
 }
 
 /**
- * Whether a node is admitted: both proofs, and a score above the network's threshold. Above, not
- * at: the proofs alone make 700, so that at the default threshold a new node (850) gets in and one
- * with proven misbehaviour (700) does not.
+ * Returns true if a node has both proofs and a score strictly above the threshold. The proofs alone
+ * score 700, so the default threshold admits a new node (850) but not one with proven misbehaviour
+ * (700).
  */
 export function isAdmitted(factors: Factors, threshold: number): boolean {
   return factors.crypto && factors.network && scoreOf(factors) > threshold

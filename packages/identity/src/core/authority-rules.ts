@@ -1,27 +1,27 @@
 /**
- * Who is an authority, as a function of a set of facts: the same set gives the same authorities,
- * in whatever order its facts came.
+ * Computes the authorities from a set of facts. The result does not depend on their order.
  *
- * - Genesis nodes are authorities. A fact counts if its issuer is one, all who signed it are, and
- *   enough of them: one for most facts, the network's threshold for those about authorities.
- * - `authority-removed` ends an authority for ever, under that key: its facts up to `lastNumber`
- *   go on counting, later ones do not. Of several removals the lowest number counts.
- * - Who was removed counts no more as a co-signer of what is dated after the removal.
- * - Two different facts of one issuer under one number: an `authority-added` among them does not
- *   count, an `authority-removed` does. Facts that expire do not take part in that.
- * - Removals may cut each other off: two authorities remove each other. Then those count that count
- *   without that. Of the others, one that takes away what makes its own issuer an authority does
- *   not count; then the most senior issuer's does, then again those do not count that take away
- *   what made that one count, and so on. Genesis nodes are senior to others, then lower keys to
- *   higher ones. If there are more than 16 in such circles, only the 16 most senior are considered.
+ * - Genesis nodes are authorities. A fact counts if its issuer and all its signers are authorities,
+ *   and it has enough signatures: the network's threshold for facts about authorities, otherwise
+ *   one.
+ * - `authority-removed` permanently removes a key. Its facts up to `lastNumber` still count, and
+ *   later ones do not. Of several removals, the lowest number applies.
+ * - A removed authority does not count as a co-signer of anything dated after its removal.
+ * - If an issuer equivocates (two different facts with one number), an `authority-added` among them
+ *   does not count, but an `authority-removed` does. Facts that expire are exempt.
+ * - Removals can form cycles, as when two authorities remove each other. Facts that count
+ *   regardless are settled first. Of the others, a removal that undermines its own issuer's
+ *   authority does not count. Then the most senior issuer's removal counts, those that would
+ *   undermine it do not, and so on. Genesis nodes are senior to others, then lower keys to higher
+ *   ones. Only the 16 most senior removals in cycles are considered.
  *
- * What does not count has a say in that: a removal that is overruled can be what leaves others in
- * doubt, and it counts after all once whoever overruled it is removed. So members that told each
- * other only what counts would not agree. They keep and tell all that would count if nothing were
- * forbidden: that only grows, and the authorities follow from it alone.
+ * Facts that do not count still affect the result: an overruled removal can leave others undecided,
+ * and it counts again once whoever overruled it is removed. Members that exchanged only the facts
+ * that count would therefore disagree. Instead they keep and exchange every fact that would count
+ * if nothing were removed. That set only grows, and it alone determines the authorities.
  *
- * "Counts unless something that counts forbids it" is a logic program with negation; what is
- * computed is its well-founded model, by the alternating fixpoint (Van Gelder, Ross, Schlipf: "The
+ * "Counts unless something that counts forbids it" is a logic program with negation. This file
+ * computes its well-founded model by the alternating fixpoint (Van Gelder, Ross, Schlipf: "The
  * Well-Founded Semantics for General Logic Programs", Journal of the ACM 38(3), 1991).
  */
 import { CIRCLES_MAX } from '../constants.ts'
@@ -31,35 +31,36 @@ import type { Fact, UnixSeconds } from './model.ts'
 
 /** A fact whose signatures are valid. Keys are in hex. */
 export interface SignedFact {
-  /** SHA-256 of its envelope in hex. */
+  /** The SHA-256 of its envelope, in hex. */
   readonly id: string
   readonly fact: Fact
   readonly issuer: string
   readonly signers: readonly string[]
-  /** SHA-256 of its body in hex. */
+  /** The SHA-256 of its body, in hex. */
   readonly hash: string
 }
 
 export interface AuthorityInit {
-  /** In hex. */
+  /** The public keys of the genesis nodes, in hex. */
   readonly genesisNodes: readonly string[]
   readonly threshold: number
-  /** The facts were decided together: their issuer cannot undo one by contradicting it. */
+  /** True if a quorum decided the facts, so that their issuer cannot undo one by equivocating. */
   readonly areDecided?: boolean
 }
 
+/** The result of {@link evaluateAuthorities}. */
 export interface Authorities<T extends SignedFact> {
-  /** Everybody who is or was one; who is here and not in `removed` is one at present. */
+  /** All current and former authorities. The current ones are those not in `removed`. */
   readonly all: ReadonlySet<string>
-  /** The lowest number from which its facts do not count any more is `lastNumber` + 1. */
+  /** The removed authorities. Their facts with a number above `lastNumber` do not count. */
   readonly removed: ReadonlyMap<string, Removal>
-  /** Of the facts given, those that count. */
+  /** The given facts that count. */
   readonly counting: ReadonlySet<T>
-  /** One envelope of all else that was said under the numbers of those that count. */
+  /** Evidence of equivocation: one envelope per distinct body in the slots of counting facts. */
   readonly evidence: ReadonlySet<T>
-  /** Those that would count if nothing were forbidden, and their evidence. */
+  /** The facts that would count if no removal applied, and their evidence. */
   readonly possible: ReadonlySet<T>
-  /** Whoever could be an authority if nothing were forbidden: facts of others need no thought. */
+  /** Everyone who would be an authority if no removal applied. Other issuers can be ignored. */
   readonly candidates: ReadonlySet<string>
 }
 
@@ -68,17 +69,17 @@ export interface Removal {
   readonly at: UnixSeconds
 }
 
-/** Name of an issuer's number. */
+/** Returns a fact's slot: its issuer and number. */
 export const slotOf = ({ issuer, fact }: SignedFact): string => `${issuer}:${fact.number}`
 
-/** Whether it bears witness that its issuer said different things under one number. */
+/** Returns true if a fact never expires. Only such facts are evidence of equivocation. */
 export const isLasting = ({ fact }: SignedFact): boolean => fact.expiresAt === undefined
 
 /**
- * The authorities.
+ * Computes the authorities, in time proportional to the number of facts times the depth of their
+ * dependencies.
  *
- * @param facts - those about authorities, and the lasting ones that share a number with one.
- *   Time: the number of facts times the depth to which they depend on each other.
+ * @param facts - the facts about authorities, and non-expiring facts that share a slot with one
  */
 export function evaluateAuthorities<T extends SignedFact>(
   facts: readonly T[],
@@ -87,7 +88,7 @@ export function evaluateAuthorities<T extends SignedFact>(
   const program = new Program(facts, init)
   const nothing: ReadonlySet<T> = new Set()
   const possible = program.derive(nothing, { tried: nothing, barred: nothing })
-  // Of removals whose counting depends on their not counting.
+  // The choices made for cyclic removals, which count only if they do not count.
   const choice = { tried: new Set<T>(), barred: new Set<T>() }
   for (;;) {
     const { most, least } = wellFounded(program, choice)
@@ -111,13 +112,13 @@ export function evaluateAuthorities<T extends SignedFact>(
       ...undecided.slice(CIRCLES_MAX),
       ...undecided.slice(0, CIRCLES_MAX).filter((fact) => !isTenable(program, choice, fact)),
     ]
-    // Some of the rest may not be in doubt without these.
+    // Barring these may settle some of the others.
     if (absurd.length > 0) for (const fact of absurd) choice.barred.add(fact)
     else choice.tried.add(senior)
   }
 }
 
-/** Whether a removal, and those tried before it, still can count with all that it forbids. */
+/** Returns true if a removal and those chosen before it can still count once they all apply. */
 function isTenable<T extends SignedFact>(
   program: Program<T>,
   { tried, barred }: Choice<T>,
@@ -129,13 +130,13 @@ function isTenable<T extends SignedFact>(
 }
 
 interface Choice<T> {
-  /** Removals that forbid what they forbid; they still have to follow from the rest. */
+  /** Removals that are assumed to apply. They must still be derivable from the rest. */
   readonly tried: ReadonlySet<T>
   /** Removals that do not count. */
   readonly barred: ReadonlySet<T>
 }
 
-/** What counts for sure, and what might: equal if nothing depends on its own negation. */
+/** Returns what certainly counts (`least`) and what might (`most`). They differ only in cycles. */
 function wellFounded<T extends SignedFact>(
   program: Program<T>,
   choice: Choice<T>,
@@ -150,7 +151,7 @@ function wellFounded<T extends SignedFact>(
   }
 }
 
-/** How keys, hashes and ids stand in sets and maps. */
+/** Encodes a key, hash or id as hex, for use in sets and maps. */
 export const hexOf = (bytes: Uint8Array): string => textOf(bytes, 'hex')
 
 const isRemoval = ({ fact }: SignedFact): boolean => fact.statement.kind === 'authority-removed'
@@ -170,7 +171,7 @@ function removalsOf(facts: Iterable<SignedFact>): ReadonlyMap<string, Removal> {
   return removals
 }
 
-/** Slots in which lasting facts with different bodies stand. */
+/** Returns the slots that hold non-expiring facts with different bodies. */
 export function conflictsOf(facts: Iterable<SignedFact>): ReadonlySet<string> {
   const hashes = new Map<string, string>()
   const conflicts = new Set<string>()
@@ -192,7 +193,7 @@ class Program<T extends SignedFact> {
   readonly #init: AuthorityInit
   readonly #genesisNodes: ReadonlySet<string>
   readonly #bySigner = new Map<string, T[]>()
-  /** Slots in which an issuer said different things, whether or not enough others signed them. */
+  /** The slots in which an issuer equivocated, whether or not the facts have enough signatures. */
   readonly #disputed = new Map<string, T[]>()
 
   constructor(facts: readonly T[], init: AuthorityInit) {
@@ -211,8 +212,8 @@ class Program<T extends SignedFact> {
   }
 
   /**
-   * What follows from the genesis if the facts assumed, and those tried, forbid what they forbid.
-   * The more is assumed, the less follows.
+   * Derives authorities and facts from the genesis, given that the assumed and tried removals
+   * apply. The more is assumed, the less is derived.
    */
   derive(assumed: ReadonlySet<T>, { tried, barred }: Choice<T>): Derived<T> {
     const removals = removalsOf([...assumed, ...tried])
@@ -249,7 +250,7 @@ class Program<T extends SignedFact> {
     return counted.length >= this.#init.threshold
   }
 
-  /** One envelope of all else that the issuers of these facts said under the same numbers. */
+  /** Returns one envelope per distinct body in the disputed slots of these facts. */
   evidenceFor(facts: ReadonlySet<T>): ReadonlySet<T> {
     const evidence = [...this.#disputed.values()].flatMap((disputed) => {
       if (!disputed.some((signed) => facts.has(signed))) return []

@@ -1,4 +1,4 @@
-/** Whether a certificate makes its holder a member, by what is known of the network. */
+/** What a certificate is checked against. */
 import { DocumentError } from '../errors.ts'
 import { areEqual } from '../wire.ts'
 import { decodeCertificate, validityOf } from './certificate.ts'
@@ -10,10 +10,11 @@ import type { MandatedState } from './network-state.ts'
 interface CertificateContext {
   readonly crypto: Crypto
   readonly state: MandatedState
-  /** Whether a key counts as a signer of a certificate that is dated so. */
+  /** Returns true if a key may sign a certificate with this date. */
   readonly mayCertify: (key: Uint8Array, at: UnixSeconds) => boolean
 }
 
+/** Checks whether a certificate makes `subject` a member at `now`. */
 export function judgeCertificate(
   { crypto, state, mayCertify }: CertificateContext,
   envelope: Uint8Array,
@@ -23,7 +24,7 @@ export function judgeCertificate(
   try {
     const opened = decodeEnvelope(envelope)
     const certificate = decodeCertificate(opened.body)
-    // What costs nothing first; nothing of it counts before the signatures are checked.
+    // The cheap checks go first. No field is trusted until the signatures are verified.
     if (certificate.network !== state.network) return { refused: 'wrong-network' }
     if (!areEqual(certificate.subject, subject)) return { refused: 'certificate-of-another' }
     const signers = verifyEnvelope(crypto, 'certificate', opened) ?? []
@@ -47,8 +48,8 @@ function refusalOf(
   const { serial, subject, epoch } = certificate
   if (state.isCertificateRevoked(serial) || state.isNodeRevoked(subject)) return 'revoked'
   if (!allowsMember(state, certificate)) return 'distrusted'
-  // Its signers know of rotations that this member has not heard of. Under a mandate it hears of
-  // them by a decision, which only the holders of such certificates can bring.
+  // The signers know of rotations that this member does not. Under a mandate this is accepted:
+  // rotations arrive as decisions, which only the holders of such certificates can deliver.
   if (epoch > state.rotations.length && !state.mandate) return 'stale-key-chain'
   const isOfOldKey = state.rotations
     .slice(epoch)

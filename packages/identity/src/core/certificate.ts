@@ -1,4 +1,4 @@
-/** Certificates of membership: their form and their times. Who may sign: `network-state.ts`. */
+/** The encoding and validity period of certificates. `network-state.ts` says who may sign them. */
 import {
   CERTIFICATE_LIFETIME_S_MAX,
   CLOCK_SKEW_S,
@@ -24,16 +24,16 @@ export const NODE_TYPES: readonly NodeType[] = [
   'hypha',
 ]
 
-/** Kinds of nodes that stay: each becomes an authority, so that no machine is needed for ever. */
+/** Returns true for a full node. Each becomes an authority, so no one machine is indispensable. */
 export const isSclerotium = (nodeType: NodeType): boolean => nodeType.startsWith('sclerotium')
 
-/** Letters, digits and `._:/-`: names that need no quotes anywhere. */
+/** A role or capability: letters, digits and `._:/-`, so that it never needs quoting. */
 const LABEL = /^[A-Za-z0-9._:/-]+$/
 
 /**
- * The body of a certificate.
+ * Encodes the body of a certificate.
  *
- * @throws {DocumentError} `ERR_IDENTITY_DOCUMENT`: a field is out of its bounds
+ * @throws {DocumentError} `ERR_IDENTITY_DOCUMENT`: a field is out of bounds
  */
 export function encodeCertificate(certificate: Certificate): Uint8Array {
   const body = encodeCanonical({
@@ -87,7 +87,7 @@ function readLabels(fields: Fields, key: string): readonly string[] {
   return labels
 }
 
-/** Whether a certificate counts at a time, with tolerance for clocks that differ. */
+/** Returns a certificate's validity at `now`, allowing for clock skew. */
 export function validityOf(
   { notBefore, notAfter }: Pick<Certificate, 'notBefore' | 'notAfter'>,
   now: UnixSeconds,
@@ -96,7 +96,7 @@ export function validityOf(
   return now > notAfter + CLOCK_SKEW_S ? 'expired' : 'valid'
 }
 
-/** When its holder should ask for the next one: a third of its lifetime has passed. */
+/** Returns when a certificate should be renewed: after a third of its lifetime. */
 export function renewalDueAt({
   notBefore,
   notAfter,
@@ -105,9 +105,10 @@ export function renewalDueAt({
 }
 
 /**
- * Whether a certificate begins in the future, but so soon that an authority gives another for it.
- * Beyond that, the clocks may be what is wrong, as in machines that all wake in 1970: their member
- * would give a good certificate away for one that is too old to be renewed once they are set.
+ * Returns true if a certificate is not yet valid, but starts soon enough for an authority to
+ * replace it. Further out, the clocks are more likely to be wrong, as when all machines boot in
+ * 1970. A member would then trade a good certificate for one that is too old to renew once the
+ * clocks are set.
  */
 export function isRenewableEarly(
   certificate: Pick<Certificate, 'notBefore' | 'notAfter'>,

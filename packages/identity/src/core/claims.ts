@@ -1,3 +1,6 @@
+/**
+ * Creates and checks claims, the handshake messages in which each side presents its certificate.
+ */
 import { FOUNDATION_FACTS_MAX, FOUNDATION_FRAME_BYTES, RENEWAL_GRACE_S } from '../constants.ts'
 import { isAdmitted, scoreOf as scoreOfFactors } from './authentication.ts'
 import { decodeCertificate, isRenewableEarly } from './certificate.ts'
@@ -9,7 +12,7 @@ import type { Certificate, RefusalReason, UnixSeconds } from './model.ts'
 import { claimBody, keyChainHash } from './transcript.ts'
 import type { HandshakeRole } from './transcript.ts'
 
-/** What goes before a claim: as few messages as hold all facts. */
+/** Packs the facts that support this node's certificate into as few messages as possible. */
 export function makeFoundations(membership: OwnMembership): readonly Foundations[] {
   const messages: Uint8Array[][] = []
   let room = 0
@@ -25,10 +28,10 @@ export function makeFoundations(membership: OwnMembership): readonly Foundations
 }
 
 /**
- * Adds the facts of a peer that was away from us, or we from it.
+ * Adds the supporting facts that a peer sent, which this node may have missed.
  *
- * @param before - how many it brought so far
- * @returns those that are kept from now on; `undefined`: it brought too many
+ * @param before - the number of facts that the peer has already sent
+ * @returns the newly kept facts, or `undefined` if the peer sent too many
  */
 export function takeFoundations(
   { facts }: Foundations,
@@ -45,7 +48,7 @@ export function takeFoundations(
   })
 }
 
-/** What this side says of itself, once the peer has proved the network. */
+/** Creates this side's claim. It is sent only after the peer has proved the isolation key. */
 export function makeClaim(
   { crypto, signer }: HandshakeDeps,
   {
@@ -79,7 +82,7 @@ export function makeClaim(
 export interface ClaimCheck {
   readonly claim: Claim
   readonly membership: OwnMembership
-  /** Of the claimant. */
+  /** The role of the side that made the claim. */
   readonly role: HandshakeRole
   readonly transcript: Uint8Array
   readonly mode: HandshakeMode
@@ -90,7 +93,7 @@ export type ClaimVerdict =
   | Pick<ProvenPeer, 'certificate' | 'envelope' | 'score' | 'isDegraded'>
   | { readonly refused: RefusalReason }
 
-/** All must hold; the first that does not names the refusal. */
+/** Checks a peer's claim. The first check that fails gives the refusal reason. */
 export function checkClaim(
   deps: HandshakeDeps,
   init: HandshakeInit,
@@ -125,7 +128,7 @@ export function checkClaim(
   }
 }
 
-/** Trust in a peer whose cryptographic and network proof stand. */
+/** Scores a peer that has passed the cryptographic and network proofs. */
 export function scoreOf(
   { trust }: HandshakeDeps,
   { state }: Pick<OwnMembership, 'state'>,
@@ -144,8 +147,8 @@ export function scoreOf(
 }
 
 /**
- * Chains of rotations must agree as far as both go. Who knows fewer is let in: it was away when
- * they happened, and learns of them by the facts that follow. Its certificate decides what it may.
+ * Returns true if the two key chains agree on their common prefix. A peer that missed rotations is
+ * let in, subject to its certificate, and learns of them from the facts that follow.
  */
 function isChainCommon({ crypto }: HandshakeDeps, { claim, membership }: ClaimCheck): boolean {
   const { rotations } = membership.state
@@ -165,7 +168,7 @@ function checkCertificate(
   if ('certificate' in verdict) return { certificate: verdict.certificate, isExpired: false }
   const isRenewal = mode === 'renew' && role === 'initiator'
   if (verdict.refused === 'certificate-not-yet-valid' && isRenewal) {
-    // Everything else holds now, and must hold on its first second.
+    // The other checks pass now, and must also pass at the certificate's first valid second.
     const early = decodeCertificate(decodeEnvelope(claim.certificate).body)
     if (!isRenewableEarly(early, unix)) return verdict
     const then = state.checkCertificate(claim.certificate, init.peer, early.notBefore)
@@ -173,8 +176,8 @@ function checkCertificate(
   }
   if (verdict.refused !== 'certificate-expired') return verdict
   if (!isRenewal && init.expired !== 'degrade') return verdict
-  // Everything else must hold as it did on its last second. A revocation of this one certificate is
-  // kept for the time of grace, and no longer: an older one could have been forgotten.
+  // The other checks must pass as of the certificate's last valid second. Its revocation is kept
+  // only for the grace period, so an older certificate might have been revoked and forgotten.
   const { notAfter } = decodeCertificate(decodeEnvelope(claim.certificate).body)
   if (isRenewal && unix > notAfter + RENEWAL_GRACE_S) return verdict
   const before = state.checkCertificate(claim.certificate, init.peer, notAfter)

@@ -1,4 +1,4 @@
-/** What an authority signs because another one asks for it: a threshold of signatures is needed. */
+/** The checks that an authority makes before it co-signs a document for another authority. */
 import { CERTIFICATE_LIFETIME_S, CLOCK_SKEW_S } from '../constants.ts'
 import { DocumentError } from '../errors.ts'
 import { areEqual } from '../wire.ts'
@@ -9,6 +9,7 @@ import type { Certificate, Fact, KeyRotation, UnixSeconds } from './model.ts'
 import type { NetworkState } from './network-state.ts'
 import type { CoSignedDocument } from './service-messages.ts'
 
+/** A decoded document that another authority asks this one to sign. */
 export type CoSignRequest =
   | { readonly document: 'certificate'; readonly certificate: Certificate }
   | { readonly document: 'fact'; readonly fact: Fact }
@@ -16,17 +17,16 @@ export type CoSignRequest =
 
 export interface CoSignCheck {
   readonly state: NetworkState
-  /** Of the authority that asks. */
+  /** The public key of the requesting authority. */
   readonly requester: Uint8Array
   readonly now: UnixSeconds
 }
 
 /**
- * Reads what should be signed, and makes sure that it is within the rules that all authorities
- * keep.
- * Whether it is wanted is another question.
+ * Decodes a document and checks it against the rules that all authorities follow. The caller
+ * decides whether to approve it.
  *
- * @returns why it must not be signed
+ * @returns the request, or the reason why it must not be signed
  */
 export function readCoSignRequest(
   document: CoSignedDocument,

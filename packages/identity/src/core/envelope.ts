@@ -1,11 +1,11 @@
-/** Documents in envelopes: made, read, and checked for who signed them. */
+/** Envelopes, which hold a document and its signatures: signing, encoding and verification. */
 import { ENVELOPE_BYTES_MAX, KEY_BYTES, SIGNATURE_BYTES, SIGNATURES_MAX } from '../constants.ts'
 import { DocumentError } from '../errors.ts'
 import { encodeCanonical, type CborValue } from '../wire.ts'
 import { compareBytes, readDocument } from './fields.ts'
 import type { Crypto, DocumentKind, Envelope, Signer } from './model.ts'
 
-/** What is signed: `mycelium/<kind>/1`, a zero byte, the body. */
+/** Returns the bytes that a signature covers: `mycelium/<kind>/1`, a zero byte, and the body. */
 export function signedBytes(
   kind: DocumentKind | `consensus-${string}`,
   body: Uint8Array,
@@ -20,14 +20,14 @@ export function signedBytes(
 export interface SignEnvelopeInit {
   readonly kind: DocumentKind
   readonly body: Uint8Array
-  /** No key twice. */
+  /** The signers, whose keys must be distinct. */
   readonly signers: readonly Signer[]
 }
 
 /**
- * Puts a body into an envelope with one signature of each signer.
+ * Wraps a body in an envelope with a signature from each signer.
  *
- * @throws {RangeError} `signers` are none, more than 32, or one twice
+ * @throws {RangeError} `signers` is empty, has more than 32 entries, or has a duplicate
  */
 export function signEnvelope({ kind, body, signers }: SignEnvelopeInit): Envelope {
   const message = signedBytes(kind, body)
@@ -39,8 +39,7 @@ export function signEnvelope({ kind, body, signers }: SignEnvelopeInit): Envelop
 }
 
 /**
- * The envelope with the signatures of further signers: co-signing. A signer who has signed before
- * changes nothing.
+ * Returns the envelope co-signed by further signers. Those who have already signed are skipped.
  *
  * @throws {RangeError} there would be more than 32 signatures
  */
@@ -71,7 +70,7 @@ function sortedEnvelope(body: Uint8Array, signatures: Envelope['signatures']): E
   return { body, signatures: sorted }
 }
 
-/** CBOR `{body: bytes, signatures: [[key, signature], ...]}`. */
+/** Encodes an envelope as CBOR `{body: bytes, signatures: [[key, signature], ...]}`. */
 export function encodeEnvelope({ body, signatures }: Envelope): Uint8Array {
   return encodeCanonical({
     body,
@@ -80,7 +79,7 @@ export function encodeEnvelope({ body, signatures }: Envelope): Uint8Array {
 }
 
 /**
- * Reads an envelope. Its signatures are not checked, nor what is in its body.
+ * Decodes an envelope without checking its signatures or its body.
  *
  * @throws {DocumentError} `ERR_IDENTITY_DOCUMENT`
  */
@@ -113,10 +112,7 @@ function readSignature(pair: CborValue): Envelope['signatures'][number] {
   throw new DocumentError('envelope: a signature is not a key and a signature')
 }
 
-/**
- * Who signed a document, in ascending order of keys; `undefined` if even one signature is not
- * valid: an envelope is right as a whole or nothing.
- */
+/** Returns the signers' keys in ascending order, or `undefined` if any signature is invalid. */
 export function verifyEnvelope(
   crypto: Pick<Crypto, 'verify'>,
   kind: DocumentKind,

@@ -1,4 +1,4 @@
-/** Facts as a member keeps them: the envelope, and what stands in it once it has been checked. */
+/** Facts as a member keeps them: the envelope together with its decoded, verified content. */
 import { DocumentError } from '../errors.ts'
 import { areEqual } from '../wire.ts'
 import { hexOf, type SignedFact } from './authority-rules.ts'
@@ -9,21 +9,21 @@ import type { Crypto, DocumentKind, Envelope, NetworkId } from './model.ts'
 
 export interface FactRecord extends SignedFact {
   readonly envelope: Uint8Array
-  /** Of a `key-rotated`. */
+  /** The decoded rotation of a `key-rotated` fact. */
   readonly rotation?: SignedRotation
 }
 
 export interface FactContext {
   readonly crypto: Crypto
   readonly network: NetworkId
-  /** Signatures were checked when the envelopes were stored. */
+  /** True if the signatures were verified when the envelopes were stored. */
   readonly areVerified: boolean
 }
 
 /**
- * Reads and checks the envelope of a fact; whether its signers are authorities is not asked.
+ * Decodes and verifies a fact's envelope, without checking that its signers are authorities.
  *
- * @returns why it cannot count in this network, whatever else is known
+ * @returns the fact, or the reason why it can never count in this network
  */
 export function readFact(
   context: FactContext,
@@ -46,7 +46,7 @@ export function readFact(
     if (typeof rotation === 'string') return rotation
     return {
       id,
-      // A copy: the caller's bytes may be a view of a larger buffer, or be used again.
+      // Copy the bytes, which may be a view of a larger buffer or be reused by the caller.
       envelope: Uint8Array.from(envelope),
       fact,
       issuer: hexOf(fact.issuer),
@@ -61,9 +61,9 @@ export function readFact(
 }
 
 /**
- * Reads and checks the envelope of a rotation; whether it continues the chain is not asked.
+ * Decodes and verifies a rotation's envelope, without checking that it continues the chain.
  *
- * @returns why it cannot count in this network
+ * @returns the rotation, or the reason why it cannot count in this network
  */
 export function readRotation(context: FactContext, envelope: Uint8Array): SignedRotation | string {
   try {

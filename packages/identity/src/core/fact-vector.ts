@@ -1,11 +1,11 @@
 /**
- * Which facts a member has, in short. For each issuer the runs of numbers without a gap: keys of
- * the map are `<issuer in hex>` for a run from 1 on, `<issuer>+<first>` for a later one, both with
- * the last number as value. Gaps are ordinary: facts expire.
+ * A fact vector summarises which facts a member has, as runs of consecutive numbers per issuer. The
+ * key is `<issuer in hex>` for a run from 1 and `<issuer>+<first>` for a later run. The value is
+ * the run's last number. Gaps are normal, because facts expire.
  *
- * An issuer that says different things under one number would not be found out by runs. So facts
- * that do not expire are spread over 256 parts, by issuer and number, and `=<part>` is a digest of
- * the envelopes in one. Where two members differ in a part, they exchange all of it.
+ * Runs cannot reveal equivocation. Facts that do not expire are therefore also spread over 256
+ * buckets by issuer and number, and the key `=<bucket>` holds a digest of a bucket's envelopes.
+ * Members exchange a whole bucket if its digests differ.
  */
 import { VECTOR_ENTRIES_MAX, VECTOR_PARTS } from '../constants.ts'
 import { isLasting } from './authority-rules.ts'
@@ -13,7 +13,10 @@ import type { FactRecord } from './fact-record.ts'
 
 export type FactVector = ReadonlyMap<string, number>
 
-/** The vector of some facts. Beyond 1,024 entries issuers are left out, and sent again. */
+/**
+ * Returns the vector of some facts. Issuers beyond 1,024 entries are omitted, so peers resend their
+ * facts.
+ */
 export function vectorOf(records: readonly FactRecord[]): FactVector {
   const digests = digestsOf(records)
   const vector = new Map<string, number>()
@@ -27,10 +30,10 @@ export function vectorOf(records: readonly FactRecord[]): FactVector {
 }
 
 /**
- * The facts that somebody with this vector lacks, until one more would exceed `bytesMax`: first
- * those whose number is not there, then those that may differ, each in the order given.
+ * Returns up to `bytesMax` of the facts that a peer with this vector lacks: first those with
+ * missing numbers, then those that may differ, each in the order given.
  *
- * @param vector - of a peer: entries of any other form mean nothing
+ * @param vector - the peer's vector. Malformed entries are ignored
  */
 export function missingFrom(
   vector: FactVector,
@@ -99,12 +102,14 @@ function runsIn(issuer: string, records: readonly FactRecord[]): readonly Entry[
   return entries
 }
 
-/** Issuers begin at different parts: most of them have made few facts. */
+/** Returns a fact's bucket. Issuers start at different buckets, because most have few facts. */
 const partOf = ({ issuer, fact }: FactRecord): string =>
   `=${(parseInt(issuer.slice(0, 8), 16) + fact.number) % VECTOR_PARTS}`
 
-/** Sums of 48 bits, which do not depend on an order. Not against attacks: who signs facts can send
- * them to everybody by itself. */
+/**
+ * Returns an order-independent 48-bit sum per bucket. It need not resist attacks, because whoever
+ * can sign facts can also send them to everyone.
+ */
 function digestsOf(records: readonly FactRecord[]): ReadonlyMap<string, number> {
   const digests = new Map<string, number>()
   for (const record of records.filter(isLasting)) {

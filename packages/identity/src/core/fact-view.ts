@@ -1,4 +1,4 @@
-/** What the facts that count say together. Each is taken once, in any order. */
+/** An `isolation-rotated` fact that counts. */
 import { areEqual } from '../wire.ts'
 import { hexOf } from './authority-rules.ts'
 import { compareBytes } from './fields.ts'
@@ -9,20 +9,21 @@ import { type Mandate, permitFor } from './quorum-policy.ts'
 import type { Fact, UnixSeconds } from './model.ts'
 
 interface IsolationRotation {
-  /** Its place in the mandate, which goes before the date that its issuer gave it. */
+  /** Its index in the mandate's permits, which takes precedence over the issuer's timestamp. */
   readonly place: number
   readonly at: UnixSeconds
   readonly hash: Uint8Array
   readonly overlapUntil: UnixSeconds
 }
 
+/** The combined effect of the facts that count. Each is applied once, in any order. */
 export class FactView {
   readonly revokedSerials: Set<string> = new Set()
   readonly revokedNodes: Set<string> = new Set()
   readonly compromisedNodes: Set<string> = new Set()
   readonly spentTokens: Set<string> = new Set()
   readonly rotations: SignedRotation[] = []
-  /** Facts that make authorities, and rotations of the network key. */
+  /** The facts that add authorities or rotate the network key. */
   readonly foundations: Foundation[] = []
   readonly acts: { readonly fact: Fact; readonly permit: string }[] = []
   readonly #isolation: IsolationRotation[] = []
@@ -32,7 +33,11 @@ export class FactView {
     this.#permits = mandate?.permits ?? []
   }
 
-  /** @param isDisputed - its issuer said something else under this number: it permits nothing */
+  /**
+   * Applies a fact.
+   *
+   * @param isDisputed - true if its issuer equivocated on this number. The fact then grants nothing
+   */
   take(record: FactRecord, isDisputed: boolean): void {
     const { fact, rotation } = record
     const { statement } = fact
@@ -53,7 +58,7 @@ export class FactView {
         this.spentTokens.add(hexOf(statement.tokenId))
         return
       case 'key-rotated':
-        // Also if disputed: it proves itself by the signatures inside.
+        // This applies even if disputed, because the rotation carries its own signatures.
         if (rotation !== undefined) this.rotations.push(rotation)
         this.foundations.push(record)
         return
@@ -77,7 +82,9 @@ export class FactView {
     }
   }
 
-  /** Newest first; the one before the newest until the overlap ends. */
+  /**
+   * Returns the valid isolation key hashes: the newest, and the previous one during the overlap.
+   */
   isolationHashes(genesisHash: Uint8Array, now: UnixSeconds): readonly Uint8Array[] {
     const newest = this.#isolation.at(-1)
     if (newest === undefined) return [genesisHash]
@@ -86,7 +93,7 @@ export class FactView {
     return counts ? [newest.hash, before] : [newest.hash]
   }
 
-  /** When the isolation key was rotated last; a later rotation needs a later time. */
+  /** The time of the last isolation key rotation. The next one must be dated later. */
   get isolationRotatedAt(): UnixSeconds {
     return this.#isolation.at(-1)?.at ?? 0
   }

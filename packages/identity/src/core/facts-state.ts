@@ -1,3 +1,6 @@
+/**
+ * Implements `NetworkState`: sorts incoming facts into kept and held, and applies those that count.
+ */
 import {
   AUTHORITY_FACTS_MAX,
   CLOCK_SKEW_S,
@@ -37,11 +40,11 @@ import type {
 } from './network-state.ts'
 
 /**
- * The state of a network.
+ * Builds the state of a network from its genesis and facts.
  *
  * @throws {DocumentError} `ERR_IDENTITY_DOCUMENT`: the genesis or a rotation is malformed
- * @throws {SignatureError} `ERR_IDENTITY_SIGNATURE`: the genesis or a rotation is not signed as it
- *   has to be
+ * @throws {SignatureError} `ERR_IDENTITY_SIGNATURE`: the genesis or a rotation is not properly
+ * signed
  */
 export function createNetworkState(deps: NetworkStateDeps, init: NetworkStateInit): NetworkState {
   return new FactNetworkState(deps, init)
@@ -52,13 +55,13 @@ export class FactNetworkState implements MandatedState {
   readonly #crypto: Crypto
   readonly #verified: VerifiedGenesis
   readonly #ownRotations: readonly SignedRotation[]
-  /** By id, in the order in which they came to be kept. */
+  /** The kept facts by id, in the order in which they became kept. */
   readonly #kept = new Map<string, FactRecord>()
-  /** Those of them that do not count, but would if nothing were forbidden. */
+  /** The kept facts that do not count, but would if no removal applied. */
   #overruled = new Set<FactRecord>()
-  /** By id, oldest first. */
+  /** The held facts by id, oldest first. They may count once other facts arrive. */
   readonly #held = new Map<string, FactRecord>()
-  /** All of both, by issuer and number. */
+  /** All kept and held facts, by issuer and number. */
   readonly #slots = new Map<string, Set<FactRecord>>()
   readonly #countOfIssuer = new Map<string, number>()
   readonly #lastNumbers = new Map<string, number>()
@@ -66,7 +69,7 @@ export class FactNetworkState implements MandatedState {
   #authorities: Authorities<FactRecord>
   #view = new FactView()
   #rotations: readonly KeyRotation[] | undefined
-  /** No fact expires earlier. */
+  /** A lower bound on the next expiry of a fact. */
   #nextExpiry = Infinity
 
   constructor({ crypto }: NetworkStateDeps, init: NetworkStateInit) {
@@ -217,11 +220,12 @@ export class FactNetworkState implements MandatedState {
     return { crypto: this.#crypto, network: this.network, areVerified }
   }
 
-  /** Whether somebody counts as a signer of what is dated so. */
+  /** Returns true if a key counts as a signer of a document dated `at`. */
   #mayHaveSigned(publicKey: Uint8Array, at: UnixSeconds): boolean {
     const key = hexOf(publicKey)
     const { all, removed } = this.#authorities
-    // No permit covers the date of a removal, and the mandate says which members and keys count.
+    // Under a mandate a removal's date is ignored: no permit covers it, and the mandate itself says
+    // which members and keys count.
     const until = this.mandate ? undefined : removed.get(key)?.at
     return all.has(key) && at <= (until ?? Infinity)
   }
@@ -229,12 +233,12 @@ export class FactNetworkState implements MandatedState {
   #obstacleTo(record: FactRecord): string | undefined {
     const slot = this.#slots.get(slotOf(record))
     if (!isCoSigned(record.fact.statement)) {
-      // Signed again: a second signature of the same issuer says nothing new.
+      // The same body signed again by its issuer adds nothing.
       for (const { hash } of slot ?? []) if (hash === record.hash) return 'known'
     } else if (this.#coSignedCount >= AUTHORITY_FACTS_MAX + OVERRULED_FACTS_MAX + FACTS_HELD_MAX) {
       return 'too many facts about authorities'
     }
-    // Only those that count: anybody can add signatures of no worth to an envelope.
+    // Only variants that count use up the limit, since anyone can add worthless signatures.
     const variants = [...(slot ?? [])].filter((variant) => this.#counts(variant))
     if (variants.length >= FACT_VARIANTS_MAX) return 'too many under one number'
     if (this.#kept.size + this.#held.size >= FACTS_MAX + FACTS_HELD_MAX) return 'too many facts'
@@ -265,18 +269,18 @@ export class FactNetworkState implements MandatedState {
     if (isCoSigned(fact.statement)) this.#coSignedCount--
   }
 
-  /** Finds out what a fact that was just held changes. Returns the facts that now are kept. */
+  /** Applies the consequences of a newly held fact. Returns the facts that became kept. */
   #settle(record: FactRecord): readonly FactRecord[] {
     if (!allowsFact(this.mandate, record.fact)) return []
     const { candidates } = this.#authorities
     const slot = [...(this.#slots.get(slotOf(record)) ?? [])]
     const isDisputed = slot.some(({ hash }) => hash !== record.hash)
-    // Nothing that is known makes its signers authorities, so it cannot change anything.
+    // No known fact makes its signers authorities, so it cannot change anything.
     const signers = isDisputed ? [record.issuer] : record.signers
     if (!signers.every((key) => candidates.has(key))) return []
     if (isCoSigned(record.fact.statement) || isDisputed) return this.#settleAll()
     if (!this.#counts(record)) {
-      // Beyond the bound it is chosen with the others when something changes about authorities.
+      // Over the limit it stays held, and is reconsidered when the authorities next change.
       if (!isLasting(record) || this.#overruled.size >= OVERRULED_FACTS_MAX) return []
       this.#overruled.add(record)
       this.#keep(record)
@@ -288,7 +292,9 @@ export class FactNetworkState implements MandatedState {
     return [record]
   }
 
-  /** Finds out anew what counts, and what is kept. Returns the facts of which that is news. */
+  /**
+   * Recomputes which facts count and which are kept. Returns those that newly are kept or count.
+   */
   #settleAll(): readonly FactRecord[] {
     this.#authorities = this.#evaluate()
     const again = [...this.#overruled].filter((record) => this.#counts(record))
@@ -307,8 +313,9 @@ export class FactNetworkState implements MandatedState {
   }
 
   /**
-   * Who was removed can go on signing, so there is a bound. The lowest ids stay: the same at all
-   * members, and whoever wants to displace them time and again has to search ever longer.
+   * Selects the overruled facts to keep. A removed authority can go on signing, so there is a
+   * limit. The lowest ids stay: all members pick the same ones, and displacing them gets ever more
+   * costly.
    */
   #findOverruled(): Set<FactRecord> {
     const { possible, candidates } = this.#authorities
@@ -321,7 +328,7 @@ export class FactNetworkState implements MandatedState {
     return new Set(sorted.slice(0, OVERRULED_FACTS_MAX))
   }
 
-  /** Whether it is kept whatever others there are. */
+  /** Returns true if a fact is kept regardless of the limit on overruled facts. */
   #isCertain(record: FactRecord): boolean {
     return this.#counts(record) || this.#authorities.evidence.has(record)
   }
@@ -371,7 +378,7 @@ export class FactNetworkState implements MandatedState {
     }
   }
 
-  /** Forgets what has expired, but for each issuer's last: its number must not be given again. */
+  /** Discards expired facts, except each issuer's last, whose number must not be reused. */
   #purge(now: UnixSeconds): void {
     if (now <= this.#nextExpiry + CLOCK_SKEW_S) return
     this.#nextExpiry = Infinity

@@ -1,4 +1,4 @@
-/** The form of facts. What they do together: `network-state.ts`. */
+/** The encoding of facts. `network-state.ts` describes their combined effect. */
 import {
   ENVELOPE_BYTES_MAX,
   KEY_BYTES,
@@ -27,18 +27,18 @@ const KINDS = [
 
 const REVOCATION_REASONS: readonly RevocationReason[] = ['left', 'removed', 'compromised']
 
-/** About something that ends by itself: only these may expire. */
+/** The kinds of fact that may expire, because their subject expires too. */
 const MAY_EXPIRE: readonly StatementKind[] = ['certificate-revoked', 'token-used', 'token-revoked']
 
-/** These need as many authorities as a certificate. */
+/** The kinds of fact that need as many signatures as a certificate. */
 const CO_SIGNED: readonly StatementKind[] = ['authority-added', 'authority-removed']
 
 export const isCoSigned = ({ kind }: Statement): boolean => CO_SIGNED.includes(kind)
 
 /**
- * The body of a fact.
+ * Encodes the body of a fact.
  *
- * @throws {DocumentError} `ERR_IDENTITY_DOCUMENT`: a field is out of its bounds
+ * @throws {DocumentError} `ERR_IDENTITY_DOCUMENT`: a field is out of bounds
  */
 export function encodeFact(fact: Fact): Uint8Array {
   const body = encodeCanonical({

@@ -1,4 +1,4 @@
-/** Reads the fields of a map of canonical CBOR, each within its bounds, and no field besides. */
+/** Reads the fields of a canonical CBOR map, checks their bounds, and rejects unknown fields. */
 import { DocumentError } from '../errors.ts'
 import { areEqual, decodeCanonical, type CborMap, type CborValue } from '../wire.ts'
 
@@ -12,7 +12,7 @@ export class Fields {
   readonly #map: CborMap
   readonly #read = new Set<string>()
 
-  /** @param what - names the document in errors */
+  /** @param what - the document's name in error messages */
   constructor(what: string, value: CborValue) {
     this.#what = what
     if (typeof value !== 'object' || value === null || isList(value)) throw this.#error('no map')
@@ -31,7 +31,7 @@ export class Fields {
     return value
   }
 
-  /** An integer, from 0 on if not said otherwise. */
+  /** Reads an integer. The minimum defaults to 0. */
   integer(key: string, { min = 0, max }: Bounds): number {
     const value = this.value(key)
     if (typeof value !== 'number' || value < min || value > max) {
@@ -40,12 +40,12 @@ export class Fields {
     return value
   }
 
-  /** Length in bytes; a number: exactly so many. */
+  /** Reads a byte string of an exact length or within bounds. */
   bytes(key: string, length: number | Bounds): Uint8Array {
     return this.#bytes(key, this.value(key), length)
   }
 
-  /** Length in characters (UTF-16 units). */
+  /** Reads a string. Its length is counted in UTF-16 code units. */
   text(key: string, length: Bounds): string {
     return this.#text(key, this.value(key), length)
   }
@@ -66,26 +66,26 @@ export class Fields {
     return value
   }
 
-  /** Texts, ascending by UTF-16 units, none twice. */
+  /** Reads a list of strings in strictly ascending UTF-16 order. */
   texts(key: string, count: Bounds, length: Bounds): readonly string[] {
     const texts = this.list(key, count).map((item) => this.#text(key, item, length))
     if (!isAscending(texts, (one, other) => one < other)) throw this.#unordered(key)
     return texts
   }
 
-  /** Byte strings of one length, ascending, none twice. */
+  /** Reads a list of byte strings of one length, in strictly ascending order. */
   byteStrings(key: string, count: Bounds, length: number): readonly Uint8Array[] {
     const list = this.list(key, count).map((item) => this.#bytes(key, item, length))
     if (!isAscending(list, (one, other) => compareBytes(one, other) < 0)) throw this.#unordered(key)
     return list
   }
 
-  /** A map inside; its fields are read by the function, and no others may be there. */
+  /** Reads a nested map with `read`, and rejects any field that it does not read. */
   map<T>(key: string, read: (fields: Fields) => T): T {
     return readFields(`${this.#what}, ${key}`, this.value(key), read)
   }
 
-  /** @throws {DocumentError} there are fields that nobody read */
+  /** @throws {DocumentError} a field was not read */
   end(): void {
     const unknown = Object.keys(this.#map).find((key) => !this.#read.has(key))
     if (unknown !== undefined) {
@@ -119,7 +119,7 @@ export class Fields {
 
 const isList = (value: CborValue): value is readonly CborValue[] => Array.isArray(value)
 
-/** Reads a map: the function has to ask for every field that may be there. */
+/** Reads a map with `read`, and rejects any field that it does not read. */
 export function readFields<T>(what: string, value: CborValue, read: (fields: Fields) => T): T {
   const fields = new Fields(what, value)
   const result = read(fields)
@@ -154,7 +154,7 @@ function isAscending<T>(list: readonly T[], isBelow: (one: T, other: T) => boole
   })
 }
 
-/** Negative, 0 or positive: by bytes, the shorter first if it begins the longer. */
+/** Compares byte strings lexicographically. A prefix sorts first. */
 export function compareBytes(one: Uint8Array, other: Uint8Array): number {
   const length = Math.min(one.byteLength, other.byteLength)
   for (let index = 0; index < length; index++) {
@@ -164,7 +164,7 @@ export function compareBytes(one: Uint8Array, other: Uint8Array): number {
   return one.byteLength - other.byteLength
 }
 
-/** Sorted copy without doubles. */
+/** Returns a sorted copy without duplicates. */
 export function sortedBytes(list: readonly Uint8Array[]): readonly Uint8Array[] {
   return list
     .toSorted(compareBytes)

@@ -1,23 +1,23 @@
 /**
- * What somebody who was away must hear before a certificate can be judged: the facts by which its
- * signers became authorities, from those that the genesis names on, and rotations of the network
- * key. They are signed like all facts, so a peer may as well bring them itself.
+ * Foundations are the facts that a node needs before it can check a certificate: those that made
+ * the signers authorities, back to the genesis nodes, and the network key rotations. They are
+ * signed like all facts, so the peer can safely supply them to a node that missed them.
  */
 import { FOUNDATION_FACTS_MAX } from '../constants.ts'
 import { textOf } from '../wire.ts'
 import { decodeEnvelope } from './envelope.ts'
 import type { Fact } from './model.ts'
 
-/** A fact that counts, of a kind that others stand on. */
+/** A valid fact on which others depend. */
 export interface Foundation {
   readonly envelope: Uint8Array
   readonly fact: Fact
 }
 
 /**
- * Those of `all` that a certificate stands on, each after those that it stands on itself.
+ * Returns the foundations that a certificate depends on, dependencies first.
  *
- * @param certificate - envelope
+ * @param certificate - the certificate's envelope
  */
 export function foundationsFor(
   certificate: Uint8Array,
@@ -29,7 +29,7 @@ export function foundationsFor(
     if (statement.kind === 'authority-added') added.set(hexOf(statement.node), one)
   }
   const found = new Set<Foundation>()
-  /** Post-order; a cycle cannot count, and ends here all the same. */
+  /** This is a post-order traversal. A cycle cannot count, but `seen` ends it anyway. */
   const seen = new Set<string>()
   const follow = (envelope: Uint8Array): void => {
     for (const { publicKey } of decodeEnvelope(envelope).signatures) {
@@ -48,7 +48,7 @@ export function foundationsFor(
     follow(one.envelope)
     found.add(one)
   }
-  // Beyond the bound the newest are left out, not those that all stands on.
+  // Over the limit, omit the newest facts rather than those that everything depends on.
   return [...found].slice(0, FOUNDATION_FACTS_MAX).map(({ envelope }) => envelope)
 }
 

@@ -1,19 +1,22 @@
 import { WIRE_FRAME_BYTES_MAX, WIRE_HEADER_BYTES } from '../constants.ts'
 
-/** Cuts a stream of bytes into frames: 2 bytes of length, big-endian, then so many bytes. */
+/** Splits a byte stream into frames, each with a 2-byte big-endian length prefix. */
 export interface FrameReader {
-  /** Takes bytes as they come, in pieces of any size. Keeps them: the caller gives them away. */
+  /** Adds a chunk of any size. The reader takes ownership of it. */
   push(bytes: Uint8Array): void
   /**
-   * The next whole frame without its header; `undefined`: more bytes are needed; `malformed`: an
-   * empty frame or one above the limit was announced, and nothing after it can be understood.
+   * Returns the next frame without its header, or `undefined` if more bytes are needed. `malformed`
+   * means an empty or oversized frame, after which the stream is unusable.
    */
   next(): Uint8Array | 'malformed' | undefined
-  /** What came and belongs to no frame that was taken: it goes to whoever reads next. */
+  /** Removes and returns the unconsumed bytes, for the stream's next reader. */
   rest(): Uint8Array
 }
 
-/** At most one frame and what came with it is kept: a reader asks `next` until there is none. */
+/**
+ * Creates a frame reader. It buffers at most one frame and one chunk, if the caller drains `next`
+ * after each `push`.
+ */
 export function createFrameReader(): FrameReader {
   return new Reader()
 }
@@ -36,7 +39,7 @@ class Reader implements FrameReader {
     const [high, low] = this.#pending
     if (high === undefined || low === undefined) return undefined
     const length = high * 256 + low
-    // Told before the bytes come: no memory is taken for them.
+    // Reject on the header alone, so that no memory is spent on the body.
     if (length === 0 || length > WIRE_FRAME_BYTES_MAX) return 'malformed'
     const end = WIRE_HEADER_BYTES + length
     if (this.#pending.byteLength < end) return undefined
@@ -53,7 +56,7 @@ class Reader implements FrameReader {
 }
 
 /**
- * A frame with its header, as it goes over the wire.
+ * Returns a frame with its length prefix.
  *
  * @throws {RangeError} `frame` is empty or above the limit
  */

@@ -1,4 +1,4 @@
-/** The document by which a network begins. */
+/** The genesis, the document that founds a network. */
 import {
   AUTHORITY_THRESHOLD_MAX,
   GENESIS_BYTES_MAX,
@@ -20,9 +20,9 @@ import type { Crypto, Genesis, NetworkId } from './model.ts'
 const CONTROL_CHARACTER = /\p{Cc}/u
 
 /**
- * The body of a genesis.
+ * Encodes the body of a genesis.
  *
- * @throws {DocumentError} `ERR_IDENTITY_DOCUMENT`: a field is out of its bounds
+ * @throws {DocumentError} `ERR_IDENTITY_DOCUMENT`: a field is out of bounds
  */
 export function encodeGenesis(genesis: Genesis): Uint8Array {
   const body = encodeCanonical({
@@ -84,7 +84,7 @@ export function decodeGenesis(body: Uint8Array): Genesis {
   return genesis
 }
 
-/** A genesis that holds. */
+/** A genesis whose signatures have been verified. */
 export interface VerifiedGenesis {
   readonly genesis: Genesis
   readonly network: NetworkId
@@ -93,8 +93,8 @@ export interface VerifiedGenesis {
 }
 
 /**
- * Reads the envelope of a genesis and makes sure that the network key and every genesis node, and
- * nobody else, have signed it.
+ * Decodes a genesis envelope and verifies that exactly the network key and all genesis nodes signed
+ * it.
  *
  * @throws {DocumentError} `ERR_IDENTITY_DOCUMENT`
  * @throws {SignatureError} `ERR_IDENTITY_SIGNATURE`

@@ -33,7 +33,7 @@ export type InitiatorInit = HandshakeInit &
     | { readonly mode: 'join'; readonly token: JoinToken }
   )
 
-/** The side that dialled. Begins with the input `start`. */
+/** Creates the dialling side of a handshake. It begins with the input `start`. */
 export function createInitiator(deps: HandshakeDeps, init: InitiatorInit): Handshake {
   return new Initiator(deps, init)
 }
@@ -64,7 +64,7 @@ class Initiator extends HandshakeCore {
   }
 
   protected override answered(): void {
-    // Nothing waits on this side.
+    // The initiator never delays a refusal.
   }
 
   protected override start(): readonly HandshakeEffect[] {
@@ -103,7 +103,7 @@ class Initiator extends HandshakeCore {
     throw new Error('an initiator admits nobody')
   }
 
-  /** What the peer gave is durable: from now on this node is a member by it. */
+  /** Continues once the welcome is durable, which makes this node a member. */
   protected override stored(): readonly HandshakeEffect[] {
     if (this.#stage !== 'storing') throw new Error('nothing was to be stored')
     return this.#accept()
@@ -116,7 +116,7 @@ class Initiator extends HandshakeCore {
   ): readonly HandshakeEffect[] {
     const { versions, peer } = this.#init
     const highest = Math.min(versions.max, hello.max)
-    // Lower than both could: somebody wants us to speak what was given up for a reason.
+    // Anything below the highest common version is a downgrade attempt.
     if (hello.version !== highest || highest < Math.max(versions.min, hello.min)) {
       return this.refuse('incompatible', time)
     }
@@ -162,7 +162,7 @@ class Initiator extends HandshakeCore {
     return envelopes.length === 0 ? [] : [{ kind: 'facts', envelopes }]
   }
 
-  /** Newest key first. */
+  /** Returns the proof MACs for a role, newest key first. */
   #macs(role: 'initiator' | 'responder', { unix }: HandshakeTime): readonly Uint8Array[] {
     const init = this.#init
     const transcript = this.#transcript

@@ -25,14 +25,14 @@ import { isolationMac, joinMac, sessionIdOf, transcriptOf } from './transcript.t
 import { encodeWelcome } from './welcome.ts'
 import type { Welcome } from './welcome.ts'
 
-/** The side that was dialled. Waits for the first frame. */
+/** Creates the accepting side of a handshake. It waits for the first frame. */
 export function createResponder(deps: HandshakeDeps, init: ResponderInit): Handshake {
   return new Responder(deps, init)
 }
 
 type Stage = 'hello' | 'proof' | 'claim' | 'admitting' | 'accept'
 
-/** Reasons that cost a try: a peer that guesses. */
+/** The refusals that suggest guessing, and count as failed attempts in the throttle. */
 const GUESSES: readonly RefusalReason[] = [
   'wrong-network',
   'token-unknown',
@@ -93,7 +93,7 @@ class Responder extends HandshakeCore {
     return this.refuse('malformed', time)
   }
 
-  /** The shell has made the use of the token durable, or the new certificate. */
+  /** Continues once the shell has made the token's use or the new certificate durable. */
   protected override admitted(welcome: Welcome, time: HandshakeTime): readonly HandshakeEffect[] {
     const { membership, peer } = this.#init
     if (this.#stage !== 'admitting' || membership === undefined) {
@@ -135,7 +135,7 @@ class Responder extends HandshakeCore {
   }
 
   #onProof(proof: Proof, time: HandshakeTime): readonly HandshakeEffect[] {
-    // A node of no network answers as one of another does: nothing tells them apart.
+    // A node without a network responds like a node of another network, so the two look the same.
     if (this.#init.membership === undefined) return this.refuse('wrong-network', time)
     const token = this.#hello?.token
     return token === undefined
@@ -164,12 +164,12 @@ class Responder extends HandshakeCore {
     time: HandshakeTime,
   ): readonly HandshakeEffect[] {
     const kept = this.#init.tokenOf(tokenId)
-    // An unknown token costs the same work: nothing is to be learned from the time it takes.
+    // An unknown token costs the same work, so that timing reveals nothing.
     const key = kept?.key ?? new Uint8Array(KEY_BYTES)
     const isProved = macs.length === 1 && this.crypto.equal(macs[0]!, this.#joinMac(key))
     if (kept === undefined) return this.refuse('token-unknown', time)
     if (!isProved) return this.refuse('token-proof', time)
-    // It holds the secret: from here on it may know why.
+    // The peer holds the secret, so it may be told the reason for a refusal.
     this.#isPeerKnown = true
     const refusal = this.#refusalOf(kept, time)
     if (refusal !== undefined) return this.refuse(refusal, time)
@@ -186,7 +186,7 @@ class Responder extends HandshakeCore {
   #refusalOf(token: KeptToken, { unix }: HandshakeTime): RefusalReason | undefined {
     const { peer } = this.#init
     if (token.isRevoked === true) return 'token-unknown'
-    // The node that used it may come again: its connection could have ended before the welcome.
+    // The node that used the token may retry, since its connection may have dropped early.
     const isUsed = token.usedBy !== undefined && !this.crypto.equal(token.usedBy, peer)
     if (isUsed) return 'token-used'
     return unix >= token.expiresAt ? 'token-expired' : undefined

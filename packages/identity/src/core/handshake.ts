@@ -1,9 +1,9 @@
 /**
- * The proof of membership inside one encrypted connection, without I/O. What it proves, message by
- * message, is in the README under "How it works".
+ * The handshake that proves membership inside an encrypted connection, without I/O. The README
+ * describes each message under "How it works".
  *
- * A shell gives it frames, the time, and answers to what it asks for; it gives back effects, which
- * the shell carries out in their order. After `proven` or `refused` it is over.
+ * The shell supplies frames, the time and the results of requests, and executes the returned
+ * effects in order. The handshake ends with `proven` or `refused`.
  */
 import type { MonotonicMs } from '@mycelium/interface'
 import { HANDSHAKE_TIMEOUT_MS } from '../constants.ts'
@@ -21,29 +21,29 @@ import type { NetworkState } from './network-state.ts'
 import type { AuthThrottle } from './auth-throttle.ts'
 import type { CheckedWelcome, Welcome } from './welcome.ts'
 
-/** Deadlines go by the first, documents by the second. */
+/** The current time: monotonic for deadlines, wall-clock for documents. */
 export interface HandshakeTime {
   readonly now: MonotonicMs
   readonly unix: UnixSeconds
 }
 
-/** What a member brings along. */
+/** The local node's credentials. */
 export interface OwnMembership {
   readonly state: NetworkState
-  /** Those that count at `now`, newest first: 1 or 2. */
+  /** Returns the one or two isolation keys that are valid at `now`, newest first. */
   isolationKeys(now: UnixSeconds): readonly Uint8Array[]
-  /** Envelope of its own certificate. */
+  /** The envelope of this node's certificate. */
   readonly certificate: Uint8Array
-  /** Facts that the certificate stands on: see `foundations.ts`. */
+  /** Returns the facts that the certificate depends on. See `foundations.ts`. */
   foundations(): readonly Uint8Array[]
 }
 
-/** What an issuer keeps of a token. */
+/** A token as its issuer stores it. */
 export interface KeptToken {
-  /** SHA-256 of the secret under its prefix. */
+  /** The SHA-256 of the secret, with a domain prefix. */
   readonly key: Uint8Array
   readonly expiresAt: UnixSeconds
-  /** Public key of the node that joined with it. */
+  /** The public key of the node that joined with it. */
   readonly usedBy?: Uint8Array
   readonly isRevoked?: boolean
 }
@@ -55,93 +55,95 @@ export interface HandshakeDeps {
 }
 
 export interface HandshakeInit {
-  /** Public key of the peer, as the encrypted connection has proved it. */
+  /** The peer's public key, as authenticated by the encrypted connection. */
   readonly peer: Uint8Array
   /** 32 fresh random bytes. */
   readonly nonce: Uint8Array
-  /** Compatibility versions that this node speaks. */
+  /** The compatibility versions that this node supports. */
   readonly versions: { readonly min: number; readonly max: number }
-  /** Absent: this node is of no network yet. */
+  /** Absent if this node has not joined a network yet. */
   readonly membership?: OwnMembership | undefined
-  /** Since when the deadline runs. */
+  /** The time from which the handshake timeout runs. */
   readonly startedAt: MonotonicMs
   /**
-   * What an expired certificate means. `degrade`: the connection stands already, and goes on
-   * without being counted as healthy. @default 'refuse'
+   * How to treat an expired certificate. With `degrade`, an existing connection stays open but does
+   * not count as healthy.
+   * @default 'refuse'
    */
   readonly expired?: 'refuse' | 'degrade'
 }
 
 export interface ResponderInit extends HandshakeInit {
-  /** Host of the peer without its port: wrong tries are counted by it. */
+  /** The peer's host without the port. Failed attempts are counted per host. */
   readonly address: string
   readonly tries: AuthThrottle
   tokenOf(tokenId: Uint8Array): KeptToken | undefined
 }
 
 export type HandshakeInput =
-  /** The initiator begins. */
+  /** Starts the initiator. */
   | { readonly kind: 'start' }
   /** One frame without its header. */
   | { readonly kind: 'frame'; readonly frame: Uint8Array }
-  /** The bytes are no frames, or the connection ended in the middle of one. */
+  /** The bytes are not valid frames, or the connection ended inside a frame. */
   | { readonly kind: 'malformed' }
-  /** {@link Handshake.nextDeadline} is here. */
+  /** The time of {@link Handshake.nextDeadline} has come. */
   | { readonly kind: 'tick' }
-  /** Answers `admit` and `renew`: the token's use is durable, and this is for the new member. */
+  /** The result of `admit` or `renew`, once it is durable: the welcome to send to the peer. */
   | { readonly kind: 'admitted'; readonly welcome: Welcome }
   | { readonly kind: 'denied'; readonly reason: RefusalReason }
-  /** Answers `store`. */
+  /** The result of `store`. */
   | { readonly kind: 'stored' }
 
 export type HandshakeEffect =
   | { readonly kind: 'send'; readonly frame: Uint8Array }
-  /** Make the use of this token by the peer durable, and only then answer `admitted`. */
+  /** Durably record the peer's use of this token, and only then reply with `admitted`. */
   | { readonly kind: 'admit'; readonly tokenId: Uint8Array }
-  /** Give the peer a new certificate in place of this one. */
+  /** Issue the peer a certificate that replaces this one. */
   | { readonly kind: 'renew'; readonly certificate: Certificate }
-  /** Make durable what was checked, and only then answer `stored`. */
+  /** Durably store the verified welcome, and only then reply with `stored`. */
   | { readonly kind: 'store'; readonly welcome: CheckedWelcome }
-  /** Facts that the peer brought and that count from now on, in the state already. */
+  /** New facts from the peer, already applied to the state. */
   | { readonly kind: 'facts'; readonly envelopes: readonly Uint8Array[] }
-  /** The end: the rest of the bytes belongs to the connection. */
+  /** The handshake succeeded. The remaining bytes belong to the connection. */
   | { readonly kind: 'proven'; readonly peer: ProvenPeer }
-  /** The end: close the connection once what was sent before is out. */
+  /** The handshake failed. Close the connection once earlier frames are sent. */
   | {
       readonly kind: 'refused'
       readonly reason: RefusalReason
-      /** Whether the peer refused us, and not we the peer. */
+      /** True if the peer refused this node, false if this node refused the peer. */
       readonly isByPeer: boolean
     }
 
-/** Who is at the other end. */
+/** A peer that has proved its membership. */
 export interface ProvenPeer {
   readonly publicKey: Uint8Array
   readonly certificate: Certificate
   /** The certificate's envelope. */
   readonly envelope: Uint8Array
   readonly mode: HandshakeMode
-  /** The compatibility version that both speak. */
+  /** The negotiated compatibility version. */
   readonly version: number
-  /** Equal at both ends. */
+  /** The session id, which is the same at both ends. */
   readonly session: Uint8Array
   readonly score: number
-  /** The peer's certificate has expired. */
+  /** True if the peer's certificate has expired. */
   readonly isDegraded: boolean
 }
 
+/** The state machine of one side of a handshake. */
 export interface Handshake {
   readonly isEnded: boolean
   step(input: HandshakeInput, time: HandshakeTime): readonly HandshakeEffect[]
   nextDeadline(): MonotonicMs | undefined
 }
 
-/** What both roles share: the deadline, reading, refusing. */
+/** The base class of both roles: the deadline, frame decoding and refusals. */
 export abstract class HandshakeCore implements Handshake {
   protected readonly crypto: Crypto
   protected readonly deps: HandshakeDeps
   readonly #deadline: MonotonicMs
-  /** When the refusal goes out; its reason. */
+  /** A delayed refusal: when to send it, and its reason. */
   #slowed: { readonly until: MonotonicMs; readonly reason: RefusalReason } | undefined
   #isEnded = false
 
@@ -164,7 +166,7 @@ export abstract class HandshakeCore implements Handshake {
     if (this.#isEnded) return []
     const slowed = this.#slowed
     if (slowed !== undefined) {
-      // Whoever is slowed has been judged: nothing that it sends is read.
+      // The peer is already refused, so ignore its input during the delay.
       return time.now >= slowed.until ? this.#end(slowed.reason) : []
     }
     if (time.now >= this.#deadline) return this.refuse('timeout', time)
@@ -194,11 +196,11 @@ export abstract class HandshakeCore implements Handshake {
   ): readonly HandshakeEffect[]
   protected abstract admitted(welcome: Welcome, time: HandshakeTime): readonly HandshakeEffect[]
   protected abstract stored(): readonly HandshakeEffect[]
-  /** Whether the peer has proved that it is of this network, or holds a token of it. */
+  /** True if the peer has proved the isolation key or a token of this network. */
   protected abstract get isPeerKnown(): boolean
-  /** Milliseconds that a refusal waits. */
+  /** Returns how long to delay a refusal, in milliseconds. */
   protected abstract delayOf(reason: RefusalReason, time: HandshakeTime): number | 'drop'
-  /** A refusal that waited goes out. */
+  /** Called when a delayed refusal is sent. */
   protected abstract answered(): void
 
   protected send(message: HandshakeMessage): HandshakeEffect {
@@ -228,7 +230,7 @@ export abstract class HandshakeCore implements Handshake {
     if (message === undefined) return this.refuse('malformed', time)
     if (message.kind !== 'refused') return this.message(message, frame, time)
     this.#isEnded = true
-    // Without a reason it knows us for strangers: it is of another network, or we are of none.
+    // No reason means that the peer did not recognise us: we are not of the same network.
     const reason = refusalReasonOf(message.reason) ?? 'wrong-network'
     return [{ kind: 'refused', reason, isByPeer: true }]
   }

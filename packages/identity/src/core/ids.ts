@@ -1,22 +1,24 @@
-/** Names of nodes and networks: texts that are derived from their public keys. */
+/** Node ids and network ids, which are derived from public keys. */
 import type { NodeId } from '@mycelium/interface'
 import { KEY_BYTES } from '../constants.ts'
 import { DocumentError, NodeIdError } from '../errors.ts'
 import { bytesOfText, textOf } from '../wire.ts'
 import type { Crypto, NetworkId } from './model.ts'
 
-/** Identity multihash (0x00, 36 bytes) of libp2p's PublicKey in protobuf: Ed25519, 32 bytes. */
+/**
+ * The identity multihash prefix (0x00, 36 bytes) of libp2p's protobuf for a 32-byte Ed25519 key.
+ */
 const NODE_ID_PREFIX: readonly number[] = [0x00, 0x24, 0x08, 0x01, 0x12, 0x20]
-/** SHA-256 multihash. */
+/** The SHA-256 multihash prefix. */
 const NETWORK_ID_PREFIX: readonly number[] = [0x12, 0x20]
 
-/** Characters of 38 bytes in base58btc at most. */
+/** The maximum length of 38 bytes in base58btc. */
 const ID_CHARS_MAX = 52
 
 /**
- * The libp2p PeerId of an Ed25519 key as text: `12D3KooW...`.
+ * Returns the libp2p PeerId of an Ed25519 key as text: `12D3KooW...`.
  *
- * @throws {RangeError} `publicKey` is not of 32 bytes
+ * @throws {RangeError} `publicKey` is not 32 bytes long
  */
 export function nodeIdOf(publicKey: Uint8Array): NodeId {
   checkKey(publicKey)
@@ -24,7 +26,7 @@ export function nodeIdOf(publicKey: Uint8Array): NodeId {
 }
 
 /**
- * The public key inside the id of a node.
+ * Returns the public key in a node id.
  *
  * @throws {NodeIdError} `ERR_IDENTITY_NODE_ID`
  */
@@ -37,9 +39,9 @@ export function publicKeyOf(node: string): Uint8Array {
 }
 
 /**
- * Base58btc of the SHA-256 multihash of the network's first public key: `Qm...`.
+ * Returns a network's id, the base58btc SHA-256 multihash of its first public key: `Qm...`.
  *
- * @throws {RangeError} `publicKey` is not of 32 bytes
+ * @throws {RangeError} `publicKey` is not 32 bytes long
  */
 export function networkIdOf(crypto: Pick<Crypto, 'sha256'>, publicKey: Uint8Array): NetworkId {
   checkKey(publicKey)
@@ -48,7 +50,7 @@ export function networkIdOf(crypto: Pick<Crypto, 'sha256'>, publicKey: Uint8Arra
 }
 
 /**
- * A text that has the form of the id of a network.
+ * Checks that a string has the form of a network id.
  *
  * @throws {DocumentError} `ERR_IDENTITY_DOCUMENT`
  */
@@ -76,7 +78,7 @@ function checkKey(publicKey: Uint8Array): void {
 const shortened = (text: string): string =>
   JSON.stringify(text.length > ID_CHARS_MAX ? `${text.slice(0, ID_CHARS_MAX)}...` : text)
 
-/** The key in the id of a node; nothing if it is none. */
+/** Returns the public key in a node id, or `undefined` if the string is not a node id. */
 export function publicKeyIn(node: string): Uint8Array | undefined {
   try {
     return publicKeyOf(node)

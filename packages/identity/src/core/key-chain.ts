@@ -1,6 +1,6 @@
 /**
- * The chain of network keys: from the one in the genesis, by rotations numbered 1, 2, 3 ..., each
- * signed by the old key and the new one, or in an emergency by the new one and authorities.
+ * The chain of network keys. It starts at the genesis key and continues by rotations numbered from
+ * 1. Each is signed by the old and new keys, or in an emergency by the new key and the authorities.
  */
 import {
   ENVELOPE_BYTES_MAX,
@@ -16,9 +16,9 @@ import { parseNetworkId } from './ids.ts'
 import type { KeyRotation } from './model.ts'
 
 /**
- * The body of a rotation.
+ * Encodes the body of a rotation.
  *
- * @throws {DocumentError} `ERR_IDENTITY_DOCUMENT`: a field is out of its bounds
+ * @throws {DocumentError} `ERR_IDENTITY_DOCUMENT`: a field is out of bounds
  */
 export function encodeKeyRotation(rotation: KeyRotation): Uint8Array {
   const body = encodeCanonical({
@@ -71,17 +71,17 @@ export interface SignedRotation {
 }
 
 export interface KeyChainInit {
-  /** Of the genesis. */
+  /** The network key in the genesis. */
   readonly networkKey: Uint8Array
   readonly authorityThreshold: number
-  /** Whether a key counted as an authority then. */
+  /** Returns true if a key was an authority at the time `at`. */
   readonly isAuthority: (publicKey: Uint8Array, at: number) => boolean
 }
 
 /**
- * The rotations that hold, in order. Of several that could follow one key an emergency goes before
- * a scheduled one, which whoever stole the old key can sign, then the one with the lower hash: the
- * result depends on the set alone, not on the order in which it came.
+ * Returns the valid chain of rotations. If several follow one key, an emergency rotation wins over
+ * a scheduled one, which a thief of the old key could sign; then the lower hash wins. The result
+ * does not depend on the order of the input.
  */
 export function chainOf(
   rotations: readonly SignedRotation[],
@@ -97,7 +97,7 @@ export function chainOf(
   while (chain.length < ROTATIONS_MAX) {
     const [next] = (byNumber.get(chain.length + 1) ?? [])
       .filter(({ rotation }) => areEqual(rotation.oldKey, used.at(-1) ?? rotation.newKey))
-      // A key that was given up once never comes back.
+      // A retired key is never used again.
       .filter(({ rotation }) => !used.some((key) => areEqual(key, rotation.newKey)))
       .filter((candidate) => isSigned(candidate, init))
       .toSorted(compareCandidates)

@@ -1,6 +1,6 @@
 /**
- * The messages of the handshake: canonical CBOR maps, each with its `kind`. A message with a field
- * too many, too few or of another type is none.
+ * The handshake messages: canonical CBOR maps, each with a `kind`. A message with an extra, missing
+ * or mistyped field is invalid.
  */
 import {
   ENVELOPE_BYTES_MAX,
@@ -23,76 +23,76 @@ import { readDocument } from './fields.ts'
 import type { Fields } from './fields.ts'
 import type { RefusalReason } from './model.ts'
 
-/** What the initiator wants of the connection: see {@link HandshakeMode}. */
+/** The initiator's purpose in connecting. */
 export type HandshakeMode =
-  /** To prove membership. */
+  /** Prove membership. */
   | 'member'
-  /** To become a member by a token. */
+  /** Join with a token. */
   | 'join'
-  /** To prove membership by a certificate that has expired or not begun, and to get a new one. */
+  /** Prove membership with an expired or not yet valid certificate, and get a new one. */
   | 'renew'
 
-/** Message 1, of the initiator. */
+/** Message 1, from the initiator. */
 export interface InitiatorHello {
   readonly kind: 'hello'
   readonly mode: HandshakeMode
-  /** Compatibility versions that it speaks. */
+  /** The range of compatibility versions that it supports. */
   readonly min: number
   readonly max: number
   readonly nonce: Uint8Array
-  /** In mode `join` only. */
+  /** The token id. Only in mode `join`. */
   readonly token?: Uint8Array
 }
 
-/** Message 2, of the responder. */
+/** Message 2, from the responder. */
 export interface ResponderHello {
   readonly kind: 'welcome-hello'
   readonly min: number
   readonly max: number
-  /** The highest that both speak. */
+  /** The highest version that both support. */
   readonly version: number
   readonly nonce: Uint8Array
 }
 
-/** Messages 3 and 4: knowledge of an isolation key, or of a token's secret. */
+/** Messages 3 and 4: proof of an isolation key or of a token's secret. */
 export interface Proof {
   readonly kind: 'proof'
   readonly macs: readonly Uint8Array[]
 }
 
-/** Before a claim, any number of times: facts that its certificate stands on. */
+/** The facts that the sender's certificate depends on. Any number of these may precede a claim. */
 export interface Foundations {
   readonly kind: 'foundations'
   readonly facts: readonly Uint8Array[]
 }
 
-/** Messages 5 and 6: who one is in this network. */
+/** Messages 5 and 6: the sender's certificate and its view of the network. */
 export interface Claim {
   readonly kind: 'claim'
   readonly genesis: Uint8Array
-  /** Rotations of the network key that the claimant knows. */
+  /** The number of network key rotations that the sender knows. */
   readonly rotations: number
-  /** Hash over their new keys: see `keyChainHash`. */
+  /** The hash of those rotations' new keys. See `keyChainHash`. */
   readonly chain: Uint8Array
-  /** Envelope; empty: none. */
+  /** The certificate's envelope, or empty if there is none. */
   readonly certificate: Uint8Array
   readonly signature: Uint8Array
 }
 
-/** Message 7: everything was right. */
+/** Message 7: all checks passed. */
 export interface Accept {
   readonly kind: 'accept'
   readonly session: Uint8Array
 }
 
-/** Instead of any other message, the last one. */
+/** A refusal. It can replace any message, and ends the handshake. */
 export interface Refused {
   readonly kind: 'refused'
-  /** Only for who has proved the network, or about its version. */
+  /** Sent only to a peer that has proved the network, or for a version mismatch. */
   readonly reason?: string
 }
 
-/** A part of what a joined or renewed member gets. */
+/** A fragment of the welcome that a joining or renewing node receives. */
 export interface WelcomePart {
   readonly kind: 'welcome'
   readonly index: number
@@ -116,17 +116,17 @@ const KINDS = [
 ] as const
 const U32_MAX = 0xffff_ffff
 
-/** The bytes of one frame. */
+/** Encodes a message as the content of one frame. */
 export function encodeMessage(message: HandshakeMessage): Uint8Array {
   return encodeCanonical({ ...message } satisfies CborMap)
 }
 
-/** `undefined`: the bytes are no message. */
+/** Decodes a frame. Returns `undefined` if it is not a valid message. */
 export function decodeMessage(frame: Uint8Array): HandshakeMessage | undefined {
   try {
     return readDocument('message', { bytes: frame, bytesMax: WIRE_FRAME_BYTES_MAX }, readMessage)
   } catch (error) {
-    // Which of its faults it has is of no use to anybody: the peer is not told.
+    // The details are of no use, because the peer is not told.
     if (error instanceof DocumentError) return undefined
     throw error
   }
@@ -207,7 +207,7 @@ function readWelcomePart(fields: Fields): WelcomePart {
   }
 }
 
-/** Each reason that may travel, so that a peer cannot put words of its own into our log. */
+/** The reasons accepted from a peer, so that it cannot inject its own text into our log. */
 const REASONS: Readonly<Record<RefusalReason, true>> = {
   malformed: true,
   timeout: true,
@@ -230,7 +230,7 @@ const REASONS: Readonly<Record<RefusalReason, true>> = {
   slowed: true,
 }
 
-/** The reason that a peer told, if it is one. */
+/** Returns the reason that a peer sent, if it is a known one. */
 export function refusalReasonOf(text: string | undefined): RefusalReason | undefined {
   return text !== undefined && Object.hasOwn(REASONS, text) ? (text as RefusalReason) : undefined
 }

@@ -1,11 +1,9 @@
 /**
- * What networks, nodes and members are made of: the documents that are signed, and what cores need
- * of cryptography. Types only.
+ * The types of the signed documents, and of the cryptography that the cores need.
  *
- * Documents travel and are kept as they were signed: canonical CBOR (RFC 8949, section 4.2.1)
- * inside an {@link Envelope}. Whoever reads one gets the bytes first, checks them, and only then
- * decodes.
- * Public keys are the 32 bytes of RFC 8032, signatures its 64. Times are seconds since 1970.
+ * Documents are sent and stored exactly as they were signed: canonical CBOR (RFC 8949, section
+ * 4.2.1) inside an {@link Envelope}. A reader checks the bytes before it decodes them. Public keys
+ * (32 bytes) and signatures (64 bytes) follow RFC 8032. Times are seconds since 1970.
  */
 import type { NodeId } from '@mycelium/interface'
 
@@ -19,24 +17,26 @@ export type UnixSeconds = number
 export interface Crypto {
   sha256(bytes: Uint8Array): Uint8Array
   hmacSha256(key: Uint8Array, bytes: Uint8Array): Uint8Array
-  /** Ed25519 by the one strict rule of this package: see `ed25519.ts`. Never throws. */
+  /** Verifies an Ed25519 signature by the strict rule in `ed25519.ts`. Never throws. */
   verify(publicKey: Uint8Array, message: Uint8Array, signature: Uint8Array): boolean
-  /** In constant time, if both have one length. */
+  /** Compares in constant time if the lengths are equal. */
   equal(one: Uint8Array, other: Uint8Array): boolean
 }
 
-/** A private key, somewhere. */
+/** Signs with a private key that it does not expose. */
 export interface Signer {
   readonly publicKey: Uint8Array
   sign(message: Uint8Array): Uint8Array
 }
 
-/** Each kind of document is signed under a prefix of its own, so that none passes for another.
- * `record`: what a member writes into the state that all share. */
+/**
+ * The kinds of signed document. Each has its own signing prefix, so that none can pass for another.
+ * A `record` is what a member writes into the shared state.
+ */
 export type DocumentKind =
   'genesis' | 'certificate' | 'fact' | 'key-rotation' | 'handshake' | 'audit' | 'record'
 
-/** A document and who signed it. At most 32 signatures, in ascending order of keys, none twice. */
+/** A document with up to 32 signatures, in strictly ascending order of their keys. */
 export interface Envelope {
   /** Canonical CBOR of the document. */
   readonly body: Uint8Array
@@ -46,45 +46,47 @@ export interface Envelope {
   }[]
 }
 
-/** Kinds of nodes (see the glossary). */
+/**
+ * The node types. A `sclerotium` is a full node, a `rhizomorph` a light node, a `hypha` a client.
+ */
 export type NodeType = 'sclerotium-dedicated' | 'sclerotium-dynamic' | 'rhizomorph' | 'hypha'
 
-/** Signed by the network key and by every genesis node. */
+/** The document that founds a network, signed by the network key and by every genesis node. */
 export interface Genesis {
-  /** For people, 1..64 characters; proves nothing. */
+  /** A display name of 1..64 characters. It does not identify the network. */
   readonly name: string
-  /** The first one: it makes the id of the network. */
+  /** The first network key, from which the network id is derived. */
   readonly networkKey: Uint8Array
   readonly createdAt: UnixSeconds
-  /** Public keys, 1..16, ascending. They are the first authorities. */
+  /** The public keys of the first authorities: 1..16, ascending. */
   readonly genesisNodes: readonly Uint8Array[]
-  /** u32. Nodes whose ranges of versions do not meet refuse each other. */
+  /** The compatibility version, a u32. Nodes with disjoint version ranges refuse each other. */
   readonly compatibility: number
-  /** SHA-256 of the first isolation key. */
+  /** The SHA-256 of the first isolation key. */
   readonly isolationHash: Uint8Array
   readonly rotation: { readonly everyDays: number; readonly overlapHours: number }
   readonly quorum: {
-    /** Signatures of different authorities that a certificate and an authority need. */
+    /** How many authorities must sign a certificate or a change of authorities. */
     readonly authorityThreshold: number
   }
-  /** Of 1000; see authentication. */
+  /** The score, out of 1000, that a node must exceed. See `authentication.ts`. */
   readonly trust: { readonly admissionThreshold: number }
 }
 
-/** Membership of one node, signed by `authorityThreshold` authorities. */
+/** A node's proof of membership, signed by `authorityThreshold` authorities. */
 export interface Certificate {
   readonly network: NetworkId
   readonly subject: Uint8Array
   readonly nodeType: NodeType
-  /** At most 16 of at most 64 characters, ascending. */
+  /** Up to 16 labels of at most 64 characters, ascending. */
   readonly roles: readonly string[]
-  /** As {@link roles}. */
+  /** Labels with the same limits as {@link roles}. */
   readonly capabilities: readonly string[]
   readonly notBefore: UnixSeconds
   readonly notAfter: UnixSeconds
   /** 16 random bytes. */
   readonly serial: Uint8Array
-  /** Rotations of the network key when it was issued. */
+  /** The number of network key rotations at the time of issue. */
   readonly epoch: number
 }
 
@@ -92,17 +94,17 @@ export interface Certificate {
  * new key, in an emergency by the new one and `authorityThreshold` authorities. */
 export interface KeyRotation {
   readonly network: NetworkId
-  /** 1 for the first rotation. */
+  /** The position in the chain, starting at 1. */
   readonly number: number
   readonly oldKey: Uint8Array
   readonly newKey: Uint8Array
   readonly at: UnixSeconds
-  /** Until then the old key counts as well. */
+  /** The old key stays valid until this time. */
   readonly overlapUntil: UnixSeconds
   readonly cause: 'scheduled' | 'emergency'
 }
 
-/** What a fact states. */
+/** The content of a fact. */
 export type Statement =
   | {
       readonly kind: 'certificate-revoked'
@@ -111,35 +113,37 @@ export type Statement =
     }
   | { readonly kind: 'node-revoked'; readonly node: Uint8Array; readonly reason: RevocationReason }
   | { readonly kind: 'authority-added'; readonly node: Uint8Array }
-  /** Facts of that authority with a higher number than `lastNumber` do not count. */
+  /** That authority's facts with a number above `lastNumber` do not count. */
   | { readonly kind: 'authority-removed'; readonly node: Uint8Array; readonly lastNumber: number }
   | { readonly kind: 'token-used'; readonly tokenId: Uint8Array; readonly node: Uint8Array }
   | { readonly kind: 'token-revoked'; readonly tokenId: Uint8Array }
-  /** The envelope of a {@link KeyRotation}. */
+  /** Carries the envelope of a {@link KeyRotation}. */
   | { readonly kind: 'key-rotated'; readonly rotation: Uint8Array }
   | {
       readonly kind: 'isolation-rotated'
-      /** SHA-256 of the new isolation key; the key itself never stands in a fact. */
+      /** The SHA-256 of the new isolation key. The key itself never appears in a fact. */
       readonly isolationHash: Uint8Array
       readonly overlapUntil: UnixSeconds
     }
 
 export type RevocationReason = 'left' | 'removed' | 'compromised'
 
-/** A statement of one authority to all members, signed by it, for `authority-added`,
- * `authority-removed` by `authorityThreshold` authorities. */
+/**
+ * An authority's signed statement to all members. `authority-added` and `authority-removed` need
+ * the signatures of `authorityThreshold` authorities.
+ */
 export interface Fact {
   readonly network: NetworkId
   readonly issuer: Uint8Array
-  /** Of this issuer's facts: 1, 2, 3 ... */
+  /** The sequence number among this issuer's facts, starting at 1. */
   readonly number: number
   readonly at: UnixSeconds
-  /** From then on nobody need keep it; absent: for ever. */
+  /** The time after which the fact may be discarded. Absent if it is permanent. */
   readonly expiresAt?: UnixSeconds
   readonly statement: Statement
 }
 
-/** What `mycelium token create` prints, decoded. */
+/** A decoded join token, as printed by `mycelium token create`. */
 export interface JoinToken {
   readonly network: NetworkId
   /** 16 random bytes. */
@@ -147,13 +151,13 @@ export interface JoinToken {
   /** 32 random bytes. */
   readonly secret: Uint8Array
   readonly expiresAt: UnixSeconds
-  /** Who admits its holder: 1..8. Addresses are multiaddrs as text, at most 16 each. */
+  /** The 1..8 nodes that admit the holder, each with at most 16 multiaddrs as text. */
   readonly issuers: readonly { readonly node: NodeId; readonly addresses: readonly string[] }[]
 }
 
-/** What a handshake makes sure of, one by one. The first that fails names the refusal. */
+/** The reason why a handshake was refused: the first check that failed. */
 export type RefusalReason =
-  | 'malformed' // a message that cannot be read, or comes out of order
+  | 'malformed' // a message is unreadable or out of order
   | 'timeout'
   | 'busy' // too many half-open handshakes
   | 'incompatible' // no common compatibility version
@@ -166,14 +170,14 @@ export type RefusalReason =
   | 'revoked'
   | 'no-possession' // the signature over the transcript is not the subject's
   | 'stale-key-chain' // the peer lacks rotations, or forged some
-  | 'distrusted' // too low a score
+  | 'distrusted' // the score is too low
   | 'token-unknown'
   | 'token-expired'
   | 'token-used'
   | 'token-proof'
-  | 'slowed' // too many wrong tries from this address
+  | 'slowed' // too many failed attempts from this address
 
-/** Behaviour of a node in integers of 1000; `undefined`: nothing is known. */
+/** Supplies a node's scores as integers from 0 to 1000, or `undefined` if unknown. */
 export interface TrustSource {
   historyOf(node: NodeId): number | undefined
   consensusOf(node: NodeId): number | undefined

@@ -12,34 +12,34 @@ import type {
 } from './model.ts'
 
 /**
- * What a member knows of its network: the genesis, and the facts. The same facts give the same
- * state, in whatever order they came.
+ * A member's view of its network, derived from the genesis and the facts. The same facts give the
+ * same state in any order.
  */
 export interface NetworkState {
   readonly network: NetworkId
   readonly genesis: Genesis
   /** SHA-256 of the genesis envelope's body. */
   readonly genesisHash: Uint8Array
-  /** Rotations of the network key that hold, in order. */
+  /** The valid rotations of the network key, in order. */
   readonly rotations: readonly KeyRotation[]
   /** Public keys that may issue facts and certificates, ascending. */
   readonly authorities: readonly Uint8Array[]
-  /** Network keys that count at `now`, newest first: 1 or 2. */
+  /** Returns the one or two network keys that are valid at `now`, newest first. */
   networkKeys(now: UnixSeconds): readonly Uint8Array[]
-  /** SHA-256 of the isolation keys that count at `now`, newest first: 1 or 2. */
+  /** Returns the SHA-256 of the one or two isolation keys valid at `now`, newest first. */
   isolationHashes(now: UnixSeconds): readonly Uint8Array[]
-  /** Facts that count and that others stand on: of new authorities and network keys. */
+  /** The valid facts that others depend on: added authorities and network key rotations. */
   readonly foundations: readonly Foundation[]
-  /** When the isolation key was rotated last, 0 if never: the next rotation must be dated later. */
+  /** The time of the last isolation key rotation, or 0. The next one must be dated later. */
   readonly isolationRotatedAt: UnixSeconds
   /**
-   * Whether a certificate in its envelope makes `subject` a member at `now`. It needs signatures of
-   * `authorityThreshold` different nodes, each of which
-   * - is an authority, or was one until after the certificate's `notBefore`, and
-   * - is not revoked as compromised: whoever has its key can date a certificate back.
+   * Checks whether a certificate envelope makes `subject` a member at `now`. It needs the
+   * signatures of `authorityThreshold` different nodes, each of which
+   * - is an authority, or was one at the certificate's `notBefore`, and
+   * - is not revoked as compromised, because a stolen key can backdate a certificate.
    *
-   * A certificate from before a rotation of the network key counts until it expires, after an
-   * emergency until its overlap ends.
+   * A certificate from before a network key rotation stays valid until it expires, or after an
+   * emergency rotation until the overlap ends.
    */
   checkCertificate(
     envelope: Uint8Array,
@@ -48,45 +48,45 @@ export interface NetworkState {
   ): { readonly certificate: Certificate } | { readonly refused: RefusalReason }
   isNodeRevoked(publicKey: Uint8Array): boolean
   isCertificateRevoked(serial: Uint8Array): boolean
-  /** Used or revoked. */
+  /** Returns true if the token was used or revoked. */
   isTokenSpent(tokenId: Uint8Array): boolean
   /**
-   * Takes the envelope of a fact.
+   * Adds the envelope of a fact. The main verdicts are:
    * - `added`: it counts.
-   * - `overruled`: others forbid it, or its issuer said something else under its number. It is kept
-   *   as those that count: all members have to weigh it, and it may come to count.
-   * - `held`: it may come to be kept when facts before it have come. Until then it is in memory
-   *   alone, and the oldest are forgotten.
+   * - `overruled`: a removal invalidates it, or its issuer equivocated on its number. It is kept
+   *   anyway, because all members must evaluate it and it may count later.
+   * - `held`: it may be kept once the facts that it depends on arrive. Until then it is only in
+   *   memory, and the oldest are evicted.
    */
   add(envelope: Uint8Array, now: UnixSeconds): FactVerdict
-  /** The highest number of this issuer's facts that was ever added; 0: none. */
+  /** Returns the highest fact number ever added for this issuer, or 0. */
   lastNumberOf(publicKey: Uint8Array): number
-  /** Facts that are kept. */
+  /** The number of kept facts. */
   readonly factCount: number
-  /** Facts that are held. */
+  /** The number of held facts. */
   readonly heldCount: number
-  /** Envelopes of the facts that are kept, in an order in which each could be added. */
+  /** Returns the envelopes of the kept facts, in an order in which each could be added. */
   facts(): readonly Uint8Array[]
-  /** Which facts of each issuer are kept: for `missing` at another member. See fact-vector.ts. */
+  /** Summarises the kept facts, for `missing` on another member. See `fact-vector.ts`. */
   vector(): ReadonlyMap<string, number>
-  /** Envelopes that a member with this vector lacks, at most `bytesMax` in all: see there. */
+  /** Returns up to `bytesMax` of the envelopes that a member with this vector lacks. */
   missing(vector: ReadonlyMap<string, number>, bytesMax: number): readonly Uint8Array[]
 }
 
-/** A state that a mandate can bind. */
+/** A network state that a quorum policy ({@link Mandate}) can restrict. */
 export interface MandatedState extends NetworkState {
-  /** Absent: the signatures of authorities are enough. */
+  /** The policy in force. Without one, the signatures of authorities are enough. */
   readonly mandate: Mandate | undefined
-  /** Facts that it does not permit are held. Returns the envelopes of those that it frees. */
+  /** Sets the policy. Facts that it does not permit are held. Returns the envelopes it releases. */
   obey(mandate: Mandate | undefined): readonly Uint8Array[]
-  /** The facts of members and keys that have effect, oldest first, and the permit of each. */
+  /** The effective facts about members and keys, oldest first, each with its permit. */
   readonly acts: readonly { readonly fact: Fact; readonly permit: string }[]
 }
 
 export type FactVerdict =
   | {
       readonly verdict: 'added' | 'overruled'
-      /** Envelopes of facts that were held and now are kept: to be stored and told as this one. */
+      /** Envelopes of held facts that became kept. Store and forward them like this one. */
       readonly released: readonly Uint8Array[]
     }
   | { readonly verdict: 'known' }
@@ -98,15 +98,16 @@ export interface NetworkStateDeps {
 }
 
 export interface NetworkStateInit {
-  /** Envelope. */
+  /** The envelope of the genesis. */
   readonly genesis: Uint8Array
-  /** Envelopes; those that stand in facts need not be here. */
+  /** Envelopes of key rotations. Those contained in facts can be omitted. */
   readonly rotations?: readonly Uint8Array[]
-  /** Envelopes. Those that are not kept are held, or left out if nothing can make them count. */
+  /** Envelopes of facts. Those that are not kept are held, or dropped if they can never count. */
   readonly facts?: readonly Uint8Array[]
   /**
-   * The facts come from where this node stored them after it had verified them: they are not
-   * verified again (100 us each). @default false
+   * True if this node verified the facts before it stored them. That skips verification (100 us
+   * each).
+   * @default false
    */
   readonly areFactsVerified?: boolean
 }

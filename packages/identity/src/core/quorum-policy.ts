@@ -1,4 +1,4 @@
-/** What is left to one authority in a network whose members decide together. */
+/** Restricts individual authorities in a network whose members decide by quorum. */
 import type { NodeId } from '@mycelium/interface'
 import { areEqual } from '../wire.ts'
 import { hexOf } from './authority-rules.ts'
@@ -8,15 +8,15 @@ import { nodeIdOf } from './ids.ts'
 import { decodeKeyRotation } from './key-chain.ts'
 import type { Certificate, Fact, Genesis, KeyRotation, Statement } from './model.ts'
 
-/** What the members have decided. Authorities carry it out, and can do nothing beyond it. */
+/** A quorum policy: what the members have decided. Authorities may execute only this. */
 export interface Mandate {
-  /** A certificate of anybody else counts for nothing. */
+  /** The allowed members. Certificates of other nodes are refused. */
   readonly members: readonly NodeId[]
-  /** By {@link permitOf}, oldest first: other facts of members and keys do not count. */
+  /** The allowed acts ({@link permitOf}), oldest first. Other member and key facts do not count. */
   readonly permits: readonly string[]
 }
 
-/** What a fact does to members or keys, as far as it can be said before it is stated. */
+/** A change to members or keys, in the fields that are known before its fact is issued. */
 export type Act =
   | Extract<Statement, { kind: `authority-${string}` | 'node-revoked' | 'certificate-revoked' }>
   | ({ readonly kind: 'key-rotated' } & Pick<KeyRotation, 'newKey' | 'cause'>)
@@ -26,7 +26,7 @@ export type Act =
       readonly isolationHash: Uint8Array
     }
 
-/** The name by which a mandate allows it. */
+/** Returns the string by which a mandate permits an act. */
 export function permitOf(act: Act): string {
   switch (act.kind) {
     case 'authority-added':
@@ -44,7 +44,7 @@ export function permitOf(act: Act): string {
   }
 }
 
-/** `undefined`: it needs none. */
+/** Returns the permit that a fact needs, or `undefined` if it needs none. */
 export function permitFor({
   statement,
   issuer,
@@ -55,6 +55,7 @@ export function permitFor({
   return permitOf({ ...statement, ...decodeKeyRotation(decodeEnvelope(statement.rotation).body) })
 }
 
+/** Returns true if there is no mandate, or it permits the fact. */
 export function allowsFact(
   mandate: Mandate | undefined,
   fact: Pick<Fact, 'statement' | 'issuer'>,
@@ -64,7 +65,7 @@ export function allowsFact(
   return permit === undefined || mandate.permits.includes(permit)
 }
 
-/** A member that was not admitted as a full node cannot be certified as one. */
+/** Returns true if the mandate allows a certificate. A full node must have been admitted as one. */
 export function allowsMember(
   { mandate, genesis }: { readonly mandate: Mandate | undefined; readonly genesis: Genesis },
   { subject, nodeType }: Pick<Certificate, 'subject' | 'nodeType'>,

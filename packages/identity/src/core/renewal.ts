@@ -3,14 +3,14 @@ import { isRenewableEarly, renewalDueAt, validityOf } from './certificate.ts'
 import type { Certificate, UnixSeconds } from './model.ts'
 import type { NetworkState } from './network-state.ts'
 
-/** Whether a member should get another certificate: its own is getting old, or has not begun. */
+/** Returns true if a member's certificate should be renewed, because it is old or not yet valid. */
 export function isRenewalDue(
   { own, state }: { readonly own: Certificate; readonly state: NetworkState },
   now: UnixSeconds,
 ): boolean {
   if (validityOf(own, now) !== 'not-yet-valid') return now >= renewalDueAt(own)
   if (state.isCertificateRevoked(own.serial)) return false
-  // Should the clock be what is wrong, whoever signs alone makes the next one when it is set.
+  // If the clock is wrong, a node that signs alone can issue another certificate once it is set.
   const signsAlone =
     state.genesis.quorum.authorityThreshold === 1 &&
     state.authorities.some((key) => areEqual(key, own.subject))

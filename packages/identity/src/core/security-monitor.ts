@@ -1,62 +1,63 @@
 /**
- * Looks every 10 s at what failed in the last minute, per source and in all, and says which of its
- * rules that breaks. Counts are integers; memory is bounded by {@link SOURCES_MAX}.
+ * Intrusion detection: every 10 s it checks the last minute's failures against its rules, per
+ * source and in total. Counts are integers, and {@link SOURCES_MAX} bounds the memory.
  */
 import type { MonotonicMs } from '@mycelium/interface'
 import type { RefusalReason } from './model.ts'
 
-/** How often rules are looked at. */
+/** The interval between checks of the rules. */
 export const ROUND_MS = 10_000
-/** Rules count over so many rounds: a minute. */
+/** The number of rounds that rules count over: one minute. */
 const ROUNDS = 6
-/** Addresses that are counted apart. Events of more count for all sources together only. */
+/** The maximum number of addresses counted separately. Others count only towards the total. */
 export const SOURCES_MAX = 1_024
-/** Findings of one round; what is above is counted in the metrics only. */
+/** The maximum number of findings per round. Further ones appear only in the metrics. */
 export const FINDINGS_MAX = 32
-/** The source of a finding about all addresses together: who attacks from many. */
+/** The `source` of a finding about all addresses together, such as a distributed attack. */
 export const ALL_SOURCES = 'all'
 
 export type SecurityCause =
-  /** Somebody could not prove to be a member. */
+  /** A peer failed to prove membership. */
   | 'authentication'
-  /** A signature, or another proof of possession, was wrong: not a mistake of a person. */
+  /** A signature or other proof of possession was wrong, which human error does not explain. */
   | 'signature'
-  /** Something was shown again that counts once. */
+  /** A single-use credential was presented again. */
   | 'replay'
-  /** What cannot be read, takes too long or comes too often. */
+  /** Input was malformed, too slow or too frequent. */
   | 'abuse'
 
 export interface SecurityEvent {
   readonly cause: SecurityCause
-  /** Address without its port. */
+  /** The address without its port. */
   readonly source: string
 }
 
 export type SecurityRule = 'authentication' | 'signature' | 'replay' | 'rate'
 
+/** A rule that was violated. */
 export interface SecurityFinding {
   readonly rule: SecurityRule
   /** An address, or `all`. */
   readonly source: string
-  /** Events of the last minute. */
+  /** The number of events in the last minute. */
   readonly count: number
 }
 
 export interface SecurityMetrics {
   readonly eventsTotal: Readonly<Record<SecurityCause, number>>
   readonly findingsTotal: Readonly<Record<SecurityRule, number>>
-  /** Addresses that are counted at present. */
+  /** The number of addresses currently tracked. */
   readonly sources: number
-  /** Events whose address found no place. */
+  /** The number of events whose address could not be tracked because the table was full. */
   readonly sourcelessTotal: number
 }
 
 const CAUSES: readonly SecurityCause[] = ['authentication', 'signature', 'replay', 'abuse']
 
 /**
- * Events of a minute that break a rule: of one source, and of all. Lower: found sooner, and people
- * who mistype a token are found too. A node that retries with a certificate that ran out makes up
- * to 6 a minute.
+ * The events per minute that violate each rule, per source and in total. Lower limits detect
+ * attacks sooner, but also flag people who mistype a token. A node that retries with an expired
+ * certificate causes up to 6 per minute.
  */
 export const RULES: readonly {
   readonly rule: SecurityRule
@@ -73,13 +74,13 @@ export const RULES: readonly {
 type Counts = Record<SecurityCause, number>
 
 interface Source {
-  /** The round that goes on is the last one. */
+  /** The counts per round. The last round is the current one. */
   readonly rounds: Counts[]
-  /** Rounds until a rule may be found broken again. */
+  /** The number of rounds until each rule may be reported again. */
   readonly quiet: Map<SecurityRule, number>
 }
 
-/** What a refusal means; `undefined`: nothing, as when both sides speak no common version. */
+/** Classifies a refusal. Returns `undefined` for a harmless one, such as a version mismatch. */
 export function securityCauseOf(reason: RefusalReason): SecurityCause | undefined {
   switch (reason) {
     case 'wrong-network':
@@ -131,7 +132,7 @@ export class SecurityMonitorCore {
     }
   }
 
-  /** @returns findings of a round that had ended before the event */
+  /** Counts an event. Returns the findings of rounds that ended before it. */
   observe({ cause, source }: SecurityEvent, now: MonotonicMs): readonly SecurityFinding[] {
     const findings = this.tick(now)
     this.#roundEndsAt ??= now + ROUND_MS
@@ -147,12 +148,12 @@ export class SecurityMonitorCore {
     return findings
   }
 
-  /** Looks at the rules once for each round that has ended; nothing before. */
+  /** Checks the rules once for each round that has ended. */
   tick(now: MonotonicMs): readonly SecurityFinding[] {
     const findings: SecurityFinding[] = []
     for (let rounds = 0; this.#roundEndsAt !== undefined && this.#roundEndsAt <= now; rounds++) {
       findings.push(...this.#endRound())
-      // After a minute without events there is nothing left to look at.
+      // After a minute without events there is nothing left to check.
       const isIdle = this.#sources.size === 0 && sum(this.#all, CAUSES) === 0
       if (isIdle || rounds > ROUNDS) this.#roundEndsAt = undefined
       else this.#roundEndsAt += ROUND_MS
@@ -176,7 +177,7 @@ export class SecurityMonitorCore {
     return found.slice(0, FINDINGS_MAX)
   }
 
-  /** A rule that stays broken is told of once a minute. */
+  /** Returns the rules that a source violates. An ongoing violation is reported once a minute. */
   #examine(source: Source, name: string): readonly SecurityFinding[] {
     return RULES.flatMap(({ rule, causes, perSource, inAll }) => {
       const quiet = source.quiet.get(rule) ?? 0

@@ -1,4 +1,6 @@
-/** What members say to each other on an open connection: one frame each, canonical CBOR maps. */
+/**
+ * The messages between members on an open connection. Each is a canonical CBOR map in one frame.
+ */
 import {
   ENVELOPE_BYTES_MAX,
   KEY_BYTES,
@@ -14,27 +16,30 @@ import type { CborMap, CborValue } from '../wire.ts'
 import { readDocument } from './fields.ts'
 import type { Fields } from './fields.ts'
 
-/** Documents that authorities sign for each other. */
+/** The kinds of document that authorities co-sign. */
 export type CoSignedDocument = 'certificate' | 'fact' | 'key-rotation'
 
 /** The first message of an exchange. */
 export type ServiceRequest =
-  /** Followed by `vector`s; answered by `fact`s, `vector`s; then `fact`s. `end` ends each list. */
+  /**
+   * A fact sync. The requester sends `vector`s, the responder `fact`s and `vector`s, and the
+   * requester then `fact`s. Each list ends with `end`.
+   */
   | { readonly kind: 'sync' }
-  /** Followed by `fact`s and `end`; answered by `end`. */
+  /** Pushes facts: `fact`s and `end` follow. The response is `end`. */
   | { readonly kind: 'facts' }
-  /** Answered by `certificate` or `denied`. */
+  /** Requests a new certificate. The response is `certificate` or `denied`. */
   | { readonly kind: 'renew' }
-  /** Answered by `signature` or `denied`. */
+  /** Requests a signature. The response is `signature` or `denied`. */
   | { readonly kind: 'co-sign'; readonly document: CoSignedDocument; readonly body: Uint8Array }
-  /** The isolation key of this hash. Answered by `isolation-key` or `denied`. */
+  /** Requests the isolation key with this hash. The response is `isolation-key` or `denied`. */
   | { readonly kind: 'ask-isolation-key'; readonly hash: Uint8Array }
   /**
-   * The sender wants its membership under a new key, which signs `nodeRotationBody`. Answered by
+   * Moves the sender's membership to a new key, which signs `nodeRotationBody`. The response is
    * `certificate` or `denied`.
    */
   | { readonly kind: 'rotate-node'; readonly key: Uint8Array; readonly signature: Uint8Array }
-  /** The sender leaves the network. Answered by `end` or `denied`. */
+  /** Announces that the sender leaves the network. The response is `end` or `denied`. */
   | { readonly kind: 'leave' }
 
 export type ServiceMessage =
@@ -64,7 +69,7 @@ const KINDS = [
   'end',
 ] as const satisfies readonly ServiceMessage['kind'][]
 
-/** The bytes of one frame. */
+/** Encodes a message as the content of one frame. */
 export function encodeServiceMessage(message: ServiceMessage): Uint8Array {
   return encodeCanonical({ ...message } satisfies CborMap)
 }

@@ -1,21 +1,22 @@
 /**
- * Counts what strangers cause, so that none of them can fill the audit log, or push out of it what
- * members did. Of one event, reason and address there is one entry at once, and then one each 10 s
- * with the count of all since, until it is quiet. All addresses together get
- * {@link STRANGER_BURST} entries at once and {@link STRANGER_REFILL} each 10 s; what is above is
- * counted by reason, in one entry each 10 s. Under an endless flood that is at most 9 MB a day.
+ * Rate-limits audit entries caused by unauthenticated peers, so that they cannot fill the log or
+ * push out entries about members. Each combination of event, reason and address gets one entry at
+ * once, and then one per 10 s with a count, until it stops. All addresses together get a burst of
+ * {@link STRANGER_BURST} entries and {@link STRANGER_REFILL} more per 10 s. The excess is counted
+ * by reason in one entry per 10 s. An endless flood writes at most 9 MB a day.
  */
 import type { MonotonicMs } from '@mycelium/interface'
 import { AUDIT_DETAILS_MAX } from './audit-codec.ts'
 import type { AuditEntry } from './audit-entry.ts'
 
 export const STRANGER_WINDOW_MS = 10_000
-/** Addresses that are counted apart at one time. */
+/** The maximum number of windows that are open at a time. */
 export const STRANGER_WINDOWS_MAX = 256
 export const STRANGER_BURST = 256
 export const STRANGER_REFILL = 4
 const STRANGERS_EVENT = 'strangers'
 
+/** An entry and the number of events that it represents. */
 export interface Counted {
   readonly entry: AuditEntry
   readonly count: number
@@ -28,15 +29,15 @@ interface Window {
 }
 
 export class StrangerWindows {
-  /** In the order of their ends. */
+  /** The open windows, in the order in which they end. */
   readonly #windows = new Map<string, Window>()
-  /** Those without a window of their own: how many, by reason. */
+  /** The counts, by reason, of events that have no window of their own. */
   readonly #others = new Map<string, number>()
   #othersEndAt: MonotonicMs | undefined
   #allowed = STRANGER_BURST
   #refilledAt: MonotonicMs | undefined
 
-  /** @returns what is to be written at once */
+  /** Counts an event, and returns the entries to write now. */
   take(entry: AuditEntry, now: MonotonicMs): readonly Counted[] {
     const due = this.due(now)
     const { event, reason, address } = entry
@@ -44,7 +45,7 @@ export class StrangerWindows {
     const window = this.#windows.get(key)
     if (window !== undefined) {
       window.count++
-      // What an entry says holds for all that it counts.
+      // A merged entry must be true of all its events, so drop the node if it varies.
       if (entry.node !== window.entry.node) window.entry = withoutNode(window.entry)
       return due
     }
@@ -56,7 +57,7 @@ export class StrangerWindows {
     return [...due, { entry, count: 1 }]
   }
 
-  /** @returns what is to be written because windows have ended */
+  /** Closes the windows that have ended, and returns their entries. */
   due(now: MonotonicMs): readonly Counted[] {
     const due: Counted[] = []
     for (const [key, window] of this.#windows) {
@@ -76,7 +77,7 @@ export class StrangerWindows {
     return due
   }
 
-  /** @returns all that is counted and not written */
+  /** Closes all windows, and returns the counts that are not written yet. */
   drain(): readonly Counted[] {
     const counted = [...this.#windows.values()].filter(({ count }) => count > 0)
     const due = counted.map(({ entry, count }) => ({ entry, count }))
@@ -92,7 +93,7 @@ export class StrangerWindows {
 
   #countOther({ event, reason }: AuditEntry, now: MonotonicMs, count = 1): void {
     const wanted = reason ?? event
-    // One place is kept for the reasons that have none.
+    // One detail field is reserved for `other`.
     const hasRoom = this.#others.has(wanted) || this.#others.size < AUDIT_DETAILS_MAX - 1
     const name = hasRoom && /^[A-Za-z0-9_.-]{1,64}$/.test(wanted) ? wanted : 'other'
     this.#others.set(name, (this.#others.get(name) ?? 0) + count)

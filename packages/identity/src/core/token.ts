@@ -1,4 +1,6 @@
-/** Join tokens: what `mycelium token create` prints, and a new node shows once to get in. */
+/**
+ * Join tokens, which `mycelium token create` prints and a new node presents once to be admitted.
+ */
 import type { NodeId } from '@mycelium/interface'
 import {
   ADDRESS_CHARS_MAX,
@@ -15,14 +17,14 @@ import { readDocument, readFields, type Fields } from './fields.ts'
 import { parseNetworkId, publicKeyOf } from './ids.ts'
 import type { Crypto, JoinToken, UnixSeconds } from './model.ts'
 
-/** Version 1. The text is safe in a URL and in a shell. */
+/** The prefix of a version 1 token. The text is safe in a URL and in a shell. */
 const PREFIX = 'myc1_'
 const ALPHABET = /^[A-Za-z0-9_-]*$/
 
 /**
- * The text of a token.
+ * Encodes a token as text.
  *
- * @throws {DocumentError} `ERR_IDENTITY_DOCUMENT`: a field is out of its bounds
+ * @throws {DocumentError} `ERR_IDENTITY_DOCUMENT`: a field is out of bounds
  * @throws {RangeError} `token` has so many addresses that its text would be too long
  */
 export function encodeToken(token: JoinToken): string {
@@ -42,10 +44,10 @@ export function encodeToken(token: JoinToken): string {
 }
 
 /**
- * Reads the text of a token; white space around it, and line breaks inside that a mail or a
- * terminal put there, do not matter. Whether it has expired, or is of this network: the caller's.
+ * Decodes a token. White space is ignored, including line breaks added by mail or a terminal. The
+ * caller checks its expiry and its network.
  *
- * @throws {TokenError} `ERR_IDENTITY_TOKEN`. The message never holds any of the text.
+ * @throws {TokenError} `ERR_IDENTITY_TOKEN`. The message never quotes the token.
  */
 export function decodeToken(text: string): JoinToken {
   if (text.length > 2 * TOKEN_CHARS_MAX) throw new TokenError('the token is too long')
@@ -65,7 +67,7 @@ export function decodeToken(text: string): JoinToken {
   } catch (error) {
     if (!(error instanceof DocumentError)) throw error
   }
-  // No cause: it may quote what is secret.
+  // The cause is omitted, because it may quote the secret.
   throw new TokenError('the token is truncated or damaged: copy all of it')
 }
 
@@ -98,14 +100,16 @@ function readIssuer(fields: Fields): JoinToken['issuers'][number] {
   return { node: node as NodeId, addresses }
 }
 
-/** Whether a token can still be used. Its issuer's clock decides in the end. */
+/** Returns true if a token has expired. The issuer's clock has the final say. */
 export const isTokenExpired = (
   { expiresAt }: Pick<JoinToken, 'expiresAt'>,
   now: UnixSeconds,
 ): boolean => now >= expiresAt
 
-/** SHA-256 of `mycelium/token/1` and the secret: all that an issuer keeps of it, and the key of the
- * joiner's proof. */
+/**
+ * Returns the SHA-256 of `mycelium/token/1` and the secret. It is the key of the joiner's proof,
+ * and the only form in which the issuer stores the secret.
+ */
 export function tokenKeyOf(crypto: Pick<Crypto, 'sha256'>, secret: Uint8Array): Uint8Array {
   const prefix = new TextEncoder().encode('mycelium/token/1')
   const bytes = new Uint8Array(prefix.byteLength + secret.byteLength)

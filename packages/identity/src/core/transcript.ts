@@ -1,7 +1,7 @@
 /**
- * What proofs and signatures of a handshake are made over. Each holds the role of who makes it, so
- * that a message sent back to its author proves nothing, and the hash of both hellos and of both
- * keys that TLS has proved, so that none fits another connection.
+ * The data that the handshake's MACs and signatures cover. Each includes the sender's role, so that
+ * a reflected message proves nothing, and the hash of both hellos and both TLS-authenticated keys,
+ * so that it is valid on no other connection.
  */
 import { encodeCanonical } from '../wire.ts'
 import type { Crypto, KeyRotation, NetworkId } from './model.ts'
@@ -9,15 +9,15 @@ import type { Crypto, KeyRotation, NetworkId } from './model.ts'
 export type HandshakeRole = 'initiator' | 'responder'
 
 export interface TranscriptInit {
-  /** The frames as they went over the wire: versions, mode, nonces and token are in them. */
+  /** The hello frames as sent. They contain the versions, mode, nonces and token id. */
   readonly initiatorHello: Uint8Array
   readonly responderHello: Uint8Array
-  /** Public keys that the encrypted connection has proved, as this side sees them. */
+  /** The public keys that the encrypted connection authenticated, as this side sees them. */
   readonly initiatorKey: Uint8Array
   readonly responderKey: Uint8Array
 }
 
-/** 32 bytes that are equal at both ends of one connection, and nowhere else. */
+/** Returns the transcript hash: 32 bytes that are unique to a connection and equal at both ends. */
 export function transcriptOf(crypto: Crypto, init: TranscriptInit): Uint8Array {
   return crypto.sha256(
     encodeCanonical([
@@ -30,7 +30,7 @@ export function transcriptOf(crypto: Crypto, init: TranscriptInit): Uint8Array {
   )
 }
 
-/** Proof of an isolation key. */
+/** Returns the MAC that proves an isolation key. */
 export function isolationMac(
   crypto: Crypto,
   { key, role, transcript }: { key: Uint8Array; role: HandshakeRole; transcript: Uint8Array },
@@ -38,7 +38,7 @@ export function isolationMac(
   return crypto.hmacSha256(key, encodeCanonical(['mycelium/isolation/1', role, transcript]))
 }
 
-/** Proof of a token's secret. `key` is what the issuer keeps of it: see `tokenKeyOf`. */
+/** Returns the MAC that proves a token's secret. `key` comes from `tokenKeyOf`. */
 export function joinMac(
   crypto: Crypto,
   init: {
@@ -64,7 +64,7 @@ export interface ClaimInit {
   readonly certificate: Uint8Array
 }
 
-/** The document of kind `handshake` that a node signs with its key. */
+/** Returns the `handshake` document that a node signs with its key. */
 export function claimBody(crypto: Crypto, init: ClaimInit): Uint8Array {
   return encodeCanonical([
     init.role,
@@ -77,7 +77,9 @@ export function claimBody(crypto: Crypto, init: ClaimInit): Uint8Array {
   ])
 }
 
-/** What the new key of a node signs: that it follows the old one in this network. */
+/**
+ * Returns the statement that a node's new key signs: that it replaces the old key in this network.
+ */
 export function nodeRotationBody(init: {
   readonly network: NetworkId
   readonly oldKey: Uint8Array
@@ -86,7 +88,7 @@ export function nodeRotationBody(init: {
   return encodeCanonical(['mycelium/node-rotation/1', init.network, init.oldKey, init.newKey])
 }
 
-/** Hash over the new keys of the first `count` rotations; of nothing: over an empty list. */
+/** Hashes the new keys of the first `count` rotations, which may be none. */
 export function keyChainHash(
   crypto: Crypto,
   rotations: readonly KeyRotation[],
@@ -100,7 +102,7 @@ export function keyChainHash(
   )
 }
 
-/** Names the session at both ends; worth nothing to anybody else. */
+/** Derives the session id, which is equal at both ends and need not be secret. */
 export function sessionIdOf(crypto: Crypto, transcript: Uint8Array, bytes: number): Uint8Array {
   return crypto.sha256(encodeCanonical(['mycelium/session/1', transcript])).slice(0, bytes)
 }

@@ -1,6 +1,6 @@
 /**
- * What a new member gets inside the connection in which it proved its token, and what a member gets
- * that renews. Travels in parts; nothing in it is believed before it was checked.
+ * The welcome: what a joining or renewing node receives during the handshake. It is sent in parts,
+ * and nothing in it is trusted until it is verified.
  */
 import {
   ADDRESS_CHARS_MAX,
@@ -26,31 +26,31 @@ import type { Certificate, Crypto, NetworkId, RefusalReason, UnixSeconds } from 
 import { createNetworkState } from './facts-state.ts'
 import type { NetworkState } from './network-state.ts'
 
-/** Where a member can be dialled. Only a hint: whoever answers proves itself. */
+/** A member's addresses. They are only a hint, since whoever answers must prove its identity. */
 export interface PeerAddresses {
   readonly node: string
   /** Multiaddrs as text, at most 16. */
   readonly addresses: readonly string[]
 }
 
-/** All envelopes. A renewal has the certificate alone. */
+/** The welcome's content, with documents as envelopes. A renewal has only the certificate. */
 export interface Welcome {
   readonly certificate: Uint8Array
   readonly network?: {
     readonly genesis: Uint8Array
-    /** Newest first. Secret. */
+    /** The secret isolation keys, newest first. */
     readonly isolationKeys: readonly Uint8Array[]
     readonly facts: readonly Uint8Array[]
-    /** Of the node that admits. */
+    /** The certificate of the admitting node. */
     readonly issuerCertificate: Uint8Array
     readonly peers: readonly PeerAddresses[]
   }
 }
 
-/** A welcome that holds. */
+/** A welcome that has been verified. */
 export type CheckedWelcome = Welcome & { readonly checked: Certificate }
 
-/** In order. */
+/** Encodes a welcome and splits it into parts, in sending order. */
 export function encodeWelcome({ certificate, network }: Welcome): readonly WelcomePart[] {
   const bytes = encodeCanonical({
     certificate,
@@ -76,7 +76,9 @@ export function encodeWelcome({ certificate, network }: Welcome): readonly Welco
   }))
 }
 
-/** Puts the parts together: in order, none twice, at most {@link WELCOME_BYTES_MAX}. */
+/**
+ * Reassembles a welcome from its parts: in order, without repeats, up to {@link WELCOME_BYTES_MAX}.
+ */
 export interface WelcomeReader {
   add(part: WelcomePart): Uint8Array | 'malformed' | undefined
 }
@@ -103,11 +105,11 @@ export function createWelcomeReader(): WelcomeReader {
 }
 
 export interface WelcomeCheck {
-  /** Of the token. */
+  /** The network that the token names. */
   readonly network: NetworkId
-  /** Public key of the joiner. */
+  /** The public key of the joining node. */
   readonly subject: Uint8Array
-  /** Public key of the node that admits. */
+  /** The public key of the admitting node. */
   readonly issuer: Uint8Array
   readonly unix: UnixSeconds
 }
@@ -118,8 +120,8 @@ export type JoinedNetwork = CheckedWelcome & {
 }
 
 /**
- * Everything of a welcome, from the genesis on: that this is the token's network, that its
- * authorities made both certificates, that the isolation keys are the network's.
+ * Verifies a welcome from the genesis up: it is the token's network, its authorities issued both
+ * certificates, and the isolation keys are its own.
  */
 export function checkWelcome(
   crypto: Crypto,
@@ -149,7 +151,7 @@ export function checkWelcome(
   }
 }
 
-/** A renewal: the network is known, only the certificate is new. */
+/** Verifies the welcome of a renewal, in which only the certificate is new. */
 export function checkRenewal(
   bytes: Uint8Array,
   {
@@ -164,7 +166,9 @@ export function checkRenewal(
   return 'refused' in verdict ? verdict : { ...welcome, checked: verdict.certificate }
 }
 
-/** A state of what somebody else says are the genesis and the facts; `undefined`: no genesis. */
+/**
+ * Builds a state from a peer's genesis and facts. Returns `undefined` if the genesis is invalid.
+ */
 function openState(
   crypto: Crypto,
   init: {

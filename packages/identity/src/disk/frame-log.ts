@@ -1,16 +1,15 @@
 /**
- * An append-only file of frames, each durable before the next is begun. Knows nothing of what the
- * frames hold.
+ * An append-only file of opaque frames, each durable before the next is written.
  *
- * Header (40 bytes): 8 bytes of magic, u32 version, u32 count of the frames that the file was made
- * with, 8 random bytes of salt, the first 16 bytes of SHA-256 over all that. Frame: u32 length of
- * the payload, u32 number (from 1, growing by one), the first 16 bytes of SHA-256 over salt,
- * length, number and payload, payload. Integers are big-endian.
+ * The header (40 bytes) is 8 bytes of magic, u32 version, u32 count of the initial frames, 8 random
+ * bytes of salt, and the first 16 bytes of the SHA-256 of all that. A frame is u32 payload length,
+ * u32 sequence number (from 1), the first 16 bytes of the SHA-256 of salt, length, number and
+ * payload, and then the payload. Integers are big-endian.
  *
- * So damage that no valid frame follows was never acknowledged (a torn tail: cut off when the file
- * is opened), and damage that one follows was (refused), like damage in what the file was made
- * with. Damage in the very last frame cannot be told from a torn one. The salt keeps a payload from
- * passing for a frame: whoever makes payloads does not know it.
+ * Damage with no valid frame after it is taken for a torn, unacknowledged write, and is truncated
+ * on opening; damage to the last frame looks the same. Damage before a valid frame, or in the
+ * initial frames, is an error. The salt keeps a payload from passing for a frame, because the
+ * authors of payloads do not know it.
  */
 import { createHash, randomBytes } from 'node:crypto'
 import type { FileHandle } from 'node:fs/promises'
@@ -25,13 +24,13 @@ const SUM_BYTES = 16
 
 export interface FrameLogInit {
   readonly path: string
-  /** 8 characters. */
+  /** The file's magic string, 8 characters. */
   readonly magic: string
-  /** Bound on one payload. */
+  /** The maximum size of a payload. */
   readonly payloadBytesMax: number
-  /** Bound on the file. */
+  /** The maximum size of the file. */
   readonly bytesMax: number
-  /** A torn tail stays, and the caller writes nothing. */
+  /** If true, a torn tail is left in place, and the caller must not write. */
   readonly isReadOnly?: boolean
 }
 
@@ -42,27 +41,27 @@ interface Frame {
 }
 
 export interface FrameLogRecovery {
-  /** Of all frames, in order. Views of one buffer. */
+  /** The payloads of all frames, in order, as views of one buffer. */
   readonly payloads: readonly Uint8Array[]
-  /** Bytes of a torn tail that were cut off; 0: none. */
+  /** The size of the torn tail that was dropped, or 0. */
   readonly tornBytes: number
 }
 
-/** One call at a time. */
+/** An open log. Calls must not overlap. */
 export class FrameLog {
   readonly #init: FrameLogInit
   #file: FileHandle | undefined
   #salt: Buffer = Buffer.alloc(0)
   #number = 0
   #length = 0
-  /** What the file holds is not known any more: nothing more is written. */
+  /** True once the file's content is unknown. Nothing more is written then. */
   #isInDoubt = false
 
   /**
-   * Reads the file if there is one; it is made with the first frame. The caller holds the folder's
-   * lock.
+   * Opens the log and reads its file, if any; the first frame creates it. The caller must hold the
+   * directory's lock.
    *
-   * @throws {IdentityDamagedError} what was durable is damaged
+   * @throws {IdentityDamagedError} durable data is damaged
    * @throws {IdentityUnsafePathError}
    */
   static async open(init: FrameLogInit): Promise<{ log: FrameLog; recovery: FrameLogRecovery }> {
@@ -86,10 +85,10 @@ export class FrameLog {
   }
 
   /**
-   * Resolves when the payload is durable.
+   * Appends a payload, and resolves when it is durable.
    *
-   * @throws {IdentityWriteError} it is not, or with `doubt`: nobody knows
-   * @throws {IdentityFullError} the file may not grow so far
+   * @throws {IdentityWriteError} the write failed, or with `doubt` its outcome is unknown
+   * @throws {IdentityFullError} the file would exceed its limit
    */
   async append(payload: Uint8Array): Promise<void> {
     const { path, bytesMax } = this.#init
@@ -108,7 +107,7 @@ export class FrameLog {
     try {
       await this.#file.datasync()
     } catch (cause) {
-      // After a failed flush the kernel may have dropped the pages: no second try can be believed.
+      // After a failed flush the kernel may have dropped the pages, so a retry cannot be trusted.
       this.#isInDoubt = true
       throw new IdentityWriteError(path, true, { cause })
     }
@@ -117,10 +116,10 @@ export class FrameLog {
   }
 
   /**
-   * Makes the file anew with these payloads alone. It takes as much room beside the old one.
+   * Rewrites the file with only these payloads. It needs space for both files meanwhile.
    *
-   * @throws {IdentityWriteError} the old file stays in use, or with `doubt`: none is
-   * @throws {IdentityFullError} the file may not be so long
+   * @throws {IdentityWriteError} the old file stays in use, or with `doubt` neither does
+   * @throws {IdentityFullError} the file would exceed its limit
    */
   async replace(payloads: readonly Uint8Array[]): Promise<void> {
     const { path, magic, bytesMax } = this.#init
@@ -148,7 +147,7 @@ export class FrameLog {
     this.#isInDoubt = true
   }
 
-  /** Cuts off what a failed write left, durably. */
+  /** Durably truncates what a failed write left. */
   async #undo(file: FileHandle, cause: unknown): Promise<void> {
     try {
       await file.truncate(this.#length)
@@ -236,7 +235,7 @@ function sealFrame(salt: Buffer, number: number, payload: Uint8Array): Buffer {
   return frame
 }
 
-/** @returns `undefined`: no valid frame with at least this number begins here */
+/** Returns the frame at `offset`, or `undefined` if it is invalid or below `numberMin`. */
 function frameAt(
   bytes: Buffer,
   offset: number,
@@ -255,7 +254,7 @@ function frameAt(
   const number = bytes.readUInt32BE(offset + 4)
   const start = offset + FRAME_HEAD_BYTES
   const end = start + length
-  // Frames between the expected one and this take room: cheap to know before a hash is made.
+  // Skipped frames would need space in the file, which is a cheap check before hashing.
   const numberMax = numberMin + Math.floor(bytes.length / FRAME_HEAD_BYTES)
   if (length > payloadBytesMax || end > bytes.length) return undefined
   if (number < numberMin || number > numberMax) return undefined

@@ -1,4 +1,4 @@
-/** Private files and folders as in `@mycelium/disk`, with the error of this package. */
+/** Wraps the private files and directories of `@mycelium/disk` to throw this package's error. */
 import type { FileHandle } from 'node:fs/promises'
 import * as disk from '@mycelium/disk'
 import { IdentityUnsafePathError } from '../disk-errors.ts'
@@ -11,7 +11,7 @@ export function openPrivateFile(
   return disk.openPrivateFile(path, init).catch(throwAsOurs)
 }
 
-/** @throws {IdentityUnsafePathError} also if it is longer */
+/** @throws {IdentityUnsafePathError} also if the file is larger than `bytesMax` */
 export function readPrivateFile(path: string, bytesMax: number): Promise<Buffer | undefined> {
   return disk.readPrivateFile(path, bytesMax).catch(throwAsOurs)
 }

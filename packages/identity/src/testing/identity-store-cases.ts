@@ -3,13 +3,13 @@ import type { ComplianceCase } from '@mycelium/interface'
 import { FACT_BYTES_MAX, RECORD_BYTES_MAX, STORE_CALLS_MAX } from '../store.ts'
 import type { IdentityStore, RecordName } from '../store.ts'
 
-/** What an implementation offers so that it can be tested. Begins empty. */
+/** The fixture through which the suite tests a store implementation. It starts empty. */
 export interface IdentityStoreSetup extends AsyncDisposable {
-  /** A new store on the place of this setup, as a new process would open it. */
+  /** Opens a store on this fixture's storage, as a new process would. */
   open(): Promise<IdentityStore>
   /**
-   * What a new process finds if this one dies now, without any notice: a store on what is durable.
-   * The former store is not used any more.
+   * Simulates a crash, and returns a store with only the durable data. The previous store is not
+   * used again.
    */
   crash(): Promise<IdentityStore>
 }
@@ -234,7 +234,7 @@ const lifeCases = [
   ),
 ]
 
-/** Every sentence of {@link IdentityStore} that a test can see. Run by each implementation. */
+/** The compliance suite of {@link IdentityStore}, which every implementation runs. */
 export const identityStoreCases: readonly ComplianceCase<IdentityStoreSetup>[] = [
   ...recordCases,
   ...factCases,

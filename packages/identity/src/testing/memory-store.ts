@@ -3,17 +3,17 @@ import { IdentityClosedError, IdentityLockedError, IdentityWriteError } from '..
 import { StoreCalls, checkedFacts, checkedRecord } from '../store-calls.ts'
 import type { IdentityStore, RecordName } from '../store.ts'
 
-/** What outlives processes. */
+/** A simulated disk, which outlives the stores opened on it. */
 export interface MemoryDisk {
-  /** @throws {IdentityLockedError} a store of this disk is neither disposed of nor crashed */
+  /** @throws {IdentityLockedError} another store on this disk is still open */
   open(): MemoryStore
-  /** Ends the open store, if any, as a power loss would: what waits for the disk never happened. */
+  /** Simulates a power loss: the open store, if any, ends, and its pending writes are lost. */
   crash(): void
   /** While set, writes fail with it as their cause, and change nothing. */
   failure: Error | undefined
-  /** Writes wait until the returned function is called. */
+  /** Stalls writes until the returned function is called. */
   hold(): () => void
-  /** Writes that became durable, in order: `tokens`, `facts`. */
+  /** The names of the durable writes in order, such as `tokens` and `facts`. */
   readonly written: readonly string[]
 }
 
@@ -21,12 +21,12 @@ export interface MemoryStore extends IdentityStore {
   readonly disk: MemoryDisk
 }
 
-/** A disk in memory, for tests that want to see crashes, full disks and the order of writes. */
+/** Creates an in-memory disk, for tests of crashes, full disks and write order. */
 export function createMemoryDisk(): MemoryDisk {
   return new Disk()
 }
 
-/** An {@link IdentityStore} in memory, on a disk of its own. */
+/** Creates an {@link IdentityStore} on its own in-memory disk. */
 export function createMemoryStore(): MemoryStore {
   return createMemoryDisk().open()
 }

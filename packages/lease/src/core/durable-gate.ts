@@ -1,13 +1,13 @@
 /**
- * Holds back what the lease table says until what it rests on is durable, without I/O.
+ * Delays the lease table's replies until the entries that they depend on are durable. No I/O.
  *
- * Per name, not for all: a renewal of one lease does not wait for the disk because of another.
+ * The delay is per name, so a renewal never waits for the disk because of another lease.
  */
 import type { LeaseReply } from './lease-messages.ts'
 import type { LeaseEntry } from './lease-entry.ts'
 import type { LeaseTableEffect } from './lease-table.ts'
 
-/** What leaves the grantor. */
+/** An effect that is sent to a client. */
 export type OutwardEffect = Exclude<LeaseTableEffect, { readonly type: 'persist' }>
 
 interface Held {
@@ -15,16 +15,16 @@ interface Held {
   readonly effect: OutwardEffect
 }
 
-/** Between a table and whatever makes its entries durable. */
+/** Sits between a lease table and the store that persists its entries. */
 export class DurableGate {
-  // Entries are numbered in the order of persisting; n is durable when n <= #durable.
+  // Entries are numbered in write order. Entry n is durable when n <= #durable.
   #numbered = 0
   #durable = 0
   #unwritten: LeaseEntry[] = []
   #held: Held[] = []
   readonly #lastOfName = new Map<string, number>()
 
-  /** Effects that wait. */
+  /** The number of delayed effects. */
   get heldCount(): number {
     return this.#held.length
   }
@@ -33,7 +33,7 @@ export class DurableGate {
     return this.#unwritten.length > 0
   }
 
-  /** @returns what may leave at once, in order */
+  /** Queues the effects of a step, and returns those that may be sent now, in order. */
   push(effects: readonly LeaseTableEffect[]): OutwardEffect[] {
     const ready: OutwardEffect[] = []
     for (const effect of effects) {
@@ -50,12 +50,12 @@ export class DurableGate {
     return ready
   }
 
-  /** What to write next. One batch at a time: its {@link written} or {@link failed} comes first. */
+  /** Returns the next batch to write. Call {@link written} or {@link failed} before the next. */
   takeBatch(entriesMax: number): LeaseEntry[] {
     return this.#unwritten.splice(0, entriesMax)
   }
 
-  /** The batch is durable. @returns what may leave now */
+  /** Marks a batch as durable, and returns the effects that may now be sent. */
   written(batch: readonly LeaseEntry[]): OutwardEffect[] {
     this.#durable += batch.length
     const ready = this.#held.filter((held) => held.after <= this.#durable)
@@ -67,10 +67,10 @@ export class DurableGate {
   }
 
   /**
-   * The batch is not durable, or nobody knows. Neither is anything that came after it, and nothing
-   * that rests on it may be told: answers turn into refusals, views are dropped.
+   * Marks a batch, and all entries after it, as failed or of unknown outcome. Replies that depend
+   * on them become refusals, and views are dropped.
    *
-   * @returns the refusals, and the names that the table must take back
+   * @returns the refusals, and the names that the table must roll back
    */
   failed(
     batch: readonly LeaseEntry[],

@@ -1,13 +1,13 @@
 /**
- * Names may be forgotten, but their epochs and versions must not come again. So once one may have
- * been, every new name begins above all that there ever were. That needs no entry of its own: a
- * store forgets neither its highest numbers nor down to fewer than {@link LEASE_NAMES_MAX} names,
- * and a table that is made of so many takes no new name before it has forgotten one itself. Table
- * and store need not forget the same.
+ * Eviction of unused lease names. A name may be forgotten, but its epochs and versions must never
+ * repeat. So once any name may have been evicted, new names start above the highest numbers ever
+ * used. This needs no extra entry: a store never evicts its highest numbers or shrinks below
+ * {@link LEASE_NAMES_MAX} names, and a table built from that many accepts no new name until it has
+ * evicted one itself. The table and the store need not evict the same names.
  */
 import type { LeaseEntry } from './lease-entry.ts'
 
-/** Of those that are held, are watched or have a record. Others make room for new ones. */
+/** The most names that are held, watched or have a record. Other names are evicted for new ones. */
 export const LEASE_NAMES_MAX = 4096
 
 export type LeaseNumbers = Pick<LeaseEntry, 'epoch' | 'version'>
@@ -18,14 +18,14 @@ export const highestOf = (one: LeaseNumbers, other: LeaseNumbers): LeaseNumbers 
   version: one.version > other.version ? one.version : other.version,
 })
 
-/** It says nothing but its numbers. */
+/** Returns true if an entry has no holder and no record, only its numbers. */
 export const isSpent = ({ holder, record }: LeaseEntry): boolean =>
   holder === undefined && record.length === 0
 
 /**
- * What the store of a table may erase, in any order, and without telling the table.
+ * Returns the names that a table's store may erase, in any order and without telling the table.
  *
- * @param durable - one of each name, without those that are being written or erased
+ * @param durable - one entry per name, except names that are being written or erased
  */
 export function forgettableNames(durable: readonly LeaseEntry[]): string[] {
   const highest = durable.reduce(highestOf, NO_NUMBERS)

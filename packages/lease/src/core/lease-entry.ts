@@ -5,21 +5,27 @@ export interface LeaseEntry {
   readonly name: string
   readonly epoch: FencingEpoch
   readonly version: bigint
-  /** Absent: free. */
+  /** The current holder. Absent if the lease is free. */
   readonly holder?: NodeId
   readonly ttlMs: number
   readonly record: Uint8Array
-  /** Of the current grant, or of the last one when free. Empty: handed over and not claimed yet. */
+  /**
+   * The token of the current grant, or of the last one if free. Empty after an unclaimed transfer.
+   */
   readonly token: Uint8Array
-  /** Number of the last update of this grant. */
+  /** The sequence number of this grant's last update. */
   readonly sequence: number
-  /** Who handed over to `holder`: recognises a repeated `transfer`. */
+  /** The grant that transferred the lease to `holder`, kept to recognise a repeated `transfer`. */
   readonly prior?: { readonly epoch: FencingEpoch; readonly token: Uint8Array }
 }
 
 export const NO_BYTES: Uint8Array = new Uint8Array(0)
 
-/** @param version - below that of every entry that is written from now on */
+/**
+ * Returns the entry of a name that was never granted.
+ *
+ * @param version - lower than that of every entry written from now on
+ */
 export function unknownEntry(name: string, version: bigint): LeaseEntry {
   return {
     name,

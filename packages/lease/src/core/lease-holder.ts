@@ -1,10 +1,10 @@
 /**
- * The holder's side of one fencing lease, without I/O: from the wish to have it until it is lost.
+ * The holder's state machine for one fencing lease, from acquisition to loss. No I/O.
  *
- * Requests are repeated until they are answered (the grantor recognises copies), so a lost message
- * or connection costs time and nothing else. What must never happen is to believe in a lease longer
- * than the grantor does: validity counts from when a request LEFT, and once it has run out nothing
- * brings it back.
+ * Requests are retried until they are answered, and the grantor recognises duplicates, so a lost
+ * message or connection only costs time. The holder must never consider a lease valid for longer
+ * than the grantor does. Validity therefore counts from when a request was SENT, and expiry is
+ * final.
  */
 import type { FencingEpoch, MonotonicMs, NodeId } from '@mycelium/interface'
 import { validUntil } from './lease-messages.ts'
@@ -17,16 +17,16 @@ import type {
   LeaseRequest,
 } from './lease-messages.ts'
 
-/** Renewals without an answer whose time of sending is remembered; older ones count no more. */
+/** The number of unanswered renewals that are tracked. Replies to older ones are ignored. */
 export const RENEWALS_IN_FLIGHT_MAX = 8
 
-/** Validity left below which a grant is renewed before it is believed. See `#onGranted`. */
+/** A grant with less than this share of its TTL left is renewed before use. See `#onGranted`. */
 const FRESH_SHARE_MIN = 0.5
 
 export interface LeaseHolderConfig {
   readonly request: Omit<AcquireRequest, 'op'>
   readonly stopBudgetMs: number
-  /** Without a connection for so long, the acquisition fails. */
+  /** An acquisition fails after this long without a connection. */
   readonly unavailableAfterMs: number
 }
 
@@ -36,22 +36,22 @@ export type LeaseChange =
   | { readonly op: 'release' }
 
 export type LeaseHolderInput =
-  /** The first input, and whenever the connection comes or goes. */
+  /** The connection state. Send it first, and again whenever it changes. */
   | { readonly type: 'link'; readonly isUp: boolean }
   | { readonly type: 'reply'; readonly id: number; readonly reply: LeaseReply }
-  /** At most one at a time, and only while held. */
+  /** A change to the lease. Only one at a time, and only while the lease is held. */
   | { readonly type: 'change'; readonly change: LeaseChange }
-  /** The caller does not want the acquisition any more, or disposes what it has. */
+  /** The caller cancels the acquisition, or disposes of the lease. */
   | { readonly type: 'abandon' }
   | { readonly type: 'tick' }
 
-/** Why a lease is lost. `refused` and `expired` come from outside, the others from the holder. */
+/** Why a lease ended. The holder itself causes all but `refused` and `expired`. */
 export type LeaseLossCause = 'expired' | 'refused' | 'transferred' | 'released' | 'abandoned'
 
 export type LeaseHolderEffect =
-  /** To be sent at once: its time of sending is the `now` of this step. `id` is the asker's. */
+  /** Send this request at once, because the step's `now` counts as its send time. */
   | { readonly type: 'send'; readonly id: number; readonly request: LeaseRequest }
-  /** The acquire with this id need not wait any longer; it is still answered. */
+  /** Cancel the waiting acquire with this id. It still gets a reply. */
   | { readonly type: 'cancel'; readonly id: number }
   | { readonly type: 'granted'; readonly epoch: FencingEpoch; readonly validUntil: MonotonicMs }
   | { readonly type: 'valid'; readonly validUntil: MonotonicMs }
@@ -62,10 +62,10 @@ export type LeaseHolderEffect =
 
 type State =
   | { readonly type: 'acquiring' }
-  /** Granted; `validUntil` is not yet worth telling. */
+  /** Granted, but too little validity is left. A renewal must succeed first. */
   | { readonly type: 'confirming' }
   | { readonly type: 'held' }
-  /** Not wanted any more; if it was granted all the same, it is given back. */
+  /** Cancelled by the caller. A grant that still arrives is released. */
   | { readonly type: 'abandoned' }
   | { readonly type: 'ended' }
 
@@ -84,12 +84,12 @@ export class LeaseHolder {
   #validUntil: MonotonicMs = -Infinity
   #resendAt: MonotonicMs = Infinity
   #sequence = 0
-  /** When each unanswered acquire or renewal left. */
+  /** The send time of each unanswered acquire or renewal, by request id. */
   readonly #sentAt = new Map<number, MonotonicMs>()
   #change: PendingChange | undefined
   #effects: LeaseHolderEffect[] = []
 
-  /** @param nextId - gives numbers that no other request of this client has */
+  /** @param nextId - returns request ids that are unique within the client */
   constructor(config: LeaseHolderConfig, nextId: () => number) {
     this.#config = config
     this.#nextId = nextId
@@ -103,15 +103,15 @@ export class LeaseHolder {
     return this.#state.type === 'ended'
   }
 
-  /** Ids of what is unanswered, for the shell's table. */
+  /** Returns true if the request with this id is unanswered. The shell routes replies by it. */
   isWaitingFor(id: number): boolean {
     return this.#sentAt.has(id) || this.#change?.ids.has(id) === true
   }
 
-  /** @param now - the holder's clock, read before anything that this step sends */
+  /** @param now - the holder's clock, read before this step sends anything */
   step(input: LeaseHolderInput, now: MonotonicMs): LeaseHolderEffect[] {
     this.#effects = []
-    // First of all: an answer that comes too late is too late, whatever it says.
+    // Check expiry first: a late reply cannot revive a lease, whatever it says.
     if (this.#isBelieved() && now >= this.#validUntil) this.#lose('expired')
     if (this.#state.type === 'ended') return this.#effects
     switch (input.type) {
@@ -165,7 +165,7 @@ export class LeaseHolder {
     } else if (this.#isUp && now >= this.#resendAt) this.#resend(now)
   }
 
-  /** What is unanswered, or due, once more. */
+  /** Sends the acquire or a renewal, and any unanswered change. */
   #resend(now: MonotonicMs): void {
     const { request } = this.#config
     this.#resendAt = now + request.ttlMs / 3
@@ -198,7 +198,7 @@ export class LeaseHolder {
       return
     }
     const sentAt = this.#sentAt.get(id)
-    if (sentAt === undefined) return // answered before, or forgotten
+    if (sentAt === undefined) return // already answered, or no longer tracked
     this.#sentAt.delete(id)
     if (reply.kind === 'refused') this.#onRefused(reply.why)
     else if (reply.kind === 'granted') this.#onGranted(reply.epoch, sentAt, now)
@@ -206,8 +206,8 @@ export class LeaseHolder {
   }
 
   /**
-   * A waiting acquire left long before it was granted, so the validity that counts from its sending
-   * may be over already. Then a renewal comes first.
+   * Handles a grant. Validity counts from the send time, so an acquire that waited may have little
+   * or none left. In that case the lease is renewed first.
    */
   #onGranted(epoch: FencingEpoch, sentAt: MonotonicMs, now: MonotonicMs): void {
     const isWanted = this.#state.type === 'acquiring'
@@ -217,7 +217,7 @@ export class LeaseHolder {
       this.#giveBack()
       return
     }
-    this.#sentAt.clear() // no later answer to a copy of the acquire is of interest
+    this.#sentAt.clear() // ignore replies to duplicates of the acquire
     const { ttlMs } = this.#config.request
     const valid = validUntil(sentAt, ttlMs, this.#config.stopBudgetMs)
     if (valid - now > ttlMs * FRESH_SHARE_MIN) this.#hold(valid)
@@ -250,7 +250,7 @@ export class LeaseHolder {
         this.#end({ type: 'refused', why })
         break
       case 'confirming':
-        // The grant was lost again before it was believed in. The token is spent.
+        // The grant was lost before it was confirmed, and its token cannot be reused.
         if (why === 'lost') this.#end({ type: 'refused', why: 'unavailable' })
         break
       case 'held':
@@ -290,7 +290,7 @@ export class LeaseHolder {
         break
       }
       case 'refused':
-        // Refused at the first asking: nothing happened. Later ones say nothing about the first.
+        // If the only attempt was refused, nothing happened. With retries, an earlier one may have.
         if (reply.why !== 'lost' || (this.#change?.ids.size ?? 0) === 1) {
           this.#change = undefined
           this.#effects.push({ type: 'change-failed', why: reply.why })
@@ -300,7 +300,7 @@ export class LeaseHolder {
       case 'granted':
       case 'renewed':
       case 'view':
-        break // no answer to a change
+        break // not a reply to a change
     }
   }
 
@@ -315,7 +315,7 @@ export class LeaseHolder {
     }
   }
 
-  /** Nobody acted by this grant, so it need not run out first. */
+  /** Releases an unused grant. Nobody acted on it, so it need not expire first. */
   #giveBack(): void {
     const request: LeaseRequest = { op: 'release', ...this.#claim() }
     this.#effects.push({ type: 'send', id: this.#nextId(), request })
@@ -323,7 +323,7 @@ export class LeaseHolder {
   }
 
   #lose(cause: LeaseLossCause): void {
-    // Nobody knows what became of a change that is unanswered now.
+    // The outcome of a change that is still unanswered is unknown.
     if (this.#change !== undefined) this.#effects.push({ type: 'change-failed', why: 'doubt' })
     this.#change = undefined
     this.#end({ type: 'lost', cause })

@@ -1,23 +1,22 @@
-/**
- * What holders and the grantor of fencing leases say to each other, as values. How they travel is
- * the business of `src/wire.ts`.
- */
+/** The messages between lease holders and the grantor. `src/wire.ts` encodes them. */
 import type { FencingEpoch, LeaseView, MonotonicMs, NodeId } from '@mycelium/interface'
 
-/** Bounds of the contract (`LeaseInit.ttlMs`, `LeaseView.record`). */
+/** The limits of the contract (`LeaseInit.ttlMs`, `LeaseView.record`). */
 export const LEASE_TTL_MS_MIN = 100
 export const LEASE_TTL_MS_MAX = 60_000
 export const LEASE_RECORD_BYTES_MAX = 4096
-/** UTF-8 bytes; a name such as `vm/<vm>` needs far less. */
+/** The maximum length of a lease name in UTF-8, far more than a name like `vm/<vm>` needs. */
 export const LEASE_NAME_BYTES_MAX = 256
-/** UTF-8 bytes; a libp2p peer id has 52. */
+/** The maximum length of a node id in UTF-8. A libp2p peer id has 52 bytes. */
 export const LEASE_NODE_BYTES_MAX = 128
-/** As long as a key: nobody guesses it. */
+/** The size of a lease token: as long as a key, so that it cannot be guessed. */
 export const LEASE_TOKEN_BYTES = 32
-/** Share of a time to live by which two clocks may differ: both sides' clocks drift < 0.5 %. */
+/** The share of a TTL by which two clocks may diverge, if each drifts by less than 0.5 %. */
 export const LEASE_DRIFT_MAX = 0.01
 
-/** Names one grant. The token proves that a request comes from who got the grant, or its guard. */
+/**
+ * Identifies a grant. The token proves that a request comes from its holder or the holder's guard.
+ */
 export interface LeaseClaim {
   readonly name: string
   readonly epoch: FencingEpoch
@@ -30,8 +29,8 @@ export interface AcquireRequest {
   readonly name: string
   readonly holder: NodeId
   /**
-   * Chosen at random by the client for this acquisition, and secret: it makes a repeated request
-   * find its own grant, and is what later requests prove themselves with.
+   * A random secret that the client picks for this acquisition. It lets a retry find its own grant,
+   * and authenticates later requests.
    */
   readonly token: Uint8Array
   readonly ttlMs: number
@@ -46,7 +45,7 @@ export interface RenewRequest extends LeaseClaim {
 
 export interface UpdateRequest extends LeaseClaim {
   readonly op: 'update'
-  /** From 1, growing by one per update of this grant: a late copy of an older one is refused. */
+  /** Counts this grant's updates from 1, so that a late duplicate of an older one is refused. */
   readonly sequence: number
   readonly record: Uint8Array
 }
@@ -60,7 +59,7 @@ export interface ReleaseRequest extends LeaseClaim {
   readonly op: 'release'
 }
 
-/** Requests that a holder makes about what it holds. */
+/** The requests that a holder makes about a lease that it holds. */
 export type ClaimRequest = RenewRequest | UpdateRequest | TransferRequest | ReleaseRequest
 
 export type LeaseRequest =
@@ -70,9 +69,13 @@ export type LeaseRequest =
   | { readonly op: 'watch'; readonly name: string }
 
 /**
- * Why a request was not granted: `held` by another; `changed` since the expected version; `lost`:
- * the claim is not, or no longer, the current one; `full`: a bound of the grantor; `unavailable`:
- * it could not be made durable and surely has no effect; `doubt`: perhaps it has.
+ * Why a request was refused.
+ * - `held`: another node holds the lease.
+ * - `changed`: the lease changed since the expected version.
+ * - `lost`: the claim is not the current one.
+ * - `full`: a limit of the grantor is reached.
+ * - `unavailable`: the change could not be made durable, and has no effect.
+ * - `doubt`: the write failed, but the change may have taken effect.
  */
 export type LeaseRefusal = 'held' | 'changed' | 'lost' | 'full' | 'unavailable' | 'doubt'
 
@@ -86,10 +89,10 @@ export type LeaseReply =
   | { readonly kind: 'refused'; readonly why: LeaseRefusal }
 
 /**
- * Until when a holder may act on an answer.
+ * Returns the time until which a holder may act on a grant or renewal.
  *
- * @param sentAt - the holder's clock, read before the request left
- * @param stopBudgetMs - what the holder needs to stop what the lease protects
+ * @param sentAt - the holder's clock, read before the request was sent
+ * @param stopBudgetMs - the time that the holder needs to stop what the lease protects
  */
 export function validUntil(sentAt: MonotonicMs, ttlMs: number, stopBudgetMs: number): MonotonicMs {
   return sentAt + ttlMs * (1 - LEASE_DRIFT_MAX) - stopBudgetMs

@@ -1,21 +1,21 @@
 /**
- * The grantor of fencing leases, without I/O: of one process with a disk, or of the leader of a
- * group of nodes.
+ * The grantor's state machine for fencing leases, without I/O. It runs in one process with a disk,
+ * or on the leader of a replicated group.
  *
- * Time to live counts from the moment a renewal is processed here. Renewals are not made durable;
- * instead every lease counts as renewed when the table is made (start, restart, restore). Grants,
- * records, hand-overs and releases are durable before anybody hears of them, so an epoch never
- * repeats. A lease that ran out stays with its holder until somebody else wants it: running out is
- * no change, so that a conditional acquire which waits for it stays valid.
+ * The TTL counts from when a renewal is processed here. Renewals are not persisted; instead every
+ * lease counts as renewed when the table is built (start, restart, restore). Grants, records,
+ * transfers and releases are durable before anyone hears of them, so an epoch never repeats. An
+ * expired lease keeps its holder until someone else acquires it. Expiry is thus not a change, and a
+ * conditional acquire that waits for it stays valid.
  *
- * A leader makes its table when it has applied an entry of its own term, from all that was applied
- * until then. To it, durable means applied: `persist` becomes a proposal, and an answer leaves when
- * the proposals about its name from before it are applied and, if it must be confirmed, a round of
- * heartbeats that began after the step has come back from a quorum. (That an older proposal is
- * applied proves nothing: others may have confirmed it before they followed somebody else.) A
- * leader that is no longer one throws its table away and answers no more; who asked asks the next
- * one the same, which recognises what was granted already. If it rather says `not-durable` with
- * `doubt`, who asked about these names is refused, and learns less than the next one would tell.
+ * A leader builds its table once it has applied an entry of its own term, from everything applied
+ * so far. For it, durable means applied, and `persist` becomes a proposal. A reply is sent once all
+ * earlier proposals for its name are applied and, if it must be confirmed, a quorum has answered a
+ * heartbeat round that began after the step. (An older proposal being applied proves nothing,
+ * because followers may have acknowledged it before they switched leaders.) A deposed leader
+ * discards its table and stops replying. Clients then retry with the next leader, which recognises
+ * existing grants. It could report `not-durable` with `doubt` instead, but clients would then be
+ * refused and learn less than from the next leader.
  */
 import type { FencingEpoch, LeaseView, MonotonicMs } from '@mycelium/interface'
 import { highestOf, isSpent, LEASE_NAMES_MAX, type LeaseNumbers, NO_NUMBERS } from './forgetting.ts'
@@ -30,23 +30,25 @@ import type {
   UpdateRequest,
 } from './lease-messages.ts'
 
-/** A lease is wanted by the backups of one thing: a handful. */
+/** The maximum number of waiters per lease. Typically only a few standbys wait. */
 export const LEASE_WAITERS_MAX = 64
-/** Watches of one lease. */
+/** The maximum number of watches per lease. */
 export const LEASE_WATCHERS_MAX = 64
 
-/** Names a request until it is answered, and a watch until it is cancelled; given by the shell. */
+/**
+ * Identifies a request until it is answered, or a watch until it is cancelled. Set by the shell.
+ */
 export type RequestKey = number
 
 export type LeaseTableInput =
   | { readonly type: 'request'; readonly key: RequestKey; readonly request: LeaseRequest }
-  /** Ends a watch (its last answer is `lost`) or a waiting acquire (`held`). Undoes nothing. */
+  /** Cancels a watch (final reply `lost`) or a waiting acquire (`held`). It undoes nothing. */
   | { readonly type: 'cancel'; readonly key: RequestKey }
   | { readonly type: 'tick' }
   /**
-   * Entries of these names could not be made durable. `durable` is what is, for those of them that
-   * ever were. With `doubt` they perhaps will be found after a restart, so nothing is said about
-   * them any more.
+   * The entries of these names could not be persisted. `durable` holds their last durable entries,
+   * where there are any. With `doubt` the new ones may still appear after a restart, so all further
+   * requests for these names are refused.
    */
   | {
       readonly type: 'not-durable'
@@ -56,8 +58,8 @@ export type LeaseTableInput =
     }
 
 /**
- * In order. A `reply` or `view` about a name may leave only after every `persist` of that name
- * that came before it is durable. `persist` replaces the entry of its name.
+ * An effect, to be executed in order. A `reply` or `view` for a name may be sent only after every
+ * earlier `persist` of that name is durable. `persist` replaces the entry of its name.
  */
 export type LeaseTableEffect =
   | { readonly type: 'persist'; readonly entry: LeaseEntry }
@@ -67,21 +69,20 @@ export type LeaseTableEffect =
       readonly name: string
       readonly reply: LeaseReply
       /**
-       * It is true only if nobody else grants by now, and nothing that this step persists proves
-       * that: a renewal, a grant told once more, a read, a refusal. A table whose disk nobody else
-       * writes need not ask; that of a leader must, after the step.
+       * True if the reply is valid only while this table is still the grantor, and the step
+       * persists nothing that would prove it: a renewal, repeated grant, read or refusal. A leader
+       * must then confirm its leadership after the step. The sole writer of a disk need not.
        */
       readonly mustConfirm: boolean
     }
-  /** To a watch; may be old, since it promises order and nothing else. */
+  /** A view for a watch. It may be stale, since a watch guarantees only order. */
   | { readonly type: 'view'; readonly key: RequestKey; readonly view: LeaseView }
 
 export interface LeaseTableOptions {
   /**
-   * Every new grant has a higher epoch than this one. For entries from a backup, which do not know
-   * what was granted since: at least the highest epoch that was ever granted, from then on whenever
-   * a table is made of them. By a grant that they do not know somebody may still act: before the
-   * first table after a restore is made, `LEASE_TTL_MS_MAX` must have passed.
+   * Every new grant gets a higher epoch than this. After a restore from a backup, set it to at
+   * least the highest epoch ever granted, for this and every later table. Someone may still act on
+   * a grant that the backup lacks, so wait `LEASE_TTL_MS_MAX` before building the first table.
    *
    * @default 0n
    */
@@ -95,7 +96,7 @@ interface Waiter {
 
 interface Lease {
   entry: LeaseEntry
-  /** Another may be granted it from this moment on; without meaning when free. */
+  /** The time from which another node may be granted the lease. Unused while it is free. */
   expiresAt: MonotonicMs
   waiters: Waiter[]
   readonly watchers: Set<RequestKey>
@@ -105,7 +106,7 @@ interface Lease {
 const isAttended = ({ doubt, waiters, watchers }: Lease): boolean =>
   doubt || waiters.length + watchers.size > 0
 
-/** Takes the same time wherever the bytes differ; an empty one equals nothing. */
+/** Compares tokens in constant time. An empty token matches nothing. */
 function isSameToken(ours: Uint8Array, theirs: Uint8Array): boolean {
   if (ours.length === 0 || ours.length !== theirs.length) return false
   let difference = 0
@@ -113,26 +114,26 @@ function isSameToken(ours: Uint8Array, theirs: Uint8Array): boolean {
   return difference === 0
 }
 
-/** One that has run out is free, though nobody has asked for it since. */
+/** Returns the view for a read. An expired lease reads as free even if nobody has acquired it. */
 function readOf({ entry, expiresAt }: Lease, now: MonotonicMs): LeaseView {
   const { holder: _, ...free } = viewOf(entry)
   return now < expiresAt ? viewOf(entry) : free
 }
 
-/** Who holds what, and who gets it next. One per grantor. */
+/** The holders and waiters of all leases. Each grantor has one table. */
 export class LeaseTable {
   readonly #leases = new Map<string, Lease>()
-  /** Where the waiter or watcher of a key is. */
+  /** The lease name of each waiter and watcher, by key. */
   readonly #names = new Map<RequestKey, string>()
   readonly #epochFloor: FencingEpoch
   #highest = NO_NUMBERS
   #hasForgotten: boolean
   #effects: LeaseTableEffect[] = []
-  /** Names about which this step persists something. */
+  /** The names that the current step persists. */
   readonly #persisted = new Set<string>()
 
   /**
-   * @param entries - what is durable, one of each name; each counts as renewed now
+   * @param entries - the durable entries, one per name. Each counts as renewed now
    * @param now - CLOCK_BOOTTIME
    * @throws {RangeError} `epochFloor` is negative
    */
@@ -141,12 +142,12 @@ export class LeaseTable {
     if (epochFloor < 0n) throw new RangeError(`epochFloor must be at least 0, got ${epochFloor}`)
     this.#epochFloor = epochFloor
     for (const entry of entries) this.#restore(entry, now)
-    this.#hasForgotten = this.#leases.size > LEASE_NAMES_MAX // its store may, at any time
+    this.#hasForgotten = this.#leases.size > LEASE_NAMES_MAX // its store may evict at any time
   }
 
   /**
-   * @param now - read when the input is processed, not when it arrived; never less than before
-   * @returns effects in the order they must be carried out
+   * @param now - the time of processing, not of arrival. It must never decrease
+   * @returns the effects, in the order in which they must be executed
    */
   step(input: LeaseTableInput, now: MonotonicMs): LeaseTableEffect[] {
     this.#effects = []
@@ -168,7 +169,7 @@ export class LeaseTable {
     return this.#effects
   }
 
-  /** When the next `tick` can grant something; `undefined` when nobody waits. */
+  /** Returns when a `tick` can next grant a lease, or `undefined` if nobody waits. */
   nextDeadline(): MonotonicMs | undefined {
     let deadline: MonotonicMs | undefined
     for (const lease of this.#leases.values()) {
@@ -224,12 +225,12 @@ export class LeaseTable {
     const { entry } = lease
     if (isSameToken(entry.token, request.token)) {
       if (entry.holder !== undefined && now < lease.expiresAt) {
-        // The answer to an earlier copy of this request was lost. This one counts as a renewal.
+        // The reply to an earlier attempt was lost. This retry counts as a renewal.
         lease.expiresAt = now + entry.ttlMs
         this.#reply(key, entry.name, { kind: 'granted', epoch: entry.epoch })
         return
       }
-      // A late copy of a request whose grant was released since: nobody waits for the answer.
+      // This is a late duplicate of a grant that was since released. Nobody awaits the reply.
       if (entry.holder === undefined) {
         this.#refuse(key, entry.name, 'lost')
         return
@@ -245,7 +246,7 @@ export class LeaseTable {
     } else if (entry.holder === undefined || now >= lease.expiresAt) {
       this.#grant(lease, { key, request }, this.#nextEpoch(entry), now)
     } else if (entry.token.length === 0 && entry.holder === request.holder) {
-      // A hand-over from before a restore may have been claimed already, by a token we never saw.
+      // A transfer from before a restore may already have been claimed with a token we never saw.
       const isAbove = entry.epoch > this.#epochFloor
       this.#grant(lease, { key, request }, isAbove ? entry.epoch : this.#nextEpoch(entry), now)
     } else if (!request.wait) {
@@ -258,7 +259,7 @@ export class LeaseTable {
     }
   }
 
-  /** `epoch` is a new one, or that of a hand-over which its target claims. */
+  /** Grants a lease, under a new epoch or that of the transfer which its target claims. */
   #grant(lease: Lease, to: Waiter, epoch: FencingEpoch, now: MonotonicMs): void {
     const { holder, token, ttlMs, record } = to.request
     const { entry } = lease
@@ -273,7 +274,7 @@ export class LeaseTable {
       record,
       token,
       sequence: 0,
-      // Kept over the claim: the answer to `transfer` may have been lost.
+      // Keep `prior` across the claim, because the reply to `transfer` may have been lost.
       ...(isClaim ? { prior: entry.prior } : {}),
     })
     this.#names.delete(to.key)
@@ -335,7 +336,7 @@ export class LeaseTable {
       return
     }
     if (entry.holder === undefined) {
-      this.#reply(key, entry.name, { kind: 'released' }) // a copy
+      this.#reply(key, entry.name, { kind: 'released' }) // a duplicate
       return
     }
     if (entry.holder !== request.holder) {
@@ -366,7 +367,7 @@ export class LeaseTable {
     if (lease === undefined) return
     const count = lease.waiters.length
     lease.waiters = lease.waiters.filter((waiter) => waiter.key !== key)
-    // Answered, so that the asker knows that it was not granted in the last moment.
+    // Reply, so that the client knows that it was not granted at the last moment.
     if (lease.waiters.length < count) this.#refuse(key, lease.entry.name, 'held')
     else if (lease.watchers.delete(key)) this.#refuse(key, lease.entry.name, 'lost')
     this.#forgetIfUnused(lease)
@@ -379,7 +380,7 @@ export class LeaseTable {
     now: MonotonicMs,
   ): void {
     for (const name of names) {
-      // Whoever it was told to last may have been renewed by a later change: start anew.
+      // The last durable holder may have been renewed by a later change, so restart its TTL.
       this.#restore(durable.find((entry) => entry.name === name) ?? this.#unknown(name), now)
       const lease = this.#leases.get(name)
       if (lease === undefined) continue
@@ -387,7 +388,7 @@ export class LeaseTable {
       if (lease.doubt) {
         for (const waiter of lease.waiters) this.#refuseWaiter(waiter, name, 'unavailable')
         lease.waiters = []
-      } else this.#tell(lease) // a watch may have begun in between, and lost its first view
+      } else this.#tell(lease) // a watch begun meanwhile may have lost its first view
       this.#forgetIfUnused(lease)
     }
   }
@@ -405,7 +406,7 @@ export class LeaseTable {
     }
   }
 
-  /** Grants a lease that is free or ran out to the first who waits for it. */
+  /** Grants a free or expired lease to the first waiter. */
   #settle(lease: Lease, now: MonotonicMs): void {
     if (lease.doubt) return
     if (lease.entry.holder !== undefined && now < lease.expiresAt) return
@@ -413,7 +414,7 @@ export class LeaseTable {
     if (first !== undefined) this.#grant(lease, first, this.#nextEpoch(lease.entry), now)
   }
 
-  /** A name that is not known may be one that was forgotten. */
+  /** Returns the numbers to continue from. An unknown name may be one that was evicted. */
   #lastOf(entry: LeaseEntry): LeaseNumbers {
     return entry.epoch === 0n && this.#hasForgotten ? highestOf(this.#highest, entry) : entry
   }
@@ -430,7 +431,7 @@ export class LeaseTable {
     this.#effects.push({ type: 'persist', entry })
   }
 
-  /** After a change: watchers see it, and who waits for another version is refused. */
+  /** Notifies watchers of a change, and refuses waiters that expect another version. */
   #tell(lease: Lease): void {
     const view = viewOf(lease.entry)
     for (const key of lease.watchers) this.#effects.push({ type: 'view', key, view })
@@ -448,7 +449,7 @@ export class LeaseTable {
     return isCurrent && isSameToken(entry.token, claim.token) && now < lease.expiresAt
   }
 
-  /** Undefined: the table is full and does not know the name. */
+  /** Finds or creates a lease. Returns `undefined` if the name is new and the table is full. */
   #lease(name: string): Lease | undefined {
     const known = this.#leases.get(name)
     if (known !== undefined || !this.#makeRoom()) return known
@@ -469,12 +470,12 @@ export class LeaseTable {
     return this.#leases.size < LEASE_NAMES_MAX
   }
 
-  /** Perhaps a backup does not know it: versions go on above all that there were, as epochs do. */
+  /** A restored backup may lack this name, so its versions start at the epoch floor too. */
   #unknown(name: string): LeaseEntry {
     return unknownEntry(name, this.#epochFloor)
   }
 
-  /** A name that was only asked for takes no place. */
+  /** Drops a name that was requested but never granted, so that it takes no slot. */
   #forgetIfUnused(lease: Lease): void {
     if (lease.entry.epoch === 0n && !isAttended(lease)) this.#leases.delete(lease.entry.name)
   }
@@ -489,7 +490,7 @@ export class LeaseTable {
   }
 
   #reply(key: RequestKey, name: string, reply: LeaseReply): void {
-    // Of a lease in doubt nothing is told, so there is nothing to confirm.
+    // A refusal for a lease in doubt reveals no state, so there is nothing to confirm.
     const isSilent = reply.kind === 'refused' && reply.why === 'unavailable'
     const mustConfirm = !isSilent && !this.#persisted.has(name)
     this.#effects.push({ type: 'reply', key, name, reply, mustConfirm })

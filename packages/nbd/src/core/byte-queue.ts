@@ -1,7 +1,7 @@
-/** What has come and is not yet decoded. Holds the chunks as they came. */
+/** A queue of received bytes that are not decoded yet. It keeps the chunks without copying them. */
 export class ByteQueue {
   #chunks: Uint8Array[] = []
-  /** Bytes of the first chunk that are gone. */
+  /** The number of bytes already consumed from the first chunk. */
   #from = 0
   #length = 0
 
@@ -16,9 +16,9 @@ export class ByteQueue {
   }
 
   /**
-   * Takes the next bytes out: a view where one chunk has them all, else a copy.
+   * Removes and returns the next bytes: a view if one chunk has them all, otherwise a copy.
    *
-   * @returns `undefined`: there are not so many yet
+   * @returns `undefined` if fewer bytes are queued
    */
   take(length: number): Uint8Array | undefined {
     if (length > this.#length) return undefined
@@ -33,7 +33,7 @@ export class ByteQueue {
     return bytes
   }
 
-  /** Moves bytes into `target` from `at` on, as many as there are and fit. @returns how many */
+  /** Moves as many bytes as fit into `target`, starting at `at`, and returns their count. */
   fill(target: Uint8Array, at: number): number {
     let to = at
     for (let first = this.#chunks[0]; first !== undefined && to < target.length;) {
@@ -46,7 +46,7 @@ export class ByteQueue {
     return to - at
   }
 
-  /** Lets go of so many bytes, or of all. @returns how many */
+  /** Discards up to `length` bytes, and returns their count. */
   skip(length: number): number {
     let skipped = 0
     for (let first = this.#chunks[0]; first !== undefined && skipped < length;) {

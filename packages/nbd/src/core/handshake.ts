@@ -20,59 +20,57 @@ import {
 } from '../wire.ts'
 import type { ByteQueue } from './byte-queue.ts'
 
-/** What clients are told of an export. */
+/** An export as it is advertised to clients. */
 export interface ExportView {
   readonly name: string
-  /** For people; empty: none. */
+  /** A human-readable description, which may be empty. */
   readonly description: string
   readonly sizeBytes: number
   readonly isReadOnly: boolean
-  /** Requests of whole blocks of this size cost least. */
+  /** The preferred block size. Requests of whole blocks of this size are cheapest. */
   readonly preferredBytes: number
 }
 
-/** What client and server agreed on. */
+/** The result of the negotiation. */
 export interface Agreement {
   readonly exportName: string
   readonly isStructured: boolean
-  /** The client may ask for the status of blocks. */
+  /** True if the client may request block status. */
   readonly hasAllocation: boolean
 }
 
-/** One thing to do, before the next one is asked for. */
+/** An action to complete before the next one is requested. */
 export type HandshakeAction =
   | { readonly type: 'send'; readonly bytes: Uint8Array }
-  /** The option phase is over; what is left in the queue are requests. */
+  /** The option phase is over. The rest of the queue holds requests. */
   | { readonly type: 'transmit'; readonly bytes: Uint8Array; readonly agreement: Agreement }
-  /** `bytes`: the last that the client hears. `why`: what it has done wrong. */
+  /** Send `bytes` and close. `why` is the client's protocol violation, if any. */
   | { readonly type: 'close'; readonly bytes: Uint8Array; readonly why: string | undefined }
 
 const ALLOCATION = 'base:allocation'
-/** Of {@link ALLOCATION}, in replies. */
+/** The context id of {@link ALLOCATION} in replies. */
 export const ALLOCATION_ID = 1
 
 const KNOWN_CLIENT_FLAGS = HANDSHAKE_FLAGS.FIXED_NEWSTYLE | HANDSHAKE_FLAGS.NO_ZEROES
 const NOTHING = new Uint8Array()
 
-/** All that a volume can do. Without structured replies a client cannot ask for `DF`. */
+/** Returns the flags of an export. `DF` is offered only with structured replies. */
 function transmissionFlags({ isReadOnly }: ExportView, isStructured: boolean): number {
   const flags = TRANSMISSION_FLAGS
-  // All connections reach one BlockVolume, whose `flush` covers what any of them has written.
+  // Multi-connection is safe: all connections share one BlockVolume, whose `flush` covers them all.
   const always = flags.HAS_FLAGS | flags.SEND_FLUSH | flags.SEND_FUA | flags.CAN_MULTI_CONN
   const writing = flags.SEND_TRIM | flags.SEND_WRITE_ZEROES | flags.SEND_FAST_ZERO
   const access = isReadOnly ? flags.READ_ONLY : writing
   return always | flags.SEND_CACHE | access | (isStructured ? flags.SEND_DF : 0)
 }
 
-/**
- * Of all exports, the one that a client names. No name: the one without, or the only one there is.
- */
+/** Finds an export by name. The empty name selects the export named '', or else the only one. */
 function findExport(exports: readonly ExportView[], name: string): ExportView | undefined {
   const found = exports.find((one) => one.name === name)
   return found ?? (name === '' && exports.length === 1 ? exports[0] : undefined)
 }
 
-/** The first phase of a connection: the client chooses an export. */
+/** The first phase of a connection, in which the client chooses an export. */
 export class Handshake {
   readonly #queue: ByteQueue
   #state: 'greeting' | 'flags' | 'options' = 'greeting'
@@ -87,7 +85,7 @@ export class Handshake {
     this.#queue = queue
   }
 
-  /** @returns `undefined`: more bytes must come first */
+  /** Returns the next action, or `undefined` if more bytes are needed. */
   next(exports: readonly ExportView[]): HandshakeAction | undefined {
     if (this.#state === 'greeting') {
       this.#state = 'flags'
@@ -190,7 +188,7 @@ export class Handshake {
 
   #contexts(option: number, reader: OptionReader, exports: readonly ExportView[]): HandshakeAction {
     const isList = option === OPTIONS.LIST_META_CONTEXT
-    if (!isList) this.#allocationOf = undefined // whatever comes of it
+    if (!isList) this.#allocationOf = undefined // even if this request fails
     const name = reader.text()
     const queries: string[] = []
     for (let count = reader.u32(); count > 0 && reader.isValid; count--) queries.push(reader.text())

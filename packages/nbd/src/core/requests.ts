@@ -10,25 +10,25 @@ import {
 import type { ByteQueue } from './byte-queue.ts'
 import type { Agreement } from './handshake.ts'
 
-/** A request that can be carried out, or why it cannot. */
+/** A decoded request. `refusal` is set if it must not be executed. */
 export interface Request extends RequestHead {
-  /** Of a write. */
+  /** The data of a write. */
   readonly payload: Uint8Array | undefined
   readonly refusal: Refusal | undefined
 }
 
 export interface Refusal {
   readonly error: ErrorName
-  /** For people. */
+  /** A human-readable explanation. */
   readonly message: string
 }
 
 export type RequestAction =
   | { readonly type: 'request'; readonly request: Request }
-  /** The client wants to go, once all is answered, or does not keep the protocol. */
+  /** The client asked to disconnect after the last reply, or violated the protocol (`why`). */
   | { readonly type: 'disconnect'; readonly why: string | undefined }
 
-/** What requests are checked against. */
+/** The properties of the export that requests are checked against. */
 export interface Target {
   readonly sizeBytes: number
   readonly isReadOnly: boolean
@@ -36,7 +36,7 @@ export interface Target {
 
 const { FUA, NO_HOLE, DF, REQ_ONE, FAST_ZERO } = COMMAND_FLAGS
 const CHANGES: ReadonlySet<number> = new Set([COMMANDS.WRITE, COMMANDS.TRIM, COMMANDS.WRITE_ZEROES])
-/** Clients set `FUA` on whatever they like. */
+/** The flags that each command accepts. Clients may set `FUA` on any command. */
 const FLAGS = new Map<number, number>([
   [COMMANDS.READ, FUA | DF],
   [COMMANDS.WRITE, FUA],
@@ -49,7 +49,7 @@ const FLAGS = new Map<number, number>([
 
 const refusal = (error: ErrorName, message: string): Refusal => ({ error, message })
 
-/** Why a request is refused before anything is done, in the order of the protocol's document. */
+/** Validates a request, in the order of the protocol specification, and returns any refusal. */
 function refusalOf(
   { command, flags, offset, length }: RequestHead,
   { isStructured, hasAllocation }: Pick<Agreement, 'isStructured' | 'hasAllocation'>,
@@ -75,12 +75,12 @@ function refusalOf(
     const isWrite = command === COMMANDS.WRITE || command === COMMANDS.WRITE_ZEROES
     return refusal(isWrite ? 'ENOSPC' : 'EINVAL', `the export ends at ${sizeBytes}`)
   }
-  // A BlockVolume does not tell what would be fast.
+  // A BlockVolume cannot say whether zeroing would be fast.
   if ((flags & FAST_ZERO) !== 0) return refusal('ENOTSUP', 'nobody knows whether it is fast')
   return undefined
 }
 
-/** Takes requests out of what comes, no more at a time than there is room for. */
+/** Decodes requests from the queue, within the limits on requests and bytes in flight. */
 export class Requests {
   readonly #queue: ByteQueue
   readonly #agreement: Agreement
@@ -90,7 +90,7 @@ export class Requests {
   #head: RequestHead | undefined
   #refusal: Refusal | undefined
   #payload: Uint8Array | undefined
-  /** Of the payload: bytes that came, or that were let go. */
+  /** The number of payload bytes received or skipped so far. */
   #payloadBytes = 0
 
   constructor(queue: ByteQueue, agreement: Agreement) {
@@ -98,12 +98,12 @@ export class Requests {
     this.#agreement = agreement
   }
 
-  /** Whether {@link next} has stopped for want of room, not of bytes. */
+  /** True if {@link next} stopped at a limit, rather than for lack of bytes. */
   get isFull(): boolean {
     return this.#isFull
   }
 
-  /** @returns `undefined`: more bytes must come, or requests be answered, first */
+  /** Returns the next action, or `undefined` until more bytes arrive or replies are sent. */
   next(target: Target): RequestAction | undefined {
     this.#isFull = this.#count >= REQUESTS_MAX
     if (this.#isFull) return undefined
@@ -130,7 +130,7 @@ export class Requests {
     return { type: 'request', request }
   }
 
-  /** Whether all of the payload is there. No memory is taken for one that is refused. */
+  /** Collects a write's payload, and returns true once it is complete. A refused one is skipped. */
   #receive({ length }: RequestHead): boolean {
     if (this.#refusal !== undefined) {
       this.#payloadBytes += this.#queue.skip(length - this.#payloadBytes)
@@ -145,13 +145,13 @@ export class Requests {
     return this.#payloadBytes === length
   }
 
-  /** The answer to a request has left. */
+  /** Releases a request's share of the limits once its reply is sent. */
   answered(request: Request): void {
     this.#count--
     this.#bytes -= this.#weigh(request, request.refusal)
   }
 
-  /** Bytes of memory that a request takes until its answer has left. */
+  /** Returns the bytes of memory that a request holds until its reply is sent. */
   #weigh({ command, length }: RequestHead, isRefused: Refusal | undefined): number {
     const hasData = command === COMMANDS.READ || command === COMMANDS.WRITE
     return hasData && isRefused === undefined ? length : 0

@@ -1,13 +1,17 @@
-/** Who serves a folder. `unknown`: a cluster, a hypervisor or a program that does not say. */
+/** What serves a directory. `unknown` is a cluster, a hypervisor or a program with no address. */
 export type FolderServer =
   { readonly kind: 'local' | 'unknown' } | { readonly kind: 'host'; readonly host: string }
 
 const OF_ONE_HOST = /^(?:nfs4?|cifs|smb3)$/
 const OF_OTHERS = /^(?:9p|afs|beegfs|ceph|gfs2|gpfs|lustre|ocfs2|vboxsf|virtiofs|fuse(?:\..*)?)$/
-/** Programs that join disks of this machine. */
+/** The FUSE file systems that merge local disks. */
 const OF_OWN_DISKS = /^fuse\.(?:mergerfs|shfs|fuse-overlayfs)$/
 
-/** @param folder - its path without links, and the text of `/proc/self/mountinfo` (proc(5)) */
+/**
+ * Finds what serves a directory.
+ *
+ * @param folder - its real path, and the text of `/proc/self/mountinfo` (proc(5))
+ */
 export function serverOf(folder: {
   readonly path: string
   readonly mountinfo: string
@@ -17,7 +21,7 @@ export function serverOf(folder: {
     const [head = '', rest] = line.split(' - ')
     if (rest === undefined) continue
     const point = unescaped(head.split(' ')[4] ?? '').replace(/\/?$/, '/')
-    // Of two at one point the later covers the earlier.
+    // Of two mounts at one point, the later hides the earlier.
     if (`${folder.path}/`.startsWith(point) && point.length >= found.point.length) {
       found = { point, rest }
     }

@@ -1,7 +1,7 @@
 import { spawn } from 'node:child_process'
 import type { ChildProcess } from 'node:child_process'
 
-/** Functions of `node:fs`, and `head`: the first bytes of a file. */
+/** The calls that the child process offers: `node:fs` functions, and `head` for a file's start. */
 interface Calls {
   open(path: string, flags: number): number
   close(descriptor: number): void
@@ -18,8 +18,9 @@ interface Calls {
 }
 
 /**
- * Text, because a bundle has no file beside it and a bundler rewrites functions. It kills itself
- * when its parent is gone: an exit would wait for the threads.
+ * The child's program. It is a string because a bundle has no separate files, and a bundler
+ * rewrites functions. It kills itself when its parent is gone, since a normal exit would wait for
+ * stuck threads.
  */
 const PROGRAM = `// touches the folder of a place
 const fs = require('node:fs')
@@ -33,7 +34,9 @@ process.on('disconnect', end).on('uncaughtException', end).on('message', ([id, n
   call(...args, (error, value) => process.send([id, error && String(error.code), value]))
 })`
 
-/** Calls to the file system in another process: a dead mount holds a thread, and Node has four. */
+/**
+ * Runs file system calls in a child process. A hung mount blocks a thread, and Node has only four.
+ */
 export class FileProcess {
   readonly #child: ChildProcess
   readonly #waiting = new Map<number, PromiseWithResolvers<unknown>>()
@@ -69,7 +72,7 @@ export class FileProcess {
     return pid !== undefined && exitCode === null && signalCode === null
   }
 
-  /** Rejects with an error that has the `code` of the system. */
+  /** Makes a call in the child. Errors carry the system's `code`. */
   async call<Name extends keyof Calls>(
     name: Name,
     ...args: Parameters<Calls[Name]>

@@ -16,7 +16,7 @@ import type { Backend } from '../types.ts'
 import { FileProcess } from './file-process.ts'
 import { OpenedFolder } from './opened-folder.ts'
 
-/** A folder of this machine, usually a mounted one. Each call opens it anew. */
+/** A witness in a local, usually network-mounted, directory. Each call reopens the directory. */
 export class Folder implements Backend {
   readonly #url: string
   readonly #folder: string

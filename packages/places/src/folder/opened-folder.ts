@@ -4,11 +4,11 @@ import { PLACE_FILE_BYTES_MAX } from '@mycelium/interface'
 import { CONTENT, createdFile, createdFolder, folderNamesOf, unfinishedName } from '../layout.ts'
 import type { FileProcess } from './file-process.ts'
 
-/** A folder that stays the same whatever is mounted, unmounted or renamed meanwhile. */
+/** An open directory, unaffected by later mounts, unmounts and renames. */
 export class OpenedFolder {
   readonly #files: FileProcess
   readonly #descriptor: number
-  /** Stands for `openat`, which Node lacks. */
+  /** The path through `/proc`, as a substitute for `openat`, which Node lacks. */
   readonly #path: string
 
   private constructor(files: FileProcess, descriptor: number) {
@@ -31,9 +31,9 @@ export class OpenedFolder {
   }
 
   /**
-   * Opens each folder on the way. An NFS client caches that a name is missing until it sees a
-   * change of the name's own folder, and asks the server for that when the folder is opened
-   * (nfs(5), "Directory entry caching" and "Close-to-open cache consistency").
+   * Runs `use` in a subdirectory, and opens each directory on the way. An NFS client caches a
+   * missing name until it sees its parent directory change, and checks for that when the directory
+   * is opened (nfs(5), "Directory entry caching" and "Close-to-open cache consistency").
    */
   within<T>(names: readonly string[], use: (folder: OpenedFolder) => Promise<T>): Promise<T> {
     const [name, ...rest] = names
@@ -41,7 +41,7 @@ export class OpenedFolder {
     return OpenedFolder.during(this.#files, this.#at(name), (folder) => folder.within(rest, use))
   }
 
-  /** As {@link within}, and makes what is missing. */
+  /** Like {@link within}, but creates missing directories. */
   async making<T>(names: readonly string[], use: (folder: OpenedFolder) => Promise<T>): Promise<T> {
     const [name, ...rest] = names
     if (name === undefined) return use(this)
@@ -54,7 +54,7 @@ export class OpenedFolder {
     return this.#files.call('readlink', this.#path)
   }
 
-  /** The file that was created or written at a path of the place. */
+  /** Reads the file that was created or written at a path of the witness. */
   find(path: string): Promise<Uint8Array | undefined> {
     const name = basename(path)
     return this.within(folderNamesOf(path), async (folder) => {
@@ -81,11 +81,11 @@ export class OpenedFolder {
       await this.#files.call('rename', this.#at(unfinished), this.#at(createdFolder(name)))
     } catch (error) {
       await this.#discard(unfinished)
-      // File systems differ in how they say that the name is taken; a full one does not get there.
+      // File systems report a taken name differently, and a full one fails before the rename.
       if ((await this.read(createdFile(name))) === undefined) throw error
       hasWon = false
     }
-    await this.#sync() // the loser too: the winner may have died before it
+    await this.#sync() // the loser too, in case the winner crashed before its sync
     return hasWon
   }
 
@@ -101,7 +101,7 @@ export class OpenedFolder {
     await this.#sync()
   }
 
-  /** Removes the file at a path of the place, or an empty folder. */
+  /** Removes the file, or an empty directory, at a path of the witness. */
   async remove(path: string): Promise<void> {
     await this.within(folderNamesOf(path), async (folder) => {
       const at = folder.#at(basename(path))
@@ -121,12 +121,14 @@ export class OpenedFolder {
     return this.#files.call('writeFile', this.#at(path), data, { mode: mode & 0o666, flush: true })
   }
 
-  /** What is made is as open as its folder: the other machine may come as another user. */
+  /**
+   * Returns this directory's mode, which new files inherit: the other machine may be another user.
+   */
   async #mode(): Promise<number> {
     return (await this.#files.call('fstat', this.#descriptor)).mode & 0o777
   }
 
-  /** Some file systems of the network cannot, and leave that to their server. */
+  /** Flushes the directory. Some network file systems cannot, and leave that to their server. */
   async #sync(): Promise<void> {
     await this.#files.call('fsync', this.#descriptor).catch(unless('EINVAL', 'ENOTSUP'))
   }

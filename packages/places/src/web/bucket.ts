@@ -9,18 +9,18 @@ import type { Backend, PlaceLogin } from '../types.ts'
 import { isDone, Server } from './server.ts'
 import type { Answer, Question, WebAddress } from './server.ts'
 
-/** Before the second try, and twice as long before each further one: about one small upload. */
+/** The pause before the first retry, about one small upload. It doubles with each retry. */
 const RETRY_PAUSE_MS = 50
 /**
- * Answers that decide nothing. 409: another upload of this name is under way, and may yet fail.
- * 429: R2 takes one write of a name each second. Amazon asks clients to repeat after 500 and 503,
- * and a proxy says 502 or 504 for the same.
+ * The statuses that are retried. 409 means that another upload of the name is in progress and may
+ * yet fail. 429 is R2's limit of one write per name and second. Amazon asks clients to retry 500
+ * and 503, which a proxy reports as 502 or 504.
  */
 const PASSING_STATUSES: ReadonlySet<number> = new Set([409, 429, 500, 502, 503, 504])
 
 type BucketAddress = WebAddress & { readonly region: string }
 
-/** Objects of an S3-compatible store, addressed by path. A file is the object of its name. */
+/** A witness in an S3-compatible store, addressed path-style. Each file is one object. */
 export class Bucket implements Backend {
   readonly #address: BucketAddress
   readonly #login: PlaceLogin | undefined
@@ -51,7 +51,7 @@ export class Bucket implements Backend {
     if (answer.status === 200) return answer.body
     if (codeOf(answer) === 'NoSuchKey') return undefined
     if (codeOf(answer) !== 'AccessDenied') throw this.#failure(answer)
-    // Amazon says this of a missing object too, to a key that may not list the bucket.
+    // Amazon also says this for a missing object, if the key may not list the bucket.
     throw this.#server.failure(answer, 'AccessDenied: it takes s3:GetObject and s3:ListBucket')
   }
 
@@ -73,7 +73,7 @@ export class Bucket implements Backend {
     this.#server.close()
   }
 
-  /** The pauses are random, so that writers that have met do not meet again. */
+  /** Sends a request with retries. The pauses are random so that writers do not collide again. */
   async #ask(question: Question, signal: AbortSignal): Promise<Answer> {
     for (let tries = 1; ; tries++) {
       const answer = await this.#askOnce(question, signal)

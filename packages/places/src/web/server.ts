@@ -9,7 +9,7 @@ import {
 import { CONNECTIONS_MAX, TRIES_MAX } from '../constants.ts'
 import { isOwnHost } from '../own-host.ts'
 
-/** Below the 5 s after which Apache and Node close an idle connection. */
+/** The idle timeout, below the 5 s after which Apache and Node close a connection. */
 const IDLE_MS = 4_000
 
 export interface WebAddress {
@@ -19,7 +19,7 @@ export interface WebAddress {
 
 export interface Question {
   readonly method: string
-  /** Below the base. */
+  /** The path relative to the base URL. */
   readonly path: string
   readonly headers?: Readonly<Record<string, string>>
   readonly body?: Uint8Array
@@ -35,7 +35,10 @@ export function isDone({ status }: Answer): boolean {
   return status === 200 || status === 201 || status === 204
 }
 
-/** Requests to one origin. No redirect, no proxy: a log-in goes nowhere else. */
+/**
+ * An HTTP client for one origin. It follows no redirect and uses no proxy, so credentials go
+ * nowhere else.
+ */
 export class Server {
   readonly #address: WebAddress
   readonly #protocol: typeof http | typeof https
@@ -66,7 +69,7 @@ export class Server {
     }
   }
 
-  /** For an answer that was not hoped for. Its text is left out: it may repeat the request. */
+  /** Returns the error for an unexpected response, without its body, which may echo the request. */
   failure({ status }: Answer, why: string = http.STATUS_CODES[status] ?? 'unknown'): Error {
     const { url } = this.#address
     const words = `it answers ${status} (${why})`
@@ -91,7 +94,7 @@ export class Server {
       signal.throwIfAborted()
       const options = { method, headers, agent: this.#agent }
       const request = this.#protocol.request(this.#address.base + path, options)
-      // Not the option `signal`: that stays with the connection, which later calls use too.
+      // The `signal` option is unsuitable: it stays with the connection, which later calls reuse.
       const abort = (): void => void request.destroy()
       signal.addEventListener('abort', abort)
       request.on('close', () => signal.removeEventListener('abort', abort))
@@ -102,10 +105,10 @@ export class Server {
       })
       request.on('error', ({ code = 'no answer' }: NodeJS.ErrnoException) => {
         if (isAnswered) return
-        // Servers close connections that were idle, and new ones when they are busy.
+        // Servers close idle connections, and new ones when they are busy.
         if ((code === 'ECONNRESET' || code === 'EPIPE') && tries > 1)
           resolve(this.#send(question, signal, tries - 1))
-        // Without its cause: an error of the parser holds what the server sent.
+        // Omit the cause, because a parser error contains what the server sent.
         else reject(new PlaceUnavailableError(this.#address.url, explained(code)))
       })
       request.end(body)

@@ -6,7 +6,7 @@ import type { Backend, PlaceLogin } from '../types.ts'
 import { isDone, Server } from './server.ts'
 import type { Answer, Question, WebAddress } from './server.ts'
 
-/** A folder or a public bucket that a web server shows. */
+/** A read-only witness: a directory or public bucket served over HTTP. */
 export class WebFolder implements Backend {
   protected readonly address: WebAddress
   protected readonly server: Server
@@ -43,7 +43,10 @@ export class WebFolder implements Backend {
     this.server.close()
   }
 
-  /** One that is found counts first: a public bucket says 403 of what it does not have. */
+  /**
+   * Reads the first of `paths` that exists. A hit wins over errors, because a public bucket returns
+   * 403 for missing files.
+   */
   protected async readAny(
     paths: readonly string[],
     signal: AbortSignal,
@@ -65,7 +68,9 @@ export class WebFolder implements Backend {
   }
 }
 
-/** RFC 4918. A conditional `PUT` would be one request, but Apache lets several win it. */
+/**
+ * A WebDAV witness (RFC 4918). A conditional `PUT` would be simpler, but Apache lets several win.
+ */
 export class WebDav extends WebFolder {
   override async create(
     { path, data: body }: PlaceFile,
@@ -85,10 +90,10 @@ export class WebDav extends WebFolder {
       await this.#change({ method: 'MOVE', path: unfinished, headers }, signal)
       return true
     } catch (error) {
-      // Who loses narrowly is not told 412, but whatever the server makes of a failed rename.
+      // The loser of a close race gets the server's error for a failed rename, not always 412.
       const found = await read(path)
       const isRefused = error instanceof PlaceDeniedError || error instanceof PlaceFullError
-      // Emptied while it moves, the folder would block its name for good.
+      // A directory that is emptied during the move would block its name forever.
       const mayMove = isMoveSent && !isRefused && found === undefined
       if (!mayMove) await this.ask({ method: 'DELETE', path: unfinished }, signal)
       if (found === undefined) throw error
@@ -109,7 +114,10 @@ export class WebDav extends WebFolder {
     }
   }
 
-  /** Servers differ in how they say that one is there. If it is not, the next request fails. */
+  /**
+   * Ignores the status, since servers report an existing directory differently. A real failure
+   * shows in the next request.
+   */
   async #makeFolders(path: string, signal: AbortSignal): Promise<void> {
     for (const folder of foldersOf(path)) await this.ask({ method: 'MKCOL', path: folder }, signal)
   }

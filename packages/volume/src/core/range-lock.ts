@@ -1,8 +1,8 @@
-/** Blocks that an operation uses: those from `start` on, `end` not included. */
+/** The range of blocks that an operation uses, from `start` up to but excluding `end`. */
 export interface RangeUse {
   readonly start: number
   readonly end: number
-  /** Nobody else may use them meanwhile; otherwise others may that do not insist either. */
+  /** True for an exclusive lock, false for a shared one. */
   readonly isExclusive: boolean
 }
 
@@ -12,14 +12,14 @@ const excludes = (one: RangeUse, other: RangeUse): boolean =>
 const NONE: readonly never[] = []
 
 /**
- * Who may use which blocks now. Whoever must wait goes before all later ones that it excludes, so
- * that nobody waits for ever. Every call looks at all that are there: it is for hundreds, not more.
+ * A readers-writer lock on block ranges. A waiter blocks later conflicting requests, so nobody
+ * starves. Each call scans all users, so it suits hundreds of them, not more.
  */
 export class RangeLock<Use extends RangeUse> {
   readonly #active: Use[] = []
   #waiting: Use[] = []
 
-  /** @returns whether it may begin at once; if not, a later {@link leave} names it */
+  /** Returns true if the lock is granted at once. Otherwise a later {@link leave} returns `use`. */
   enter(use: Use): boolean {
     for (const other of this.#active) if (excludes(use, other)) return this.#wait(use)
     for (const other of this.#waiting) if (excludes(use, other)) return this.#wait(use)
@@ -32,7 +32,7 @@ export class RangeLock<Use extends RangeUse> {
     return false
   }
 
-  /** @returns those that may begin now, in the order in which they came */
+  /** Releases a lock, and returns the waiters that may now begin, in arrival order. */
   leave(use: Use): readonly Use[] {
     const last = this.#active.pop()
     if (last !== undefined && last !== use) this.#active[this.#active.indexOf(use)] = last
