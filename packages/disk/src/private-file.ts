@@ -88,7 +88,7 @@ export async function openPrivateFolder(path: string): Promise<string> {
   const making = makeFolders(path, FOLDER_MODE)
   const first = await making.catch((cause: NodeJS.ErrnoException) => {
     if (cause.code !== 'EEXIST' && cause.code !== 'ENOTDIR') throw cause
-    throw new UnsafePathError(path, 'it is not a folder', { cause })
+    throw new UnsafePathError(path, 'it is not a directory', { cause })
   })
   const real = await realpath(path)
   if (first !== undefined) {
@@ -99,7 +99,7 @@ export async function openPrivateFolder(path: string): Promise<string> {
     }
   }
   const found = await lstat(real)
-  if (!found.isDirectory()) throw new UnsafePathError(path, 'it is not a folder')
+  if (!found.isDirectory()) throw new UnsafePathError(path, 'it is not a directory')
   checkOwner(path, found)
   return real
 }

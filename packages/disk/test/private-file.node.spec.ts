@@ -144,9 +144,9 @@ describe('a private folder', () => {
     }
     path = join(folder.path, 'file')
     writeFileSync(path, '')
-    await assert.rejects(openPrivateFolder(path), unsafe(/^it is not a folder$/))
+    await assert.rejects(openPrivateFolder(path), unsafe(/^it is not a directory$/))
     path = join(path, 'inner')
-    await assert.rejects(openPrivateFolder(path), unsafe(/^it is not a folder$/))
+    await assert.rejects(openPrivateFolder(path), unsafe(/^it is not a directory$/))
   })
 
   test('may be reached through a link, and its real path is told', async () => {

@@ -105,7 +105,7 @@ export class Reader {
   }
 
   #take(bytes: number): number {
-    if (bytes < 0 || bytes > this.#end - this.#at) throw malformed('it is cut off')
+    if (bytes < 0 || bytes > this.#end - this.#at) throw malformed('it is truncated')
     this.#at += bytes
     return this.#at - bytes
   }

@@ -45,7 +45,8 @@ export class FrameReader {
   }
 
   #lengthOf(frame: Buffer): number {
-    if (frame[0] !== 0) throw new GrpcError('UNIMPLEMENTED', 'compressed messages are not read')
+    if (frame[0] !== 0)
+      throw new GrpcError('UNIMPLEMENTED', 'compressed messages are not supported')
     const length = frame.readUInt32BE(1)
     if (length <= this.#bytesMax) return length
     const why = `a message of ${length} bytes, at most ${this.#bytesMax}`

@@ -101,7 +101,7 @@ function serveUnary(method: Method & { type: 'unary' }, incoming: Incoming): voi
     isTaken = true
   })
   stream.on('end', () => {
-    if (!isTaken) refuse(stream, malformed('it is cut off'))
+    if (!isTaken) refuse(stream, malformed('it is truncated'))
   })
 }
 

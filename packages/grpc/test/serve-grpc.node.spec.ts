@@ -71,7 +71,7 @@ it('answers, refuses with a status, and bounds a request', async () => {
   expect(await ask(client, '/one', 'break')).toEqual([2, 'broken'])
   expect(await ask(client, '/none', '')).toEqual([12, '/none is not served here'])
   const packing = await clientOf(ECHOES, { 'grpc.default_compression_algorithm': 2 })
-  expect(await ask(packing, '/one', 'a')).toEqual([12, 'compressed messages are not read'])
+  expect(await ask(packing, '/one', 'a')).toEqual([12, 'compressed messages are not supported'])
 })
 
 it('streams in order, and ends with a status', async () => {

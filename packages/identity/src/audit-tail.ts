@@ -36,7 +36,7 @@ export async function findTail(
   const first = firsts.at(-1)
   if (first === undefined) {
     if (head === undefined) return undefined
-    throw new AuditDamagedError(headPath, 0, 'there are no entries, but a head')
+    throw new AuditDamagedError(headPath, 0, 'the head file exists, but there are no entries')
   }
   const path = segmentPath(folder, first)
   const handle = await openPrivateFile(path, { access: 'write' })

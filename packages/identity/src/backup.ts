@@ -96,7 +96,7 @@ async function unseal(
 ): Promise<Uint8Array> {
   const file = Buffer.from(backup)
   if (!file.subarray(0, MAGIC.length).equals(MAGIC)) {
-    throw new BackupForeignError('it does not begin as one')
+    throw new BackupForeignError('it does not start with the backup header')
   }
   const { open, salt, nonce, costLog2, sealed } = readBody(
     Uint8Array.from(file.subarray(MAGIC.length)),
@@ -130,7 +130,7 @@ function readBody(bytes: Uint8Array): Sealed {
     const fields = new Fields('backup', decodeCanonical(bytes, { bytesMax: BACKUP_BYTES_MAX }))
     const version = fields.integer('version', { max: 2 ** 32 })
     if (version !== VERSION) {
-      throw new BackupForeignError(`it is of version ${version}, this is for ${VERSION}`)
+      throw new BackupForeignError(`it is of version ${version}, expected ${VERSION}`)
     }
     const costLog2 = fields.integer('costLog2', { min: COST_LOG2_MIN, max: COST_LOG2_MAX })
     const salt = fields.bytes('salt', SALT_BYTES)
@@ -158,7 +158,7 @@ function readPlain(bytes: Uint8Array): Plain {
     })
     const facts = fields.list('facts', { max: FACTS_MAX }).map((fact) => {
       if (fact instanceof Uint8Array && fact.length <= FACT_BYTES_MAX) return fact
-      throw new BackupForeignError('a fact is none')
+      throw new BackupForeignError('a fact is malformed')
     })
     fields.end()
     return { records, facts }

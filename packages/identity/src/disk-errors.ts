@@ -59,7 +59,7 @@ export class IdentityFullError extends KnownError<typeof IdentityFullError> {
   readonly what: string
   readonly max: number
   constructor(what: string, max: number, options?: ErrorOptions) {
-    super(`no room: at most ${max} ${what}`, options)
+    super(`limit reached: at most ${max} ${what}`, options)
     this.what = what
     this.max = max
   }
@@ -77,7 +77,7 @@ export class IdentityClosedError extends KnownError<typeof IdentityClosedError> 
 export class KeyFileForeignError extends KnownError<typeof KeyFileForeignError> {
   static readonly kind = { name: 'KeyFileForeignError', code: 'ERR_IDENTITY_KEY_FOREIGN' } as const
   constructor(what: string, options?: ErrorOptions) {
-    super(`this is another file: ${what}`, options)
+    super(`this is not the expected key file: ${what}`, options)
   }
 }
 
@@ -130,7 +130,7 @@ export class BackupForeignError extends KnownError<typeof BackupForeignError> {
     code: 'ERR_IDENTITY_BACKUP_FOREIGN',
   } as const
   constructor(why: string, options?: ErrorOptions) {
-    super(`this is no backup of an identity that can be read: ${why}`, options)
+    super(`this is not a readable identity backup: ${why}`, options)
   }
 }
 

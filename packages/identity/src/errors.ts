@@ -73,7 +73,7 @@ export class NotAuthorityError extends KnownError<typeof NotAuthorityError> {
   static readonly kind = { name: 'NotAuthorityError', code: 'ERR_IDENTITY_NOT_AUTHORITY' } as const
 
   constructor(options?: ErrorOptions) {
-    super('this node is no authority of its network', options)
+    super('this node is not an authority of its network', options)
   }
 }
 

@@ -219,7 +219,7 @@ function sealRecord(name: RecordName, content: Uint8Array): Uint8Array {
 
 function openRecord(path: string, name: RecordName, file: Buffer): Uint8Array {
   if (file.length < HEAD_BYTES || !file.subarray(0, MAGIC.length).equals(MAGIC)) {
-    throw new IdentityDamagedError(path, 0, 'no header of a record')
+    throw new IdentityDamagedError(path, 0, 'the record header is missing')
   }
   const content = file.subarray(HEAD_BYTES)
   if (!digest(name, content).equals(file.subarray(MAGIC.length, HEAD_BYTES))) {
@@ -260,7 +260,8 @@ function openGroup(path: string, payload: Uint8Array): Uint8Array[] {
   for (let offset = 0; offset < bytes.length;) {
     // The checksum matched, so a bad length here is the writer's fault.
     const end = offset + 4 + (offset + 4 <= bytes.length ? bytes.readUInt32BE(offset) : Infinity)
-    if (end > bytes.length) throw new IdentityDamagedError(path, 0, 'a record is no group of facts')
+    if (end > bytes.length)
+      throw new IdentityDamagedError(path, 0, 'a record is not a group of facts')
     envelopes.push(Uint8Array.from(bytes.subarray(offset + 4, end)))
     offset = end
   }

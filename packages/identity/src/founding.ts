@@ -100,7 +100,7 @@ export class Founding {
     const opened = decodeEnvelope(genesis, GENESIS_BYTES_MAX)
     const { genesisNodes } = decodeGenesis(opened.body)
     if (!genesisNodes.some((key) => areEqual(key, signer.publicKey))) {
-      throw new DocumentError('proposal: this node is none of the founders')
+      throw new DocumentError('proposal: this node is not one of the founders')
     }
     const signers: readonly Signer[] = [signer]
     return encodeProposal({
@@ -176,7 +176,7 @@ function decodeProposal(bytes: Uint8Array): Proposal {
     genesis: fields.bytes('genesis', { min: 1, max: GENESIS_BYTES_MAX }),
     certificates: fields.list('certificates', { min: 1, max: GENESIS_NODES_MAX }).map((one) => {
       if (one instanceof Uint8Array && one.byteLength <= ENVELOPE_BYTES_MAX) return one
-      throw new DocumentError('proposal: a certificate is none')
+      throw new DocumentError('proposal: a certificate is malformed')
     }),
   }))
 }

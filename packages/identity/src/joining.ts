@@ -13,16 +13,16 @@ export interface Joining {
 
 /** User-facing explanations of refusals. Other reasons are shown as they are. */
 const JOIN_REASONS: Partial<Record<RefusalReason, string>> = {
-  'wrong-network': 'the token is not known there, or of another network',
+  'wrong-network': 'the issuer does not know the token, or it is for another network',
   'token-unknown': 'the token was revoked',
   'token-used': 'the token was used by another node before',
   'token-expired': 'the token has expired',
   'certificate-not-yet-valid':
-    'a certificate from there begins in the future: a clock is or was wrong, here or there',
-  incompatible: 'the versions of the programs do not fit',
+    'a certificate is not valid yet: the clock here or on the issuer is or was wrong',
+  incompatible: 'the two nodes run incompatible versions',
   distrusted: 'the members have not decided to admit this node, or not as a node of this type',
   revoked: 'this node was revoked',
-  busy: 'nobody can be admitted at present: try again, or see the log there (a full disk?)',
+  busy: 'the issuer cannot admit nodes now: try again, or check its log for a full disk',
 }
 
 /**
@@ -38,7 +38,7 @@ export function readToken(
   if (network !== undefined) {
     if (network === token.network) throw new MemberAlreadyError(network)
     throw new TokenForeignError(
-      `the token is of ${token.network}, this node is a member of ${network}: leave it first`,
+      `the token is for ${token.network}, this node is a member of ${network}: leave it first`,
     )
   }
   if (!isTokenExpired(token, now)) return token
@@ -78,6 +78,8 @@ export async function dialIssuers(
     throw new JoinError(JOIN_REASONS[refused] ?? refused, refused, { cause: failure })
   }
   const isNameless = joining.token.issuers.every(({ addresses }) => addresses.length === 0)
-  const why = isNameless ? 'the token names no address' : 'none of its addresses answers'
+  const why = isNameless
+    ? 'the token names no address'
+    : 'none of the addresses in the token is reachable'
   throw new JoinError(why, undefined, { cause: failure })
 }

@@ -164,7 +164,7 @@ async function unseal(
 function readFile(bytes: Uint8Array): KeyFile {
   const file = Buffer.from(bytes)
   if (file.length < HEAD_BYTES || !file.subarray(0, MAGIC.length).equals(MAGIC)) {
-    throw new KeyFileForeignError('no key file of Mycelium')
+    throw new KeyFileForeignError('it has no Mycelium key header')
   }
   const body = file.subarray(HEAD_BYTES)
   if (!digest(body).equals(file.subarray(MAGIC.length, HEAD_BYTES))) {
@@ -182,7 +182,7 @@ function readFile(bytes: Uint8Array): KeyFile {
 function readBody(fields: Fields): KeyFile {
   const version = fields.integer('version', { max: 2 ** 32 })
   if (version !== VERSION) {
-    throw new KeyFileForeignError(`a key file of version ${version}, this is for ${VERSION}`)
+    throw new KeyFileForeignError(`a key file of version ${version}, expected ${VERSION}`)
   }
   const kind = fields.oneOf('kind', KINDS)
   const publicKey = fields.bytes('publicKey', KEY_BYTES)

@@ -200,7 +200,9 @@ export class MemberNode extends TypedTarget<MembershipEvents> implements Members
     const { min, max } = this.#versions
     const { compatibility = min } = init
     if (compatibility > max) {
-      throw new RangeError(`compatibility: at most ${max}, what we speak (got ${compatibility})`)
+      throw new RangeError(
+        `compatibility: at most ${max}, the highest supported (got ${compatibility})`,
+      )
     }
     return this.#serial.run(() => {
       this.#checkNoMember()
@@ -244,7 +246,8 @@ export class MemberNode extends TypedTarget<MembershipEvents> implements Members
   async join(text: string, { dial, signal }: JoinInit): Promise<NetworkId> {
     const network = this.#records.member?.state.network
     const token = readToken(text, { network, now: unixSecondsOf(this.#deps.clock) })
-    if (this.#host.joining !== undefined) throw new JoinError('another try is under way', undefined)
+    if (this.#host.joining !== undefined)
+      throw new JoinError('another attempt is in progress', undefined)
     const joining: Joining = { token }
     this.#host.joining = joining
     try {

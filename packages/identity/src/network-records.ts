@@ -355,7 +355,7 @@ function decodePeers(bytes: Uint8Array): readonly PeerAddresses[] {
         node: one.text('node', { min: 1, max: LABEL_CHARS_MAX }),
         addresses: one.list('addresses', { max: ISSUER_ADDRESSES_MAX }).map((address) => {
           if (typeof address === 'string' && address.length <= ADDRESS_CHARS_MAX) return address
-          throw new DocumentError('peers: an address is no short text')
+          throw new DocumentError('peers: an address is not a short text')
         }),
       })),
     ),

@@ -11,9 +11,9 @@ export class StoreCalls {
 
   async run<T>({ signal }: AbortOptions, body: () => Promise<T> | T): Promise<T> {
     signal?.throwIfAborted()
-    if (this.#closed !== undefined) throw new IdentityClosedError('store of the identity')
+    if (this.#closed !== undefined) throw new IdentityClosedError('identity store')
     if (this.#count >= STORE_CALLS_MAX) {
-      throw new IdentityFullError('calls of one store at once', STORE_CALLS_MAX)
+      throw new IdentityFullError('concurrent calls of one store', STORE_CALLS_MAX)
     }
     this.#count++
     return await this.#serial.run(async () => {

@@ -216,7 +216,7 @@ describe('a certificate that begins in the future', () => {
     clock.leapWall(-600_000)
     const [first, second] = [await start(), await start({ clock })]
     await first.membership.createNetwork({ name: 'home' })
-    await expect(join(second, first)).rejects.toThrow('a clock is or was wrong')
+    await expect(join(second, first)).rejects.toThrow('on the issuer is or was wrong')
   })
 })
 
@@ -390,7 +390,7 @@ describe('a disk', () => {
     const { text } = await first.membership.createToken()
     isFull = true
     const joining = second.membership.join(text, { dial: () => dial(second, first) })
-    await expect(joining).rejects.toThrow('nobody can be admitted at present')
+    await expect(joining).rejects.toThrow('cannot admit nodes now')
     expect(second.membership.state).toBeUndefined()
   })
 
@@ -413,7 +413,7 @@ describe('a disk', () => {
     disk.failure = new Error('no space')
     const join = (): Promise<unknown> =>
       second.membership.join(text, { dial: () => dial(second, first) })
-    await expect(join()).rejects.toThrow('nobody can be admitted at present')
+    await expect(join()).rejects.toThrow('cannot admit nodes now')
     expect(first.membership.tokens()).toMatchObject([{ state: 'open' }])
     disk.failure = undefined
     await join()

@@ -182,7 +182,7 @@ describe('a network of two founders and a threshold of two', () => {
     await expect(one.membership.foundNetwork(proposal)).rejects.toMatchObject({
       code: 'ERR_IDENTITY_SIGNATURE',
     })
-    await expect(three.membership.signNetwork(proposal)).rejects.toThrow('none of the founders')
+    await expect(three.membership.signNetwork(proposal)).rejects.toThrow('not one of the founders')
     await one.membership.foundNetwork(await two.membership.signNetwork(proposal))
     await join(two, one)
     await join(three, one)
@@ -190,7 +190,7 @@ describe('a network of two founders and a threshold of two', () => {
     await two.destroy()
     await three.destroy()
     await until([one], () => membersOf(one).length === 0)
-    await expect(join(four, one)).rejects.toThrow('nobody can be admitted at present')
+    await expect(join(four, one)).rejects.toThrow('cannot admit nodes now')
   })
 })
 

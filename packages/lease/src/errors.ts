@@ -1,12 +1,12 @@
 import { KnownError } from '@mycelium/interface/errors'
 
-/** Another node holds the lease, and the caller chose not to wait. */
+/** Someone else holds the lease, and the caller chose not to wait. */
 export class LeaseHeldError extends KnownError<typeof LeaseHeldError> {
   static readonly kind = { name: 'LeaseHeldError', code: 'ERR_LEASE_HELD' } as const
   readonly lease: string
 
   constructor(lease: string, options?: ErrorOptions) {
-    super(`lease ${lease} is held by another`, options)
+    super(`lease ${lease} is already held`, options)
     this.lease = lease
   }
 }
@@ -42,7 +42,7 @@ export class LeaseOutcomeUnknownError extends KnownError<typeof LeaseOutcomeUnkn
   readonly lease: string
 
   constructor(lease: string, options?: ErrorOptions) {
-    super(`nobody knows whether the change of lease ${lease} happened`, options)
+    super(`it is unknown whether the change of lease ${lease} happened`, options)
     this.lease = lease
   }
 }
@@ -55,7 +55,7 @@ export class LeaseLostError extends KnownError<typeof LeaseLostError> {
   readonly loss: string
 
   constructor(lease: string, loss: string, options?: ErrorOptions) {
-    super(`lease ${lease} is over: ${loss}`, options)
+    super(`lease ${lease} has ended: ${loss}`, options)
     this.lease = lease
     this.loss = loss
   }
@@ -67,7 +67,7 @@ export class LeaseFullError extends KnownError<typeof LeaseFullError> {
   readonly lease: string
 
   constructor(lease: string, options?: ErrorOptions) {
-    super(`the grantor has no room for this request about lease ${lease}`, options)
+    super(`the grantor has reached a limit and refuses this request for lease ${lease}`, options)
     this.lease = lease
   }
 }

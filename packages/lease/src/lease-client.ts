@@ -375,7 +375,7 @@ function releaseIn(message: Uint8Array): ReleaseRequest {
   const [body, ...others] = new FrameCutter().push(message)
   const frame = body && decodeLeaseClientFrame(body)
   if (frame === undefined || 'cancel' in frame || frame.request.op !== 'release' || others.length) {
-    throw new LeaseFrameError('it does not give back one lease')
+    throw new LeaseFrameError('it is not a single release request')
   }
   return frame.request
 }

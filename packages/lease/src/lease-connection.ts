@@ -38,7 +38,7 @@ export class LeaseConnection {
     if (this.#socket.destroyed) return
     this.#socket.write(withLength(encodeLeaseServerFrame(frame)))
     if (this.#socket.writableLength > UNSENT_BYTES_MAX) {
-      this.#fail(new LeaseFrameError('the client does not read its answers'))
+      this.#fail(new LeaseFrameError('the client does not read its replies'))
     }
   }
 

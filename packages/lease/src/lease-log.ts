@@ -229,11 +229,11 @@ export class LeaseLog {
 
 function readHead(path: string, bytes: Buffer): { salt: number; frames: number } {
   if (bytes.length < HEAD_BYTES || !bytes.subarray(0, MAGIC.length).equals(MAGIC)) {
-    throw new LeaseLogCorruptError(path, 0, 'no header of a lease log')
+    throw new LeaseLogCorruptError(path, 0, 'the lease log header is missing')
   }
   const [version, salt, frames, sum] = [8, 12, 16, 20].map((offset) => bytes.readUInt32BE(offset))
   if (sum !== crc32(bytes.subarray(0, 20))) {
-    throw new LeaseLogCorruptError(path, 0, 'checksum of the header')
+    throw new LeaseLogCorruptError(path, 0, 'the header checksum is wrong')
   }
   if (version !== VERSION) {
     throw new LeaseLogCorruptError(path, MAGIC.length, `version ${version}, expected ${VERSION}`)

@@ -213,7 +213,7 @@ class FieldReader {
         tags: {},
       })
     } catch (cause) {
-      throw new LeaseFrameError('no strict CBOR', { cause })
+      throw new LeaseFrameError('not strict CBOR', { cause })
     }
     if (!(value instanceof Map)) throw new LeaseFrameError('not a map')
     this.#fields = value as Map<string, unknown>

@@ -156,7 +156,7 @@ export class Connection {
     try {
       this.#listen((this.#stream = interpose({ stream, isStructured, received, unsent })))
     } catch (error) {
-      this.#fail(`it could not be taken over: ${String(error)}`)
+      this.#fail(`the connection could not be taken over: ${String(error)}`)
     }
     return true
   }

@@ -119,7 +119,7 @@ class VolumeServer implements NbdServer {
         if (Buffer.byteLength(text) <= STRING_BYTES_MAX) continue
         throw new RangeError(`exports must have texts of at most ${STRING_BYTES_MAX} bytes`)
       }
-      if (served.has(name)) throw new TypeError(`exports must have names of their own: ${name}`)
+      if (served.has(name)) throw new TypeError(`exports must have unique names: ${name}`)
       const one = before.get(volume) ?? new ServedVolume(volume)
       before.set(volume, one) // a volume with two names is shared
       served.set(name, one)

@@ -208,7 +208,7 @@ describe('a client that', () => {
     await client.ended()
     assert.deepEqual(faults, [
       { event: 'nbd:fault', why: 'unknown client flags 7' },
-      { event: 'nbd:fault', why: 'what should be an option is none' },
+      { event: 'nbd:fault', why: 'an option has the wrong magic number' },
     ])
     await strict.stop()
   })

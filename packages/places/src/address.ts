@@ -33,7 +33,7 @@ export function parsePlaceUrl(text: string): PlaceAddress {
 }
 
 function folderAt(url: URL): PlaceAddress {
-  if (/%2f|%00/i.test(url.pathname)) refuse('name a folder')
+  if (/%2f|%00/i.test(url.pathname)) refuse('name a directory')
   const folder = fileURLToPath(url).replace(/(?<=.)\/+$/, '')
   return { kind: 'folder', url: pathToFileURL(folder).href, folder }
 }
@@ -59,8 +59,8 @@ function asSigned(name: string): string {
 }
 
 function parsed(text: string, parameters: readonly string[] = []): URL {
-  const url = URL.parse(text) ?? refuse(`be one of ${FORMS}, without a log-in`)
-  if (url.username !== '' || url.password !== '') refuse('not hold a log-in')
+  const url = URL.parse(text) ?? refuse(`be one of ${FORMS}, without credentials`)
+  if (url.username !== '' || url.password !== '') refuse('not contain credentials')
   if (url.hash !== '' || [...url.searchParams.keys()].some((key) => !parameters.includes(key))) {
     refuse(`have nothing after its path${parameters.length > 0 ? ' but endpoint and region' : ''}`)
   }

@@ -4,9 +4,9 @@ import { KnownError } from '@mycelium/interface/errors'
 export type PlaceFlaw = 'not-shared' | 'two-winners' | 'wrong-content'
 
 const WORDS: Readonly<Record<PlaceFlaw, string>> = {
-  'not-shared': 'one machine does not see what another has put there',
+  'not-shared': 'one machine does not see what another has written',
   'two-winners': 'it let two writers create the same name',
-  'wrong-content': 'it does not give back what the winner of a name has written',
+  'wrong-content': 'it does not return what the winner of a name wrote',
 }
 
 /** Thrown when the race test shows that a witness cannot break ties between machines. */
@@ -15,7 +15,7 @@ export class PlaceUnfitError extends KnownError<typeof PlaceUnfitError> {
   readonly flaw: PlaceFlaw
 
   constructor(flaw: PlaceFlaw, options?: ErrorOptions) {
-    super(`the place cannot decide between machines: ${WORDS[flaw]}`, options)
+    super(`the witness cannot break ties between machines: ${WORDS[flaw]}`, options)
     this.flaw = flaw
   }
 }

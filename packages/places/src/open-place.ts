@@ -33,7 +33,7 @@ export function openPlace(url: string, init: PlaceInit = {}): OpenedPlace {
 }
 
 function checkLogin({ kind }: PlaceAddress, { user, password }: PlaceLogin): void {
-  if (kind === 'folder') throw new RangeError('login must be left out for a folder')
+  if (kind === 'folder') throw new RangeError('login must be left out for a directory')
   const isLine = (text: unknown): boolean =>
     typeof text === 'string' && text.length <= TEXT_LENGTH_MAX && /^\P{Cc}+$/u.test(text)
   if (!isLine(user) || !isLine(password)) {
@@ -114,13 +114,13 @@ class BoundedPlace implements OpenedPlace {
     if (this.#isClosed) throw new PlaceClosedError(url)
     options?.signal?.throwIfAborted()
     if (this.#calls.size >= CALLS_MAX) {
-      throw new PlaceUnavailableError(url, `${CALLS_MAX} calls wait for it`)
+      throw new PlaceUnavailableError(url, `${CALLS_MAX} calls are already pending`)
     }
     const call = new AbortController()
     setMaxListeners(0, call.signal)
     this.#calls.add(call)
     const timer = setTimeout(() => {
-      call.abort(new PlaceUnavailableError(url, `no answer in ${this.#timeoutMs / 1_000} s`))
+      call.abort(new PlaceUnavailableError(url, `no response in ${this.#timeoutMs / 1_000} s`))
     }, this.#timeoutMs)
     const done = unlessAborted(work(call.signal), call.signal)
       .catch((cause: NodeJS.ErrnoException) => {

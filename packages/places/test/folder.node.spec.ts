@@ -40,9 +40,9 @@ it('makes nothing where the NAS is not mounted', async () => {
   await using at = openPlace(point)
   await expect(at.create('vote/2', data, { beside })).rejects.toThrow('not mounted')
   await using below = openPlace(join(point, 'garden'))
-  await expect(below.create('vote/1', data)).rejects.toThrow('there is no such folder')
-  await expect(below.write('seed', data)).rejects.toThrow('there is no such folder')
-  await expect(below.read('seed')).rejects.toThrow('there is no such folder')
+  await expect(below.create('vote/1', data)).rejects.toThrow('there is no such directory')
+  await expect(below.write('seed', data)).rejects.toThrow('there is no such directory')
+  await expect(below.read('seed')).rejects.toThrow('there is no such directory')
   expect(readdirSync(point)).toEqual([])
 })
 

@@ -72,7 +72,7 @@ against({ name: 'Apache with DAV', lacks: noApache, start: real.startApache }, (
 
   it('does not make the place itself', async () => {
     await using place = openPlace(`${newPlace()}/missing`, { login })
-    await expect(place.create('a/1', data)).rejects.toThrow('there is no such folder')
+    await expect(place.create('a/1', data)).rejects.toThrow('there is no such directory')
   })
 
   it('is read by HTTP, which changes nothing', async () => {

@@ -24,7 +24,7 @@ describe.each([S3, 'dav://HOST/garden', 'http://HOST/garden'])('%s', (form) => {
     const elsewhere = vi.fn<RequestListener>((_, response) => response.end())
     const location = `http://127.0.0.1:${await serve(stack, elsewhere)}/`
     const place = await placeAt(form, (_, response) => response.writeHead(307, { location }).end())
-    await expect(place.read('a')).rejects.toThrow('name the address to which it redirects')
+    await expect(place.read('a')).rejects.toThrow('use the address to which it redirects')
     await expect(place.create('a', data)).rejects.toThrow('place ')
     expect(elsewhere).not.toHaveBeenCalled()
   })
@@ -51,7 +51,7 @@ describe.each([S3, 'dav://HOST/garden', 'http://HOST/garden'])('%s', (form) => {
     const part = await placeAt(form, (_, out) => out.write('half', () => out.destroy()))
     await expect(part.read('a')).rejects.toMatchObject({ code: 'ERR_PLACE_UNAVAILABLE' })
     const silent = await placeAt(form, (_, out) => out.write('half'), { timeoutMs: 50 })
-    await expect(silent.read('a')).rejects.toThrow('no answer in 0.05 s')
+    await expect(silent.read('a')).rejects.toThrow('no response in 0.05 s')
   })
 })
 
@@ -107,7 +107,7 @@ it('asks again where the server has closed a kept connection', async () => {
 
 it('says that a server has no TLS', async () => {
   const place = await placeAt('davs://HOST', (_, out) => out.end())
-  await expect(place.read('a')).rejects.toThrow('it speaks no TLS')
+  await expect(place.read('a')).rejects.toThrow('it does not support TLS')
 })
 
 it('bounds the calls that wait, and ends them by abort and by disposal', async () => {

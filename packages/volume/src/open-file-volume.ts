@@ -61,7 +61,7 @@ export async function openFileVolume(
  */
 export async function lendImage(volume: BlockVolume): Promise<ImageLoan> {
   const loan = volume instanceof FileVolume ? await volume.lend() : undefined
-  if (loan === undefined) throw new TypeError(`volume must be one of files, got ${volume.id}`)
+  if (loan === undefined) throw new TypeError(`volume must be a file volume, got ${volume.id}`)
   return loan
 }
 

@@ -150,7 +150,8 @@ export class AuditChecker {
     if (this.#problem !== undefined) return false
     const at = (offset: number): AuditProblem['at'] => ({ segment: first, offset })
     const magic = bytes.subarray(0, SEGMENT_MAGIC.length)
-    if (!areEqual(magic, SEGMENT_MAGIC)) return this.#fail('changed', 'no audit log', at(0))
+    if (!areEqual(magic, SEGMENT_MAGIC))
+      return this.#fail('changed', 'the file is not an audit log', at(0))
     let offset = SEGMENT_MAGIC.length
     this.#length = offset
     if (offset === bytes.length) return this.#fail('changed', 'a file without entries', at(0))
@@ -161,7 +162,7 @@ export class AuditChecker {
         return this.#fail('torn', what, at(offset))
       }
       if (typeof frame === 'string') {
-        return this.#fail('changed', 'these bytes are no entry that was written', at(offset))
+        return this.#fail('changed', 'these bytes are not a valid entry', at(offset))
       }
       if (!this.#add(frame, { at: at(offset), nameNumber: isFirst ? first : undefined })) {
         return false
@@ -196,10 +197,10 @@ export class AuditChecker {
       if (key !== undefined && this.#isSignedBy(payload, key)) {
         return { number, hash: this.#crypto.sha256(head) }
       }
-      this.#fail('head', 'the signature in the file of the head is not valid')
+      this.#fail('head', 'the signature in the head file is not valid')
     } catch (cause) {
       if (!(cause instanceof DocumentError)) throw cause
-      this.#fail('head', `the file of the head: ${cause.message}`)
+      this.#fail('head', `the head file: ${cause.message}`)
     }
     return undefined
   }
@@ -220,7 +221,7 @@ export class AuditChecker {
     const isStart = this.#first === undefined
     const expected = isStart ? (nameNumber ?? number) : this.#last + 1
     if (number < expected) {
-      return this.#fail('order', `entry ${number} stands where ${expected} has to be`, at)
+      return this.#fail('order', `entry ${number} is where ${expected} should be`, at)
     }
     if (number > expected) return this.#fail('missing', `entry ${expected} is not there`, at)
     if (nameNumber !== undefined && nameNumber !== number) {
@@ -235,7 +236,7 @@ export class AuditChecker {
       return this.#fail('changed', `entry ${number} is not the one that the head names`, at)
     }
     if (number === 1 && event !== 'audit:begun') {
-      return this.#fail('foreign', 'it does not begin as an audit log does', at)
+      return this.#fail('foreign', 'it does not start like an audit log', at)
     }
     if (!this.#checkSignature(entry, hash, at)) return false
     this.#first ??= number
@@ -286,7 +287,7 @@ export class AuditChecker {
     }
     // A crash before the first head was written leaves one entry.
     if (head === undefined && this.#last > 1) {
-      return { kind: 'head', message: 'the file of the head is not there' }
+      return { kind: 'head', message: 'the head file is missing' }
     }
     for (const one of [head, this.#init.expected]) {
       if (one === undefined || one.number <= this.#last) continue
@@ -294,7 +295,7 @@ export class AuditChecker {
       return { kind: 'truncated', message }
     }
     if (head !== undefined && head.number < first) {
-      return { kind: 'head', message: `the head names entry ${head.number}, long dropped` }
+      return { kind: 'head', message: `the head names entry ${head.number}, which was dropped` }
     }
     return undefined
   }

@@ -82,7 +82,7 @@ function readLabels(fields: Fields, key: string): readonly string[] {
   const labels = fields.texts(key, { max: LABELS_MAX }, { min: 1, max: LABEL_CHARS_MAX })
   const bad = labels.find((label) => !LABEL.test(label))
   if (bad !== undefined) {
-    throw new DocumentError(`certificate: ${JSON.stringify(bad)} in "${key}" is no name`)
+    throw new DocumentError(`certificate: ${JSON.stringify(bad)} in "${key}" is not a valid name`)
   }
   return labels
 }

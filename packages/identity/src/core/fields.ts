@@ -15,8 +15,8 @@ export class Fields {
   /** @param what - the document's name in error messages */
   constructor(what: string, value: CborValue) {
     this.#what = what
-    if (typeof value !== 'object' || value === null || isList(value)) throw this.#error('no map')
-    if (value instanceof Uint8Array) throw this.#error('no map')
+    if (typeof value !== 'object' || value === null || isList(value)) throw this.#error('not a map')
+    if (value instanceof Uint8Array) throw this.#error('not a map')
     this.#map = value
   }
 
@@ -53,13 +53,13 @@ export class Fields {
   oneOf<const Name extends string>(key: string, names: readonly Name[]): Name {
     const value = this.value(key)
     const name = names.find((one) => one === value)
-    if (name === undefined) throw this.#error(`"${key}" is none of ${names.join(', ')}`)
+    if (name === undefined) throw this.#error(`"${key}" is not one of ${names.join(', ')}`)
     return name
   }
 
   list(key: string, { min = 0, max }: Bounds): readonly CborValue[] {
     const value = this.value(key)
-    if (!isList(value)) throw this.#error(`"${key}" is no list`)
+    if (!isList(value)) throw this.#error(`"${key}" is not a list`)
     if (value.length < min || value.length > max) {
       throw this.#error(`"${key}" has ${value.length} items, not ${min} to ${max}`)
     }

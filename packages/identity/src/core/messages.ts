@@ -193,7 +193,7 @@ function readMacs(fields: Fields): readonly Uint8Array[] {
 function readFacts(fields: Fields): readonly Uint8Array[] {
   return fields.list('facts', { min: 1, max: FOUNDATION_FACTS_MAX }).map((fact) => {
     if (fact instanceof Uint8Array && fact.byteLength <= ENVELOPE_BYTES_MAX) return fact
-    throw new DocumentError('message: a fact is no byte string')
+    throw new DocumentError('message: a fact is not a byte string')
   })
 }
 

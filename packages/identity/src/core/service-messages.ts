@@ -131,5 +131,5 @@ function readEntry(entry: CborValue): readonly [string, number] {
       number >= 0
     if (isRight) return [issuer, number]
   }
-  throw new DocumentError('membership message: an entry of a vector is none')
+  throw new DocumentError('membership message: a vector entry is malformed')
 }

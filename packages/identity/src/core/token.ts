@@ -54,12 +54,14 @@ export function decodeToken(text: string): JoinToken {
   const compact = text.replaceAll(/\s/g, '')
   if (compact === '') throw new TokenError('there is no token')
   if (!compact.startsWith(PREFIX)) {
-    throw new TokenError(`the token does not begin with ${PREFIX}: it is something else, or cut`)
+    throw new TokenError(
+      `the token does not begin with ${PREFIX}: it is not a token, or is truncated`,
+    )
   }
   if (compact.length > TOKEN_CHARS_MAX) throw new TokenError('the token is too long')
   const code = compact.slice(PREFIX.length)
   if (!ALPHABET.test(code)) {
-    throw new TokenError('the token has characters that no token has: it was damaged')
+    throw new TokenError('the token has invalid characters: it was damaged')
   }
   const body = bytesOfText(code, 'base64url', TOKEN_CHARS_MAX)
   try {

@@ -231,12 +231,12 @@ function bytesOf(value: CborValue, length: number | { readonly max: number }): U
       ? value.byteLength === length
       : value.byteLength >= 1 && value.byteLength <= length.max)
   if (isRight) return value
-  throw new DocumentError('welcome: an item is no byte string of its length')
+  throw new DocumentError('welcome: an item is not a byte string of the right length')
 }
 
 function textOf(value: CborValue): string {
   if (typeof value === 'string' && value.length >= 1 && value.length <= ADDRESS_CHARS_MAX) {
     return value
   }
-  throw new DocumentError('welcome: an address is no short text')
+  throw new DocumentError('welcome: an address is not a short text')
 }

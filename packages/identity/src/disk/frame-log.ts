@@ -217,7 +217,7 @@ function readHead(
     throw new IdentityDamagedError(path, 0, `no header of ${magic}`)
   }
   if (!sum(bytes.subarray(0, 24)).equals(bytes.subarray(24, HEAD_BYTES))) {
-    throw new IdentityDamagedError(path, 0, 'checksum of the header')
+    throw new IdentityDamagedError(path, 0, 'the header checksum is wrong')
   }
   const version = bytes.readUInt32BE(8)
   if (version !== VERSION) {

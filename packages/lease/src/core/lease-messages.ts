@@ -70,7 +70,7 @@ export type LeaseRequest =
 
 /**
  * Why a request was refused.
- * - `held`: another node holds the lease.
+ * - `held`: someone else holds the lease.
  * - `changed`: the lease changed since the expected version.
  * - `lost`: the claim is not the current one.
  * - `full`: a limit of the grantor is reached.

@@ -107,7 +107,7 @@ export class Handshake {
       const bytes = this.#queue.take(OPTION_HEAD_BYTES)
       if (bytes === undefined) return undefined
       this.#head = decodeOptionHead(bytes)
-      if (this.#head === undefined) return close('what should be an option is none')
+      if (this.#head === undefined) return close('an option has the wrong magic number')
       this.#skipBytes = this.#head.length > OPTION_BYTES_MAX ? this.#head.length : 0
     }
     const { option, length } = this.#head
@@ -128,27 +128,27 @@ export class Handshake {
     switch (option) {
       case OPTIONS.EXPORT_NAME: {
         const found = findExport(exports, reader.rest())
-        if (found === undefined) return close('it asks for an export that is not there')
+        if (found === undefined) return close('the client requested an unknown export')
         const flags = transmissionFlags(found, this.#isStructured)
         return this.#transmit(found, encodeExport(found.sizeBytes, flags, this.#hasZeroes))
       }
       case OPTIONS.ABORT:
         return close(undefined, encodeOptionReply(option, 'ACK'))
       case OPTIONS.LIST:
-        if (data.length > 0) return refuse(option, 'ERR_INVALID', 'it has no data')
+        if (data.length > 0) return refuse(option, 'ERR_INVALID', 'this option takes no data')
         return send(...exports.map((one) => listed(option, one)), encodeOptionReply(option, 'ACK'))
       case OPTIONS.INFO:
       case OPTIONS.GO:
         return this.#inform(option, reader, exports)
       case OPTIONS.STRUCTURED_REPLY:
-        if (data.length > 0) return refuse(option, 'ERR_INVALID', 'it has no data')
+        if (data.length > 0) return refuse(option, 'ERR_INVALID', 'this option takes no data')
         this.#isStructured = true
         return send(encodeOptionReply(option, 'ACK'))
       case OPTIONS.LIST_META_CONTEXT:
       case OPTIONS.SET_META_CONTEXT:
         return this.#contexts(option, reader, exports)
       default:
-        return refuse(option, 'ERR_UNSUP', 'this server does not know it')
+        return refuse(option, 'ERR_UNSUP', 'this option is not supported')
     }
   }
 
@@ -162,7 +162,8 @@ export class Handshake {
     const name = reader.text()
     const wanted = new Set<number>()
     for (let count = reader.u16(); count > 0 && reader.isValid; count--) wanted.add(reader.u16())
-    if (!reader.isComplete) return refuse(option, 'ERR_INVALID', 'its lengths do not fit')
+    if (!reader.isComplete)
+      return refuse(option, 'ERR_INVALID', 'the lengths in this option are inconsistent')
     const found = findExport(exports, name)
     if (found === undefined) return refuse(option, 'ERR_UNKNOWN', 'there is no such export')
     const info = (...fields: readonly Field[]): Uint8Array =>
@@ -192,9 +193,10 @@ export class Handshake {
     const name = reader.text()
     const queries: string[] = []
     for (let count = reader.u32(); count > 0 && reader.isValid; count--) queries.push(reader.text())
-    if (!reader.isComplete) return refuse(option, 'ERR_INVALID', 'its lengths do not fit')
+    if (!reader.isComplete)
+      return refuse(option, 'ERR_INVALID', 'the lengths in this option are inconsistent')
     if (!this.#isStructured) {
-      return refuse(option, 'ERR_INVALID', 'it needs structured replies')
+      return refuse(option, 'ERR_INVALID', 'this option needs structured replies')
     }
     const found = findExport(exports, name)
     if (found === undefined) return refuse(option, 'ERR_UNKNOWN', 'there is no such export')

@@ -76,7 +76,7 @@ function refusalOf(
     return refusal(isWrite ? 'ENOSPC' : 'EINVAL', `the export ends at ${sizeBytes}`)
   }
   // A BlockVolume cannot say whether zeroing would be fast.
-  if ((flags & FAST_ZERO) !== 0) return refusal('ENOTSUP', 'nobody knows whether it is fast')
+  if ((flags & FAST_ZERO) !== 0) return refusal('ENOTSUP', 'fast zeroing is not supported')
   return undefined
 }
 
@@ -111,7 +111,8 @@ export class Requests {
       const bytes = this.#queue.take(REQUEST_BYTES)
       if (bytes === undefined) return undefined
       const head = decodeRequest(bytes)
-      if (head === undefined) return { type: 'disconnect', why: 'what should be a request is none' }
+      if (head === undefined)
+        return { type: 'disconnect', why: 'a request has the wrong magic number' }
       if (head.command === COMMANDS.DISC) return { type: 'disconnect', why: undefined }
       this.#head = head
       this.#refusal = refusalOf(head, this.#agreement, target)

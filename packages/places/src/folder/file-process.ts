@@ -22,7 +22,7 @@ interface Calls {
  * rewrites functions. It kills itself when its parent is gone, since a normal exit would wait for
  * stuck threads.
  */
-const PROGRAM = `// touches the folder of a place
+const PROGRAM = `// accesses the directory of a witness
 const fs = require('node:fs')
 const head = (path, bytesMax, done) =>
   fs.createReadStream(path, { end: bytesMax - 1 }).toArray()
@@ -86,7 +86,7 @@ export class FileProcess {
 
   kill(cause?: Error): void {
     if (this.#end !== undefined) return
-    this.#end = new Error(`the process that touches it has ended`, { cause })
+    this.#end = new Error(`the process that accesses it has ended`, { cause })
     if (this.exists) this.#child.kill('SIGKILL')
     for (const { reject } of this.#waiting.values()) reject(this.#end)
     this.#waiting.clear()

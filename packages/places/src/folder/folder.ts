@@ -97,10 +97,10 @@ export class Folder implements Backend {
     switch (cause.code ?? '') {
       case 'ENOENT':
       case 'ENOTDIR':
-        return new PlaceUnavailableError(url, 'there is no such folder', { cause })
+        return new PlaceUnavailableError(url, 'there is no such directory', { cause })
       case 'EACCES':
       case 'EPERM':
-        return new PlaceDeniedError(url, 'this user has no right to it', { cause })
+        return new PlaceDeniedError(url, 'this user has no permission', { cause })
       case 'EROFS':
         return new PlaceDeniedError(url, 'it is read-only for this process', { cause })
       case 'ENOSPC':

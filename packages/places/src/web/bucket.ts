@@ -52,7 +52,7 @@ export class Bucket implements Backend {
     if (codeOf(answer) === 'NoSuchKey') return undefined
     if (codeOf(answer) !== 'AccessDenied') throw this.#failure(answer)
     // Amazon also says this for a missing object, if the key may not list the bucket.
-    throw this.#server.failure(answer, 'AccessDenied: it takes s3:GetObject and s3:ListBucket')
+    throw this.#server.failure(answer, 'AccessDenied: the key needs s3:GetObject and s3:ListBucket')
   }
 
   async write({ path, data: body }: PlaceFile, signal: AbortSignal): Promise<void> {

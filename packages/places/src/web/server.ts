@@ -72,10 +72,10 @@ export class Server {
   /** Returns the error for an unexpected response, without its body, which may echo the request. */
   failure({ status }: Answer, why: string = http.STATUS_CODES[status] ?? 'unknown'): Error {
     const { url } = this.#address
-    const words = `it answers ${status} (${why})`
+    const words = `it responded with ${status} (${why})`
     if (status === 401 || status === 403) return new PlaceDeniedError(url, words)
     if (status === 507) return new PlaceFullError(url)
-    const advice = status >= 300 && status < 400 ? ': name the address to which it redirects' : ''
+    const advice = status >= 300 && status < 400 ? ': use the address to which it redirects' : ''
     return new PlaceUnavailableError(url, words + advice)
   }
 
@@ -118,7 +118,7 @@ export class Server {
 
 function explained(code: string): string {
   if (/SELF_SIGNED|UNABLE_TO_(?:GET|VERIFY)/.test(code)) {
-    return 'its certificate is not trusted: name the file of its authority in NODE_EXTRA_CA_CERTS'
+    return 'its certificate is not trusted: put the path of its CA certificate in NODE_EXTRA_CA_CERTS'
   }
-  return code === 'EPROTO' ? 'it speaks no TLS' : `the connection fails (${code})`
+  return code === 'EPROTO' ? 'it does not support TLS' : `the connection fails (${code})`
 }

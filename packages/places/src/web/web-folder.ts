@@ -125,6 +125,9 @@ export class WebDav extends WebFolder {
   async #change(question: Question, signal: AbortSignal): Promise<void> {
     const answer = await this.ask(question, signal)
     if (isDone(answer)) return
-    throw this.server.failure(answer, answer.status === 409 ? 'there is no such folder' : undefined)
+    throw this.server.failure(
+      answer,
+      answer.status === 409 ? 'there is no such directory' : undefined,
+    )
   }
 }
