@@ -37,15 +37,15 @@ export async function answerJson(
   try {
     if (method === undefined) throw new GrpcError('UNIMPLEMENTED', `${url} is not served here`)
     // The limit is doubled because base64 and field names make JSON longer.
-    const asked = method.request.fromJson(await jsonOf(request, 2 * requestBytesMax), 0)
+    const decoded = method.request.fromJson(await jsonOf(request, 2 * requestBytesMax), 0)
     if (method.type === 'unary') {
-      const answer = await method.answer(asked, new PlainCall(headers, response))
+      const answer = await method.answer(decoded, new PlainCall(headers, response))
       response.end(JSON.stringify(method.response.toJson(answer)))
       return
     }
     const encode = (one: unknown): string =>
       `${JSON.stringify({ result: method.response.toJson(one) })}\n`
-    await method.run(new StreamCall({ headers, requests: [asked], out: response, encode }))
+    await method.run(new StreamCall({ headers, requests: [decoded], out: response, encode }))
     response.end()
   } catch (error) {
     fail(response, GrpcError.of(error))

@@ -2,13 +2,13 @@
 import { GrpcError } from './errors.ts'
 import type { Message } from './message.ts'
 
-const HEAD_BYTES = 5
+const PREFIX_BYTES = 5
 
 /** Encodes a value as a length-prefixed gRPC message. */
 export function frameOf(message: Message<unknown, unknown>, value: unknown): Buffer {
-  const frame = message.encode(value, HEAD_BYTES)
+  const frame = message.encode(value, PREFIX_BYTES)
   frame[0] = 0
-  frame.writeUInt32BE(frame.length - HEAD_BYTES, 1)
+  frame.writeUInt32BE(frame.length - PREFIX_BYTES, 1)
   return frame
 }
 
@@ -17,7 +17,7 @@ export class FrameReader {
   readonly #bytesMax: number
   #chunks: Buffer[] = []
   #bytes = 0
-  #wanted = HEAD_BYTES
+  #wanted = PREFIX_BYTES
 
   constructor(bytesMax: number) {
     this.#bytesMax = bytesMax
@@ -34,9 +34,9 @@ export class FrameReader {
     let rest = this.#chunks.length === 1 ? chunk : Buffer.concat(this.#chunks)
     const messages: Buffer[] = []
     for (;;) {
-      this.#wanted = HEAD_BYTES + (rest.length < HEAD_BYTES ? 0 : this.#lengthOf(rest))
+      this.#wanted = PREFIX_BYTES + (rest.length < PREFIX_BYTES ? 0 : this.#lengthOf(rest))
       if (rest.length < this.#wanted) break
-      messages.push(rest.subarray(HEAD_BYTES, this.#wanted))
+      messages.push(rest.subarray(PREFIX_BYTES, this.#wanted))
       rest = rest.subarray(this.#wanted)
     }
     this.#chunks = rest.length === 0 ? [] : [rest]

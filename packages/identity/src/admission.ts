@@ -83,7 +83,7 @@ export class Admission {
     if (token === undefined) return false
     await records.putToken({ ...token, isRevoked: true })
     const expiresAt = token.expiresAt + TOKEN_MEMORY_S
-    await authority.state({ kind: 'token-revoked', tokenId: token.tokenId }, { expiresAt })
+    await authority.issueFact({ kind: 'token-revoked', tokenId: token.tokenId }, { expiresAt })
     return true
   }
 
@@ -106,7 +106,7 @@ export class Admission {
     const verdict = member.state.checkCertificate(certificate, subject, now)
     if ('refused' in verdict) return verdict.refused
     await records.putToken({ ...token, usedBy: subject })
-    await this.#stateAdmission(token, subject)
+    await this.#issueAdmissionFacts(token, subject)
     return {
       certificate,
       network: {
@@ -134,18 +134,18 @@ export class Admission {
     }
   }
 
-  async #stateAdmission(token: TokenRecord, subject: Uint8Array): Promise<void> {
+  async #issueAdmissionFacts(token: TokenRecord, subject: Uint8Array): Promise<void> {
     const { authority } = this.#deps
     const { state } = this.#member()
     const { tokenId } = token
     if (!state.isTokenSpent(tokenId)) {
       const expiresAt = token.expiresAt + TOKEN_MEMORY_S
-      await authority.state({ kind: 'token-used', tokenId, node: subject }, { expiresAt })
+      await authority.issueFact({ kind: 'token-used', tokenId, node: subject }, { expiresAt })
     }
     const isKnown = state.authorities.some((key) => areEqual(key, subject))
     if (!isSclerotium(token.nodeType) || isKnown) return
     try {
-      await authority.state({ kind: 'authority-added', node: subject })
+      await authority.issueFact({ kind: 'authority-added', node: subject })
     } catch (error) {
       // The node is still a member. It becomes an authority when enough authorities are reachable.
       if (!(error instanceof ThresholdError)) throw error

@@ -193,13 +193,13 @@ class FolderAuditLog implements AuditLog {
       this.#lostAll++
       return
     }
-    this.#tellLost()
+    this.#recordLost()
     this.#step({ kind: 'entry', entry })
   }
 
   async flush(): Promise<void> {
     if (this.#stopped !== undefined) return await this.#stopped
-    this.#tellLost()
+    this.#recordLost()
     this.#step({ kind: 'flush' })
     await this.#settle()
   }
@@ -220,7 +220,7 @@ class FolderAuditLog implements AuditLog {
 
   async #close(): Promise<void> {
     try {
-      this.#tellLost()
+      this.#recordLost()
       this.#step({ kind: 'close' })
       await this.#settle()
     } finally {
@@ -234,7 +234,7 @@ class FolderAuditLog implements AuditLog {
     return this.#failure?.doubt !== true && this.#waiting.length < AUDIT_WAITING_MAX
   }
 
-  #tellLost(): void {
+  #recordLost(): void {
     if (this.#lost === 0 || !this.#hasRoom()) return
     const count = this.#lost
     this.#lost = 0
@@ -274,15 +274,15 @@ class FolderAuditLog implements AuditLog {
 
   /** Starts draining the queue unless that is under way. Never rejects. */
   #pump(): Promise<void> {
-    if (!this.#isPumping) this.#pumping = this.#carryOutAll()
+    if (!this.#isPumping) this.#pumping = this.#executeAll()
     return this.#pumping
   }
 
-  async #carryOutAll(): Promise<void> {
+  async #executeAll(): Promise<void> {
     this.#isPumping = true
     try {
       while (this.#waiting.length > 0 && this.#failure?.doubt !== true) {
-        await this.#carryOutSome()
+        await this.#executeNext()
         this.#failure = undefined
         this.#retryAt = undefined
       }
@@ -311,7 +311,7 @@ class FolderAuditLog implements AuditLog {
   }
 
   /** Executes one batch of frames, one head update or one deletion, and dequeues it. */
-  async #carryOutSome(): Promise<void> {
+  async #executeNext(): Promise<void> {
     const [next] = this.#waiting
     if (next === undefined) return
     if (next.kind === 'drop') {

@@ -49,7 +49,10 @@ export interface AuthorityDeps {
 }
 
 /** The fields of a certificate that the requester chooses. */
-export type CertificateWish = Pick<Certificate, 'subject' | 'nodeType' | 'roles' | 'capabilities'>
+export type CertificateRequest = Pick<
+  Certificate,
+  'subject' | 'nodeType' | 'roles' | 'capabilities'
+>
 
 /** Issues and signs certificates and facts. Calls must not overlap, because facts are numbered. */
 export class Authority {
@@ -67,11 +70,11 @@ export class Authority {
   }
 
   /** Issues a certificate that is valid for 7 days from now, and returns its envelope. */
-  async certify(wish: CertificateWish): Promise<Uint8Array> {
+  async certify(request: CertificateRequest): Promise<Uint8Array> {
     const { state } = this.#member()
     const notBefore = this.#now()
     const body = encodeCertificate({
-      ...wish,
+      ...request,
       network: state.network,
       notBefore,
       notAfter: notBefore + CERTIFICATE_LIFETIME_S,
@@ -82,7 +85,7 @@ export class Authority {
   }
 
   /** Issues a fact: stores it durably, applies it, then publishes it. */
-  async state(statement: Statement, init: { expiresAt?: UnixSeconds } = {}): Promise<void> {
+  async issueFact(statement: Statement, init: { expiresAt?: UnixSeconds } = {}): Promise<void> {
     const { records } = this.#deps
     const { state } = this.#member()
     this.#checkAllowed(statement)
@@ -113,13 +116,13 @@ export class Authority {
   revokeCertificate(serial: Uint8Array, reason: RevocationReason): Promise<void> {
     // Keep the fact for as long as the certificate could be used for a renewal.
     const expiresAt = this.#now() + CERTIFICATE_LIFETIME_S + RENEWAL_GRACE_S
-    return this.state({ kind: 'certificate-revoked', serial, reason }, { expiresAt })
+    return this.issueFact({ kind: 'certificate-revoked', serial, reason }, { expiresAt })
   }
 
   /** Revokes a node permanently. `compromised` also rotates the isolation key. */
   async revokeNode(node: Uint8Array, reason: RevocationReason): Promise<void> {
     const { state } = this.#member()
-    await this.state({ kind: 'node-revoked', node, reason })
+    await this.issueFact({ kind: 'node-revoked', node, reason })
     if (reason === 'compromised') await this.rotateIsolationKey()
     if (state.authorities.some((key) => areEqual(key, node))) {
       await this.removeAuthority(node, state.lastNumberOf(node))
@@ -130,7 +133,7 @@ export class Authority {
   async exclude(node: Uint8Array, lastNumber: number): Promise<void> {
     const { state } = this.#member()
     if (!state.isNodeRevoked(node))
-      await this.state({ kind: 'node-revoked', node, reason: 'removed' })
+      await this.issueFact({ kind: 'node-revoked', node, reason: 'removed' })
     if (state.authorities.some((key) => areEqual(key, node)))
       await this.removeAuthority(node, lastNumber)
   }
@@ -144,7 +147,7 @@ export class Authority {
     const { subject, nodeType, roles, capabilities } = old
     const certificate = await this.certify({ subject: newKey, nodeType, roles, capabilities })
     if (!state.authorities.some((key) => areEqual(key, subject))) return certificate
-    await this.state({ kind: 'authority-added', node: newKey })
+    await this.issueFact({ kind: 'authority-added', node: newKey })
     const isSelf = areEqual(subject, this.#deps.records.signer.publicKey)
     // An authority that removes itself must include the removal among its valid facts.
     await this.removeAuthority(subject, state.lastNumberOf(subject) + (isSelf ? 1 : 0))
@@ -152,7 +155,7 @@ export class Authority {
   }
 
   removeAuthority(node: Uint8Array, lastNumber: number): Promise<void> {
-    return this.state({ kind: 'authority-removed', node, lastNumber })
+    return this.issueFact({ kind: 'authority-removed', node, lastNumber })
   }
 
   /**
@@ -168,7 +171,7 @@ export class Authority {
     this.#checkAllowed(statement)
     // Store the key first: a fact whose key nobody has would lock everyone out.
     await records.addIsolationKey(key)
-    await this.state({ ...statement, overlapUntil: this.#now() + ROTATION_OVERLAP_S })
+    await this.issueFact({ ...statement, overlapUntil: this.#now() + ROTATION_OVERLAP_S })
   }
 
   /**
@@ -202,7 +205,7 @@ export class Authority {
       : await this.#sign('key-rotation', body, [next])
     this.#checkAllowed({ kind: 'key-rotated', rotation })
     await records.writeKey('network-key', newSeed)
-    await this.state({ kind: 'key-rotated', rotation })
+    await this.issueFact({ kind: 'key-rotated', rotation })
   }
 
   /** Returns a signer for the current network key, or `undefined` if this node does not have it. */

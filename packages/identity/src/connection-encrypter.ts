@@ -12,7 +12,7 @@ import type { Handshake, ProvenPeer } from './core/handshake.ts'
 import type { RefusalReason } from './core/model.ts'
 import { HandshakeRefusedError } from './errors.ts'
 import { runHandshake } from './handshake-run.ts'
-import type { HandshakeAnswers } from './handshake-run.ts'
+import type { HandshakeCallbacks } from './handshake-run.ts'
 
 /** The libp2p protocol id of the membership handshake. The inner encrypter's id is appended. */
 export const HANDSHAKE_PROTOCOL = '/mycelium/handshake/1.0'
@@ -40,7 +40,7 @@ export interface HandshakeHost {
   /** @throws {NotMemberError} this node has no credentials to show to the peer */
   initiator(peer: HandshakePeer): Handshake
   responder(peer: HandshakePeer): Handshake
-  answers(peer: HandshakePeer): HandshakeAnswers
+  answers(peer: HandshakePeer): HandshakeCallbacks
   proven(peer: ProvenPeer, address: string): void
   refused(refusal: Refusal): void
 }

@@ -96,7 +96,7 @@ export const OVERRULED_FACTS_MAX = 1_024
  * The maximum number of cyclic authority removals that are weighed against each other. Each pair
  * costs an evaluation of all facts about authorities.
  */
-export const CIRCLES_MAX = 16
+export const CYCLIC_REMOVALS_MAX = 16
 
 /** The maximum number of facts per issuer: half the total, so that none can crowd out the rest. */
 export const FACTS_PER_ISSUER_MAX: number = FACTS_MAX / 2
@@ -114,7 +114,7 @@ export const VECTOR_ENTRIES_MAX = 1_024
  * The number of buckets for facts that do not expire, each with a digest in the fact vector. More
  * buckets resend fewer facts when one differs, but each adds 15 bytes of traffic.
  */
-export const VECTOR_PARTS = 256
+export const VECTOR_BUCKETS = 256
 
 /** The highest value of a score or of one of its factors. */
 export const SCORE_WHOLE = 1_000
@@ -195,22 +195,22 @@ export const WELCOME_PEERS_MAX = 32
 export const RENEWAL_GRACE_S: number = 30 * 24 * 3600
 
 /** The number of failed attempts per address and minute that are answered without delay. */
-export const TRIES_FREE_MAX = 5
+export const THROTTLE_FREE_ATTEMPTS = 5
 
 /** The window in which failed attempts are counted. */
-export const TRIES_WINDOW_MS = 60_000
+export const THROTTLE_WINDOW_MS = 60_000
 
 /** The delay of the first throttled response. It doubles with each further failure. */
-export const TRIES_DELAY_MIN_MS = 250
+export const THROTTLE_DELAY_MIN_MS = 250
 
 /** The maximum delay of a throttled response, which must fit in the handshake timeout. */
-export const TRIES_DELAY_MAX_MS = 4_000
+export const THROTTLE_DELAY_MAX_MS = 4_000
 
 /** The maximum number of delayed responses at a time. Further failures get no response. */
-export const SLOWED_MAX = 16
+export const THROTTLE_DELAYED_MAX = 16
 
 /** The maximum number of addresses whose failed attempts are tracked. */
-export const TRIES_ADDRESSES_MAX = 1_024
+export const THROTTLE_ADDRESSES_MAX = 1_024
 
 /** The time limit of one exchange between members: a request and its response, or a fact sync. */
 export const EXCHANGE_TIMEOUT_MS = 10_000

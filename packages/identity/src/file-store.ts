@@ -24,7 +24,7 @@ import { RECORD_BYTES_MAX, RECORD_NAMES } from './store.ts'
 import type { IdentityStore, RecordName } from './store.ts'
 
 const MAGIC = Buffer.from('MYCELREC')
-const HEAD_BYTES = MAGIC.length + 32
+const HEADER_BYTES = MAGIC.length + 32
 const FACTS_NAME = 'facts.log'
 const FACTS_MAGIC = 'MYCELFCT'
 /**
@@ -122,7 +122,7 @@ class FolderStore implements FileStore {
   read(name: RecordName, options: AbortOptions = {}): Promise<Uint8Array | undefined> {
     return this.#calls.run(options, async () => {
       const path = this.#pathOf(name)
-      const file = await readPrivateFile(path, HEAD_BYTES + RECORD_BYTES_MAX)
+      const file = await readPrivateFile(path, HEADER_BYTES + RECORD_BYTES_MAX)
       try {
         return file && openRecord(path, name, file)
       } catch (error) {
@@ -218,11 +218,11 @@ function sealRecord(name: RecordName, content: Uint8Array): Uint8Array {
 }
 
 function openRecord(path: string, name: RecordName, file: Buffer): Uint8Array {
-  if (file.length < HEAD_BYTES || !file.subarray(0, MAGIC.length).equals(MAGIC)) {
+  if (file.length < HEADER_BYTES || !file.subarray(0, MAGIC.length).equals(MAGIC)) {
     throw new IdentityDamagedError(path, 0, 'the record header is missing')
   }
-  const content = file.subarray(HEAD_BYTES)
-  if (!digest(name, content).equals(file.subarray(MAGIC.length, HEAD_BYTES))) {
+  const content = file.subarray(HEADER_BYTES)
+  if (!digest(name, content).equals(file.subarray(MAGIC.length, HEADER_BYTES))) {
     throw new IdentityDamagedError(path, MAGIC.length, `the checksum is not that of a ${name}`)
   }
   return Uint8Array.from(content)

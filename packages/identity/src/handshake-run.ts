@@ -13,7 +13,7 @@ import type { CheckedWelcome, Welcome } from './core/welcome.ts'
 import { HandshakeRefusedError } from './errors.ts'
 
 /** The operations that a handshake needs from the local membership. */
-export interface HandshakeAnswers {
+export interface HandshakeCallbacks {
   /** Resolves once the use of the token is durable. */
   admit(tokenId: Uint8Array): Promise<Welcome | RefusalReason>
   renew(certificate: Certificate): Promise<Welcome | RefusalReason>
@@ -25,7 +25,7 @@ export interface HandshakeAnswers {
 
 export interface HandshakeRunDeps {
   readonly clock: Clock
-  readonly answers: HandshakeAnswers
+  readonly answers: HandshakeCallbacks
 }
 
 export interface HandshakeRunInit {
@@ -106,14 +106,14 @@ class HandshakeRun {
     if (this.#isOver) return
     try {
       const effects = this.#init.handshake.step(input, this.#time())
-      for (const effect of effects) this.#carryOut(effect)
+      for (const effect of effects) this.#execute(effect)
       if (!this.#isOver) this.#arm()
     } catch (error) {
       this.#fail(error as Error)
     }
   }
 
-  #carryOut(effect: HandshakeEffect): void {
+  #execute(effect: HandshakeEffect): void {
     switch (effect.kind) {
       case 'send':
         this.#send(effect.frame)

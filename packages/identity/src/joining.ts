@@ -8,7 +8,7 @@ export interface Joining {
   readonly token: JoinToken
   refused?: RefusalReason
   /** The error with which storing the admission failed. The dial itself does not report it. */
-  unstored?: Error
+  storeError?: Error
 }
 
 /** User-facing explanations of refusals. Other reasons are shown as they are. */
@@ -67,7 +67,7 @@ export async function dialIssuers(
       }
       // A dial can fail after the welcome was stored. The token is then used, and we are a member.
       if (isMember()) return
-      const { unstored: cause } = joining
+      const { storeError: cause } = joining
       if (cause !== undefined) throw new JoinError(cause.message, undefined, { cause })
       if (joining.refused !== undefined) break
     }

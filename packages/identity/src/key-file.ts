@@ -24,7 +24,7 @@ import { COST_LOG2, COST_LOG2_MAX, COST_LOG2_MIN, deriveKey } from './passphrase
 import { areEqual, decodeCanonical, encodeCanonical } from './wire.ts'
 
 const MAGIC = Buffer.from('MYCELKEY')
-const HEAD_BYTES = MAGIC.length + 32
+const HEADER_BYTES = MAGIC.length + 32
 const VERSION = 1
 /** A key file has 150 to 300 bytes. */
 const KEY_FILE_BYTES_MAX = 1024
@@ -163,11 +163,11 @@ async function unseal(
 
 function readFile(bytes: Uint8Array): KeyFile {
   const file = Buffer.from(bytes)
-  if (file.length < HEAD_BYTES || !file.subarray(0, MAGIC.length).equals(MAGIC)) {
+  if (file.length < HEADER_BYTES || !file.subarray(0, MAGIC.length).equals(MAGIC)) {
     throw new KeyFileForeignError('it has no Mycelium key header')
   }
-  const body = file.subarray(HEAD_BYTES)
-  if (!digest(body).equals(file.subarray(MAGIC.length, HEAD_BYTES))) {
+  const body = file.subarray(HEADER_BYTES)
+  if (!digest(body).equals(file.subarray(MAGIC.length, HEADER_BYTES))) {
     throw new KeyFileDamagedError('its checksum is wrong')
   }
   try {

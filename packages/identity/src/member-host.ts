@@ -20,7 +20,7 @@ import { createAuthThrottle } from './core/auth-throttle.ts'
 import type { PeerAddresses, Welcome } from './core/welcome.ts'
 import { NotMemberError, ThresholdError } from './errors.ts'
 import { unixSecondsOf } from './handshake-run.ts'
-import type { HandshakeAnswers } from './handshake-run.ts'
+import type { HandshakeCallbacks } from './handshake-run.ts'
 import type { Joining } from './joining.ts'
 import type { ServiceHost } from './membership-service.ts'
 import type { MembershipEvents, MembershipInit, MemberSession } from './membership-types.ts'
@@ -51,7 +51,7 @@ export interface MemberHostDeps {
 }
 
 /** The refusal reasons that apply before a peer has proved the network. */
-const STRANGERS: readonly RefusalReason[] = [
+const UNAUTHENTICATED_REFUSALS: readonly RefusalReason[] = [
   'malformed',
   'timeout',
   'busy',
@@ -74,7 +74,7 @@ const OBJECTORS_MAX = 1_024
 export class MemberHost implements HandshakeHost, ServiceHost {
   joining: Joining | undefined
   readonly #deps: MemberHostDeps
-  readonly #tries = createAuthThrottle()
+  readonly #throttle = createAuthThrottle()
   /** The nodes that are leaving, each with the time until which its connection stays open. */
   readonly #leaving = new Map<NodeId, number>()
   /** The peers that refused our last dial because our certificate was not yet valid. */
@@ -123,7 +123,7 @@ export class MemberHost implements HandshakeHost, ServiceHost {
     return createResponder(this.#handshakeDeps(), {
       ...this.#handshakeInit(publicKey, startedAt),
       address,
-      tries: this.#tries,
+      throttle: this.#throttle,
       tokenOf: (tokenId) => records.tokenOf(tokenId),
     })
   }
@@ -139,12 +139,12 @@ export class MemberHost implements HandshakeHost, ServiceHost {
       : createResponder(this.#handshakeDeps(), {
           ...init,
           address: 'connected',
-          tries: this.#tries,
+          throttle: this.#throttle,
           tokenOf: () => undefined,
         })
   }
 
-  answers(peer?: HandshakePeer): HandshakeAnswers {
+  answers(peer?: HandshakePeer): HandshakeCallbacks {
     const { serial, admission, logger } = this.#deps
     return {
       admit: (tokenId) =>
@@ -161,7 +161,7 @@ export class MemberHost implements HandshakeHost, ServiceHost {
       renew: (certificate) => this.#renew(certificate),
       store: (welcome) =>
         this.#store(welcome).catch((error: Error) => {
-          if (this.joining !== undefined) this.joining.unstored = error
+          if (this.joining !== undefined) this.joining.storeError = error
           throw error
         }),
       learned: (envelopes) => this.#learned(envelopes, undefined),
@@ -190,7 +190,7 @@ export class MemberHost implements HandshakeHost, ServiceHost {
       this.#objectors.add(nodeIdOf(publicKey))
     }
     const event = isByPeer ? 'member:refused-by-peer' : 'member:refused'
-    const isStranger = isInbound && STRANGERS.includes(reason)
+    const isStranger = isInbound && UNAUTHENTICATED_REFUSALS.includes(reason)
     audit?.append({ event, ...node, address, reason, ...(isStranger && { isStranger }) })
     logger.log('info', event, { ...node, address, reason })
     emit('member:refused', { reason, isByPeer, address, ...node })
@@ -282,7 +282,7 @@ export class MemberHost implements HandshakeHost, ServiceHost {
       case 'rotate-node':
         return this.#replace(request, from)
       case 'leave':
-        return this.#letGo(from)
+        return this.#handleLeave(from)
       case 'sync':
       case 'facts':
         return { kind: 'denied', reason: 'malformed' }
@@ -375,7 +375,7 @@ export class MemberHost implements HandshakeHost, ServiceHost {
     })
   }
 
-  async #letGo({ node, peer }: Session): Promise<ServiceMessage> {
+  async #handleLeave({ node, peer }: Session): Promise<ServiceMessage> {
     const { serial, authority, clock } = this.#deps
     if (!authority.isAuthority) return { kind: 'denied', reason: 'not-authority' }
     if (this.#member().state.mandate) return { kind: 'denied', reason: 'not-wanted' }

@@ -27,7 +27,7 @@ import { ExchangeError, HandshakeRefusedError } from './errors.ts'
 import { exchange } from './framed-stream.ts'
 import type { FramedStream } from './framed-stream.ts'
 import { runHandshake, unixSecondsOf } from './handshake-run.ts'
-import type { HandshakeAnswers } from './handshake-run.ts'
+import type { HandshakeCallbacks } from './handshake-run.ts'
 import type { Session, Sessions } from './sessions.ts'
 
 /** The protocol for facts, renewals and co-signing among members. */
@@ -58,7 +58,7 @@ export interface ServiceHost {
   /** Returns whether a peer may stay connected. `isThorough` rechecks its whole certificate. */
   verdictOf(session: Session, isThorough?: boolean): 'member' | 'degraded' | 'refused'
   handshake(peer: Uint8Array, init: { readonly isInitiator: boolean }): Handshake
-  answers(): HandshakeAnswers
+  answers(): HandshakeCallbacks
   proven(peer: ProvenPeer, address: string): void
   vector(): ReadonlyMap<string, number>
   missing(vector: ReadonlyMap<string, number>, bytesMax: number): readonly Uint8Array[]

@@ -20,7 +20,7 @@ import { publicKeyOf } from './core/ids.ts'
 import { DocumentError } from './errors.ts'
 
 const VERSION = 1
-const HEAD_BYTES = 1 + KEY_BYTES
+const HEADER_BYTES = 1 + KEY_BYTES
 const TAG_BYTES = 16
 const CIPHER = 'chacha20-poly1305'
 /** A fixed nonce is safe, because each key encrypts only once. */
@@ -59,7 +59,7 @@ export function openSealed(
 ): Uint8Array {
   // The X25519 key is the node's signing scalar (RFC 8032, section 5.1.5).
   const own = privateKeyOf(createHash('sha512').update(by.seed).digest().subarray(0, KEY_BYTES))
-  const [head, rest] = [sealed.subarray(0, HEAD_BYTES), sealed.subarray(HEAD_BYTES)]
+  const [head, rest] = [sealed.subarray(0, HEADER_BYTES), sealed.subarray(HEADER_BYTES)]
   try {
     const key = keyOf(own, head.subarray(1), [head, rawPublicKeyOf(own), Buffer.from(by.purpose)])
     const cipher = createDecipheriv(CIPHER, key, NONCE, { authTagLength: TAG_BYTES })

@@ -53,7 +53,7 @@ class EntryMonitor implements SecurityMonitor {
 
   observe(event: SecurityEvent): void {
     if (this.#isStopped) return
-    this.#tell(this.#core.observe(event, this.#deps.clock.now()))
+    this.#report(this.#core.observe(event, this.#deps.clock.now()))
     this.#arm()
   }
 
@@ -67,12 +67,12 @@ class EntryMonitor implements SecurityMonitor {
     const at = this.#core.nextDeadline()
     if (at === undefined) return
     this.#cancelTimer = this.#deps.clock.schedule(at, () => {
-      this.#tell(this.#core.tick(this.#deps.clock.now()))
+      this.#report(this.#core.tick(this.#deps.clock.now()))
       this.#arm()
     })
   }
 
-  #tell(findings: readonly SecurityFinding[]): void {
+  #report(findings: readonly SecurityFinding[]): void {
     for (const finding of findings) {
       const { rule, source, count } = finding
       this.#deps.audit.append({

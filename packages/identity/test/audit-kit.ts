@@ -43,7 +43,7 @@ export class LogInMemory {
 
   step(input: AuditInput): void {
     const effects = this.core.step(input, { now: this.now, unixMs: 1_700_000_000_000 + this.now })
-    for (const effect of effects) this.#carryOut(effect)
+    for (const effect of effects) this.#execute(effect)
   }
 
   say(event: string, reason?: string): void {
@@ -55,7 +55,7 @@ export class LogInMemory {
     return { segments, head: this.head }
   }
 
-  #carryOut(effect: AuditEffect): void {
+  #execute(effect: AuditEffect): void {
     this.effects.push(effect)
     if (effect.kind === 'append') {
       const payloads = this.segments.get(effect.segment) ?? []

@@ -4,7 +4,7 @@ import { describe, expect, test } from 'vitest'
 import { HANDSHAKE_TIMEOUT_MS } from '../src/constants.ts'
 import { addFrameHeader } from '../src/core/frames.ts'
 import { runHandshake } from '../src/handshake-run.ts'
-import type { HandshakeAnswers } from '../src/handshake-run.ts'
+import type { HandshakeCallbacks } from '../src/handshake-run.ts'
 import { newInitiator, newResponder } from './kit/handshake-pair.ts'
 import type { PairInit } from './kit/handshake-pair.ts'
 import { createTestMember, createTestNetwork, NOW } from './kit/network.ts'
@@ -12,7 +12,7 @@ import { createTestMember, createTestNetwork, NOW } from './kit/network.ts'
 const random = createSeededRandom(10, 'run')
 const network = createTestNetwork(random.fork('network'))
 
-const answers: HandshakeAnswers = {
+const answers: HandshakeCallbacks = {
   admit: () => Promise.resolve('busy'),
   renew: () => Promise.resolve('busy'),
   store: () => Promise.resolve(),

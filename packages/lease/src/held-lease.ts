@@ -119,7 +119,7 @@ export class LeaseDriver extends TypedTarget<{ renewed: HeldLeaseEvents['renewed
 
   #step(input: LeaseHolderInput): void {
     // Read the clock before sending, because `sentAt` must not be later than the send.
-    for (const effect of this.#core.step(input, this.#host.clock.now())) this.#carryOut(effect)
+    for (const effect of this.#core.step(input, this.#host.clock.now())) this.#execute(effect)
     this.#cancelTimer?.()
     const deadline = this.#core.nextDeadline()
     this.#cancelTimer =
@@ -134,7 +134,7 @@ export class LeaseDriver extends TypedTarget<{ renewed: HeldLeaseEvents['renewed
     this.#host.ended(this)
   }
 
-  #carryOut(effect: LeaseHolderEffect): void {
+  #execute(effect: LeaseHolderEffect): void {
     switch (effect.type) {
       case 'send':
         this.#host.send(effect.id, effect.request)
@@ -143,7 +143,7 @@ export class LeaseDriver extends TypedTarget<{ renewed: HeldLeaseEvents['renewed
         this.#host.cancel(effect.id)
         break
       case 'granted':
-        this.#acquired.resolve(this.#face(effect.epoch))
+        this.#acquired.resolve(this.#createHandle(effect.epoch))
         break
       case 'valid':
         this.emit('renewed', { validUntil: effect.validUntil })
@@ -165,7 +165,7 @@ export class LeaseDriver extends TypedTarget<{ renewed: HeldLeaseEvents['renewed
     }
   }
 
-  #face(epoch: FencingEpoch): HeldLease {
+  #createHandle(epoch: FencingEpoch): HeldLease {
     const core = this.#core
     const { name, holder, token } = this.#config.request
     const release = { op: 'release', name, epoch, holder, token } as const

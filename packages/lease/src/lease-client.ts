@@ -31,7 +31,7 @@ import type { HeldLease } from './held-lease.ts'
 import type { LeaseLink, LeaseLinkFactory } from './lease-link.ts'
 import { socketPathOf } from './socket-path.ts'
 import { UnixLink } from './unix-link.ts'
-import { decodeLeaseClientFrame, FrameCutter } from './wire.ts'
+import { decodeLeaseClientFrame, FrameSplitter } from './wire.ts'
 
 /** The default stop budget. Killing QEMU by signal takes milliseconds, even on a busy machine. */
 const STOP_BUDGET_MS = 20
@@ -142,7 +142,7 @@ export function createLeaseClientOver(
 }
 
 /** An idempotent request, which is sent again whenever the connection returns. */
-interface Question {
+interface RetriedRequest {
   readonly request: LeaseRequest
   readonly isOver: (reply: LeaseReply) => boolean
 }
@@ -167,7 +167,7 @@ class LinkedLeaseClient implements LeaseClient {
   readonly #unavailableAfterMs: number
   readonly #link: LeaseLink
   readonly #drivers = new Set<LeaseDriver>()
-  readonly #questions = new Map<number, Question>()
+  readonly #retriedRequests = new Map<number, RetriedRequest>()
   readonly #stopped = new AbortController()
   #lastId = 0
 
@@ -229,22 +229,22 @@ class LinkedLeaseClient implements LeaseClient {
 
   async ready({ signal }: AbortOptions = {}): Promise<void> {
     // Any reply will do, because a grantor that serves one name serves all.
-    await this.#answerTo({ op: 'read', name: ANY_NAME }, signal)
+    await this.#awaitReply({ op: 'read', name: ANY_NAME }, signal)
   }
 
   async read(name: string, { signal }: AbortOptions = {}): Promise<LeaseView> {
-    const reply = await this.#answerTo({ op: 'read', name }, signal, this.#unavailableAfterMs)
+    const reply = await this.#awaitReply({ op: 'read', name }, signal, this.#unavailableAfterMs)
     if (reply.kind === 'view') return reply.view
     throw reply.kind === 'refused' ? readError(name, reply) : new Error(reply.kind)
   }
 
   async giveBack(message: Uint8Array, { signal }: AbortOptions = {}): Promise<void> {
     signal?.throwIfAborted()
-    await this.#answerTo(releaseIn(message), signal)
+    await this.#awaitReply(releaseIn(message), signal)
   }
 
   /** Retries a request until it gets a reply. Rejects with `ERR_LEASE_UNAVAILABLE` on timeout. */
-  async #answerTo(
+  async #awaitReply(
     request: LeaseRequest,
     signal: AbortSignal | undefined,
     timeoutMs?: number,
@@ -252,7 +252,7 @@ class LinkedLeaseClient implements LeaseClient {
     signal?.throwIfAborted()
     this.#begin(request.name)
     const { promise, resolve, reject } = Promise.withResolvers<LeaseReply>()
-    const end = this.#ask(request, (reply) => {
+    const end = this.#sendRetried(request, (reply) => {
       resolve(reply)
       return true
     })
@@ -290,7 +290,7 @@ class LinkedLeaseClient implements LeaseClient {
       over ??= how
       wake.resolve()
     }
-    const end = this.#ask({ op: 'watch', name }, (reply) => {
+    const end = this.#sendRetried({ op: 'watch', name }, (reply) => {
       if (reply.kind === 'refused') finish({ error: readError(name, reply) })
       else if (reply.kind === 'view') newest = reply.view
       wake.resolve()
@@ -336,32 +336,33 @@ class LinkedLeaseClient implements LeaseClient {
   #begin(name: string): void {
     this.#stopped.signal.throwIfAborted()
     checkBytes('name', Buffer.byteLength(name), 1, LEASE_NAME_BYTES_MAX)
-    if (this.#drivers.size + this.#questions.size >= REQUESTS_MAX) {
+    if (this.#drivers.size + this.#retriedRequests.size >= REQUESTS_MAX) {
       throw new RangeError(`more than ${REQUESTS_MAX} requests at once, the last about ${name}`)
     }
   }
 
   /** Sends an idempotent request. Returns a function that cancels it and is safe to repeat. */
-  #ask(request: LeaseRequest, isOver: Question['isOver']): () => void {
+  #sendRetried(request: LeaseRequest, isOver: RetriedRequest['isOver']): () => void {
     const id = ++this.#lastId
-    this.#questions.set(id, { request, isOver })
+    this.#retriedRequests.set(id, { request, isOver })
     this.#link.want()
     this.#link.send({ id, request })
     return () => {
-      if (this.#questions.delete(id) && request.op === 'watch') this.#link.send({ cancel: id })
+      if (this.#retriedRequests.delete(id) && request.op === 'watch')
+        this.#link.send({ cancel: id })
     }
   }
 
   #onLink(isUp: boolean): void {
     for (const driver of [...this.#drivers]) driver.onLink(isUp)
     if (!isUp) return
-    for (const [id, { request }] of this.#questions) this.#link.send({ id, request })
+    for (const [id, { request }] of this.#retriedRequests) this.#link.send({ id, request })
   }
 
   #onReply(id: number, reply: LeaseReply): void {
-    const question = this.#questions.get(id)
-    if (question?.isOver(reply) === true) this.#questions.delete(id)
-    if (question !== undefined) return
+    const retried = this.#retriedRequests.get(id)
+    if (retried?.isOver(reply) === true) this.#retriedRequests.delete(id)
+    if (retried !== undefined) return
     for (const driver of this.#drivers) {
       if (!driver.isWaitingFor(id)) continue
       driver.onReply(id, reply)
@@ -372,7 +373,7 @@ class LinkedLeaseClient implements LeaseClient {
 
 /** @throws {LeaseFrameError} `ERR_LEASE_FRAME` */
 function releaseIn(message: Uint8Array): ReleaseRequest {
-  const [body, ...others] = new FrameCutter().push(message)
+  const [body, ...others] = new FrameSplitter().push(message)
   const frame = body && decodeLeaseClientFrame(body)
   if (frame === undefined || 'cancel' in frame || frame.request.op !== 'release' || others.length) {
     throw new LeaseFrameError('it is not a single release request')

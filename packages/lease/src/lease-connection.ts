@@ -1,6 +1,11 @@
 import type { Socket } from 'node:net'
 import { LeaseFrameError } from './errors.ts'
-import { FrameCutter, decodeLeaseClientFrame, encodeLeaseServerFrame, withLength } from './wire.ts'
+import {
+  FrameSplitter,
+  decodeLeaseClientFrame,
+  encodeLeaseServerFrame,
+  withLength,
+} from './wire.ts'
 import type { LeaseClientFrame, LeaseServerFrame } from './wire.ts'
 
 /** The maximum number of unanswered requests and watches per connection. */
@@ -23,7 +28,7 @@ export class LeaseConnection {
   readonly acquires: Map<string, number> = new Map()
   readonly #socket: Socket
   readonly #handlers: LeaseConnectionHandlers
-  readonly #cutter = new FrameCutter()
+  readonly #splitter = new FrameSplitter()
   #error: LeaseFrameError | undefined
 
   constructor(socket: Socket, handlers: LeaseConnectionHandlers) {
@@ -52,7 +57,7 @@ export class LeaseConnection {
 
   #onData(chunk: Buffer): void {
     try {
-      for (const body of this.#cutter.push(chunk)) {
+      for (const body of this.#splitter.push(chunk)) {
         if (this.#socket.destroyed) return
         const frame = decodeLeaseClientFrame(body)
         if (!('cancel' in frame)) this.#checkNew(frame.id)

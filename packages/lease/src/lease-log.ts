@@ -38,8 +38,8 @@ export const LOG_BYTES_MAX: number = 2 ** 27
 
 const MAGIC = Buffer.from('MYCLEASE')
 const VERSION = 1
-const HEAD_BYTES = 24
-const FRAME_HEAD_BYTES = 12
+const HEADER_BYTES = 24
+const FRAME_HEADER_BYTES = 12
 const FILE_NAME = 'leases.log'
 
 interface Frame {
@@ -83,8 +83,8 @@ export class LeaseLog {
     }
     const file = await open(path, 'r+')
     try {
-      const { salt, frames } = readHead(path, bytes)
-      const log = new LeaseLog(folder, { file, salt, length: HEAD_BYTES })
+      const { salt, frames } = readHeader(path, bytes)
+      const log = new LeaseLog(folder, { file, salt, length: HEADER_BYTES })
       log.#recover(path, bytes, frames)
       const tornBytes = bytes.length - log.#length
       if (tornBytes > 0) {
@@ -227,8 +227,8 @@ export class LeaseLog {
   }
 }
 
-function readHead(path: string, bytes: Buffer): { salt: number; frames: number } {
-  if (bytes.length < HEAD_BYTES || !bytes.subarray(0, MAGIC.length).equals(MAGIC)) {
+function readHeader(path: string, bytes: Buffer): { salt: number; frames: number } {
+  if (bytes.length < HEADER_BYTES || !bytes.subarray(0, MAGIC.length).equals(MAGIC)) {
     throw new LeaseLogCorruptError(path, 0, 'the lease log header is missing')
   }
   const [version, salt, frames, sum] = [8, 12, 16, 20].map((offset) => bytes.readUInt32BE(offset))
@@ -241,8 +241,8 @@ function readHead(path: string, bytes: Buffer): { salt: number; frames: number }
   return { salt: salt ?? 0, frames: frames ?? 0 }
 }
 
-function sealHead(salt: number, frames: number): Buffer {
-  const head = Buffer.alloc(HEAD_BYTES)
+function encodeHeader(salt: number, frames: number): Buffer {
+  const head = Buffer.alloc(HEADER_BYTES)
   MAGIC.copy(head)
   head.writeUInt32BE(VERSION, 8)
   head.writeUInt32BE(salt, 12)
@@ -257,7 +257,7 @@ async function createFile(
   frames: readonly Buffer[],
   salt: number = randomBytes(4).readUInt32BE(),
 ): Promise<{ file: FileHandle; salt: number; length: number }> {
-  const bytes = Buffer.concat([sealHead(salt, frames.length), ...frames])
+  const bytes = Buffer.concat([encodeHeader(salt, frames.length), ...frames])
   const file = await createWholeFile(join(folder, FILE_NAME), bytes)
   return { file, salt, length: bytes.length }
 }
@@ -277,10 +277,10 @@ function decodeEntries(payload: Uint8Array): LeaseEntry[] {
 }
 
 function sealFrame(salt: number, number: number, payload: Uint8Array): Buffer {
-  const frame = Buffer.alloc(FRAME_HEAD_BYTES + payload.length)
+  const frame = Buffer.alloc(FRAME_HEADER_BYTES + payload.length)
   frame.writeUInt32BE(payload.length, 0)
   frame.writeUInt32BE(number >>> 0, 4)
-  frame.set(payload, FRAME_HEAD_BYTES)
+  frame.set(payload, FRAME_HEADER_BYTES)
   frame.writeUInt32BE(checksum(salt, frame, payload.length), 8)
   return frame
 }
@@ -288,15 +288,15 @@ function sealFrame(salt: number, number: number, payload: Uint8Array): Buffer {
 /** Computes a frame's CRC-32, skipping its checksum field. */
 function checksum(salt: number, frame: Buffer, length: number): number {
   const start = crc32(frame.subarray(0, 8), salt)
-  return crc32(frame.subarray(FRAME_HEAD_BYTES, FRAME_HEAD_BYTES + length), start)
+  return crc32(frame.subarray(FRAME_HEADER_BYTES, FRAME_HEADER_BYTES + length), start)
 }
 
 function frameAt(bytes: Buffer, offset: number, salt: number): Frame | undefined {
-  if (offset + FRAME_HEAD_BYTES > bytes.length) return undefined
+  if (offset + FRAME_HEADER_BYTES > bytes.length) return undefined
   const length = bytes.readUInt32BE(offset)
-  const end = offset + FRAME_HEAD_BYTES + length
+  const end = offset + FRAME_HEADER_BYTES + length
   if (length === 0 || length > FRAME_PAYLOAD_BYTES_MAX || end > bytes.length) return undefined
   const frame = bytes.subarray(offset, end)
   if (frame.readUInt32BE(8) !== checksum(salt, frame, length)) return undefined
-  return { number: frame.readUInt32BE(4), payload: frame.subarray(FRAME_HEAD_BYTES), end }
+  return { number: frame.readUInt32BE(4), payload: frame.subarray(FRAME_HEADER_BYTES), end }
 }

@@ -58,7 +58,7 @@ export function createLeaseServer(
 }
 
 /** The client request behind a key of the table. */
-interface Asker {
+interface Requester {
   readonly connection: LeaseConnection
   /** The request id on that connection. */
   readonly id: number
@@ -74,7 +74,7 @@ class UnixLeaseServer implements LeaseServer {
   readonly #logger: Logger | undefined
   readonly #folder: string
   readonly #connections = new Set<LeaseConnection>()
-  readonly #askers = new Map<number, Asker>()
+  readonly #requesters = new Map<number, Requester>()
   #nextKey = 0
   #table: LeaseTable | undefined
   #log: LeaseLog | undefined
@@ -189,23 +189,24 @@ class UnixLeaseServer implements LeaseServer {
     const key = this.#nextKey++
     connection.keys.set(id, key)
     if (request.op !== 'acquire') {
-      this.#askers.set(key, { connection, id, isAnswered: false })
+      this.#requesters.set(key, { connection, id, isAnswered: false })
       return this.#step({ type: 'request', key, request })
     }
     const acquire = `${request.token.join()} ${request.name}`
-    this.#askers.set(key, { connection, id, acquire, isAnswered: false })
+    this.#requesters.set(key, { connection, id, acquire, isAnswered: false })
     const before = connection.acquires.get(acquire)
     connection.acquires.set(acquire, key)
     this.#step({ type: 'request', key, request })
     // A waiting acquire is retried under a new id, and only the latest attempt gets a reply.
-    if (before !== undefined && this.#askers.get(before)?.isAnswered === false) this.#forget(before)
+    if (before !== undefined && this.#requesters.get(before)?.isAnswered === false)
+      this.#forget(before)
   }
 
   #forget(key: number): void {
-    const asker = this.#askers.get(key)
-    if (asker === undefined) return
-    const { connection, id, acquire = '' } = asker
-    this.#askers.delete(key)
+    const requester = this.#requesters.get(key)
+    if (requester === undefined) return
+    const { connection, id, acquire = '' } = requester
+    this.#requesters.delete(key)
     connection.keys.delete(id)
     if (connection.acquires.get(acquire) === key) connection.acquires.delete(acquire)
   }
@@ -220,8 +221,8 @@ class UnixLeaseServer implements LeaseServer {
     if (this.#table === undefined || this.#stopping !== undefined) return
     const effects = this.#table.step(input, this.#clock.now())
     for (const effect of effects) {
-      const asker = effect.type === 'reply' ? this.#askers.get(effect.key) : undefined
-      if (asker !== undefined) asker.isAnswered = true
+      const requester = effect.type === 'reply' ? this.#requesters.get(effect.key) : undefined
+      if (requester !== undefined) requester.isAnswered = true
     }
     this.#send(this.#gate.push(effects))
     this.#writing ??= this.#gate.hasUnwritten ? this.#write() : undefined
@@ -239,9 +240,9 @@ class UnixLeaseServer implements LeaseServer {
 
   #send(effects: readonly OutwardEffect[]): void {
     for (const effect of effects) {
-      const asker = this.#askers.get(effect.key)
-      if (asker === undefined) continue
-      const { connection, id } = asker
+      const requester = this.#requesters.get(effect.key)
+      if (requester === undefined) continue
+      const { connection, id } = requester
       if (effect.type === 'view') {
         connection.send({ id, reply: { kind: 'view', view: effect.view } })
       } else {

@@ -2,7 +2,12 @@ import type { Duplex } from 'node:stream'
 import type { Clock } from '@mycelium/interface'
 import { LeaseFrameError } from './errors.ts'
 import type { LeaseLink, LeaseLinkHandlers } from './lease-link.ts'
-import { FrameCutter, decodeLeaseServerFrame, encodeLeaseClientFrame, withLength } from './wire.ts'
+import {
+  FrameSplitter,
+  decodeLeaseServerFrame,
+  encodeLeaseClientFrame,
+  withLength,
+} from './wire.ts'
 import type { LeaseClientFrame } from './wire.ts'
 
 /** The first reconnect delay. A restarting lease server is back within tens of milliseconds. */
@@ -56,7 +61,7 @@ export class UnixLink implements LeaseLink {
 
   #open(): void {
     const stream = this.#connect()
-    const cutter = new FrameCutter()
+    const splitter = new FrameSplitter()
     this.#stream = stream
     stream.once('connect', () => {
       this.#isUp = true
@@ -64,7 +69,7 @@ export class UnixLink implements LeaseLink {
     })
     stream.on('data', (chunk: Buffer) => {
       try {
-        for (const body of cutter.push(chunk)) {
+        for (const body of splitter.push(chunk)) {
           if (stream.destroyed) return
           this.#handlers.onFrame(decodeLeaseServerFrame(body))
           this.#backoffMs = BACKOFF_MS_MIN

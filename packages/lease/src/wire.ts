@@ -23,7 +23,7 @@ export const LEASE_FRAME_BYTES_MAX = 8192
 /** The maximum entry size, with ample room for a record, a name, a node id, two tokens and keys. */
 export const LEASE_ENTRY_BYTES_MAX = 8192
 /** The size of a frame's length prefix on a byte stream. */
-const HEAD_BYTES = 4
+const HEADER_BYTES = 4
 
 /** A frame from a client. A reply carries the id of its request. */
 export type LeaseClientFrame =
@@ -289,14 +289,14 @@ function utf8Bytes(text: string): number {
 
 /** Returns a frame with its length prefix, for a byte stream. */
 export function withLength(body: Uint8Array): Uint8Array {
-  const frame = new Uint8Array(HEAD_BYTES + body.length)
+  const frame = new Uint8Array(HEADER_BYTES + body.length)
   new DataView(frame.buffer).setUint32(0, body.length)
-  frame.set(body, HEAD_BYTES)
+  frame.set(body, HEADER_BYTES)
   return frame
 }
 
 /** Splits a byte stream into frame bodies, and buffers at most one incomplete frame. */
-export class FrameCutter {
+export class FrameSplitter {
   #rest: Uint8Array = new Uint8Array(0)
 
   /**
@@ -308,14 +308,14 @@ export class FrameCutter {
     const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength)
     const bodies: Uint8Array[] = []
     let offset = 0
-    while (bytes.length - offset >= HEAD_BYTES) {
+    while (bytes.length - offset >= HEADER_BYTES) {
       const length = view.getUint32(offset)
       if (length === 0 || length > LEASE_FRAME_BYTES_MAX) {
         throw new LeaseFrameError(`length ${length} is not in 1..${LEASE_FRAME_BYTES_MAX}`)
       }
-      const end = offset + HEAD_BYTES + length
+      const end = offset + HEADER_BYTES + length
       if (end > bytes.length) break
-      bodies.push(bytes.subarray(offset + HEAD_BYTES, end))
+      bodies.push(bytes.subarray(offset + HEADER_BYTES, end))
       offset = end
     }
     this.#rest = bytes.slice(offset)

@@ -19,7 +19,7 @@ import type { LeaseServer } from '../src/lease-server.ts'
 import {
   decodeLeaseServerFrame,
   encodeLeaseClientFrame,
-  FrameCutter,
+  FrameSplitter,
   withLength,
 } from '../src/wire.ts'
 import { clock } from './real-clock.ts'
@@ -239,7 +239,7 @@ describe('bounds and bad input', () => {
     const a = createClient('a')
     const held = await a.acquire('vm', { ttlMs: 60_000, record: empty })
     const socket = await connectRaw()
-    const cutter = new FrameCutter()
+    const cutter = new FrameSplitter()
     const answered: number[] = []
     const two = Promise.withResolvers<void>()
     socket.on('data', (chunk: Buffer) => {

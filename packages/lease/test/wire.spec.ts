@@ -12,7 +12,7 @@ import {
 import type { LeaseReply, LeaseRequest } from '../src/core/lease-messages.ts'
 import type { LeaseEntry } from '../src/core/lease-entry.ts'
 import {
-  FrameCutter,
+  FrameSplitter,
   LEASE_ENTRY_BYTES_MAX,
   LEASE_FRAME_BYTES_MAX,
   decodeLeaseClientFrame,
@@ -257,7 +257,7 @@ describe('entries', () => {
 describe('a length', () => {
   test('goes before a frame, and the cutter takes it off again', () => {
     const body = encodeLeaseClientFrame({ cancel: 5 })
-    assert.deepEqual(new FrameCutter().push(withLength(body)), [body])
+    assert.deepEqual(new FrameSplitter().push(withLength(body)), [body])
   })
 })
 
@@ -273,7 +273,7 @@ describe('the cutter', () => {
             return [head, body]
           }),
         )
-        const cutter = new FrameCutter()
+        const cutter = new FrameSplitter()
         const found: Uint8Array[] = []
         let offset = 0
         for (const size of [...sizes, bytes.length]) {
@@ -292,10 +292,10 @@ describe('the cutter', () => {
     for (const length of [0, LEASE_FRAME_BYTES_MAX + 1, 2 ** 32 - 1]) {
       const head = Buffer.alloc(HEAD_BYTES)
       head.writeUInt32BE(length)
-      assert.throws(() => new FrameCutter().push(head), { code: 'ERR_LEASE_FRAME' })
+      assert.throws(() => new FrameSplitter().push(head), { code: 'ERR_LEASE_FRAME' })
     }
     const full = Buffer.alloc(HEAD_BYTES + LEASE_FRAME_BYTES_MAX)
     full.writeUInt32BE(LEASE_FRAME_BYTES_MAX)
-    assert.equal(new FrameCutter().push(full).length, 1)
+    assert.equal(new FrameSplitter().push(full).length, 1)
   })
 })

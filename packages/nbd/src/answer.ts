@@ -7,11 +7,11 @@ import {
   COMMANDS,
   encodeBlockStatus,
   encodeError,
-  encodeNothing,
+  encodeEmptyReply,
   encodeSimpleReply,
   type ErrorName,
-  readHeadBytes,
-  setReadHead,
+  readHeaderBytes,
+  setReadHeader,
   STATES,
   type StatusExtent,
 } from './wire.ts'
@@ -25,7 +25,7 @@ const ERRORS: ReadonlyMap<string, ErrorName> = new Map([
 ])
 
 /** Executes a request and returns the encoded reply, which may be an error reply. Never rejects. */
-export async function answer(
+export async function executeRequest(
   request: Request,
   served: ServedVolume,
   isStructured: boolean,
@@ -63,11 +63,11 @@ async function read(
   isStructured: boolean,
 ): Promise<Uint8Array> {
   const { length, offset, cookie } = request
-  if (length === 0 && isStructured) return encodeNothing(cookie)
-  const headBytes = readHeadBytes(isStructured)
-  const reply = Buffer.allocUnsafeSlow(headBytes + length)
-  setReadHead(reply, request, isStructured)
-  await bytes.read(offset, reply.subarray(headBytes))
+  if (length === 0 && isStructured) return encodeEmptyReply(cookie)
+  const headerBytes = readHeaderBytes(isStructured)
+  const reply = Buffer.allocUnsafeSlow(headerBytes + length)
+  setReadHeader(reply, request, isStructured)
+  await bytes.read(offset, reply.subarray(headerBytes))
   return reply
 }
 

@@ -1,5 +1,5 @@
 import type { Duplex } from 'node:stream'
-import { answer } from './answer.ts'
+import { executeRequest } from './answer.ts'
 import { ByteQueue } from './core/byte-queue.ts'
 import { type Agreement, type ExportView, Handshake } from './core/handshake.ts'
 import { type Request, Requests } from './core/requests.ts'
@@ -47,7 +47,7 @@ export class Connection {
   #linger: NodeJS.Timeout | undefined
   #session: Session | undefined
   /** The number of requests that may still affect the volume. */
-  #underWay = 0
+  #inFlight = 0
   #isCorked = false
   #isEnding = false
   #isClosed = false
@@ -103,8 +103,8 @@ export class Connection {
   }
 
   #settle(): void {
-    if (this.#isClosed && this.#underWay === 0) this.#ended.resolve()
-    if (!this.#isEnding || this.#underWay > 0 || this.#isClosed) return
+    if (this.#isClosed && this.#inFlight === 0) this.#ended.resolve()
+    if (!this.#isEnding || this.#inFlight > 0 || this.#isClosed) return
     if (this.#linger !== undefined) return
     this.#linger = setTimeout(() => this.#stream.destroy(), LINGER_MS)
     // Do not wait for the client to close its side.
@@ -181,11 +181,11 @@ export class Connection {
   }
 
   async #answer({ agreement, served, requests }: Session, request: Request): Promise<void> {
-    this.#underWay++
-    const reply = await answer(request, served, agreement.isStructured)
+    this.#inFlight++
+    const reply = await executeRequest(request, served, agreement.isStructured)
     this.#send(reply, () => {
       requests.answered(request)
-      this.#underWay--
+      this.#inFlight--
       if (this.#isEnding || this.#isClosed) this.#settle()
       else if (requests.isFull) this.#proceed()
     })

@@ -5,7 +5,7 @@ import { type ByteAccess, createByteAccess } from '@mycelium/volume'
 export class ServedVolume {
   readonly volume: BlockVolume
   readonly bytes: ByteAccess
-  #underWay = 0
+  #inFlight = 0
   /** The requests waiting for a slot, bounded by the connections' own limits. */
   readonly #waiting: (() => void)[] = []
 
@@ -18,8 +18,8 @@ export class ServedVolume {
    * Takes an operation slot, and returns a promise if it must wait. Call {@link leave} afterwards.
    */
   enter(): Promise<void> | undefined {
-    if (this.#underWay < VOLUME_OPERATIONS_MAX) {
-      this.#underWay++
+    if (this.#inFlight < VOLUME_OPERATIONS_MAX) {
+      this.#inFlight++
       return undefined
     }
     return new Promise((resolve) => {
@@ -29,7 +29,7 @@ export class ServedVolume {
 
   leave(): void {
     const next = this.#waiting.shift()
-    if (next === undefined) this.#underWay--
+    if (next === undefined) this.#inFlight--
     else next() // the slot passes to the waiter
   }
 }

@@ -88,10 +88,10 @@ const SIMPLE_REPLY = 0x67446698
 const STRUCTURED_REPLY = 0x668e33ef
 
 export const CLIENT_FLAGS_BYTES = 4
-export const OPTION_HEAD_BYTES = 16
+export const OPTION_HEADER_BYTES = 16
 export const REQUEST_BYTES = 28
-const SIMPLE_HEAD_BYTES = 16
-const CHUNK_HEAD_BYTES = 20
+const SIMPLE_HEADER_BYTES = 16
+const CHUNK_HEADER_BYTES = 20
 /** The zero padding after the reply to `EXPORT_NAME`, unless the client opted out. */
 const ZEROES_BYTES = 124
 
@@ -122,13 +122,13 @@ export function encodeGreeting(): Uint8Array {
 
 export const decodeClientFlags = (bytes: Uint8Array): number => viewOf(bytes).getUint32(0)
 
-export interface OptionHead {
+export interface OptionHeader {
   readonly option: number
   readonly length: number
 }
 
 /** Decodes an option header. Returns `undefined` if its magic is wrong. */
-export function decodeOptionHead(bytes: Uint8Array): OptionHead | undefined {
+export function decodeOptionHeader(bytes: Uint8Array): OptionHeader | undefined {
   const view = viewOf(bytes)
   const isHead = view.getUint32(0) === HAVE_OPTION[0] && view.getUint32(4) === HAVE_OPTION[1]
   return isHead ? { option: view.getUint32(8), length: view.getUint32(12) } : undefined
@@ -235,7 +235,7 @@ export interface Cookie {
   readonly low: number
 }
 
-export interface RequestHead {
+export interface RequestHeader {
   readonly flags: number
   readonly command: number
   readonly cookie: Cookie
@@ -245,7 +245,7 @@ export interface RequestHead {
 }
 
 /** Decodes a request header. Returns `undefined` if its magic is wrong. */
-export function decodeRequest(bytes: Uint8Array): RequestHead | undefined {
+export function decodeRequest(bytes: Uint8Array): RequestHeader | undefined {
   const view = viewOf(bytes)
   if (view.getUint32(0) !== REQUEST) return undefined
   return {
@@ -262,20 +262,20 @@ function setCookie(view: DataView, at: number, { high, low }: Cookie): void {
   view.setUint32(at + 4, low)
 }
 
-function setSimpleHead(view: DataView, cookie: Cookie, error: number): void {
+function setSimpleHeader(view: DataView, cookie: Cookie, error: number): void {
   view.setUint32(0, SIMPLE_REPLY)
   view.setUint32(4, error)
   setCookie(view, 8, cookie)
 }
 
 export function encodeSimpleReply(cookie: Cookie, error?: ErrorName): Uint8Array {
-  const bytes = new Uint8Array(SIMPLE_HEAD_BYTES)
-  setSimpleHead(viewOf(bytes), cookie, error === undefined ? 0 : ERRORS[error])
+  const bytes = new Uint8Array(SIMPLE_HEADER_BYTES)
+  setSimpleHeader(viewOf(bytes), cookie, error === undefined ? 0 : ERRORS[error])
   return bytes
 }
 
 /** Writes the header of a chunk that is the only one of its reply. */
-function setChunkHead(
+function setChunkHeader(
   view: DataView,
   {
     cookie,
@@ -290,41 +290,41 @@ function setChunkHead(
   view.setUint32(16, length)
 }
 
-/** Returns the size of the header that {@link setReadHead} writes. */
-export const readHeadBytes = (isStructured: boolean): number =>
-  isStructured ? CHUNK_HEAD_BYTES + 8 : SIMPLE_HEAD_BYTES
+/** Returns the size of the header that {@link setReadHeader} writes. */
+export const readHeaderBytes = (isStructured: boolean): number =>
+  isStructured ? CHUNK_HEADER_BYTES + 8 : SIMPLE_HEADER_BYTES
 
 /** Writes the header of a read reply at the start of `bytes`. */
-export function setReadHead(
+export function setReadHeader(
   bytes: Uint8Array,
-  { cookie, offset, length }: RequestHead,
+  { cookie, offset, length }: RequestHeader,
   isStructured: boolean,
 ): void {
   const view = viewOf(bytes)
   if (isStructured) {
-    setChunkHead(view, { cookie, type: CHUNKS.OFFSET_DATA, length: 8 + length })
-    setUint64(view, CHUNK_HEAD_BYTES, offset)
+    setChunkHeader(view, { cookie, type: CHUNKS.OFFSET_DATA, length: 8 + length })
+    setUint64(view, CHUNK_HEADER_BYTES, offset)
   } else {
-    setSimpleHead(view, cookie, 0)
+    setSimpleHeader(view, cookie, 0)
   }
 }
 
 /** Encodes an empty structured reply. */
-export function encodeNothing(cookie: Cookie): Uint8Array {
-  const bytes = new Uint8Array(CHUNK_HEAD_BYTES)
-  setChunkHead(viewOf(bytes), { cookie, type: CHUNKS.NONE, length: 0 })
+export function encodeEmptyReply(cookie: Cookie): Uint8Array {
+  const bytes = new Uint8Array(CHUNK_HEADER_BYTES)
+  setChunkHeader(viewOf(bytes), { cookie, type: CHUNKS.NONE, length: 0 })
   return bytes
 }
 
 /** Encodes a structured error reply. `message` must fit in `STRING_BYTES_MAX`. */
 export function encodeError(cookie: Cookie, error: ErrorName, message: string): Uint8Array {
   const text = encoder.encode(message)
-  const bytes = new Uint8Array(CHUNK_HEAD_BYTES + 6 + text.length)
+  const bytes = new Uint8Array(CHUNK_HEADER_BYTES + 6 + text.length)
   const view = viewOf(bytes)
-  setChunkHead(view, { cookie, type: CHUNKS.ERROR, length: 6 + text.length })
-  view.setUint32(CHUNK_HEAD_BYTES, ERRORS[error])
-  view.setUint16(CHUNK_HEAD_BYTES + 4, text.length)
-  bytes.set(text, CHUNK_HEAD_BYTES + 6)
+  setChunkHeader(view, { cookie, type: CHUNKS.ERROR, length: 6 + text.length })
+  view.setUint32(CHUNK_HEADER_BYTES, ERRORS[error])
+  view.setUint16(CHUNK_HEADER_BYTES + 4, text.length)
+  bytes.set(text, CHUNK_HEADER_BYTES + 6)
   return bytes
 }
 
@@ -339,12 +339,12 @@ export function encodeBlockStatus(
   extents: readonly StatusExtent[],
 ): Uint8Array {
   const length = 4 + 8 * extents.length
-  const bytes = new Uint8Array(CHUNK_HEAD_BYTES + length)
+  const bytes = new Uint8Array(CHUNK_HEADER_BYTES + length)
   const view = viewOf(bytes)
-  setChunkHead(view, { cookie, type: CHUNKS.BLOCK_STATUS, length })
-  view.setUint32(CHUNK_HEAD_BYTES, contextId)
+  setChunkHeader(view, { cookie, type: CHUNKS.BLOCK_STATUS, length })
+  view.setUint32(CHUNK_HEADER_BYTES, contextId)
   for (const [index, extent] of extents.entries()) {
-    const at = CHUNK_HEAD_BYTES + 4 + 8 * index
+    const at = CHUNK_HEADER_BYTES + 4 + 8 * index
     view.setUint32(at, extent.length)
     view.setUint32(at + 4, extent.state)
   }

@@ -48,8 +48,9 @@ export async function provePlace(
   }
   let readsMs: readonly number[] = []
   for (const view of views) {
-    readsMs = await withName([view], (path) => show({ views, path, abort }, view))
-    if (hasSubfolders) await withName([view], (path) => showNext({ views, path, abort }, view))
+    readsMs = await withName([view], (path) => checkVisibility({ views, path, abort }, view))
+    if (hasSubfolders)
+      await withName([view], (path) => checkMissCaching({ views, path, abort }, view))
   }
   for (let first = 0; first < namesCount; first += RACE_LANES_COUNT) {
     const length = Math.min(RACE_LANES_COUNT, namesCount - first)
@@ -80,7 +81,7 @@ async function withName<T>(owners: readonly View[], use: (path: string) => Promi
 }
 
 /** Has one view create a file and all views read it. Returns the duration of each read. */
-async function show({ views, path, abort }: Round, owner: View): Promise<number[]> {
+async function checkVisibility({ views, path, abort }: Round, owner: View): Promise<number[]> {
   const data = randomBytes(16)
   // Read a missing file first: Amazon returns 403 for it if the key may not list the bucket.
   if ((await owner.read(path, abort)) !== undefined) throw new PlaceUnfitError('wrong-content')
@@ -97,7 +98,7 @@ async function show({ views, path, abort }: Round, owner: View): Promise<number[
  * Has all views look up two files of a subdirectory in turn, before and after one view creates
  * each. Machines follow a series of records in this way, and a client that caches misses fails.
  */
-async function showNext({ views, path, abort }: Round, owner: View): Promise<void> {
+async function checkMissCaching({ views, path, abort }: Round, owner: View): Promise<void> {
   const [first, next] = [`${path}/1`, `${path}/2`]
   try {
     for (const file of [first, next]) {

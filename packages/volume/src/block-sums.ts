@@ -17,7 +17,7 @@ export const LOST = 0xffff_ffff
 /** The seal of a region that was never written. */
 export const UNTOUCHED = 0
 /** The seal of a dirty region, whose checksums on disk may be out of date. */
-export const VOID = 1
+export const DIRTY = 1
 
 const ZEROES = Buffer.alloc(BLOCK_BYTES)
 
@@ -32,7 +32,7 @@ export function sumOf(block: Uint8Array): number {
 }
 
 /** Returns true if a block matches its checksum. */
-export function fits(block: Uint8Array, sum: number): boolean {
+export function matchesSum(block: Uint8Array, sum: number): boolean {
   return sumOf(block) === (sum === HOLE ? ZERO : sum)
 }
 
@@ -44,7 +44,7 @@ export type SumPage = Uint32Array
  */
 export function sealOf(page: SumPage): number {
   const seal = crc32(new Uint8Array(page.buffer, page.byteOffset + 4, REGION_BLOCKS * 4))
-  return seal > VOID ? seal : seal + 2
+  return seal > DIRTY ? seal : seal + 2
 }
 
 /** Returns true if a page's checksums match its seal. */

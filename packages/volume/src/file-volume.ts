@@ -14,7 +14,7 @@ import {
   VolumeIoError,
   VolumeReadOnlyError,
 } from '@mycelium/interface'
-import { fits, HOLE, LOST, sumOf, ZERO } from './block-sums.ts'
+import { matchesSum, HOLE, LOST, sumOf, ZERO } from './block-sums.ts'
 import {
   BLOCK_BYTES,
   EXTENT_REGIONS_MAX,
@@ -70,7 +70,7 @@ export class FileVolume implements BlockVolume {
   readonly #saving: NodeJS.Timeout
   #sizeBytes: number
   #resizing: Promise<unknown> = Promise.resolve()
-  #underWay = 0
+  #inFlight = 0
   #onIdle: (() => void) | undefined
   #closing: Promise<void> | undefined
 
@@ -185,7 +185,7 @@ export class FileVolume implements BlockVolume {
         else entries.push({ length: blocks * BLOCK_BYTES, kind })
       }
       for (let at = start; at < last && entries.length <= VOLUME_EXTENTS_MAX;) {
-        const page = await this.#store.look(regionOf(at))
+        const page = await this.#store.peek(regionOf(at))
         const next = Math.min(last, (regionOf(at) + 1) * REGION_BLOCKS)
         if (page === undefined) add(next - at, 'data')
         else for (; at < next; at++) add(1, kindOf(page[1 + (at % REGION_BLOCKS)]))
@@ -232,7 +232,7 @@ export class FileVolume implements BlockVolume {
 
   async #close(): Promise<void> {
     clearInterval(this.#saving)
-    if (this.#underWay > 0) {
+    if (this.#inFlight > 0) {
       await new Promise<void>((resolve) => {
         this.#onIdle = resolve
       })
@@ -258,13 +258,13 @@ export class FileVolume implements BlockVolume {
     if (isChange && writer?.lost?.aborted === true) {
       throw new VolumeFencedError(this.id, { cause: writer.lost.reason })
     }
-    this.#underWay++
+    this.#inFlight++
     try {
       return await operation()
     } catch (error) {
       throw this.#errorOf(error)
     } finally {
-      if (--this.#underWay === 0) this.#onIdle?.()
+      if (--this.#inFlight === 0) this.#onIdle?.()
     }
   }
 
@@ -327,7 +327,7 @@ export class FileVolume implements BlockVolume {
         // But a failed repair must not give the damaged block a matching checksum.
         for (const [index, sum] of before.entries()) {
           const wanted = bytes ? blockAt(bytes, index) : blockAt(ZEROES, 0)
-          if (sum === LOST || fits(wanted, sum)) span.set(start + index, sum)
+          if (sum === LOST || matchesSum(wanted, sum)) span.set(start + index, sum)
         }
         throw error
       }
@@ -383,7 +383,7 @@ function setSums(span: Span, start: number, bytes: Uint8Array): void {
 function firstDamaged(span: Span, start: number, bytes: Uint8Array): number | undefined {
   for (let index = 0; index < bytes.length / BLOCK_BYTES; index++) {
     const block = start + index
-    if (!fits(blockAt(bytes, index), span.get(block))) return block
+    if (!matchesSum(blockAt(bytes, index), span.get(block))) return block
   }
   return undefined
 }

@@ -1,4 +1,4 @@
-import { isSealed, LOST, sealOf, sumOf, type SumPage, UNTOUCHED, VOID } from './block-sums.ts'
+import { isSealed, LOST, sealOf, sumOf, type SumPage, UNTOUCHED, DIRTY } from './block-sums.ts'
 import { BLOCK_BYTES, PAGE_BYTES, REGION_BLOCKS, REGION_BYTES, REGIONS_MAX } from './constants.ts'
 import { SharedSync } from './shared-sync.ts'
 import type { StoredFile } from './stored-file.ts'
@@ -8,7 +8,7 @@ export interface Region {
   readonly index: number
   readonly page: SumPage
   /** True if the region is durably marked dirty. Only then may its blocks be written. */
-  isMarked: boolean
+  isMarkedDirty: boolean
   /** The number of operations that pin the region in memory. */
   usersCount: number
   /** The number of current writers, and of all writes so far. */
@@ -33,7 +33,7 @@ export interface SumStoreInit {
   readonly regionsMax?: number
 }
 
-const VOID_SEAL = new Uint8Array(Uint32Array.of(VOID).buffer)
+const DIRTY_SEAL = new Uint8Array(Uint32Array.of(DIRTY).buffer)
 
 /** The share of a full cache that is evicted at once, so that not every load has to scan. */
 const ROOM_SHARE = 1 / 8
@@ -93,7 +93,7 @@ export class SumStore {
     region.writersCount++
     region.writesCount++
     region.isWritten = true
-    while (!region.isMarked) {
+    while (!region.isMarkedDirty) {
       region.marking ??= this.#mark(region).finally(() => (region.marking = undefined))
       await region.marking
     }
@@ -105,9 +105,9 @@ export class SumStore {
 
   async #mark(region: Region): Promise<void> {
     await region.sealing?.catch(() => {}) // the mark must land after any seal in flight
-    await this.#init.sums.write(VOID_SEAL, region.index * PAGE_BYTES)
+    await this.#init.sums.write(DIRTY_SEAL, region.index * PAGE_BYTES)
     await this.#syncSums.run()
-    region.isMarked = true
+    region.isMarkedDirty = true
   }
 
   #load(index: number): Promise<void> {
@@ -127,13 +127,13 @@ export class SumStore {
       await this.#makingRoom
     }
     const page = await this.#readPage(index)
-    const isMarked = this.#isVoid(index, page)
-    if (isMarked) await this.#sumAnew(index, page)
+    const isMarkedDirty = this.#isStale(index, page)
+    if (isMarkedDirty) await this.#recompute(index, page)
     else if (!isSealed(page)) page.fill(LOST, 1)
     this.#regions.set(index, {
       index,
       page,
-      isMarked,
+      isMarkedDirty,
       usersCount: 0,
       writersCount: 0,
       writesCount: 0,
@@ -149,11 +149,11 @@ export class SumStore {
    *
    * @returns `undefined` if they could only be found by reading all its blocks
    */
-  async look(index: number): Promise<SumPage | undefined> {
+  async peek(index: number): Promise<SumPage | undefined> {
     const region = this.#regions.get(index)
     if (region !== undefined) return region.page
     const page = await this.#readPage(index)
-    return this.#isVoid(index, page) || !isSealed(page) ? undefined : page
+    return this.#isStale(index, page) || !isSealed(page) ? undefined : page
   }
 
   async #readPage(index: number): Promise<SumPage> {
@@ -163,14 +163,14 @@ export class SumStore {
   }
 
   /** Returns true if the checksums on disk do not describe the blocks. */
-  #isVoid(index: number, page: SumPage): boolean {
-    return page[0] === VOID || (page[0] === UNTOUCHED && index < this.#init.foreignRegions)
+  #isStale(index: number, page: SumPage): boolean {
+    return page[0] === DIRTY || (page[0] === UNTOUCHED && index < this.#init.foreignRegions)
   }
 
   /**
    * Recomputes a region's checksums. Regions take turns, since each needs a buffer for all blocks.
    */
-  #sumAnew(index: number, page: SumPage): Promise<void> {
+  #recompute(index: number, page: SumPage): Promise<void> {
     const summing = this.#summing.then(async () => {
       const blocks = new Uint8Array(REGION_BYTES)
       await this.#init.image.read(blocks, index * REGION_BYTES)
@@ -186,16 +186,17 @@ export class SumStore {
   /** Evicts regions that were not used recently, and first saves their checksums if necessary. */
   async #makeRoom(): Promise<void> {
     const wanted = Math.ceil(this.#regionsMax * ROOM_SHARE)
-    if (this.#forget(wanted) > 0) return
+    if (this.#evict(wanted) > 0) return
     const idle = [...this.#regions.values()].filter(({ usersCount }) => usersCount === 0)
     await this.save(idle.slice(0, wanted))
-    this.#forget(wanted)
+    this.#evict(wanted)
   }
 
   /** Evicts clean, unpinned regions, preferring those unused since the last scan. */
-  #forget(countMax: number): number {
+  #evict(countMax: number): number {
     const idle = [...this.#regions.values()].filter(
-      ({ isMarked, usersCount, sealing }) => !isMarked && usersCount === 0 && sealing === undefined,
+      ({ isMarkedDirty, usersCount, sealing }) =>
+        !isMarkedDirty && usersCount === 0 && sealing === undefined,
     )
     const unused = idle.filter(({ isUsed }) => !isUsed)
     for (const region of idle) region.isUsed = false
@@ -208,7 +209,7 @@ export class SumStore {
   async saveQuiet(): Promise<void> {
     const quiet: Region[] = []
     for (const region of this.#regions.values()) {
-      if (region.isMarked && !region.isWritten) quiet.push(region)
+      if (region.isMarkedDirty && !region.isWritten) quiet.push(region)
       region.isWritten = false
     }
     await this.save(quiet)
@@ -227,13 +228,13 @@ export class SumStore {
 
   async #save(regions: readonly Region[]): Promise<void> {
     const idle = regions
-      .filter(({ isMarked, writersCount }) => isMarked && writersCount === 0)
+      .filter(({ isMarkedDirty, writersCount }) => isMarkedDirty && writersCount === 0)
       .map((region) => ({ region, writesCount: region.writesCount }))
     if (idle.length === 0) return
     await this.#init.syncImage()
     for (const { region } of idle) {
-      const sums = bytesOf(region.page).subarray(VOID_SEAL.length)
-      await this.#init.sums.write(sums, region.index * PAGE_BYTES + VOID_SEAL.length)
+      const sums = bytesOf(region.page).subarray(DIRTY_SEAL.length)
+      await this.#init.sums.write(sums, region.index * PAGE_BYTES + DIRTY_SEAL.length)
     }
     await this.#syncSums.run()
     const sealed = idle.filter(({ region, writesCount }) => region.writesCount === writesCount)
@@ -242,7 +243,7 @@ export class SumStore {
 
   /** Writes the seal without flushing. That is safe, because a lost seal leaves the dirty mark. */
   #seal(region: Region): Promise<void> {
-    region.isMarked = false
+    region.isMarkedDirty = false
     const seal = (region.page[0] = sealOf(region.page))
     const bytes = new Uint8Array(Uint32Array.of(seal).buffer)
     region.sealing = this.#init.sums

@@ -1,7 +1,7 @@
 /** What becomes of blocks whose sums are on disk, and of those whose sums are not. */
 import assert from 'node:assert/strict'
 import { afterEach, beforeEach, describe, test, vi } from 'vitest'
-import { VOID } from '../src/block-sums.ts'
+import { DIRTY } from '../src/block-sums.ts'
 import { BLOCK_BYTES, PAGE_BYTES, QUIET_MS, REGION_BLOCKS, REGION_BYTES } from '../src/constants.ts'
 import { findDamage } from '../src/find-damage.ts'
 import {
@@ -76,7 +76,7 @@ describe('damage is found', () => {
     await write(1, 1)
     await write(REGION_BLOCKS, 2)
     quiet()
-    await until(async () => (await sealOf(0)) !== VOID && (await sealOf(1)) !== VOID)
+    await until(async () => (await sealOf(0)) !== DIRTY && (await sealOf(1)) !== DIRTY)
     await write(REGION_BLOCKS, 3)
     await opened.volume.flush()
     await losePower(opened)
@@ -155,7 +155,7 @@ test('a mark is written after the seal that it replaces', async () => {
   assert.equal(await read(2), 0)
   held.resolve()
   await writing
-  assert.equal(await sealOf(0), VOID)
+  assert.equal(await sealOf(0), DIRTY)
   spy.mockRestore()
 })
 

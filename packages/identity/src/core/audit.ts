@@ -17,7 +17,7 @@ import type { AuditBody } from './audit-codec.ts'
 import type { AuditEntry } from './audit-entry.ts'
 import { signedBytes } from './envelope.ts'
 import type { Crypto, Signer } from './model.ts'
-import { StrangerWindows } from './stranger-windows.ts'
+import { AuditRateLimiter } from './stranger-windows.ts'
 import type { Counted } from './stranger-windows.ts'
 
 /**
@@ -86,12 +86,12 @@ export interface AuditCoreInit {
   readonly segmentBytes: number
 }
 
-type Said = Omit<AuditBody, 'number' | 'at' | 'previous' | 'key'>
+type EntryFields = Omit<AuditBody, 'number' | 'at' | 'previous' | 'key'>
 
 export class AuditCore {
   readonly #sha256: Crypto['sha256']
   readonly #init: AuditCoreInit
-  readonly #strangers = new StrangerWindows()
+  readonly #limiter = new AuditRateLimiter()
   #signer: Signer
   #number = 0
   #hash: Uint8Array = NOTHING_BEFORE
@@ -137,29 +137,29 @@ export class AuditCore {
       case 'entry': {
         const { isStranger, ...entry } = checkEntry(input.entry)
         if (isStranger !== true) return this.#write(entry, time)
-        return this.#writeCounted(this.#strangers.take(entry, time.now), time)
+        return this.#writeCounted(this.#limiter.take(entry, time.now), time)
       }
       case 'lost':
         return this.#write({ event: 'audit:lost', count: input.count }, time)
       case 'rotate':
         return this.#rotate(this.#signer, input.signer, time)
       case 'flush':
-        return this.#writeCounted(this.#strangers.drain(), time)
+        return this.#writeCounted(this.#limiter.drain(), time)
       case 'tick':
         return [
-          ...this.#writeCounted(this.#strangers.due(time.now), time),
+          ...this.#writeCounted(this.#limiter.due(time.now), time),
           ...(this.#signAt !== undefined && this.#signAt <= time.now ? this.#signHead(time) : []),
         ]
       case 'close':
         return [
-          ...this.#writeCounted(this.#strangers.drain(), time),
+          ...this.#writeCounted(this.#limiter.drain(), time),
           ...this.#sign({ event: 'audit:closed' }, time),
         ]
     }
   }
 
   nextDeadline(): MonotonicMs | undefined {
-    const ends = [this.#signAt, this.#strangers.nextDeadline()].filter((at) => at !== undefined)
+    const ends = [this.#signAt, this.#limiter.nextDeadline()].filter((at) => at !== undefined)
     return ends.length === 0 ? undefined : Math.min(...ends)
   }
 
@@ -193,8 +193,8 @@ export class AuditCore {
     )
   }
 
-  #write(said: Said, time: AuditTime): readonly AuditEffect[] {
-    const { effects } = this.#append(said, time)
+  #write(fields: EntryFields, time: AuditTime): readonly AuditEffect[] {
+    const { effects } = this.#append(fields, time)
     this.#unsigned++
     this.#signAt ??= time.now + AUDIT_UNSIGNED_MS
     const isSegmentNew = this.#segment?.first === this.#number
@@ -207,33 +207,33 @@ export class AuditCore {
     return this.#sign({ event: 'audit:head' }, time)
   }
 
-  #sign(said: Said, time: AuditTime): readonly AuditEffect[] {
-    const { effects, payload } = this.#append(said, time, this.#signer)
+  #sign(fields: EntryFields, time: AuditTime): readonly AuditEffect[] {
+    const { effects, payload } = this.#append(fields, time, this.#signer)
     this.#unsigned = 0
     this.#signAt = undefined
     return [...effects, { kind: 'head', payload }, ...this.#cut(time)]
   }
 
   #append(
-    said: Said,
+    fields: EntryFields,
     { unixMs }: AuditTime,
     signer?: Signer,
   ): { readonly effects: readonly AuditEffect[]; readonly payload: Uint8Array } {
     const number = this.#number + 1
     const previous = this.#hash
     const key = signer && { key: signer.publicKey }
-    const bodyBytes = encodeAuditBody({ ...said, ...key, number, at: unixMs, previous })
+    const bodyBytes = encodeAuditBody({ ...fields, ...key, number, at: unixMs, previous })
     const signature = signer?.sign(signedBytes('audit', bodyBytes))
     const payload = encodeAuditPayload(bodyBytes, signature)
     this.#number = number
     this.#hash = this.#sha256(payload)
     const frame = sealFrame(payload, this.#hash)
-    const segment = this.#place(frame.length)
+    const segment = this.#assignSegment(frame.length)
     return { effects: [{ kind: 'append', segment, frame }], payload }
   }
 
   /** Assigns the next frame to a segment, and returns that segment's first entry number. */
-  #place(bytes: number): number {
+  #assignSegment(bytes: number): number {
     let segment = this.#segment
     if (segment !== undefined && segment.bytes + bytes > this.#init.segmentBytes) {
       this.#closed.push(segment)

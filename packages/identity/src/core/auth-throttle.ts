@@ -1,11 +1,11 @@
 import type { MonotonicMs } from '@mycelium/interface'
 import {
-  SLOWED_MAX,
-  TRIES_ADDRESSES_MAX,
-  TRIES_DELAY_MAX_MS,
-  TRIES_DELAY_MIN_MS,
-  TRIES_FREE_MAX,
-  TRIES_WINDOW_MS,
+  THROTTLE_DELAYED_MAX,
+  THROTTLE_ADDRESSES_MAX,
+  THROTTLE_DELAY_MAX_MS,
+  THROTTLE_DELAY_MIN_MS,
+  THROTTLE_FREE_ATTEMPTS,
+  THROTTLE_WINDOW_MS,
 } from '../constants.ts'
 
 /**
@@ -27,7 +27,7 @@ export interface AuthThrottle {
  * needs that many addresses to reset a counter.
  */
 export function createAuthThrottle(): AuthThrottle {
-  return new AddressTries()
+  return new AddressThrottle()
 }
 
 interface Window {
@@ -35,7 +35,7 @@ interface Window {
   count: number
 }
 
-class AddressTries implements AuthThrottle {
+class AddressThrottle implements AuthThrottle {
   /** The window of each address, least recently used first. */
   readonly #windows = new Map<string, Window>()
   #waiting = 0
@@ -43,12 +43,12 @@ class AddressTries implements AuthThrottle {
   failed(address: string, now: MonotonicMs): number | 'drop' {
     const window = this.#touch(address, now)
     window.count++
-    const beyond = window.count - TRIES_FREE_MAX
+    const beyond = window.count - THROTTLE_FREE_ATTEMPTS
     if (beyond <= 0) return 0
-    if (this.#waiting >= SLOWED_MAX) return 'drop'
+    if (this.#waiting >= THROTTLE_DELAYED_MAX) return 'drop'
     this.#waiting++
     // Limit the exponent first, because 2 ** 2000 overflows.
-    return Math.min(TRIES_DELAY_MIN_MS * 2 ** Math.min(beyond - 1, 16), TRIES_DELAY_MAX_MS)
+    return Math.min(THROTTLE_DELAY_MIN_MS * 2 ** Math.min(beyond - 1, 16), THROTTLE_DELAY_MAX_MS)
   }
 
   answered(): void {
@@ -58,10 +58,10 @@ class AddressTries implements AuthThrottle {
   #touch(address: string, now: MonotonicMs): Window {
     const known = this.#windows.get(address)
     this.#windows.delete(address)
-    const isOver = known === undefined || now - known.startedAt >= TRIES_WINDOW_MS
+    const isOver = known === undefined || now - known.startedAt >= THROTTLE_WINDOW_MS
     const window = isOver ? { startedAt: now, count: 0 } : known
     this.#windows.set(address, window)
-    if (this.#windows.size > TRIES_ADDRESSES_MAX) {
+    if (this.#windows.size > THROTTLE_ADDRESSES_MAX) {
       const [oldest] = this.#windows.keys()
       if (oldest !== undefined) this.#windows.delete(oldest)
     }

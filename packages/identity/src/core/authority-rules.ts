@@ -24,7 +24,7 @@
  * computes its well-founded model by the alternating fixpoint (Van Gelder, Ross, Schlipf: "The
  * Well-Founded Semantics for General Logic Programs", Journal of the ACM 38(3), 1991).
  */
-import { CIRCLES_MAX } from '../constants.ts'
+import { CYCLIC_REMOVALS_MAX } from '../constants.ts'
 import { textOf } from '../wire.ts'
 import { isCoSigned } from './facts.ts'
 import type { Fact, UnixSeconds } from './model.ts'
@@ -73,7 +73,7 @@ export interface Removal {
 export const slotOf = ({ issuer, fact }: SignedFact): string => `${issuer}:${fact.number}`
 
 /** Returns true if a fact never expires. Only such facts are evidence of equivocation. */
-export const isLasting = ({ fact }: SignedFact): boolean => fact.expiresAt === undefined
+export const isPermanent = ({ fact }: SignedFact): boolean => fact.expiresAt === undefined
 
 /**
  * Computes the authorities, in time proportional to the number of facts times the depth of their
@@ -109,8 +109,10 @@ export function evaluateAuthorities<T extends SignedFact>(
       }
     }
     const absurd = [
-      ...undecided.slice(CIRCLES_MAX),
-      ...undecided.slice(0, CIRCLES_MAX).filter((fact) => !isTenable(program, choice, fact)),
+      ...undecided.slice(CYCLIC_REMOVALS_MAX),
+      ...undecided
+        .slice(0, CYCLIC_REMOVALS_MAX)
+        .filter((fact) => !isTenable(program, choice, fact)),
     ]
     // Barring these may settle some of the others.
     if (absurd.length > 0) for (const fact of absurd) choice.barred.add(fact)
@@ -176,7 +178,7 @@ export function conflictsOf(facts: Iterable<SignedFact>): ReadonlySet<string> {
   const hashes = new Map<string, string>()
   const conflicts = new Set<string>()
   for (const fact of facts) {
-    if (!isLasting(fact)) continue
+    if (!isPermanent(fact)) continue
     const slot = slotOf(fact)
     if ((hashes.get(slot) ?? fact.hash) !== fact.hash) conflicts.add(slot)
     hashes.set(slot, fact.hash)

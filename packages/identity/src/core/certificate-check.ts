@@ -15,7 +15,7 @@ interface CertificateContext {
 }
 
 /** Checks whether a certificate makes `subject` a member at `now`. */
-export function judgeCertificate(
+export function verifyCertificate(
   { crypto, state, mayCertify }: CertificateContext,
   envelope: Uint8Array,
   subject: Uint8Array,

@@ -7,8 +7,8 @@
  * buckets by issuer and number, and the key `=<bucket>` holds a digest of a bucket's envelopes.
  * Members exchange a whole bucket if its digests differ.
  */
-import { VECTOR_ENTRIES_MAX, VECTOR_PARTS } from '../constants.ts'
-import { isLasting } from './authority-rules.ts'
+import { VECTOR_ENTRIES_MAX, VECTOR_BUCKETS } from '../constants.ts'
+import { isPermanent } from './authority-rules.ts'
 import type { FactRecord } from './fact-record.ts'
 
 export type FactVector = ReadonlyMap<string, number>
@@ -49,9 +49,10 @@ export function missingFrom(
     const isThere = (runs.get(issuer) ?? []).some(
       ([first, last]) => first <= fact.number && fact.number <= last,
     )
-    const part = partOf(record)
+    const bucket = bucketOf(record)
     if (!isThere) lacking.push(record)
-    else if (isLasting(record) && vector.get(part) !== digests.get(part)) differing.push(record)
+    else if (isPermanent(record) && vector.get(bucket) !== digests.get(bucket))
+      differing.push(record)
   }
   const missing: Uint8Array[] = []
   let bytes = 0
@@ -103,8 +104,8 @@ function runsIn(issuer: string, records: readonly FactRecord[]): readonly Entry[
 }
 
 /** Returns a fact's bucket. Issuers start at different buckets, because most have few facts. */
-const partOf = ({ issuer, fact }: FactRecord): string =>
-  `=${(parseInt(issuer.slice(0, 8), 16) + fact.number) % VECTOR_PARTS}`
+const bucketOf = ({ issuer, fact }: FactRecord): string =>
+  `=${(parseInt(issuer.slice(0, 8), 16) + fact.number) % VECTOR_BUCKETS}`
 
 /**
  * Returns an order-independent 48-bit sum per bucket. It need not resist attacks, because whoever
@@ -112,10 +113,10 @@ const partOf = ({ issuer, fact }: FactRecord): string =>
  */
 function digestsOf(records: readonly FactRecord[]): ReadonlyMap<string, number> {
   const digests = new Map<string, number>()
-  for (const record of records.filter(isLasting)) {
-    const part = partOf(record)
+  for (const record of records.filter(isPermanent)) {
+    const bucket = bucketOf(record)
     const digest = parseInt(record.id.slice(0, 12), 16)
-    digests.set(part, ((digests.get(part) ?? 0) + digest) % 2 ** 48)
+    digests.set(bucket, ((digests.get(bucket) ?? 0) + digest) % 2 ** 48)
   }
   return digests
 }

@@ -10,7 +10,7 @@ import type { Fact, UnixSeconds } from './model.ts'
 
 interface IsolationRotation {
   /** Its index in the mandate's permits, which takes precedence over the issuer's timestamp. */
-  readonly place: number
+  readonly permitIndex: number
   readonly at: UnixSeconds
   readonly hash: Uint8Array
   readonly overlapUntil: UnixSeconds
@@ -64,14 +64,16 @@ export class FactView {
         return
       case 'isolation-rotated':
         this.#isolation.push({
-          place: this.#permits.indexOf(permit ?? ''),
+          permitIndex: this.#permits.indexOf(permit ?? ''),
           at: fact.at,
           hash: statement.isolationHash,
           overlapUntil: statement.overlapUntil,
         })
         this.#isolation.sort(
           (one, other) =>
-            one.place - other.place || one.at - other.at || compareBytes(one.hash, other.hash),
+            one.permitIndex - other.permitIndex ||
+            one.at - other.at ||
+            compareBytes(one.hash, other.hash),
         )
         return
       case 'authority-added':

@@ -17,11 +17,11 @@ import {
   conflictsOf,
   evaluateAuthorities,
   hexOf,
-  isLasting,
+  isPermanent,
   slotOf,
   type Authorities,
 } from './authority-rules.ts'
-import { judgeCertificate } from './certificate-check.ts'
+import { verifyCertificate } from './certificate-check.ts'
 import { readFact, readRotation, type FactContext, type FactRecord } from './fact-record.ts'
 import { missingFrom, vectorOf } from './fact-vector.ts'
 import { FactView } from './fact-view.ts'
@@ -177,7 +177,7 @@ export class FactNetworkState implements MandatedState {
     const mayCertify = (key: Uint8Array, at: UnixSeconds): boolean =>
       this.#mayHaveSigned(key, at) && !this.#view.compromisedNodes.has(hexOf(key))
     const context = { crypto: this.#crypto, state: this, mayCertify }
-    return judgeCertificate(context, envelope, subject, now)
+    return verifyCertificate(context, envelope, subject, now)
   }
 
   add(envelope: Uint8Array, now: UnixSeconds): FactVerdict {
@@ -281,7 +281,7 @@ export class FactNetworkState implements MandatedState {
     if (isCoSigned(record.fact.statement) || isDisputed) return this.#settleAll()
     if (!this.#counts(record)) {
       // Over the limit it stays held, and is reconsidered when the authorities next change.
-      if (!isLasting(record) || this.#overruled.size >= OVERRULED_FACTS_MAX) return []
+      if (!isPermanent(record) || this.#overruled.size >= OVERRULED_FACTS_MAX) return []
       this.#overruled.add(record)
       this.#keep(record)
       return [record]
@@ -320,7 +320,7 @@ export class FactNetworkState implements MandatedState {
   #findOverruled(): Set<FactRecord> {
     const { possible, candidates } = this.#authorities
     const overruled = [...this.#kept.values(), ...this.#held.values()].filter((record) => {
-      const isOfCandidate = isLasting(record) && candidates.has(record.issuer)
+      const isOfCandidate = isPermanent(record) && candidates.has(record.issuer)
       const mayCount = isCoSigned(record.fact.statement) ? possible.has(record) : isOfCandidate
       return mayCount && allowsFact(this.mandate, record.fact) && !this.#isCertain(record)
     })
@@ -353,7 +353,7 @@ export class FactNetworkState implements MandatedState {
     const relevant = [...this.#slots.values()].flatMap((slot) => {
       const records = [...slot].filter(({ fact }) => allowsFact(this.mandate, fact))
       const isAboutAuthorities = records.some(({ fact }) => isCoSigned(fact.statement))
-      return isAboutAuthorities ? records.filter(isLasting) : []
+      return isAboutAuthorities ? records.filter(isPermanent) : []
     })
     return evaluateAuthorities(relevant, {
       genesisNodes: this.genesis.genesisNodes.map(hexOf),

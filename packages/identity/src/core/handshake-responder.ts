@@ -62,11 +62,11 @@ class Responder extends HandshakeCore {
 
   protected override delayOf(reason: RefusalReason, time: HandshakeTime): number | 'drop' {
     if (this.#isPeerKnown || !GUESSES.includes(reason)) return 0
-    return this.#init.tries.failed(this.#init.address, time.now)
+    return this.#init.throttle.failed(this.#init.address, time.now)
   }
 
   protected override answered(): void {
-    this.#init.tries.answered()
+    this.#init.throttle.answered()
   }
 
   protected override start(): readonly HandshakeEffect[] {

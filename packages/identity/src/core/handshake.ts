@@ -76,7 +76,7 @@ export interface HandshakeInit {
 export interface ResponderInit extends HandshakeInit {
   /** The peer's host without the port. Failed attempts are counted per host. */
   readonly address: string
-  readonly tries: AuthThrottle
+  readonly throttle: AuthThrottle
   tokenOf(tokenId: Uint8Array): KeptToken | undefined
 }
 

@@ -2,18 +2,18 @@
  * Rate-limits audit entries caused by unauthenticated peers, so that they cannot fill the log or
  * push out entries about members. Each combination of event, reason and address gets one entry at
  * once, and then one per 10 s with a count, until it stops. All addresses together get a burst of
- * {@link STRANGER_BURST} entries and {@link STRANGER_REFILL} more per 10 s. The excess is counted
+ * {@link RATE_BURST} entries and {@link RATE_REFILL} more per 10 s. The excess is counted
  * by reason in one entry per 10 s. An endless flood writes at most 9 MB a day.
  */
 import type { MonotonicMs } from '@mycelium/interface'
 import { AUDIT_DETAILS_MAX } from './audit-codec.ts'
 import type { AuditEntry } from './audit-entry.ts'
 
-export const STRANGER_WINDOW_MS = 10_000
+export const RATE_WINDOW_MS = 10_000
 /** The maximum number of windows that are open at a time. */
-export const STRANGER_WINDOWS_MAX = 256
-export const STRANGER_BURST = 256
-export const STRANGER_REFILL = 4
+export const RATE_WINDOWS_MAX = 256
+export const RATE_BURST = 256
+export const RATE_REFILL = 4
 const STRANGERS_EVENT = 'strangers'
 
 /** An entry and the number of events that it represents. */
@@ -28,13 +28,13 @@ interface Window {
   count: number
 }
 
-export class StrangerWindows {
+export class AuditRateLimiter {
   /** The open windows, in the order in which they end. */
   readonly #windows = new Map<string, Window>()
   /** The counts, by reason, of events that have no window of their own. */
   readonly #others = new Map<string, number>()
   #othersEndAt: MonotonicMs | undefined
-  #allowed = STRANGER_BURST
+  #allowed = RATE_BURST
   #refilledAt: MonotonicMs | undefined
 
   /** Counts an event, and returns the entries to write now. */
@@ -49,11 +49,11 @@ export class StrangerWindows {
       if (entry.node !== window.entry.node) window.entry = withoutNode(window.entry)
       return due
     }
-    if (this.#windows.size >= STRANGER_WINDOWS_MAX || !this.#allow(now)) {
+    if (this.#windows.size >= RATE_WINDOWS_MAX || !this.#allow(now)) {
       this.#countOther(entry, now)
       return due
     }
-    this.#windows.set(key, { entry, endsAt: now + STRANGER_WINDOW_MS, count: 0 })
+    this.#windows.set(key, { entry, endsAt: now + RATE_WINDOW_MS, count: 0 })
     return [...due, { entry, count: 1 }]
   }
 
@@ -67,7 +67,7 @@ export class StrangerWindows {
       const { entry, count } = window
       if (this.#allow(now)) {
         due.push({ entry, count })
-        this.#windows.set(key, { entry, endsAt: now + STRANGER_WINDOW_MS, count: 0 })
+        this.#windows.set(key, { entry, endsAt: now + RATE_WINDOW_MS, count: 0 })
       } else {
         this.#countOther(entry, now, count)
       }
@@ -97,7 +97,7 @@ export class StrangerWindows {
     const hasRoom = this.#others.has(wanted) || this.#others.size < AUDIT_DETAILS_MAX - 1
     const name = hasRoom && /^[A-Za-z0-9_.-]{1,64}$/.test(wanted) ? wanted : 'other'
     this.#others.set(name, (this.#others.get(name) ?? 0) + count)
-    this.#othersEndAt ??= now + STRANGER_WINDOW_MS
+    this.#othersEndAt ??= now + RATE_WINDOW_MS
   }
 
   #closeOthers(): readonly Counted[] {
@@ -111,10 +111,10 @@ export class StrangerWindows {
 
   #allow(now: MonotonicMs): boolean {
     this.#refilledAt ??= now
-    const windows = Math.floor((now - this.#refilledAt) / STRANGER_WINDOW_MS)
+    const windows = Math.floor((now - this.#refilledAt) / RATE_WINDOW_MS)
     if (windows > 0) {
-      this.#refilledAt += windows * STRANGER_WINDOW_MS
-      this.#allowed = Math.min(STRANGER_BURST, this.#allowed + windows * STRANGER_REFILL)
+      this.#refilledAt += windows * RATE_WINDOW_MS
+      this.#allowed = Math.min(RATE_BURST, this.#allowed + windows * RATE_REFILL)
     }
     if (this.#allowed === 0) return false
     this.#allowed--

@@ -18,8 +18,8 @@ import { IdentityDamagedError, IdentityFullError, IdentityWriteError } from '../
 import { openPrivateFile } from './private-paths.ts'
 
 const VERSION = 1
-const HEAD_BYTES = 40
-const FRAME_HEAD_BYTES = 24
+const HEADER_BYTES = 40
+const FRAME_HEADER_BYTES = 24
 const SUM_BYTES = 16
 
 export interface FrameLogInit {
@@ -126,7 +126,7 @@ export class FrameLog {
     if (this.#isInDoubt) throw new IdentityWriteError(path, false)
     const salt = randomBytes(8)
     const frames = payloads.map((payload, index) => sealFrame(salt, index + 1, payload))
-    const bytes = Buffer.concat([sealHead(magic, frames.length, salt), ...frames])
+    const bytes = Buffer.concat([encodeHeader(magic, frames.length, salt), ...frames])
     if (bytes.length > bytesMax) throw new IdentityFullError(`bytes in ${path}`, bytesMax)
     const former = this.#file
     try {
@@ -165,9 +165,9 @@ export class FrameLog {
     const bytes = Buffer.alloc(size)
     const { bytesRead } = await file.read(bytes, 0, size, 0)
     if (bytesRead < size) throw new IdentityDamagedError(path, bytesRead, 'the file ends here')
-    const { salt, frames } = readHead(this.#init, bytes)
+    const { salt, frames } = readHeader(this.#init, bytes)
     const payloads: Uint8Array[] = []
-    let length = HEAD_BYTES
+    let length = HEADER_BYTES
     for (;;) {
       const frame = frameAt(bytes, length, {
         salt,
@@ -199,24 +199,24 @@ export class FrameLog {
   }
 }
 
-function sealHead(magic: string, frames: number, salt: Buffer): Buffer {
-  const head = Buffer.alloc(HEAD_BYTES)
-  head.write(magic, 0, 8, 'latin1')
-  head.writeUInt32BE(VERSION, 8)
-  head.writeUInt32BE(frames, 12)
-  salt.copy(head, 16)
-  sum(head.subarray(0, 24)).copy(head, 24)
-  return head
+function encodeHeader(magic: string, frames: number, salt: Buffer): Buffer {
+  const header = Buffer.alloc(HEADER_BYTES)
+  header.write(magic, 0, 8, 'latin1')
+  header.writeUInt32BE(VERSION, 8)
+  header.writeUInt32BE(frames, 12)
+  salt.copy(header, 16)
+  sum(header.subarray(0, 24)).copy(header, 24)
+  return header
 }
 
-function readHead(
+function readHeader(
   { path, magic }: FrameLogInit,
   bytes: Buffer,
 ): { readonly salt: Buffer; readonly frames: number } {
-  if (bytes.length < HEAD_BYTES || bytes.toString('latin1', 0, 8) !== magic) {
+  if (bytes.length < HEADER_BYTES || bytes.toString('latin1', 0, 8) !== magic) {
     throw new IdentityDamagedError(path, 0, `no header of ${magic}`)
   }
-  if (!sum(bytes.subarray(0, 24)).equals(bytes.subarray(24, HEAD_BYTES))) {
+  if (!sum(bytes.subarray(0, 24)).equals(bytes.subarray(24, HEADER_BYTES))) {
     throw new IdentityDamagedError(path, 0, 'the header checksum is wrong')
   }
   const version = bytes.readUInt32BE(8)
@@ -227,10 +227,10 @@ function readHead(
 }
 
 function sealFrame(salt: Buffer, number: number, payload: Uint8Array): Buffer {
-  const frame = Buffer.alloc(FRAME_HEAD_BYTES + payload.length)
+  const frame = Buffer.alloc(FRAME_HEADER_BYTES + payload.length)
   frame.writeUInt32BE(payload.length, 0)
   frame.writeUInt32BE(number, 4)
-  frame.set(payload, FRAME_HEAD_BYTES)
+  frame.set(payload, FRAME_HEADER_BYTES)
   sum(salt, frame.subarray(0, 8), payload).copy(frame, 8)
   return frame
 }
@@ -249,13 +249,13 @@ function frameAt(
     readonly numberMin: number
   },
 ): Frame | undefined {
-  if (offset + FRAME_HEAD_BYTES > bytes.length) return undefined
+  if (offset + FRAME_HEADER_BYTES > bytes.length) return undefined
   const length = bytes.readUInt32BE(offset)
   const number = bytes.readUInt32BE(offset + 4)
-  const start = offset + FRAME_HEAD_BYTES
+  const start = offset + FRAME_HEADER_BYTES
   const end = start + length
   // Skipped frames would need space in the file, which is a cheap check before hashing.
-  const numberMax = numberMin + Math.floor(bytes.length / FRAME_HEAD_BYTES)
+  const numberMax = numberMin + Math.floor(bytes.length / FRAME_HEADER_BYTES)
   if (length > payloadBytesMax || end > bytes.length) return undefined
   if (number < numberMin || number > numberMax) return undefined
   const payload = bytes.subarray(start, end)

@@ -125,10 +125,10 @@ describe('messages', () => {
 
 describe('wrong tries', () => {
   test('are slowed after 5 in a minute, and nothing is read meanwhile', () => {
-    const tries = createAuthThrottle()
+    const throttle = createAuthThrottle()
     const stranger = createTestMember(foreign)
     const init = pairOf({ initiator: stranger })
-    const attempt = { ...init, responder: { ...init.responder, tries } }
+    const attempt = { ...init, responder: { ...init.responder, throttle } }
     for (let count = 0; count < 5; count++) {
       expect(refusal(runPair(attempt).responder)).toBe('by self: wrong-network')
     }
@@ -147,13 +147,13 @@ describe('wrong tries', () => {
   })
 
   test('of others at the same address do not slow a member', () => {
-    const tries = createAuthThrottle()
+    const throttle = createAuthThrottle()
     const init = pairOf({ initiator: createTestMember(foreign) })
     for (let count = 0; count < 20; count++) {
-      runPair({ ...init, responder: { ...init.responder, tries } })
+      runPair({ ...init, responder: { ...init.responder, throttle } })
     }
     const member = pairOf()
-    const { responder } = runPair({ ...member, responder: { ...member.responder, tries } })
+    const { responder } = runPair({ ...member, responder: { ...member.responder, throttle } })
     expect(responder).toHaveProperty('proven')
   })
 })

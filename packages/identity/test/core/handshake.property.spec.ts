@@ -164,33 +164,33 @@ describe('frames', () => {
 
 describe('wrong tries', () => {
   test('wait longer and longer, up to a bound; after a minute they are free again', () => {
-    const tries = createAuthThrottle()
+    const throttle = createAuthThrottle()
     const delays = Array.from({ length: 12 }, () => {
-      const delay = tries.failed('/ip4/192.0.2.1', 0)
-      tries.answered()
+      const delay = throttle.failed('/ip4/192.0.2.1', 0)
+      throttle.answered()
       return delay
     })
     expect(delays).toEqual([0, 0, 0, 0, 0, 250, 500, 1000, 2000, 4000, 4000, 4000])
-    expect(tries.failed('/ip4/192.0.2.2', 0)).toBe(0)
-    expect(tries.failed('/ip4/192.0.2.1', 59_999)).toBe(4000)
-    expect(tries.failed('/ip4/192.0.2.1', 60_000)).toBe(0)
+    expect(throttle.failed('/ip4/192.0.2.2', 0)).toBe(0)
+    expect(throttle.failed('/ip4/192.0.2.1', 59_999)).toBe(4000)
+    expect(throttle.failed('/ip4/192.0.2.1', 60_000)).toBe(0)
   })
 
   test('of which 16 wait get no answer any more', () => {
-    const tries = createAuthThrottle()
-    const answers = Array.from({ length: 5 + 17 }, () => tries.failed('/ip4/192.0.2.1', 0))
+    const throttle = createAuthThrottle()
+    const answers = Array.from({ length: 5 + 17 }, () => throttle.failed('/ip4/192.0.2.1', 0))
     expect(answers.slice(5, 21).every((one) => typeof one === 'number')).toBe(true)
     expect(answers[21]).toBe('drop')
-    tries.answered()
-    expect(tries.failed('/ip4/192.0.2.1', 0)).toBe(4000)
+    throttle.answered()
+    expect(throttle.failed('/ip4/192.0.2.1', 0)).toBe(4000)
   })
 
   test('of more addresses than are remembered: the quietest is forgotten', () => {
-    const tries = createAuthThrottle()
-    for (let count = 0; count < 6; count++) tries.failed('first', 0)
-    for (let index = 0; index < 1023; index++) tries.failed(`other ${index}`, 0)
-    expect(tries.failed('first', 0)).toBe(500)
-    for (let index = 0; index < 1024; index++) tries.failed(`another ${index}`, 0)
-    expect(tries.failed('first', 0)).toBe(0)
+    const throttle = createAuthThrottle()
+    for (let count = 0; count < 6; count++) throttle.failed('first', 0)
+    for (let index = 0; index < 1023; index++) throttle.failed(`other ${index}`, 0)
+    expect(throttle.failed('first', 0)).toBe(500)
+    for (let index = 0; index < 1024; index++) throttle.failed(`another ${index}`, 0)
+    expect(throttle.failed('first', 0)).toBe(0)
   })
 })

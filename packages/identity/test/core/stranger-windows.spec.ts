@@ -4,11 +4,11 @@ import fc from 'fast-check'
 import { describe, test } from 'vitest'
 import type { AuditEntry } from '../../src/core/audit-entry.ts'
 import {
-  STRANGER_BURST,
-  STRANGER_REFILL,
-  STRANGER_WINDOWS_MAX,
-  STRANGER_WINDOW_MS,
-  StrangerWindows,
+  RATE_BURST,
+  RATE_REFILL,
+  RATE_WINDOWS_MAX,
+  RATE_WINDOW_MS,
+  AuditRateLimiter,
 } from '../../src/core/stranger-windows.ts'
 import type { Counted } from '../../src/core/stranger-windows.ts'
 import { LogInMemory, check, filesOf } from '../audit-kit.ts'
@@ -23,7 +23,7 @@ const sum = (counted: readonly Counted[]): number =>
 
 describe('one address', () => {
   test('gets one entry at once, then one each 10 s with the count of all since', () => {
-    const windows = new StrangerWindows()
+    const windows = new AuditRateLimiter()
     const written: (readonly [number, Counted])[] = []
     const take = (now: number): void => {
       for (const one of windows.take(refused('busy', 'a'), now)) written.push([now, one])
@@ -47,7 +47,7 @@ describe('one address', () => {
   })
 
   test('is counted apart for each reason and event', () => {
-    const windows = new StrangerWindows()
+    const windows = new AuditRateLimiter()
     for (const reason of ['busy', 'timeout']) {
       for (const address of ['a', 'b']) {
         assert.equal(sum(windows.take(refused(reason, address), 0)), 1)
@@ -61,7 +61,7 @@ describe('one address', () => {
 })
 
 test('an entry names a node only if all that it counts are of this node', () => {
-  const windows = new StrangerWindows()
+  const windows = new AuditRateLimiter()
   const of = (node: string): AuditEntry => ({ ...refused('busy', 'a'), node: node as NodeId })
   for (const now of [0, 1]) windows.take(of('one'), now)
   assert.equal(windows.due(10_000)[0]?.entry.node, 'one')
@@ -72,14 +72,14 @@ test('an entry names a node only if all that it counts are of this node', () => 
 
 describe('a flood from many addresses', () => {
   test('gets its own entries only up to a bound; the others are counted by reason', () => {
-    const windows = new StrangerWindows()
+    const windows = new AuditRateLimiter()
     const written: Counted[] = []
     for (let i = 0; i < 10_000; i++) {
       const reason = i % 2 === 0 ? 'busy' : 'timeout'
       written.push(...windows.take(refused(reason, `address ${i}`), 0))
     }
-    assert.equal(written.length, Math.min(STRANGER_BURST, STRANGER_WINDOWS_MAX))
-    const [others, ...more] = windows.due(STRANGER_WINDOW_MS)
+    assert.equal(written.length, Math.min(RATE_BURST, RATE_WINDOWS_MAX))
+    const [others, ...more] = windows.due(RATE_WINDOW_MS)
     assert.deepEqual(more, [])
     assert.equal(others?.count, 10_000 - written.length)
     assert.deepEqual(others.entry, {
@@ -89,21 +89,21 @@ describe('a flood from many addresses', () => {
   })
 
   test('of endless duration writes little', () => {
-    const windows = new StrangerWindows()
+    const windows = new AuditRateLimiter()
     let entries = 0
     const hours = 1
     for (let now = 0, i = 0; now < hours * 3_600_000; now += 100, i++) {
       entries += windows.take(refused('busy', `address ${i}`), now).length
     }
-    const each10s = (hours * 3_600_000) / STRANGER_WINDOW_MS
-    assert.ok(entries <= STRANGER_BURST + each10s * (STRANGER_REFILL + 1), `${entries} entries`)
+    const each10s = (hours * 3_600_000) / RATE_WINDOW_MS
+    assert.ok(entries <= RATE_BURST + each10s * (RATE_REFILL + 1), `${entries} entries`)
     assert.ok(entries >= each10s, `${entries} entries`)
   })
 
   test('with reasons of its own invention is bounded too', () => {
-    const windows = new StrangerWindows()
+    const windows = new AuditRateLimiter()
     const fill = (): void => {
-      for (let i = 0; i < STRANGER_BURST; i++) windows.take(refused('busy', `${i}`), 0)
+      for (let i = 0; i < RATE_BURST; i++) windows.take(refused('busy', `${i}`), 0)
     }
     fill()
     for (let i = 0; i < 100; i++) windows.take(refused(`reason-${i}`, 'a'), 0)
@@ -125,7 +125,7 @@ test('nothing is lost, whatever comes when', () => {
   })
   fc.assert(
     fc.property(fc.array(event, { maxLength: 300 }), (events) => {
-      const windows = new StrangerWindows()
+      const windows = new AuditRateLimiter()
       let now = 0
       let taken = 0
       let written = 0
@@ -152,8 +152,8 @@ test('the log writes counts, and those of members never wait', () => {
     log.step({ kind: 'entry', entry: stranger })
     log.say('member:admitted')
   }
-  log.now = STRANGER_WINDOW_MS
-  assert.equal(log.core.nextDeadline(), STRANGER_WINDOW_MS)
+  log.now = RATE_WINDOW_MS
+  assert.equal(log.core.nextDeadline(), RATE_WINDOW_MS)
   log.step({ kind: 'tick' })
   log.step({ kind: 'entry', entry: stranger })
   log.step({ kind: 'flush' })

@@ -39,7 +39,7 @@ export interface PairInit {
   readonly initiator: Side & { readonly mode?: 'member' | 'renew'; readonly token?: JoinToken }
   readonly responder: Side & {
     readonly tokenOf?: (tokenId: Uint8Array) => KeptToken | undefined
-    readonly tries?: AuthThrottle
+    readonly throttle?: AuthThrottle
     admit?(tokenId: Uint8Array): Welcome | RefusalReason
     renew?(): Welcome | RefusalReason
   }
@@ -99,7 +99,7 @@ export function newResponder({ random, initiator, responder }: PairInit): Handsh
       startedAt: 0,
       membership: responder.membership,
       address: '/ip4/192.0.2.1',
-      tries: responder.tries ?? createAuthThrottle(),
+      throttle: responder.throttle ?? createAuthThrottle(),
       tokenOf: responder.tokenOf ?? (() => undefined),
       ...(responder.expired !== undefined && { expired: responder.expired }),
     },

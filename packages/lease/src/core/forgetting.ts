@@ -19,7 +19,7 @@ export const highestOf = (one: LeaseNumbers, other: LeaseNumbers): LeaseNumbers 
 })
 
 /** Returns true if an entry has no holder and no record, only its numbers. */
-export const isSpent = ({ holder, record }: LeaseEntry): boolean =>
+export const isUnused = ({ holder, record }: LeaseEntry): boolean =>
   holder === undefined && record.length === 0
 
 /**
@@ -29,12 +29,12 @@ export const isSpent = ({ holder, record }: LeaseEntry): boolean =>
  */
 export function forgettableNames(durable: readonly LeaseEntry[]): string[] {
   const highest = durable.reduce(highestOf, NO_NUMBERS)
-  const witnesses = [
+  const highestEntries = [
     durable.find(({ epoch }) => epoch === highest.epoch),
     durable.find(({ version }) => version === highest.version),
   ]
   return durable
-    .filter((entry) => isSpent(entry) && !witnesses.includes(entry))
+    .filter((entry) => isUnused(entry) && !highestEntries.includes(entry))
     .slice(0, Math.max(0, durable.length - LEASE_NAMES_MAX))
     .map(({ name }) => name)
 }

@@ -112,7 +112,7 @@ export class LeaseHolder {
   step(input: LeaseHolderInput, now: MonotonicMs): LeaseHolderEffect[] {
     this.#effects = []
     // Check expiry first: a late reply cannot revive a lease, whatever it says.
-    if (this.#isBelieved() && now >= this.#validUntil) this.#lose('expired')
+    if (this.#isHeld() && now >= this.#validUntil) this.#lose('expired')
     if (this.#state.type === 'ended') return this.#effects
     switch (input.type) {
       case 'link':
@@ -137,15 +137,15 @@ export class LeaseHolder {
   nextDeadline(): MonotonicMs | undefined {
     if (this.#state.type === 'ended' || this.#state.type === 'abandoned') return undefined
     const unavailableAt =
-      this.#isBelieved() || this.#downSince === undefined
+      this.#isHeld() || this.#downSince === undefined
         ? Infinity
         : this.#downSince + this.#config.unavailableAfterMs
-    const validUntil = this.#isBelieved() ? this.#validUntil : Infinity
+    const validUntil = this.#isHeld() ? this.#validUntil : Infinity
     const resendAt = this.#isUp ? this.#resendAt : Infinity
     return Math.min(unavailableAt, validUntil, resendAt)
   }
 
-  #isBelieved(): boolean {
+  #isHeld(): boolean {
     return this.#state.type === 'held'
   }
 
@@ -159,7 +159,7 @@ export class LeaseHolder {
   #onTick(now: MonotonicMs): void {
     if (this.#state.type === 'abandoned') return
     const down = this.#downSince
-    const isAcquiring = !this.#isBelieved()
+    const isAcquiring = !this.#isHeld()
     if (isAcquiring && down !== undefined && now >= down + this.#config.unavailableAfterMs) {
       this.#end({ type: 'refused', why: 'unavailable' })
     } else if (this.#isUp && now >= this.#resendAt) this.#resend(now)
@@ -305,7 +305,7 @@ export class LeaseHolder {
   }
 
   #onAbandon(): void {
-    if (this.#isBelieved()) this.#lose('abandoned')
+    if (this.#isHeld()) this.#lose('abandoned')
     else if (this.#state.type === 'confirming') this.#giveBack()
     else if (this.#state.type === 'acquiring') {
       const isSent = this.#isUp && this.#sentAt.size > 0

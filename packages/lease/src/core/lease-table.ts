@@ -18,7 +18,13 @@
  * refused and learn less than from the next leader.
  */
 import type { FencingEpoch, LeaseView, MonotonicMs } from '@mycelium/interface'
-import { highestOf, isSpent, LEASE_NAMES_MAX, type LeaseNumbers, NO_NUMBERS } from './forgetting.ts'
+import {
+  highestOf,
+  isUnused,
+  LEASE_NAMES_MAX,
+  type LeaseNumbers,
+  NO_NUMBERS,
+} from './forgetting.ts'
 import { type LeaseEntry, NO_BYTES, unknownEntry, viewOf } from './lease-entry.ts'
 import type {
   AcquireRequest,
@@ -103,7 +109,7 @@ interface Lease {
   doubt: boolean
 }
 
-const isAttended = ({ doubt, waiters, watchers }: Lease): boolean =>
+const isInUse = ({ doubt, waiters, watchers }: Lease): boolean =>
   doubt || waiters.length + watchers.size > 0
 
 /** Compares tokens in constant time. An empty token matches nothing. */
@@ -279,7 +285,7 @@ export class LeaseTable {
     })
     this.#names.delete(to.key)
     this.#reply(to.key, entry.name, { kind: 'granted', epoch })
-    this.#tell(lease)
+    this.#notify(lease)
   }
 
   #update(lease: Lease, key: RequestKey, request: UpdateRequest, now: MonotonicMs): void {
@@ -291,7 +297,7 @@ export class LeaseTable {
       const isCopy = sequence === entry.sequence
       if (!isCopy) this.#change(lease, { ...entry, version: entry.version + 1n, record, sequence })
       this.#reply(key, entry.name, { kind: 'updated' })
-      if (!isCopy) this.#tell(lease)
+      if (!isCopy) this.#notify(lease)
     }
   }
 
@@ -323,7 +329,7 @@ export class LeaseTable {
       prior: { epoch: entry.epoch, token: entry.token },
     })
     this.#reply(key, entry.name, { kind: 'transferred', epoch })
-    this.#tell(lease)
+    this.#notify(lease)
     const target = lease.waiters.findIndex((waiter) => waiter.request.holder === request.to)
     const [waiter] = target === -1 ? [] : lease.waiters.splice(target, 1)
     if (waiter !== undefined) this.#grant(lease, waiter, epoch, now)
@@ -346,7 +352,7 @@ export class LeaseTable {
     const { holder: _, prior: __, ...free } = entry
     this.#change(lease, { ...free, version: entry.version + 1n })
     this.#reply(key, entry.name, { kind: 'released' })
-    this.#tell(lease)
+    this.#notify(lease)
     this.#settle(lease, now)
   }
 
@@ -388,7 +394,7 @@ export class LeaseTable {
       if (lease.doubt) {
         for (const waiter of lease.waiters) this.#refuseWaiter(waiter, name, 'unavailable')
         lease.waiters = []
-      } else this.#tell(lease) // a watch begun meanwhile may have lost its first view
+      } else this.#notify(lease) // a watch begun meanwhile may have lost its first view
       this.#forgetIfUnused(lease)
     }
   }
@@ -432,7 +438,7 @@ export class LeaseTable {
   }
 
   /** Notifies watchers of a change, and refuses waiters that expect another version. */
-  #tell(lease: Lease): void {
+  #notify(lease: Lease): void {
     const view = viewOf(lease.entry)
     for (const key of lease.watchers) this.#effects.push({ type: 'view', key, view })
     lease.waiters = lease.waiters.filter((waiter) => {
@@ -463,7 +469,7 @@ export class LeaseTable {
   #makeRoom(): boolean {
     for (const [name, lease] of this.#leases) {
       if (this.#leases.size < LEASE_NAMES_MAX) break
-      if (!isSpent(lease.entry) || isAttended(lease)) continue
+      if (!isUnused(lease.entry) || isInUse(lease)) continue
       this.#leases.delete(name)
       this.#hasForgotten = true
     }
@@ -477,7 +483,7 @@ export class LeaseTable {
 
   /** Drops a name that was requested but never granted, so that it takes no slot. */
   #forgetIfUnused(lease: Lease): void {
-    if (lease.entry.epoch === 0n && !isAttended(lease)) this.#leases.delete(lease.entry.name)
+    if (lease.entry.epoch === 0n && !isInUse(lease)) this.#leases.delete(lease.entry.name)
   }
 
   #refuseWaiter(waiter: Waiter, name: string, why: LeaseRefusal): void {

@@ -2,7 +2,7 @@ import { OPTION_BYTES_MAX, PAYLOAD_BYTES_MAX } from '../constants.ts'
 import {
   CLIENT_FLAGS_BYTES,
   decodeClientFlags,
-  decodeOptionHead,
+  decodeOptionHeader,
   encodeExport,
   encodeFields,
   encodeGreeting,
@@ -10,8 +10,8 @@ import {
   type Field,
   HANDSHAKE_FLAGS,
   INFOS,
-  OPTION_HEAD_BYTES,
-  type OptionHead,
+  OPTION_HEADER_BYTES,
+  type OptionHeader,
   OptionReader,
   type OptionReplyName,
   OPTIONS,
@@ -78,7 +78,7 @@ export class Handshake {
   #isStructured = false
   #allocationOf: string | undefined
   /** The option whose data is awaited. */
-  #head: OptionHead | undefined
+  #header: OptionHeader | undefined
   #skipBytes = 0
 
   constructor(queue: ByteQueue) {
@@ -103,23 +103,23 @@ export class Handshake {
   }
 
   #nextOption(exports: readonly ExportView[]): HandshakeAction | undefined {
-    if (this.#head === undefined) {
-      const bytes = this.#queue.take(OPTION_HEAD_BYTES)
+    if (this.#header === undefined) {
+      const bytes = this.#queue.take(OPTION_HEADER_BYTES)
       if (bytes === undefined) return undefined
-      this.#head = decodeOptionHead(bytes)
-      if (this.#head === undefined) return close('an option has the wrong magic number')
-      this.#skipBytes = this.#head.length > OPTION_BYTES_MAX ? this.#head.length : 0
+      this.#header = decodeOptionHeader(bytes)
+      if (this.#header === undefined) return close('an option has the wrong magic number')
+      this.#skipBytes = this.#header.length > OPTION_BYTES_MAX ? this.#header.length : 0
     }
-    const { option, length } = this.#head
+    const { option, length } = this.#header
     if (length > OPTION_BYTES_MAX) {
       this.#skipBytes -= this.#queue.skip(this.#skipBytes)
       if (this.#skipBytes > 0) return undefined
-      this.#head = undefined
+      this.#header = undefined
       return refuse(option, 'ERR_TOO_BIG', `an option has at most ${OPTION_BYTES_MAX} bytes`)
     }
     const data = this.#queue.take(length)
     if (data === undefined) return undefined
-    this.#head = undefined
+    this.#header = undefined
     return this.#answer(option, data, exports)
   }
 

@@ -5,13 +5,13 @@ import {
   decodeRequest,
   type ErrorName,
   REQUEST_BYTES,
-  type RequestHead,
+  type RequestHeader,
 } from '../wire.ts'
 import type { ByteQueue } from './byte-queue.ts'
 import type { Agreement } from './handshake.ts'
 
 /** A decoded request. `refusal` is set if it must not be executed. */
-export interface Request extends RequestHead {
+export interface Request extends RequestHeader {
   /** The data of a write. */
   readonly payload: Uint8Array | undefined
   readonly refusal: Refusal | undefined
@@ -51,7 +51,7 @@ const refusal = (error: ErrorName, message: string): Refusal => ({ error, messag
 
 /** Validates a request, in the order of the protocol specification, and returns any refusal. */
 function refusalOf(
-  { command, flags, offset, length }: RequestHead,
+  { command, flags, offset, length }: RequestHeader,
   { isStructured, hasAllocation }: Pick<Agreement, 'isStructured' | 'hasAllocation'>,
   { sizeBytes, isReadOnly }: Target,
 ): Refusal | undefined {
@@ -87,7 +87,7 @@ export class Requests {
   #count = 0
   #bytes = 0
   #isFull = false
-  #head: RequestHead | undefined
+  #header: RequestHeader | undefined
   #refusal: Refusal | undefined
   #payload: Uint8Array | undefined
   /** The number of payload bytes received or skipped so far. */
@@ -107,23 +107,23 @@ export class Requests {
   next(target: Target): RequestAction | undefined {
     this.#isFull = this.#count >= REQUESTS_MAX
     if (this.#isFull) return undefined
-    if (this.#head === undefined) {
+    if (this.#header === undefined) {
       const bytes = this.#queue.take(REQUEST_BYTES)
       if (bytes === undefined) return undefined
-      const head = decodeRequest(bytes)
-      if (head === undefined)
+      const header = decodeRequest(bytes)
+      if (header === undefined)
         return { type: 'disconnect', why: 'a request has the wrong magic number' }
-      if (head.command === COMMANDS.DISC) return { type: 'disconnect', why: undefined }
-      this.#head = head
-      this.#refusal = refusalOf(head, this.#agreement, target)
+      if (header.command === COMMANDS.DISC) return { type: 'disconnect', why: undefined }
+      this.#header = header
+      this.#refusal = refusalOf(header, this.#agreement, target)
     }
-    const head = this.#head
-    const weight = this.#weigh(head, this.#refusal)
+    const header = this.#header
+    const weight = this.#weigh(header, this.#refusal)
     this.#isFull = this.#count > 0 && this.#bytes + weight > REQUEST_BYTES_MAX
     if (this.#isFull) return undefined
-    if (head.command === COMMANDS.WRITE && !this.#receive(head)) return undefined
-    const request = { ...head, payload: this.#payload, refusal: this.#refusal }
-    this.#head = undefined
+    if (header.command === COMMANDS.WRITE && !this.#receive(header)) return undefined
+    const request = { ...header, payload: this.#payload, refusal: this.#refusal }
+    this.#header = undefined
     this.#payload = undefined
     this.#payloadBytes = 0
     this.#count++
@@ -132,7 +132,7 @@ export class Requests {
   }
 
   /** Collects a write's payload, and returns true once it is complete. A refused one is skipped. */
-  #receive({ length }: RequestHead): boolean {
+  #receive({ length }: RequestHeader): boolean {
     if (this.#refusal !== undefined) {
       this.#payloadBytes += this.#queue.skip(length - this.#payloadBytes)
       return this.#payloadBytes === length
@@ -153,7 +153,7 @@ export class Requests {
   }
 
   /** Returns the bytes of memory that a request holds until its reply is sent. */
-  #weigh({ command, length }: RequestHead, isRefused: Refusal | undefined): number {
+  #weigh({ command, length }: RequestHeader, isRefused: Refusal | undefined): number {
     const hasData = command === COMMANDS.READ || command === COMMANDS.WRITE
     return hasData && isRefused === undefined ? length : 0
   }

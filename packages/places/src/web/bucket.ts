@@ -6,8 +6,8 @@ import { AwsV4Signer } from 'aws4fetch'
 import { BUSY_TRIES_MAX } from '../constants.ts'
 import { checkKnown } from '../known-files.ts'
 import type { Backend, PlaceLogin } from '../types.ts'
-import { isDone, Server } from './server.ts'
-import type { Answer, Question, WebAddress } from './server.ts'
+import { isSuccess, HttpClient } from './server.ts'
+import type { HttpResponse, HttpRequest, WebAddress } from './server.ts'
 
 /** The pause before the first retry, about one small upload. It doubles with each retry. */
 const RETRY_PAUSE_MS = 50
@@ -16,7 +16,7 @@ const RETRY_PAUSE_MS = 50
  * yet fail. 429 is R2's limit of one write per name and second. Amazon asks clients to retry 500
  * and 503, which a proxy reports as 502 or 504.
  */
-const PASSING_STATUSES: ReadonlySet<number> = new Set([409, 429, 500, 502, 503, 504])
+const RETRY_STATUSES: ReadonlySet<number> = new Set([409, 429, 500, 502, 503, 504])
 
 type BucketAddress = WebAddress & { readonly region: string }
 
@@ -24,12 +24,12 @@ type BucketAddress = WebAddress & { readonly region: string }
 export class Bucket implements Backend {
   readonly #address: BucketAddress
   readonly #login: PlaceLogin | undefined
-  readonly #server: Server
+  readonly #client: HttpClient
 
   constructor(address: BucketAddress, login: PlaceLogin | undefined) {
     this.#address = address
     this.#login = login
-    this.#server = new Server(address)
+    this.#client = new HttpClient(address)
   }
 
   async create(
@@ -39,84 +39,87 @@ export class Bucket implements Backend {
   ): Promise<boolean> {
     await checkKnown(this.#address.url, beside, (known) => this.read(known, signal))
     const headers = { 'if-none-match': '*' }
-    const answer = await this.#ask({ method: 'PUT', path, headers, body }, signal)
-    if (isDone(answer)) return true
-    if (answer.status === 412) return false
-    if (answer.status !== 501) throw this.#failure(answer)
-    throw this.#server.failure(answer, 'it has no conditional PUT: choose another store')
+    const response = await this.#fetch({ method: 'PUT', path, headers, body }, signal)
+    if (isSuccess(response)) return true
+    if (response.status === 412) return false
+    if (response.status !== 501) throw this.#failure(response)
+    throw this.#client.failure(response, 'it has no conditional PUT: choose another store')
   }
 
   async read(path: string, signal: AbortSignal): Promise<Uint8Array | undefined> {
-    const answer = await this.#ask({ method: 'GET', path }, signal)
-    if (answer.status === 200) return answer.body
-    if (codeOf(answer) === 'NoSuchKey') return undefined
-    if (codeOf(answer) !== 'AccessDenied') throw this.#failure(answer)
+    const response = await this.#fetch({ method: 'GET', path }, signal)
+    if (response.status === 200) return response.body
+    if (codeOf(response) === 'NoSuchKey') return undefined
+    if (codeOf(response) !== 'AccessDenied') throw this.#failure(response)
     // Amazon also says this for a missing object, if the key may not list the bucket.
-    throw this.#server.failure(answer, 'AccessDenied: the key needs s3:GetObject and s3:ListBucket')
+    throw this.#client.failure(
+      response,
+      'AccessDenied: the key needs s3:GetObject and s3:ListBucket',
+    )
   }
 
   async write({ path, data: body }: PlaceFile, signal: AbortSignal): Promise<void> {
-    const answer = await this.#ask({ method: 'PUT', path, body }, signal)
-    if (!isDone(answer)) throw this.#failure(answer)
+    const response = await this.#fetch({ method: 'PUT', path, body }, signal)
+    if (!isSuccess(response)) throw this.#failure(response)
   }
 
   async remove(path: string, signal: AbortSignal): Promise<void> {
-    const answer = await this.#ask({ method: 'DELETE', path }, signal)
-    if (!isDone(answer) && codeOf(answer) !== 'NoSuchKey') throw this.#failure(answer)
+    const response = await this.#fetch({ method: 'DELETE', path }, signal)
+    if (!isSuccess(response) && codeOf(response) !== 'NoSuchKey') throw this.#failure(response)
   }
 
   isServedHere(): Promise<boolean> {
-    return this.#server.isHere()
+    return this.#client.isHere()
   }
 
   close(): void {
-    this.#server.close()
+    this.#client.close()
   }
 
   /** Sends a request with retries. The pauses are random so that writers do not collide again. */
-  async #ask(question: Question, signal: AbortSignal): Promise<Answer> {
+  async #fetch(message: HttpRequest, signal: AbortSignal): Promise<HttpResponse> {
     for (let tries = 1; ; tries++) {
-      const answer = await this.#askOnce(question, signal)
-      if (!PASSING_STATUSES.has(answer.status) || tries === BUSY_TRIES_MAX) return answer
+      const response = await this.#fetchOnce(message, signal)
+      if (!RETRY_STATUSES.has(response.status) || tries === BUSY_TRIES_MAX) return response
       const longestMs = RETRY_PAUSE_MS * 2 ** (tries - 1)
       await delay(randomInt(longestMs / 2, longestMs), undefined, { signal })
     }
   }
 
-  async #askOnce(question: Question, signal: AbortSignal): Promise<Answer> {
-    if (this.#login === undefined) return this.#server.ask(question, signal)
-    const { method, path, body = '' } = question
+  async #fetchOnce(message: HttpRequest, signal: AbortSignal): Promise<HttpResponse> {
+    if (this.#login === undefined) return this.#client.fetch(message, signal)
+    const { method, path, body = '' } = message
     const hash = createHash('sha256').update(body).digest('hex')
     const { headers } = await new AwsV4Signer({
       method,
       url: this.#address.base + path,
-      headers: { ...question.headers, 'x-amz-content-sha256': hash },
+      headers: { ...message.headers, 'x-amz-content-sha256': hash },
       accessKeyId: this.#login.user,
       secretAccessKey: this.#login.password,
       service: 's3',
       region: this.#address.region,
     }).sign()
-    return this.#server.ask({ ...question, headers: Object.fromEntries(headers) }, signal)
+    return this.#client.fetch({ ...message, headers: Object.fromEntries(headers) }, signal)
   }
 
-  #failure(answer: Answer): Error {
-    const code = codeOf(answer)
+  #failure(response: HttpResponse): Error {
+    const code = codeOf(response)
     if (code?.endsWith('QuotaExceeded')) return new PlaceFullError(this.#address.url)
-    const advice = adviceFor(answer, this.#address.region)
-    return this.#server.failure(answer, [code, advice].filter(Boolean).join(': ') || undefined)
+    const advice = adviceFor(response, this.#address.region)
+    return this.#client.failure(response, [code, advice].filter(Boolean).join(': ') || undefined)
   }
 }
 
-function adviceFor(answer: Answer, ownRegion: string): string | undefined {
-  const code = codeOf(answer)
+function adviceFor(response: HttpResponse, ownRegion: string): string | undefined {
+  const code = codeOf(response)
   if (code === 'RequestTimeTooSkewed') return 'set the clock of this machine'
-  if (code !== 'AuthorizationHeaderMalformed' && answer.status !== 301) return undefined
-  const region = String(answer.headers['x-amz-bucket-region'] ?? ownRegion)
+  if (code !== 'AuthorizationHeaderMalformed' && response.status !== 301) return undefined
+  const region = String(response.headers['x-amz-bucket-region'] ?? ownRegion)
   return region !== ownRegion && /^[a-z\d-]{1,32}$/.test(region)
     ? `the bucket is in ${region}, so use that region's endpoint and &region=${region}`
     : 'is &region= right?'
 }
 
-function codeOf({ body }: Answer): string | undefined {
+function codeOf({ body }: HttpResponse): string | undefined {
   return /<Code>([A-Za-z]{1,64})<\/Code>/.exec(body.toString('latin1'))?.[1]
 }

@@ -17,7 +17,7 @@ export interface WebAddress {
   readonly base: string
 }
 
-export interface Question {
+export interface HttpRequest {
   readonly method: string
   /** The path relative to the base URL. */
   readonly path: string
@@ -25,13 +25,13 @@ export interface Question {
   readonly body?: Uint8Array
 }
 
-export interface Answer {
+export interface HttpResponse {
   readonly status: number
   readonly headers: http.IncomingHttpHeaders
   readonly body: Buffer
 }
 
-export function isDone({ status }: Answer): boolean {
+export function isSuccess({ status }: HttpResponse): boolean {
   return status === 200 || status === 201 || status === 204
 }
 
@@ -39,7 +39,7 @@ export function isDone({ status }: Answer): boolean {
  * An HTTP client for one origin. It follows no redirect and uses no proxy, so credentials go
  * nowhere else.
  */
-export class Server {
+export class HttpClient {
   readonly #address: WebAddress
   readonly #protocol: typeof http | typeof https
   readonly #agent: http.Agent
@@ -51,14 +51,14 @@ export class Server {
     this.#agent = new this.#protocol.Agent(options)
   }
 
-  async ask(question: Question, signal: AbortSignal): Promise<Answer> {
-    const response = await this.#send(question, signal, TRIES_MAX)
+  async fetch(message: HttpRequest, signal: AbortSignal): Promise<HttpResponse> {
+    const response = await this.#send(message, signal, TRIES_MAX)
     const parts: Buffer[] = []
     let bytes = 0
     for await (const part of response as AsyncIterable<Buffer>) {
       bytes += part.length
       if (bytes > PLACE_FILE_BYTES_MAX) {
-        throw new Error(`${question.path} has more than ${PLACE_FILE_BYTES_MAX} bytes`)
+        throw new Error(`${message.path} has more than ${PLACE_FILE_BYTES_MAX} bytes`)
       }
       parts.push(part)
     }
@@ -70,7 +70,7 @@ export class Server {
   }
 
   /** Returns the error for an unexpected response, without its body, which may echo the request. */
-  failure({ status }: Answer, why: string = http.STATUS_CODES[status] ?? 'unknown'): Error {
+  failure({ status }: HttpResponse, why: string = http.STATUS_CODES[status] ?? 'unknown'): Error {
     const { url } = this.#address
     const words = `it responded with ${status} (${why})`
     if (status === 401 || status === 403) return new PlaceDeniedError(url, words)
@@ -87,9 +87,9 @@ export class Server {
     this.#agent.destroy()
   }
 
-  #send(question: Question, signal: AbortSignal, tries: number): Promise<http.IncomingMessage> {
-    const { method, path, body } = question
-    const headers = { 'user-agent': 'mycelium', 'cache-control': 'no-cache', ...question.headers }
+  #send(message: HttpRequest, signal: AbortSignal, tries: number): Promise<http.IncomingMessage> {
+    const { method, path, body } = message
+    const headers = { 'user-agent': 'mycelium', 'cache-control': 'no-cache', ...message.headers }
     return new Promise((resolve, reject) => {
       signal.throwIfAborted()
       const options = { method, headers, agent: this.#agent }
@@ -107,7 +107,7 @@ export class Server {
         if (isAnswered) return
         // Servers close idle connections, and new ones when they are busy.
         if ((code === 'ECONNRESET' || code === 'EPIPE') && tries > 1)
-          resolve(this.#send(question, signal, tries - 1))
+          resolve(this.#send(message, signal, tries - 1))
         // Omit the cause, because a parser error contains what the server sent.
         else reject(new PlaceUnavailableError(this.#address.url, explained(code)))
       })

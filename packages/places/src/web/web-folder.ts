@@ -3,18 +3,18 @@ import type { PlaceFile } from '@mycelium/interface'
 import { checkKnown } from '../known-files.ts'
 import { CONTENT, createdFile, createdFolder, foldersOf, unfinishedName } from '../layout.ts'
 import type { Backend, PlaceLogin } from '../types.ts'
-import { isDone, Server } from './server.ts'
-import type { Answer, Question, WebAddress } from './server.ts'
+import { isSuccess, HttpClient } from './server.ts'
+import type { HttpResponse, HttpRequest, WebAddress } from './server.ts'
 
 /** A read-only witness: a directory or public bucket served over HTTP. */
 export class WebFolder implements Backend {
   protected readonly address: WebAddress
-  protected readonly server: Server
+  protected readonly client: HttpClient
   readonly #login: Readonly<Record<string, string>>
 
   constructor(address: WebAddress, login: PlaceLogin | undefined) {
     this.address = address
-    this.server = new Server(address)
+    this.client = new HttpClient(address)
     const pair = login && Buffer.from(`${login.user}:${login.password}`).toString('base64')
     this.#login = pair === undefined ? {} : { authorization: `Basic ${pair}` }
   }
@@ -36,11 +36,11 @@ export class WebFolder implements Backend {
   }
 
   isServedHere(): Promise<boolean> {
-    return this.server.isHere()
+    return this.client.isHere()
   }
 
   close(): void {
-    this.server.close()
+    this.client.close()
   }
 
   /**
@@ -51,16 +51,16 @@ export class WebFolder implements Backend {
     paths: readonly string[],
     signal: AbortSignal,
   ): Promise<Uint8Array | undefined> {
-    const all = await Promise.all(paths.map((path) => this.ask({ method: 'GET', path }, signal)))
+    const all = await Promise.all(paths.map((path) => this.fetch({ method: 'GET', path }, signal)))
     const found = all.find(({ status }) => status === 200)
     const odd = all.find(({ status }) => status !== 404)
-    if (found === undefined && odd !== undefined) throw this.server.failure(odd)
+    if (found === undefined && odd !== undefined) throw this.client.failure(odd)
     return found?.body
   }
 
-  protected ask(question: Question, signal: AbortSignal): Promise<Answer> {
-    const headers = { ...question.headers, ...this.#login }
-    return this.server.ask({ ...question, headers }, signal)
+  protected fetch(message: HttpRequest, signal: AbortSignal): Promise<HttpResponse> {
+    const headers = { ...message.headers, ...this.#login }
+    return this.client.fetch({ ...message, headers }, signal)
   }
 
   async #refuse(): Promise<never> {
@@ -95,7 +95,7 @@ export class WebDav extends WebFolder {
       const isRefused = error instanceof PlaceDeniedError || error instanceof PlaceFullError
       // A directory that is emptied during the move would block its name forever.
       const mayMove = isMoveSent && !isRefused && found === undefined
-      if (!mayMove) await this.ask({ method: 'DELETE', path: unfinished }, signal)
+      if (!mayMove) await this.fetch({ method: 'DELETE', path: unfinished }, signal)
       if (found === undefined) throw error
       return false
     }
@@ -108,9 +108,9 @@ export class WebDav extends WebFolder {
 
   override async remove(path: string, signal: AbortSignal): Promise<void> {
     for (const each of [`${createdFolder(path)}/`, path]) {
-      const answer = await this.ask({ method: 'DELETE', path: each }, signal)
-      if (isDone(answer)) return
-      if (answer.status !== 404) throw this.server.failure(answer)
+      const response = await this.fetch({ method: 'DELETE', path: each }, signal)
+      if (isSuccess(response)) return
+      if (response.status !== 404) throw this.client.failure(response)
     }
   }
 
@@ -119,15 +119,16 @@ export class WebDav extends WebFolder {
    * shows in the next request.
    */
   async #makeFolders(path: string, signal: AbortSignal): Promise<void> {
-    for (const folder of foldersOf(path)) await this.ask({ method: 'MKCOL', path: folder }, signal)
+    for (const folder of foldersOf(path))
+      await this.fetch({ method: 'MKCOL', path: folder }, signal)
   }
 
-  async #change(question: Question, signal: AbortSignal): Promise<void> {
-    const answer = await this.ask(question, signal)
-    if (isDone(answer)) return
-    throw this.server.failure(
-      answer,
-      answer.status === 409 ? 'there is no such directory' : undefined,
+  async #change(message: HttpRequest, signal: AbortSignal): Promise<void> {
+    const response = await this.fetch(message, signal)
+    if (isSuccess(response)) return
+    throw this.client.failure(
+      response,
+      response.status === 409 ? 'there is no such directory' : undefined,
     )
   }
 }
