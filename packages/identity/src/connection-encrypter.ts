@@ -40,7 +40,7 @@ export interface HandshakeHost {
   /** @throws {NotMemberError} this node has no credentials to show to the peer */
   initiator(peer: HandshakePeer): Handshake
   responder(peer: HandshakePeer): Handshake
-  answers(peer: HandshakePeer): HandshakeCallbacks
+  callbacks(peer: HandshakePeer): HandshakeCallbacks
   proven(peer: ProvenPeer, address: string): void
   refused(refusal: Refusal): void
 }
@@ -162,7 +162,7 @@ class MembershipEncrypter implements ConnectionEncrypter {
       const peer: HandshakePeer = { publicKey, address, startedAt }
       const host = this.#host
       const proven = await runHandshake(
-        { clock: this.#clock, answers: host.answers(peer) },
+        { clock: this.#clock, callbacks: host.callbacks(peer) },
         stream,
         {
           handshake: isInbound ? host.responder(peer) : host.initiator(peer),

@@ -25,7 +25,7 @@ export interface HandshakeCallbacks {
 
 export interface HandshakeRunDeps {
   readonly clock: Clock
-  readonly answers: HandshakeCallbacks
+  readonly callbacks: HandshakeCallbacks
 }
 
 export interface HandshakeRunInit {
@@ -119,19 +119,19 @@ class HandshakeRun {
         this.#send(effect.frame)
         return
       case 'admit':
-        this.#answer(this.#deps.answers.admit(effect.tokenId))
+        this.#answer(this.#deps.callbacks.admit(effect.tokenId))
         return
       case 'renew':
-        this.#answer(this.#deps.answers.renew(effect.certificate))
+        this.#answer(this.#deps.callbacks.renew(effect.certificate))
         return
       case 'store':
-        void this.#deps.answers.store(effect.welcome).then(
+        void this.#deps.callbacks.store(effect.welcome).then(
           () => this.#input({ kind: 'stored' }),
           (error: unknown) => this.#fail(error as Error),
         )
         return
       case 'facts':
-        this.#deps.answers.learned(effect.envelopes)
+        this.#deps.callbacks.learned(effect.envelopes)
         return
       case 'proven':
         this.#end(effect.peer)

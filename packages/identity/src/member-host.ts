@@ -144,7 +144,7 @@ export class MemberHost implements HandshakeHost, ServiceHost {
         })
   }
 
-  answers(peer?: HandshakePeer): HandshakeCallbacks {
+  callbacks(peer?: HandshakePeer): HandshakeCallbacks {
     const { serial, admission, logger } = this.#deps
     return {
       admit: (tokenId) =>

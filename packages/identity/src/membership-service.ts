@@ -58,7 +58,7 @@ export interface ServiceHost {
   /** Returns whether a peer may stay connected. `isThorough` rechecks its whole certificate. */
   verdictOf(session: Session, isThorough?: boolean): 'member' | 'degraded' | 'refused'
   handshake(peer: Uint8Array, init: { readonly isInitiator: boolean }): Handshake
-  answers(): HandshakeCallbacks
+  callbacks(): HandshakeCallbacks
   proven(peer: ProvenPeer, address: string): void
   vector(): ReadonlyMap<string, number>
   missing(vector: ReadonlyMap<string, number>, bytesMax: number): readonly Uint8Array[]
@@ -404,7 +404,7 @@ export class Libp2pMembershipService implements MembershipService {
     const node = nodeOf(connection.remotePeer)
     try {
       const handshake = host.handshake(publicKeyOf(node), { isInitiator })
-      const peer = await runHandshake({ clock, answers: host.answers() }, stream, {
+      const peer = await runHandshake({ clock, callbacks: host.callbacks() }, stream, {
         handshake,
         isInitiator,
       })

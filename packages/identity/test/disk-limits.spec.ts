@@ -6,7 +6,7 @@ import { AUDIT_WAITING_MAX } from '../src/audit-log.ts'
 import { AUDIT_DETAILS_MAX, AUDIT_TEXT_CHARS_MAX } from '../src/core/audit-codec.ts'
 import { AUDIT_UNSIGNED_MAX, AUDIT_UNSIGNED_MS } from '../src/core/audit.ts'
 import { RULES, SOURCES_MAX } from '../src/core/security-monitor.ts'
-import { RATE_BURST, RATE_REFILL, RATE_WINDOW_MS } from '../src/core/stranger-windows.ts'
+import { RATE_BURST, RATE_REFILL, RATE_WINDOW_MS } from '../src/core/audit-rate-limiter.ts'
 import { RECORD_BYTES_MAX, STORE_CALLS_MAX } from '../src/store.ts'
 
 const readme = readFileSync(new URL('../README.md', import.meta.url), 'utf8').replaceAll(/ +/g, ' ')

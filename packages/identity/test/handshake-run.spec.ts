@@ -12,7 +12,7 @@ import { createTestMember, createTestNetwork, NOW } from './kit/network.ts'
 const random = createSeededRandom(10, 'run')
 const network = createTestNetwork(random.fork('network'))
 
-const answers: HandshakeCallbacks = {
+const callbacks: HandshakeCallbacks = {
   admit: () => Promise.resolve('busy'),
   renew: () => Promise.resolve('busy'),
   store: () => Promise.resolve(),
@@ -76,7 +76,7 @@ describe('a handshake on a stream', () => {
     const [near, far] = ends()
     const clock = newClock()
     const init = pair()
-    const deps = { clock, answers }
+    const deps = { clock, callbacks }
     const responding = runHandshake(deps, streamOf(far), {
       handshake: newResponder(init),
       isInitiator: false,
@@ -101,7 +101,7 @@ describe('a handshake on a stream', () => {
     const run = (act: (end: End, abort: AbortController) => void): Promise<unknown> => {
       const [near] = ends()
       const abort = new AbortController()
-      const result = runHandshake({ clock, answers }, streamOf(near), {
+      const result = runHandshake({ clock, callbacks }, streamOf(near), {
         handshake: newResponder(pair()),
         isInitiator: false,
         signal: abort.signal,

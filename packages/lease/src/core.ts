@@ -34,7 +34,7 @@ export {
   type UpdateRequest,
   validUntil,
 } from './core/lease-messages.ts'
-export { forgettableNames, LEASE_NAMES_MAX } from './core/forgetting.ts'
+export { forgettableNames, LEASE_NAMES_MAX } from './core/eviction.ts'
 export type { LeaseEntry } from './core/lease-entry.ts'
 export {
   LEASE_WAITERS_MAX,

@@ -1,5 +1,5 @@
 import type { Duplex } from 'node:stream'
-import { executeRequest } from './answer.ts'
+import { executeRequest } from './execute-request.ts'
 import { ByteQueue } from './core/byte-queue.ts'
 import { type Agreement, type ExportView, Handshake } from './core/handshake.ts'
 import { type Request, Requests } from './core/requests.ts'

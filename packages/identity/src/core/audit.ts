@@ -17,8 +17,8 @@ import type { AuditBody } from './audit-codec.ts'
 import type { AuditEntry } from './audit-entry.ts'
 import { signedBytes } from './envelope.ts'
 import type { Crypto, Signer } from './model.ts'
-import { AuditRateLimiter } from './stranger-windows.ts'
-import type { Counted } from './stranger-windows.ts'
+import { AuditRateLimiter } from './audit-rate-limiter.ts'
+import type { Counted } from './audit-rate-limiter.ts'
 
 /**
  * The number of unsigned entries after which the node signs. Until then, anyone with write access

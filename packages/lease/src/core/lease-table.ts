@@ -18,13 +18,7 @@
  * refused and learn less than from the next leader.
  */
 import type { FencingEpoch, LeaseView, MonotonicMs } from '@mycelium/interface'
-import {
-  highestOf,
-  isUnused,
-  LEASE_NAMES_MAX,
-  type LeaseNumbers,
-  NO_NUMBERS,
-} from './forgetting.ts'
+import { highestOf, isUnused, LEASE_NAMES_MAX, type LeaseNumbers, NO_NUMBERS } from './eviction.ts'
 import { type LeaseEntry, NO_BYTES, unknownEntry, viewOf } from './lease-entry.ts'
 import type {
   AcquireRequest,

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { describe, test } from 'vitest'
-import { LEASE_NAMES_MAX } from '../../src/core/forgetting.ts'
+import { LEASE_NAMES_MAX } from '../../src/core/eviction.ts'
 import { LEASE_WAITERS_MAX, LEASE_WATCHERS_MAX } from '../../src/core/lease-table.ts'
 import { Grantor, TTL_MS, a, acquireOf, b, c, token } from './lease-table-kit.ts'
 

@@ -6,8 +6,8 @@ import { AwsV4Signer } from 'aws4fetch'
 import { BUSY_TRIES_MAX } from '../constants.ts'
 import { checkKnown } from '../known-files.ts'
 import type { Backend, PlaceLogin } from '../types.ts'
-import { isSuccess, HttpClient } from './server.ts'
-import type { HttpResponse, HttpRequest, WebAddress } from './server.ts'
+import { isSuccess, HttpClient } from './http-client.ts'
+import type { HttpResponse, HttpRequest, WebAddress } from './http-client.ts'
 
 /** The pause before the first retry, about one small upload. It doubles with each retry. */
 const RETRY_PAUSE_MS = 50

@@ -3,8 +3,8 @@ import type { PlaceFile } from '@mycelium/interface'
 import { checkKnown } from '../known-files.ts'
 import { CONTENT, createdFile, createdFolder, foldersOf, unfinishedName } from '../layout.ts'
 import type { Backend, PlaceLogin } from '../types.ts'
-import { isSuccess, HttpClient } from './server.ts'
-import type { HttpResponse, HttpRequest, WebAddress } from './server.ts'
+import { isSuccess, HttpClient } from './http-client.ts'
+import type { HttpResponse, HttpRequest, WebAddress } from './http-client.ts'
 
 /** A read-only witness: a directory or public bucket served over HTTP. */
 export class WebFolder implements Backend {

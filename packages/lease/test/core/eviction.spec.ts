@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { forgettableNames, LEASE_NAMES_MAX } from '../../src/core/forgetting.ts'
+import { forgettableNames, LEASE_NAMES_MAX } from '../../src/core/eviction.ts'
 import { a, acquireOf, Grantor, token, TTL_MS } from './lease-table-kit.ts'
 
 const EMPTY = new Uint8Array()

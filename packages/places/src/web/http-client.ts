@@ -118,7 +118,7 @@ export class HttpClient {
 
 function explained(code: string): string {
   if (/SELF_SIGNED|UNABLE_TO_(?:GET|VERIFY)/.test(code)) {
-    return 'its certificate is not trusted: put the path of its CA certificate in NODE_EXTRA_CA_CERTS'
+    return 'its certificate is not trusted: put the path of its CA file in NODE_EXTRA_CA_CERTS'
   }
   return code === 'EPROTO' ? 'it does not support TLS' : `the connection fails (${code})`
 }

@@ -9,8 +9,8 @@ import {
   RATE_WINDOWS_MAX,
   RATE_WINDOW_MS,
   AuditRateLimiter,
-} from '../../src/core/stranger-windows.ts'
-import type { Counted } from '../../src/core/stranger-windows.ts'
+} from '../../src/core/audit-rate-limiter.ts'
+import type { Counted } from '../../src/core/audit-rate-limiter.ts'
 import { LogInMemory, check, filesOf } from '../audit-kit.ts'
 
 const refused = (reason: string, address: string): AuditEntry => ({
