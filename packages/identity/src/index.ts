@@ -52,6 +52,7 @@ export {
 export { networkIdOf, nodeIdOf, publicKeyIn, publicKeyOf } from './core/ids.ts'
 export { decodeKeyRotation, encodeKeyRotation } from './core/key-chain.ts'
 export { type Act, type Mandate, permitOf } from './core/quorum-policy.ts'
+export type { Mandate as QuorumPolicy } from './core/quorum-policy.ts'
 export type { Mandated } from './mandated.ts'
 export { decodeToken, encodeToken } from './core/token.ts'
 export { createCrypto, createSigner } from './crypto.ts'

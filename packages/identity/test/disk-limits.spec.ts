@@ -14,12 +14,12 @@ const seconds = RATE_WINDOW_MS / 1000
 
 test.each([
   `| a record of the store | ${RECORD_BYTES_MAX / 2 ** 20} MiB |`,
-  `| calls of a store at once | ${STORE_CALLS_MAX} |`,
+  `| concurrent calls of a store | ${STORE_CALLS_MAX} |`,
   `texts of ${AUDIT_TEXT_CHARS_MAX} characters, ${AUDIT_DETAILS_MAX} details`,
-  `a signature after them | ${AUDIT_UNSIGNED_MAX}, or those of ${AUDIT_UNSIGNED_MS / 1000} s |`,
+  `unsigned audit entries | ${AUDIT_UNSIGNED_MAX}, or those of ${AUDIT_UNSIGNED_MS / 1000} s |`,
   `wait for the disk | ${AUDIT_WAITING_MAX.toLocaleString('en')};`,
   `${RATE_BURST} at once and ${RATE_REFILL} each ${seconds} s`,
-  `counts apart | ${SOURCES_MAX.toLocaleString('en')} |`,
+  `monitor tracks | ${SOURCES_MAX.toLocaleString('en')} |`,
   ...RULES.map(({ perSource, inAll }) => `(${perSource}, ${inAll})`),
 ])('%s', (text) => {
   assert.ok(readme.includes(text))

@@ -36,12 +36,9 @@ it('the limits are the constants', () => {
     ],
     ['requests and leases of one client', `${CLIENT_REQUESTS_MAX}`],
     ['connections of a server, requests on each', `${CONNECTIONS_MAX} and ${REQUESTS_MAX}`],
+    ['replies that wait for the disk', `${grouped(GATED_MAX)}; above, the server stops reading`],
     [
-      'answers of a server that wait for its disk',
-      `${grouped(GATED_MAX)}; above, it reads no more`,
-    ],
-    [
-      'answers or requests that the other side does not read',
+      'replies or requests that the peer does not read',
       `${mebibytes(UNSENT_BYTES_MAX)}; then the connection ends`,
     ],
     ['one frame, one entry', `${kibibytes(core.LEASE_FRAME_BYTES_MAX)} each`],

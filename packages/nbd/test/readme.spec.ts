@@ -21,7 +21,7 @@ it('the limits are what the table says', () => {
   const dataMax = mebibytes(constants.REQUEST_BYTES_MAX)
   for (const row of [
     `one read or write | ${mebibytes(constants.PAYLOAD_BYTES_MAX)}`,
-    `of a connection under way | ${constants.REQUESTS_MAX}, with ${dataMax}`,
+    `in flight per connection | ${constants.REQUESTS_MAX}, with ${dataMax}`,
     `exports | ${constants.EXPORTS_MAX.toLocaleString('en')}`,
     `by default | ${constants.CONNECTIONS_MAX_DEFAULT}`,
     `chosen an export | ${constants.HANDSHAKE_TIMEOUT_MS_DEFAULT / 1e3} s`,

@@ -5,11 +5,11 @@
  * @packageDocumentation
  */
 export type { Place, PlaceCreateOptions, PlaceFile } from '@mycelium/interface'
-export { parsePlaceUrl } from './address.ts'
+export { parsePlaceUrl, parsePlaceUrl as parseWitnessUrl } from './address.ts'
 export type { PlaceAddress } from './address.ts'
 export { PlaceUnfitError } from './errors.ts'
 export type { PlaceFlaw } from './errors.ts'
-export { openPlace } from './open-place.ts'
-export { provePlace } from './race.ts'
+export { openPlace, openPlace as openWitness } from './open-place.ts'
+export { provePlace, provePlace as proveWitness } from './race.ts'
 export type { PlaceProof, PlaceRaceOptions } from './race.ts'
-export type { OpenedPlace, PlaceInit, PlaceLogin } from './types.ts'
+export type { OpenedPlace, OpenedPlace as OpenedWitness, PlaceInit, PlaceLogin } from './types.ts'

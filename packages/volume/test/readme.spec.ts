@@ -26,7 +26,7 @@ it('all exports and limits are in the tables', () => {
   }
   const { HOLE_BYTES_MIN, PAGE_BYTES, QUIET_MS, REGIONS_MAX } = constants
   expect(api).toContain(`| operations at once | ${VOLUME_OPERATIONS_MAX} |`)
-  expect(api).toContain(`| memory for sums | ${(REGIONS_MAX * PAGE_BYTES) / 2 ** 20} MiB`)
+  expect(api).toContain(`| memory for checksums | ${(REGIONS_MAX * PAGE_BYTES) / 2 ** 20} MiB`)
   expect(api).toContain(`given back to the filesystem | ${HOLE_BYTES_MIN / 2 ** 20} MiB |`)
   expect(api).toContain(`for ${QUIET_MS / 1e3} seconds`)
 })
