@@ -1,6 +1,6 @@
 /**
- * Time of one Ed25519 verification by our strict rule, beside noble's (JavaScript) and beside bare
- * `node:crypto` with an imported key, and of reading facts at start. Alternating, in one process.
+ * Times our strict Ed25519 verification against noble (JavaScript) and plain `node:crypto` with an
+ * imported key, alternating in one process. Also times loading facts at start.
  */
 import { createPublicKey, verify as nodeVerify, type KeyObject } from 'node:crypto'
 import { ed25519 } from '@noble/curves/ed25519.js'

@@ -1,4 +1,4 @@
-/** The README's table of limits says what the code does: rows about disk, audit and the monitor. */
+/** Checks the README's limits for the store, audit log and monitor against the code. */
 import assert from 'node:assert/strict'
 import { readFileSync } from 'node:fs'
 import { test } from 'vitest'

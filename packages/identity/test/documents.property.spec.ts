@@ -1,4 +1,4 @@
-/** Every decoder of a document: what was encoded comes back, and nothing else gets through. */
+/** Every document decoder round-trips valid input and rejects everything else. */
 import { createSeededRandom } from '@mycelium/simulator'
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'

@@ -1,6 +1,6 @@
 /**
- * The strict rule against the same rule in the arithmetic of another library: over signatures as
- * they should be, with parts of small order in key and R, mutated, and over special encodings.
+ * Compares strict verification with the same rule in another library's arithmetic, on valid and
+ * mutated signatures, small-order components in the key and R, and special encodings.
  */
 import { createHash } from 'node:crypto'
 import { ed25519 } from '@noble/curves/ed25519.js'

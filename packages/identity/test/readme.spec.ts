@@ -1,4 +1,4 @@
-/** The README's tables say what the code does. */
+/** Checks the README's tables against the code. */
 import { readFileSync } from 'node:fs'
 import { CodedError } from '@mycelium/interface'
 import { describe, expect, it } from 'vitest'

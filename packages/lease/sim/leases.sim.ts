@@ -1,9 +1,10 @@
 /**
- * Three candidates and a grantor: clocks drift, messages are late, lost, doubled and overtake each
- * other, processes stop and crash, the grantor's disk fails and forgets what was not flushed.
+ * Simulates three candidates and a grantor. Clocks drift, messages are delayed, lost, duplicated
+ * and reordered, processes pause and crash, and the grantor's disk fails and loses unflushed
+ * writes.
  *
- * At no moment may two holders both be valid by their own clocks; no epoch may repeat; what was
- * acknowledged must be seen by every later read; and once the faults are over, there are grants.
+ * It checks that two holders are never both valid by their own clocks, no epoch repeats, every
+ * later read sees what was acknowledged, and grants resume once the faults end.
  */
 import assert from 'node:assert/strict'
 import { createWorld } from '@mycelium/simulator'

@@ -1,4 +1,4 @@
-/** The client over links that are no sockets. */
+/** Tests the client over links other than sockets. */
 import assert from 'node:assert/strict'
 import { fencingLeasesCases } from '@mycelium/interface/testing'
 import { describe, test } from 'vitest'

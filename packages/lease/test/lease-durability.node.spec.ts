@@ -1,4 +1,4 @@
-/** What kill -9 cannot show, because the kernel keeps its pages: who waits for the disk itself. */
+/** Checks that replies wait for the flush. kill -9 cannot show this: the page cache survives. */
 import assert from 'node:assert/strict'
 import { mkdtempSync, readdirSync, rmSync } from 'node:fs'
 import { open } from 'node:fs/promises'

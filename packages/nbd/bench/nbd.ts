@@ -1,7 +1,7 @@
 /**
- * 4 KiB anywhere with 16 requests under way, and 1 MiB in a row, by fio over our server and over
- * qemu-nbd, alternating. Two images of the same content, from the page cache: what another program
- * writes to ours would be damage. On the disk of the folder for temporary files (`TMPDIR`).
+ * Runs fio against our server and qemu-nbd in turn: random 4 KiB with 16 requests in flight, and
+ * sequential 1 MiB. Each has its own identical, cached image in `TMPDIR`, because our volume would
+ * see another program's writes as damage.
  */
 import { type ChildProcess, spawn } from 'node:child_process'
 import { once } from 'node:events'

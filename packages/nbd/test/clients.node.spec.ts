@@ -1,4 +1,4 @@
-/** The programs that people use, as Debian has them, over a volume in a file. */
+/** Runs Debian's NBD clients against a file volume. */
 import assert from 'node:assert/strict'
 import { execFile, spawnSync } from 'node:child_process'
 import { closeSync, ftruncateSync, mkdtempSync, openSync, rmSync, writeSync } from 'node:fs'

@@ -1,4 +1,4 @@
-/** What clients can say before they have an export, right and wrong. */
+/** Tests valid and invalid client input before an export is chosen. */
 import assert from 'node:assert/strict'
 import { createMemoryDisk } from '@mycelium/interface/testing'
 import { afterEach, beforeEach, describe, test, vi } from 'vitest'

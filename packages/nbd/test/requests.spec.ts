@@ -1,4 +1,4 @@
-/** Requests, over a volume in memory whose operations a test can hold up and fail. */
+/** Tests requests on an in-memory volume whose operations can be stalled and failed. */
 import assert from 'node:assert/strict'
 import {
   type BlockVolume,

@@ -1,4 +1,7 @@
-/** Each on loopback, without update checks and telemetry, with a folder or bucket `garden`. */
+/**
+ * Starts real servers on loopback, each with a directory or bucket `garden`, and with update checks
+ * and telemetry off.
+ */
 import assert from 'node:assert/strict'
 import { execFileSync } from 'node:child_process'
 import { createHash, randomBytes } from 'node:crypto'

@@ -1,7 +1,6 @@
 /**
- * What a file volume costs beyond its file: processor time of the same reads and writes,
- * alternating, from the page cache, where it weighs most; and that of the sums alone. On the disk
- * of the folder for temporary files (`TMPDIR`).
+ * Measures a file volume's CPU overhead over a plain file, and the cost of checksums alone. Runs
+ * alternate and use the page cache, where the overhead matters most. The files are in `TMPDIR`.
  */
 import { read, write } from 'node:fs'
 import { mkdtemp, open, rm } from 'node:fs/promises'

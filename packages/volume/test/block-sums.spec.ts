@@ -1,4 +1,4 @@
-/** What becomes of blocks whose sums are on disk, and of those whose sums are not. */
+/** Tests blocks whose checksums have been saved, and blocks whose checksums have not. */
 import assert from 'node:assert/strict'
 import { afterEach, beforeEach, describe, test, vi } from 'vitest'
 import { DIRTY } from '../src/block-sums.ts'

@@ -1,4 +1,4 @@
-/** Random work at any bytes of a volume, much of it in the same blocks at once, beside a model. */
+/** Checks random, often overlapping, byte-level I/O against a model. */
 import assert from 'node:assert/strict'
 import { createMemoryDisk } from '@mycelium/interface/testing'
 import fc from 'fast-check'

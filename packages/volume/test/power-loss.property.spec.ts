@@ -1,4 +1,4 @@
-/** Random work on a volume whose power fails at random moments, beside a model of each block. */
+/** Checks random I/O with random power failures against a model of each block. */
 import assert from 'node:assert/strict'
 import fc from 'fast-check'
 import { afterEach, beforeEach, test, vi } from 'vitest'

@@ -1,5 +1,5 @@
 /**
- * Fills the disk under a file and says what happens. One line for each step.
+ * Fills the disk under a file, and prints the outcome of each step.
  *
  * usage: full-disk.ts FOLDER
  */

@@ -1,5 +1,5 @@
 /**
- * Locks a folder and says whether it got it. If so, it holds it until it is killed.
+ * Tries to lock a directory, prints the result, and holds the lock until it is killed.
  *
  * usage: hold-lock.ts FOLDER PURPOSE
  */

@@ -1,5 +1,5 @@
 /**
- * Replaces a file again and again, by contents that name themselves, and says which are durable.
+ * Replaces a file repeatedly with self-identifying contents, and prints which are durable.
  *
  * usage: replace-file.ts FILE FIRST
  */

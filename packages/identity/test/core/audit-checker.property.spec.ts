@@ -1,4 +1,4 @@
-/** Everything that somebody without the key can do to a log, and what of it is found. */
+/** Tampers with an audit log without its key, and checks what is detected. */
 import assert from 'node:assert/strict'
 import fc from 'fast-check'
 import { describe, test } from 'vitest'

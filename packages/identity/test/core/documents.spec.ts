@@ -1,4 +1,4 @@
-/** Bounds of each document, and what is refused although it can be read. */
+/** Tests the bounds of each document, and the rejection of well-formed but invalid ones. */
 import { describe, expect, it } from 'vitest'
 import {
   decodeCertificate,

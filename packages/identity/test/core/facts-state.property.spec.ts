@@ -1,4 +1,4 @@
-/** The same facts give the same state: in any order, with some of them twice, at once or singly. */
+/** The same facts give the same state, regardless of order, repetition or batching. */
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { decodeEnvelope } from '../../src/core/envelope.ts'

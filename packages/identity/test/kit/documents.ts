@@ -1,4 +1,4 @@
-/** Signers, and networks in paper: every kind of document with signatures of one's choice. */
+/** Test signers, and builders for every kind of document with chosen signatures. */
 import { encodeCertificate } from '../../src/core/certificate.ts'
 import { encodeEnvelope, signEnvelope } from '../../src/core/envelope.ts'
 import { encodeFact } from '../../src/core/facts.ts'

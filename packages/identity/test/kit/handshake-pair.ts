@@ -1,4 +1,4 @@
-/** Both cores of a handshake, joined in memory, with somebody in the middle. */
+/** Connects both handshake cores in memory, with an optional man in the middle. */
 import type { Random } from '@mycelium/interface'
 import type {
   Handshake,

@@ -1,4 +1,4 @@
-/** What tests of handshakes say about them. */
+/** Helpers that summarise a handshake for assertions. */
 import { decodeMessage, encodeMessage } from '../../src/core/messages.ts'
 import type { HandshakeMessage } from '../../src/core/messages.ts'
 import type { Outcome, PairInit } from './handshake-pair.ts'

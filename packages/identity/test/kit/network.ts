@@ -1,4 +1,4 @@
-/** A small network made of real documents, for tests of cores: no I/O, seeded chance. */
+/** A small network of real documents for tests of cores, with seeded randomness and no I/O. */
 import { randomBytes } from 'node:crypto'
 import type { Random } from '@mycelium/interface'
 import { encodeCertificate } from '../../src/core/certificate.ts'

@@ -1,4 +1,4 @@
-/** What facts do to a state, in short words. */
+/** Helpers that summarise the effect of facts on a network state. */
 import { createNetworkState } from '../../src/core/facts-state.ts'
 import type { Signer, Statement } from '../../src/core/model.ts'
 import type { NetworkState, NetworkStateInit } from '../../src/core/network-state.ts'

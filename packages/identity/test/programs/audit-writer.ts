@@ -1,5 +1,5 @@
 /**
- * Writes audit entries without end, and says which are durable. To be killed.
+ * Writes audit entries until it is killed, and prints which are durable.
  *
  * usage: audit-writer.ts FOLDER
  */

@@ -1,5 +1,5 @@
 /**
- * Fills the disk under an audit log and says what happens. One line for each step.
+ * Fills the disk under an audit log, and prints the outcome of each step.
  *
  * usage: full-disk-audit.ts FOLDER
  */

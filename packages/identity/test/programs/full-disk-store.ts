@@ -1,5 +1,5 @@
 /**
- * Fills the disk under a store and says what happens. One line for each step.
+ * Fills the disk under a store, and prints the outcome of each step.
  *
  * usage: full-disk-store.ts FOLDER
  */

@@ -1,5 +1,5 @@
 /**
- * Writes records and facts without end, and says which are durable. To be killed.
+ * Writes records and facts until it is killed, and prints which are durable.
  *
  * usage: store-writer.ts FOLDER FIRST
  */

@@ -1,4 +1,4 @@
-/** Bytes in any pieces, right and wrong: what is decoded does not depend on how they came. */
+/** Decoding valid and invalid input does not depend on how it is split into chunks. */
 import assert from 'node:assert/strict'
 import fc from 'fast-check'
 import { describe, test } from 'vitest'
