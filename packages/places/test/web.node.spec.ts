@@ -115,7 +115,7 @@ it('bounds the calls that wait, and ends them by abort and by disposal', async (
   const caller = new AbortController()
   const first = place.read('a', caller)
   const rest = Array.from({ length: CALLS_MAX - 1 }, () => place.read('a').catch(String))
-  await expect(place.read('a')).rejects.toThrow(`${CALLS_MAX} calls wait`)
+  await expect(place.read('a')).rejects.toThrow(`${CALLS_MAX} calls are already pending`)
   caller.abort(new Error('enough'))
   await expect(first).rejects.toThrow('enough')
   await place[Symbol.asyncDispose]()
