@@ -1,27 +1,32 @@
-/** Before each message: a byte that says whether it is compressed, and its length. */
+/** The size of the prefix of each message: a compression flag and a 4-byte length. */
 import { GrpcError } from './errors.ts'
 import type { Message } from './message.ts'
 
-const HEAD_BYTES = 5
+const PREFIX_BYTES = 5
 
+/** Encodes a value as a length-prefixed gRPC message. */
 export function frameOf(message: Message<unknown, unknown>, value: unknown): Buffer {
-  const frame = message.encode(value, HEAD_BYTES)
+  const frame = message.encode(value, PREFIX_BYTES)
   frame[0] = 0
-  frame.writeUInt32BE(frame.length - HEAD_BYTES, 1)
+  frame.writeUInt32BE(frame.length - PREFIX_BYTES, 1)
   return frame
 }
 
+/** Splits a byte stream into gRPC messages. */
 export class FrameReader {
   readonly #bytesMax: number
   #chunks: Buffer[] = []
   #bytes = 0
-  #wanted = HEAD_BYTES
+  #wanted = PREFIX_BYTES
 
   constructor(bytesMax: number) {
     this.#bytesMax = bytesMax
   }
 
-  /** The messages that this chunk completes. @throws {GrpcError} too long, or compressed */
+  /**
+   * Returns the messages that this chunk completes.
+   * @throws {GrpcError} a message is too long or compressed
+   */
   read(chunk: Buffer): Buffer[] {
     this.#chunks.push(chunk)
     this.#bytes += chunk.length
@@ -29,9 +34,9 @@ export class FrameReader {
     let rest = this.#chunks.length === 1 ? chunk : Buffer.concat(this.#chunks)
     const messages: Buffer[] = []
     for (;;) {
-      this.#wanted = HEAD_BYTES + (rest.length < HEAD_BYTES ? 0 : this.#lengthOf(rest))
+      this.#wanted = PREFIX_BYTES + (rest.length < PREFIX_BYTES ? 0 : this.#lengthOf(rest))
       if (rest.length < this.#wanted) break
-      messages.push(rest.subarray(HEAD_BYTES, this.#wanted))
+      messages.push(rest.subarray(PREFIX_BYTES, this.#wanted))
       rest = rest.subarray(this.#wanted)
     }
     this.#chunks = rest.length === 0 ? [] : [rest]
@@ -40,7 +45,8 @@ export class FrameReader {
   }
 
   #lengthOf(frame: Buffer): number {
-    if (frame[0] !== 0) throw new GrpcError('UNIMPLEMENTED', 'compressed messages are not read')
+    if (frame[0] !== 0)
+      throw new GrpcError('UNIMPLEMENTED', 'compressed messages are not supported')
     const length = frame.readUInt32BE(1)
     if (length <= this.#bytesMax) return length
     const why = `a message of ${length} bytes, at most ${this.#bytesMax}`

@@ -1,6 +1,6 @@
 /**
- * Identity of networks and nodes: certificates of membership, join tokens, a proof of membership
- * inside each connection, an audit log.
+ * Identity for networks and nodes: membership certificates, join tokens, a membership handshake on
+ * every connection, and an audit log.
  *
  * @packageDocumentation
  */
@@ -52,6 +52,7 @@ export {
 export { networkIdOf, nodeIdOf, publicKeyIn, publicKeyOf } from './core/ids.ts'
 export { decodeKeyRotation, encodeKeyRotation } from './core/key-chain.ts'
 export { type Act, type Mandate, permitOf } from './core/quorum-policy.ts'
+export type { Mandate as QuorumPolicy } from './core/quorum-policy.ts'
 export type { Mandated } from './mandated.ts'
 export { decodeToken, encodeToken } from './core/token.ts'
 export { createCrypto, createSigner } from './crypto.ts'

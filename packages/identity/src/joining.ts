@@ -3,32 +3,32 @@ import { decodeToken, isTokenExpired } from './core/token.ts'
 import { JoinError, MemberAlreadyError, TokenExpiredError, TokenForeignError } from './errors.ts'
 import type { JoinInit } from './membership-types.ts'
 
-/** A token that is being shown, and what was said to it. */
+/** A join in progress: the token, and the refusal if there was one. */
 export interface Joining {
   readonly token: JoinToken
   refused?: RefusalReason
-  /** Why this node could not keep its admission: a dial does not tell. */
-  unstored?: Error
+  /** The error with which storing the admission failed. The dial itself does not report it. */
+  storeError?: Error
 }
 
-/** What people are told; the rest speaks for itself. */
+/** User-facing explanations of refusals. Other reasons are shown as they are. */
 const JOIN_REASONS: Partial<Record<RefusalReason, string>> = {
-  'wrong-network': 'the token is not known there, or of another network',
+  'wrong-network': 'the issuer does not know the token, or it is for another network',
   'token-unknown': 'the token was revoked',
   'token-used': 'the token was used by another node before',
   'token-expired': 'the token has expired',
   'certificate-not-yet-valid':
-    'a certificate from there begins in the future: a clock is or was wrong, here or there',
-  incompatible: 'the versions of the programs do not fit',
+    'a certificate is not valid yet: the clock here or on the issuer is or was wrong',
+  incompatible: 'the two nodes run incompatible versions',
   distrusted: 'the members have not decided to admit this node, or not as a node of this type',
   revoked: 'this node was revoked',
-  busy: 'nobody can be admitted at present: try again, or see the log there (a full disk?)',
+  busy: 'the issuer cannot admit nodes now: try again, or check its log for a full disk',
 }
 
 /**
- * A token that this node may show.
+ * Decodes a token and checks that this node can use it.
  *
- * @param init - `network`: that this node is a member of
+ * @param init - `network` is the network that this node already belongs to, if any
  */
 export function readToken(
   text: string,
@@ -38,7 +38,7 @@ export function readToken(
   if (network !== undefined) {
     if (network === token.network) throw new MemberAlreadyError(network)
     throw new TokenForeignError(
-      `the token is of ${token.network}, this node is a member of ${network}: leave it first`,
+      `the token is for ${token.network}, this node is a member of ${network}: leave it first`,
     )
   }
   if (!isTokenExpired(token, now)) return token
@@ -46,8 +46,7 @@ export function readToken(
 }
 
 /**
- * Dials those who made a token, one address after the other, until one of them has admitted us or
- * said why not.
+ * Dials the token's issuers address by address, until one admits this node or refuses it.
  *
  * @throws {JoinError} `ERR_IDENTITY_JOIN`
  */
@@ -66,9 +65,9 @@ export async function dialIssuers(
       } catch (error) {
         failure = error
       }
-      // A dial may fail after all was stored: the token is used, and this node is a member.
+      // A dial can fail after the welcome was stored. The token is then used, and we are a member.
       if (isMember()) return
-      const { unstored: cause } = joining
+      const { storeError: cause } = joining
       if (cause !== undefined) throw new JoinError(cause.message, undefined, { cause })
       if (joining.refused !== undefined) break
     }
@@ -79,6 +78,8 @@ export async function dialIssuers(
     throw new JoinError(JOIN_REASONS[refused] ?? refused, refused, { cause: failure })
   }
   const isNameless = joining.token.issuers.every(({ addresses }) => addresses.length === 0)
-  const why = isNameless ? 'the token names no address' : 'none of its addresses answers'
+  const why = isNameless
+    ? 'the token names no address'
+    : 'none of the addresses in the token is reachable'
   throw new JoinError(why, undefined, { cause: failure })
 }

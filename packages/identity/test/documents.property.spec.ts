@@ -1,4 +1,4 @@
-/** Every decoder of a document: what was encoded comes back, and nothing else gets through. */
+/** Every document decoder round-trips valid input and rejects everything else. */
 import { createSeededRandom } from '@mycelium/simulator'
 import { searchSize } from '@mycelium/test-support/search-size'
 import fc from 'fast-check'

@@ -1,4 +1,4 @@
-/** The README's tables say what the code does. */
+/** Checks the README's tables against the code. */
 import { readFileSync } from 'node:fs'
 import { CodedError } from '@mycelium/interface'
 import { describe, expect, it } from 'vitest'
@@ -64,14 +64,14 @@ describe('the limits', () => {
     const expected = [
       `rotation ${constants.ENVELOPE_BYTES_MAX / 1024} KiB, ${constants.SIGNATURES_MAX} signatures`,
       `${constants.GENESIS_BYTES_MAX / 1024} KiB, ${constants.GENESIS_NODES_MAX} genesis nodes`,
-      `in each other ${constants.CBOR_DEPTH_MAX}`,
+      `maps and arrays ${constants.CBOR_DEPTH_MAX}`,
       `${count(constants.TOKEN_CHARS_MAX)} characters, ${constants.TOKEN_ISSUERS_MAX} issuers`,
       `with ${constants.ISSUER_ADDRESSES_MAX} addresses`,
       `network ${constants.NAME_CHARS_MAX} characters`,
       `${constants.LABELS_MAX} of ${constants.LABEL_CHARS_MAX} characters`,
       `${constants.CERTIFICATE_LIFETIME_S / 86_400} days by default`,
       `${constants.CERTIFICATE_LIFETIME_S_MAX / 86_400} at most; renewed`,
-      `from 1/${constants.RENEWAL_DIVISOR} of it`,
+      `after 1/${constants.RENEWAL_DIVISOR} of it`,
       `${constants.CLOCK_SKEW_S} s of difference`,
       `${constants.ROTATION_OVERLAP_S / 3_600} hours by default`,
       `${constants.ROTATION_OVERLAP_S_MAX / 86_400} days at most`,

@@ -1,6 +1,6 @@
 /**
- * Leases as cores without I/O, and their encoding: for who grants or holds leases in a way of its
- * own, as a group of nodes does. Nothing here needs Node.
+ * The lease state machines and their encoding, without I/O or Node APIs. Use them to build another
+ * grantor or holder, such as a replicated one.
  *
  * @packageDocumentation
  */
@@ -34,7 +34,7 @@ export {
   type UpdateRequest,
   validUntil,
 } from './core/lease-messages.ts'
-export { forgettableNames, LEASE_NAMES_MAX } from './core/forgetting.ts'
+export { forgettableNames, LEASE_NAMES_MAX } from './core/eviction.ts'
 export type { LeaseEntry } from './core/lease-entry.ts'
 export {
   LEASE_WAITERS_MAX,

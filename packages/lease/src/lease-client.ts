@@ -32,30 +32,39 @@ import type { HeldLease } from './held-lease.ts'
 import type { LeaseLink, LeaseLinkFactory } from './lease-link.ts'
 import { socketPathOf } from './socket-path.ts'
 import { UnixLink } from './unix-link.ts'
-import { decodeLeaseClientFrame, FrameCutter } from './wire.ts'
+import { decodeLeaseClientFrame, FrameSplitter } from './wire.ts'
 
-/** QEMU is killed by a signal: milliseconds, also on a busy machine. */
+/** The default stop budget. Killing QEMU by signal takes milliseconds, even on a busy machine. */
 const STOP_BUDGET_MS = 20
-/** Longer than a restart of the lease server takes. */
+/** The default wait for a connection, longer than a restart of the lease server. */
 const UNAVAILABLE_AFTER_MS = 5_000
-/** Reading it changes nothing, whether there is such a lease or not. */
+/** The name that `ready` reads. A read changes nothing, whether or not the lease exists. */
 const ANY_NAME = 'any'
-/** Acquisitions, reads and watches under way in one client. */
+/** The maximum number of acquisitions, reads and watches in progress per client. */
 export const REQUESTS_MAX = 256
 
 export interface LeaseClientOverDeps {
-  /** Must go on while the machine sleeps. @default `createUptimeClock()` */
+  /**
+   * A clock that keeps running during suspend.
+   * @default `createUptimeClock()`
+   */
   readonly clock: Clock
-  /** For the tokens of leases, which nobody may guess. @default `createSystemRandom()` */
+  /**
+   * The source of lease tokens, which must be unguessable.
+   * @default `createSystemRandom()`
+   */
   readonly random?: Random
   readonly link: LeaseLinkFactory
 }
 
 export interface LeaseClientDeps {
-  /** Must go on while the machine sleeps. @default `createUptimeClock()` */
+  /**
+   * A clock that keeps running during suspend.
+   * @default `createUptimeClock()`
+   */
   readonly clock: Clock
   /**
-   * Begins a connection; the stream says `connect` when it stands.
+   * Opens a connection. The stream must emit `connect` when it is established.
    *
    * @default a unix socket at `socketPath`
    */
@@ -63,17 +72,17 @@ export interface LeaseClientDeps {
 }
 
 export interface LeaseClientOverInit {
-  /** Who holds what this client acquires: 1 to 128 UTF-8 bytes. */
+  /** The holder id of this client's leases, 1 to 128 UTF-8 bytes. */
   readonly self: NodeId
   /**
-   * Milliseconds that the holder needs to stop what a lease protects; `validUntil` is earlier by
-   * it. Larger: safer on a slow machine. Smaller: more of the time to live is of use.
+   * The time that the holder needs to stop what a lease protects. It is subtracted from
+   * `validUntil`. A larger value is safer on a slow machine, but leaves less of the TTL usable.
    *
    * @default 20
    */
   readonly stopBudgetMs?: number
   /**
-   * Milliseconds without a link after which reads and acquisitions fail.
+   * How long reads and acquisitions wait without a link before they fail.
    *
    * @default 5_000
    */
@@ -81,33 +90,33 @@ export interface LeaseClientOverInit {
 }
 
 export interface LeaseClientInit extends LeaseClientOverInit {
-  /** Of the lease server. */
+  /** The path of the lease server's socket. */
   readonly socketPath: string
 }
 
 export interface LeaseClient extends FencingLeases, AsyncDisposable {
   /**
-   * Resolves when leases are granted, however long that takes: until then `acquire` and `read`
-   * wait only for so long. Rejects `ERR_LEASE_CLOSED`, or with `signal.reason`.
+   * Resolves when the grantor responds. Unlike `acquire` and `read`, it has no timeout. Rejects
+   * with `ERR_LEASE_CLOSED` or `signal.reason`.
    */
   ready(options?: AbortOptions): Promise<void>
   acquire(name: string, init: LeaseInit, options?: AbortOptions): Promise<HeldLease>
   /**
-   * Gives back what somebody else holds, who cannot any more: `message` is the `releaseMessage` of
-   * its {@link HeldLease}. One that is over or unknown is given back already.
+   * Releases a lease on behalf of a holder that no longer can. `message` is the `releaseMessage` of
+   * its {@link HeldLease}. An ended or unknown lease counts as released.
    *
-   * Rejects `ERR_LEASE_FRAME` if it is none, and `ERR_LEASE_CLOSED`.
+   * Rejects with `ERR_LEASE_FRAME` for any other message, and with `ERR_LEASE_CLOSED`.
    */
   giveBack(message: Uint8Array, options?: AbortOptions): Promise<void>
   /**
-   * Stops renewing (what is held is lost and runs out), ends watches, rejects what waits.
-   * Idempotent.
+   * Stops the client: held leases are lost and left to expire, watches end, and pending calls
+   * reject. Idempotent.
    */
   stop(): Promise<void>
 }
 
 /**
- * The client of a lease server.
+ * Creates a client of a lease server.
  *
  * @throws {RangeError} `self`, `socketPath` or a time is out of range
  */
@@ -122,7 +131,7 @@ export function createLeaseClient(
 }
 
 /**
- * The client of whoever answers at the other end of a link: of a group of nodes, of a test.
+ * Creates a client of any grantor behind a link, such as a replicated group or a test double.
  *
  * @throws {RangeError} `self` or a time is out of range
  */
@@ -133,8 +142,8 @@ export function createLeaseClientOver(
   return new LinkedLeaseClient(withClock(deps, createUptimeClock), init)
 }
 
-/** What may be asked any number of times: again whenever the connection comes back. */
-interface Question {
+/** An idempotent request, which is sent again whenever the connection returns. */
+interface RetriedRequest {
   readonly request: LeaseRequest
   readonly isOver: (reply: LeaseReply) => boolean
 }
@@ -153,7 +162,7 @@ class LinkedLeaseClient implements LeaseClient {
   readonly #unavailableAfterMs: number
   readonly #link: LeaseLink
   readonly #drivers = new Set<LeaseDriver>()
-  readonly #questions = new Map<number, Question>()
+  readonly #retriedRequests = new Map<number, RetriedRequest>()
   readonly #stopped = new AbortController()
   #lastId = 0
 
@@ -214,23 +223,23 @@ class LinkedLeaseClient implements LeaseClient {
   }
 
   async ready({ signal }: AbortOptions = {}): Promise<void> {
-    // Whatever the answer is: who gives one about any name gives them about all.
-    await this.#answerTo({ op: 'read', name: ANY_NAME }, signal)
+    // Any reply will do, because a grantor that serves one name serves all.
+    await this.#awaitReply({ op: 'read', name: ANY_NAME }, signal)
   }
 
   async read(name: string, { signal }: AbortOptions = {}): Promise<LeaseView> {
-    const reply = await this.#answerTo({ op: 'read', name }, signal, this.#unavailableAfterMs)
+    const reply = await this.#awaitReply({ op: 'read', name }, signal, this.#unavailableAfterMs)
     if (reply.kind === 'view') return reply.view
     throw reply.kind === 'refused' ? readError(name, reply) : new Error(reply.kind)
   }
 
   async giveBack(message: Uint8Array, { signal }: AbortOptions = {}): Promise<void> {
     signal?.throwIfAborted()
-    await this.#answerTo(releaseIn(message), signal)
+    await this.#awaitReply(releaseIn(message), signal)
   }
 
-  /** Asks until there is an answer; rejects `ERR_LEASE_UNAVAILABLE` if there is none in time. */
-  async #answerTo(
+  /** Retries a request until it gets a reply. Rejects with `ERR_LEASE_UNAVAILABLE` on timeout. */
+  async #awaitReply(
     request: LeaseRequest,
     signal: AbortSignal | undefined,
     timeoutMs?: number,
@@ -238,7 +247,7 @@ class LinkedLeaseClient implements LeaseClient {
     signal?.throwIfAborted()
     this.#begin(request.name)
     const { promise, resolve, reject } = Promise.withResolvers<LeaseReply>()
-    const end = this.#ask(request, (reply) => {
+    const end = this.#sendRetried(request, (reply) => {
       resolve(reply)
       return true
     })
@@ -276,7 +285,7 @@ class LinkedLeaseClient implements LeaseClient {
       over ??= how
       wake.resolve()
     }
-    const end = this.#ask({ op: 'watch', name }, (reply) => {
+    const end = this.#sendRetried({ op: 'watch', name }, (reply) => {
       if (reply.kind === 'refused') finish({ error: readError(name, reply) })
       else if (reply.kind === 'view') newest = reply.view
       wake.resolve()
@@ -290,7 +299,7 @@ class LinkedLeaseClient implements LeaseClient {
       for (;;) {
         if (over !== undefined && 'error' in over) throw over.error
         if (over !== undefined) return
-        // After a reconnect the server begins with a view that may be known.
+        // After a reconnect, the server starts with a view that may be a duplicate.
         if (newest !== undefined && newest.version > shown) {
           shown = newest.version
           yield newest
@@ -322,32 +331,33 @@ class LinkedLeaseClient implements LeaseClient {
   #begin(name: string): void {
     this.#stopped.signal.throwIfAborted()
     checkBytes('name', Buffer.byteLength(name), 1, LEASE_NAME_BYTES_MAX)
-    if (this.#drivers.size + this.#questions.size >= REQUESTS_MAX) {
+    if (this.#drivers.size + this.#retriedRequests.size >= REQUESTS_MAX) {
       throw new RangeError(`more than ${REQUESTS_MAX} requests at once, the last about ${name}`)
     }
   }
 
-  /** @returns its end; idempotent */
-  #ask(request: LeaseRequest, isOver: Question['isOver']): () => void {
+  /** Sends an idempotent request. Returns a function that cancels it and is safe to repeat. */
+  #sendRetried(request: LeaseRequest, isOver: RetriedRequest['isOver']): () => void {
     const id = ++this.#lastId
-    this.#questions.set(id, { request, isOver })
+    this.#retriedRequests.set(id, { request, isOver })
     this.#link.want()
     this.#link.send({ id, request })
     return () => {
-      if (this.#questions.delete(id) && request.op === 'watch') this.#link.send({ cancel: id })
+      if (this.#retriedRequests.delete(id) && request.op === 'watch')
+        this.#link.send({ cancel: id })
     }
   }
 
   #onLink(isUp: boolean): void {
     for (const driver of [...this.#drivers]) driver.onLink(isUp)
     if (!isUp) return
-    for (const [id, { request }] of this.#questions) this.#link.send({ id, request })
+    for (const [id, { request }] of this.#retriedRequests) this.#link.send({ id, request })
   }
 
   #onReply(id: number, reply: LeaseReply): void {
-    const question = this.#questions.get(id)
-    if (question?.isOver(reply) === true) this.#questions.delete(id)
-    if (question !== undefined) return
+    const retried = this.#retriedRequests.get(id)
+    if (retried?.isOver(reply) === true) this.#retriedRequests.delete(id)
+    if (retried !== undefined) return
     for (const driver of this.#drivers) {
       if (!driver.isWaitingFor(id)) continue
       driver.onReply(id, reply)
@@ -358,10 +368,10 @@ class LinkedLeaseClient implements LeaseClient {
 
 /** @throws {LeaseFrameError} `ERR_LEASE_FRAME` */
 function releaseIn(message: Uint8Array): ReleaseRequest {
-  const [body, ...others] = new FrameCutter().push(message)
+  const [body, ...others] = new FrameSplitter().push(message)
   const frame = body && decodeLeaseClientFrame(body)
   if (frame === undefined || 'cancel' in frame || frame.request.op !== 'release' || others.length) {
-    throw new LeaseFrameError('it does not give back one lease')
+    throw new LeaseFrameError('it is not a single release request')
   }
   return frame.request
 }

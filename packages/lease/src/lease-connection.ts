@@ -1,29 +1,34 @@
 import type { Socket } from 'node:net'
 import { LeaseFrameError } from './errors.ts'
-import { FrameCutter, decodeLeaseClientFrame, encodeLeaseServerFrame, withLength } from './wire.ts'
+import {
+  FrameSplitter,
+  decodeLeaseClientFrame,
+  encodeLeaseServerFrame,
+  withLength,
+} from './wire.ts'
 import type { LeaseClientFrame, LeaseServerFrame } from './wire.ts'
 
-/** Unanswered requests and watches of one connection. */
+/** The maximum number of unanswered requests and watches per connection. */
 export const REQUESTS_MAX = 512
-/** Unread answers: who does not read them is cut off. */
+/** The most unsent reply bytes. A client that does not read them is disconnected. */
 export const UNSENT_BYTES_MAX: number = 2 ** 20
 
 interface LeaseConnectionHandlers {
-  /** False: read no more until {@link LeaseConnection.resume}. */
+  /** Returns false to pause reading until {@link LeaseConnection.resume}. */
   readonly onFrame: (frame: LeaseClientFrame) => boolean
-  /** Once, with an error if the peer broke the rules. */
+  /** Called once, with an error if the peer violated the protocol. */
   readonly onClose: (error?: LeaseFrameError) => void
 }
 
 /** The server's end of one client's socket. */
 export class LeaseConnection {
-  /** The client's ids of what is unanswered, with the keys that the server gave them. */
+  /** The server's key for each unanswered request, by the client's id. */
   readonly keys: Map<number, number> = new Map()
-  /** Of each acquire that is unanswered, by lease and token: the key of its newest try. */
+  /** The key of the latest attempt of each unanswered acquire, by lease and token. */
   readonly acquires: Map<string, number> = new Map()
   readonly #socket: Socket
   readonly #handlers: LeaseConnectionHandlers
-  readonly #cutter = new FrameCutter()
+  readonly #splitter = new FrameSplitter()
   #error: LeaseFrameError | undefined
 
   constructor(socket: Socket, handlers: LeaseConnectionHandlers) {
@@ -38,7 +43,7 @@ export class LeaseConnection {
     if (this.#socket.destroyed) return
     this.#socket.write(withLength(encodeLeaseServerFrame(frame)))
     if (this.#socket.writableLength > UNSENT_BYTES_MAX) {
-      this.#fail(new LeaseFrameError('the client does not read its answers'))
+      this.#fail(new LeaseFrameError('the client does not read its replies'))
     }
   }
 
@@ -52,7 +57,7 @@ export class LeaseConnection {
 
   #onData(chunk: Buffer): void {
     try {
-      for (const body of this.#cutter.push(chunk)) {
+      for (const body of this.#splitter.push(chunk)) {
         if (this.#socket.destroyed) return
         const frame = decodeLeaseClientFrame(body)
         if (!('cancel' in frame)) this.#checkNew(frame.id)

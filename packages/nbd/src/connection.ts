@@ -1,32 +1,33 @@
 import type { Duplex } from 'node:stream'
-import { answer } from './answer.ts'
+import { executeRequest } from './execute-request.ts'
 import { ByteQueue } from './core/byte-queue.ts'
 import { type Agreement, type ExportView, Handshake } from './core/handshake.ts'
 import { type Request, Requests } from './core/requests.ts'
 import type { ServedVolume } from './served-volume.ts'
 
-/** How long a client that does not read may hold up the end of its connection. */
+/** How long a client that does not read may delay the closing of its connection. */
 const LINGER_MS = 5_000
 
-/** A connection whose client has chosen its export. */
+/** A connection that has finished the handshake and chosen its export. */
 export interface NbdTransmission {
   readonly stream: Duplex
-  /** Whether reads are answered by structured replies. */
+  /** True if reads get structured replies. */
   readonly isStructured: boolean
-  /** Read from the stream already: the beginning of the requests. */
+  /** Bytes already read from the stream, which are the start of the requests. */
   readonly received: Uint8Array
-  /** The end of the handshake, which is still to be written. */
+  /** The last bytes of the handshake, which still have to be written. */
   readonly unsent: Uint8Array
 }
 
+/** The server, as a connection uses it. */
 export interface ConnectionHost {
   readonly interpose: ((transmission: NbdTransmission) => Duplex) | undefined
-  /** Now. */
+  /** Returns the current exports. */
   exports(): readonly ExportView[]
-  /** Of an export that is there. */
+  /** Returns the volume of an export, if it still exists. */
   serve(exportName: string): ServedVolume | undefined
   readonly handshakeTimeoutMs: number
-  /** A client does not keep the protocol. */
+  /** Reports a protocol violation by the client. */
   fault(why: string): void
 }
 
@@ -36,7 +37,7 @@ interface Session {
   readonly served: ServedVolume
 }
 
-/** One client, from the greeting to the end. */
+/** One client connection, from the greeting until it closes. */
 export class Connection {
   #stream: Duplex
   readonly #host: ConnectionHost
@@ -45,8 +46,8 @@ export class Connection {
   readonly #timeout: NodeJS.Timeout
   #linger: NodeJS.Timeout | undefined
   #session: Session | undefined
-  /** Requests whose effects on the volume may still come. */
-  #underWay = 0
+  /** The number of requests that may still affect the volume. */
+  #inFlight = 0
   #isCorked = false
   #isEnding = false
   #isClosed = false
@@ -69,7 +70,7 @@ export class Connection {
       this.#proceed()
     })
     stream.once('end', () => stream === this.#stream && this.end())
-    stream.on('error', () => {}) // a client may go at any moment: `close` follows
+    stream.on('error', () => {}) // a client may vanish at any time; `close` follows
     stream.once('close', () => {
       if (stream !== this.#stream) return
       clearTimeout(this.#timeout)
@@ -79,7 +80,7 @@ export class Connection {
     })
   }
 
-  /** Settles when the client is gone and the volume has done all that it asked for. */
+  /** Settles when the client is gone and the volume has finished all its requests. */
   get ended(): Promise<void> {
     return this.#ended.promise
   }
@@ -93,7 +94,7 @@ export class Connection {
     return this.#session?.agreement.exportName
   }
 
-  /** Takes no more requests, answers those that it has, and closes. */
+  /** Stops accepting requests, replies to those in flight, and closes. */
   end(): void {
     if (this.#isEnding) return
     this.#isEnding = true
@@ -102,11 +103,11 @@ export class Connection {
   }
 
   #settle(): void {
-    if (this.#isClosed && this.#underWay === 0) this.#ended.resolve()
-    if (!this.#isEnding || this.#underWay > 0 || this.#isClosed) return
+    if (this.#isClosed && this.#inFlight === 0) this.#ended.resolve()
+    if (!this.#isEnding || this.#inFlight > 0 || this.#isClosed) return
     if (this.#linger !== undefined) return
     this.#linger = setTimeout(() => this.#stream.destroy(), LINGER_MS)
-    // The end of what the client sends is of no interest any more.
+    // Do not wait for the client to close its side.
     this.#stream.end(() => this.#stream.destroy())
   }
 
@@ -128,7 +129,7 @@ export class Connection {
       this.#stream.resume()
       return
     }
-    // One option at a time: a client that does not read gets no more answers.
+    // Handle one option at a time, so that a client that does not read gets no more replies.
     this.#stream.pause()
     if (action.type !== 'transmit' || !this.#interpose(action.agreement, action.bytes))
       this.#stream.write(action.bytes, () => this.#proceed())
@@ -144,7 +145,7 @@ export class Connection {
     else this.#session = { agreement, served, requests: new Requests(this.#queue, agreement) }
   }
 
-  /** @returns whether the host takes connections over */
+  /** Passes the connection to the host's `interpose`. Returns false if it has none. */
   #interpose({ isStructured }: Agreement, unsent: Uint8Array): boolean {
     const { interpose } = this.#host
     if (interpose === undefined) return false
@@ -155,7 +156,7 @@ export class Connection {
     try {
       this.#listen((this.#stream = interpose({ stream, isStructured, received, unsent })))
     } catch (error) {
-      this.#fail(`it could not be taken over: ${String(error)}`)
+      this.#fail(`the connection could not be taken over: ${String(error)}`)
     }
     return true
   }
@@ -174,23 +175,23 @@ export class Connection {
       }
       void this.#answer(session, action.request)
     }
-    // What there is no room for waits in the client.
+    // Apply backpressure, so that excess requests wait in the client.
     if (requests.isFull) this.#stream.pause()
     else this.#stream.resume()
   }
 
   async #answer({ agreement, served, requests }: Session, request: Request): Promise<void> {
-    this.#underWay++
-    const reply = await answer(request, served, agreement.isStructured)
+    this.#inFlight++
+    const reply = await executeRequest(request, served, agreement.isStructured)
     this.#send(reply, () => {
       requests.answered(request)
-      this.#underWay--
+      this.#inFlight--
       if (this.#isEnding || this.#isClosed) this.#settle()
       else if (requests.isFull) this.#proceed()
     })
   }
 
-  /** Answers of one turn of the event loop leave together. */
+  /** Writes a reply. The replies of one event loop turn are sent together. */
   #send(bytes: Uint8Array, then: () => void): void {
     if (!this.#stream.writable) {
       then()

@@ -1,4 +1,4 @@
-/** What clients can say before they have an export, right and wrong. */
+/** Tests valid and invalid client input before an export is chosen. */
 import assert from 'node:assert/strict'
 import { createMemoryDisk } from '@mycelium/interface/testing'
 import { afterEach, beforeEach, describe, test, vi } from 'vitest'
@@ -208,7 +208,7 @@ describe('a client that', () => {
     await client.ended()
     assert.deepEqual(faults, [
       { event: 'nbd:fault', why: 'unknown client flags 7' },
-      { event: 'nbd:fault', why: 'what should be an option is none' },
+      { event: 'nbd:fault', why: 'an option has the wrong magic number' },
     ])
     await strict.stop()
   })

@@ -58,12 +58,12 @@ describe('a node that does not run, or may not', () => {
       [
         'token create of no authority',
         () => ['token', 'create', ...at('hypha')],
-        'this node is no authority of its network',
+        'this node is not an authority of its network',
       ],
       [
         'revoke of no authority',
         () => ['revoke', STRANGER, ...at('hypha')],
-        'this node is no authority of its network',
+        'this node is not an authority of its network',
       ],
     ]),
   ])
@@ -154,7 +154,7 @@ describe('backup and restore', () => {
       [
         'something else',
         () => restore('new', nodes.put('frog', 'frog'), ...nodes.passphrase()),
-        'this is no backup of an identity that can be read: it does not begin as one',
+        'this is not a readable identity backup: it does not start with the backup header',
       ],
       [
         'a part of a backup',
@@ -162,7 +162,7 @@ describe('backup and restore', () => {
           const part = readFileSync(file()).subarray(0, 50)
           return restore('new', nodes.put('part', part), ...nodes.passphrase())
         },
-        /^this is no backup of an identity that can be read: /,
+        /^this is not a readable identity backup: /,
       ],
     ]),
   ])
@@ -175,7 +175,7 @@ describe('the data folder', () => {
       [
         'is a file',
         () => ['init', '--name', 'x', '--data-dir', nodes.put('file', '')],
-        /file\/identity is not safe to use: it is not a folder$/,
+        /file\/identity is not safe to use: it is not a directory$/,
       ],
     ]),
     ...table(EXIT_CONFLICT, 'ERR_IDENTITY_LOCKED', [

@@ -179,7 +179,7 @@ describe('join', () => {
       [
         'something else',
         () => join('new', 'frog'),
-        'the token does not begin with myc1_: it is something else, or cut',
+        'the token does not begin with myc1_: it is not a token, or is truncated',
       ],
       [
         'a part of a token',
@@ -228,14 +228,14 @@ describe('join', () => {
       [
         'nobody answers',
         async () => join('new', await nodes.token('down', ...OFFLINE)),
-        'could not join: none of its addresses answers',
+        'could not join: none of the addresses in the token is reachable',
       ],
     ]),
     ...table(EXIT_CONFLICT, 'ERR_IDENTITY_TOKEN_FOREIGN', [
       [
         'as a member of another network',
         async () => join('other', await nodes.token('up')),
-        /^the token is of Qm\w+, this node is a member of Qm\w+: leave it first$/,
+        /^the token is for Qm\w+, this node is a member of Qm\w+: leave it first$/,
       ],
     ]),
     ...table(EXIT_CONFLICT, 'ERR_IDENTITY_MEMBER_ALREADY', [

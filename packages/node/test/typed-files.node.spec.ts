@@ -41,7 +41,7 @@ afterEach(() => void vi.unstubAllEnvs())
 afterAll(() => place[Symbol.asyncDispose]())
 
 /** A member of another network says so when it has understood a token, and does not spend it. */
-const UNDERSTOOD = /the token is of Qm/
+const UNDERSTOOD = /the token is for Qm/
 const join = async (content: string | Buffer): Promise<string> =>
   (await mycelium('join', '--token-file', place.put('token', content), ...at('other'))).stderr
 

@@ -15,12 +15,12 @@ import { Bucket } from './web/bucket.ts'
 import { WebDav, WebFolder } from './web/web-folder.ts'
 
 /**
- * Touches nothing before the first call, so a place that is away can be opened. An idle one keeps
- * no process from ending.
+ * Opens a witness. It does no I/O before the first call, so an unreachable witness can be opened.
+ * An idle one does not keep the process alive.
  *
  * @param url - `file:///mnt/nas/garden`, `s3://bucket/garden?endpoint=https://host&region=name`,
- *   `davs://nas/garden` (`dav:` without TLS), or `https://host/garden`, which can only be read
- * @throws {RangeError} `url` or a value of `init` is wrong
+ * `davs://nas/garden` (`dav:` without TLS), or the read-only `https://host/garden`
+ * @throws {RangeError} `url` or a value of `init` is invalid
  */
 export function openPlace(url: string, init: PlaceInit = {}): OpenedPlace {
   const { login, timeoutMs = TIMEOUT_MS_DEFAULT } = init
@@ -33,7 +33,7 @@ export function openPlace(url: string, init: PlaceInit = {}): OpenedPlace {
 }
 
 function checkLogin({ kind }: PlaceAddress, { user, password }: PlaceLogin): void {
-  if (kind === 'folder') throw new RangeError('login must be left out for a folder')
+  if (kind === 'folder') throw new RangeError('login must be left out for a directory')
   const isLine = (text: unknown): boolean =>
     typeof text === 'string' && text.length <= TEXT_LENGTH_MAX && /^\P{Cc}+$/u.test(text)
   if (!isLine(user) || !isLine(password)) {
@@ -60,7 +60,7 @@ function backendOf(address: PlaceAddress, login: PlaceLogin | undefined): Backen
   }
 }
 
-/** What all kinds share: arguments, time, the count of calls, the end. */
+/** Adds what all backends share: argument checks, timeouts, the call limit and disposal. */
 class BoundedPlace implements OpenedPlace {
   readonly url: string
   readonly #backend: Backend
@@ -106,23 +106,25 @@ class BoundedPlace implements OpenedPlace {
     this.#backend.close()
   }
 
-  /** Work whose caller gave up goes on within its time, so that it leaves nothing half made. */
+  /**
+   * Runs a call. If its caller aborts, it continues until its timeout so as not to stop halfway.
+   */
   async #run<T>(work: (signal: AbortSignal) => Promise<T>, options?: AbortOptions): Promise<T> {
     const { url } = this
     if (this.#isClosed) throw new PlaceClosedError(url)
     options?.signal?.throwIfAborted()
     if (this.#calls.size >= CALLS_MAX) {
-      throw new PlaceUnavailableError(url, `${CALLS_MAX} calls wait for it`)
+      throw new PlaceUnavailableError(url, `${CALLS_MAX} calls are already pending`)
     }
     const call = new AbortController()
     setMaxListeners(0, call.signal)
     this.#calls.add(call)
     const timer = setTimeout(() => {
-      call.abort(new PlaceUnavailableError(url, `no answer in ${this.#timeoutMs / 1_000} s`))
+      call.abort(new PlaceUnavailableError(url, `no response in ${this.#timeoutMs / 1_000} s`))
     }, this.#timeoutMs)
     const done = unlessAborted(work(call.signal), call.signal)
       .catch((cause: NodeJS.ErrnoException) => {
-        call.abort(cause) // requests that ran beside the one that failed
+        call.abort(cause) // cancel the call's other requests
         if (cause instanceof CodedError) throw cause
         throw new PlaceUnavailableError(url, cause.code ?? cause.message, { cause })
       })

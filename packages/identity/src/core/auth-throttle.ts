@@ -1,30 +1,33 @@
 import type { MonotonicMs } from '@mycelium/interface'
 import {
-  SLOWED_MAX,
-  TRIES_ADDRESSES_MAX,
-  TRIES_DELAY_MAX_MS,
-  TRIES_DELAY_MIN_MS,
-  TRIES_FREE_MAX,
-  TRIES_WINDOW_MS,
+  THROTTLE_DELAYED_MAX,
+  THROTTLE_ADDRESSES_MAX,
+  THROTTLE_DELAY_MAX_MS,
+  THROTTLE_DELAY_MIN_MS,
+  THROTTLE_FREE_ATTEMPTS,
+  THROTTLE_WINDOW_MS,
 } from '../constants.ts'
 
-/** Counts wrong tries per address, and says how long the answer to the next one waits. */
+/**
+ * Counts failed authentication attempts per address, and decides how long to delay the response.
+ */
 export interface AuthThrottle {
   /**
-   * Counts a wrong try. Milliseconds that its answer waits: 0 for the first 5 of an address in a
-   * minute, then twice as long each time up to a bound. `drop`: too many answers wait already, give
-   * none. Whoever got a wait above 0 calls {@link answered} when it is over.
+   * Counts a failed attempt and returns the delay of its response, in milliseconds: 0 for an
+   * address's first 5 in a minute, then doubling up to a limit. `drop` means that too many
+   * responses are already delayed, so send none. Call {@link answered} when a nonzero delay has
+   * ended.
    */
   failed(address: string, now: MonotonicMs): number | 'drop'
   answered(): void
 }
 
 /**
- * Bounded in memory: 1,024 addresses; the one that was quiet for longest is forgotten first. So a
- * flood from many addresses can make it forget, which costs the attacker as many addresses.
+ * Creates a throttle that tracks 1,024 addresses and evicts the least recently seen. An attacker
+ * needs that many addresses to reset a counter.
  */
 export function createAuthThrottle(): AuthThrottle {
-  return new AddressTries()
+  return new AddressThrottle()
 }
 
 interface Window {
@@ -32,20 +35,20 @@ interface Window {
   count: number
 }
 
-class AddressTries implements AuthThrottle {
-  /** In order of the last try. */
+class AddressThrottle implements AuthThrottle {
+  /** The window of each address, least recently used first. */
   readonly #windows = new Map<string, Window>()
   #waiting = 0
 
   failed(address: string, now: MonotonicMs): number | 'drop' {
     const window = this.#touch(address, now)
     window.count++
-    const beyond = window.count - TRIES_FREE_MAX
+    const beyond = window.count - THROTTLE_FREE_ATTEMPTS
     if (beyond <= 0) return 0
-    if (this.#waiting >= SLOWED_MAX) return 'drop'
+    if (this.#waiting >= THROTTLE_DELAYED_MAX) return 'drop'
     this.#waiting++
-    // The exponent is bounded first: 2 ** 2000 is no number of milliseconds.
-    return Math.min(TRIES_DELAY_MIN_MS * 2 ** Math.min(beyond - 1, 16), TRIES_DELAY_MAX_MS)
+    // Limit the exponent first, because 2 ** 2000 overflows.
+    return Math.min(THROTTLE_DELAY_MIN_MS * 2 ** Math.min(beyond - 1, 16), THROTTLE_DELAY_MAX_MS)
   }
 
   answered(): void {
@@ -55,10 +58,10 @@ class AddressTries implements AuthThrottle {
   #touch(address: string, now: MonotonicMs): Window {
     const known = this.#windows.get(address)
     this.#windows.delete(address)
-    const isOver = known === undefined || now - known.startedAt >= TRIES_WINDOW_MS
+    const isOver = known === undefined || now - known.startedAt >= THROTTLE_WINDOW_MS
     const window = isOver ? { startedAt: now, count: 0 } : known
     this.#windows.set(address, window)
-    if (this.#windows.size > TRIES_ADDRESSES_MAX) {
+    if (this.#windows.size > THROTTLE_ADDRESSES_MAX) {
       const [oldest] = this.#windows.keys()
       if (oldest !== undefined) this.#windows.delete(oldest)
     }

@@ -2,7 +2,7 @@ import { OPTION_BYTES_MAX, PAYLOAD_BYTES_MAX } from '../constants.ts'
 import {
   CLIENT_FLAGS_BYTES,
   decodeClientFlags,
-  decodeOptionHead,
+  decodeOptionHeader,
   encodeExport,
   encodeFields,
   encodeGreeting,
@@ -10,8 +10,8 @@ import {
   type Field,
   HANDSHAKE_FLAGS,
   INFOS,
-  OPTION_HEAD_BYTES,
-  type OptionHead,
+  OPTION_HEADER_BYTES,
+  type OptionHeader,
   OptionReader,
   type OptionReplyName,
   OPTIONS,
@@ -20,59 +20,57 @@ import {
 } from '../wire.ts'
 import type { ByteQueue } from './byte-queue.ts'
 
-/** What clients are told of an export. */
+/** An export as it is advertised to clients. */
 export interface ExportView {
   readonly name: string
-  /** For people; empty: none. */
+  /** A human-readable description, which may be empty. */
   readonly description: string
   readonly sizeBytes: number
   readonly isReadOnly: boolean
-  /** Requests of whole blocks of this size cost least. */
+  /** The preferred block size. Requests of whole blocks of this size are cheapest. */
   readonly preferredBytes: number
 }
 
-/** What client and server agreed on. */
+/** The result of the negotiation. */
 export interface Agreement {
   readonly exportName: string
   readonly isStructured: boolean
-  /** The client may ask for the status of blocks. */
+  /** True if the client may request block status. */
   readonly hasAllocation: boolean
 }
 
-/** One thing to do, before the next one is asked for. */
+/** An action to complete before the next one is requested. */
 export type HandshakeAction =
   | { readonly type: 'send'; readonly bytes: Uint8Array }
-  /** The option phase is over; what is left in the queue are requests. */
+  /** The option phase is over. The rest of the queue holds requests. */
   | { readonly type: 'transmit'; readonly bytes: Uint8Array; readonly agreement: Agreement }
-  /** `bytes`: the last that the client hears. `why`: what it has done wrong. */
+  /** Send `bytes` and close. `why` is the client's protocol violation, if any. */
   | { readonly type: 'close'; readonly bytes: Uint8Array; readonly why: string | undefined }
 
 const ALLOCATION = 'base:allocation'
-/** Of {@link ALLOCATION}, in replies. */
+/** The context id of {@link ALLOCATION} in replies. */
 export const ALLOCATION_ID = 1
 
 const KNOWN_CLIENT_FLAGS = HANDSHAKE_FLAGS.FIXED_NEWSTYLE | HANDSHAKE_FLAGS.NO_ZEROES
 const NOTHING = new Uint8Array()
 
-/** All that a volume can do. Without structured replies a client cannot ask for `DF`. */
+/** Returns the flags of an export. `DF` is offered only with structured replies. */
 function transmissionFlags({ isReadOnly }: ExportView, isStructured: boolean): number {
   const flags = TRANSMISSION_FLAGS
-  // All connections reach one BlockVolume, whose `flush` covers what any of them has written.
+  // Multi-connection is safe: all connections share one BlockVolume, whose `flush` covers them all.
   const always = flags.HAS_FLAGS | flags.SEND_FLUSH | flags.SEND_FUA | flags.CAN_MULTI_CONN
   const writing = flags.SEND_TRIM | flags.SEND_WRITE_ZEROES | flags.SEND_FAST_ZERO
   const access = isReadOnly ? flags.READ_ONLY : writing
   return always | flags.SEND_CACHE | access | (isStructured ? flags.SEND_DF : 0)
 }
 
-/**
- * Of all exports, the one that a client names. No name: the one without, or the only one there is.
- */
+/** Finds an export by name. The empty name selects the export named '', or else the only one. */
 function findExport(exports: readonly ExportView[], name: string): ExportView | undefined {
   const found = exports.find((one) => one.name === name)
   return found ?? (name === '' && exports.length === 1 ? exports[0] : undefined)
 }
 
-/** The first phase of a connection: the client chooses an export. */
+/** The first phase of a connection, in which the client chooses an export. */
 export class Handshake {
   readonly #queue: ByteQueue
   #state: 'greeting' | 'flags' | 'options' = 'greeting'
@@ -80,14 +78,14 @@ export class Handshake {
   #isStructured = false
   #allocationOf: string | undefined
   /** The option whose data is awaited. */
-  #head: OptionHead | undefined
+  #header: OptionHeader | undefined
   #skipBytes = 0
 
   constructor(queue: ByteQueue) {
     this.#queue = queue
   }
 
-  /** @returns `undefined`: more bytes must come first */
+  /** Returns the next action, or `undefined` if more bytes are needed. */
   next(exports: readonly ExportView[]): HandshakeAction | undefined {
     if (this.#state === 'greeting') {
       this.#state = 'flags'
@@ -105,23 +103,23 @@ export class Handshake {
   }
 
   #nextOption(exports: readonly ExportView[]): HandshakeAction | undefined {
-    if (this.#head === undefined) {
-      const bytes = this.#queue.take(OPTION_HEAD_BYTES)
+    if (this.#header === undefined) {
+      const bytes = this.#queue.take(OPTION_HEADER_BYTES)
       if (bytes === undefined) return undefined
-      this.#head = decodeOptionHead(bytes)
-      if (this.#head === undefined) return close('what should be an option is none')
-      this.#skipBytes = this.#head.length > OPTION_BYTES_MAX ? this.#head.length : 0
+      this.#header = decodeOptionHeader(bytes)
+      if (this.#header === undefined) return close('an option has the wrong magic number')
+      this.#skipBytes = this.#header.length > OPTION_BYTES_MAX ? this.#header.length : 0
     }
-    const { option, length } = this.#head
+    const { option, length } = this.#header
     if (length > OPTION_BYTES_MAX) {
       this.#skipBytes -= this.#queue.skip(this.#skipBytes)
       if (this.#skipBytes > 0) return undefined
-      this.#head = undefined
+      this.#header = undefined
       return refuse(option, 'ERR_TOO_BIG', `an option has at most ${OPTION_BYTES_MAX} bytes`)
     }
     const data = this.#queue.take(length)
     if (data === undefined) return undefined
-    this.#head = undefined
+    this.#header = undefined
     return this.#answer(option, data, exports)
   }
 
@@ -130,27 +128,27 @@ export class Handshake {
     switch (option) {
       case OPTIONS.EXPORT_NAME: {
         const found = findExport(exports, reader.rest())
-        if (found === undefined) return close('it asks for an export that is not there')
+        if (found === undefined) return close('the client requested an unknown export')
         const flags = transmissionFlags(found, this.#isStructured)
         return this.#transmit(found, encodeExport(found.sizeBytes, flags, this.#hasZeroes))
       }
       case OPTIONS.ABORT:
         return close(undefined, encodeOptionReply(option, 'ACK'))
       case OPTIONS.LIST:
-        if (data.length > 0) return refuse(option, 'ERR_INVALID', 'it has no data')
+        if (data.length > 0) return refuse(option, 'ERR_INVALID', 'this option takes no data')
         return send(...exports.map((one) => listed(option, one)), encodeOptionReply(option, 'ACK'))
       case OPTIONS.INFO:
       case OPTIONS.GO:
         return this.#inform(option, reader, exports)
       case OPTIONS.STRUCTURED_REPLY:
-        if (data.length > 0) return refuse(option, 'ERR_INVALID', 'it has no data')
+        if (data.length > 0) return refuse(option, 'ERR_INVALID', 'this option takes no data')
         this.#isStructured = true
         return send(encodeOptionReply(option, 'ACK'))
       case OPTIONS.LIST_META_CONTEXT:
       case OPTIONS.SET_META_CONTEXT:
         return this.#contexts(option, reader, exports)
       default:
-        return refuse(option, 'ERR_UNSUP', 'this server does not know it')
+        return refuse(option, 'ERR_UNSUP', 'this option is not supported')
     }
   }
 
@@ -164,7 +162,8 @@ export class Handshake {
     const name = reader.text()
     const wanted = new Set<number>()
     for (let count = reader.u16(); count > 0 && reader.isValid; count--) wanted.add(reader.u16())
-    if (!reader.isComplete) return refuse(option, 'ERR_INVALID', 'its lengths do not fit')
+    if (!reader.isComplete)
+      return refuse(option, 'ERR_INVALID', 'the lengths in this option are inconsistent')
     const found = findExport(exports, name)
     if (found === undefined) return refuse(option, 'ERR_UNKNOWN', 'there is no such export')
     const info = (...fields: readonly Field[]): Uint8Array =>
@@ -190,13 +189,14 @@ export class Handshake {
 
   #contexts(option: number, reader: OptionReader, exports: readonly ExportView[]): HandshakeAction {
     const isList = option === OPTIONS.LIST_META_CONTEXT
-    if (!isList) this.#allocationOf = undefined // whatever comes of it
+    if (!isList) this.#allocationOf = undefined // even if this request fails
     const name = reader.text()
     const queries: string[] = []
     for (let count = reader.u32(); count > 0 && reader.isValid; count--) queries.push(reader.text())
-    if (!reader.isComplete) return refuse(option, 'ERR_INVALID', 'its lengths do not fit')
+    if (!reader.isComplete)
+      return refuse(option, 'ERR_INVALID', 'the lengths in this option are inconsistent')
     if (!this.#isStructured) {
-      return refuse(option, 'ERR_INVALID', 'it needs structured replies')
+      return refuse(option, 'ERR_INVALID', 'this option needs structured replies')
     }
     const found = findExport(exports, name)
     if (found === undefined) return refuse(option, 'ERR_UNKNOWN', 'there is no such export')

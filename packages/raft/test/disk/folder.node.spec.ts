@@ -123,7 +123,7 @@ describe('a folder', () => {
     await expect(open(folder)).rejects.toThrow(/it is not a file/)
     using file = makeFolder()
     writeFileSync(file.path, '')
-    await expect(open(file)).rejects.toThrow(/it is not a folder/)
+    await expect(open(file)).rejects.toThrow(/it is not a directory/)
   })
 
   it('that was never finished is made anew', async () => {

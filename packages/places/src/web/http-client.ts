@@ -9,7 +9,7 @@ import {
 import { CONNECTIONS_MAX, TRIES_MAX } from '../constants.ts'
 import { isOwnHost } from '../own-host.ts'
 
-/** Below the 5 s after which Apache and Node close an idle connection. */
+/** The idle timeout, below the 5 s after which Apache and Node close a connection. */
 const IDLE_MS = 4_000
 
 export interface WebAddress {
@@ -17,26 +17,29 @@ export interface WebAddress {
   readonly base: string
 }
 
-export interface Question {
+export interface HttpRequest {
   readonly method: string
-  /** Below the base. */
+  /** The path relative to the base URL. */
   readonly path: string
   readonly headers?: Readonly<Record<string, string>>
   readonly body?: Uint8Array
 }
 
-export interface Answer {
+export interface HttpResponse {
   readonly status: number
   readonly headers: http.IncomingHttpHeaders
   readonly body: Buffer
 }
 
-export function isDone({ status }: Answer): boolean {
+export function isSuccess({ status }: HttpResponse): boolean {
   return status === 200 || status === 201 || status === 204
 }
 
-/** Requests to one origin. No redirect, no proxy: a log-in goes nowhere else. */
-export class Server {
+/**
+ * An HTTP client for one origin. It follows no redirect and uses no proxy, so credentials go
+ * nowhere else.
+ */
+export class HttpClient {
   readonly #address: WebAddress
   readonly #protocol: typeof http | typeof https
   readonly #agent: http.Agent
@@ -48,14 +51,14 @@ export class Server {
     this.#agent = new this.#protocol.Agent(options)
   }
 
-  async ask(question: Question, signal: AbortSignal): Promise<Answer> {
-    const response = await this.#send(question, signal, TRIES_MAX)
+  async fetch(message: HttpRequest, signal: AbortSignal): Promise<HttpResponse> {
+    const response = await this.#send(message, signal, TRIES_MAX)
     const parts: Buffer[] = []
     let bytes = 0
     for await (const part of response as AsyncIterable<Buffer>) {
       bytes += part.length
       if (bytes > PLACE_FILE_BYTES_MAX) {
-        throw new Error(`${question.path} has more than ${PLACE_FILE_BYTES_MAX} bytes`)
+        throw new Error(`${message.path} has more than ${PLACE_FILE_BYTES_MAX} bytes`)
       }
       parts.push(part)
     }
@@ -66,13 +69,13 @@ export class Server {
     }
   }
 
-  /** For an answer that was not hoped for. Its text is left out: it may repeat the request. */
-  failure({ status }: Answer, why: string = http.STATUS_CODES[status] ?? 'unknown'): Error {
+  /** Returns the error for an unexpected response, without its body, which may echo the request. */
+  failure({ status }: HttpResponse, why: string = http.STATUS_CODES[status] ?? 'unknown'): Error {
     const { url } = this.#address
-    const words = `it answers ${status} (${why})`
+    const words = `it responded with ${status} (${why})`
     if (status === 401 || status === 403) return new PlaceDeniedError(url, words)
     if (status === 507) return new PlaceFullError(url)
-    const advice = status >= 300 && status < 400 ? ': name the address to which it redirects' : ''
+    const advice = status >= 300 && status < 400 ? ': use the address to which it redirects' : ''
     return new PlaceUnavailableError(url, words + advice)
   }
 
@@ -84,14 +87,14 @@ export class Server {
     this.#agent.destroy()
   }
 
-  #send(question: Question, signal: AbortSignal, tries: number): Promise<http.IncomingMessage> {
-    const { method, path, body } = question
-    const headers = { 'user-agent': 'mycelium', 'cache-control': 'no-cache', ...question.headers }
+  #send(message: HttpRequest, signal: AbortSignal, tries: number): Promise<http.IncomingMessage> {
+    const { method, path, body } = message
+    const headers = { 'user-agent': 'mycelium', 'cache-control': 'no-cache', ...message.headers }
     return new Promise((resolve, reject) => {
       signal.throwIfAborted()
       const options = { method, headers, agent: this.#agent }
       const request = this.#protocol.request(this.#address.base + path, options)
-      // Not the option `signal`: that stays with the connection, which later calls use too.
+      // The `signal` option is unsuitable: it stays with the connection, which later calls reuse.
       const abort = (): void => void request.destroy()
       signal.addEventListener('abort', abort)
       request.on('close', () => signal.removeEventListener('abort', abort))
@@ -102,10 +105,10 @@ export class Server {
       })
       request.on('error', ({ code = 'no answer' }: NodeJS.ErrnoException) => {
         if (isAnswered) return
-        // Servers close connections that were idle, and new ones when they are busy.
+        // Servers close idle connections, and new ones when they are busy.
         if ((code === 'ECONNRESET' || code === 'EPIPE') && tries > 1)
-          resolve(this.#send(question, signal, tries - 1))
-        // Without its cause: an error of the parser holds what the server sent.
+          resolve(this.#send(message, signal, tries - 1))
+        // Omit the cause, because a parser error contains what the server sent.
         else reject(new PlaceUnavailableError(this.#address.url, explained(code)))
       })
       request.end(body)
@@ -115,7 +118,7 @@ export class Server {
 
 function explained(code: string): string {
   if (/SELF_SIGNED|UNABLE_TO_(?:GET|VERIFY)/.test(code)) {
-    return 'its certificate is not trusted: name the file of its authority in NODE_EXTRA_CA_CERTS'
+    return 'its certificate is not trusted: put the path of its CA file in NODE_EXTRA_CA_CERTS'
   }
-  return code === 'EPROTO' ? 'it speaks no TLS' : `the connection fails (${code})`
+  return code === 'EPROTO' ? 'it does not support TLS' : `the connection fails (${code})`
 }

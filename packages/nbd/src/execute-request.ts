@@ -8,16 +8,16 @@ import {
   COMMANDS,
   encodeBlockStatus,
   encodeError,
-  encodeNothing,
+  encodeEmptyReply,
   encodeSimpleReply,
   type ErrorName,
-  readHeadBytes,
-  setReadHead,
+  readHeaderBytes,
+  setReadHeader,
   STATES,
   type StatusExtent,
 } from './wire.ts'
 
-/** What the errors of a volume are for a client. Others are `EIO`. */
+/** The NBD error for each volume error. All others become `EIO`. */
 const ERRORS: ReadonlyMap<string, ErrorName> = new Map([
   ['ERR_VOLUME_FULL', 'ENOSPC'],
   ['ERR_VOLUME_FENCED', 'EPERM'],
@@ -25,8 +25,8 @@ const ERRORS: ReadonlyMap<string, ErrorName> = new Map([
   ['ERR_VOLUME_CLOSED', 'ESHUTDOWN'],
 ])
 
-/** Carries a request out. @returns the whole reply, whatever happens */
-export async function answer(
+/** Executes a request and returns the encoded reply, which may be an error reply. Never rejects. */
+export async function executeRequest(
   request: Request,
   served: ServedVolume,
   isStructured: boolean,
@@ -55,7 +55,7 @@ function failed({ cookie }: Request, { error, message }: Refusal, isStructured: 
   return encodeError(cookie, error, message.slice(0, MESSAGE_LENGTH_MAX))
 }
 
-/** UTF-8 has at most 3 bytes for each unit of a string, and the protocol 4,096 for a message. */
+/** The longest error message. The protocol allows 4,096 bytes, and a UTF-16 unit takes up to 3. */
 const MESSAGE_LENGTH_MAX = 1_000
 
 async function read(
@@ -64,11 +64,11 @@ async function read(
   isStructured: boolean,
 ): Promise<Uint8Array> {
   const { length, offset, cookie } = request
-  if (length === 0 && isStructured) return encodeNothing(cookie)
-  const headBytes = readHeadBytes(isStructured)
-  const reply = Buffer.allocUnsafeSlow(headBytes + length)
-  setReadHead(reply, request, isStructured)
-  await bytes.read(offset, reply.subarray(headBytes))
+  if (length === 0 && isStructured) return encodeEmptyReply(cookie)
+  const headerBytes = readHeaderBytes(isStructured)
+  const reply = Buffer.allocUnsafeSlow(headerBytes + length)
+  setReadHeader(reply, request, isStructured)
+  await bytes.read(offset, reply.subarray(headerBytes))
   return reply
 }
 
@@ -91,7 +91,7 @@ async function change(request: Request, { volume, bytes }: ServedVolume): Promis
     case COMMANDS.FLUSH:
       await volume.flush()
       return
-    case COMMANDS.CACHE: // a hint, for which a BlockVolume has no word
+    case COMMANDS.CACHE: // only a hint, which BlockVolume does not support
   }
 }
 
