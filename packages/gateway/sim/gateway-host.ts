@@ -1,4 +1,4 @@
-/** A host in the simulation of gateways: a guest, its checkpoints, and a shell of `HostPort`. */
+/** A simulated host: a guest, its checkpoints, and the I/O around a `HostPort`. */
 import type { CheckpointName } from '@mycelium/interface'
 import type { World } from '@mycelium/simulator'
 import type { FrameBatch } from '../src/core/frame-batch.ts'
@@ -32,7 +32,7 @@ interface Cable {
 
 let cables = 0
 
-/** One process. It holds an image, or runs the guest. */
+/** One host process, which either holds a checkpoint or runs the guest. */
 export class HostNode {
   readonly id: string
   readonly #deps: HostDeps

@@ -1,4 +1,6 @@
-/** What the simulation of gateways is about: frames, images of a guest, gateways, their judge. */
+/**
+ * The model of the gateway simulation: frames, guest checkpoints, gateways and their invariants.
+ */
 import assert from 'node:assert/strict'
 import type { CheckpointName } from '@mycelium/interface'
 import type { World } from '@mycelium/simulator'

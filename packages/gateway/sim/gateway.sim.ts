@@ -1,11 +1,12 @@
 /**
- * The network of one VM under faults: hosts die, or freeze and wake up when another has the guest;
- * sessions with gateways are lost with all that is on its way; gateways restart without memory.
+ * Simulates the network of one VM under faults. Hosts crash, or freeze and resume after another
+ * host has taken over. Connections to gateways break and lose what is in flight. Gateways restart
+ * without their state.
  *
- * At every moment whoever may take over has sent what was seen outside, and no gateway shows
- * frames of an older host after those of a newer one. Once the faults are over, nothing is missing
- * that reached a gateway and that the guest remembers, and the guest has had every frame from
- * outside.
+ * Safety: every host that may take over has a checkpoint that contains all output seen outside, and
+ * no gateway forwards frames of an older host after those of a newer one. Liveness: once the faults
+ * end, every frame that reached a gateway and that the guest remembers sending has been forwarded,
+ * and the guest has received every inbound frame.
  */
 import assert from 'node:assert/strict'
 import { createWorld, type SimulationResult, type World } from '@mycelium/simulator'

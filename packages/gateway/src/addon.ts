@@ -1,21 +1,23 @@
+/** Loads the native addon for TAP interfaces and packet sockets. */
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { AddonMissingError } from './errors.ts'
 
-/** What `native/src/tap` gives to JavaScript. */
+/** The functions that `native/src/tap` exports. */
 export interface TapAddon {
   /**
-   * Makes a TAP interface and sets it up. `deliver` gets the frames that the kernel sends to it, or
-   * at the end none and an error, if somebody else has deleted the interface.
-   * Errors of the system carry `code` (`EPERM`, ...) and `syscall`.
+   * Creates a TAP interface and brings it up. `deliver` receives the frames that the kernel sends
+   * to it. If another program deletes the interface, `deliver` is called once with no frames and an
+   * error. System errors have `code` (`EPERM`, ...) and `syscall`.
    */
   openTap(
     init: NativeTapInit,
     deliver: (frames: Uint8Array | undefined, error?: Error) => void,
   ): NativeTap
   /**
-   * Puts a second card on the cable of the interface `name`. As `openTap`, but each frame that is
-   * delivered begins with a `virtio_net_hdr`, and `send` takes one frame without its length.
+   * Opens a second, virtual network card on the link of the interface `name`. It works like
+   * `openTap`, but each delivered frame begins with a `virtio_net_hdr`, and `send` takes one frame
+   * without a length prefix.
    */
   openCard(
     init: { readonly name: string; readonly mac: Uint8Array },
@@ -24,33 +26,34 @@ export interface TapAddon {
 }
 
 export interface NativeTapInit {
-  /** At most 15 characters; `%d` stands for the first free number. */
+  /** The interface name, at most 15 characters. `%d` is replaced by the first free number. */
   readonly name: string
   readonly mtu: number
-  /** IPv4 address of this machine on the interface; empty: none. */
+  /** This machine's IPv4 address on the interface, or empty for none. */
   readonly address: string
   readonly prefixLength: number
 }
 
 export interface NativeTap {
   readonly name: string
-  /** Returns how many frames the kernel has taken: 0 after `close`. */
+  /** Returns how many frames the kernel accepted, which is 0 after `close`. */
   send(frames: Uint8Array): number
-  /** The interface is gone when it returns. Idempotent. */
+  /** Removes the interface before it returns. Idempotent. */
   close(): void
 }
 
 /**
- * The folder that holds `prebuilds/`. The same step up is right from src/, from dist/, and from a
- * bundle's dist/ when the bundling package ships the prebuilds too.
+ * The directory that contains `prebuilds/`. It is one level up from src/, from dist/, and from a
+ * bundle's dist/ if the bundling package ships the prebuilds too.
  */
 const root = fileURLToPath(new URL('..', import.meta.url))
 
 let addon: TapAddon | undefined
 
 /**
- * Loads on first use: no work at import. By its name, not by `node-gyp-build`: in a bundle addons
- * of other packages lie in the same folder, and that takes the first.
+ * Loads the addon on first use, so that importing does no work. It is loaded by name because a
+ * bundle keeps other packages' addons in the same directory, and `node-gyp-build` would take the
+ * first one.
  */
 export function loadAddon(): TapAddon {
   const path = join(root, `prebuilds/${process.platform}-${process.arch}/tap.node`)

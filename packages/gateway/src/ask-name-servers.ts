@@ -1,10 +1,11 @@
+/** Forwards DNS queries to this machine's name servers. */
 import { createSocket } from 'node:dgram'
 import { readFile } from 'node:fs/promises'
 import { connect, isIPv6 } from 'node:net'
 import { isAnswerTo, isCutOff } from './core/dns-message.ts'
 import { nameServersIn } from './core/name-servers.ts'
 
-/** For one server; that of a guest's C library waits 5 s for all. */
+/** The timeout for one server. A guest's C library waits 5 s in total. */
 const ANSWER_MS_MAX = 2_000
 const DNS_PORT = 53
 
@@ -13,17 +14,17 @@ export interface NameServer {
   readonly port: number
 }
 
-/** Those that this machine's programs ask. */
+/** Returns the name servers that this machine's programs use. */
 export async function ownNameServers(path = '/etc/resolv.conf'): Promise<readonly NameServer[]> {
-  const text = await readFile(path, 'utf8').catch(() => '') // as the C library, where there is none
+  const text = await readFile(path, 'utf8').catch(() => '') // as in the C library
   return nameServersIn(text).map((address) => ({ address, port: DNS_PORT }))
 }
 
 /**
- * Asks one after the other.
+ * Sends a query to each server in turn.
  *
- * @param question - a message of DNS
- * @returns the first answer; nothing if nobody gives one
+ * @param question - a DNS message
+ * @returns the first response, or undefined if no server responds
  */
 export async function askNameServers(
   question: Uint8Array,
@@ -34,13 +35,15 @@ export async function askNameServers(
       const answer = await askOnce(question, server)
       return isCutOff(answer) ? await askForAll(question, server).catch(() => answer) : answer
     } catch {
-      // It is not there, or does not answer: the next one may.
+      // This server is unreachable or silent, so the next one is tried.
     }
   }
   return undefined
 }
 
-/** Over UDP, from a port of its own: nobody else knows where to send a false answer. */
+/**
+ * Queries over UDP from a fresh port, so that nobody else knows where to send a forged response.
+ */
 async function askOnce(question: Uint8Array, { address, port }: NameServer): Promise<Uint8Array> {
   const { promise, resolve, reject } = Promise.withResolvers<Uint8Array>()
   const socket = createSocket(isIPv6(address) ? 'udp6' : 'udp4')
@@ -49,7 +52,7 @@ async function askOnce(question: Uint8Array, { address, port }: NameServer): Pro
   socket.on('message', (message) => {
     if (isAnswerTo(question, message)) resolve(message)
   })
-  // Connected, so that it hears when nobody listens there.
+  // A connected socket gets an error if nothing listens on the server's port.
   socket.connect(port, address, () => socket.send(question))
   try {
     return await promise
@@ -59,7 +62,7 @@ async function askOnce(question: Uint8Array, { address, port }: NameServer): Pro
   }
 }
 
-/** Over TCP, with the length before each message (RFC 1035, section 4.2.2). */
+/** Queries over TCP, where each message has a length prefix (RFC 1035, section 4.2.2). */
 async function askForAll(question: Uint8Array, { address, port }: NameServer): Promise<Uint8Array> {
   const { promise, resolve, reject } = Promise.withResolvers<Uint8Array>()
   const socket = connect({ host: address, port })

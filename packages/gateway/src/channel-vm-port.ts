@@ -15,7 +15,10 @@ import { FrameSender } from './frame-sender.ts'
 import type { GatewaysVmPort, VmPortDeps, VmPortInit } from './vm-port-types.ts'
 import { decodeGatewayMessage, encodeHostMessage, purposeOf } from './wire.ts'
 
-/** Keeps a channel to each gateway. The I/O shell of {@link HostPort}. */
+/**
+ * The host's end of a VM's network. It keeps a channel to each gateway and does the I/O for
+ * {@link HostPort}.
+ */
 export class ChannelVmPort extends TypedTarget<VmPortEvents> implements GatewaysVmPort {
   readonly #deps: VmPortDeps
   readonly #vm: string
@@ -26,10 +29,10 @@ export class ChannelVmPort extends TypedTarget<VmPortEvents> implements Gateways
   #receiving = Promise.withResolvers<void>()
   #isActivated = false
   #deliver: (frames: Uint8Array) => void = () => {}
-  /** Called whenever a gateway has said something. */
+  /** Called after each message from a gateway. */
   #changed: () => void = () => {}
   #fenced: VmPortFencedError | undefined
-  /** Each ends when its gateway is not wanted any more. */
+  /** One controller per gateway, aborted when that gateway is removed. */
   readonly #dialed = new Map<NodeId, AbortController>()
   readonly #dialing = new Set<Promise<void>>()
 
@@ -61,7 +64,7 @@ export class ChannelVmPort extends TypedTarget<VmPortEvents> implements Gateways
     signal?.throwIfAborted()
     this.#fenced = undefined
     if (this.#isActivated) {
-      // What comes is not for the guest that ran here before.
+      // New frames must not go to the guest that ran here before.
       this.#receiving.resolve()
       this.#receiving = Promise.withResolvers()
     }
@@ -125,7 +128,7 @@ export class ChannelVmPort extends TypedTarget<VmPortEvents> implements Gateways
     try {
       await channel.close({ signal })
     } catch {
-      // It failed already, or did not flush in time: either way it is of no use any more.
+      // The channel has failed or did not flush in time, so it is aborted.
       channel.abort(new Error('the port was closed'))
     }
   }
@@ -145,7 +148,7 @@ export class ChannelVmPort extends TypedTarget<VmPortEvents> implements Gateways
           unwanted.removeEventListener('abort', end)
         }
       } catch {
-        // Unreachable, not ready yet, or gone: it is asked again.
+        // The gateway is unreachable, not ready or gone. The loop retries.
       }
       if (!signal.aborted) await this.#pause(pauseMs, signal)
       pauseMs = Math.min(2 * pauseMs, RECONNECT_MS_MAX)
@@ -159,7 +162,7 @@ export class ChannelVmPort extends TypedTarget<VmPortEvents> implements Gateways
       this.#step({ type: 'connected', gateway })
       for await (const { bytes } of channel.receive()) {
         const message = decodeGatewayMessage(bytes)
-        // Until the guest runs what is for it waits here, and then at the gateway.
+        // Until the guest runs, its inbound frames wait here, and then back up at the gateway.
         if (message.type === 'arrived') await this.#receiving.promise
         this.#step({ type: 'told', gateway, message })
         this.#changed()

@@ -1,35 +1,40 @@
-/** Destination, source and type: nothing shorter is an Ethernet frame. */
+/** The size of an Ethernet header: destination, source and type. */
 export const FRAME_BYTES_MIN = 14
-/** The longest frame that passes: a packet of 9,000 bytes (a jumbo frame), its head and a tag. */
+/** The largest frame that is forwarded: a 9,000-byte jumbo packet, its header and a VLAN tag. */
 export const FRAME_BYTES_MAX = 9_018
 
 /**
- * What a gateway keeps of one VM in each direction: sent and not released, arrived and not surely
- * contained in a checkpoint. At 100 Mbit/s half a second, ten times the usual wait. More memory
- * bears slower backups; less drops frames sooner, which TCP sends again after its timer.
+ * The most that a gateway buffers per VM and direction: output that is not released yet, and input
+ * that may not be in a checkpoint yet. At 100 Mbit/s this is half a second, ten times the usual
+ * wait. A larger buffer tolerates slower standbys. A smaller one drops frames sooner, which TCP
+ * retransmits after its timeout.
  */
 export const KEPT_BYTES_MAX: number = 8 * 1024 * 1024
-/** Small frames cost more than their bytes. */
+/** The same limit in frames, because small frames cost more memory than their size. */
 export const KEPT_FRAMES_MAX = 16_384
 
-/** Sent to the other end of a channel and not acknowledged: more frames are dropped, as a cable
- * that is too slow does. 100 ms of a link with 100 MB/s. */
+/**
+ * The most unacknowledged bytes on a channel. Further frames are dropped, as on a congested link.
+ * This is 100 ms at 100 MB/s.
+ */
 export const UNDERWAY_BYTES_MAX: number = 10 * 1024 * 1024
 
 /**
- * How long a host that takes over waits for gateways. One that works answers within a round trip;
- * without any answer the guest runs on, and its network is there as soon as a gateway is.
+ * How long a host waits for its gateways during a takeover. A working gateway responds within a
+ * round trip. Without a response the guest resumes anyway, and has its network as soon as a gateway
+ * is reachable.
  */
 export const AGREEMENT_MS_MAX = 300
 
-/** Between attempts to reach a gateway, at first and at last: it may be gone for good. */
+/** The first delay between attempts to reach a gateway. */
 export const RECONNECT_MS = 100
+/** The longest such delay. Attempts back off because the gateway may be gone for good. */
 export const RECONNECT_MS_MAX = 1_600
 
-/** How long a port that is closed may take to hand over what its guest sent last. */
+/** How long a closing port may take to send the guest's last frames. */
 export const FLUSH_MS_MAX = 1_000
 
-/** VMs of one gateway: each frame from outside is compared with the address of each. */
+/** The most VMs per gateway. Each inbound frame is compared with every VM's address. */
 export const VMS_MAX = 64
 
 /**

@@ -7,15 +7,16 @@ import type { Segment } from './tap.ts'
 const ECHO = 8
 
 export interface WayOutInit {
-  /** Of the gateway, as `10.77.0.1/24`. */
+  /** The gateway's address, such as `10.77.0.1/24`. */
   readonly address: string
-  /** Whether a frame of the guest with this address is for a client that came by the interface. */
+  /** Returns true if this guest's frame is a reply to a client that came through the interface. */
   readonly isAnswer: (guest: string, frame: Uint8Array) => boolean
 }
 
 /**
- * An interface leads to the world only where its machine forwards and masquerades. With this, what
- * the guests of `passt` begin leaves as from a program of the machine. Both become the new one's.
+ * Adds Internet access (egress) to a segment. A TAP interface reaches the Internet only if its
+ * machine forwards and masquerades. With this wrapper, connections that the guests of `passt` open
+ * leave as if a local program had opened them. The result owns `segment` and `passt`.
  */
 export function withWayOut(segment: Segment, passt: PasstWay, init: WayOutInit): Segment {
   const isNear = networkOf(init.address)

@@ -1,11 +1,11 @@
 import { KnownError } from '@mycelium/interface/errors'
 
-/** A host or a gateway sent what none of this version sends; the channel is given up. */
+/** A host or gateway sent a message that is invalid in this version. The channel is aborted. */
 export class GatewayMessageError extends KnownError<typeof GatewayMessageError> {
   static readonly kind = { name: 'GatewayMessageError', code: 'ERR_GATEWAY_MESSAGE' } as const
 }
 
-/** No such VM has a port at this gateway. */
+/** This gateway does not serve the VM. */
 export class NoPortError extends KnownError<typeof NoPortError> {
   static readonly kind = { name: 'NoPortError', code: 'ERR_GATEWAY_NO_PORT' } as const
 
@@ -14,7 +14,7 @@ export class NoPortError extends KnownError<typeof NoPortError> {
   }
 }
 
-/** The native part could not be loaded; `cause` holds what the loader said. */
+/** The native addon could not be loaded. `cause` holds the loader's error. */
 export class AddonMissingError extends KnownError<typeof AddonMissingError> {
   static readonly kind = { name: 'AddonMissingError', code: 'ERR_GATEWAY_NO_ADDON' } as const
 
@@ -23,10 +23,10 @@ export class AddonMissingError extends KnownError<typeof AddonMissingError> {
   }
 }
 
-/** The system gives no TAP interface. */
+/** A TAP interface could not be created, or was deleted. */
 export class TapError extends KnownError<typeof TapError> {
   static readonly kind = { name: 'TapError', code: 'ERR_GATEWAY_TAP' } as const
-  /** What the system says. */
+  /** The system's error. */
   readonly reason: string
   /** What to do about it. */
   readonly fix: string
@@ -41,7 +41,7 @@ export class TapError extends KnownError<typeof TapError> {
   }
 }
 
-/** There is no passt(1) here. */
+/** passt(1) is not installed. */
 export class PasstMissingError extends KnownError<typeof PasstMissingError> {
   static readonly kind = { name: 'PasstMissingError', code: 'ERR_GATEWAY_NO_PASST' } as const
 

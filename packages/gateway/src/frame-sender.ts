@@ -2,7 +2,7 @@ import type { BulkChannel } from '@mycelium/interface'
 import { errorOf } from '@mycelium/interface/errors'
 import { UNDERWAY_BYTES_MAX } from './constants.ts'
 
-/** Sends over a channel without ever waiting for it. */
+/** Sends messages over a channel without blocking, and drops frames if the channel is congested. */
 export class FrameSender {
   readonly #channel: BulkChannel
   #underwayBytes = 0
@@ -12,8 +12,8 @@ export class FrameSender {
   }
 
   /**
-   * @param parts - of one message; they must not change any more
-   * @returns false: the message has frames and was not sent, since the other end is too slow
+   * @param parts - the parts of one message; they must not be modified afterwards
+   * @returns false if the message has frames and was dropped because the receiver is too slow
    */
   send(parts: readonly Uint8Array[], hasFrames: boolean): boolean {
     const bytes = parts.reduce((sum, { length }) => sum + length, 0)
@@ -25,7 +25,8 @@ export class FrameSender {
       this.#underwayBytes -= bytes
     }
     this.#channel.send(parts, { onReleased }).catch((error: unknown) => {
-      // It is over already, or so full that not even this fits. Whoever returns is told all anew.
+      // The channel is closed or completely full. The peer gets the current state when it
+      // reconnects.
       this.#channel.abort(errorOf(error))
     })
     return true

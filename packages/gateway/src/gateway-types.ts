@@ -4,62 +4,76 @@ import type { GatewayPortStats } from './core/gateway-port.ts'
 import type { RateLimit } from './core/token-bucket.ts'
 import type { Segment } from './tap.ts'
 
-/** One VM whose network a gateway is. */
+/** A VM that a gateway serves. */
 export interface GatewayVm {
   /** The VM's name. */
   readonly vm: string
-  /** Of its network card, as `52:54:00:12:34:56`. */
+  /** The MAC address of its network card, such as `52:54:00:12:34:56`. */
   readonly mac: string
   /** IPv4 addresses that it may use. */
   readonly addresses: readonly string[]
-  /** Of what it sends. @default none */
+  /**
+   * A limit on its outbound traffic.
+   * @default none
+   */
   readonly limit?: RateLimit
 }
 
 export interface GatewayDeps {
   readonly channels: BulkChannelProvider
-  /** Becomes the gateway's. */
+  /** The outside network. The gateway takes ownership of it. */
   readonly segment: Segment
   readonly clock: Clock
-  /** Hears of hosts that are refused or fail. @default nobody */
+  /**
+   * Receives warnings about hosts that are refused or fail.
+   * @default none
+   */
   readonly logger?: Logger
   /**
-   * Whether frames of one VM for another go over this gateway: where both have several, one of them
-   * must be chosen. @default they do
+   * Returns true if this gateway forwards frames from one VM to another. If two VMs share several
+   * gateways, only one of them may do so.
+   * @default always true
    */
   readonly carries?: (from: string, to: string) => boolean
-  /** Judges all that comes for a VM, also from other VMs. @default none has one */
+  /**
+   * Returns the firewall for all of a VM's inbound frames, including those from other VMs.
+   * @default no firewalls
+   */
   readonly firewallOf?: (vm: string) => Firewall | undefined
-  /** A guest has booted anew, and knows none of the connections that it had. */
+  /** Called when a guest has rebooted and has therefore lost its connections. */
   readonly booted?: (vm: string) => void
 }
 
 export interface GatewayInit {
-  /** At most 64. */
+  /** The VMs to serve, at most 64. */
   readonly vms: readonly GatewayVm[]
 }
 
+/** The frame counters and the host count of one VM at a gateway. */
 export interface GatewayVmStats extends GatewayPortStats {
-  /** Frames refused, because they name a sender that is not the VM. */
+  /** Outbound frames that were refused because their source address is not the VM's. */
   readonly foreign: number
-  /** Frames dropped, because the VM sends more than its limit. */
+  /** Outbound frames that were dropped by the VM's rate limit. */
   readonly limited: number
-  /** Frames for the VM that its host did not get: its channel was too slow. */
+  /** Inbound frames that were not sent to the host because its channel was congested. */
   readonly unsent: number
-  /** Hosts with a channel now, backups among them. */
+  /** The number of connected hosts, including standbys. */
   readonly hosts: number
 }
 
-/** Works between `start` and `stop`. */
+/** Connects VMs to the outside between `start` and `stop`. */
 export interface Gateway extends Startable {
   /**
-   * Serves these VMs from now on, and no others. Connections of those that stay go on.
+   * Replaces the set of served VMs. Unchanged VMs keep their connections.
    *
    * @throws {RangeError} as {@link createGateway}; then nothing has changed
    */
   setVms(vms: readonly GatewayVm[]): void
-  /** Whether the host that runs a VM is connected. */
+  /** Returns true if the VM's active host is connected. */
   reaches(vm: string): boolean
-  /** @throws {NoPortError} `ERR_GATEWAY_NO_PORT` */
+  /**
+   * Returns the VM's counters.
+   * @throws {NoPortError} `ERR_GATEWAY_NO_PORT`
+   */
   stats(vm: string): GatewayVmStats
 }

@@ -13,7 +13,7 @@ import type {
 import { ServedVm } from './served-vm.ts'
 import { purposeOf } from './wire.ts'
 
-/** A VM, and the end of what its hosts may open. */
+/** A served VM, with the controller that closes its hosts' channels. */
 interface Plugged {
   readonly init: GatewayVm
   readonly served: ServedVm
@@ -21,7 +21,7 @@ interface Plugged {
   serving: Promise<void>
 }
 
-/** Takes the channels of hosts, and is the switch between VMs and their segment. */
+/** Accepts channels from hosts, and switches frames between the VMs and their segment. */
 export class SegmentGateway implements Gateway {
   readonly #deps: GatewayDeps
   readonly #vms = new Map<string, Plugged>()
@@ -43,7 +43,7 @@ export class SegmentGateway implements Gateway {
       if (wanted.has(init.vm)) throw new RangeError(`vms must differ, got ${init.vm} twice`)
       wanted.set(init.vm, init)
     }
-    // Before anything changes: an address may be malformed.
+    // Build the new entries first, because a malformed address must leave everything unchanged.
     const plugged = vms
       .filter((init) => !isSame(this.#vms.get(init.vm)?.init, init))
       .map((init) => this.#make(init))
@@ -102,7 +102,9 @@ export class SegmentGateway implements Gateway {
     return { init, served, unplugged: new AbortController(), serving: Promise.resolve() }
   }
 
-  /** Listens before it returns: `accept` is called at once. */
+  /**
+   * Accepts the VM's channels. It calls `accept` synchronously, so it is listening when it returns.
+   */
   #listen(one: Plugged): void {
     const { signal } = one.unplugged
     const accepted = this.#deps.channels.accept(purposeOf(one.init.vm), { signal })
@@ -136,7 +138,9 @@ export class SegmentGateway implements Gateway {
     }
   }
 
-  /** What a guest has sent goes to whom it is for; a frame for one of our VMs never leaves. */
+  /**
+   * Forwards a guest's frames. A frame for another VM of this gateway never leaves on the segment.
+   */
   #fromGuest(from: string, frames: FrameBatch): void {
     const { carries = () => true, segment } = this.#deps
     const others = [...this.#vms.values()].filter(({ init }) => init.vm !== from)

@@ -1,7 +1,7 @@
 /**
- * The network of VMs that survive the death of their host. A gateway stands between them and the
- * world: it lets nothing out that a failover could undo, and gives a host that takes over what the
- * guest may have missed, so that open connections go on.
+ * Networking for VMs that survive the failure of their host. A gateway sits between the VMs and the
+ * outside. It holds output that a failover could undo, and replays input that the guest may have
+ * missed to the host that takes over, so that open connections continue.
  *
  * @packageDocumentation
  */
@@ -53,15 +53,19 @@ export type {
   GatewayVmStats,
 } from './gateway-types.ts'
 
-/** @throws {RangeError} an address is malformed, a VM named twice, or there are too many */
+/**
+ * Creates a gateway. Call `start` to begin serving.
+ * @throws {RangeError} an address is malformed, a VM is listed twice, or there are too many VMs
+ */
 export function createGateway(deps: Defaulted<GatewayDeps>, init: GatewayInit): Gateway {
   return new SegmentGateway(withClock(deps), init)
 }
 
 /**
- * The host's end. Connects at once, and again, until it is disposed of.
+ * Creates the host's end of a VM's network. It connects at once, and reconnects until it is
+ * disposed of.
  *
- * @throws {RangeError} `init.gateways` names none
+ * @throws {RangeError} `init.gateways` is empty
  */
 export function createVmPort(deps: Defaulted<VmPortDeps>, init: VmPortInit): GatewaysVmPort {
   return new ChannelVmPort(withClock(deps), init)

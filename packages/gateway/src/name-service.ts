@@ -7,18 +7,18 @@ import { type Datagram, datagramFrame, PAYLOAD_BYTES_MAX, readDatagram } from '.
 import type { StandInSegment } from './proxy-arp.ts'
 
 const DNS_PORT = 53
-/** Of all guests, under way: more are dropped, and asked again by whoever asked. */
+/** The most pending queries of all guests together. Further ones are dropped; resolvers retry. */
 export const QUESTIONS_MAX = 256
 
 export interface NameServiceInit {
-  /** Of the gateway's card. */
+  /** The gateway's MAC address. */
   readonly mac: string
-  /** IPv4 address of the gateway. */
+  /** The gateway's IPv4 address. */
   readonly address: string
   /**
-   * Answers a message of DNS; nothing: nobody can.
+   * Resolves a DNS query to its response, or to undefined if no server responds.
    *
-   * @default whoever this machine asks
+   * @default this machine's name servers
    */
   readonly ask?: (question: Uint8Array) => Promise<Uint8Array | undefined>
 }
@@ -28,10 +28,10 @@ async function askOwnServers(question: Uint8Array): Promise<Uint8Array | undefin
 }
 
 /**
- * A segment whose gateway is a name server for guests: it hands their questions on, and nothing
- * else. It answers for the addresses too for which it stands in.
+ * Adds a DNS forwarder for guests to a segment. It listens on the gateway's address and on the
+ * addresses for which the gateway does proxy ARP.
  *
- * @param segment - becomes the new segment's
+ * @param segment - the result takes ownership of it
  * @throws {RangeError} an address is malformed
  */
 export function withNames(segment: StandInSegment, init: NameServiceInit): StandInSegment {
@@ -84,7 +84,7 @@ class NamingSegment implements StandInSegment {
     if (datagram?.to.port !== DNS_PORT) return false
     if (!this.#addresses.has(datagram.to.address.join('.'))) return false
     const isAsked = isQuestion(datagram.payload) && this.#questions < QUESTIONS_MAX
-    // A copy: the frame's memory is not ours for so long.
+    // Copy the frame, because its buffer may be reused before the response arrives.
     if (isAsked) void this.#answer(readDatagram(new Uint8Array(frame)) ?? datagram)
     return true
   }

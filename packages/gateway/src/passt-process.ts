@@ -10,11 +10,11 @@ import { Switchboard, SWITCHED_PORT } from './core/switchboard.ts'
 import type { LeadPort, PasstGuest, PasstInit, PasstLine } from './passt-types.ts'
 
 export const PASST = 'passt'
-/** After its end, or while one of its ports is taken: so soon it is tried again. */
+/** The delay before passt is started again after it exited or one of its ports was in use. */
 const RETRY_MS = 1_000
-/** Frames that it has not taken yet: more are dropped, as a cable that is too slow does. */
+/** The most bytes queued for passt. Further frames are dropped, as on a congested link. */
 const UNSENT_BYTES_MAX: number = 4 * 1024 * 1024
-/** The longest that it can send, which is longer than those that pass. */
+/** The largest frame that passt can send, which exceeds what the gateway forwards. */
 const PASST_FRAME_BYTES_MAX = 65_535 + 14
 const COMPLAINT_BYTES_MAX = 4_096
 /** It is missing where the kernel has no user namespaces, without which passt does not run. */
@@ -23,16 +23,19 @@ const GID_MAP = '/proc/self/gid_map'
 export interface PasstProcessDeps {
   readonly clock: Clock
   readonly logger?: Logger
-  /** Whole frames, each behind its length. */
+  /** Receives complete, length-prefixed frames. */
   deliver(frames: Uint8Array): void
 }
 
-/** The passt of one guest. It is started anew whenever it ends, until {@link end}. */
+/** The passt process of one guest. It is restarted whenever it exits, until {@link end}. */
 export class PasstProcess {
   readonly #deps: PasstProcessDeps
   readonly #guest: PasstGuest
   readonly #args: readonly string[]
-  /** It sends to everybody until it has seen a frame of the guest, which takes no TCP so. */
+  /**
+   * The first frame sent to passt. passt broadcasts until it has seen a frame from the guest, and
+   * guests ignore TCP that is broadcast.
+   */
   readonly #introduction: Uint8Array
   readonly #switchboard: Switchboard
   #linePort: number | undefined
@@ -54,9 +57,9 @@ export class PasstProcess {
     this.#args = [
       ...(mayChangeGroup ? runAsArguments(readFileSync(GID_MAP, 'utf8')) : []),
       ...['--foreground', '--fd', '3', '--ipv4-only', '--no-dhcp'],
-      // Not what listens on this machine's loopback: that is for nobody else.
+      // Guests must not reach services that listen on this machine's loopback.
       '--no-map-gw',
-      // It wants the name of one, and this one is everywhere.
+      // passt requires an interface name, and this one exists everywhere.
       ...['--interface', 'lo'],
       ...['--address', guest.address, '--netmask', prefixLength],
       ...['--gateway', router, '--mac-addr', gateway.mac, '--mtu', '1500'],
@@ -65,7 +68,7 @@ export class PasstProcess {
     void this.#start()
   }
 
-  /** Why the guest cannot be reached, for people. */
+  /** A message that says why the guest is unreachable, if it is. */
   get problem(): string | undefined {
     return this.#problem
   }
@@ -85,7 +88,7 @@ export class PasstProcess {
     )
   }
 
-  /** Its connections end. */
+  /** Kills passt, which ends its connections. */
   end(): void {
     this.#isEnded = true
     this.#cancelRetry?.()
@@ -93,7 +96,7 @@ export class PasstProcess {
   }
 
   async #start(): Promise<void> {
-    // It goes on without the ports that are taken, and says nothing.
+    // Check the ports first, because passt silently skips those that are in use.
     const { reachedAt, ports: named, hasLine } = this.#guest
     const line = hasLine ? [{ own: 0, guest: SWITCHED_PORT }] : []
     const ports = await tryPorts(reachedAt, [...named, ...line])
@@ -125,15 +128,15 @@ export class PasstProcess {
 
   #receive(socket: Socket): void {
     let rest: Uint8Array = new Uint8Array()
-    socket.on('error', () => {}) // it has ended, which is heard otherwise
+    socket.on('error', () => {}) // the child's 'close' event reports this
     socket.on('data', (chunk: Buffer) => {
-      this.#problem = undefined // it has answered its introduction
+      this.#problem = undefined // passt has replied, so it works
       const bytes = rest.length === 0 ? chunk : Buffer.concat([rest, chunk])
       const end = wholeFrames(bytes)
       rest = bytes.subarray(end)
       for (const frame of framesIn(bytes.subarray(0, end))) this.#switchboard.toGuest(frame)
       if (end > 0) this.#deps.deliver(bytes.subarray(0, end))
-      // What it says is no frames any more.
+      // The stream has lost its framing.
       if (rest.length > LENGTH_BYTES + PASST_FRAME_BYTES_MAX) socket.destroy()
     })
   }
@@ -150,7 +153,10 @@ export class PasstProcess {
   }
 }
 
-/** The ports, with a free one for 0; or the first that cannot be opened, and why. */
+/**
+ * Checks that the ports can be bound. Returns them with 0 replaced by a free port, or a message
+ * about the first one that fails.
+ */
 async function tryPorts(
   reachedAt: string,
   ports: readonly LeadPort[],
@@ -177,7 +183,7 @@ const REASONS: Readonly<Record<string, string>> = {
   EACCES: 'ports below 1024 need root, take a higher one',
 }
 
-/** Where there is no system log it complains about that, too. */
+/** Returns passt's last error line, skipping its complaints about a missing syslog. */
 function lastLineOf(complaint: string): string | undefined {
   return complaint
     .split('\n')

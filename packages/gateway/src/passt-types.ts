@@ -1,66 +1,73 @@
 import type { Clock, Logger } from '@mycelium/interface'
 import type { Segment } from './tap.ts'
 
-/** Of this machine, and of the guest that it leads to. */
+/** A port forwarding from port `own` of this machine to port `guest` of a guest. */
 export interface LeadPort {
   readonly own: number
   readonly guest: number
 }
 
-/** A guest that this machine's programs reach by ports of their own machine. */
+/** A guest that local programs reach through forwarded ports. */
 export interface PasstGuest {
-  /** Of its network card, as `52:54:00:12:34:56`. */
+  /** The MAC address of its network card, such as `52:54:00:12:34:56`. */
   readonly mac: string
-  /** IPv4. */
+  /** Its IPv4 address. */
   readonly address: string
-  /** IPv4 address of this machine on which the ports are open. */
+  /** The local IPv4 address on which the forwarded ports listen. */
   readonly reachedAt: string
   readonly ports: readonly LeadPort[]
-  /** It gets a {@link PasstLine} too. @default false */
+  /**
+   * If true, the guest also gets a {@link PasstLine}.
+   * @default false
+   */
   readonly hasLine?: boolean
 }
 
-/** A port of this machine that leads to whichever TCP port of a guest a client has announced. */
+/** A local port that is forwarded to whichever TCP port of the guest a client has announced. */
 export interface PasstLine {
   readonly host: string
   readonly port: number
   /**
-   * To be called in the turn in which the client connects from its port `own`.
+   * Selects the guest port for a client. Call it in the same event loop turn in which the client
+   * connects from its port `own`.
    *
-   * @returns to be called when its socket is closed
+   * @returns a function to call when the client's socket is closed
    */
   announce(ports: LeadPort): () => void
 }
 
 export interface PasstDeps {
   readonly clock: Clock
-  /** Hears of ports that cannot be opened, and of programs that end. @default nobody */
+  /**
+   * Receives warnings about ports that cannot be opened and passt processes that exit.
+   * @default none
+   */
   readonly logger?: Logger
 }
 
 export interface PasstInit {
-  /** IPv4 address of this gateway in the network of the guests, as `10.77.0.1/24`. */
+  /** This gateway's IPv4 address in the guests' subnet, such as `10.77.0.1/24`. */
   readonly address: string
-  /** Its card there, which no guest has. */
+  /** This gateway's MAC address, which no guest may have. */
   readonly mac: string
 }
 
-/** The way to guests without an interface of this machine, and without root. */
+/** A segment that needs neither a network interface nor root. */
 export interface PasstSegment extends Segment {
   /**
-   * Leads to these guests from now on, and to no others. Connections to those that stay go on.
+   * Replaces the set of guests. Unchanged guests keep their connections.
    *
    * @throws {RangeError} an address is malformed; then nothing has changed
    */
   setGuests(guests: readonly PasstGuest[]): void
-  /** Why a guest cannot be reached now, for people; nothing: it can, or is not led to. */
+  /** Returns why a guest is unreachable, or undefined if it is reachable or unknown. */
   problemOf(mac: string): string | undefined
 }
 
-/** What `openPasst` gives. */
+/** The segment that `openPasst` returns. */
 export interface PasstWay extends PasstSegment {
-  /** Nothing: the guest has none, or not yet. */
+  /** Returns the guest's {@link PasstLine}, or undefined if it has none yet. */
   lineTo(mac: string): PasstLine | undefined
-  /** Whether `send` would give this frame to a passt that works. */
+  /** Returns true if `send` would pass this frame to a working passt. */
   carries(frame: Uint8Array): boolean
 }

@@ -11,13 +11,19 @@ import { PasstMissingError } from './errors.ts'
 import { PASST, PasstProcess } from './passt-process.ts'
 import type { PasstDeps, PasstGuest, PasstInit, PasstLine, PasstWay } from './passt-types.ts'
 
-/** Where a frame has its sender. */
+/** The offset of the source MAC address in a frame. */
 const SOURCE_AT = 6
-/** This machine, and what only it may ask (RFC 1122, 3.2.1.3; RFC 3927). */
+/**
+ * Loopback, "this network" and link-local addresses, which guests must not reach (RFC 1122,
+ * 3.2.1.3; RFC 3927).
+ */
 const LOCAL = /^(?:0|127|169\.254)\./
 const FIB_TRIE = '/proc/net/fib_trie'
 
-/** Node leaves out interfaces without a carrier, and a sandbox may hide the kernel's table. */
+/**
+ * Returns this machine's addresses from two sources, because Node omits interfaces without a
+ * carrier and a sandbox may hide the kernel's table.
+ */
 function ownAddresses(): ReadonlySet<string> {
   const all = Object.values(networkInterfaces()).flatMap((addresses = []) => addresses)
   const routed = existsSync(FIB_TRIE) ? localAddressesIn(readFileSync(FIB_TRIE, 'latin1')) : []
@@ -25,9 +31,9 @@ function ownAddresses(): ReadonlySet<string> {
 }
 
 /**
- * Leads to guests by passt(1), one for each: it ends the connections of this machine's programs and
- * makes others to the guest, as it does for what the guest opens, except to this machine. Needs no
- * rights. Connections end with this process.
+ * Opens a segment that runs one passt(1) per guest. passt proxies connections from local programs
+ * to the guest, and from the guest to anywhere except this machine. It needs no privileges.
+ * Connections end with this process.
  *
  * @throws {PasstMissingError} `ERR_GATEWAY_NO_PASST`
  * @throws {RangeError} a value of `init` is malformed
@@ -37,7 +43,7 @@ export function openPasst(deps: Defaulted<PasstDeps>, init: PasstInit): PasstWay
   return new PasstGateway(withClock(deps), init)
 }
 
-/** Whether {@link openPasst} finds its program. */
+/** Returns true if passt is installed, as {@link openPasst} requires. */
 export function hasPasst(): boolean {
   return spawnSync(PASST, ['--version'], { stdio: 'ignore' }).error === undefined
 }
@@ -54,7 +60,7 @@ class PasstGateway implements PasstWay {
   readonly #mac: Uint8Array
   readonly #address: string
   readonly #guests = new Map<string, Led>()
-  /** Addresses of this machine. */
+  /** This machine's addresses, which guests must not reach. */
   #forbidden: ReadonlySet<string> = new Set()
   #deliver: (frames: Uint8Array) => void = () => {}
 
@@ -101,7 +107,7 @@ class PasstGateway implements PasstWay {
     return led !== undefined && led.process.problem === undefined && this.#isForUs(frame)
   }
 
-  /** Each guest has a program of its own, which would answer for all others too. */
+  /** Sends each frame only to its sender's passt, since every passt would respond to any guest. */
   send(frames: Uint8Array): void {
     const batch = passingFrames(frames)
     const ours = batch && selectFrames(batch, (frame) => this.#isForUs(frame))
@@ -126,7 +132,7 @@ class PasstGateway implements PasstWay {
     return isTo(frame, this.#mac) && this.#mayReach(frame)
   }
 
-  /** passt would connect from here, as a program of this machine. */
+  /** Blocks local destinations, to which passt would connect as a program of this machine. */
   #mayReach(frame: Uint8Array): boolean {
     const to = ipv4Target(frame)
     return to === undefined || !(LOCAL.test(to) || this.#forbidden.has(to))

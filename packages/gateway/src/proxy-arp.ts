@@ -3,22 +3,23 @@ import { arpFrame, askedInArp, parseMac, type Station } from './core/ethernet.ts
 import { passingFrames, selectFrames } from './core/frame-batch.ts'
 import type { Segment } from './tap.ts'
 
-/** A segment whose gateway may take the part of others. */
+/** A segment with proxy ARP, by which its gateway stands in for other gateways. */
 export interface StandInSegment extends Segment {
   /**
-   * Answers guests for these IPv4 addresses from now on, and for no others, so that what they send
-   * there comes here. Tells them of those that are new.
+   * Replaces the IPv4 addresses for which this gateway answers ARP requests, so that guests send
+   * their traffic here. New addresses are announced.
    *
    * @throws {RangeError} an address is malformed
    */
   standInFor(addresses: readonly string[]): void
-  /** Tells guests that `address` is here: they may believe somebody who stood in for it. */
+  /** Announces `address` to the guests, whose ARP caches may still point to a stand-in. */
   announce(address: string): void
 }
 
 /**
- * @param segment - becomes the new segment's
- * @param mac - of this gateway's card there
+ * Adds proxy ARP to a segment.
+ * @param segment - the result takes ownership of it
+ * @param mac - this gateway's MAC address on the segment
  */
 export function withStandIn(segment: Segment, mac: string): StandInSegment {
   return new AnsweringSegment(segment, mac)

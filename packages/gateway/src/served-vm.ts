@@ -17,13 +17,16 @@ import { decodeHostMessage, encodeGatewayMessage } from './wire.ts'
 
 export interface ServedVmDeps {
   readonly clock: Clock
-  /** What may be seen outside. */
+  /** Forwards frames to the outside. */
   pass(frames: FrameBatch): void
   firewall(): Firewall | undefined
   booted(): void
 }
 
-/** One VM of a gateway: its hosts, addresses and share. The I/O shell of {@link GatewayPort}. */
+/**
+ * One VM at a gateway, with its hosts, addresses and rate limit. It does the I/O for
+ * {@link GatewayPort}.
+ */
 export class ServedVm {
   readonly #deps: ServedVmDeps
   readonly #core: GatewayPort
@@ -41,7 +44,7 @@ export class ServedVm {
     this.#deps = deps
     this.#guest = { mac: parseMac(mac), addresses: addresses.map(ipv4Bytes) }
     this.#bucket = limit && new TokenBucket(limit)
-    // Microseconds since 1970: above whatever a gateway before has given.
+    // Microseconds since 1970 exceed every sequence number that an earlier gateway process used.
     this.#core = new GatewayPort(Math.floor(deps.clock.unixMs()) * 1_000)
   }
 
@@ -60,7 +63,7 @@ export class ServedVm {
     }
   }
 
-  /** Serves a host until its channel ends. Rejects if it failed, or the host talks nonsense. */
+  /** Serves a host until its channel ends. Rejects if the channel fails or a message is invalid. */
   async serve(channel: BulkChannel): Promise<void> {
     const host = ++this.#lastHost
     this.#channels.set(host, channel)
@@ -70,7 +73,7 @@ export class ServedVm {
         try {
           this.#told(host, decodeHostMessage(bytes))
         } catch (error) {
-          // Before the loop is left, which would close the channel as if all were well.
+          // Abort first, because leaving the loop would close the channel normally.
           channel.abort(error as Error)
           throw error
         }
@@ -82,7 +85,7 @@ export class ServedVm {
     }
   }
 
-  /** Frames from outside, or from another VM; takes those that are for this one. */
+  /** Takes this VM's frames from a batch that came from outside or from another VM. */
   arrive(frames: FrameBatch): void {
     const { mac } = this.#guest
     const firewall = this.#deps.firewall()
@@ -96,7 +99,7 @@ export class ServedVm {
     if (own) this.#step({ type: 'arrived', frames: own })
   }
 
-  /** The frame is for this VM and nobody else. */
+  /** Returns true if the frame is unicast to this VM. */
   isOwn(frame: Uint8Array): boolean {
     return isTo(frame, this.#guest.mac)
   }

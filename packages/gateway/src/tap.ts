@@ -2,31 +2,41 @@ import { loadAddon, type NativeTap } from './addon.ts'
 import { TapError } from './errors.ts'
 
 /**
- * Where the frames of all VMs of a gateway go and come from: a TAP interface, or anything else that
- * carries Ethernet frames. Several are in one array, each behind its length (4 bytes, big-endian).
+ * The outside network of a gateway's VMs: a TAP interface, or anything else that carries Ethernet
+ * frames. An array holds several frames, each with a 4-byte big-endian length prefix.
  */
 export interface Segment {
-  /** Sends the frames, or drops what it has no room for. */
+  /** Sends the frames, and drops those for which there is no room. */
   send(frames: Uint8Array): void
-  /** From now on `deliver` gets what comes from outside, until `lost` hears why nothing does any
-   * more. Called once. */
+  /**
+   * Starts to pass inbound frames to `deliver`. `lost` is called if the segment fails. Call it
+   * once.
+   */
   receive(deliver: (frames: Uint8Array) => void, lost: (error: Error) => void): void
-  /** Idempotent. */
+  /** Closes the segment. Idempotent. */
   close(): void
 }
 
 export interface TapInit {
-  /** At most 15 characters; `%d` stands for the first free number. @default 'mycelium%d' */
+  /**
+   * The interface name, at most 15 characters. `%d` is replaced by the first free number.
+   * @default 'mycelium%d'
+   */
   readonly name?: string
-  /** IPv4 address of this machine on the interface, with the length of its network's prefix, as
-   * `10.77.0.1/24`. @default none */
+  /**
+   * This machine's IPv4 address on the interface with its prefix length, such as `10.77.0.1/24`.
+   * @default none
+   */
   readonly address?: string
-  /** Longest packet. That of the guests' cards too, which is 1,500 unless a guest changes it.
-   * 68 to 9,000. @default 1_500 */
+  /**
+   * The MTU, from 68 to 9,000. It should match that of the guests' cards, which is 1,500 unless a
+   * guest changes it.
+   * @default 1_500
+   */
   readonly mtu?: number
 }
 
-/** A network interface of this machine that ends in this process. */
+/** A TAP interface whose frames this process sends and receives. */
 export interface Tap extends Segment {
   readonly name: string
 }
@@ -34,8 +44,8 @@ export interface Tap extends Segment {
 const MTU_DEFAULT = 1_500
 
 /**
- * Makes a TAP interface in the network namespace of this process, and sets it up. It goes with
- * `close`, or with this process. Needs neither `ip` nor any other program.
+ * Creates a TAP interface in this process's network namespace and brings it up. It is removed by
+ * `close` or when the process exits. No external program such as `ip` is needed.
  *
  * @throws {TapError} `ERR_GATEWAY_TAP`: the system refuses; `fix` says what to do
  * @throws {AddonMissingError} `ERR_GATEWAY_NO_ADDON`
@@ -45,7 +55,7 @@ export function openTap(init: TapInit = {}): Tap {
   const { name = 'mycelium%d', address, mtu = MTU_DEFAULT } = init
   const { host, prefixLength } = parseAddress(address)
   const addon = loadAddon()
-  // Before somebody listens the cable is not plugged in.
+  // Frames are dropped until `receive` is called.
   let deliver: (frames: Uint8Array) => void = () => {}
   let lose: (error: Error) => void = () => {}
   let tap: NativeTap
@@ -80,7 +90,7 @@ function parseAddress(text: string | undefined): { host: string; prefixLength: n
   return { host, prefixLength: Number(length) }
 }
 
-/** What the system says, and what helps. */
+/** Converts a system error into a `TapError` with a remedy. */
 function refusal(name: string, error: unknown): unknown {
   const { code, syscall } = error as NodeJS.ErrnoException
   if (syscall === undefined || code === undefined) return error

@@ -6,25 +6,26 @@ import { type PublishedPort, Nat } from './core/nat.ts'
 import { CardDoor, type Door, type DoorInit } from './virtual-ip.ts'
 import type { Segment } from './tap.ts'
 
-/** A segment whose guests can be reached at addresses of the house, the network of this machine. */
+/** A segment whose guests are reachable at virtual IPs ("doors") on this machine's LAN. */
 export interface DoorSegment extends Segment {
   /**
-   * These ports from now on, and no others. Tell every gateway of a guest, also those without a
-   * door: they keep its answers from going a second way.
+   * Replaces the published ports. Call it on every gateway of a guest, even one that holds no
+   * virtual IP, so that none forwards the guest's replies untranslated.
    *
    * @throws {RangeError} an address is malformed; then nothing has changed
    */
   publish(ports: readonly PublishedPort[]): void
   /**
-   * Takes an address as soon as ARP finds it free. Throws what the system says where `whyNoDoor`
-   * has a reason.
+   * Claims a virtual IP as soon as ARP probes find it free. Throws the system's error in the cases
+   * that `whyNoDoor` reports.
    */
   open(init: DoorInit): Door
 }
 
 /**
- * @param segment - becomes the new segment's
- * @param deps - `clock` must be that of the leases
+ * Adds virtual IPs ("doors") to a segment.
+ * @param segment - the result takes ownership of it
+ * @param deps - `clock` must be the clock of the leases
  */
 export function withDoors(segment: Segment, deps: { readonly clock?: Clock } = {}): DoorSegment {
   return new TranslatingSegment(segment, withClock(deps).clock)

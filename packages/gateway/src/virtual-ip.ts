@@ -10,29 +10,36 @@ import { finishedFrames } from './core/offload.ts'
 import { addressOf, isOfMachine, readPacket } from './core/packet.ts'
 import type { Nat } from './core/nat.ts'
 
+/** The settings of one virtual IP. */
 export interface DoorInit {
   readonly link: HouseLink
-  /** IPv4. */
+  /** The virtual IP (IPv4). */
   readonly address: string
-  /** The same at every gateway that may hold the address, so that clients need not learn anew. */
+  /** Its MAC address. Use the same one on every gateway, so that clients' ARP caches stay valid. */
   readonly mac: string
-  /** Looked at before each frame: nothing passes once it has ended. */
+  /**
+   * The lease on the address. It is checked before each frame, and nothing passes once it has
+   * ended.
+   */
   readonly lease: Pick<FencingLease, 'validUntil' | 'lost'>
 }
 
-/** An address in the house that leads to guests. It is in this process alone, not in the kernel. */
+/**
+ * A virtual IP on the LAN that is forwarded to guests. It exists only in this process, not in the
+ * kernel.
+ */
 export interface Door {
   readonly state: ClaimState
-  /** By `close`, or because its interface went down. */
+  /** True after `close`, or after its interface went down. */
   readonly isClosed: boolean
-  /** Idempotent. */
+  /** Gives up the address. Idempotent. */
   close(): void
 }
 
 export interface DoorDeps {
   readonly clock: Clock
   readonly translator: Nat
-  /** Frames for guests, each behind its length. */
+  /** Receives length-prefixed frames for guests. */
   deliver(frames: Uint8Array): void
 }
 
@@ -41,9 +48,11 @@ const REFUSALS: Readonly<Record<string, string>> = {
   ENOTSUP: 'it is not on Ethernet',
 }
 
-/** Why an interface can have no door, for people; nothing: it can. Sends nothing. */
+/**
+ * Returns why an interface cannot carry a virtual IP, or undefined if it can. It sends no frames.
+ */
 export function whyNoDoor({ name, mac }: HouseLink): string | undefined {
-  // An access point takes one MAC address from each station.
+  // A Wi-Fi access point accepts only one MAC address per station.
   if (existsSync(`/sys/class/net/${name}/phy80211`)) return 'it is on Wi-Fi'
   try {
     loadAddon()
@@ -56,6 +65,7 @@ export function whyNoDoor({ name, mac }: HouseLink): string | undefined {
   }
 }
 
+/** A virtual IP on a virtual network card. It handles ARP itself and passes packets to the NAT. */
 export class CardDoor implements Door {
   readonly #deps: DoorDeps
   readonly #lease: DoorInit['lease']
@@ -97,7 +107,10 @@ export class CardDoor implements Door {
     this.#card.close()
   }
 
-  /** By the clock: a process that was frozen finds frames waiting before its timers have run. */
+  /**
+   * True while the lease is valid. It reads the clock, because a process that was frozen sees
+   * waiting frames before its timers fire.
+   */
   get #mayAct(): boolean {
     const { lost, validUntil } = this.#lease
     return !this.isClosed && !lost.aborted && this.#deps.clock.now() < validUntil
@@ -119,7 +132,10 @@ export class CardDoor implements Door {
     if (forGuests.length > 0) this.#deps.deliver(batchOf(forGuests))
   }
 
-  /** @returns what a guest gets of it */
+  /**
+   * Handles a frame from the LAN.
+   * @returns the frame for a guest, if any
+   */
   #take(frame: Uint8Array): Uint8Array | undefined {
     const now = this.#deps.clock.now()
     const arp = readArp(frame)

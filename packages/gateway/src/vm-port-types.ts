@@ -8,16 +8,18 @@ export interface VmPortDeps {
 export interface VmPortInit {
   /** The VM's name, as its gateways know it. */
   readonly vm: string
-  /** All get what the guest sends, each is a way to it. At least one. */
+  /**
+   * The VM's gateways, at least one. Each receives all of the guest's output and can send it input.
+   */
   readonly gateways: readonly NodeId[]
 }
 
-/** The port of a guest's network card to several gateways. */
+/** Connects a guest's network card to several gateways. */
 export interface GatewaysVmPort extends VmPort {
   /**
-   * These lead to the VM from now on, and no others.
+   * Replaces the set of gateways.
    *
-   * @throws {RangeError} there is none
+   * @throws {RangeError} the list is empty
    */
   setGateways(gateways: readonly NodeId[]): void
 }

@@ -1,14 +1,16 @@
 /**
- * Messages between the host of a VM and a gateway. One head of 40 bytes, little-endian: type u8,
- * seven zeroes, then four numbers of 64 bits, 0 where a message has no use for one. Frames follow
- * it as they are.
+ * The wire format between a VM's host and a gateway. Each message has a 40-byte little-endian
+ * header: the type (u8), seven zero bytes, and four 64-bit numbers, which are 0 where unused.
+ * Frames follow the header unchanged.
  */
 import { readBatch } from './core/frame-batch.ts'
 import type { GatewayMessage, HostMessage } from './core/gateway-port.ts'
 import { GatewayMessageError } from './errors.ts'
 
-/** What channels between hosts of a VM and gateways are opened for. A change of the messages needs
- * another number. */
+/**
+ * Returns the purpose of the channels between a VM's hosts and its gateways. Any change to the
+ * messages needs a new version number here.
+ */
 export function purposeOf(vm: string): string {
   return `vm/${vm}/port/1`
 }
@@ -29,7 +31,7 @@ const GATEWAY_TYPES: Readonly<Record<GatewayType, number>> = {
   arrived: 18,
 }
 
-/** The message in one or two parts; frames are not copied. */
+/** Encodes a message as one or two parts, without copying its frames. */
 export function encodeHostMessage(message: HostMessage): readonly Uint8Array[] {
   const { fencing } = message
   const type = HOST_TYPES[message.type]
@@ -49,7 +51,7 @@ export function encodeHostMessage(message: HostMessage): readonly Uint8Array[] {
   }
 }
 
-/** As {@link encodeHostMessage}. */
+/** Encodes a gateway's message like {@link encodeHostMessage}. */
 export function encodeGatewayMessage(message: GatewayMessage): readonly Uint8Array[] {
   const type = GATEWAY_TYPES[message.type]
   switch (message.type) {

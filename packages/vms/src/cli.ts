@@ -1,4 +1,4 @@
-/** For the commands of components above this one. */
+/** The exports that higher-level components use in their CLI commands. */
 export { deployManifest, differencesOf } from './component/cli/deploy.ts'
 export { bytesOfQuantity, planDeployment } from './component/cli/manifest.ts'
 export { findSavedLogin } from './component/cli/saved-login.ts'

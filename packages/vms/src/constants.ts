@@ -1,10 +1,13 @@
-/** Of a definition in the shared state. */
+/** The key prefix of VM definitions in the shared state. */
 export const VMS_PREFIX = 'placement/vms/'
-/** Under this name the registry has the nodes that can host VMs. */
+/** The service name under which nodes advertise that they can host VMs. */
 export const VMS_SERVICE = 'mycelium-vms'
 
-/** Of a text in an offer: with a longer one the registry drops all that the node tells. */
+/**
+ * The length limit of a text in an offer. A longer one makes the registry drop the node's whole
+ * record.
+ */
 export const DETAIL_CHARS_MAX = 512
 
-/** Under this name the registry has the nodes that lead to VMs. */
+/** The service name under which nodes advertise that they are gateways. */
 export const GATEWAY_SERVICE = 'mycelium-gateway'

@@ -1,2 +1,2 @@
-/** What pure code may import. */
+/** The exports that code without I/O may import. */
 export { largestGuest } from './core/vm-memory.ts'

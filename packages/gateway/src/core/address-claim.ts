@@ -1,25 +1,31 @@
-/** Finds out whether an address is free, says that it is ours, and defends it (RFC 5227). */
+/** Address conflict detection (RFC 5227): probes for an address, announces it and defends it. */
 import type { MonotonicMs } from '@mycelium/interface'
 import { type Arp, arpFrame, type Station } from './ethernet.ts'
 import { LENGTH_BYTES } from './frame-batch.ts'
 
 const PROBES = 3
-/** The RFC has 1 to 2 s, for links that have just come up. Clients wait meanwhile. */
+/**
+ * The RFC specifies 1 to 2 s, for links that have just come up. This is shorter because clients
+ * wait meanwhile.
+ */
 const PROBE_MS = 300
 const SECOND_ANNOUNCEMENT_MS = 2_000
-/** Not in the RFC: mends a switch that the last frame of a former holder has misled. */
+/**
+ * The interval of repeated announcements, which are not in the RFC. They correct a switch that has
+ * learned the wrong port from a former holder's last frame.
+ */
 const REMINDER_MS = 10_000
-/** DEFEND_INTERVAL, MAX_CONFLICTS and RATE_LIMIT_INTERVAL. */
+/** The RFC's DEFEND_INTERVAL, MAX_CONFLICTS and RATE_LIMIT_INTERVAL. */
 const DEFEND_MS = 10_000
 const CONFLICTS_MAX = 10
 const RARELY_MS = 60_000
 const NOBODY = '0.0.0.0'
 
-/** `by` is the MAC address of who has it. */
+/** The state of a claim to an address. `by` is the MAC address of the device that uses it. */
 export type ClaimState =
   { readonly is: 'probing' | 'held' } | { readonly is: 'taken'; readonly by: string }
 
-/** Its methods return the frame to send, if any. */
+/** The state machine for one address. Its methods return the frame to send, if any. */
 export class AddressClaim {
   readonly #self: Station
   #state: ClaimState = { is: 'probing' }

@@ -1,35 +1,35 @@
-/** As much of DNS as it takes to hand its messages on (RFC 1035, section 4). */
+/** The parts of the DNS message format that a forwarder needs (RFC 1035, section 4). */
 
-/** Of the head. */
+/** The size of the header. */
 const DNS_BYTES_MIN = 12
 const FLAGS_AT = 2
 const ANSWER = 0x8000
 const CUT_OFF = 0x0200
 const SERVER_FAILURE = 2
-/** Opcode, and whether recursion is desired: an answer repeats them. */
+/** The flags that a response copies from its query: the opcode and "recursion desired". */
 const REPEATED = 0x7900
 
 export function isQuestion(message: Uint8Array): boolean {
   return message.length >= DNS_BYTES_MIN && (flagsOf(message) & ANSWER) === 0
 }
 
-/** Whether this is an answer, and to that question. */
+/** Returns true if `message` is a response with the id of this query. */
 export function isAnswerTo(question: Uint8Array, message: Uint8Array): boolean {
   const isAnswer = message.length >= DNS_BYTES_MIN && (flagsOf(message) & ANSWER) !== 0
   return isAnswer && message[0] === question[0] && message[1] === question[1]
 }
 
-/** Its sender had more to say, and says it over TCP. */
+/** Returns true if the response is truncated, so that the query must be repeated over TCP. */
 export function isCutOff(answer: Uint8Array): boolean {
   return (flagsOf(answer) & CUT_OFF) !== 0
 }
 
-/** Nobody could be asked. */
+/** Returns a SERVFAIL response, for a query that no server answered. */
 export function failureOf(question: Uint8Array): Uint8Array {
   return headOf(question, (flagsOf(question) & REPEATED) | ANSWER | SERVER_FAILURE)
 }
 
-/** What is left of an answer that is too long: that it is. */
+/** Returns only the header of an oversized response, with the truncation flag set. */
 export function cutOff(answer: Uint8Array): Uint8Array {
   return headOf(answer, flagsOf(answer) | CUT_OFF)
 }
@@ -38,7 +38,7 @@ function flagsOf(message: Uint8Array): number {
   return ((message[FLAGS_AT] ?? 0) << 8) | (message[FLAGS_AT + 1] ?? 0)
 }
 
-/** Without questions and records, whose counts are 0 then. */
+/** Returns a header with the message's id and these flags. All of its counts are 0. */
 function headOf(message: Uint8Array, flags: number): Uint8Array {
   const head = new Uint8Array(DNS_BYTES_MIN)
   head.set([message[0] ?? 0, message[1] ?? 0, flags >> 8, flags & 0xff])

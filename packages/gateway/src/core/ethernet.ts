@@ -1,7 +1,10 @@
-/** Addresses, as people write them and as they stand in frames. */
+/** Parses and builds MAC addresses, ARP packets and Ethernet headers. */
 import { ipv4Bytes } from '@mycelium/interface/ipv4'
 
-/** @throws {RangeError} not like 52:54:00:12:34:56, or that of a group */
+/**
+ * Parses a MAC address.
+ * @throws {RangeError} it is not like 52:54:00:12:34:56, or is a multicast address
+ */
 export function parseMac(text: string): Uint8Array {
   const mac = Uint8Array.from(text.split(':'), (part) => Number.parseInt(part, 16))
   if (!/^[\da-f]{2}(?::[\da-f]{2}){5}$/i.test(text) || isGroup(mac)) {
@@ -10,7 +13,7 @@ export function parseMac(text: string): Uint8Array {
   return mac
 }
 
-/** A card, and its IPv4 address. */
+/** A network card and its IPv4 address. */
 export interface Station {
   readonly mac: string
   readonly address: string
@@ -18,9 +21,9 @@ export interface Station {
 
 const ARP = 0x0806
 const IPV4 = 0x0800
-/** Ethernet and IPv4, as ARP names them. */
+/** ARP's hardware and protocol types and lengths for Ethernet and IPv4. */
 const ARP_KINDS = [0, 1, 0x08, 0, 6, 4] as const
-/** Where a frame has its type, and an ARP packet its parts. */
+/** Offsets in a frame of the EtherType and of the ARP fields. */
 const TYPE_AT = 12
 const OPERATION_AT = 20
 const SENDER_AT = 22
@@ -28,8 +31,8 @@ const TARGET_ADDRESS_AT = 38
 const IPV4_TARGET_AT = 30
 
 /**
- * ARP from `sender`, behind its length: a request goes to everybody, a reply to `target`. A request
- * for its own address tells everybody that it is there.
+ * Builds a length-prefixed ARP frame from `sender`. A request is broadcast, and a reply goes to
+ * `target`. A request for the sender's own address is an announcement (gratuitous ARP).
  */
 export function arpFrame(
   kind: 'request' | 'reply',
@@ -54,11 +57,13 @@ function formatMac(mac: Uint8Array): string {
 export interface Arp {
   readonly isQuestion: boolean
   readonly by: Station
-  /** That is asked for, or is answered. */
+  /** The target IPv4 address. */
   readonly address: string
 }
 
-/** Nothing: the frame is no ARP of one card. */
+/**
+ * Parses an ARP frame. Returns undefined for other frames, and if the sender's MAC is multicast.
+ */
 export function readArp(frame: Uint8Array): Arp | undefined {
   const isArp = frame[TYPE_AT] === ARP >> 8 && frame[TYPE_AT + 1] === (ARP & 0xff)
   const isWhole = frame.length >= TARGET_ADDRESS_AT + 4
@@ -71,23 +76,24 @@ export function readArp(frame: Uint8Array): Arp | undefined {
   }
 }
 
-/** Who asks for which address; nothing: the frame is no such question. */
+/** Returns the sender and target address of an ARP request, or undefined for any other frame. */
 export function askedInArp(frame: Uint8Array): Omit<Arp, 'isQuestion'> | undefined {
   const arp = readArp(frame)
   return arp?.isQuestion === true ? { by: arp.by, address: arp.address } : undefined
 }
 
-/** To whom a packet goes; nothing: the frame holds none of IPv4. */
+/** Returns the destination address of an IPv4 frame, or undefined for any other frame. */
 export function ipv4Target(frame: Uint8Array): string | undefined {
   const isIpv4 = frame[TYPE_AT] === IPV4 >> 8 && frame[TYPE_AT + 1] === (IPV4 & 0xff)
   return isIpv4 ? frame.subarray(IPV4_TARGET_AT, IPV4_TARGET_AT + 4).join('.') : undefined
 }
 
-/** Whether a frame goes to several: broadcast or multicast. */
+/** Returns true for a broadcast or multicast destination. */
 export function isGroup(frame: Uint8Array): boolean {
   return ((frame[0] ?? 0) & 1) === 1
 }
 
+/** Returns true if the frame's destination is `mac`. */
 export function isTo(frame: Uint8Array, mac: Uint8Array): boolean {
   return mac.every((byte, index) => frame[index] === byte)
 }

@@ -1,4 +1,4 @@
-/** What may reach a guest that is closed but for some ports. */
+/** The inbound packet filter for a guest whose ports are closed by default. */
 import { answerTo } from './icmp.ts'
 import {
   addressOf,
@@ -16,20 +16,22 @@ import { Recent } from './recent.ts'
 const ARP = 0x0806
 const SYN = 0x02
 const ACK = 0x10
-/** Whom the guest has sent datagrams: about a MB when it is full. */
+/** How many outbound UDP flows are remembered. A full table takes about 1 MB. */
 const FLOWS_KEPT = 8_192
 
+/** A guest port that accepts inbound traffic. */
 export interface OpenPort {
   readonly protocol: 'tcp' | 'udp'
   readonly port: number
   /**
-   * To the gateway's address alone. That includes whatever its machine masquerades, such as pods
-   * and containers; {@link Firewall.admit} is exact. @default false
+   * If true, the port is open only to the gateway's address. That includes everything its machine
+   * masquerades, such as pods and containers; {@link Firewall.admit} is exact.
+   * @default false
    */
   readonly isLocal?: boolean
 }
 
-/** A socket of the gateway's machine, and the port of the guest that it may reach. */
+/** A local port of the gateway's machine (`own`), and the guest port that it may reach. */
 export interface AdmittedSocket {
   readonly own: number
   readonly guest: number
@@ -38,12 +40,12 @@ export interface AdmittedSocket {
 }
 
 export interface FirewallInit {
-  /** IPv4 addresses. */
+  /** The IPv4 addresses of the guest and its gateway. */
   readonly guest: string
   readonly gateway: string
 }
 
-/** The first packet of a TCP connection. */
+/** Returns true for the SYN that opens a TCP connection. */
 export function isOpening({ protocol, part, frame, bodyAt }: Packet): boolean {
   const flags = frame[bodyAt + TCP_FLAGS_AT] ?? 0
   return protocol === TCP && part !== 'later' && (flags & (SYN | ACK)) === SYN
@@ -57,11 +59,14 @@ function flowOf(guestPort: number, { address, port }: End): string {
   return `${guestPort} ${address} ${port}`
 }
 
-/** Of TCP it judges only openings, so any gateway can carry on a connection that exists. */
+/**
+ * Filters the frames for one guest. For TCP it checks only SYNs, so that any gateway can continue
+ * an established connection.
+ */
 export class Firewall {
   readonly #guest: number
   readonly #gateway: number
-  /** Whether it is local, by protocol and port. */
+  /** The open ports, keyed by protocol and port. The value is `isLocal`. */
   readonly #open = new Map<string, boolean>()
   readonly #admitted = new Set<string>()
   readonly #asked = new Recent<string, true>(FLOWS_KEPT)
@@ -72,7 +77,7 @@ export class Firewall {
     this.#gateway = addressOf(gateway)
   }
 
-  /** These from now on, and no others. */
+  /** Replaces the set of open ports. */
   open(ports: readonly OpenPort[]): void {
     this.#open.clear()
     for (const { protocol, port, isLocal = false } of ports) {
@@ -81,30 +86,36 @@ export class Firewall {
     }
   }
 
-  /** Lets one port of the gateway reach any one of the guest. @returns ends that */
+  /**
+   * Allows one port of the gateway to reach one port of the guest.
+   * @returns a function that removes the rule
+   */
   admit({ own, guest, protocol = 'tcp' }: AdmittedSocket): () => void {
     const flow = `${numberOf(protocol)} ${flowOf(guest, { address: this.#gateway, port: own })}`
     this.#admitted.add(flow)
     return () => void this.#admitted.delete(flow)
   }
 
-  /** Sees a frame of the guest: its datagrams may be answered. */
+  /** Records a frame that the guest sent, so that replies to its UDP datagrams are allowed. */
   sent(frame: Uint8Array): void {
     const packet = readPacket(frame)
     if (packet?.protocol === UDP) this.#asked.set(flowOf(packet.from.port, packet.to), true)
   }
 
-  /** The guest sent this from an open port. */
+  /** Returns true if the guest sent this frame from an open port. */
   isAnswer(frame: Uint8Array): boolean {
     const packet = readPacket(frame)
     return packet !== undefined && this.#open.has(`${packet.protocol} ${packet.from.port}`)
   }
 
-  /** @param refuse - gets the frame that tells the sender, so that it need not wait */
+  /**
+   * Returns true if the frame may reach the guest.
+   * @param refuse - receives an ICMP error for the sender, so that the sender need not time out
+   */
   passes(frame: Uint8Array, refuse: (answer: Uint8Array) => void): boolean {
     const packet = readPacket(frame)
     if (packet === undefined) return viewOf(frame).getUint16(12) === ARP
-    // The guest may route to networks of its own.
+    // Other destinations are dropped, because the guest may route to its internal networks.
     if (packet.to.address !== this.#guest) return false
     if (this.#allows(packet)) return true
     const answer = answerTo(packet)

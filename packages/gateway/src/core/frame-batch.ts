@@ -1,26 +1,27 @@
 /**
- * Ethernet frames, several in one array, each behind its length: 4 bytes, big-endian, as QEMU's
- * sockets and the wire have them.
+ * Batches of Ethernet frames. Each frame has a 4-byte big-endian length prefix, as on QEMU's
+ * sockets and in the gateway protocol.
  */
 import { FRAME_BYTES_MAX, FRAME_BYTES_MIN } from '../constants.ts'
 import { GatewayMessageError } from '../errors.ts'
 
-/** Bytes of the length before each frame. */
+/** The size of a frame's length prefix. */
 export const LENGTH_BYTES = 4
 
+/** One or more length-prefixed frames in one array. */
 export interface FrameBatch {
   readonly bytes: Uint8Array
-  /** Frames in it, at least one. */
+  /** The number of frames, at least one. */
   readonly count: number
 }
 
-/** Length of the frame whose length stands at `at`. */
+/** Reads the length prefix at offset `at`. */
 function lengthAt(bytes: Uint8Array, at: number): number {
   const byte = (index: number): number => bytes[at + index] ?? 0
   return byte(0) * 2 ** 24 + byte(1) * 2 ** 16 + byte(2) * 2 ** 8 + byte(3)
 }
 
-/** Where the last whole frame of a stream ends that was read in part. */
+/** Returns the offset at which the last complete frame of a partly read stream ends. */
 export function wholeFrames(bytes: Uint8Array): number {
   for (let at = 0; ;) {
     const end = at + LENGTH_BYTES + lengthAt(bytes, at)
@@ -30,7 +31,7 @@ export function wholeFrames(bytes: Uint8Array): number {
 }
 
 /**
- * Checks that `bytes` are whole frames of lengths that pass.
+ * Returns `bytes` as a batch, after checking that all frames are complete and of valid length.
  *
  * @throws {GatewayMessageError} `ERR_GATEWAY_MESSAGE`
  */
@@ -42,9 +43,9 @@ export function readBatch(bytes: Uint8Array): FrameBatch {
 }
 
 /**
- * Those frames of a card whose lengths pass: a guest may send any.
+ * Returns the frames of valid length and drops the others, since a guest may send anything.
  *
- * @throws {GatewayMessageError} `ERR_GATEWAY_MESSAGE`: the last one is cut off
+ * @throws {GatewayMessageError} `ERR_GATEWAY_MESSAGE`: the last frame is truncated
  */
 export function passingFrames(bytes: Uint8Array): FrameBatch | undefined {
   return selectFrames(countFrames(bytes), hasPassingLength)
@@ -63,8 +64,8 @@ function countFrames(bytes: Uint8Array): FrameBatch {
 }
 
 /**
- * The frames of a batch that `keep` wants, asked in order; nothing if it wants none. Without a copy
- * if they lie side by side.
+ * Filters a batch, calling `keep` in order. Returns undefined if no frame is kept. Adjacent frames
+ * are not copied.
  */
 export function selectFrames(
   batch: FrameBatch,
@@ -89,7 +90,7 @@ export function selectFrames(
   return { bytes: join(runs), count }
 }
 
-/** The frames in whole `bytes`, without a copy. */
+/** Iterates over the frames in `bytes` without copying. All frames must be complete. */
 export function* framesIn(bytes: Uint8Array): Generator<Uint8Array> {
   for (let at = 0; at < bytes.length;) {
     const start = at + LENGTH_BYTES
@@ -98,7 +99,7 @@ export function* framesIn(bytes: Uint8Array): Generator<Uint8Array> {
   }
 }
 
-/** Each behind its length, which is less than 64 KiB. */
+/** Joins frames into one array with length prefixes. Each frame must be shorter than 64 KiB. */
 export function batchOf(frames: readonly Uint8Array[]): Uint8Array {
   return join(
     frames.flatMap((frame) => [Uint8Array.of(0, 0, frame.length >> 8, frame.length), frame]),

@@ -1,7 +1,7 @@
 import { KEPT_BYTES_MAX, KEPT_FRAMES_MAX } from '../constants.ts'
 import type { FrameBatch } from './frame-batch.ts'
 
-/** Batches in order, bounded in frames and bytes. */
+/** A queue of frame batches, bounded in frames and bytes. */
 export class FrameStore<Batch extends FrameBatch> {
   #batches: Batch[] = []
   #frames = 0
@@ -15,26 +15,26 @@ export class FrameStore<Batch extends FrameBatch> {
     return this.#bytes
   }
 
-  /** Whether there is room for it beside what is here. */
+  /** Returns true if the queue has room for this batch. */
   fits({ bytes, count }: FrameBatch): boolean {
     return this.#frames + count <= KEPT_FRAMES_MAX && this.#bytes + bytes.length <= KEPT_BYTES_MAX
   }
 
-  /** To be called only if it {@link fits}. */
+  /** Appends a batch. Call it only if the batch {@link fits}. */
   push(batch: Batch): void {
     this.#batches.push({ ...batch, bytes: alone(batch.bytes) })
     this.#frames += batch.count
     this.#bytes += batch.bytes.length
   }
 
-  /** Takes the oldest out. */
+  /** Removes and returns the oldest batch. */
   shift(): Batch | undefined {
     const [oldest] = this.#batches.splice(0, 1)
     if (oldest !== undefined) this.#forget([oldest])
     return oldest
   }
 
-  /** Takes the oldest out, as long as `isWanted`. */
+  /** Removes and returns the oldest batches while `isWanted` is true. */
   takeWhile(isWanted: (batch: Batch) => boolean): readonly Batch[] {
     const end = this.#batches.findIndex((batch) => !isWanted(batch))
     const taken = this.#batches.splice(0, end < 0 ? this.#batches.length : end)
@@ -54,7 +54,7 @@ export class FrameStore<Batch extends FrameBatch> {
   }
 }
 
-/** A few frames of a large batch would keep all of its memory. */
+/** Copies a small slice, which would otherwise keep its whole large buffer alive. */
 function alone(bytes: Uint8Array): Uint8Array {
   return 2 * bytes.length < bytes.buffer.byteLength ? bytes.slice() : bytes
 }

@@ -1,79 +1,81 @@
 /**
- * The port of one VM at one gateway, without I/O.
+ * The gateway's state machine for one VM, without I/O.
  *
- * Frames of the guest come with the checkpoint that will contain their sending, and wait until its
- * host says that no failover undoes it. Frames for the guest are numbered, and kept until a
- * checkpoint that nobody falls behind surely contains them: a host that takes over gets them again.
- * Only the host with the newest lease counts.
+ * Each outbound frame is tagged with the checkpoint that will record its sending, and is held until
+ * the host reports that no failover can undo that checkpoint. Inbound frames are numbered and kept
+ * until such a checkpoint is certain to contain them, so that a host that takes over receives them
+ * again. Only the host with the newest lease is obeyed.
  */
 import type { CheckpointName, FencingEpoch } from '@mycelium/interface'
 import type { FrameBatch } from './frame-batch.ts'
 import { FrameStore } from './frame-store.ts'
 
-/** One connection of a host. */
+/** Identifies one connection from a host. */
 export type HostId = number
 
-/** What a host says. `received` is the number of a frame, 0 for none. */
+/** A message from a host to a gateway. `received` is a frame's sequence number, or 0 for none. */
 export type HostMessage =
-  /** The guest is this host's, and runs on from `from` (absent: from nothing). Frames up to
-   * `received` it has had already, under the same lease. */
+  /**
+   * This host now runs the guest, resumed from checkpoint `from` or booted if that is absent. It
+   * already has the frames up to `received`, under the same lease.
+   */
   | {
       readonly type: 'activate'
       readonly fencing: FencingEpoch
       readonly from?: CheckpointName
       readonly received: number
     }
-  /** The guest has sent this before its checkpoint `checkpoint`, and after the one before. */
+  /** The guest sent these frames before `checkpoint` and after the previous checkpoint. */
   | {
       readonly type: 'sent'
       readonly fencing: FencingEpoch
       readonly checkpoint: number
       readonly frames: FrameBatch
     }
-  /** What is sent waits. Frames up to `received` are part of every checkpoint to come. */
+  /** Hold output from now on. Every future checkpoint contains the frames up to `received`. */
   | { readonly type: 'hold'; readonly fencing: FencingEpoch; readonly received: number }
-  /** No failover undoes this checkpoint any more, and frames up to `received` are part of it. */
+  /** No failover can undo this checkpoint, and it contains the frames up to `received`. */
   | {
       readonly type: 'release'
       readonly fencing: FencingEpoch
       readonly checkpoint: number
       readonly received: number
     }
-  /** Nobody could take over: everything passes. */
+  /** No standby could take over, so all output is forwarded at once. */
   | { readonly type: 'open'; readonly fencing: FencingEpoch }
 
 export type GatewayPortInput =
   | { readonly type: 'told'; readonly host: HostId; readonly message: HostMessage }
   | { readonly type: 'gone'; readonly host: HostId }
-  /** From outside, for the guest. */
+  /** Inbound frames for the guest. */
   | { readonly type: 'arrived'; readonly frames: FrameBatch }
 
-/** What a gateway says to a host. */
+/** A message from a gateway to a host. */
 export type GatewayMessage =
   | { readonly type: 'activated'; readonly fencing: FencingEpoch }
-  /** The VM belongs to a host with this newer epoch. */
+  /** A host with this newer fencing epoch owns the VM. */
   | { readonly type: 'fenced'; readonly fencing: FencingEpoch }
-  /** For the guest; `sequence` is the number of the first frame. */
+  /** Inbound frames for the guest. `sequence` is the number of the first one. */
   | { readonly type: 'arrived'; readonly sequence: number; readonly frames: FrameBatch }
 
 export type GatewayPortEffect =
-  /** May be seen outside. */
+  /** Forward these frames to the outside. */
   | { readonly type: 'pass'; readonly frames: FrameBatch }
   | { readonly type: 'tell'; readonly host: HostId; readonly message: GatewayMessage }
 
-/** Frames since the start. */
+/** Frame counters of one VM since the gateway began to serve it. */
 export interface GatewayPortStats {
-  /** Sent by the guest and passed on. */
+  /** Outbound frames that were forwarded. */
   readonly passed: number
-  /** Sent by the guest, and undone: another host went on from a checkpoint before. */
+  /** Outbound frames that were dropped because another host resumed from an earlier checkpoint. */
   readonly undone: number
-  /** Sent by the guest while too much waited. */
+  /** Outbound frames that were dropped because the buffer was full. */
   readonly overflowed: number
-  /** Given to a host that took over, after another host had had them. */
+  /** Inbound frames that were delivered again after a takeover. */
   readonly repeated: number
-  /** For the guest, forgotten before a checkpoint contained them: too much came. */
+  /** Inbound frames that were evicted from the full buffer before a checkpoint contained them. */
   readonly forgotten: number
-  /** Of now. */
+  /** The outbound frames (`heldFrames`) and inbound frames (`keptFrames`) that are buffered now. */
   readonly heldFrames: number
   readonly keptFrames: number
 }
@@ -83,18 +85,18 @@ interface Sent extends FrameBatch {
 }
 
 interface Arrived extends FrameBatch {
-  /** Of its first frame. */
+  /** The sequence number of the first frame. */
   readonly sequence: number
 }
 
-/** Takeovers in a row in which nothing was released. After more, what was held is dropped. */
+/** The most consecutive takeovers without a release. After that, held output is dropped. */
 export const ORIGINS_MAX = 16
 
 export class GatewayPort {
   #fencing: FencingEpoch = 0n
   #host: HostId | undefined
   #isOpen = false
-  /** What hosts have run on from, since something was released last. */
+  /** The checkpoint that each host resumed from since the last release, by its fencing epoch. */
   readonly #origins = new Map<FencingEpoch, CheckpointName>()
   readonly #held = new FrameStore<Sent>()
   readonly #kept = new FrameStore<Arrived>()
@@ -102,18 +104,18 @@ export class GatewayPort {
   #givenUpTo: number
   #counts = { passed: 0, undone: 0, overflowed: 0, repeated: 0, forgotten: 0 }
 
-  /** @param firstSequence - above all numbers that an earlier port of this VM here has given */
+  /** @param firstSequence - must exceed every number that an earlier port of this VM used here */
   constructor(firstSequence: number) {
     this.#nextSequence = firstSequence
     this.#givenUpTo = firstSequence - 1
   }
 
-  /** Highest lease that was active here; 0n: none. */
+  /** The highest fencing epoch that was activated here, or 0n. */
   get fencing(): FencingEpoch {
     return this.#fencing
   }
 
-  /** The one that runs the guest, if it is connected. */
+  /** The host that runs the guest, if it is connected. */
   get host(): HostId | undefined {
     return this.#host
   }
@@ -144,7 +146,7 @@ export class GatewayPort {
       return [{ type: 'tell', host, message: { type: 'fenced', fencing: this.#fencing } }]
     }
     if (message.type === 'activate') return this.#activate(host, message)
-    // An earlier connection of the same host, of which something was still on its way.
+    // This message was still in flight on an earlier connection of the same host.
     if (fencing !== this.#fencing || host !== this.#host) return []
     switch (message.type) {
       case 'sent':
@@ -171,7 +173,7 @@ export class GatewayPort {
     const effects: GatewayPortEffect[] = [
       { type: 'tell', host, message: { type: 'activated', fencing } },
     ]
-    // A number that was never given is of an earlier port: it says nothing of these frames.
+    // A number that this port never assigned comes from an earlier port, and is ignored.
     const had = received < this.#nextSequence ? received : 0
     for (const batch of this.#kept) {
       if (lastOf(batch) > had) effects.push(this.#give(host, batch))
@@ -180,14 +182,15 @@ export class GatewayPort {
   }
 
   /**
-   * What is held of hosts before stays: it may be seen once the new host says so, as far as the
-   * guest has sent it by then. Not now, and nothing is dropped now either: if this host dies before
-   * it lets anything out, the next one may run on from an older checkpoint, or from a newer one.
+   * Switches to a host with a newer lease. Output of earlier hosts stays held until the new host's
+   * first release, which forwards what its guest remembers sending. Nothing can be forwarded or
+   * dropped yet: if this host fails before it releases anything, the next one may resume from an
+   * older or a newer checkpoint.
    */
   #handOver(fencing: FencingEpoch, from: CheckpointName | undefined): void {
     if (from === undefined || this.#origins.size >= ORIGINS_MAX) this.#dropHeld()
     if (from !== undefined) this.#origins.set(fencing, from)
-    // Who boots from nothing has no use for what came for another life.
+    // A freshly booted guest must not receive frames that were meant for its predecessor.
     else this.#kept.takeWhile(() => true)
     this.#fencing = fencing
     this.#isOpen = false
@@ -198,7 +201,7 @@ export class GatewayPort {
     this.#origins.clear()
   }
 
-  /** Whether a guest at the checkpoint `image` has sent what was sent before `name`. */
+  /** Returns true if a guest at checkpoint `image` has sent the frames that are tagged `name`. */
   #contains(image: CheckpointName, name: CheckpointName): boolean {
     for (
       let at: CheckpointName | undefined = image;
@@ -226,7 +229,7 @@ export class GatewayPort {
       if (this.#contains(image, batch.name)) effects.push(this.#pass(batch))
       else this.#counts.undone += batch.count
     }
-    // Nothing of hosts before is left.
+    // No output of earlier hosts is left.
     this.#origins.clear()
     return effects
   }

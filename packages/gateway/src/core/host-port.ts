@@ -1,6 +1,7 @@
 /**
- * What the host of a VM says to the gateways of its network, without I/O. All are told the same,
- * each counts what it gives by itself, and one that comes late or returns is told what holds now.
+ * The host's state machine for a VM's gateways, without I/O. All gateways get the same messages,
+ * and each numbers its own inbound frames. A gateway that connects late or reconnects is sent the
+ * current state.
  */
 import type { CheckpointName, FencingEpoch, VmPortActivation } from '@mycelium/interface'
 import type { FrameBatch } from './frame-batch.ts'
@@ -18,16 +19,18 @@ export type HostPortInput<Gateway> =
 
 export type HostPortEffect<Gateway> =
   | { readonly type: 'tell'; readonly gateway: Gateway; readonly message: HostMessage }
-  /** For the guest's network card, at once: the next capture counts on it. */
+  /** Deliver these to the guest's network card at once, because the next capture assumes it. */
   | { readonly type: 'deliver'; readonly frames: FrameBatch }
-  /** A gateway knows a host with this newer epoch. */
+  /** A gateway knows a host with this newer fencing epoch. */
   | { readonly type: 'fenced'; readonly fencing: FencingEpoch }
 
-/** Checkpoints whose marks are kept while nothing is released. Without its mark, a checkpoint lets
- * gateways keep more than they need. */
+/**
+ * The most checkpoint marks that are kept while nothing is released. A dropped mark only makes
+ * gateways keep more frames than necessary.
+ */
 export const MARKS_MAX = 64
 
-/** What a gateway had given when a checkpoint was captured. */
+/** The last frame that was received from a gateway when a checkpoint was captured. */
 interface Mark {
   readonly checkpoint: number
   readonly received: number
@@ -35,22 +38,22 @@ interface Mark {
 
 interface Cable {
   isConnected: boolean
-  /** Under the present lease. */
+  /** True if the gateway has acknowledged the activation under the current lease. */
   hasAgreed: boolean
-  /** Number of the last frame that the guest's card got. */
+  /** The sequence number of the last frame that was delivered to the guest's card. */
   received: number
   marks: Mark[]
 }
 
-/** @typeParam Gateway - what names a gateway */
+/** @typeParam Gateway - the type that identifies a gateway */
 export class HostPort<Gateway> {
   readonly #cables = new Map<Gateway, Cable>()
   #active: { readonly fencing: FencingEpoch; readonly from?: CheckpointName } | undefined
-  /** The one that is captured next. */
+  /** The number of the next checkpoint. */
   #checkpoint = 1
   #isOpen = false
 
-  /** Every gateway that is connected has agreed, and at least one is. */
+  /** True if at least one gateway is connected and all connected ones have acknowledged. */
   get isAgreed(): boolean {
     const connected = [...this.#cables.values()].filter(({ isConnected }) => isConnected)
     return connected.length > 0 && connected.every(({ hasAgreed }) => hasAgreed)
@@ -94,7 +97,7 @@ export class HostPort<Gateway> {
       }
       case 'hold':
         this.#isOpen = false
-        // Nobody could take over until now: whoever does will go on from a later checkpoint.
+        // No standby could take over until now, so any takeover will use a later checkpoint.
         return this.#tellAll(({ marks }) => {
           return { type: 'hold', fencing, received: marks.at(-1)?.received ?? 0 }
         })
@@ -124,7 +127,7 @@ export class HostPort<Gateway> {
     cable.hasAgreed = false
     if (this.#active === undefined) return []
     const { fencing } = this.#active
-    // What was released it learns with the next checkpoint.
+    // The gateway learns what was released with the next checkpoint.
     const mode: HostMessage = this.#isOpen
       ? { type: 'open', fencing }
       : { type: 'hold', fencing, received: 0 }
@@ -142,18 +145,18 @@ export class HostPort<Gateway> {
         if (message.fencing === this.#active?.fencing) cable.hasAgreed = true
         return []
       case 'fenced':
-        // An answer to what was said under an older lease.
+        // Ignore a response to a message that was sent under an older lease.
         if (message.fencing <= (this.#active?.fencing ?? 0n)) return []
         return [{ type: 'fenced', fencing: message.fencing }]
       case 'arrived':
-        // Before its agreement it would be an answer to an earlier activation.
+        // Frames that come before the acknowledgement belong to an earlier activation.
         if (!cable.hasAgreed) return []
         cable.received = message.sequence + message.frames.count - 1
         return [{ type: 'deliver', frames: message.frames }]
     }
   }
 
-  /** The guest stands still. */
+  /** Records a checkpoint. The guest is paused meanwhile. */
   #capture(): void {
     for (const cable of this.#cables.values()) {
       cable.marks.push({ checkpoint: this.#checkpoint, received: cable.received })
@@ -163,8 +166,9 @@ export class HostPort<Gateway> {
   }
 
   /**
-   * A frame that was given to QEMU right before the guest stood still may wait in QEMU, which does
-   * not save it. What it had at the checkpoint before is surely in the guest.
+   * Builds a release message, with the mark of the previous checkpoint. A frame that QEMU received
+   * just before the pause may still be queued in QEMU, which does not save it. Only frames from
+   * before the previous checkpoint are certain to be in the guest.
    */
   #release(fencing: FencingEpoch, cable: Cable, checkpoint: number): HostMessage {
     const before = cable.marks.findLast((mark) => mark.checkpoint < checkpoint)

@@ -1,4 +1,4 @@
-/** What an address says and hears beside TCP and UDP (RFC 792). */
+/** Builds and parses ICMP echo replies and "destination unreachable" errors (RFC 792). */
 import {
   checksumOf,
   type End,
@@ -15,11 +15,14 @@ const UNREACHABLE = 3
 const NO_SUCH_PORT = 3
 const ECHO = 8
 const HEAD_BYTES = 8
-/** Of the body of the packet that an error is about. */
+/** How much of the original packet's payload an error quotes. */
 const QUOTED_BYTES = 8
 const HOPS = 64
 
-/** To a packet for no guest: an echo, or that nobody has this port. Without MAC addresses. */
+/**
+ * Returns the reply to a packet that no guest receives: an echo reply or "port unreachable". The
+ * caller fills in the MAC addresses.
+ */
 export function answerTo({
   frame,
   protocol,
@@ -47,7 +50,10 @@ export function answerTo({
   return seal(answer)
 }
 
-/** Whose packet did not arrive, if this says so: by that a guest learns how long one may be. */
+/**
+ * Returns the protocol and source of the packet that a "destination unreachable" error quotes, or
+ * undefined for other packets. Guests need these errors for path MTU discovery.
+ */
 export function undelivered({
   frame,
   part,
@@ -62,7 +68,10 @@ export function undelivered({
   return { protocol: view.getUint8(at + 9), from }
 }
 
-/** A copy of what {@link undelivered} has read, for who really sent the packet (RFC 5508, 4.2). */
+/**
+ * Returns a copy of the error that {@link undelivered} parsed, rewritten for the packet's real
+ * sender (RFC 5508, 4.2).
+ */
 export function undeliveredFor(packet: Packet, { address, port }: End): Uint8Array {
   const frame = new Uint8Array(packet.frame)
   const view = viewOf(frame)

@@ -1,5 +1,5 @@
 /**
- * The IPv4 addresses that the kernel takes for its own, also on interfaces without a carrier.
+ * Returns this machine's IPv4 addresses, including those of interfaces without a carrier.
  *
  * @param fibTrie - the text of `/proc/net/fib_trie`, where each address is followed by its routes
  */

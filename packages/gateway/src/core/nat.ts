@@ -1,7 +1,7 @@
 /**
- * Between addresses of the house and ports of guests. A client keeps its own address and port, so
- * all that a connection needs follows from what is published, and any gateway can carry it on.
- * What is remembered here is learnt again from the client's next packet.
+ * Destination NAT between virtual IPs on the LAN and guest ports. Clients keep their address and
+ * port, so the published ports determine the whole translation and any gateway can continue a
+ * connection. The state kept here is learned again from the client's next packet.
  */
 import { parseMac } from './ethernet.ts'
 import { answerTo, undelivered, undeliveredFor } from './icmp.ts'
@@ -19,19 +19,19 @@ import {
 } from './packet.ts'
 import { Recent } from './recent.ts'
 
-/** Some MB when a scanner has filled it. */
+/** How many flows are remembered. A table that a port scan has filled takes a few MB. */
 const FLOWS_KEPT = 16_384
-/** Fragments of one packet follow each other closely. */
+/** How many fragmented packets are remembered. Fragments of one packet arrive close together. */
 const FRAGMENTED_KEPT = 256
 const RESET = 0x04
 
-/** A port of an address in the house, and the port of a guest that it leads to. */
+/** A port of a virtual IP, and the guest port that it is forwarded to. */
 export interface PublishedPort {
   readonly protocol: 'tcp' | 'udp'
-  /** IPv4. */
+  /** The virtual IP (IPv4). */
   readonly address: string
   readonly port: number
-  /** Its `address` is with the length of its network's prefix, as `10.77.0.2/24`. */
+  /** The target. Its `address` includes the prefix length, such as `10.77.0.2/24`. */
   readonly guest: { readonly mac: string; readonly address: string; readonly port: number }
 }
 
@@ -39,11 +39,11 @@ interface Route {
   readonly house: End
   readonly guest: End
   readonly mac: Uint8Array
-  /** In the network of the guest. */
+  /** Returns true for an address in the guest's subnet. */
   readonly isNear: (address: number) => boolean
 }
 
-/** A frame that is yet to get its MAC addresses, with those of its packet. */
+/** An outbound frame that has no MAC addresses yet, with the IP addresses of its packet. */
 export interface Outgoing {
   readonly from: number
   readonly to: number
@@ -69,9 +69,9 @@ function isSame(one: End, other: End): boolean {
 export class Nat {
   #byHouse = new Map<string, Route>()
   #byGuest = new Map<string, Route[]>()
-  /** Which end a client talks to: one of the house, or the guest's own. */
+  /** The endpoint that each client talks to: a virtual IP or the guest's own address. */
   readonly #flows = new Recent<string, End>(FLOWS_KEPT)
-  /** Ends of the house that a client has no connection to. */
+  /** Pairs of a published port and a client that are known to have no connection. */
   readonly #denied = new Recent<string, true>(FLOWS_KEPT)
   readonly #fragmented = new Recent<string, readonly Route[]>(FRAGMENTED_KEPT)
 
@@ -79,7 +79,10 @@ export class Nat {
     return this.#byHouse.size === 0
   }
 
-  /** @throws {RangeError} an address is malformed; then nothing has changed */
+  /**
+   * Replaces the published ports.
+   * @throws {RangeError} an address is malformed; then nothing has changed
+   */
   publish(ports: readonly PublishedPort[]): void {
     const [byHouse, byGuest] = [new Map<string, Route>(), new Map<string, Route[]>()]
     for (const { protocol: name, address, port, guest } of ports) {
@@ -98,12 +101,14 @@ export class Nat {
     this.#byGuest = byGuest
   }
 
-  /** Sees what comes for a guest's own address: its answers are to go back that way. */
+  /** Records a packet for a guest's own address, so that the replies are not translated. */
   fromSegment({ protocol, from, to }: Packet): void {
     if (this.#byGuest.has(keyOf(protocol, to))) this.#flows.set(flowOf(protocol, to, from), to)
   }
 
-  /** What comes of a packet for an address of the house. */
+  /**
+   * Translates a packet for a virtual IP. Returns a frame for the guest, an ICMP reply, or neither.
+   */
   fromHouse(packet: Packet): { readonly toGuest?: Uint8Array; readonly answer?: Uint8Array } {
     const { protocol, from, to, part } = packet
     const about = protocol === ICMP ? undelivered(packet) : undefined
@@ -114,7 +119,7 @@ export class Nat {
       const answer = answerTo(packet)
       return answer ? { answer } : {}
     }
-    // Guests may trust their neighbours, and nobody in the house is one.
+    // Guests may trust their own subnet, so no LAN client may use a source address in it.
     if (route.isNear(from.address)) return {}
     if (!about && part !== 'later' && !this.#learn(packet, route)) return {}
     const toGuest = about ? undeliveredFor(packet, route.guest) : withEnd(packet, 'to', route.guest)
@@ -123,10 +128,10 @@ export class Nat {
   }
 
   /**
-   * Every gateway sees what a guest sends. What is for the house must pass no other way, or the
-   * client would reset a connection that it does not know under the guest's own address.
+   * Translates a packet from a guest. Every gateway sees it, and a packet for the LAN must take no
+   * other path: the client would get it from the guest's own address and reset the connection.
    *
-   * @returns what to send from the addresses that are held here; nothing: it is not for the house
+   * @returns the frames to send from virtual IPs held here; undefined if it is not for the LAN
    */
   fromGuest(packet: Packet, isHeld: (address: number) => boolean): readonly Outgoing[] | undefined {
     const { part, to } = packet
@@ -143,7 +148,10 @@ export class Nat {
       }))
   }
 
-  /** @returns false: it only says that {@link #routesOf} has guessed wrong */
+  /**
+   * Records the packet's flow.
+   * @returns false for a reset that only shows that {@link #routesOf} guessed wrong
+   */
   #learn(packet: Packet, route: Route): boolean {
     const { protocol, from, to, frame, bodyAt, part } = packet
     const flow = flowOf(protocol, route.guest, from)
@@ -163,7 +171,8 @@ export class Nat {
     const known = this.#flows.get(flowOf(protocol, from, to))
     if (known)
       return isSame(known, from) ? undefined : routes.filter(({ house }) => isSame(house, known))
-    // The guest speaks first, as after a takeover: the client's answer tells which end it knows.
+    // The guest sends first, as after a takeover. Try every route; the client's reply shows the
+    // right one.
     return routes.filter(({ house }) => !this.#denied.get(flowOf(protocol, house, to)))
   }
 }

@@ -1,4 +1,4 @@
-/** To which card of the house a packet goes. */
+/** The ARP cache, which finds the next hop's MAC address for packets to the LAN. */
 import type { MonotonicMs } from '@mycelium/interface'
 import { formatIpv4 } from '@mycelium/interface/ipv4'
 import { arpFrame, parseMac, type Station } from './ethernet.ts'
@@ -7,23 +7,23 @@ import { addressOf, networkOf } from './packet.ts'
 import { Recent } from './recent.ts'
 
 const CARDS_KEPT = 4_096
-/** Frames that wait for an answer of ARP: the oldest is dropped. */
+/** The most frames that wait for an ARP reply. Beyond that the oldest is dropped. */
 const WAITING_MAX = 64
-/** RFC 1122, 2.3.2.1. */
+/** The minimum interval between ARP requests for one address (RFC 1122, 2.3.2.1). */
 const ASK_AGAIN_MS = 1_000
 
-/** This machine's place in the house. */
+/** This machine's network interface on the LAN ("house" is the older word for LAN). */
 export interface HouseLink {
-  /** Of its interface. */
+  /** The name of the interface. */
   readonly name: string
   readonly mac: string
-  /** Its own there, as `192.168.1.20/24`. */
+  /** This machine's address on the interface, such as `192.168.1.20/24`. */
   readonly address: string
-  /** The way to other networks. */
+  /** The default router. */
   readonly router?: string | undefined
 }
 
-/** Its methods return the frames to send. */
+/** Resolves next hops for one virtual IP. Its methods return the frames to send. */
 export class Neighbours {
   readonly #self: Station
   readonly #mac: Uint8Array
@@ -38,11 +38,11 @@ export class Neighbours {
     this.#mac = parseMac(self.mac)
     this.#isNear = networkOf(link.address)
     this.#router = link.router === undefined ? undefined : addressOf(link.router)
-    // This machine does not hear what is asked on its own cable.
+    // This machine does not receive ARP requests that are sent from its own interface.
     this.#cards.set(addressOf(link.address), parseMac(link.mac))
   }
 
-  /** Something of `address` came from this card. */
+  /** Records the MAC address of `address`, and returns the frames that waited for it. */
   learn(address: number, mac: Uint8Array, now: MonotonicMs): readonly Uint8Array[] {
     this.#cards.set(address, new Uint8Array(mac))
     const fresh = this.#waiting.filter(({ at }) => now - at < ASK_AGAIN_MS)
@@ -50,7 +50,7 @@ export class Neighbours {
     return fresh.flatMap(({ hop, frame }) => (hop === address ? this.send(hop, frame, now) : []))
   }
 
-  /** @param frame - gets its MAC addresses */
+  /** Returns the frame with its MAC addresses filled in, or queues it and sends an ARP request. */
   send(to: number, frame: Uint8Array, now: MonotonicMs): readonly Uint8Array[] {
     const hop = this.#isNear(to) || this.#cards.get(to) ? to : this.#router
     if (hop === undefined) return []

@@ -1,16 +1,27 @@
-/** What a kernel leaves to its cards, done here: guests take only finished frames. */
+/**
+ * Does the checksum and segmentation offload that the kernel leaves to network cards, because
+ * guests accept only complete frames.
+ */
 import { IP_AT, type Packet, readPacket, seal, TCP, TCP_FLAGS_AT, viewOf } from './packet.ts'
 
-/** A `virtio_net_hdr` (virtio 1.2, 5.1.6), little-endian as the machines that this runs on. */
+/**
+ * The size of a `virtio_net_hdr` (virtio 1.2, 5.1.6). It is little-endian on all supported
+ * machines.
+ */
 const HEAD_BYTES = 10
 const NEEDS_CHECKSUM = 1
 const SEGMENT_BYTES_AT = 4
 const UDP_HEAD_BYTES = 8
-/** Flags of TCP that only the last segment has (FIN, PSH), and only the first (CWR). */
+/**
+ * The TCP flags that only the last segment keeps (FIN, PSH), and that only the first keeps (CWR).
+ */
 const OF_LAST = 0x09
 const OF_FIRST = 0x80
 
-/** @param received - a frame behind its `virtio_net_hdr`; it may be changed */
+/**
+ * Returns the frame's segments with valid checksums.
+ * @param received - a `virtio_net_hdr` followed by a frame; it may be modified
+ */
 export function finishedFrames(received: Uint8Array): readonly Uint8Array[] {
   if (received.length < HEAD_BYTES) return []
   const head = viewOf(received)

@@ -1,39 +1,40 @@
-/** IPv4 packets in Ethernet frames, as far as it takes to change their addresses and ports. */
+/** Parses IPv4 packets in Ethernet frames, and rewrites their addresses and ports. */
 import { ipv4Bytes } from '@mycelium/interface/ipv4'
 
 export const ICMP = 1
 export const TCP = 6
 export const UDP = 17
-/** Where a frame has its packet. */
+/** The offset of the IP header in a frame. */
 export const IP_AT = 14
 export const IP_BYTES_MIN = 20
 export const TCP_FLAGS_AT = 13
 const IPV4 = 0x0800
 const MORE_FRAGMENTS = 0x2000
 const FRAGMENT_OFFSET = 0x1fff
-/** Of each protocol that passes: its shortest head, and where that has its checksum. */
+/** The minimum header size and the checksum offset of each supported protocol. */
 const HEADS: Readonly<Record<number, { readonly bytes: number; readonly sumAt: number }>> = {
   [ICMP]: { bytes: 8, sumAt: 2 },
   [TCP]: { bytes: 20, sumAt: 16 },
   [UDP]: { bytes: 8, sumAt: 6 },
 }
 
+/** The source or destination of a packet. */
 export interface End {
   readonly address: number
-  /** Means nothing for ICMP; 0 in later fragments. */
+  /** The port. It is meaningless for ICMP, and 0 in fragments after the first. */
   readonly port: number
 }
 
 export interface Packet {
-  /** Without what a cable has padded it with. */
+  /** The frame without Ethernet padding. */
   readonly frame: Uint8Array
   readonly protocol: number
   readonly from: End
   readonly to: End
-  /** Which fragment it is. All of one packet have one `id`. */
+  /** Which fragment this is. All fragments of a packet have the same `id`. */
   readonly part: 'whole' | 'first' | 'later'
   readonly id: number
-  /** Where the frame has the head of its protocol, and that head's checksum. */
+  /** The offsets in the frame of the transport header and of its checksum. */
   readonly bodyAt: number
   readonly sumAt: number
 }
@@ -42,25 +43,31 @@ export function viewOf(bytes: Uint8Array): DataView {
   return new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength)
 }
 
-/** Of `10.77.0.2` or `10.77.0.2/24`. @throws {RangeError} malformed */
+/**
+ * Parses `10.77.0.2` or `10.77.0.2/24` into a number.
+ * @throws {RangeError} it is malformed
+ */
 export function addressOf(text: string): number {
   return viewOf(ipv4Bytes(text.replace(/\/\d+$/, ''))).getUint32(0)
 }
 
-/** Tells the addresses that are in the network of `10.77.0.2/24`. */
+/** Returns a predicate for the addresses in a subnet, which is given like `10.77.0.2/24`. */
 export function networkOf(text: string): (address: number) => boolean {
   const size = 2 ** (32 - Number(text.split('/')[1] ?? 32))
   const own = Math.floor(addressOf(text) / size)
   return (address) => Math.floor(address / size) === own
 }
 
-/** Neither "this network", loopback, a group nor everybody (RFC 1122, 3.2.1.3). */
+/**
+ * Returns true for a unicast address: not "this network", loopback, multicast or broadcast (RFC
+ * 1122, 3.2.1.3).
+ */
 export function isOfMachine(address: number): boolean {
   const first = address >>> 24
   return first !== 0 && first !== 127 && first < 224
 }
 
-/** Nothing: the frame holds no whole packet of ICMP, TCP or UDP. */
+/** Parses a frame. Returns undefined unless it holds an untruncated ICMP, TCP or UDP packet. */
 export function readPacket(frame: Uint8Array): Packet | undefined {
   const view = viewOf(frame)
   if (frame.length < IP_AT + IP_BYTES_MIN || view.getUint16(12) !== IPV4) return undefined
@@ -93,18 +100,21 @@ function fold(sum: number): number {
   return sum === 0 ? 0 : ((sum - 1) % 0xffff) + 1
 }
 
-/** RFC 1071, of bytes whose own field is 0. @param sum - of what counts beside them */
+/**
+ * Returns the Internet checksum (RFC 1071) of bytes whose checksum field is 0.
+ * @param sum - the sum of the pseudo-header
+ */
 export function checksumOf(bytes: Uint8Array, sum = 0): number {
   for (let at = 0; at < bytes.length; at += 2) sum += ((bytes[at] ?? 0) << 8) | (bytes[at + 1] ?? 0)
   return 0xffff - fold(sum)
 }
 
-/** In UDP 0 says that there is none. */
+/** Writes the transport checksum. In UDP, 0 means "no checksum" and is sent as 0xffff. */
 function setBodySum(view: DataView, { protocol, sumAt }: Packet, sum: number): void {
   view.setUint16(sumAt, protocol === UDP && sum === 0 ? 0xffff : sum)
 }
 
-/** Writes the lengths and checksums of a frame that is no fragment, in place. */
+/** Writes the lengths and checksums of an unfragmented IPv4 frame, in place. */
 export function seal(frame: Uint8Array): Uint8Array {
   const view = viewOf(frame)
   view.setUint16(IP_AT + 2, frame.length - IP_AT)
@@ -121,8 +131,8 @@ export function seal(frame: Uint8Array): Uint8Array {
 }
 
 /**
- * A copy of a frame of TCP or UDP with another end. Checksums are adjusted (RFC 1624), so that a
- * packet which was damaged on its way is still seen to be.
+ * Returns a copy of a TCP or UDP frame with another source or destination. Checksums are updated
+ * incrementally (RFC 1624), so a packet that was corrupted in transit still fails its check.
  */
 export function withEnd(packet: Packet, side: 'from' | 'to', end: End): Uint8Array {
   const frame = new Uint8Array(packet.frame)

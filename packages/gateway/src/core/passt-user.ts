@@ -1,7 +1,7 @@
 import { PASST_GID } from '../constants.ts'
 
 const NOBODY = 65_534
-/** The map of the initial user namespace has so many ids (user_namespaces(7)). */
+/** The number of ids that the initial user namespace maps (user_namespaces(7)). */
 const ALL_IDS = 2 ** 32 - 1
 
 /**

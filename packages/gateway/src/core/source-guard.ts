@@ -1,7 +1,7 @@
-/** Whether a frame of a guest says the truth about who sent it. */
+/** The addresses that a guest may send from. */
 
 export interface GuestAddresses {
-  /** Of its network card, six bytes. */
+  /** The MAC address of its network card, six bytes. */
   readonly mac: Uint8Array
   /** IPv4 addresses that it may use, four bytes each. */
   readonly addresses: readonly Uint8Array[]
@@ -9,7 +9,7 @@ export interface GuestAddresses {
 
 const TYPE_IPV4 = 0x0800
 const TYPE_ARP = 0x0806
-/** Reverse ARP: how QEMU tells switches that a guest has moved. */
+/** Reverse ARP, with which QEMU tells switches that a guest has moved. */
 const TYPE_RARP = 0x8035
 const IPV4_SOURCE = 26
 const IPV4_BYTES_MIN = 34
@@ -19,9 +19,9 @@ const ARP_BYTES_MIN = 42
 const UNSPECIFIED = Uint8Array.of(0, 0, 0, 0)
 
 /**
- * Ethernet, ARP and IPv4 name only the guest's own addresses, or none (0.0.0.0: it still asks for
- * one). Everything else is refused: what is not understood could hide another sender, as a VLAN tag
- * does. IPv6 too, so far.
+ * The anti-spoofing check. Returns true if the Ethernet, ARP and IPv4 source addresses are the
+ * guest's own, or 0.0.0.0 while it has no address yet. All other protocols, so far including IPv6,
+ * are refused because they could hide another sender, as a VLAN tag does.
  */
 export function isFromGuest(frame: Uint8Array, guest: GuestAddresses): boolean {
   if (!equals(frame, 6, guest.mac)) return false

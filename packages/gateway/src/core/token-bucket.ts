@@ -1,13 +1,14 @@
 import type { MonotonicMs } from '@mycelium/interface'
 
+/** A limit on the rate of outbound traffic. */
 export interface RateLimit {
-  /** In the long run. */
+  /** The sustained rate. */
   readonly bytesPerSecond: number
-  /** At once, after a pause: at least one frame. */
+  /** The largest burst after an idle period. It must hold at least one frame. */
   readonly burstBytes: number
 }
 
-/** Lets so many bytes through in the long run, and a burst after a pause. */
+/** A token bucket rate limiter, counted in bytes. */
 export class TokenBucket {
   readonly #limit: RateLimit
   #tokens: number
@@ -18,7 +19,7 @@ export class TokenBucket {
     this.#tokens = limit.burstBytes
   }
 
-  /** @returns false: it is too much, and costs nothing */
+  /** Takes tokens for `bytes`. Returns false, and takes none, if there are too few. */
   take(bytes: number, now: MonotonicMs): boolean {
     const { bytesPerSecond, burstBytes } = this.#limit
     const elapsedMs = Math.max(0, now - (this.#at ?? now))

@@ -1,7 +1,7 @@
 /** UDP over IPv4 in Ethernet frames (RFC 768, RFC 791). */
 import { checksumOf } from './packet.ts'
 
-/** One end of a datagram: bytes as they stand in frames. */
+/** The source or destination of a datagram, with addresses in their wire format. */
 export interface Endpoint {
   readonly mac: Uint8Array
   readonly address: Uint8Array
@@ -20,18 +20,20 @@ const IP_AT = 14
 const IP_BYTES = 20
 const UDP_BYTES = 8
 const LENGTH_BYTES = 4
-/** Where a frame has its parts, with an IPv4 header without options. */
+/** Offsets in a frame whose IPv4 header has no options. */
 const UDP_AT = IP_AT + IP_BYTES
 const PAYLOAD_AT = UDP_AT + UDP_BYTES
 const HOPS = 64
-/** Of a packet of 1,500 bytes, which every card takes. */
+/** The payload of a 1,500-byte packet, which every network card accepts. */
 export const PAYLOAD_BYTES_MAX = 1_472
 
-/** Nothing: the frame is no whole datagram, or one with options in its head. */
+/**
+ * Parses a UDP frame. Returns undefined for other frames, fragments and packets with IP options.
+ */
 export function readDatagram(frame: Uint8Array): Datagram | undefined {
   const view = new DataView(frame.buffer, frame.byteOffset, frame.byteLength)
   if (frame.length < PAYLOAD_AT || view.getUint16(12) !== IPV4) return undefined
-  // Version 4, 5 words of head; no fragment.
+  // Require version 4, a header of 5 words, and no fragmentation.
   const isPlain = view.getUint8(IP_AT) === 0x45 && (view.getUint16(IP_AT + 6) & 0x3fff) === 0
   const length = view.getUint16(UDP_AT + 4)
   if (!isPlain || view.getUint8(IP_AT + 9) !== UDP) return undefined
@@ -49,7 +51,7 @@ export function readDatagram(frame: Uint8Array): Datagram | undefined {
 }
 
 /**
- * The frame behind its length. Without a checksum of UDP, which IPv4 does not ask for.
+ * Builds a length-prefixed UDP frame. It has no UDP checksum, which is optional in IPv4.
  *
  * @throws {RangeError} the payload is longer than {@link PAYLOAD_BYTES_MAX}
  */

@@ -1,21 +1,23 @@
-/** What nodes tell each other of themselves where they offer to host VMs, or to lead to them. */
+/** Encodes and decodes the capabilities that nodes advertise as VM hosts and gateways. */
 import type { ArmTraits, HostAbilities } from '@mycelium/endophyte'
 import type { ServiceDetails } from '@mycelium/spores'
 import * as z from 'zod'
 import { DETAIL_CHARS_MAX } from '../constants.ts'
 import { hardwareName, machineArchitecture } from './hardware.ts'
 
-/** Versions of definitions that this one reads. Released nodes that say nothing read the first. */
+/**
+ * The definition versions that this release reads. Nodes that advertise none read only version 1.
+ */
 const DEFINITIONS = ['1', '2', '3', '4', '5']
 
 export const READS_DEFINITIONS: ServiceDetails = { definitions: DEFINITIONS }
 
-/** Whether a node hears of VMs as they are made now. */
+/** Returns true if a node reads the definitions that new VMs get (version 2). */
 export function knowsNewVms(details: ServiceDetails | undefined): boolean {
   return readsVersion(details, 2)
 }
 
-/** Whether a node says that it reads definitions of this version. */
+/** Returns true if a node advertises that it reads definitions of this version. */
 export function readsVersion(details: ServiceDetails | undefined, version: number): boolean {
   return details?.['definitions']?.includes(`${version}`) === true
 }
@@ -29,19 +31,20 @@ const numeral = z
 const hosting = z.object({
   architecture: z.tuple([machineArchitecture]),
   machineTypes: names,
-  /** Absent: it emulates. */
+  /** The CPU vendor under KVM. It is absent if the host emulates. */
   kvmMaker: z.tuple([hardwareName]).exactOptional(),
   kvmFeatures: names.default([]),
-  /** These three are the {@link ArmTraits}. */
+  /** This field and the next two encode the {@link ArmTraits}. */
   kvmGics: z.array(z.enum(['2', '3']).transform((text) => (text === '2' ? 2 : 3))).exactOptional(),
   kvmCores: names.default([]),
   kvmRegisters: z.tuple([numeral, z.string()]).exactOptional(),
-  /** Why it has no KVM, and what to do. */
+  /** Why the host has no KVM, and the remedy. */
   emulation: z.tuple([z.string(), z.string()]).exactOptional(),
   tier: z.tuple([z.string()]).exactOptional(),
   hashMsPerGibibyte: z.tuple([numeral]).exactOptional(),
 })
 
+/** Encodes a host's capabilities for its service offer. */
 export function detailsOf(abilities: HostAbilities): ServiceDetails {
   const { architecture, machineTypes, kvm, emulation, tracking } = abilities
   const hashMs = tracking?.hashMsPerGibibyte
@@ -67,7 +70,10 @@ function armDetailsOf({ gicVersions, coreKinds, registers }: ArmTraits): Service
   }
 }
 
-/** Nothing: the node does not tell, as released ones. */
+/**
+ * Decodes a host's capabilities. Returns undefined for a node that advertises none, as in the first
+ * release.
+ */
 export function abilitiesIn(details: ServiceDetails | undefined): HostAbilities | undefined {
   const { data } = hosting.safeParse(details)
   if (data === undefined || !knowsNewVms(details)) return undefined

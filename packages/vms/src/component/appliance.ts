@@ -1,4 +1,7 @@
-/** What VMs have that a component runs, in commands and in definitions alike. */
+/**
+ * The extra fields of appliances, which are VMs that a component owns. Commands and definitions
+ * share them.
+ */
 import * as z from 'zod'
 
 export const port = z
@@ -8,13 +11,19 @@ export const port = z
 
 export function applianceFields() {
   return {
-    /** Who made it, and finds it again by that. */
+    /** A tag by which the owner finds the VM again. */
     belongsTo: z.string().min(1).max(128).exactOptional(),
-    /** Texts by name, about 1 KB in all, on the kernel's command line: no secrets. */
+    /**
+     * Named texts, about 1 KB in total. They go on the kernel command line, so they must hold no
+     * secrets.
+     */
     bootFiles: z.record(z.string().max(64), z.string().max(2_048)).exactOptional(),
-    /** TCP, for daemons alone. With this all other ports are closed, unless they are published. */
+    /**
+     * TCP ports that only daemons may reach. If set, all other ports are closed unless they are
+     * published.
+     */
     privatePorts: z.array(port).max(16).exactOptional(),
-    /** Before its plug is pulled, its guest is asked to shut down and has so long for it. */
+    /** How long the guest has to shut down cleanly before it is powered off. */
     shutdownSeconds: z.int().min(1).max(60).exactOptional(),
   }
 }

@@ -1,3 +1,4 @@
+/** The schemas of the `vm.*` commands. */
 import {
   type Client,
   clientOf,
@@ -14,41 +15,53 @@ import { memoryComparison, vmHost, vmTakeover, vmTraffic } from './host-figures.
 import { IMAGE_COMMANDS } from './images/commands.ts'
 import { applianceFields, port } from './appliance.ts'
 
-/** A file name, a host name, and with its node short enough for the holder of a lease. */
+/**
+ * A VM's name. It must work as a file name and a host name, and fit into a lease's holder name with
+ * the node id.
+ */
 export const vmName = z
   .string()
   .regex(/^[a-z][a-z0-9-]{0,31}$/, 'must be 1 to 32 of a-z, 0-9 and -, the first a letter')
 
 /**
- * Of a VM's lease. Longer than the nodes take to agree on another leader, 1 to 2 s, in which nobody
- * can renew it. Shorter: a host that died with its whole machine is missed sooner.
+ * The default duration of a VM's lease. It exceeds a leader election (1 to 2 s), during which no
+ * lease can be renewed. A shorter lease detects the failure of a whole machine sooner.
  */
 export const VM_TTL_MS = 3_500
 
 /** How many checkpoints `vm verify` compares. Each pauses the guest for about 0.2 s per GiB. */
 export const VERIFIED_CHECKPOINTS = { usual: 3, max: 100 } as const
 
-/** Of what a VM says while no other node holds it: seen all the same, or held back. */
+/** What happens to a VM's output while no standby is in sync: it is released or held. */
 export const UNPROTECTED_POLICIES = ['continue', 'hold'] as const
 export const unprotectedPolicy = z.enum(UNPROTECTED_POLICIES).default('continue')
 
-/** What is left of a VM when its host dies: all, or what it has flushed, from which it boots. */
+/**
+ * What survives a host failure: the whole running VM, or only the flushed disk, from which it
+ * reboots.
+ */
 export const SURVIVALS = ['memory', 'disk'] as const
-/** `restart`: as `disk`, with a scratch disk beside it, of which each host has its own. */
+/** `restart` is like `disk`, with an additional scratch disk that is local to each host. */
 const survival = z.enum([...SURVIVALS, 'restart'])
-/** 4 TiB, as volumes have at most. */
+/** The largest disk: 4 TiB, the size limit of a volume. */
 export const DISK_MEBIBYTES_MAX = 4_194_304
 
-/** Of a guest that has ended by itself. `on-failure`: unless its program ended well. */
+/**
+ * When a guest that has exited by itself is restarted. `on-failure` restarts it unless its program
+ * succeeded.
+ */
 export const restartPolicy = z.enum(['always', 'on-failure', 'no'])
 
 /**
- * How a VM is slowed down while its backups do not keep up, as `@mycelium/ram` paces it. What is
- * not said follows the round trip to them.
+ * How `@mycelium/ram` throttles a VM while its standbys fall behind. The defaults depend on the
+ * round trip to the standbys.
  */
 export const vmPacing = z.lazy(() =>
   z.object({
-    /** What may wait for them. Hosts reckon with the default, 1 GiB, which is the most. */
+    /**
+     * The size of the replication buffer. Hosts reserve memory for the default, 1 GiB, which is
+     * also the maximum.
+     */
     bufferBytes: z
       .int()
       .min(2 ** 20)
@@ -56,25 +69,31 @@ export const vmPacing = z.lazy(() =>
       .exactOptional(),
     throttle: z
       .object({
-        /** Part of the buffer up to which it is not slowed down. */
+        /** The fill level of the buffer, from 0 to 1, at which throttling begins. */
         threshold: z.number().min(0).max(1).exactOptional(),
         curve: z.object({ type: z.enum(['linear', 'exponential']) }).exactOptional(),
       })
       .exactOptional(),
-    /** It stands still while the buffer is full. */
+    /** If true, the guest is paused while the buffer is full. */
     emergencyPause: z.boolean().exactOptional(),
     /**
-     * `best-effort`: while the buffer is full and it does not stand still, what it says is seen
-     * before a backup holds it, so that a failover may undo it.
+     * With `best-effort`, while the buffer is full and the guest is not paused, output is released
+     * before a standby has its checkpoint. A failover may then undo that output.
      */
     outputCommit: z.enum(['strict', 'best-effort']).exactOptional(),
   }),
 )
 
-/** What a VM may send, in Mbit/s; its gateways drop the rest. Absent: as much as it can. */
+/**
+ * A VM's outbound rate limit in Mbit/s, beyond which its gateways drop frames. If absent, there is
+ * no limit.
+ */
 export const sendMbitMax = z.int().min(1).max(100_000).exactOptional()
 
-/** Ports of a VM, and those of a gateway's machine that lead to them where it has no interface. */
+/**
+ * Port forwardings from a gateway's machine (`own`) to the VM (`guest`), for gateways without a TAP
+ * interface.
+ */
 export const vmPorts = z.lazy(() =>
   z
     .array(z.object({ own: port, guest: port }))
@@ -87,7 +106,7 @@ export const vmPorts = z.lazy(() =>
 const unable = z.array(
   z.object({
     node: nodeId,
-    /** In words, for people. */
+    /** The reason, as a message for users. */
     why: z.string(),
   }),
 )
@@ -98,85 +117,101 @@ const vm = z.lazy(() =>
     image: z.string(),
     imageDigest: z.string().optional(),
     belongsTo: z.string().optional(),
-    /** Why it may not reach the world, and what to do. */
+    /** A warning that the VM may have no Internet access, with the remedy. */
     noWayOut: z.string().optional(),
-    /** `lost`: nobody runs it, though somebody should. */
+    /** `lost` means that the VM should be running but no node runs it. */
     state: z.enum(['starting', 'running', 'stopped', 'lost']),
-    /** Where it runs. */
+    /** The node that runs it. */
     node: nodeId.optional(),
     hosts: z.array(nodeId),
-    /** Wanted beside the node that runs it. */
+    /** The desired number of standbys. */
     backups: z.int(),
-    /** Nodes that can go on with it at any moment. */
+    /** The standbys that are in sync and can take over. */
     protectedBy: z.array(nodeId),
-    /** It goes on if the node that runs it dies now: by a backup, and by enough votes. */
+    /**
+     * True if it would survive the failure of its active host now. That takes a standby and enough
+     * voters.
+     */
     isProtected: z.boolean().optional(),
     diskMebibytes: z.int().optional(),
     unprotected: z.enum(UNPROTECTED_POLICIES),
     address: z.string().optional(),
-    /** Where programs of the node that answers reach it, if they do not by its own address. */
+    /**
+     * The addresses at which programs on the responding node reach it, if not at its own address.
+     */
     reachedAt: z.array(z.string()).optional(),
-    /** Why they cannot, for people. */
+    /** Why those programs cannot reach it. */
     unreachable: z.string().optional(),
     memoryMebibytes: z.int(),
-    /** Absent, as the next, where a node of the first release answers. */
+    /** The number of CPUs. Nodes of the first release omit this field and the next. */
     cpus: z.int().optional(),
-    /** Nodes that host VMs, and cannot go on with this one. */
+    /** The VM hosts that cannot take over this VM. */
     unable: unable.optional(),
-    /** Why it runs more slowly than it could, and what to do. Absent: nothing. */
+    /**
+     * Why it runs more slowly than it could, with remedies. It is absent if there are no warnings.
+     */
     warnings: z.array(z.string()).optional(),
     pacing: vmPacing.exactOptional(),
-    /** Absent: `memory`. */
+    /** What survives a host failure. Absent means `memory`. */
     survive: survival.optional(),
-    /** Its disk, where that is what survives. */
+    /** Its volume, if only its disk survives. */
     volume: z.object({ name: z.string(), mebibytes: z.int(), isEncrypted: z.boolean() }).optional(),
     accelerator: z.enum(['kvm', 'tcg']),
-    /** Of its lease: grows with each host that runs it. */
+    /** The fencing epoch of its lease, which grows with each host that runs it. */
     epoch: z.string(),
-    /** In words, for people. */
+    /** Its status, as a message for users. */
     message: z.string(),
   }),
 )
 
-/** VMs that share no machine with it where there are enough: one death should not hit both. */
+/**
+ * Anti-affinity: the VMs with which it shares no machine if there are enough, so that one failure
+ * does not hit both.
+ */
 export const apartFrom = z.array(vmName).max(16).default([])
 
-/** One that is wanted. */
+/** The input of `vm.create` and `vm.plan`. */
 const newVm = z.lazy(() =>
   z.object({
     name: vmName,
     image: name,
     memoryMebibytes: z.int().min(64).max(1_048_576).default(256),
-    /** Processors; no more than its hosts have. */
+    /** The number of CPUs, at most as many as its hosts have. */
     cpus: z.int().min(1).max(255).default(1),
-    /** Absent: `kvm`, if as many nodes share it as are wanted. */
+    /** The default is `kvm` if enough nodes have compatible KVM. */
     accelerator: z.enum(['kvm', 'tcg']).optional(),
     backups: z.int().min(0).max(4).default(1),
     unprotected: unprotectedPolicy,
-    /** IPv4, in the network of a gateway. Absent: the next free one. */
+    /** An IPv4 address in a gateway's subnet. The default is the next free one. */
     address: z.string().max(32).optional(),
-    /** Whether it has one. */
+    /** If false, the VM has no network. */
     network: z.boolean().default(true),
-    /** Absent: what an image that is made here serves, or none. */
+    /** The default is the port of a built-in image, or none. */
     ports: vmPorts.optional(),
     sendMbitMax,
-    /** Of its lease: so long a silent host may count as alive. */
+    /** The duration of its lease, which is how long a silent host may count as alive. */
     ttlMs: z.int().min(500).max(60_000).default(VM_TTL_MS),
     pacing: vmPacing.exactOptional(),
     apartFrom,
     restart: restartPolicy.default('no'),
-    /** Absent: `memory`. */
+    /** What survives a host failure. The default is `memory`. */
     survive: survival.optional(),
-    /** Of its volume, or the blank disk beside a system disk. Absent: as its image, or 16 GiB. */
+    /**
+     * The size of its volume (default: that of the image), or of the blank disk next to a system
+     * disk (default: 16 GiB).
+     */
     diskMebibytes: z.int().min(1).max(DISK_MEBIBYTES_MAX).optional(),
     encrypt: z.boolean().optional(),
-    /** The disk of its image is read-only, and its second. `compose` is made here then. */
+    /**
+     * If true, the image's disk is attached read-only as the second disk, and the image `compose`
+     * is built on demand.
+     */
     systemDisk: z.boolean().optional(),
     ...applianceFields(),
   }),
 )
 
-/** What a node can be asked to do about VMs. */
+/** The daemon's commands for VMs. */
 export const VM_COMMANDS = {
   'vm.create': {
     summary: 'Create and start a highly available VM',
@@ -184,7 +219,7 @@ export const VM_COMMANDS = {
     where: 'daemon',
     isAudited: true,
     waitsFor: 'the VM to be created and to start',
-    // Packages of the guest may be downloaded first, and gigabytes written to a volume.
+    // It may first download the guest's packages and write gigabytes to a volume.
     silenceMs: 3_600_000,
     input: newVm,
     output: z.object({ vm }),
@@ -197,17 +232,17 @@ export const VM_COMMANDS = {
     output: z.lazy(() =>
       z.object({
         hosts: z.array(nodeId),
-        /** In words, for people. */
+        /** Why the VM cannot be created, as messages for users. */
         lacks: z.array(z.string()),
         /** A warning: the VM can be made, but a gateway lacks passt for outgoing connections. */
         noWayOut: z.string().optional(),
-        /** Nodes that host VMs, and cannot have this one. Absent as in `vm.list`. */
+        /** The VM hosts that cannot host this VM. Nodes of the first release omit it. */
         unable: unable.optional(),
-        /** As those of a VM. */
+        /** The warnings that the VM would have. */
         warnings: z.array(z.string()).optional(),
         /** The longest pause of a checkpoint with `survive: memory`, if a host has only `hash`. */
         hashPauseMs: z.int().optional(),
-        /** As it was asked for. A node of the first release ignores that, and leaves this out. */
+        /** Echoes the input. Nodes of the first release ignore that input and omit this field. */
         survive: survival.optional(),
       }),
     ),
@@ -229,9 +264,11 @@ export const VM_COMMANDS = {
         vm,
         here: vmHost.optional(),
         takeover: vmTakeover.optional(),
-        /** Where this node is a gateway. */
+        /** Present if this node is one of the VM's gateways. */
         traffic: vmTraffic.optional(),
-        /** Of its console, what no failover will undo; on the node that runs it. */
+        /**
+         * The committed console output, which no failover can undo. Only the active host has it.
+         */
         output: z.array(z.string()),
       }),
     ),
@@ -244,10 +281,13 @@ export const VM_COMMANDS = {
     output: z.lazy(() =>
       z.object({
         vm,
-        /** Addresses with ports; empty: it is not reached from here, or no port is known. */
+        /**
+         * Its addresses with ports. The list is empty if it is unreachable from here or no port is
+         * known.
+         */
         endpoints: z.array(z.string()),
         answers: z.boolean(),
-        /** Nothing will change if nobody does anything. */
+        /** True if further waiting will change nothing. */
         isSettled: z.boolean(),
       }),
     ),
@@ -257,14 +297,17 @@ export const VM_COMMANDS = {
     authority: 'read',
     where: 'daemon',
     waitsFor: 'output of the VM',
-    // Who runs it is asked for first, which takes long while the nodes agree on another leader.
+    // It first looks up the active host, which is slow during a leader election.
     silenceMs: 30_000,
     input: z.lazy(() =>
       z.object({
         name: vmName,
-        /** `next` of an answer before: only what came since then. */
+        /** The `next` of an earlier response, to get only the output since then. */
         after: z.string().max(64).optional(),
-        /** For something to come. Above 0 the answer is empty while nobody runs the VM. */
+        /**
+         * How long to wait for new output. If above 0, a VM that runs nowhere gives an empty
+         * response.
+         */
         waitSeconds: z.int().min(0).max(5).default(0),
       }),
     ),
@@ -272,9 +315,9 @@ export const VM_COMMANDS = {
       z.object({
         lines: z.array(z.string()),
         next: z.string(),
-        /** Lines before these that were not kept. */
+        /** The number of earlier lines that were discarded. */
         missed: z.int(),
-        /** Who runs it. */
+        /** The active host. */
         node: nodeId.optional(),
       }),
     ),
@@ -306,7 +349,7 @@ export const VM_COMMANDS = {
     authority: 'admin',
     where: 'daemon',
     isAudited: true,
-    // Packages of its system may be downloaded first.
+    // It may first download the packages of the system disk.
     silenceMs: 3_600_000,
     input: z.lazy(() =>
       z.object({
@@ -314,7 +357,7 @@ export const VM_COMMANDS = {
         ports: vmPorts.optional(),
         memoryMebibytes: z.int().min(64).max(1_048_576).optional(),
         cpus: z.int().min(1).max(255).optional(),
-        /** It gets the newest image of the name that its system disk has. */
+        /** If true, the system disk is replaced with the newest image of the same name. */
         renewSystem: z.boolean().optional(),
       }),
     ),
@@ -334,7 +377,7 @@ export const VM_COMMANDS = {
     where: 'daemon',
     isAudited: true,
     waitsFor: 'the VM to run on its new host',
-    // Its new host may have to be filled first.
+    // The new host may first need a full copy of the VM.
     silenceMs: 600_000,
     input: z.lazy(() => z.object({ name: vmName, to: nodeId.optional() })),
     output: z.object({ vm }),
@@ -345,7 +388,7 @@ export const VM_COMMANDS = {
     where: 'daemon',
     isAudited: true,
     waitsFor: 'a standby to take over',
-    // The lease of the dead host may have to run out, which takes up to 60 s.
+    // The failed host's lease may have to expire, which takes up to 60 s.
     silenceMs: 90_000,
     input: z.object({ name: vmName }),
     output: z.object({ vm }),
@@ -375,7 +418,7 @@ export const VM_COMMANDS = {
     authority: 'admin',
     where: 'daemon',
     isAudited: true,
-    // Copies of its volume that do not answer are waited for.
+    // It waits for replicas of the volume that do not respond.
     silenceMs: 90_000,
     input: z.object({ name: vmName }),
     output: nothing,

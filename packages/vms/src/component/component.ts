@@ -1,3 +1,4 @@
+/** Declares the VM components. Their implementations are loaded lazily. */
 import { type Component, defineComponent } from '@mycelium/component'
 import { addHostRole } from './cli/host-role.ts'
 import { addImage } from './cli/image.ts'
@@ -11,7 +12,10 @@ import { IMAGE_COMMANDS } from './images/commands.ts'
 import { VMS_SETTINGS } from './settings.ts'
 import { VMS_WORDS } from './words.ts'
 
-/** Any node may come to lead. Hosts then have seconds to renew their leases there. */
+/**
+ * Serves the leases of VM hosts. It always runs, because any node may become the leader, and hosts
+ * then have only seconds to renew their leases there.
+ */
 const leases = defineComponent({
   name: 'vm-leases',
   needs: ['links', 'state'],
@@ -19,7 +23,7 @@ const leases = defineComponent({
   load: async () => (await import('./host-channels.ts')).createHostLeases,
 })
 
-/** Tells the network whether this machine can run guests. */
+/** Advertises whether this machine can run guests. */
 const hosting = defineComponent({
   name: 'hosting',
   isWantedAtStart: ({ vms }) => vms,
@@ -35,7 +39,7 @@ const images = defineComponent({
   load: async () => (await import('./images/running.ts')).createImages,
 })
 
-/** Runs on every node of a network that has a VM. */
+/** Manages VMs. It runs on every node of a network that has a VM. */
 const vms = defineComponent({
   name: 'vms',
   needs: ['links', 'state', 'hosting', 'images', 'volumes'],
@@ -52,5 +56,7 @@ const vms = defineComponent({
   load: async () => (await import('./running.ts')).createVms,
 })
 
-/** Virtual machines of the network, in a node. They need `links`, `state` and `volumes` first. */
+/**
+ * The components that give a node virtual machines. List them after `links`, `state` and `volumes`.
+ */
 export const vmComponents: readonly Component[] = [leases, hosting, images, vms, house]

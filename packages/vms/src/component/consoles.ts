@@ -6,15 +6,15 @@ import type { ConsolePart } from '../core/console-tail.ts'
 import type { LocalHost } from './local-host.ts'
 import type { VmView } from './vm-view.ts'
 
-/** For an answer to come, beside the time that the question may wait for something new. */
+/** The timeout for a response, in addition to the time that the request waits for new output. */
 const ANSWER_MS_MAX = 5_000
-/** Who reads on while nobody runs the VM asks again so late. */
+/** The delay before a follower polls again while no node runs the VM. */
 const RETRY_MS = 250
 
 const question = z.object({
   vm: z.string(),
   after: z.string().optional(),
-  /** For the guest to say something, if it has not. */
+  /** How long to wait if there is no new output. */
   waitMs: z.int().min(0).max(ANSWER_MS_MAX),
 })
 export type ConsoleQuestion = z.output<typeof question>
@@ -23,10 +23,10 @@ const answer = z.object({ lines: z.array(z.string()), next: z.string(), missed: 
 
 export interface ConsolesDeps {
   readonly clock: Clock
-  /** Between daemons; its handler is taken. */
+  /** The transport between daemons. This class registers its handler. */
   readonly transport: MessageTransport
   readonly hosts: { get(vm: string): LocalHost | undefined }
-  /** Know who runs a VM. */
+  /** Looks up which node runs a VM. */
   readonly vms: {
     view(name: string): Promise<VmView>
     until(
@@ -37,7 +37,10 @@ export interface ConsolesDeps {
   }
 }
 
-/** What guests print, wherever they run: the node that runs one has it, and tells the others. */
+/**
+ * Reads the console output of guests on any node. The active host's daemon keeps the output and
+ * serves it to the others.
+ */
 export class Consoles implements Disposable {
   readonly #deps: ConsolesDeps
   readonly #unhandle: () => void
@@ -51,8 +54,9 @@ export class Consoles implements Disposable {
   }
 
   /**
-   * What came after `after`. A question that waits gets an empty answer when the guest moves, dies
-   * or says nothing. One that does not rejects `ERR_NODE_NOT_READY` when nobody can answer.
+   * Returns the output after `after`. A request that waits gets an empty response if the guest
+   * moves, fails or prints nothing. A request that does not wait rejects with `ERR_NODE_NOT_READY`
+   * if no node can respond.
    */
   async read(
     asked: ConsoleQuestion,
@@ -64,7 +68,7 @@ export class Consoles implements Disposable {
       signal.throwIfAborted()
       if (asked.waitMs === 0) throw error
     }
-    // Somebody takes the guest over, or the daemon there is started anew.
+    // A takeover is in progress, or the active host's daemon is restarting.
     await pause(RETRY_MS, signal, this.#deps.clock)
     return { lines: [], next: asked.after ?? '', missed: 0 }
   }
@@ -81,7 +85,7 @@ export class Consoles implements Disposable {
     const { vm, waitMs } = asked
     const { active: node, record } = await vms.view(vm)
     if (node === undefined) {
-      // Whoever reads on has had them.
+      // A follower has already seen these last lines.
       if (record?.lastLines && asked.after === undefined) {
         return { lines: record.lastLines, next: '', missed: 0 }
       }
@@ -90,12 +94,12 @@ export class Consoles implements Disposable {
     if (node === transport.self) return { ...(await this.#readHere(asked, signal)), node }
     const done = new AbortController()
     const within = AbortSignal.any([signal, done.signal])
-    // Who is dead does not say so: the lease does.
+    // A failed node sends no response, so the lease is watched to end the request early.
     vms
       .until(vm, ({ active }) => active !== node, { signal: within, withinMs: 2 * ANSWER_MS_MAX })
       .then(
         () => done.abort(),
-        () => {}, // the question has its own end
+        () => {}, // the request has its own timeout
       )
     const late = AbortSignal.timeout(waitMs + ANSWER_MS_MAX)
     try {

@@ -1,3 +1,4 @@
+/** The schema of a VM's definition in the shared state, and values derived from it. */
 import { ipv4Bytes } from '@mycelium/interface/ipv4'
 import * as z from 'zod'
 import { UsageError } from '@mycelium/component'
@@ -16,9 +17,13 @@ import {
   vmPorts,
 } from './commands.ts'
 
-/** Of the name of the VM that has an address. */
+/**
+ * The key prefix of address reservations. Each value is the name of the VM that has the address.
+ */
 const ADDRESSES_PREFIX = 'placement/vm-addresses/'
-/** The in-sync set of a lease's record holds 16; fills of more would take all bandwidth. */
+/**
+ * The most standbys. A lease record could list 16, but the initial copies would take all bandwidth.
+ */
 const BACKUPS_MAX = 4
 
 const node = z
@@ -27,66 +32,78 @@ const node = z
   .max(64)
   .transform((id) => id as NodeId)
 
-/** What a VM is: alike for all nodes, and changed by authorities only. */
+/** The definition of a VM. All nodes see the same one, and only authorities change it. */
 const definition = z.object({
   /**
-   * 1: its guest finds whatever is the newest that its host has, and one processor. 3: it has
-   * `survive`. 4: it has a system disk, or what `appliance.ts` names. 5: its hardware has
-   * `gicVersion`, which earlier versions would drop; it may have all that 3 and 4 have.
-   * Daemons leave those alone whose version they do not know.
+   * The format version. Daemons ignore VMs whose version they do not know.
+   *
+   * - 1: the guest gets its host's newest machine type and one CPU.
+   * - 2: it has `hardware`.
+   * - 3: it has `survive`.
+   * - 4: it has a system disk or fields from `appliance.ts`.
+   * - 5: its hardware has `gicVersion`, which earlier releases would drop. It may have everything
+   *   from 3 and 4.
    */
   version: z.literal([1, 2, 3, 4, 5]),
   name: vmName,
-  /** Another VM that has this name one day has another. */
+  /** Distinguishes this VM from a later one with the same name. */
   id: z.string().regex(/^[0-9a-f]{16}$/),
   image: z.object({ name: z.string().max(64), digest: z.string().length(64) }),
   memoryMebibytes: z.int().min(64).max(1_048_576),
   accelerator: z.enum(['kvm', 'tcg']),
-  /** Somebody asked for that one: it gets no other when it boots anew. */
+  /** True if the user chose the accelerator, which is then kept across reboots. */
   keepsAccelerator: z.boolean().exactOptional(),
-  /** From version 2 on. */
+  /** The virtual hardware, from version 2 on. */
   hardware: guestHardware.exactOptional(),
   cpus: guestCpus.default(1),
-  /** Whether its guest is booted again that has ended by itself. */
+  /** Whether the guest is rebooted after it exits by itself. */
   restart: restartPolicy.default('no'),
-  /** Wanted beside the one that runs it. */
+  /** The desired number of standbys. */
   backups: z.int().min(0).max(BACKUPS_MAX),
   unprotected: unprotectedPolicy,
-  /** The first boots it when it was never started, or has been stopped. */
+  /** Its hosts. The first one boots it when it is new or was stopped. */
   hosts: z.array(node).min(1).max(16),
   gateways: z.array(node).max(GATEWAYS_MAX),
-  /** What is left of it when its host dies. Absent: its memory. */
+  /** What survives a host failure. Absent means its memory. */
   survive: z.enum(['disk', 'restart']).exactOptional(),
-  /** Its disk, where that is what survives. */
+  /** Its volume, if only its disk survives. */
   volume: z
     .object({
-      /** At first: it can be grown. */
+      /** The initial size. The volume can be grown later. */
       bytes: z.int().min(4_096),
       isEncrypted: z.boolean(),
-      /** Only `written` boots. `planned`: it may be missing, or hold a part of the image. */
+      /**
+       * The VM boots only at `written`. At `planned` the volume may be missing or partly written.
+       */
       stage: z.enum(['planned', 'written', 'removed']),
     })
     .exactOptional(),
-  /** Copied with its memory. With neither it forgets everything when it is stopped. */
+  /**
+   * A disk that is replicated with its memory. A VM with neither disk nor volume loses all data
+   * when it stops.
+   */
   disk: z.object({ bytes: z.int().min(4_096) }).optional(),
-  /** The disk of its image is read-only; `disk` or `volume` begins blank. */
+  /** If true, the image's disk is read-only, and `disk` or `volume` starts blank. */
   hasSystemDisk: z.boolean().exactOptional(),
   ...applianceFields(),
-  /** Its hosts and `gateways` become gateways of its network, unless they are of another. */
+  /**
+   * If true, its hosts and `gateways` become gateways of its subnet, unless they already serve
+   * another.
+   */
   opensGateways: z.boolean().exactOptional(),
-  /** Counts changes of what its guest finds. */
+  /** Counts the changes to its memory size, CPUs and image. */
   shape: z.int().exactOptional(),
-  /** It is stopped for such a change alone. */
+  /** True if it is stopped only to apply such a change. */
   startsAgain: z.boolean().optional(),
-  /** It has never run. */
+  /** True if it has never run. */
   isNew: z.boolean(),
-  /** Absent: it has no network. */
+  /** Absent if it has no network. */
   network: z
     .object({
       mac: z.string(),
-      /** With the length of its network's prefix. */
+      /** Its address with the prefix length. */
       address: z.string(),
-      /** The guest's way out. */
+      /** The guest's default router. */
       router: z.string().optional(),
     })
     .optional(),
@@ -96,20 +113,29 @@ const definition = z.object({
   pacing: vmPacing.exactOptional(),
   apartFrom,
   isStopped: z.boolean(),
-  /** Whoever runs it under this epoch of its lease is to give it to this node. */
+  /**
+   * A migration request: the host that runs the VM under this fencing epoch must hand it over to
+   * `to`.
+   */
   move: z
     .object({
       to: node,
       epoch: z.string(),
-      /** Another wish has another. */
+      /** Identifies the request. */
       attempt: z.string().max(32).default(''),
-      /** Why it runs on where it was. */
+      /** Why the migration failed. */
       refusal: z.string().max(512).exactOptional(),
     })
     .optional(),
-  /** Whoever runs it under this epoch of its lease is to die, if a backup holds it. */
+  /**
+   * A failover request: the host that runs the VM under this fencing epoch must kill itself if a
+   * standby is in sync.
+   */
   failover: z.object({ epoch: z.string() }).optional(),
-  /** Of its lease when it was last to be booted: a guest that ended by then may begin anew. */
+  /**
+   * The fencing epoch at the last boot request. A guest that had ended by that epoch may be booted
+   * again.
+   */
   bootEpoch: z.string().regex(/^\d{1,20}$/),
 })
 
@@ -123,14 +149,17 @@ const checked = definition.refine(
     (survive !== undefined) === (volume !== undefined),
 )
 
-/** Whether a VM has something that came with version 4, as those have that components run. */
+/** Returns true if a VM has any feature of version 4, as VMs owned by components do. */
 export function isAppliance(vm: Partial<VmDefinition>): boolean {
   const { hasSystemDisk, belongsTo, bootFiles, privatePorts, shutdownSeconds } = vm
   const fields = [hasSystemDisk, belongsTo, bootFiles, privatePorts, shutdownSeconds]
   return vm.version === 4 || fields.some((field) => field !== undefined)
 }
 
-/** The lowest version that holds all of a VM with `hardware`, so that the most nodes read it. */
+/**
+ * Returns the lowest version that can express a VM with `hardware`, so that the most nodes can read
+ * it.
+ */
 export function versionOf(vm: Partial<VmDefinition>): VmDefinition['version'] {
   if (vm.hardware?.gicVersion !== undefined) return 5
   if (isAppliance(vm)) return 4
@@ -141,11 +170,11 @@ export function encodeDefinition(value: VmDefinition): Uint8Array {
   return new TextEncoder().encode(JSON.stringify(value))
 }
 
-/** @returns nothing if it is none that this version understands */
+/** @returns undefined if the definition is invalid or of an unknown version */
 export function decodeDefinition(bytes: Uint8Array): VmDefinition | undefined {
   try {
     const value: unknown = JSON.parse(new TextDecoder('utf-8', { fatal: true }).decode(bytes))
-    // What a newer version has written beside it stays when this one writes it again.
+    // Unknown fields from a newer release are kept, so that they survive a rewrite.
     return { ...(value as object), ...checked.parse(value) }
   } catch {
     return undefined
@@ -153,16 +182,16 @@ export function decodeDefinition(bytes: Uint8Array): VmDefinition | undefined {
 }
 
 /**
- * What becomes of a VM whose guest has ended by itself under this epoch of its lease. Containers
- * start their programs again without that: only a system on a disk, or a guest that could not even
- * run its program, comes to this with `always`.
+ * Returns the definition after the guest has exited by itself under this fencing epoch. Containers
+ * restart their program inside the guest, so `always` applies here only to a system on a disk or to
+ * a guest that could not run its program at all.
  */
 export function afterEnd(vm: VmDefinition, epoch: bigint): VmDefinition {
   if (vm.restart !== 'always') return { ...vm, isStopped: true }
   return { ...vm, isNew: false, bootEpoch: String(epoch) }
 }
 
-/** @throws {UsageError} one of these TCP ports, or rows of them, must not be opened */
+/** @throws {UsageError} one of these TCP ports or port ranges is private and must not be opened */
 export function checkPrivate(
   { name, privatePorts }: Pick<VmDefinition, 'name' | 'privatePorts'>,
   ports: readonly { readonly guest: number; readonly count?: number }[],
@@ -173,17 +202,20 @@ export function checkPrivate(
   if (found !== undefined) throw new UsageError(`port ${found} of ${name} is private: take another`)
 }
 
-/** Another VM of the same name has another. */
+/**
+ * Returns the name of the VM's volume. It includes the id, so a later VM of the same name has
+ * another.
+ */
 export function volumeNameOf({ name, id }: Pick<VmDefinition, 'name' | 'id'>): string {
   return `vm-${name}-${id.slice(0, 8)}`
 }
 
-/** Where its address is written down as taken; nothing if it has none. */
+/** Returns the key that reserves the VM's address, or undefined if it has no network. */
 export function addressKeyOf({ network }: VmDefinition): string | undefined {
   return network && ADDRESSES_PREFIX + hostOf(network.address)
 }
 
-/** Addresses and gateways that VMs have. */
+/** Returns the addresses and gateways that these VMs use. */
 export function usedBy(definitions: readonly VmDefinition[]): UsedByVms {
   return {
     addresses: new Set(
@@ -193,12 +225,12 @@ export function usedBy(definitions: readonly VmDefinition[]): UsedByVms {
   }
 }
 
-/** Without the length of the prefix. */
+/** Removes the prefix length from an address. */
 export function hostOf(address: string): string {
   return address.replace(/\/.*$/, '')
 }
 
-/** A locally administered address (IEEE 802) that follows from the guest's IPv4 address. */
+/** Derives a locally administered MAC address (IEEE 802) from the guest's IPv4 address. */
 export function macOf(address: string): string {
   const parts = Array.from(ipv4Bytes(address), (part) => part.toString(16).padStart(2, '0'))
   return ['52', '54', ...parts].join(':')

@@ -1,4 +1,4 @@
-/** How a VM is, in words and figures for people and programs. */
+/** Builds the status of a VM that commands return. */
 import { describePlatform, holdersIn } from '@mycelium/endophyte'
 import type { NodeId } from '@mycelium/interface'
 import type { CommandResult } from './commands.ts'
@@ -13,7 +13,7 @@ import { stateOf, type VmState, type VmView } from './vm-view.ts'
 import type { VmManager } from './vm-manager.ts'
 import { spareCopies, diskMessage, type DiskView } from './volume/describe-disk.ts'
 
-/** Of fewer that vote on leases one death may leave no majority, and nobody may take over. */
+/** With fewer voters, one failure may leave no majority to grant the lease to a standby. */
 const KEEPERS_MIN = 3
 const SAFE = {
   memory: 'protected',
@@ -22,8 +22,9 @@ const SAFE = {
 } as const
 
 /**
- * @param now - what its lease tells
- * @param candidates - nodes that host VMs
+ * Returns the status of a VM.
+ * @param now - the state of its lease
+ * @param candidates - the nodes that host VMs
  * @param disk - its volume
  */
 export function describeVm(
@@ -57,7 +58,7 @@ export function describeVm(
     image: image.name,
     ...describeAppliance(definition, gateways),
     state,
-    // Until its lease is given back somebody still has one that is stopped.
+    // A stopped VM still has a holder until its lease is released.
     ...(active !== undefined && state !== 'stopped' && { node: active }),
     hosts: [...hosts],
     backups,
@@ -91,7 +92,7 @@ export function describeVm(
         hosts: hosts.length,
         away: awayOf(missing, active, candidates),
         ...{ keeperCount, pair },
-        // One that would have booted again was asked to end.
+        // A VM with `always` stops only on request, so its last lines explain nothing.
         lastLines: definition.restart === 'always' ? undefined : now.record?.lastLines,
         wanted: wantedBy(definition),
       })
@@ -111,24 +112,30 @@ function describeAppliance(
   }
 }
 
-/** Whether leases are still granted after the death of any one node. */
+/** Returns true if leases can still be granted after any one node fails. */
 function bearsDeath({ pair, keeperCount }: Pick<VmManager, 'pair' | 'keeperCount'>): boolean {
   return pair ? pair.mayDie.length === 2 : keeperCount === 0 || keeperCount >= KEEPERS_MIN
 }
 
-/** Who can go on with it as it is now. */
+/** Returns the standbys that are in sync. */
 export function backupsIn({ record, active }: VmView): readonly NodeId[] {
-  // Who has just taken it over is in the record still.
+  // A host that has just taken over is still listed in the record.
   return record ? holdersIn(record).filter((node) => node !== active) : []
 }
 
-/** None counts while the active lacks a file, for the standby then has the only copy. */
+/**
+ * Returns the in-sync standbys that have the VM's files. None counts while the active host lacks a
+ * file, because the standby then has the only copy.
+ */
 function backupsWithFiles(now: VmView, candidates: readonly KnownHost[]): readonly NodeId[] {
   if (lacksFiles(now.active, candidates)) return []
   return backupsIn(now).filter((node) => !lacksFiles(node, candidates))
 }
 
-/** All of `missing` if none is reached. A node that has not heard of the active cannot tell. */
+/**
+ * Returns `missing` if all of those nodes are unreachable. A node that does not reach the active
+ * host cannot tell, and returns none.
+ */
 function awayOf(
   missing: readonly NodeId[],
   active: NodeId | undefined,
@@ -138,7 +145,7 @@ function awayOf(
   return isReached(active) && !missing.some(isReached) ? missing : []
 }
 
-/** Nodes that cannot go on with a VM, and why. */
+/** Returns the nodes that cannot take over a VM, with the reasons. */
 export function unableOf(
   { hosts, ...guest }: Pick<VmDefinition, 'hosts'> & GuestSize,
   candidates: readonly HostCandidate[],
@@ -153,7 +160,7 @@ export function unableOf(
   })
 }
 
-/** What lets a node go on with a VM, in words. */
+/** Describes what a node needs in order to be a standby for this VM. */
 function wantedBy({ hardware, accelerator, cpus, ...guest }: VmDefinition): string {
   const machine = hardware
     ? `${describePlatform({ accelerator, hardware })} with QEMU`
@@ -162,13 +169,17 @@ function wantedBy({ hardware, accelerator, cpus, ...guest }: VmDefinition): stri
   return `${machine}${processors} and ${memoryFor(guest, 'backup')} MiB free`
 }
 
+/** Returns the remedy for a VM that should be running but runs nowhere. */
 export function fixOfLost({ name, disk }: Pick<VmDefinition, 'name' | 'disk'>): string {
   if (disk) return 'wait: if no backup takes over within a minute, it boots from its disk'
   const anew = `mycelium vm stop ${name}, then mycelium vm start ${name}`
   return `wait for a backup; if none takes over, its memory is lost, and it begins anew by ${anew}`
 }
 
-/** Process 1 of most guests says how their program ended, and before that perhaps why. */
+/**
+ * Says why a guest exited. The init process of most guests prints the exit status, and sometimes a
+ * hint before it.
+ */
 function whyEnded(lastLines: readonly string[]): string {
   const said = lastLines.flatMap((line) => /^guest: (.*)$/.exec(line)?.[1] ?? [])
   const hint = said.find((line) => line.startsWith('the first line of '))
@@ -185,12 +196,12 @@ function vmStatusMessage(
     readonly survive: VmDefinition['survive']
     readonly protectedBy: number
     readonly hosts: number
-    /** The missing backups, if none of them is reached. */
+    /** The missing standbys, if all of them are unreachable. */
     readonly away: readonly NodeId[]
     readonly keeperCount: number
     readonly pair: VmManager['pair']
     readonly lastLines: readonly string[] | undefined
-    /** What node could hold a copy. */
+    /** What a node needs in order to be a standby. */
     readonly wanted: string
   },
 ): string {

@@ -1,4 +1,4 @@
-/** The way from this machine to the VMs of a dev network. */
+/** Chooses a subnet for the VMs of a dev network. */
 import { readFileSync } from 'node:fs'
 import { createServer } from 'node:net'
 import { networkInterfaces } from 'node:os'
@@ -8,17 +8,18 @@ import { freeNetworks, routesIn } from '../core/free-networks.ts'
 import { formatIpv4Interface, type Ipv4Interface } from '../core/ipv4.ts'
 
 export interface DevGateway extends AsyncDisposable {
-  /** Of this machine among the VMs, as `10.78.0.1/24`. */
+  /** This machine's address in the VM subnet, such as `10.78.0.1/24`. */
   readonly address: string
 }
 
 /**
- * Takes a network that this machine does not reach yet, until it is disposed of. No other dev
- * network gets it meanwhile, whoever started that.
+ * Reserves a subnet to which this machine has no route yet, until it is disposed of. No other dev
+ * network of any user gets it meanwhile.
  *
- * Rejects `ERR_NODE_NOT_READY` if there is none.
+ * Rejects with `ERR_NODE_NOT_READY` if none is free.
  *
- * @param before - what the same dev network had when it ran last: its VMs are there
+ * @param before - the address from this dev network's last run; it is preferred, since the VMs are
+ * in its subnet
  */
 export async function takeDevGateway(before?: string): Promise<DevGateway> {
   const free = freeNetworksHere().map(formatIpv4Interface)
@@ -32,7 +33,7 @@ export async function takeDevGateway(before?: string): Promise<DevGateway> {
   })
 }
 
-/** Those that this machine does not reach yet, the best first. */
+/** Returns the subnets to which this machine has no route yet, the best first. */
 export function freeNetworksHere(length?: number): readonly Ipv4Interface[] {
   const own = Object.values(networkInterfaces()).flatMap((addresses = []) => {
     return addresses.flatMap(({ cidr }) => {
@@ -46,11 +47,11 @@ export function freeNetworksHere(length?: number): readonly Ipv4Interface[] {
 }
 
 /**
- * An interface shows that a network is taken, but only soon, and there is none without root. So
- * this is a socket in the abstract namespace (unix(7)): one for all users and as far as interfaces
- * are seen, and gone with its process.
+ * Locks a subnet on this machine. A TAP interface would show that it is in use, but only after a
+ * delay and only with root. So the lock is a socket in the abstract namespace (unix(7)), which all
+ * users of a network namespace share and which disappears with its process.
  *
- * @returns gives it back; nothing: somebody has it
+ * @returns a function that releases the lock, or undefined if it is already held
  */
 export async function claimOf(address: string): Promise<(() => Promise<void>) | undefined> {
   const server = createServer((socket) => socket.destroy())

@@ -12,16 +12,16 @@ import { takeDevGateway } from './dev-gateway.ts'
 import { checkApart, checkWay } from './gateway/uplink.ts'
 import type { VmsShape } from './settings.ts'
 
-/** In the data folder. */
+/** The file in the data directory that stores the gateway's address. */
 const GATEWAY_FILE = 'dev-gateway'
 
-/** What a dev network proposes. */
+/** The first command that a dev network suggests. */
 export const FIRST_VM = [
   'mycelium vm create cache --image redis',
   'a Redis server in a VM',
 ] as const
 
-/** Gives a dev network a way to its VMs, as far as this machine has one. */
+/** Sets up a gateway for a dev network, if this machine supports one. */
 export async function prepareDev({
   config,
   sources,
@@ -37,11 +37,11 @@ export async function prepareDev({
       checkWay()
       gateway = await takeGateway(opened, keptIn)
     } catch (error) {
-      // Whatever it is: the network is of use without VMs too.
+      // After any error the dev network still starts, since it is useful without VMs.
       lack = `VMs have no network: ${(error as Error).message}. Then start this anew`
     }
   }
-  // What it lacks the daemon says.
+  // The daemon reports why QEMU is unusable.
   const hasQemu = await probeQemu({ signal }).then(
     () => true,
     () => false,
@@ -56,7 +56,10 @@ export async function prepareDev({
   }
 }
 
-/** A network that is kept has the same one again, if that is free: its VMs are there. */
+/**
+ * Reserves a subnet. A persistent dev network gets its previous one if that is free, since its VMs
+ * are in it.
+ */
 async function takeGateway(opened: AsyncDisposableStack, dataDir?: string): Promise<string> {
   if (dataDir === undefined) return opened.use(await takeDevGateway()).address
   const file = join(dataDir, GATEWAY_FILE)
@@ -66,7 +69,10 @@ async function takeGateway(opened: AsyncDisposableStack, dataDir?: string): Prom
   return address
 }
 
-/** Whether a gateway that is configured, perhaps for another node here, can have its network. */
+/**
+ * Returns true if the configured gateway's subnet is free. Another node on this machine may be
+ * using it.
+ */
 function isFree(gateway: string): boolean {
   if (gateway === '') return false
   try {

@@ -1,3 +1,4 @@
+/** Names the directories of VM disks, and removes those of deleted VMs. */
 import { readdir, readFile, rm, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { makeFolders } from '@mycelium/disk'
@@ -6,27 +7,30 @@ import type { UnixMs } from '@mycelium/interface'
 import type { VmDefinition } from './definition.ts'
 
 /**
- * So long the disk of a VM is kept that is defined no more. The shared state may have been put back
- * to a time before the VM was made, which must not cost what is on its disk.
+ * How long the disk of a VM without a definition is kept. The shared state may have been restored
+ * to a time before the VM was created, and that must not destroy its data.
  */
 const KEPT_MS = 24 * 3_600_000
-/** In the folder of a disk: since when nobody wants it, in milliseconds since 1970. */
+/**
+ * The marker file in an orphaned disk's directory. It holds the Unix time, in ms, when that was
+ * first noticed.
+ */
 const UNWANTED = 'unwanted-since'
 
-/** Of the folder with the disk of a VM, on each of its hosts. */
+/** Returns the name of the directory that holds a VM's disk on each host. */
 export function diskNameOf({ name, id }: Pick<VmDefinition, 'name' | 'id'>): string {
   return `${name}-${id}`
 }
 
-/** This node's copy of the disk of a VM, if that is copied with its memory. */
+/** Returns this node's copy of a VM's disk, if the disk is replicated with the VM's memory. */
 export function diskOf(vm: VmDefinition, diskFolder: string): DiskInit | undefined {
   return vm.disk && { folder: join(diskFolder, diskNameOf(vm)), sizeBytes: vm.disk.bytes }
 }
 
 /**
- * Removes the disks of VMs that are defined no more, a day after it was seen first.
+ * Removes the disks of VMs without a definition, a day after they were first noticed.
  *
- * @param wanted - names of the folders that stay
+ * @param wanted - the names of the directories to keep
  * @returns how many disks are left
  */
 export async function sweepDisks(

@@ -4,15 +4,21 @@ import { DETAIL_CHARS_MAX } from '../constants.ts'
 import type { VmDefinition } from './definition.ts'
 
 /**
- * - `refused`: QEMU did not take the guest; it is tried again when its active may have another QEMU
- * - `failed`: its host did not start; that is tried again much sooner, and then told anew
+ * The kinds of failed start:
+ *
+ * - `refused`: QEMU rejected the guest's state. It is retried late, when the active host may have
+ *   another QEMU.
+ * - `failed`: the host process did not start. It is retried much sooner, and reported again.
  */
 type Kind = 'refused' | 'failed'
 
 const VALID_MS: Readonly<Record<Kind, number>> = { refused: 60 * 60_000, failed: 2 * 60_000 }
-/** Each new reason is a write to the shared state, and some name a temporary file. */
+/**
+ * The minimum time between updates of a reason. Each is a write to the shared state, and some
+ * reasons contain the name of a temporary file.
+ */
 const UNCHANGED_MS = 10_000
-/** Of VMs that are named to others, the newest. */
+/** The most VMs that are advertised to other nodes. The newest are kept. */
 const NAMED_MAX = 16
 
 interface Refusal {
@@ -20,11 +26,11 @@ interface Refusal {
   readonly at: MonotonicMs
 }
 
-/** A VM that boots anew has another guest, which may run where the last could not go on. */
+/** Identifies one boot of a VM. After a reboot it may run on a host that refused it before. */
 type Guest = Pick<VmDefinition, 'id' | 'bootEpoch'>
 const keyOf = ({ id, bootEpoch }: Guest): string => `${id}/${bootEpoch}`
 
-/** Guests that this machine did not take, and why. */
+/** The guests that failed to start on this machine, with the reasons. */
 export class FailedStarts {
   readonly #clock: Clock
   readonly #kind: Kind
@@ -39,7 +45,7 @@ export class FailedStarts {
     const key = keyOf(guest)
     const at = this.#clock.now()
     if (at < (this.#all.get(key)?.at ?? -Infinity) + UNCHANGED_MS) return
-    this.#all.delete(key) // to the end
+    this.#all.delete(key) // moves it to the end
     this.#all.set(key, { why, at })
     const [oldest] = this.#all.keys()
     if (this.#all.size > NAMED_MAX && oldest !== undefined) this.#all.delete(oldest)
@@ -53,12 +59,12 @@ export class FailedStarts {
     this.#all.delete(keyOf(guest))
   }
 
-  /** QEMU is another one. */
+  /** Forgets all entries, for example because QEMU has changed. */
   clear(): void {
     this.#all.clear()
   }
 
-  /** For other nodes. */
+  /** The entries, encoded for this node's service offer. */
   get details(): ServiceDetails {
     const valid = [...this.#all].filter(([, refusal]) => this.#isValid(refusal))
     if (valid.length === 0) return {}
@@ -72,7 +78,7 @@ export class FailedStarts {
   }
 }
 
-/** Why a node did not take a guest, as it says itself. */
+/** Returns the reason that a node advertises for not starting a guest, if any. */
 export function refusalIn(
   details: ServiceDetails | undefined,
   guest: Guest,

@@ -1,4 +1,4 @@
-/** Which nodes can go on with a VM, and why others cannot. */
+/** Decides which nodes are compatible with a VM, and explains why others are not. */
 import {
   type ArmTraits,
   gicVersionsFor,
@@ -16,21 +16,21 @@ import { type HostCandidate, planVmHosts, type VmHostsPlan } from '../core/plan-
 import type { VmDefinition } from './definition.ts'
 import type { FileReport } from './health/file-reports.ts'
 
-/** With what it says that it can give guests. */
+/** A candidate host with the capabilities that it advertises. */
 export interface KnownHost extends HostCandidate {
-  /** Absent: it is of the first release, which tells nothing. */
+  /** Absent for a node of the first release, which advertises none. */
   readonly abilities?: HostAbilities
-  /** 0: not told. */
+  /** Its number of CPUs, or 0 if unknown. */
   readonly cores: number
-  /** What it says of the files of the VM in question. Absent: it checks none. */
+  /** Its report on this VM's files. It is absent if the node checks none. */
   readonly files?: FileReport
 }
 
-/** Of what a guest finds, what decides where it can run. */
+/** The properties of a guest that decide where it can run. */
 export type GuestNeeds = Pick<VmDefinition, 'version' | 'accelerator' | 'hardware' | 'cpus'> &
   Pick<VmHostsPlan, 'survive'>
 
-/** What a new VM is to find, and where. */
+/** The virtual hardware and the hosts that are planned for a VM. */
 export interface PlatformPlan {
   readonly platform: GuestPlatform
   readonly hosts: readonly NodeId[]
@@ -40,10 +40,10 @@ export interface PlatformPlan {
 const TOO_OLD = 'its mycelium is too old for this VM: update it'
 
 /**
- * Says of each node why it cannot go on with a VM.
+ * Marks each node that cannot take over a VM with the reason.
  *
- * @param active - runs it: it knows what guests of the first version find, which their definition
- *   does not name, and on arm64 the others must be able to load its state
+ * @param active - the active host. It determines the hardware of version 1 guests, whose definition
+ * names none. On arm64 the others must also be able to load its CPU state.
  */
 export function judgeHosts(
   hosts: readonly KnownHost[],
@@ -101,28 +101,28 @@ function platformOf(
   active: HostAbilities | undefined,
 ): GuestPlatform | undefined {
   if (hardware) return { accelerator, hardware }
-  // Of its features it has none that not all processors have. Whether a backup has its machine
-  // type, that backup finds out: the one of its active may have been updated since it booted.
+  // Such a guest uses only CPU features that all processors have. Each standby checks the machine
+  // type itself, because the active host's QEMU may have been updated since the boot.
   const found = active && platformsOn(active.architecture, [active])
   const platform = found?.find((one) => one.accelerator === accelerator)
   return platform && { accelerator, hardware: { ...platform.hardware, cpuFeatures: [] } }
 }
 
 export interface PlatformWishes extends Pick<GuestNeeds, 'cpus'> {
-  /** Of what it boots from. */
+  /** The architecture of its image. */
   readonly architecture: QemuArchitecture
-  /** Absent: whatever is best. */
+  /** If absent, the best one is chosen. */
   readonly accelerator?: QemuAccelerator | undefined
-  /** What it found when it booted last. */
+  /** The platform of its last boot. */
   readonly before?: GuestPlatform
   /** Its definition may name the GIC version, which earlier nodes cannot read. @default false */
   readonly namesGic?: boolean
 }
 
 /**
- * What a VM is to find that boots: what lets its hosts stay, which have its disk, and as many nodes
- * hold it as it wants; of several what it had, else the fastest. Where no processor can be shared,
- * it is emulated.
+ * Chooses the platform on which a VM boots. It prefers one that lets the current hosts stay, since
+ * they have the disk, then one that gives the most hosts, then the previous one, then the fastest.
+ * If the hosts share no CPU model, the VM is emulated.
  */
 export function planPlatform(
   hosts: readonly KnownHost[],
@@ -138,7 +138,8 @@ export function planPlatform(
   const plans = wanted.flatMap((platform) => {
     const needs = { version: 2, cpus, survive: plan.survive, ...platform } as const
     const judged = judgeHosts(hosts, needs)
-    // A VM is not given up to emulation because it boots while its hosts' kernels are updated.
+    // A VM must not fall back to emulation just because it boots while its hosts' kernels are being
+    // updated.
     const groups = platform === before ? [judged] : exchangeGroups(judged, needs)
     return groups.map((candidates) => {
       return { platform, candidates, hosts: planVmHosts({ ...plan, candidates }) }
@@ -151,7 +152,9 @@ export function planPlatform(
   )[0]
 }
 
-/** The hosts once for each kind of arm64 host, with those marked that are not of that kind. */
+/**
+ * Returns the hosts once for each kind of arm64 host, with those of other kinds marked as unfit.
+ */
 function exchangeGroups(
   hosts: readonly KnownHost[],
   needs: GuestNeeds,
@@ -162,7 +165,10 @@ function exchangeGroups(
   return kinds.map((source) => judgeArmHosts(hosts, needs, source, 'both'))
 }
 
-/** What all who host a VM can go on giving it; nothing: they cannot, or do not tell. */
+/**
+ * Returns a platform that all of a VM's hosts support, or undefined if there is none or a host does
+ * not say.
+ */
 export function sharedPlatform(
   known: readonly KnownHost[],
   { hosts, accelerator }: Pick<VmDefinition, 'hosts' | 'accelerator'>,

@@ -1,12 +1,12 @@
 import type { GuestHardware } from '@mycelium/endophyte'
 import * as z from 'zod'
 
-/** QEMU's names; a comma would begin a further option. */
+/** A QEMU identifier. Commas are excluded because they would begin another option. */
 export const hardwareName = z.string().regex(/^[\w.-]{1,64}$/)
 
 export const machineArchitecture = z.enum(['x86_64', 'aarch64'])
 
-/** What a guest finds on whatever host it runs. */
+/** The virtual hardware that a guest sees on every host. */
 export const guestHardware = z.object({
   architecture: machineArchitecture,
   machineType: hardwareName,
@@ -17,5 +17,5 @@ export const guestHardware = z.object({
   gicVersion: z.literal([2, 3]).exactOptional(),
 }) satisfies z.ZodType<GuestHardware>
 
-/** Processors of a guest. */
+/** A guest's number of CPUs. */
 export const guestCpus = z.int().min(1).max(255)

@@ -1,3 +1,4 @@
+/** Collects the load, free memory and latency of the nodes that could host a VM. */
 import type { HostAbilities } from '@mycelium/endophyte'
 import type { Fabric } from '@mycelium/fabric'
 import type { NodeId } from '@mycelium/interface'
@@ -8,10 +9,12 @@ import type { VmDefinition } from './definition.ts'
 import type { KnownHost } from './fit-hosts.ts'
 import { nodeOf } from './vm-view.ts'
 
-/** By VM: the node whose host has its lease, or had it last. */
+/** The node that holds or last held each VM's lease, by VM name. */
 export type Holders = ReadonlyMap<string, NodeId>
 
-/** Of all VMs, in one go. Rejects as a read of the shared state. */
+/**
+ * Reads the lease holders of all VMs in one request. Rejects if the shared state cannot be read.
+ */
 export async function readHolders({
   listLeases,
 }: Pick<PrimaryState, 'listLeases'>): Promise<Holders> {
@@ -23,25 +26,25 @@ export async function readHolders({
 
 export interface CandidatesDeps {
   readonly fabric: Pick<Fabric, 'nodeId' | 'roundTripMs'>
-  /** What a node says of itself. */
+  /** Returns a node's own directory record. */
   readonly recordOf: (node: NodeId) => Pick<NodeRecord, 'memoryBytes' | 'cores'> | undefined
 }
 
-/** What of a VM decides who shares a machine with it. */
+/** The fields of a VM that anti-affinity depends on. */
 type Placed = Pick<VmDefinition, 'name' | 'apartFrom'>
 
 export interface CandidatesInit {
-  /** The one in question. */
+  /** The VM to place. */
   readonly vm: Placed
-  /** They can host VMs, and are reached; with what they tell of that. */
+  /** The reachable nodes that can host VMs, with their advertised capabilities. */
   readonly nodes: readonly (readonly [NodeId, HostAbilities | undefined])[]
   readonly gateways: readonly NodeId[]
-  /** That are there beside it. */
+  /** All other VMs. */
   readonly vms: readonly (Placed & Pick<VmDefinition, 'hosts' | 'memoryMebibytes' | 'survive'>)[]
   readonly holders: Holders
 }
 
-/** Who may host one more VM, with what the others leave them. */
+/** Returns the candidates for hosting a VM, with the memory that other VMs leave free on each. */
 export function hostCandidates(
   { fabric, recordOf }: CandidatesDeps,
   { vm, nodes, gateways, vms, holders }: CandidatesInit,
@@ -53,7 +56,7 @@ export function hostCandidates(
   const rivals = vms.filter((other) => areApart(vm, other))
   return nodes.map(([node, abilities]) => {
     const rttMs = node === fabric.nodeId ? 0 : fabric.roundTripMs(node)
-    // 0: it has not told yet.
+    // 0 means that the node has not reported it yet.
     const { memoryBytes = 0, cores = 0 } = recordOf(node) ?? {}
     const freeMebibytes = Math.floor(memoryBytes / 2 ** 20) - memoryTaken(node, hosted)
     return {
@@ -69,7 +72,7 @@ export function hostCandidates(
   })
 }
 
-/** It is enough that one of them says so. */
+/** Returns true if either VM asks to be apart from the other. */
 function areApart(one: Placed, other: Placed): boolean {
   return one.apartFrom.includes(other.name) || other.apartFrom.includes(one.name)
 }

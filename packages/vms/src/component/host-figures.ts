@@ -1,20 +1,20 @@
-/** What `vm.show` tells of the host and the gateway of a VM. */
+/** The schemas of the host and gateway statistics in `vm.show`. */
 import * as z from 'zod'
 
-/** How a VM is slowed down at the moment, as `@mycelium/ram` says it. */
+/** A VM's current throttling, as `@mycelium/ram` reports it. */
 export const vmPace = z.lazy(() =>
   z.object({
     state: z.enum(['normal', 'paused', 'degraded', 'best-effort']),
-    /** What its backups lack, as a part of the buffer. */
+    /** The standbys' backlog, as a fraction of the buffer. */
     level: z.number(),
-    /** Part of the time in which it shall not run, 0 to 1. */
+    /** The fraction of time for which the guest is paused, from 0 to 1. */
     intensity: z.number(),
-    /** By the round trip to its backups. */
+    /** The latency class of the round trip to the standbys. */
     profile: z.enum(['low', 'medium', 'high']),
   }),
 )
 
-/** Of a guest on a volume: its lease came, and QEMU ran, in ms of this machine's uptime. */
+/** When a guest on a volume got its lease and when QEMU ran, in ms of this machine's uptime. */
 export const vmBoot = z.lazy(() => z.object({ grantedAt: z.number(), runningAt: z.number() }))
 
 /** The result of comparing a guest's memory with its standbys, page by page. */
@@ -25,14 +25,17 @@ export const memoryComparison = z.object({
 })
 export type MemoryComparison = z.output<typeof memoryComparison>
 
-/** The host process of a VM on this node. Times in milliseconds, of the last checkpoint. */
+/**
+ * The state of a VM's host process on this node. Times are in milliseconds and refer to the last
+ * checkpoint.
+ */
 export const vmHost = z.lazy(() =>
   z.object({
     role: z.enum(['starting', 'backup', 'active', 'ended']),
     text: z.string(),
     pid: z.int().optional(),
     qemuPid: z.int().optional(),
-    /** Of QEMU: whether the guest runs can be seen from outside. */
+    /** The ids of QEMU's vCPU threads, which show from outside whether the guest runs. */
     vcpuThreads: z.array(z.int()).optional(),
     /** How it finds the guest's dirty pages, while it runs the guest. */
     tier: z.string().optional(),
@@ -45,21 +48,24 @@ export const vmHost = z.lazy(() =>
   }),
 )
 
-/** Times in milliseconds since this machine was started. */
+/** The timeline of a takeover, in ms of this machine's uptime. */
 export const vmTakeover = z.lazy(() =>
   z.object({
     epoch: z.string(),
     missedAt: z.number(),
     grantedAt: z.number(),
     loadedAt: z.number(),
-    /** How long a VM ran nowhere that was moved here; where its hosts have one clock. */
+    /** The downtime of a migration to this node. It is known only if both hosts share a clock. */
     blackoutMs: z.number().optional(),
   }),
 )
 
-/** What one gateway did with what a VM sent. */
+/** One gateway's counters of a VM's outbound packets. */
 export const vmTraffic = z.object({
   packetsReleased: z.int(),
-  /** Never seen outside: their checkpoint died with its host. */
+  /**
+   * Packets that were never released, because a failover undid their checkpoint or the buffer was
+   * full.
+   */
   packetsDropped: z.int(),
 })

@@ -1,3 +1,4 @@
+/** Starts host processes, and listens for the lease releases that their guards send. */
 import { type ChildProcess, spawn } from 'node:child_process'
 import { chmod, open, rename, rm } from 'node:fs/promises'
 import { createServer, type Server } from 'node:net'
@@ -5,27 +6,30 @@ import { dirname } from 'node:path'
 import { makeFolders } from '@mycelium/disk'
 import { takeMessages } from './short-messages.ts'
 
-/** What a host makes lives for one epoch. V8 would let the room for it grow to tens of MiB. */
+/**
+ * Limits V8's young generation, which would grow to tens of MiB although a host's objects live for
+ * only one checkpoint.
+ */
 const YOUNG_HEAP = '--max-semi-space-size=4'
 
 export interface SpawnInit {
   readonly vm: string
-  /** Of the sockets. */
+  /** The directory of the Unix sockets. */
   readonly folder: string
-  /** What it prints; that of the one before is kept with `.1`. */
+  /** The file for the process's output. The previous log is kept with the suffix `.1`. */
   readonly logPath: string
-  /** It ends when this process does, however that happens. */
+  /** If true, the host process exits whenever this process does. */
   readonly isBound: boolean
 }
 
 /**
- * Starts the host process of a VM. It is on its own from then on: in a session of its own, with no
- * pipe to this process, so that it outlives it unless it is bound to it.
+ * Starts a VM's host process. It gets its own session and no pipe to this process, so that it
+ * outlives the daemon unless `isBound` is set.
  */
 export async function spawnHost(init: SpawnInit): Promise<ChildProcess> {
   const { vm, folder, logPath, isBound } = init
   await makeFolders(dirname(logPath))
-  await rename(logPath, `${logPath}.1`).catch(() => {}) // there is none yet
+  await rename(logPath, `${logPath}.1`).catch(() => {}) // there may be no log yet
   await using log = await open(logPath, 'wx', 0o600)
   const own = [YOUNG_HEAP, ...process.execArgv, process.argv[1] ?? '']
   const bound = isBound ? ['--parent', `${process.pid}`] : []
@@ -35,14 +39,14 @@ export async function spawnHost(init: SpawnInit): Promise<ChildProcess> {
     detached: true,
     stdio: ['ignore', log.fd, log.fd],
   })
-  child.on('error', () => {}) // 'exit' does not come then, and it is tried again
+  child.on('error', () => {}) // no 'exit' follows; the start is retried
   child.unref()
   return child
 }
 
 /**
- * Where the guards of this machine give leases back whose host processes are dead: each connection
- * brings one message.
+ * Listens on the socket where this machine's guards release the leases of dead host processes. Each
+ * connection carries one message.
  */
 export async function listenForReleases(
   path: string,
@@ -50,7 +54,7 @@ export async function listenForReleases(
 ): Promise<AsyncDisposable> {
   const server = createServer()
   const sockets = takeMessages(server, giveBack)
-  await rm(path, { force: true }) // of a daemon that was killed
+  await rm(path, { force: true }) // left by a daemon that was killed
   await listen(server, path)
   await chmod(path, 0o600)
   return {

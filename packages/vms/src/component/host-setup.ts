@@ -1,4 +1,4 @@
-/** What a host process is told of its VM. */
+/** Builds the setup message that a daemon sends to a VM's host process. */
 import { join } from 'node:path'
 import { UsageError } from '@mycelium/component'
 import { KERNEL_ARGUMENTS_BYTES_MAX } from '@mycelium/endophyte'
@@ -44,7 +44,7 @@ export function setupOf(
   }
 }
 
-/** @throws {UsageError} no host could give it its boot files */
+/** @throws {UsageError} the VM's boot files are invalid or do not fit on the kernel command line */
 export function checkKernelArguments(vm: VmDefinition, image: Kernel): void {
   if (vm.bootFiles === undefined) return
   let excess: number
@@ -60,7 +60,7 @@ function kernelArgumentsOf(vm: VmDefinition, { kernelArguments }: Kernel): strin
   return `${kernelArguments} ${guestSettingsOf(vm)}`
 }
 
-/** The gateway that is its way out answers for names too. */
+/** Returns the guest's settings as kernel arguments. Its router is also its name server. */
 function guestSettingsOf({
   name,
   network,

@@ -24,9 +24,10 @@ export function hostWarnings(vm: PlacedVm, known: readonly KnownHost[]): { warni
 }
 
 /**
- * What the tier `hash` costs a VM whose memory is copied: the pause of one checkpoint with all its
- * memory in use, on the slowest of the hosts that have only that tier. A standby counts too, since
- * it runs the VM after a takeover. Nothing: no host hashes, or the VM has no standby.
+ * Estimates the cost of the tier `hash` for a VM with replicated memory: the pause of one
+ * checkpoint with all memory in use, on the slowest host that has only that tier. Standbys count
+ * too, since they run the VM after a takeover. Returns undefined if no host hashes or the VM has no
+ * standby.
  */
 export function hashCostOf(
   vm: PlacedVm,

@@ -1,7 +1,7 @@
 /**
- * What a daemon and the host process of a VM say to each other, as lines of JSON over a channel of
- * their own. Either may be older than the other: fields that one does not know are ignored, and a
- * change that the other must understand takes another {@link CONTROL_PURPOSE}.
+ * The control protocol between a daemon and a VM's host process: JSON messages over a dedicated
+ * channel. Either side may be the older one. Unknown fields are ignored, and a change that the
+ * other side must understand needs a new version in `controlPurpose`.
  */
 import * as z from 'zod'
 import type { NodeId } from '@mycelium/interface'
@@ -14,15 +14,18 @@ const base64 = z
   .string()
   .transform((text): Uint8Array => new Uint8Array(Buffer.from(text, 'base64')))
 
-/** Whose introducer a question is for: that of a daemon, or of the same VM's host there. */
+/**
+ * The recipient of an introduction request on another node: its daemon, or its host process of the
+ * same VM.
+ */
 export type IntroducerOf = 'node' | 'vm'
 
 const failure = z.object({ code: z.string(), message: z.string() })
 
-/** Of the VM on this host, for people and for `vm` commands. */
+/** The VM's state on this host, for logs and `vm` commands. */
 const hostState = z.object({
   role: z.enum(['starting', 'backup', 'active', 'ended']),
-  /** What it said last. */
+  /** The latest status message. */
   text: z.string(),
   /** How it finds the guest's dirty pages. A host that names one understands `verify`. */
   tier: z.string().optional(),
@@ -32,13 +35,13 @@ const hostState = z.object({
   backlogPages: z.number().optional(),
   pace: vmPace.optional(),
   boot: vmBoot.optional(),
-  /** Others that can go on with it; of who runs it. */
+  /** The number of in-sync standbys. Only the active host reports it. */
   backupCount: z.int().optional(),
-  /** It did not give the guest away, as this attempt wanted. */
+  /** The migration attempt that failed, and why. */
   notMoved: z.object({ attempt: z.string(), why: z.string() }).optional(),
-  /** Why the guest cannot go on here: what QEMU said. */
+  /** QEMU's reason why the guest cannot resume here. */
   unfit: z.string().exactOptional(),
-  /** It has ended before it had a role, or by its disk; the text says why. */
+  /** True if the process ended before it had a role, or because of its disk. `text` says why. */
   hasFailed: z.boolean().exactOptional(),
   /** The files of the disk were removed or replaced since it opened them. */
   isDiskMissing: z.boolean().exactOptional(),
@@ -52,7 +55,7 @@ const takeover = z.object({
   missedAt: z.number(),
   grantedAt: z.number(),
   loadedAt: z.number(),
-  /** Of a guest that was moved, where it can be measured. */
+  /** The downtime of a migration, if it can be measured. */
   blackoutMs: z.number().optional(),
 })
 
@@ -87,17 +90,22 @@ const fromHost = z.discriminatedUnion('type', [
 
 const setup = z.object({
   self: node,
-  /** Of the VM: a later one may have its name. */
+  /** The VM's id, since a later VM may have the same name. */
   id: z.string(),
-  /** PEM: lets the key that the host named own links of this node for its VM. */
+  /**
+   * A PEM certificate that lets the host's key open links in this node's name, for this VM only.
+   */
   certificate: z.string(),
-  /** Boots the guest if it must be booted; of a VM with a disk whoever has all of it does. */
+  /**
+   * True if this host boots the guest when needed. With a disk, any host with a complete copy may
+   * boot it.
+   */
   isFirst: z.boolean(),
-  /** It has never run. */
+  /** True if the VM has never run. */
   isNew: z.boolean(),
-  /** Of its lease when it was last to be booted. */
+  /** The fencing epoch at the last boot request. */
   bootEpoch: z.string(),
-  /** Absent: its memory. */
+  /** What survives a host failure. Absent means its memory. */
   survive: z.enum(['disk']).exactOptional(),
   disk: z
     .object({ folder: z.string(), sizeBytes: z.int(), imagePath: z.string().exactOptional() })
@@ -107,7 +115,7 @@ const setup = z.object({
   shutdownSeconds: z.int().exactOptional(),
   shape: z.int().exactOptional(),
   accelerator: z.enum(['kvm', 'tcg']),
-  /** Absent: the newest that its QEMU has. */
+  /** If absent, the newest machine type of the host's QEMU is used. */
   hardware: guestHardware.exactOptional(),
   cpus: guestCpus.default(1),
   memoryMebibytes: z.int(),
@@ -122,20 +130,23 @@ const setup = z.object({
 })
 export type HostSetup = z.output<typeof setup>
 
-/** What a host needs to know of the network; it goes on with the last it heard. */
+/**
+ * What a host process needs to know about the network. Without a daemon it keeps using the last
+ * version.
+ */
 const surroundings = z.object({
-  /** Hosts of the VM but this one. */
+  /** The VM's other hosts. */
   peers: z.array(node),
-  /** Where links are listened for, and under which hosts this node is reached. */
+  /** The addresses on which to listen for links, and those at which others reach this node. */
   listen: z.array(z.string()),
   reachable: z.array(z.string()),
-  /** Who may have links, until when, in milliseconds since 1970. */
+  /** The nodes that may open links, each until a Unix time in milliseconds. */
   members: z.array(z.object({ node, until: z.number() })),
-  /** Who is connected to this node. */
+  /** The nodes that are connected to this node. */
   connected: z.array(node),
-  /** Who votes on leases. */
+  /** The voters of the shared state, which grant leases. */
   keepers: z.array(node),
-  /** Who leads to the VM. Absent: those of the setup. */
+  /** The VM's gateways. If absent, those of the setup apply. */
   gateways: z.array(node).optional(),
 })
 export type Surroundings = z.output<typeof surroundings>
@@ -146,27 +157,27 @@ const toHost = z.discriminatedUnion('type', [
   z.object({ type: z.literal('asked'), id: z.int(), from: node, question: base64 }),
   z.object({ type: z.literal('answer'), id: z.int(), answer: base64 }),
   z.object({ type: z.literal('refusal'), id: z.int(), failure }),
-  /** The guest is to go on elsewhere, if it runs here under this epoch of its lease. */
+  /** Migrate the guest, if it runs here under this fencing epoch. */
   z.object({
     type: z.literal('move'),
     to: node,
     epoch: z.string(),
     attempt: z.string().default(''),
   }),
-  /** It is to die if it runs the guest under this epoch of its lease and a backup has it. */
+  /** Kill this process, if it runs the guest under this fencing epoch and a standby is in sync. */
   z.object({ type: z.literal('fail'), epoch: z.string() }),
-  /** It is to compare the guest's memory with its standbys at so many checkpoints. */
+  /** Compare the guest's memory with its standbys at this many checkpoints. */
   z.object({ type: z.literal('verify'), id: z.int(), checkpoints: z.int() }),
-  /** Nobody waits for that comparison any more. */
+  /** Cancel that comparison. */
   z.object({ type: z.literal('cancel-verify') }),
-  /** `guest`: the VM ends, nobody takes it over. `host`: this host alone gives up its part. */
+  /** With `guest` the VM ends without a takeover. With `host` only this host process ends. */
   z.object({ type: z.literal('end'), what: z.enum(['guest', 'host']) }),
 ])
 
 export type FromHost = z.output<typeof fromHost>
 export type ToHost = z.output<typeof toHost>
 
-/** The daemon's name among the unix sockets of a machine's VMs. */
+/** The name of the daemon's socket in the directory of the VMs' Unix sockets. */
 export const DAEMON = 'daemon' as NodeId
 
 export function hostSocketName(vm: string): NodeId {
@@ -175,18 +186,18 @@ export function hostSocketName(vm: string): NodeId {
 
 export function encodeControl(message: FromHost | ToHost): Uint8Array {
   const text = JSON.stringify(message, function (this: Record<string, unknown>, key, value) {
-    const bytes = this[key] // a Buffer has made something else of itself: `value`
+    const bytes = this[key] // for a Buffer, `value` is already its `toJSON()`
     return bytes instanceof Uint8Array ? Buffer.from(bytes).toString('base64') : (value as unknown)
   })
   return new TextEncoder().encode(text)
 }
 
-/** @throws {SyntaxError | z.ZodError} it is none */
+/** @throws {SyntaxError | z.ZodError} the message is invalid */
 export function decodeFromHost(bytes: Uint8Array): FromHost {
   return fromHost.parse(JSON.parse(new TextDecoder().decode(bytes)))
 }
 
-/** @throws {SyntaxError | z.ZodError} it is none */
+/** @throws {SyntaxError | z.ZodError} the message is invalid */
 export function decodeToHost(bytes: Uint8Array): ToHost {
   return toHost.parse(JSON.parse(new TextDecoder().decode(bytes)))
 }

@@ -19,19 +19,19 @@ import { ImageJobs } from './images/image-jobs.ts'
 import { FailedStarts } from './failed-starts.ts'
 import type { VmsShape } from './settings.ts'
 
-/** How late a change of QEMU or of the KVM device is noticed. */
+/** How often QEMU and the KVM device are checked for changes. */
 const POLL_INTERVAL_MS = 5_000
 
 /** What to do about a missing or broken KVM, where no command helps. */
 const ENABLE_KVM =
   'enable virtualisation in the firmware, or nested virtualisation if this machine is a VM'
 
-/** For whoever hears of what is fetched for it. */
+/** The image name shown in progress messages while the probe's guest is downloaded. */
 const TEST_GUEST = 'a test guest'
 
 type HostingDeps = Pick<NodeContext, 'clock' | 'logger'>
 
-/** Comes with `needs: ['hosting']`. */
+/** What a component gets with `needs: ['hosting']`. */
 export interface HostingOfNode {
   readonly hosting: Hosting
 }
@@ -49,9 +49,11 @@ export function createHosting(context: NodeContext, { vms }: ConfigOf<VmsShape>)
   }
 }
 
-/** Finds out what this machine can give guests, and again when QEMU or KVM may have changed. */
+/**
+ * Probes what this machine can offer guests, and probes again when QEMU or KVM may have changed.
+ */
 export class Hosting implements AsyncDisposable {
-  /** Of QEMU as it is. */
+  /** The guests that the current QEMU has rejected. */
   readonly refusals: FailedStarts
   readonly failures: FailedStarts
   readonly making: ImageJobs
@@ -62,13 +64,13 @@ export class Hosting implements AsyncDisposable {
   #polling: Promise<void> = Promise.resolve()
   /** The QEMU that was found last, and the identity that its file had. */
   #qemu: { readonly probe: QemuProbe; readonly identity: string } | undefined
-  /** That of QEMU and the KVM device when the tiers were probed. */
+  /** The identity of QEMU and the KVM device when the tiers were probed. */
   #trackingIdentity = ''
-  /** Whether this machine hosts VMs. */
+  /** False until the first probe has shown whether this machine can host VMs. */
   isKnown = true
-  /** Nothing: it hosts none. */
+  /** This machine's capabilities, or undefined if it hosts no VMs. */
   abilities: HostAbilities | undefined
-  /** What it has found of the files of its VMs, by their ids. */
+  /** The reports on the files of its VMs, by VM id. */
   files: ReadonlyMap<string, FileReport> = new Map()
 
   constructor(deps: HostingDeps, kvmDevice = '/dev/kvm') {
@@ -79,7 +81,7 @@ export class Hosting implements AsyncDisposable {
     this.making = new ImageJobs(deps.logger)
   }
 
-  /** Until then it hosts none. */
+  /** Starts probing. Until then this machine hosts no VMs. */
   start(): void {
     this.isKnown = false
     const init = { name: 'hosting', intervalMs: POLL_INTERVAL_MS, signal: this.#stopped.signal }
@@ -168,7 +170,10 @@ export class Hosting implements AsyncDisposable {
     return { abilities: { architecture, machineTypes, ...accelerator }, reason }
   }
 
-  /** A repeat after a failure of KVM keeps the result: each new figure would be a write. */
+  /**
+   * Probes the dirty page tracking. A retry after a KVM failure reuses the result, because each new
+   * measurement would be a write to the shared state.
+   */
   async #findTracking(qemu: QemuProbe, identity: string): Promise<HostAbilities['tracking']> {
     const known = this.abilities?.tracking
     if (known && identity === this.#trackingIdentity) return known
@@ -176,7 +181,7 @@ export class Hosting implements AsyncDisposable {
     const { signal } = this.#stopped
     try {
       const { probeTiers } = await import('./guest-probes.ts')
-      // Where the kernel has the best tier, no test guest has to be made to find that out.
+      // If the kernel has the best tier, no test guest needs to be built.
       if ((await probeTiers({ signal })).works[0] === 'async') return { tier: 'async' }
       const guests = { qemu, guest: await this.#prepareGuest() }
       const {

@@ -12,16 +12,16 @@ import {
   type ToHost,
 } from './host-wire.ts'
 
-/** Questions of peers that the host has not answered. */
+/** The most pending requests from peers to the host process. */
 const QUESTIONS_MAX = 64
 
 export interface LocalHostDeps {
   readonly changed: (message: FromHost) => void
-  /** Asks another node for it. Rejects as `MessageTransport.request`. */
+  /** Relays the host's request to another node. Rejects like `MessageTransport.request`. */
   readonly ask: (message: Extract<FromHost, { readonly type: 'ask' }>) => Promise<Uint8Array>
 }
 
-/** The host process of a VM on this node, as its daemon sees it. */
+/** The daemon's handle on a VM's host process on this node. */
 export class LocalHost {
   readonly #deps: LocalHostDeps
   readonly #channel: BulkChannel
@@ -30,14 +30,14 @@ export class LocalHost {
   #lastId = 0
   #surroundings = ''
   state: HostState = { role: 'starting', text: 'starting' }
-  /** Of its own key, PEM; once it has said who it is. */
+  /** The host's public key in PEM, once it has sent `hello`. */
   publicKey: string | undefined
-  /** Its own process, and QEMU's. */
+  /** The process ids of the host and of its QEMU. */
   pid: number | undefined
   qemuPid: number | undefined
   vcpuThreads: readonly number[] = []
   takeover: Takeover | undefined
-  /** What no failover will undo. */
+  /** The committed console output, which no failover can undo. */
   readonly console: ConsoleTail = new ConsoleTail(randomBytes(8).toString('hex'))
   readonly #listeners = new Set<() => void>()
 
@@ -46,7 +46,7 @@ export class LocalHost {
     this.#deps = deps
   }
 
-  /** Until its process ends, or this daemon does. */
+  /** Handles the host's messages until it or this daemon ends. */
   async serve(): Promise<void> {
     try {
       for await (const { bytes } of this.#channel.receive()) this.#told(decodeFromHost(bytes))
@@ -71,7 +71,7 @@ export class LocalHost {
     this.#channel.send(encodeControl(message)).catch(() => {})
   }
 
-  /** Tells what is new. */
+  /** Sends the network information to the host if it has changed. */
   surround(surroundings: Surroundings): void {
     const text = JSON.stringify(surroundings)
     if (text === this.#surroundings) return
@@ -79,7 +79,7 @@ export class LocalHost {
     this.tell({ type: 'surroundings', surroundings })
   }
 
-  /** A question of a peer's host. Rejects with the code that the host gives. */
+  /** Relays a request from a peer's host process. Rejects with the local host's error code. */
   async asked(from: NodeId, question: Uint8Array): Promise<Uint8Array> {
     if (this.#questions.size >= QUESTIONS_MAX) throw new Error('too many questions wait')
     const id = ++this.#lastId

@@ -1,6 +1,6 @@
 import type { AbortOptions, BulkChannel, BulkChannelProvider } from '@mycelium/interface'
 
-/** What comes over several providers, as if it were one. Opens no channels. */
+/** Accepts channels from several providers as if they were one. It cannot open channels. */
 export class MergedChannels implements BulkChannelProvider {
   readonly #providers: readonly BulkChannelProvider[]
 
@@ -12,7 +12,7 @@ export class MergedChannels implements BulkChannelProvider {
     throw new TypeError('channels are opened at the provider that leads to the peer')
   }
 
-  /** Listens from the call on, as each of them does. */
+  /** Starts listening on all providers at once. */
   accept(prefix: string, options?: AbortOptions): AsyncIterable<BulkChannel> {
     return merge(this.#providers.map((one) => one.accept(prefix, options)[Symbol.asyncIterator]()))
   }
@@ -33,7 +33,7 @@ async function* merge(sources: readonly Source[]): AsyncGenerator<BulkChannel, v
       }
     }
   } finally {
-    for (const one of waiting.values()) one.catch(() => {}) // they end by the same signal
+    for (const one of waiting.values()) one.catch(() => {}) // the same signal ends them
     for (const source of sources) void source.return?.()
   }
 }

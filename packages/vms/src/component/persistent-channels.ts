@@ -1,16 +1,16 @@
 import type { BulkChannel, BulkChannelProvider, Clock, NodeId } from '@mycelium/interface'
 import { pause } from '@mycelium/interface/system'
 
-/** After a channel that ended, or that did not open. */
+/** The delay before a channel that ended or failed to open is opened again. */
 const REDIAL_MS = 250
 
 export interface PersistentChannelsInit {
   readonly purpose: string
-  /** Uses a channel as long as it lasts. What it rejects with ends the channel. */
+  /** Uses a channel for as long as it lasts. A rejection aborts the channel. */
   readonly serve: (channel: BulkChannel) => Promise<void>
 }
 
-/** One channel to each of some nodes, opened again whenever it has ended. */
+/** Keeps one channel open to each node of a set, and reopens it whenever it ends. */
 export class PersistentChannels implements AsyncDisposable {
   readonly #deps: { readonly clock: Clock; readonly channels: BulkChannelProvider }
   readonly #init: PersistentChannelsInit
@@ -25,7 +25,7 @@ export class PersistentChannels implements AsyncDisposable {
     this.#init = init
   }
 
-  /** To these from now on, and to no others. */
+  /** Replaces the set of nodes. */
   setNodes(nodes: readonly NodeId[]): void {
     for (const [node, end] of this.#ends) {
       if (nodes.includes(node)) continue
@@ -53,7 +53,7 @@ export class PersistentChannels implements AsyncDisposable {
       try {
         await this.#serve(await channels.open(node, this.#init.purpose, { signal }), signal)
       } catch {
-        // Not reachable, or gone: it is asked again, as long as it is wanted.
+        // The node is unreachable or gone. The loop retries while it is in the set.
       }
       await pause(REDIAL_MS, signal, clock)
     }

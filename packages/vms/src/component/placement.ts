@@ -11,23 +11,23 @@ import { reportIn } from './health/file-reports.ts'
 import { type Holders, hostCandidates, readHolders } from './host-candidates.ts'
 import { refusalIn } from './failed-starts.ts'
 
-/** Who runs which VM is read again after so long: hosts may be planned many times a second. */
+/** How long the lease holders are cached, since hosts may be planned many times a second. */
 const HOLDERS_MS = 5_000
 
 export interface PlacementDeps extends Pick<PrimaryState, 'directory' | 'listLeases'> {
   readonly clock: Clock
   readonly trust: Pick<Trust, 'standingOf'>
   readonly fabric: Pick<Fabric, 'nodeId' | 'roundTripMs'>
-  /** What nodes that are reached say of a service that they offer. */
+  /** Returns the reachable nodes' offers for a service. */
   readonly offersOf: (service: string) => readonly KnownOffer[]
-  /** Nodes that lead to VMs. */
+  /** Returns the gateways. */
   readonly gateways: () => readonly NodeId[]
   readonly definitions: () => readonly VmDefinition[]
-  /** Runs a VM now. */
+  /** Returns the VM's active host. */
   readonly activeOf: (name: string) => Promise<NodeId | undefined>
 }
 
-/** Who may host which VM, with what is known now. */
+/** Chooses hosts for VMs from what this node currently knows. */
 export class Placement {
   readonly #deps: PlacementDeps
   #holders: { readonly all: Holders; readonly until: number } | undefined
@@ -36,7 +36,7 @@ export class Placement {
     this.#deps = deps
   }
 
-  /** Who is to host it. */
+  /** Returns the nodes that should host the VM. */
   async plan(
     definition: VmDefinition,
     lost: ReadonlySet<NodeId> = new Set(),
@@ -46,14 +46,17 @@ export class Placement {
     return planVmHosts({ ...definition, lost, candidates, ...(active && { active }) })
   }
 
-  /** Nodes that host VMs, with what others than this one leave them, and why one cannot have it. */
+  /**
+   * Returns the nodes that host VMs, with their free memory and any reason why they cannot host
+   * this one.
+   */
   async candidates(definition: VmDefinition): Promise<readonly KnownHost[]> {
     const active = dependsOnActive(definition)
       ? await this.#deps.activeOf(definition.name)
       : undefined
     const offers = this.#deps.offersOf(VMS_SERVICE)
     return judgeHosts(await this.hosts(definition), definition, active).map((candidate) => {
-      // It seemed fit, and has found out that it is not.
+      // A node that seems compatible may have reported that it failed to start this guest.
       const { details } = offers.find(({ node }) => node === candidate.node) ?? {}
       const unfit = refusalIn(details, definition)
       const failure = refusalIn(details, definition, 'failed')
@@ -63,7 +66,7 @@ export class Placement {
     })
   }
 
-  /** Other hosts of a VM that are reached, and say that they have a good copy of its disk. */
+  /** Returns the VM's other reachable hosts that report a good copy of its disk. */
   diskSources({ id, hosts }: VmDefinition): readonly NodeId[] {
     const { offersOf, fabric } = this.#deps
     return offersOf(VMS_SERVICE)
@@ -72,7 +75,10 @@ export class Placement {
       .filter((node) => node !== fabric.nodeId && hosts.includes(node))
   }
 
-  /** Nodes that host VMs, with their rank and what others than this one leave them. */
+  /**
+   * Returns the nodes that host VMs, with their trust rank and the memory that other VMs leave
+   * free.
+   */
   async hosts(vm: Pick<VmDefinition, 'name' | 'apartFrom'>): Promise<readonly KnownHost[]> {
     const { fabric, directory, offersOf, gateways, definitions, trust } = this.#deps
     const recordOf = (node: NodeId) => directory.node(node)
@@ -89,14 +95,14 @@ export class Placement {
     return hosts.map((host) => ({ ...host, rank: trust.standingOf(host.node).rank }))
   }
 
-  /** Whether all hosts and gateways that are reached read definitions of this version. */
+  /** Returns true if all reachable hosts and gateways read definitions of this version. */
   isReadByAll(version: VmDefinition['version']): boolean {
     return [VMS_SERVICE, GATEWAY_SERVICE]
       .flatMap((service) => this.#deps.offersOf(service))
       .every(({ details }) => readsVersion(details, version))
   }
 
-  /** Those that cannot go on with it, whoever runs it. */
+  /** Returns the nodes that cannot take over the VM. */
   async unfitFor(definition: VmDefinition): Promise<ReadonlySet<NodeId>> {
     const candidates = await this.candidates(definition)
     return new Set(candidates.flatMap(({ node, unfit }) => (unfit === undefined ? [] : node)))

@@ -1,26 +1,26 @@
-/** What the channels of a host process are for. */
+/** The purposes (protocol names) of a host process's channels. */
 
-/** Of the channel that a host opens to its daemon. */
+/** The control channel from a host process to its daemon. */
 export function controlPurpose(vm: string): string {
   return `vm/${vm}/control/1`
 }
 
-/** Of the channels that it opens to whoever votes on leases. */
+/** The channels from a host process to the voters, for its lease. */
 export function leasesPurpose(vm: string): string {
   return `vm/${vm}/leases/1`
 }
 
-/** Of the channels by which hosts of a VM learn where the others' guards may reach them. */
+/** The channels over which a VM's hosts exchange the addresses and keys for lease releases. */
 export function willsPurpose(vm: string): string {
   return `vm/${vm}/wills/1`
 }
 
-/** Of the channel that keeps its volume served by its daemon. */
+/** The channel that keeps the daemon serving the VM's volume. */
 export function diskPurpose(vm: string): string {
   return `vm/${vm}/disk/1`
 }
 
-/** The VM and the rest of a purpose. */
+/** Splits a purpose into the VM's name and the kind of channel. */
 export function partsOf(purpose: string): { readonly vm: string; readonly what: string } {
   const [, vm = '', what = ''] = purpose.split('/')
   return { vm, what }

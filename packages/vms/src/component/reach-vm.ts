@@ -5,14 +5,14 @@ import type { CommandInput, CommandResult } from './commands.ts'
 import { definitionOf, describeNow } from './handlers/lifecycle.ts'
 import type { VmManager } from './vm-manager.ts'
 
-/** Between two tries. */
+/** The delay between connection attempts. */
 const RETRY_MS = 200
-/** For a guest to take a connection, and to end it after nothing was asked. */
+/** How long a guest has to accept a connection, and to close it when no request comes. */
 const TRY_MS_MAX = 1_000
 
 /**
- * Waits until a VM takes connections of this machine's programs, or as long as it is asked to.
- * Rejects `ERR_NODE_USAGE` if there is no such VM.
+ * Handles `vm.reach`: waits up to `waitSeconds` until a VM accepts connections from this machine.
+ * Rejects with `ERR_NODE_USAGE` if there is no such VM.
  */
 export async function reachVm(
   vms: VmManager,
@@ -35,22 +35,22 @@ export async function reachVm(
   }
 }
 
-/** Whether it will answer if it is only waited for. */
+/** Returns true if the VM can be expected to respond after more waiting. */
 function isOnItsWay(
   { state, unprotected, protectedBy, unreachable }: CommandResult<'vm.create'>['vm'],
   endpoints: readonly string[],
 ): boolean {
   if (state !== 'running') return state === 'starting'
-  // What it says waits for a backup.
+  // Its output is held until a standby is in sync.
   if (unprotected === 'hold' && protectedBy.length === 0) return false
   return endpoints.length > 0 || unreachable !== undefined
 }
 
 /**
- * Whether a server takes connections.
+ * Returns true if a server accepts connections at the endpoint.
  *
- * @param isProxied - by passt, which takes them in any case: that the other end ends one shows that
- *   there is a server, and that it breaks one shows that there is none
+ * @param isProxied - true behind passt, which accepts every connection. A clean close then shows
+ * that there is a server, and a reset shows that there is none.
  */
 export async function takesConnections(endpoint: string, isProxied: boolean): Promise<boolean> {
   const [host = '', port] = endpoint.split(':')

@@ -23,6 +23,7 @@ import type { VmsOfNode } from './vms-of-node.ts'
 import { vmVerify } from './handlers/verify.ts'
 import { VmManager, type VmManagerDeps } from './vm-manager.ts'
 
+/** Creates the `vms` component: the VM manager, the private ports and the command handlers. */
 export function createVms(
   context: VmManagerDeps,
   config: ConfigOf<VmsShape>,

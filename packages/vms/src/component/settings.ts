@@ -3,7 +3,10 @@ import * as z from 'zod'
 import { parseIpv4Interface } from '../core/ipv4.ts'
 
 const shape = {
-  /** Address of this machine in the network of VMs, as `10.77.0.1/24`; empty: no way to them. */
+  /**
+   * This machine's address in the VM subnet, such as `10.77.0.1/24`. If empty, no gateway is
+   * configured.
+   */
   gateway: z
     .string()
     .refine(
@@ -11,7 +14,7 @@ const shape = {
       'must be an address for a machine in a network of its own, as 10.77.0.1/24',
     )
     .default(''),
-  /** Run VMs of the network here, where QEMU is. */
+  /** Whether this node hosts VMs if QEMU is installed. */
   vms: yesOrNo.default(true),
 }
 

@@ -1,16 +1,17 @@
+/** Receives the one-message connections with which guards release leases. */
 import type { Server, Socket } from 'node:net'
 
-/** A message that gives a lease back is shorter. */
+/** The size limit of a message. A lease release is shorter. */
 const BYTES_MAX = 8_192
-/** Guards that speak at once: one for each VM that has just died. */
+/** The most concurrent connections. There is one for each host process that has just died. */
 const GUARDS_MAX = 64
-/** A guard sends its message with its greeting, and goes. */
+/** The idle timeout. A guard sends its message as it connects, and then exits. */
 const SILENCE_MS = 2_000
 
 /**
- * Has a server take one short message with each connection.
+ * Makes a server read one short message from each connection.
  *
- * @returns the connections of now
+ * @returns the live set of open connections
  */
 export function takeMessages(
   server: Server,

@@ -14,7 +14,7 @@ import {
   type VmDefinition,
 } from './definition.ts'
 
-/** Of why a VM stays: a line for people. */
+/** The length limit of the reason for a failed migration. */
 const REFUSAL_CHARS_MAX = 512
 
 const codec: RecordCodec<VmDefinition> = {
@@ -27,12 +27,12 @@ const codec: RecordCodec<VmDefinition> = {
   },
 }
 
-/** The VMs of the network, as authorities have written them down. */
+/** The VM definitions in the shared state, which authorities sign. */
 export class VmStore implements AsyncDisposable {
   readonly #records: SignedRecordStore<VmDefinition>
   readonly #mirror: Mirror
   readonly #listeners = new Set<() => void>()
-  /** Resolves when all that there are have been read. */
+  /** Resolves when all existing definitions have been read. */
   readonly whole: Promise<void>
   isWhole = false
 
@@ -58,12 +58,17 @@ export class VmStore implements AsyncDisposable {
     return this.#records.cached.get(VMS_PREFIX + name)?.value
   }
 
-  /** When it was last changed, by the clock of the authority that did it. */
+  /**
+   * Returns when the definition was last changed, by the clock of the authority that changed it.
+   */
   changedAt(name: string): UnixMs | undefined {
     return this.#records.cached.get(VMS_PREFIX + name)?.at
   }
 
-  /** Resolves when `find` finds something in a VM's definition; rejects when `signal` aborts. */
+  /**
+   * Resolves with the first defined result of `find` for the VM's definition. Rejects when `signal`
+   * aborts.
+   */
   async until<T>(
     name: string,
     find: (definition: VmDefinition | undefined) => T | undefined,
@@ -81,14 +86,16 @@ export class VmStore implements AsyncDisposable {
     }
   }
 
-  /** As it is now, also where it was just written by another node. */
+  /**
+   * Reads the current definition, bypassing the cache, so that it sees another node's latest write.
+   */
   async find(name: string, options: AbortOptions = {}): Promise<VmDefinition | undefined> {
     return (await this.#records.read(VMS_PREFIX + name, options))?.value
   }
 
   /**
-   * Takes its name and its address, or neither. Rejects with `ERR_NODE_CONFLICT` if one of them is
-   * taken, and as `KeyValueState.transact`.
+   * Creates the VM and reserves its address atomically. Rejects with `ERR_NODE_CONFLICT` if the
+   * name or address is taken, and otherwise like `KeyValueState.transact`.
    */
   async create(definition: VmDefinition, options: AbortOptions = {}): Promise<void> {
     const { name } = definition
@@ -105,8 +112,9 @@ export class VmStore implements AsyncDisposable {
   }
 
   /**
-   * @param change - what it is to be, from what it is; nothing: it may stay
-   * @returns what it is then
+   * Updates a definition.
+   * @param change - returns the new definition, or undefined to keep the current one
+   * @returns the resulting definition
    */
   async change(
     name: string,
@@ -120,7 +128,7 @@ export class VmStore implements AsyncDisposable {
     return (await this.#records.update(VMS_PREFIX + name, decide, options)).value
   }
 
-  /** Whoever wants it moved learns why it stays. */
+  /** Records why a migration failed, for the node that requested it. */
   async refuseMove(
     name: string,
     attempt: string,
@@ -135,9 +143,9 @@ export class VmStore implements AsyncDisposable {
   }
 
   /**
-   * With what it has taken.
+   * Deletes the VM and frees its address.
    *
-   * @param check - throws if it must not be deleted as it is now
+   * @param check - throws if the current definition must not be deleted
    */
   async delete(
     name: string,

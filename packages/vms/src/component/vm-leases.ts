@@ -5,17 +5,17 @@ import { pause } from '@mycelium/interface/system'
 import type { PrimaryState } from '@mycelium/spores/component'
 import { type VmView, vmViewOf } from './vm-view.ts'
 
-/** Between two reads of a lease. */
+/** The interval between reads of a lease. */
 const POLL_INTERVAL_MS = 250
-/** The host of a VM that is to end has so long to end it; then its lease must run out. */
+/** How long `writeOff` waits for the active host to end the VM, or for its lease to expire. */
 const WRITE_OFF_MS = 70_000
-/** A new copy of a large guest over a slow link. */
+/** The default timeout of `until`, enough to copy a large guest over a slow link. */
 const FILL_MS_MAX = 9 * 60_000
 const WRITE_OFF_TTL_MS = 1_000
 
 type VmLeasesDeps = Pick<PrimaryState, 'primary'> & { readonly clock: Clock }
 
-/** The leases of VMs, as a daemon reads them and waits for them. */
+/** Lets a daemon read the leases of VMs and wait for them to change. */
 export class VmLeases {
   readonly #deps: VmLeasesDeps
   readonly #stopped: AbortSignal
@@ -25,12 +25,12 @@ export class VmLeases {
     this.#stopped = stopped
   }
 
-  /** What the lease says of a VM; rejects as a read of it. */
+  /** Reads a VM's lease, and rejects if that fails. */
   async view(name: string): Promise<VmView> {
     return vmViewOf(await this.#deps.primary.leases.read(name, { signal: this.#stopped }))
   }
 
-  /** Waits until the lease of a VM says so; rejects `ERR_NODE_NOT_READY` after too long. */
+  /** Waits until a VM's lease satisfies `isSo`. Rejects with `ERR_NODE_NOT_READY` on timeout. */
   async until(
     name: string,
     isSo: (view: VmView) => boolean,
@@ -43,13 +43,13 @@ export class VmLeases {
       ...(options.signal ? [options.signal] : []),
     ])
     const { clock, primary } = this.#deps
-    // Not watched: that a lease has run out is no change that anybody is told of.
+    // This polls, because the expiry of a lease causes no watch event.
     while (!signal.aborted) {
       try {
         const now = vmViewOf(await primary.leases.read(name, { signal }))
         if (isSo(now)) return now
       } catch (error) {
-        // Whoever led the network may have died with the host of the VM.
+        // The leader may have failed together with the VM's host.
         if (!signal.aborted && codeOf(error) !== 'ERR_LEASE_UNAVAILABLE') throw error
       }
       await pause(POLL_INTERVAL_MS, signal, clock)
@@ -59,8 +59,8 @@ export class VmLeases {
   }
 
   /**
-   * Writes down that a VM has ended which nobody runs any more: what its hosts held is given up.
-   * Settles at once if its guest has ended by itself, or is ended by its host.
+   * Records that a VM which no node runs has ended, so that its standbys' state is discarded. It
+   * settles at once if the guest has exited by itself or its host ends it.
    */
   async writeOff(name: string): Promise<void> {
     const signal = AbortSignal.any([this.#stopped, AbortSignal.timeout(WRITE_OFF_MS)])

@@ -42,14 +42,14 @@ import { VmLeases } from './vm-leases.ts'
 import { serveDisk } from './volume/serve-disk.ts'
 import { VmVolumes } from './volume/vm-volumes.ts'
 
-/** How late a host hears of what has changed around it. */
+/** The interval of the reconcile loop, and so how late a host process learns of changes. */
 const POLL_INTERVAL_MS = 250
-/** From the start of a gateway, or host, until it is known of. */
+/** How long the offer of a newly started gateway or host may take to become known. */
 const OFFER_MS_MAX = 5_000
 const SWEEP_MS = 600_000
-/** Nodes that a host asks for its lease where nobody knows who votes. */
+/** The most nodes that a host process asks for its lease if the voters are unknown. */
 const KEEPERS_MAX = 16
-/** As the channels of hosts: see `host.ts`. */
+/** The same timeouts as on the hosts' side, in `host.ts`. */
 const CHANNEL_TIMES = { keepAliveMs: 200, silenceMs: 1_000, graceMs: 1_000 } as const
 
 export interface VmManagerDeps
@@ -58,11 +58,14 @@ export interface VmManagerDeps
 }
 
 export interface VmManagerInit extends Pick<ConfigOf<VmsShape>, 'gateway'> {
-  /** For {@link HostRepair}. */
+  /** Boots a VM that was stopped for a change. {@link HostRepair} calls it. */
   readonly startAgain: (name: string, options: AbortOptions) => Promise<void>
 }
 
-/** VMs in a daemon: hosts those that it should, and leads to those that it may. */
+/**
+ * The VM subsystem of a daemon. It hosts the VMs assigned to this node and acts as their gateway
+ * where it can.
+ */
 export class VmManager implements AsyncDisposable {
   readonly images: ImageManager
   readonly placement: Placement
@@ -81,9 +84,9 @@ export class VmManager implements AsyncDisposable {
   #consoles: Consoles | undefined
   #mending: HostRepair | undefined
   #keepers: readonly NodeId[] = []
-  /** When disks are looked at that nobody wants. */
+  /** When to look for orphaned disks next. */
   #sweepAt = 0
-  /** Some may lie here that are yet to be removed. */
+  /** True if there may be disks here that still have to be removed. */
   #hasDisks = false
 
   constructor(deps: VmManagerDeps, init: VmManagerInit) {
@@ -125,7 +128,7 @@ export class VmManager implements AsyncDisposable {
     })
   }
 
-  /** There is a VM, or what is left of one; or that is not known yet. */
+  /** True if there is a VM or a leftover of one, or if that is not known yet. */
   get hasWork(): boolean {
     if (this.#definitions?.isWhole !== true) return true
     return this.#definitions.all.length > 0 || this.hostStates.length > 0 || this.#hasDisks
@@ -135,7 +138,10 @@ export class VmManager implements AsyncDisposable {
     return this.#hosts?.states ?? []
   }
 
-  /** Waits a moment for the VMs of the network to be read. Rejects as a read of the state. */
+  /**
+   * Waits briefly until the VM definitions have been read. Rejects if the shared state cannot be
+   * read.
+   */
   async untilKnown(options: AbortOptions): Promise<void> {
     if (this.#definitions?.isWhole !== false) return
     const { clock, state } = this.#deps
@@ -143,12 +149,12 @@ export class VmManager implements AsyncDisposable {
     await Promise.race([this.#definitions.whole, pause(OFFER_MS_MAX, this.#stopped.signal, clock)])
   }
 
-  /** How many nodes vote on who runs a VM; 0: not known here. */
+  /** The number of voters, or 0 if this node does not know it. */
   get keeperCount(): number {
     return this.#voters.length
   }
 
-  /** Where two machines and a place vote, if this node is one of them. */
+  /** The status of a group of two machines and a witness, if this node is one of the two. */
   get pair(): PairStanding | undefined {
     return this.#deps.primary.status().pair
   }
@@ -230,7 +236,9 @@ export class VmManager implements AsyncDisposable {
     void new ReconcileLoop(this.#deps, init).run(() => this.#look())
   }
 
-  /** Nodes that lead to VMs; waits a moment for the first, which may have started just now. */
+  /**
+   * Returns the gateways. If there is none, it waits briefly for one that may have just started.
+   */
   async findGateways({ signal }: AbortOptions = {}): Promise<readonly GatewayOffer[]> {
     const { clock } = this.#deps
     const end = AbortSignal.any([this.#stopped.signal, ...(signal ? [signal] : [])])
@@ -242,7 +250,10 @@ export class VmManager implements AsyncDisposable {
     return this.gateways
   }
 
-  /** Nodes that host VMs; waits until this one knows whether it does, and has said so. */
+  /**
+   * Returns the nodes that host VMs, after waiting until this node has probed itself and advertised
+   * the result.
+   */
   async findHosts(
     vm: Pick<VmDefinition, 'name' | 'apartFrom'>,
     { signal }: AbortOptions = {},
@@ -260,27 +271,28 @@ export class VmManager implements AsyncDisposable {
     }
   }
 
-  /** Hosts of VMs go on. */
+  /** Stops the manager. Host processes keep running. */
   async [Symbol.asyncDispose](): Promise<void> {
     this.#stopped.abort(new Error('the node stops'))
     const { hasWork } = this
     await this.#ends.disposeAsync()
-    // The next daemon takes it for a trace of VMs. With a socket in it, it stays.
+    // The next daemon would take the directory as a sign of VMs. `rmdir` keeps it if it holds a
+    // socket.
     if (!hasWork) await rmdir(hostFolderOf(this.#deps.paths.socket)).catch(() => {})
   }
 
-  /** None where this node does not keep the state. */
+  /** The voters. The list is empty if this node has no replica of the shared state. */
   get #voters(): readonly NodeId[] {
     const members = this.#deps.primary.status().view?.members ?? []
     return members.filter(({ role }) => role !== 'learner').map(({ node }) => node)
   }
 
-  /** Those that are reached. */
+  /** The reachable gateways. */
   get gateways(): readonly GatewayOffer[] {
     return gatewaysIn((service) => this.#offersOf(service))
   }
 
-  /** What nodes that are reached say of a service that they offer. */
+  /** Returns the reachable nodes' offers for a service. */
   #offersOf(service: string): readonly KnownOffer[] {
     return this.#deps.directory.offersOf(service).filter(({ isReached }) => isReached)
   }
@@ -313,7 +325,8 @@ export class VmManager implements AsyncDisposable {
     const [definitions, hosts] = [this.#definitions, this.#hosts]
     if (definitions?.isWhole !== true || hosts === undefined) return
     const { all } = definitions
-    // Nobody takes the guest from the one that runs it: it gives it away, or dies.
+    // The active host keeps the guest until it hands it over or fails, even if it is no longer
+    // listed.
     const hosted = all.filter(
       (one) => one.hosts.includes(this.#self) || hosts.get(one.name)?.state.role === 'active',
     )
@@ -347,7 +360,7 @@ export class VmManager implements AsyncDisposable {
     )
   }
 
-  /** Nodes that lead into its network now. */
+  /** Returns the usable gateways of the VM's subnet. */
   #gatewaysOf({ network }: VmDefinition): readonly NodeId[] {
     const own = parseIpv4Interface(network?.address ?? '')
     const used = usedBy(this.#definitions?.all ?? [])
@@ -367,13 +380,13 @@ export class VmManager implements AsyncDisposable {
       ...links.hosts,
       members: [...links.standings],
       connected: [...this.#peers],
-      // A node that keeps no state does not know who does: whoever is asked says who leads.
+      // A node without a replica does not know the voters. Any peer that is asked names the leader.
       keepers: this.#keepers.length > 0 ? [...this.#keepers] : this.#peers.slice(0, KEEPERS_MAX),
       gateways: [...gateways],
     }
   }
 
-  /** A guest that shut down stays so until it is started again, unless it always should be. */
+  /** Returns true if the guest has shut down, and applies its restart policy to the definition. */
   async #hasEnded({ name, bootEpoch }: VmDefinition): Promise<boolean> {
     const { view, record } = await this.leases.view(name)
     if (record?.state !== 'stopped' || view.epoch <= BigInt(bootEpoch)) return false

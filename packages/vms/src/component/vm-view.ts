@@ -2,10 +2,10 @@ import { decodeVmRecord, type VmRecord } from '@mycelium/endophyte'
 import type { LeaseView, NodeId } from '@mycelium/interface'
 import type { VmDefinition } from './definition.ts'
 
-/** What the lease of a VM tells of it. */
+/** The state of a VM according to its lease. */
 export interface VmView {
   readonly view: LeaseView
-  /** Runs it now. */
+  /** The node that runs it now. */
   readonly active?: NodeId
   readonly record?: VmRecord
 }
@@ -18,12 +18,15 @@ export function vmViewOf(view: LeaseView): VmView {
   }
 }
 
-/** Hosts hold leases as delegates of their node: `<node>/<name>`. */
+/**
+ * Returns the node of a lease holder. Host processes hold leases as its delegates, named
+ * `<node>/<name>`.
+ */
 export function nodeOf(holder: string): NodeId {
   return holder.replace(/\/.*$/, '') as NodeId
 }
 
-/** `lost`: nobody runs it, though somebody should. */
+/** The state of a VM. `lost` means that it should be running but no node runs it. */
 export type VmState = 'starting' | 'running' | 'stopped' | 'lost'
 
 export function stateOf(

@@ -1,14 +1,14 @@
 import type { Duplex } from 'node:stream'
 import type { AbortOptions } from '@mycelium/interface'
 
-/** Comes with `needs: ['vms']`. */
+/** What a component gets with `needs: ['vms']`. */
 export interface VmsOfNode {
   /**
-   * Connects to one of the `privatePorts` of a VM, from any full node. The stream outlasts a
-   * takeover. It fails when the guest boots anew, and with the daemon of its gateway.
+   * Connects to one of a VM's `privatePorts` from any full node. The stream survives a takeover. It
+   * fails when the guest reboots or the gateway's daemon stops.
    *
-   * Rejects `ERR_NODE_USAGE` if there is no such port, and
-   * `ERR_NODE_NOT_READY` if it does not answer now; by passt that shows later, as a reset.
+   * Rejects with `ERR_NODE_USAGE` if there is no such port, and with `ERR_NODE_NOT_READY` if the
+   * guest does not respond. Behind passt, the latter shows up later as a connection reset.
    */
   readonly connectVm: (name: string, port: number, options?: AbortOptions) => Promise<Duplex>
 }

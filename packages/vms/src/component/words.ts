@@ -1,3 +1,4 @@
+/** The user-facing text for the log events and errors of VMs. */
 import {
   codeOf,
   EXIT_CONFLICT,
@@ -7,7 +8,10 @@ import {
   type Words,
 } from '@mycelium/component'
 
-/** @param vmDisk - the folder of a VM's disk that was being opened */
+/**
+ * Returns the remedy for an error, if one is known.
+ * @param vmDisk - the directory of the VM disk that was being opened
+ */
 export function remedyOfVms(error: Parameters<RemedyOf>[0], vmDisk?: string): string | undefined {
   switch (codeOf(error)) {
     case 'ERR_IMAGES_DAMAGED':

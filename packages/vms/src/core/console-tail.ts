@@ -1,19 +1,19 @@
 /**
- * The last lines of a console, without I/O. They are numbered from its first one on: whoever reads
- * on gets each once, and learns how many came and went meanwhile.
+ * A bounded buffer of a console's last lines, without I/O. Lines are numbered from the start, so a
+ * follower gets each line once and learns how many it missed.
  */
 
 export const CONSOLE_LINES_MAX = 1_000
-/** As JSON: with what is around them they fit into one answer from node to node. */
+/** The size limit of the lines as JSON, so that they fit into one response between nodes. */
 export const CONSOLE_BYTES_MAX: number = 192 * 1024
 
 const UTF_8 = new TextEncoder()
 
 export interface ConsolePart {
   readonly lines: readonly string[]
-  /** With which to read on. */
+  /** The cursor for the next read. */
   readonly next: string
-  /** Lines before these that are not kept any more. */
+  /** The number of earlier lines that were discarded. */
   readonly missed: number
 }
 
@@ -21,10 +21,10 @@ export class ConsoleTail {
   readonly #id: string
   readonly #lines: { readonly text: string; readonly bytes: number }[] = []
   #bytes = 0
-  /** Number of the line after the last. */
+  /** The number of the next line. */
   #end = 0
 
-  /** @param id - no other console has it */
+  /** @param id - unique among all consoles */
   constructor(id: string) {
     this.#id = id
   }
@@ -41,7 +41,10 @@ export class ConsoleTail {
     }
   }
 
-  /** @param after - `next` of what was read before; of another console, or none: from the start */
+  /**
+   * @param after - the `next` of an earlier read. If it is absent or from another console, reading
+   * starts at the beginning.
+   */
   read(after = ''): ConsolePart {
     const [, id, number] = /^(\w+)\.(\d+)$/.exec(after) ?? []
     const first = this.#end - this.#lines.length

@@ -1,16 +1,16 @@
-/** Networks for VMs that collide with nothing which a machine reaches already. Pure. */
+/** Finds VM subnets that overlap none of a machine's routes, without I/O. */
 import { formatIpv4, parseIpv4 } from '@mycelium/interface/ipv4'
 import { type Ipv4Interface, isOverlapping } from './ipv4.ts'
 
-/** Of each range. */
+/** The number of candidate subnets in each range. */
 const NETWORKS = 50
-/** Routes of shorter prefixes are ways to the rest of the world, in one part or in two. */
+/** Routes with shorter prefixes are default routes, whole or split in two, and are ignored. */
 const PREFIX_MIN = 8
 
 /**
- * Addresses for a gateway, the best first: beside the one that the documentation shows, which a
- * node of this machine may get. Where a VPN leads to all of 10.0.0.0/8, those for measurements (RFC
- * 2544), which nobody uses for machines that must be reached.
+ * The candidate gateway addresses, the best first. They begin after the subnet in the
+ * documentation, which a node on this machine may use. If a VPN routes all of 10.0.0.0/8, the
+ * benchmarking range (RFC 2544) remains, which no reachable machine uses.
  */
 const CANDIDATES: readonly Ipv4Interface[] = [
   ...rangeOf((index) => `10.${78 + index}.0.1`),
@@ -23,7 +23,7 @@ function rangeOf(address: (index: number) => string): readonly Ipv4Interface[] {
   })
 }
 
-/** Gateways of networks that overlap none of `taken`, the best first. */
+/** Returns gateway addresses whose subnets overlap none of `taken`, the best first. */
 export function freeNetworks(
   taken: readonly Ipv4Interface[],
   prefixLength = 24,
@@ -34,7 +34,7 @@ export function freeNetworks(
   )
 }
 
-/** Where the routes of this machine lead, as `/proc/net/route` has them (proc_net(5)). */
+/** Returns the destinations of the routes in the text of `/proc/net/route` (proc_net(5)). */
 export function routesIn(text: string): readonly Ipv4Interface[] {
   return text
     .split('\n')
@@ -47,14 +47,16 @@ export function routesIn(text: string): readonly Ipv4Interface[] {
     })
 }
 
-/** The default router on an interface, in the same file. */
+/** Returns an interface's default router, from the same text. */
 export function routerIn(text: string, name: string): string | undefined {
   const rows = text.split('\n').map((line) => line.split(/\s+/))
   const [, , router = ''] = rows.find((row) => row[0] === name && row[7] === '00000000') ?? []
   return addressOf(router) === 0 ? undefined : formatIpv4(addressOf(router))
 }
 
-/** The kernel prints the four bytes as one number of the machine, here the last byte first. */
+/**
+ * Parses an address that the kernel printed as one number in host byte order, here little-endian.
+ */
 function addressOf(hex: string): number {
   const bytes = (hex.match(/../g) ?? []).map((byte) => parseInt(byte, 16))
   return parseIpv4(bytes.toReversed().join('.')) ?? 0

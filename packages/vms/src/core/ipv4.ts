@@ -1,19 +1,22 @@
 import { formatIpv4, parseIpv4 } from '@mycelium/interface/ipv4'
 
-/** An IPv4 address of somebody in a network, as `10.77.0.2/24`. */
+/** An IPv4 address with its prefix length, such as `10.77.0.2/24`. */
 export interface Ipv4Interface {
   readonly host: number
   readonly prefixLength: number
 }
 
-/** Networks of fewer addresses have none for guests, larger ones are not one network. */
+/**
+ * The allowed prefix lengths. Smaller subnets have no address left for guests, and larger ones are
+ * not one network.
+ */
 const PREFIX_MIN = 8
 const PREFIX_MAX = 30
 const LOOPBACK = 127
-/** From 224.0.0.0 on: groups, and what is reserved. */
+/** Addresses from 224.0.0.0 on are multicast or reserved. */
 const MULTICAST = 224
 
-/** @returns nothing if it is no address that a machine can have in a network with others */
+/** @returns undefined unless the text is a valid host address in a subnet with room for others */
 export function parseIpv4Interface(text: string): Ipv4Interface | undefined {
   const [address = '', prefix = '', ...more] = text.split('/')
   const host = parseIpv4(address)
@@ -30,7 +33,7 @@ export function formatIpv4Interface({ host, prefixLength }: Ipv4Interface): stri
   return `${formatIpv4(host)}/${prefixLength}`
 }
 
-/** Whether some address is in both. */
+/** Returns true if the two subnets share an address. */
 export function isOverlapping(one: Ipv4Interface, other: Ipv4Interface): boolean {
   return firstOf(one) <= lastOf(other) && firstOf(other) <= lastOf(one)
 }
@@ -39,12 +42,12 @@ export function isSameNetwork(one: Ipv4Interface, other: Ipv4Interface): boolean
   return one.prefixLength === other.prefixLength && firstOf(one) === firstOf(other)
 }
 
-/** Neither the network's own address nor that of everybody in it is one for a machine. */
+/** Returns true if `host` is in the subnet and is neither its network nor its broadcast address. */
 export function isHostOf(network: Ipv4Interface, host: number): boolean {
   return host > firstOf(network) && host < lastOf(network)
 }
 
-/** The lowest address of its network that nobody has. */
+/** Returns the lowest free host address of the subnet. */
 export function firstFreeHost(
   network: Ipv4Interface,
   taken: ReadonlySet<number | undefined>,
@@ -55,13 +58,13 @@ export function firstFreeHost(
   return undefined
 }
 
-/** The network's own address. */
+/** Returns the network address. */
 export function firstOf({ host, prefixLength }: Ipv4Interface): number {
   const size = 2 ** (32 - prefixLength)
   return host - (host % size)
 }
 
-/** The address of everybody. */
+/** Returns the broadcast address. */
 function lastOf(network: Ipv4Interface): number {
   return firstOf(network) + 2 ** (32 - network.prefixLength) - 1
 }

@@ -1,48 +1,55 @@
 import type { NodeId } from '@mycelium/interface'
 import { type GuestSize, type HostRole, memoryFor } from './vm-memory.ts'
 
-/** Nodes that are named where none has the memory. */
+/** The most nodes that are listed in a message about insufficient memory. */
 const NAMED_MAX = 5
 
 /** A node that may host VMs. */
 export interface HostCandidate {
   readonly node: NodeId
-  /** VMs that it hosts already, whether they run there or wait. */
+  /** The number of VMs that it already hosts, as active host or standby. */
   readonly vms: number
-  /** Of them, those that should share no machine with the one that is planned. */
+  /** How many of those should not share a machine with the VM being placed. */
   readonly rivals: number
-  /** Leads to VMs: whoever kills it cuts them off, so that it should not run them too. */
+  /** True for a gateway. Its failure cuts VMs off, so it should not also run them. */
   readonly isGateway: boolean
-  /** What the network has found out about it. @default 'trusted' */
+  /**
+   * Its trust rank.
+   * @default 'trusted'
+   */
   readonly rank?: 'trusted' | 'unproven' | 'barred'
-  /** To the node that plans, in ms; absent: not measured. */
+  /** The round trip to the planning node in ms, if it has been measured. */
   readonly rttMs?: number
-  /** Why it cannot go on with the guest, for people; absent: it can. */
+  /** Why it cannot take over the guest. It is absent if it can. */
   readonly unfit?: string
-  /** Why its host of the VM did not start, which it tries again. */
+  /** Why the VM's host process failed to start there. The node keeps retrying. */
   readonly failure?: string
-  /** Memory beside what those VMs need, in MiB; absent: not known, and taken for enough. */
+  /**
+   * The memory that its VMs leave free, in MiB. If absent, it is unknown and assumed to suffice.
+   */
   readonly freeMebibytes?: number
 }
 
 export interface VmHostsPlan extends GuestSize {
-  /** As they are, the one that boots it first. */
+  /** The current hosts. The first one boots the VM. */
   readonly hosts: readonly NodeId[]
-  /** Wanted beside the active. */
+  /** The desired number of standbys. */
   readonly backups: number
-  /** Runs it now. */
+  /** The node that runs it now. */
   readonly active?: NodeId
-  /** Away for so long that somebody else should have their part. */
+  /** The hosts that have been unreachable for long enough to be replaced. */
   readonly lost: ReadonlySet<NodeId>
   readonly candidates: readonly HostCandidate[]
 }
 
 /**
- * Who is to host a VM: those who do, without the lost and those that cannot go on with it, and new
- * ones where some are missing: of all that can and have the memory, those without VMs that should
- * be apart from it, that are no gateway, with the fewest VMs, then the nearest. Too many go from
- * the end, and never the active. With nobody to take the part of a lost one that keeps it: it may
- * come back. A barred node gets no new VM, and a trusted one goes before one with as many VMs.
+ * Returns the nodes that should host a VM. Current hosts stay unless they are lost or unfit.
+ * Missing hosts are chosen from the fit nodes with enough memory, preferring in this order: fewer
+ * anti-affinity conflicts, not a gateway, fewer VMs, trusted over unproven, and a shorter round
+ * trip. Barred nodes get no new VM.
+ *
+ * Surplus hosts are dropped from the end, but never the active one. A lost host stays if there is
+ * no replacement, since it may return.
  */
 export function planVmHosts(plan: VmHostsPlan): readonly NodeId[] {
   const { hosts, backups, active, lost, candidates } = plan
@@ -63,24 +70,25 @@ export function planVmHosts(plan: VmHostsPlan): readonly NodeId[] {
         (one.rttMs ?? Infinity) - (other.rttMs ?? Infinity) ||
         (one.node < other.node ? -1 : 1),
     )
-  // Where nobody has it yet, the first is to run it; without such a one there is nothing to hold.
+  // If no host stays, the first new one must have the memory to run the VM. Without such a node,
+  // none is added.
   const first = able.find(mayBe('active'))
   const beginning = first ? [first, ...able.filter((one) => one !== first)] : []
   const added = (staying.length > 0 ? able : beginning).map(({ node }) => node)
   const away = hosts.filter((node) => lost.has(node) && !unfit.has(node) && node !== active)
   const all = [...staying, ...added, ...away]
-  // Nowhere is no place for a VM: where nobody can have it, it stays with who has it.
+  // A VM always keeps at least one host, even an unfit one.
   const kept = all.length > 0 ? all.slice(0, wanted) : hosts.slice(0, 1)
   if (active === undefined || kept.includes(active) || !all.includes(active)) return kept
   return [...kept.slice(0, -1), active]
 }
 
-/** Why a node gets no VM that it does not host yet, memory apart. */
+/** Returns why a node cannot become a new host of the VM, apart from memory. */
 export function whyNotNew({ node, unfit, rank }: HostCandidate): string | undefined {
   return unfit ?? (rank === 'barred' ? `it is barred: see mycelium trust ${node}` : undefined)
 }
 
-/** Whether a node has the memory for a guest, as far as that is known. */
+/** Returns true unless the node is known to lack the memory for a guest. */
 export function hasRoom(
   { freeMebibytes = Infinity }: HostCandidate,
   guest: GuestSize,
@@ -89,7 +97,7 @@ export function hasRoom(
   return freeMebibytes >= memoryFor(guest, role)
 }
 
-/** What a VM needs, and what there is: one line for whoever wants too much. */
+/** Returns a message that compares the memory a VM needs with what the nodes have free. */
 export function describeLack({
   backups,
   candidates,

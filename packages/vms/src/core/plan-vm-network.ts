@@ -8,47 +8,50 @@ import {
   isSameNetwork,
 } from './ipv4.ts'
 
-/** A node that leads to VMs, and its own address among them. */
+/** A gateway and its address in the VM subnet. */
 export interface GatewayOffer {
   readonly node: NodeId
   readonly address: Ipv4Interface
-  /** Of the first release, which hears nothing of VMs that are made now. */
+  /** True for a node of the first release, which cannot read the definitions of new VMs. */
   readonly isOld?: boolean
-  /** Nobody has set it up: it is one while VMs with `opensGateways` want it. */
+  /** True if it was not configured, but opened for VMs with `opensGateways`. */
   readonly isAutomatic?: boolean
-  /** It leads to the world only if its machine forwards and masquerades. */
+  /**
+   * True if it has no passt. Guests then reach the Internet only if its machine forwards and
+   * masquerades.
+   */
   readonly lacksPasst?: boolean
 }
 
-/** That lead to one VM. */
+/** The most gateways of one VM. */
 export const GATEWAYS_MAX = 16
 
 export interface VmNetworkRequest {
-  /** At least one. */
+  /** The available gateways, at least one. */
   readonly gateways: readonly GatewayOffer[]
-  /** Of other VMs, without prefix. */
+  /** The addresses of other VMs, without prefix lengths. */
   readonly taken: readonly string[]
-  /** With or without the length of the prefix. Absent: the next free one. */
+  /** The requested address, with or without a prefix length. The default is the next free one. */
   readonly wanted?: string
 }
 
 export interface VmNetworkPlan {
-  /** With the length of the prefix. */
+  /** The VM's address with the prefix length. */
   readonly address: string
-  /** The guest's way out. */
+  /** The guest's default router. */
   readonly router: string
-  /** Those that lead to it. */
+  /** The VM's gateways. */
   readonly gateways: readonly NodeId[]
 }
 
-/** Why an address cannot be had. */
+/** The reason why an address cannot be assigned. */
 export interface VmNetworkRefusal {
   readonly problem: string
-  /** Somebody else has it. */
+  /** True if the address is in use, or none is free. */
   readonly isTaken: boolean
 }
 
-/** Which address a new VM gets, and by which gateways it is reached. */
+/** Chooses the address and the gateways of a new VM. */
 export function planVmNetwork(request: VmNetworkRequest): VmNetworkPlan | VmNetworkRefusal {
   const { wanted, gateways } = request
   const networks = gateways

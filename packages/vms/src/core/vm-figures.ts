@@ -1,7 +1,7 @@
-/** What the host of a VM tells, for those who watch a node. Pure. */
+/** Derives alerts and metrics from the state that a VM's host process reports, without I/O. */
 import type { Metric } from '@mycelium/component/core'
 
-/** Times in milliseconds, of the last checkpoint. */
+/** The reported state. Times are in milliseconds and refer to the last checkpoint. */
 export interface VmFigures {
   readonly role: 'starting' | 'backup' | 'active' | 'ended'
   readonly pauseMs?: number | undefined
@@ -10,17 +10,17 @@ export interface VmFigures {
   readonly pace?: { readonly state: string; readonly intensity: number } | undefined
 }
 
-/** Why somebody should look at a VM that runs here; nothing: it is well. */
+/** Returns why a VM that runs here needs attention, or undefined if it is healthy. */
 export function alertOf(figures: VmFigures, backupsWanted: number): string | undefined {
   const { role, backupCount, pace } = figures
   if (role !== 'active') return undefined
-  // Before it has had a backup for the first time nothing is wrong yet.
+  // `backupCount` is undefined until the first standby is in sync, which is no reason for an alert.
   if (backupsWanted > 0 && backupCount === 0) return 'no other node holds it'
   if (pace === undefined || pace.state === 'normal') return undefined
   return `its backups do not keep up: ${pace.state}`
 }
 
-/** Of the VMs that run here, by name. */
+/** Returns the metrics of the VMs that run here, labelled by name. */
 export function vmMetrics(hosts: readonly (readonly [string, VmFigures])[]): readonly Metric[] {
   const active = hosts.filter(([, { role }]) => role === 'active')
   const gauge = (

@@ -1,14 +1,16 @@
-/** What several gateways of VMs agree on without talking: who does what, and who may not help. */
+/**
+ * Deterministic rules by which the gateways of a subnet divide their work without communicating.
+ */
 import type { NodeId } from '@mycelium/interface'
 import { formatIpv4 } from '@mycelium/interface/ipv4'
 import { isSameNetwork } from './ipv4.ts'
 import type { GatewayOffer } from './plan-vm-network.ts'
 
 /**
- * VMs send what is for the world to one gateway. Where that is gone, the first of the others
- * answers for its address.
+ * Returns the router addresses for which this gateway does proxy ARP. Each VM has one gateway as
+ * its default router. If that one is gone, the remaining gateway with the lowest id answers for it.
  *
- * @param gateways - that are reached, `self` among them once the others know it
+ * @param gateways - the reachable gateways, including `self` once it is advertised
  */
 export function routersToStandInFor(
   self: GatewayOffer,
@@ -21,15 +23,15 @@ export function routersToStandInFor(
   return [...routers].filter((router) => !there.has(router))
 }
 
-/** What VMs have already. */
+/** The addresses and gateways that existing VMs use. */
 export interface UsedByVms {
   readonly addresses: ReadonlySet<string>
   readonly gateways: ReadonlySet<NodeId>
 }
 
 /**
- * Why a gateway cannot lead to VMs, for people: somebody else has its address. Of two gateways the
- * one keeps it that leads to VMs already, else the first.
+ * Returns a message if a VM or another gateway has this gateway's address. Of two gateways, the one
+ * that already serves VMs keeps the address, or else the one with the lower id.
  */
 export function conflictOf(
   { node, address }: GatewayOffer,
@@ -45,7 +47,10 @@ export function conflictOf(
   return first === node ? undefined : `${first} leads to VMs as ${host} too: choose another address`
 }
 
-/** Frames of one VM for another go over the first gateway that both have. */
+/**
+ * Returns true if this gateway forwards frames between two VMs: it has the lowest id of the
+ * reachable gateways that they share.
+ */
 export function carriesBetween(
   self: NodeId,
   [one, other]: readonly [readonly NodeId[], readonly NodeId[]],

@@ -1,4 +1,4 @@
-/** What is true of a VM that was made just now, for people. Pure. */
+/** Describes a newly created VM to the user, without I/O. */
 
 export interface NewVmView {
   readonly vm: {
@@ -13,12 +13,12 @@ export interface NewVmView {
     readonly protectedBy: readonly string[]
     readonly unable?: readonly { readonly node: string; readonly why: string }[] | undefined
   }
-  /** Where programs of this machine reach it. */
+  /** The addresses at which programs on this machine reach it. */
   readonly endpoints: readonly string[]
   readonly answers: boolean
 }
 
-/** Lines, with commands as `mycelium COMMAND`. */
+/** Returns the lines to print. Commands in them are written as `mycelium COMMAND`. */
 export function newVmLines({ vm, endpoints, answers }: NewVmView): readonly string[] {
   const { name, state, message } = vm
   const look = `mycelium vm console ${name}`
@@ -42,7 +42,7 @@ function safetyOf({ name, hosts, backups, protectedBy, survive }: NewVmView['vm'
   return `${name} runs without a backup, as no other node can hold one: ${lost}`
 }
 
-/** Why it has no more backups. */
+/** Returns lines that explain why the VM has too few standbys. */
 function reasonsOf({ hosts, backups, unable = [] }: NewVmView['vm']): readonly string[] {
   if (hosts.length > backups) return []
   return unable.map(({ node, why }) => `${node} cannot go on with it: ${why}`)

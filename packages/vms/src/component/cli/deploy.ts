@@ -1,3 +1,4 @@
+/** Implements `mycelium deploy` for VM manifests. */
 import { codeOf, ConflictError, EXIT_OK, UsageError } from '@mycelium/component'
 import {
   checkArgument,
@@ -25,12 +26,12 @@ interface DeployOptions extends NodeOptions {
 type NewVm = CommandInput<'vm.create'>
 
 interface ManifestText {
-  /** Of the text, for messages. */
+  /** Where the text came from, for error messages. */
   readonly source: string
   readonly text: string
 }
 
-/** Makes the VM that a manifest describes, unless it is there. */
+/** Creates the VM that a manifest describes, unless it already exists. */
 export async function deployManifest(
   manifest: ManifestText,
   options: DeployOptions,
@@ -78,7 +79,7 @@ function readManifest(
   }
 }
 
-/** Also where no node runs: then the manifest alone is judged. */
+/** Prints the plan. If no node is running, only the manifest itself is checked. */
 async function showPlan(
   { vm, warnings }: Deployment,
   options: DeployOptions,
@@ -152,7 +153,7 @@ async function findVm(
   return vms.find((vm) => vm.name === name)
 }
 
-/** As `memory 256 MiB, not 512 MiB`. */
+/** Lists the settings that differ, such as `memory 256 MiB, not 512 MiB`. */
 export function differencesOf(existing: Vm, wanted: NewVm): string[] {
   const pacing = ({ pacing: said }: Pick<Vm, 'pacing'>): string => JSON.stringify(said ?? {})
   const yesOrNo = (isSo = false): string => (isSo ? 'yes' : 'no')
@@ -162,7 +163,7 @@ export function differencesOf(existing: Vm, wanted: NewVm): string[] {
     ['memory', `${existing.memoryMebibytes} MiB`, `${wanted.memoryMebibytes} MiB`],
     ['backups', `${existing.backups}`, `${wanted.backups}`],
     ['survive', existing.survive ?? 'memory', wanted.survive ?? 'memory'],
-    // One that was grown since is as large as it has to be.
+    // A disk that has been grown since still satisfies the manifest.
     ['disk', `${disk} MiB`, `${Math.max(disk, wanted.diskMebibytes ?? 0)} MiB`],
     ['encrypt', yesOrNo(existing.volume?.isEncrypted), yesOrNo(wanted.encrypt)],
     ['pacing', pacing(existing), pacing(wanted)],

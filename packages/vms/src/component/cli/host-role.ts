@@ -12,7 +12,7 @@ export const addHostRole: AddCommand = (program, act) => {
     .option('--parent <pid>', 'process ID of the daemon; the host exits with it', integer(1))
     .action(
       act(async ({ parent, ...init }: VmHostInit & { readonly parent?: number }) => {
-        // Otherwise its daemon may end, and the guest runs on.
+        // Without `--parent`, the guest keeps running when the daemon exits.
         const ended = serveUntilEnd({ isDetached: parent === undefined })
         if (parent !== undefined && process.ppid !== parent) return EXIT_OK
         const { runVmHost } = await import('../host/host.ts')

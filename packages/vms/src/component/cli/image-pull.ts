@@ -1,4 +1,7 @@
-/** The command fetches, and the daemon imports: it never sees a log-in. See ADR 0022. */
+/**
+ * Implements `image pull`. The CLI downloads and the daemon imports, so the daemon never sees
+ * credentials. See ADR 0022.
+ */
 import { codeOf, NotReadyError, UsageError } from '@mycelium/component'
 import {
   checkArgument,
@@ -28,7 +31,10 @@ export interface PullOptions extends NodeOptions {
   readonly plainHttp?: true
 }
 
-/** @returns the image, and the name that stands for it in its registry for ever */
+/**
+ * Pulls and imports an image.
+ * @returns the image, and its permanent reference (by digest) in the registry
+ */
 export async function pullAndImport(
   origin: string,
   given: PullOptions,
@@ -38,7 +44,7 @@ export async function pullAndImport(
   const reference = referenceOf(origin)
   const name = given.as === undefined ? nameOf(reference) : checkArgument(given.as, imageName)
   const paths = pathsOf(given)
-  // Before gigabytes are fetched for nothing.
+  // Check the name before downloading gigabytes.
   const { images } = await carryOut('image.list', {}, { paths, signal })
   if (images.some((image) => image.name === name)) {
     const error = new ImageExistsError(name)

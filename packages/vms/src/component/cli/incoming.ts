@@ -1,4 +1,7 @@
-/** Hands files to the daemon, which may not read all folders. */
+/**
+ * Copies files into the daemon's incoming directory, because the daemon may not be able to read the
+ * originals.
+ */
 import { randomUUID } from 'node:crypto'
 import { constants, createReadStream, createWriteStream } from 'node:fs'
 import { access, copyFile, rm, stat } from 'node:fs/promises'
@@ -9,15 +12,18 @@ import { makeFolders } from '@mycelium/disk'
 import { listImageFolder } from '@mycelium/images'
 import { incomingFolder } from '../folders.ts'
 
-/** Of what comes through a pipe, which may have no end: all that a node keeps of images. */
+/**
+ * The most that is read from a pipe, which could be endless. It equals a node's total image quota.
+ */
 const PIPED_BYTES_MAX = 64 * 2 ** 30
 
 export interface Incoming extends AsyncDisposable {
-  /** A place where nothing is yet; the daemon knows it by `name`. */
+  /** Reserves an unused path. The daemon knows it by `name`. */
   reserve(): { readonly name: string; readonly path: string }
   /**
-   * @param file - also a pipe, the folder of a container, or `-` for standard input
-   * @returns the name of its copy
+   * Copies a file in.
+   * @param file - a file, a pipe, a container's directory, or `-` for standard input
+   * @returns the name of the copy
    */
   take(file: string): Promise<string>
 }
@@ -45,7 +51,7 @@ export async function openIncoming(dataFolder: string, signal: AbortSignal): Pro
       return name
     },
     [Symbol.asyncDispose]: async () => {
-      // Where no daemon took them.
+      // Remove the files that no daemon has consumed.
       for (const name of names) await rm(join(folder, name), { recursive: true, force: true })
     },
   }

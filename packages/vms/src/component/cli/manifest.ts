@@ -1,4 +1,4 @@
-/** What a manifest says of a VM, and what of it cannot be had here. */
+/** Converts a manifest into the input of `vm.create`, with warnings about unsupported settings. */
 import { UsageError } from '@mycelium/component'
 import { numberOf, switchOf, unquoted } from '@mycelium/component/core'
 import * as z from 'zod'
@@ -9,13 +9,13 @@ const newVm = VM_COMMANDS['vm.create'].input
 type NewVm = z.output<typeof newVm>
 
 export interface Deployment {
-  /** For `vm.create`. */
+  /** The input for `vm.create`. */
   readonly vm: NewVm
-  /** A line for each thing that is wanted and not there. */
+  /** One line for each requested setting that cannot be met. */
   readonly warnings: readonly string[]
 }
 
-/** In place of what the manifest says. */
+/** Values that replace those in the manifest. */
 export interface DeploymentOverrides {
   readonly image?: string | undefined
   readonly memoryMebibytes?: number | undefined
@@ -23,20 +23,22 @@ export interface DeploymentOverrides {
 
 interface Field {
   readonly schema: z.ZodType
-  /** What there is instead of what is wanted; absent: it can be had. */
+  /** What happens instead of the requested setting. It is absent if the setting is supported. */
   readonly instead?: string
-  /** With some values nothing is missing. */
+  /** Returns true for the values that can be met after all. */
   readonly isMet?: (value: unknown, all: ReadonlyMap<string, unknown>) => boolean
 }
 
-/** By path, parts joined with dots. */
+/** Fields by their dotted path. */
 type Fields = ReadonlyMap<string, Field>
 
 interface ManifestForm {
   readonly fields: Fields
   readonly imagePath: string
   readonly memoryPath?: string
-  /** How many nodes hold the VM's memory, with or without the one that runs it. */
+  /**
+   * The path of the node count. `isWithActive` says whether that count includes the active host.
+   */
   readonly backupsPath: string
   readonly isWithActive: boolean
   readonly note?: string
@@ -55,7 +57,7 @@ const UNITS: Readonly<Record<string, number>> = {
 }
 const QUANTITY = /^(\d{1,15}(?:\.\d{1,6})?)(|[kMGT]|[KMGT]i)$/
 
-/** A quantity of Kubernetes, in bytes; NaN: it is none. */
+/** Converts a Kubernetes quantity to bytes. Returns NaN if it is invalid. */
 export function bytesOfQuantity(quantity: unknown): number {
   const said = typeof quantity === 'number' ? `${quantity}` : quantity
   const [, digits = '', unit = ''] = (typeof said === 'string' && QUANTITY.exec(said)) || []
@@ -197,10 +199,10 @@ const ENDOPHYTE: ManifestForm = {
 }
 
 /**
- * Reads a manifest as it came out of YAML. What is not known is a warning, so that manifests which
- * say more than can be had here are of use as they stand.
+ * Interprets a parsed YAML manifest. Unknown and unsupported fields only cause warnings, so that
+ * manifests with extra settings work unchanged.
  *
- * @throws {UsageError} something is missing, or makes no sense; begins with its path
+ * @throws {UsageError} a field is missing or invalid; the message begins with its path
  */
 export function planDeployment(manifest: unknown, overrides: DeploymentOverrides = {}): Deployment {
   const { apiVersion, kind, ...rest } = mappingOf('the manifest', manifest)
@@ -234,7 +236,10 @@ function survivalOf(values: ReadonlyMap<string, unknown>): object {
   return { survive, diskMebibytes, encrypt }
 }
 
-/** Only what is said: the rest follows the round trip to the backups. */
+/**
+ * Returns only the pacing that the manifest sets. The defaults depend on the round trip to the
+ * standbys.
+ */
 function pacingOf(values: ReadonlyMap<string, unknown>): Pick<z.input<typeof newVm>, 'pacing'> {
   const [size, threshold, curve, emergencyPause] = [BUFFER, THRESHOLD, CURVE, PAUSE].map((path) =>
     values.get(path),
@@ -265,12 +270,12 @@ function readFields(
   manifest: object,
 ): { readonly values: ReadonlyMap<string, unknown>; readonly warnings: readonly string[] } {
   const values = new Map<string, unknown>()
-  /** Whether a wish is met may depend on fields that come later. */
+  /** Warnings are decided last, because they may depend on later fields. */
   const doubts: { readonly line: string; readonly isMet?: () => boolean }[] = []
   const visit = (path: string, said: unknown): void => {
     const field = fields.get(path)
     const value = field === undefined ? said : meantBy(said, field)
-    if (value === null || value === undefined) return // a key without anything behind it
+    if (value === null || value === undefined) return // a key without a value
     if (field !== undefined) {
       const { error } = field.schema.safeParse(value)
       if (error) throw new UsageError(`${path}: ${error.issues[0]?.message}, got ${shown(value)}`)
@@ -290,7 +295,9 @@ function readFields(
   return { values, warnings: doubts.flatMap(({ line, isMet }) => (isMet?.() ? [] : line)) }
 }
 
-/** Templates put numbers in quotes, and YAML 1.1 has `yes` and `off`. */
+/**
+ * Coerces a string to the field's type. Templates quote numbers, and YAML 1.1 has `yes` and `off`.
+ */
 function meantBy(said: unknown, { schema }: Field): unknown {
   if (typeof said !== 'string') return said
   const bare = unquoted(said)
@@ -303,7 +310,7 @@ function mappingOf(path: string, value: unknown): Readonly<Record<string, unknow
   throw new UsageError(`${path}: must be a mapping of keys to values`)
 }
 
-/** The name that such a system or container has among images: `ubuntu-20-04` for `ubuntu-20.04`. */
+/** Derives the image name of an OS or container, such as `ubuntu-20-04` for `ubuntu-20.04`. */
 function imageOf(path: string, wanted: unknown): string {
   const name = String(wanted ?? '')
     .replace(/^.*\//, '')
@@ -318,7 +325,7 @@ function imageOf(path: string, wanted: unknown): string {
   )
 }
 
-/** In one line, whatever it is. */
+/** Formats any value as one short line. */
 function shown(value: unknown): string {
   const whole =
     typeof value === 'string' && /^[\w./:-]+$/.test(value) ? value : JSON.stringify(value)

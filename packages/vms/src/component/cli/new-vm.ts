@@ -1,19 +1,22 @@
+/** Creates a VM from the CLI and reports progress until it is reachable. */
 import { setTimeout } from 'node:timers/promises'
 import { NotReadyError } from '@mycelium/component'
 import { type CommandContext, inOneLine, type NodeOptions, pathsOf } from '@mycelium/component/cli'
 import { carryOut, type CommandOptions, type CommandResult } from '../commands.ts'
 import { newVmLines } from '../../core/vm-lines.ts'
 
-/** Between two looks at what images are waited for. */
+/** How often the progress of image builds is polled. */
 const POLL_INTERVAL_MS = 500
-/** For a guest to boot and to answer: one that is emulated on a busy machine takes a minute. */
+/**
+ * How long to wait for a new guest to respond. An emulated guest on a busy machine takes a minute.
+ */
 const BOOT_MS_MAX = 120_000
-/** Of one question for it. */
+/** How long one `vm.reach` request waits. */
 const WAIT_SECONDS = 10
 
 type Vm = CommandResult<'vm.create'>['vm']
 
-/** Has a VM made, and says meanwhile what is fetched for it. */
+/** Creates a VM, and prints the progress of building its image meanwhile. */
 export async function createVm(
   input: CommandOptions<'vm.create'>,
   options: NodeOptions,
@@ -33,7 +36,7 @@ export async function createVm(
   }
 }
 
-/** One of the first release would make another kind of VM, and not say so. */
+/** Rejects if the daemon is of the first release, which would silently ignore `--survive`. */
 async function checkDaemon(
   { name, image }: CommandOptions<'vm.create'>,
   init: Parameters<typeof carryOut>[2],
@@ -45,7 +48,7 @@ async function checkDaemon(
   })
 }
 
-/** Never rejects: whether the images come is another's matter. */
+/** Prints the steps of image builds until `signal` aborts. Never rejects. */
 async function tellSteps(
   options: NodeOptions,
   { signal, progress }: CommandContext,
@@ -62,11 +65,13 @@ async function tellSteps(
       await setTimeout(POLL_INTERVAL_MS, undefined, { signal })
     }
   } catch {
-    // The VM is made, or is not: that is told by whoever asked for it.
+    // The `vm.create` request reports any failure.
   }
 }
 
-/** Waits until a new VM answers, as far as that is seen from here, and says what is true then. */
+/**
+ * Waits until a new VM responds, if this machine can reach it, and returns lines about its state.
+ */
 export async function describeNewVm(
   { name }: Vm,
   options: NodeOptions,

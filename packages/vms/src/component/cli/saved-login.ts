@@ -1,4 +1,7 @@
-/** What `docker login` and `podman login` have kept: containers-auth.json(5). */
+/**
+ * Finds the credentials that `docker login` and `podman login` have saved. See
+ * containers-auth.json(5).
+ */
 import { execFile } from 'node:child_process'
 import { existsSync } from 'node:fs'
 import { join } from 'node:path'
@@ -8,11 +11,11 @@ import { decodeText } from '@mycelium/component/core'
 import type { ImageReference, RegistryLogin } from '@mycelium/images'
 import * as z from 'zod'
 
-/** Tokens have some kilobytes each. */
+/** The size limit of a credentials file. Tokens take a few kilobytes each. */
 const FILE_BYTES_MAX = 4_194_304
-/** A helper may ask its user to unlock a key ring. */
+/** The timeout of a credential helper, which may ask the user to unlock a keyring. */
 const HELPER_TIMEOUT_MS = 120_000
-/** Docker's name for docker.io, in its file and towards helpers. */
+/** Docker's name for docker.io, in its file and in requests to helpers. */
 const HUB_SERVER = 'https://index.docker.io/v1/'
 
 const text = z.string().nullish()
@@ -28,7 +31,10 @@ const HELPER_ANSWER = z.object({ Username: z.string(), Secret: z.string() })
 export interface LoginSearch {
   readonly env: NodeJS.ProcessEnv
   readonly signal: AbortSignal
-  /** Of a file or helper that is passed over: most images need no log-in. */
+  /**
+   * Reports a file or helper that is skipped. That is no error, since most images need no
+   * credentials.
+   */
   readonly note: (line: string) => void
 }
 
@@ -74,7 +80,7 @@ async function loginIn(
   if (!helper) return kept
   const helped = await askHelper(`docker-credential-${helper}`, reference, search).catch(
     (error: unknown) => {
-      // The file may be a copy from a machine that has the helper.
+      // The file may have been copied from a machine that has the helper.
       if (!kept) throw error
       return undefined
     },
@@ -82,7 +88,10 @@ async function loginIn(
   return helped ?? kept
 }
 
-/** Keys are hosts, URLs, or for podman hosts with the beginning of a repository: the longest. */
+/**
+ * Returns the entry with the longest matching key. Keys are hosts, URLs or, for podman, hosts with
+ * a repository prefix.
+ */
 function entryFor<Value>(
   { registry, repository }: ImageReference,
   entries: Readonly<Record<string, Value>>,
@@ -100,7 +109,7 @@ function loginOf(entry: z.output<typeof ENTRY>): RegistryLogin | undefined {
   const { auth, username, password, identitytoken } = entry
   if (identitytoken) return { identityToken: identitytoken }
   if (!auth) return username && password ? { user: username, password } : undefined
-  // `echo user:password | base64` has a line feed too.
+  // `echo user:password | base64` also encodes a newline.
   const pair = Buffer.from(auth, 'base64')
     .toString()
     .replace(/\r?\n$/, '')
@@ -122,7 +131,7 @@ async function askHelper(
       else if (error.code === 'ENOENT') reject(new UsageError(`${program} is not installed`))
       else reject(new UsageError(`${program} get ended with ${error.code ?? error.signal}`))
     })
-    // One that does not read is judged by how it ends.
+    // If the helper does not read its input, its exit status decides.
     stdin?.on('error', () => {}).end(registry === 'docker.io' ? HUB_SERVER : registry)
   })
   if (output === undefined) return undefined
@@ -137,10 +146,10 @@ function parse<Schema extends z.ZodType>(
   what: string,
 ): z.output<Schema> {
   try {
-    // A byte order mark is trimmed too.
+    // `trim` also removes a byte order mark.
     return schema.parse(JSON.parse(json.trim() || '{}'))
   } catch {
-    // Without the cause, which quotes the text.
+    // The cause is omitted because it would quote the credentials.
     throw new UsageError(`${what} is not JSON as Docker writes it`)
   }
 }

@@ -25,7 +25,7 @@ import {
 import { createVm, describeNewVm, warningLine } from './new-vm.ts'
 import { standbysOption } from './standbys-option.ts'
 
-/** While its backups do not keep up. */
+/** The pacing of `--best-effort`, which applies while the standbys fall behind. */
 const BEST_EFFORT = { emergencyPause: false, outputCommit: 'best-effort' } as const
 
 interface CreateOptions extends NodeOptions {
@@ -146,7 +146,7 @@ function addFailureOptions(create: Command): void {
     )
 }
 
-/** What is wanted, and how the node is reached. */
+/** Splits the CLI options into the command's input and the options for reaching the node. */
 function readCreateOptions(
   name: string,
   { survive, disk, encrypt, ...given }: CreateOptions,
@@ -170,7 +170,10 @@ function readCreateOptions(
   return { input, options: rest }
 }
 
-/** @throws {UsageError} it is no list of ports */
+/**
+ * Parses `--ports`.
+ * @throws {UsageError} the list is invalid
+ */
 function parsePorts(list: string): z.output<typeof vmPorts> {
   const ports = list.split(',').map((text) => {
     const [, own, guest = own] = /^\s*(\d{1,5})(?::(\d{1,5}))?\s*$/.exec(text) ?? []
@@ -182,7 +185,7 @@ function parsePorts(list: string): z.output<typeof vmPorts> {
   throw new UsageError(`--ports ${list}: ${error.issues[0]?.message}`)
 }
 
-/** Says if a VM is not apart from others as it should be. */
+/** Prints a note if the VM shares machines with a VM named in `--apart-from`. */
 async function noteSharing(
   { name, hosts }: CommandResult<'vm.create'>['vm'],
   apartFrom: readonly string[],

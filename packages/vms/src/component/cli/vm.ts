@@ -33,7 +33,7 @@ interface ConsoleOptions extends NodeOptions {
   readonly follow?: boolean
 }
 
-/** Of a question for what is new on a console. */
+/** How long one request waits for new console output. */
 const WAIT_SECONDS = 5
 
 export type Vm = CommandResult<'vm.list'>['vms'][number]
@@ -98,7 +98,7 @@ async function printConsole(
   return EXIT_OK
 }
 
-/** A guest must not command the terminal of whoever looks at it. */
+/** Removes control sequences, so that a guest cannot control the reader's terminal. */
 function plain(line: string): string {
   return inOneLine(stripVTControlCharacters(line).replaceAll('\t', '  '))
 }

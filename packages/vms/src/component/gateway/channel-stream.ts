@@ -3,12 +3,15 @@ import type { BulkChannel } from '@mycelium/interface'
 
 /** The first byte of a message. */
 const KIND = { connected: 0, data: 1, end: 2 } as const
-/** For what was written last to arrive. */
+/** How long a closing stream waits for its last writes to arrive. */
 const CLOSE_MS_MAX = 60_000
 
 type Done = (error?: Error | null) => void
 
-/** One TCP connection over a channel. As a socket it emits `connect`, and each half ends alone. */
+/**
+ * Tunnels one TCP connection over a channel. Like a socket, it emits `connect` and can be
+ * half-closed.
+ */
 export class ChannelStream extends Duplex {
   readonly #channel: BulkChannel
   #wanted = Promise.withResolvers<void>()
@@ -19,9 +22,9 @@ export class ChannelStream extends Duplex {
     this.#receive().catch((error: unknown) => this.destroy(error as Error))
   }
 
-  /** Tells the other end that it is connected, with `socket`. */
+  /** Pipes this stream to and from `socket`, and tells the other end that it is connected. */
   leadTo(socket: Duplex): void {
-    this.#channel.send(Uint8Array.of(KIND.connected)).catch(() => {}) // heard by `receive`
+    this.#channel.send(Uint8Array.of(KIND.connected)).catch(() => {}) // `receive` reports errors
     for (const [from, to] of [
       [this, socket],
       [socket, this],

@@ -18,17 +18,20 @@ import { FirstPlan } from '../lan/first-plan.ts'
 import { ServiceGateway, type ServiceGatewayDeps } from './service-gateway.ts'
 import { checkWay } from './uplink.ts'
 
-/** Of a network that nobody has chosen. VMs lie in its lower half, and gateways in the upper. */
+/** The prefix length of an automatic subnet. VMs use its lower half and gateways its upper half. */
 const PREFIX_LENGTH = 16
 const HALF = 2 ** 15
-/** After a gateway could not be opened: passt may be installed by then. */
+/** The delay before a gateway that failed to open is retried. passt may be installed by then. */
 const RETRY_MS = 10_000
 
 export interface OwnGatewayDeps extends ServiceGatewayDeps, Omit<MirrorDeps, 'logger'> {
   readonly self: NodeId
 }
 
-/** This node as a gateway: by its configuration, or by itself for VMs with `opensGateways`. */
+/**
+ * Opens this node's gateway, either from its configuration or automatically for VMs with
+ * `opensGateways`.
+ */
 export class OwnGateway implements AsyncDisposable {
   readonly #deps: OwnGatewayDeps
   readonly #ends = new AsyncDisposableStack()
@@ -43,14 +46,17 @@ export class OwnGateway implements AsyncDisposable {
     this.#deps = deps
   }
 
-  /** Calls `listener` as soon as there is one. @returns takes that back */
+  /**
+   * Calls `listener` as soon as the gateway is open.
+   * @returns a function that unsubscribes
+   */
   whenOpen(listener: (gateway: ServiceGateway) => void): () => void {
     if (this.gateway) listener(this.gateway)
     else this.#listeners.add(listener)
     return () => void this.#listeners.delete(listener)
   }
 
-  /** Rejects as the constructor of {@link ServiceGateway} throws. */
+  /** Opens the gateway. Rejects with the errors of the {@link ServiceGateway} constructor. */
   async open(init: { readonly address: string; readonly isAutomatic?: boolean }): Promise<void> {
     const gateway = this.#ends.use(
       new ServiceGateway(this.#deps, { ...init, self: this.#deps.self }),
@@ -61,7 +67,9 @@ export class OwnGateway implements AsyncDisposable {
     for (const listener of this.#listeners) listener(gateway)
   }
 
-  /** What {@link volunteer} would offer; it opens nothing. Throws as that rejects. */
+  /**
+   * Returns what {@link volunteer} would offer, without opening anything. Throws the same errors.
+   */
   plan(all: readonly VmDefinition[]): GatewayOffer {
     if (this.gateway) return this.gateway.asOffered
     checkWay()
@@ -71,7 +79,9 @@ export class OwnGateway implements AsyncDisposable {
     return { node: this.#deps.self, address, isAutomatic: true, lacksPasst: !hasPasst() }
   }
 
-  /** Becomes one, unless it is. Rejects `ERR_NODE_NOT_READY` with what to do. */
+  /**
+   * Makes this node a gateway if it is not one yet. Rejects with `ERR_NODE_NOT_READY` and a remedy.
+   */
   async volunteer(all: readonly VmDefinition[]): Promise<GatewayOffer> {
     return await this.#serial.run(async () => {
       for (const network of this.gateway || this.#ends.disposed ? [] : networksFor(all)) {
@@ -82,9 +92,9 @@ export class OwnGateway implements AsyncDisposable {
     })
   }
 
-  /** @returns false: another node of this machine has that network */
+  /** @returns false if another node on this machine uses that subnet */
   async #openIn(network: Ipv4Interface): Promise<boolean> {
-    // Under the name of a dev network's, which may want the same.
+    // Use the same lock name as a dev network, which may want this subnet too.
     const release = await claimOf(
       formatIpv4Interface({ host: firstOf(network) + 1, prefixLength: 24 }),
     )
@@ -96,7 +106,10 @@ export class OwnGateway implements AsyncDisposable {
     return true
   }
 
-  /** @param offers - of all who are reached and lead to VMs */
+  /**
+   * Updates the served VMs, and opens an automatic gateway if a VM needs one.
+   * @param offers - the offers of all reachable gateways
+   */
   look(all: readonly VmDefinition[], offers: readonly GatewayOffer[]): void {
     const { clock, logger, self } = this.#deps
     if (this.firstPlan?.isAwaited() === false) this.gateway?.serve(all, offers)
@@ -118,14 +131,16 @@ export class OwnGateway implements AsyncDisposable {
     await this.#serial.run(() => this.#ends.disposeAsync())
   }
 
-  /** The same after each start, with nobody to ask. */
+  /** Derives this gateway's address from the node id, so that it is stable without coordination. */
   #addressIn(network: Ipv4Interface): Ipv4Interface {
     const index = hash('sha256', this.#deps.self, 'buffer').readUInt32BE() % (HALF - 1)
     return { host: firstOf(network) + HALF + index, prefixLength: PREFIX_LENGTH }
   }
 }
 
-/** That of the VMs which have one, or those that are free. */
+/**
+ * Returns the subnet of the VMs with `opensGateways` if there are any, or else the free subnets.
+ */
 function networksFor(all: readonly VmDefinition[]): readonly Ipv4Interface[] {
   const used = parseIpv4Interface(
     all.find(({ opensGateways }) => opensGateways)?.network?.address ?? '',

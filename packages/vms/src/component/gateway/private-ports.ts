@@ -1,4 +1,4 @@
-/** How a daemon reaches a private port of a VM: by its own gateway, or by that of another node. */
+/** Connects a daemon to a VM's private port, through its own gateway or that of another node. */
 import { once } from 'node:events'
 import type { Duplex } from 'node:stream'
 import { type Links, NotReadyError, UsageError } from '@mycelium/component'
@@ -7,11 +7,11 @@ import type { VmDefinition } from '../definition.ts'
 import { ChannelStream } from './channel-stream.ts'
 import type { ServiceGateway } from './service-gateway.ts'
 
-/** Hosts of VMs may open only what begins with `vm/`. */
+/** The channel purpose. It does not begin with `vm/`, so VM host processes cannot open it. */
 const PREFIX = 'vm-port/1/'
-/** By one gateway. Longer than a takeover. */
+/** The connect timeout per gateway. It is longer than a takeover. */
 const CONNECT_MS_MAX = 15_000
-/** For other nodes, at a time. */
+/** The most concurrent connections that are relayed for other nodes. */
 const STREAMS_MAX = 1_024
 const FULL_NODES = 'only full nodes reach the private ports of a VM'
 
@@ -21,7 +21,7 @@ export interface PrivatePortsDeps extends Links {
   readonly find: (name: string, options: AbortOptions) => Promise<VmDefinition | undefined>
   readonly gateway: () => Pick<ServiceGateway, 'serves' | 'dial'> | undefined
   readonly isAuthority: (node: NodeId) => boolean
-  /** Other nodes that are connected. */
+  /** Returns the other nodes that are connected. */
   readonly reached: () => readonly NodeId[]
 }
 
@@ -35,7 +35,7 @@ export class PrivatePorts implements Disposable {
     this.#deps = deps
   }
 
-  /** For other nodes, until it is disposed of. Never rejects. */
+  /** Relays connections for other nodes until this object is disposed of. Never rejects. */
   async serve(): Promise<void> {
     const { channels, logger } = this.#deps
     const { signal } = this.#stopped
@@ -48,7 +48,7 @@ export class PrivatePorts implements Disposable {
     }
   }
 
-  /** As `VmsOfNode.connectVm`. */
+  /** Implements `VmsOfNode.connectVm`. */
   async connect(name: string, port: number, options: AbortOptions = {}): Promise<Duplex> {
     const { gateway, reached } = this.#deps
     const vm = await this.#find(name, port, options)
@@ -61,7 +61,7 @@ export class PrivatePorts implements Disposable {
       } catch (error) {
         options.signal?.throwIfAborted()
         why = (error as Error).message
-        // The guest would tell the others the same.
+        // The guest would refuse the other gateways too.
         if (why.includes('ECONNREFUSED')) break
       }
     }
@@ -107,7 +107,7 @@ export class PrivatePorts implements Disposable {
       ...(options.signal ? [options.signal] : []),
     ])
     this.#streams.add(stream)
-    // It may fail before whoever gets it listens.
+    // The stream may fail before the caller has added an error listener.
     stream.on('close', () => this.#streams.delete(stream)).on('error', () => {})
     const late = setTimeout(() => stream.destroy(new Error('it is silent')), CONNECT_MS_MAX)
     try {

@@ -32,20 +32,23 @@ import { STREAM } from '../lan/relays.ts'
 import type { OptionalPasst } from './optional-passt.ts'
 import { checkApart, openUplink } from './uplink.ts'
 
-/** How the registry has the network that one leads to. */
+/** The form in which a gateway advertises its address and prefix length. */
 const ENDPOINT = /^\/ip4\/([\d.]+)\/ipcidr\/(\d{1,2})$/
 
-/** Two of the largest frames. */
+/** The smallest burst of a rate limit: two frames of the maximum size. */
 const BURST_BYTES_MIN = 20_000
 
 export interface ServiceGatewayDeps {
   readonly clock: Clock
   readonly logger: Logger
-  /** From hosts on this machine and on others. */
+  /** Accepts channels from host processes on this and other machines. */
   readonly channels: BulkChannelProvider
 }
 
-/** @param offersOf - what nodes say that offer a service */
+/**
+ * Returns the advertised gateways.
+ * @param offersOf - returns the offers for a service
+ */
 export function gatewaysIn(
   offersOf: (service: string) => readonly KnownOffer[],
 ): readonly GatewayOffer[] {
@@ -71,49 +74,49 @@ function traitsOf(traits: readonly string[] = []): Partial<GatewayOffer> {
   }
 }
 
-/** At once it may send what is allowed for a tenth of a second. */
+/** Returns a rate limit whose burst is a tenth of a second of traffic. */
 function limitOf(megabitsPerSecond: number): RateLimit {
   const bytesPerSecond = megabitsPerSecond * 125_000
   return { bytesPerSecond, burstBytes: Math.max(bytesPerSecond / 10, BURST_BYTES_MIN) }
 }
 
-/** In the loopback network: each VM has one of its own, so that all can serve the same port. */
+/** Maps a VM's address to its own loopback address, so that all VMs can use the same port. */
 function loopbackOf(address: string): string {
-  // 127.0.0 is that of programs which mean this machine.
+  // Avoid 127.0.0.x, which local programs use.
   return hostOf(address)
     .replace(/^\d+/, '127')
     .replace(/^127\.0\.0\./, '127.255.0.')
 }
 
-/** This machine's way to the VMs. */
+/** This node's gateway, which connects its machine and its LAN to the VMs. */
 export class ServiceGateway implements AsyncDisposable {
   readonly #gateway: Gateway
   readonly #segment: StandInSegment
   readonly #self: NodeId
   readonly #address: Ipv4Interface
-  /** Where this machine has no interface in their network. */
+  /** The passt segment, if this machine has no TAP interface in the VM subnet. */
   readonly #passt: PasstWay | undefined
   readonly #wayOut: OptionalPasst | undefined
   readonly #isAutomatic: boolean
-  /** Its own among the VMs, as `10.77.0.1/24`. */
+  /** The gateway's address in the VM subnet, such as `10.77.0.1/24`. */
   readonly address: string
-  /** The ways from the house to its VMs. */
+  /** The segment that forwards virtual IPs on the LAN to the VMs. */
   readonly doors: DoorSegment
   #published: ReadonlyMap<string, readonly OpenPort[]> = new Map()
   #served: ReadonlyMap<string, VmDefinition> = new Map()
-  /** By the address of their VM. */
+  /** The firewalls, keyed by their VM's address. */
   #firewalls = new Map<string, Firewall>()
-  /** With their VMs. */
+  /** The sockets that `dial` has opened, with the names of their VMs. */
   readonly #dialled = new Map<Socket, string>()
   #gatewaysOf: ReadonlyMap<string, readonly NodeId[]> = new Map()
   #reached: ReadonlySet<NodeId> = new Set()
-  /** Why this node cannot lead to VMs. */
+  /** The address conflict that keeps this node from serving VMs, if any. */
   #conflict: string | undefined
   readonly #logger: Logger
 
   /**
-   * @throws {NotReadyError} the system gives neither an interface nor ports; `fix` says what to do
-   * @throws {ConflictError} this machine is in that network by another interface
+   * @throws {NotReadyError} neither a TAP interface nor passt is available; `fix` says what to do
+   * @throws {ConflictError} another interface of this machine is in that subnet
    */
   constructor(
     deps: ServiceGatewayDeps,
@@ -155,7 +158,7 @@ export class ServiceGateway implements AsyncDisposable {
     )
   }
 
-  /** For the registry. */
+  /** The service offer that advertises this gateway. */
   get offer(): Offer {
     const traits = this.#traits
     return {
@@ -165,7 +168,7 @@ export class ServiceGateway implements AsyncDisposable {
     }
   }
 
-  /** As others read {@link offer}. */
+  /** {@link offer} as other nodes decode it. */
   get asOffered(): GatewayOffer {
     return { node: this.#self, address: this.#address, ...traitsOf(this.#traits) }
   }
@@ -181,7 +184,10 @@ export class ServiceGateway implements AsyncDisposable {
     await this.#gateway.start()
   }
 
-  /** @param offers - of all who are reached and lead to VMs */
+  /**
+   * Serves the VMs that list this node as a gateway.
+   * @param offers - the offers of all reachable gateways
+   */
   serve(definitions: readonly VmDefinition[], offers: readonly GatewayOffer[]): void {
     const self = { node: this.#self, address: this.#address }
     const conflict = conflictOf(self, offers, usedBy(definitions))
@@ -191,7 +197,7 @@ export class ServiceGateway implements AsyncDisposable {
     this.#conflict = conflict
     this.#reached = new Set([this.#self, ...offers.map(({ node }) => node)])
     this.#gatewaysOf = new Map(definitions.map(({ name, gateways }) => [name, gateways]))
-    // It takes no more.
+    // A gateway serves at most `VMS_MAX` VMs.
     const served = definitions
       .filter(({ gateways }) => gateways.includes(this.#self) && conflict === undefined)
       .slice(0, VMS_MAX)
@@ -212,23 +218,29 @@ export class ServiceGateway implements AsyncDisposable {
     return this.#served.has(vm)
   }
 
-  /** Whether the host that runs a VM is connected. */
+  /** Returns true if the VM's active host is connected. */
   reaches(vm: string): boolean {
     return this.#gateway.reaches(vm)
   }
 
-  /** Programs of this machine reach VMs at their own addresses, by UDP too. */
+  /**
+   * True if there is a TAP interface, so that local programs reach VMs at their own addresses, also
+   * over UDP.
+   */
   get hasInterface(): boolean {
     return this.#passt === undefined
   }
 
-  /** Ports of guests that the house has published, by VM. */
+  /** Opens the guest ports that are published on the LAN, given by VM name. */
   publish(ports: ReadonlyMap<string, readonly OpenPort[]>): void {
     this.#published = ports
     this.#guard([...this.#served.values()])
   }
 
-  /** Connects to any TCP port of a guest, a private one too. Nothing: it does not lead there. */
+  /**
+   * Connects to any TCP port of a guest, including a private one. Returns undefined if this gateway
+   * cannot reach the guest.
+   */
   dial(vm: string, guest: number): Socket | undefined {
     const { network } = this.#served.get(vm) ?? {}
     const line = network && this.#passt?.lineTo(network.mac)
@@ -237,7 +249,7 @@ export class ServiceGateway implements AsyncDisposable {
     const socket = connect({ host, port, ...STREAM })
     this.#dialled.set(socket, vm)
     socket.once('close', () => this.#dialled.delete(socket))
-    // By then it has its port, and none of its frames was read yet.
+    // On the next tick the socket has its local port, and none of its frames has been read yet.
     process.nextTick(() => {
       if (socket.localPort === undefined) return
       const ports = { own: socket.localPort, guest }
@@ -248,12 +260,18 @@ export class ServiceGateway implements AsyncDisposable {
     return socket
   }
 
-  /** Lets a UDP socket of this machine reach a port of a closed guest. @returns ends that */
+  /**
+   * Allows a local UDP socket through a guest's firewall.
+   * @returns a function that removes the rule
+   */
   admitUdp(vm: string, ports: LeadPort): (() => void) | undefined {
     return this.#firewallOf(vm)?.admit({ ...ports, protocol: 'udp' })
   }
 
-  /** Who only listens would wait for ever. */
+  /**
+   * Closes the connections to a guest that has rebooted. A client that only reads would wait
+   * forever.
+   */
   #hangUp(vm: string): void {
     for (const [socket, to] of this.#dialled) {
       if (to === vm) socket.destroy(new Error(`${vm} has booted again`))
@@ -264,7 +282,10 @@ export class ServiceGateway implements AsyncDisposable {
     return this.#firewalls.get(this.#served.get(vm)?.network?.address ?? '')
   }
 
-  /** VMs with private ports are closed, but for those that were given or are published. */
+  /**
+   * Updates the firewalls. A VM with private ports accepts traffic only on its forwarded and
+   * published ports.
+   */
   #guard(served: readonly VmDefinition[]): void {
     const before = this.#firewalls
     this.#firewalls = new Map()
@@ -294,7 +315,10 @@ export class ServiceGateway implements AsyncDisposable {
     this.#wayOut?.passt?.setGuests(closed.map((guest) => ({ ...guest, ports: [] })))
   }
 
-  /** A guest sends what is for the world to the address of one gateway, which may be gone. */
+  /**
+   * Does proxy ARP for routers that are gone, since each guest has one gateway as its default
+   * route.
+   */
   #beRouter(
     routers: ReadonlySet<string>,
     offers: readonly GatewayOffer[],
@@ -306,7 +330,10 @@ export class ServiceGateway implements AsyncDisposable {
     this.#segment.standInFor(routersToStandInFor(self, routers, offers))
   }
 
-  /** How programs of this machine reach a VM where they cannot use its own address. */
+  /**
+   * Returns the loopback addresses at which local programs reach a VM, or why they cannot. It is
+   * empty if they can use the VM's own address.
+   */
   waysTo({
     gateways,
     network,
@@ -332,7 +359,7 @@ export class ServiceGateway implements AsyncDisposable {
     return { reachedAt: ports.map(({ own }) => `${loopbackOf(network.address)}:${own}`) }
   }
 
-  /** Where programs of this machine reach a VM, with its ports, as far as those are known. */
+  /** Returns the known addresses and ports at which local programs reach a VM. */
   endpointsOf(vm: VmDefinition): readonly string[] {
     const { reachedAt, unreachable } = this.waysTo(vm)
     if (vm.network === undefined || unreachable !== undefined) return []
@@ -340,7 +367,7 @@ export class ServiceGateway implements AsyncDisposable {
     return reachedAt ?? vm.ports.map(({ guest }) => `${host}:${guest}`)
   }
 
-  /** What it let out of a VM, and what a failover has undone; nothing if it does not lead there. */
+  /** Returns a VM's frame counters, or undefined if this gateway does not serve it. */
   stats(vm: string): GatewayVmStats | undefined {
     return this.#served.has(vm) ? this.#gateway.stats(vm) : undefined
   }

@@ -1,4 +1,4 @@
-/** What lies between a gateway and its machine. */
+/** Connects a gateway to its machine, through a TAP interface or passt. */
 import { networkInterfaces } from 'node:os'
 import { ConflictError, NotReadyError } from '@mycelium/component'
 import {
@@ -20,16 +20,16 @@ import { OptionalPasst } from './optional-passt.ts'
 
 export interface Uplink {
   readonly segment: StandInSegment
-  /** In place of an interface. */
+  /** The passt segment, if there is no TAP interface. */
   readonly passt?: PasstWay
-  /** Beside an interface, to the world. */
+  /** The Internet access through passt, if there is a TAP interface. */
   readonly wayOut?: OptionalPasst
 }
 
 /**
- * Packets for others would go to the VMs.
+ * Checks that no local interface overlaps the VM subnet, or its packets would be routed to the VMs.
  *
- * @throws {ConflictError} this machine has an interface in that network
+ * @throws {ConflictError} this machine has an interface in that subnet
  */
 export function checkApart(text: string): void {
   const address = parseIpv4Interface(text)
@@ -45,9 +45,9 @@ export function checkApart(text: string): void {
 }
 
 /**
- * Whether this machine could have a way to VMs.
+ * Checks that this machine can be a gateway.
  *
- * @throws {NotReadyError} it gives neither an interface nor ports; `fix` says what to do
+ * @throws {NotReadyError} neither a TAP interface nor passt is available; `fix` says what to do
  */
 export function checkWay(): void {
   try {
@@ -64,9 +64,9 @@ function noWay(cause: TapError): NotReadyError {
 }
 
 /**
- * An interface of this machine, or where the system gives none ports of it.
+ * Opens a TAP interface, or falls back to port forwarding with passt.
  *
- * @throws {NotReadyError} neither can be had
+ * @throws {NotReadyError} neither is available
  */
 export function openUplink(
   deps: { readonly clock: Clock; readonly logger: Logger },

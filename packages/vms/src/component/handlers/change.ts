@@ -1,4 +1,4 @@
-/** How a VM becomes another and keeps its disk. */
+/** Handles `vm.change`, which changes a VM's settings and keeps its disk. */
 import { ConflictError, NotReadyError, UsageError } from '@mycelium/component'
 import type { AbortOptions } from '@mycelium/interface'
 import type { CommandInput, CommandResult } from '../commands.ts'
@@ -7,7 +7,7 @@ import { checkPrivate, isAppliance, type VmDefinition } from '../definition.ts'
 import { definitionOf, describeNow, startAgain, stoppedOn } from './lifecycle.ts'
 import type { VmManager } from '../vm-manager.ts'
 
-/** What a guest finds only when it boots. */
+/** The settings that take effect only at boot. */
 type Shape = Pick<VmDefinition, 'memoryMebibytes' | 'cpus' | 'image'>
 
 export async function vmChange(
@@ -17,7 +17,7 @@ export async function vmChange(
 ): Promise<CommandResult<'vm.change'>> {
   const { name, ports, memoryMebibytes, cpus, renewSystem } = input
   const before = await definitionOf(vms, name)
-  // Hosts of the others may be of a version that would go on with what it was.
+  // Other VMs may be on hosts of an older release, which would ignore the change.
   if (!isAppliance(before)) throw new UsageError(`${name} cannot be changed: make another VM`)
   checkPrivate(before, ports ?? [])
   if (renewSystem && !before.hasSystemDisk) throw new UsageError(`${name} has no system disk`)
@@ -31,7 +31,7 @@ export async function vmChange(
   }
   if (isReshaped(before, wish)) await checkHosts(vms, before, wish)
   const { active } = await vms.leases.view(name)
-  // One write says all, so that the hosts finish it if this daemon does not.
+  // One write records the whole change, so that the hosts can finish it if this daemon fails.
   const change = (now: VmDefinition): VmDefinition | undefined => {
     if (now.id !== before.id) throw new ConflictError(`${name} is another VM since a moment ago`)
     if (!isReshaped(now, wish)) return ports && { ...now, ports }
@@ -42,7 +42,7 @@ export async function vmChange(
   if (startsAgain) {
     const isDone = (now = vms.definitions.get(name)): boolean =>
       (now?.shape ?? 0) >= shape && !now?.startsAgain
-    // A host may be the first to boot it again.
+    // One of its hosts may reboot it first.
     await vms.leases.until(name, (now) => now.active === undefined || isDone(), options)
     await startAgain(vms, name, options)
   }
@@ -56,7 +56,10 @@ function isReshaped(vm: Shape, wish: Partial<Shape>): boolean {
   )
 }
 
-/** Before it is stopped: they have its disk, so all of them must be able to go on with it. */
+/**
+ * Checks, before the VM is stopped, that all its hosts can run the changed VM. They have its disk,
+ * so they must stay.
+ */
 async function checkHosts(
   vms: VmManager,
   before: VmDefinition,

@@ -1,4 +1,4 @@
-/** How a new VM is planned and made. */
+/** Handles `vm.create` and `vm.plan`. */
 import { randomBytes } from 'node:crypto'
 import { ConflictError, NotReadyError, UsageError } from '@mycelium/component'
 import { hostArchitecture } from '@mycelium/images'
@@ -35,7 +35,7 @@ export async function vmCreate(
   checkMemory(input, found)
   const { ref: image, diskBytes } = found
   const { platform, hosts } = await platformFor(vms, input, options)
-  // Only now: while an image is made, another VM may take an address.
+  // Choose the address only now, because another VM may take one while the image is built.
   const way = input.network ? await networkFor(vms, input, { ...options, opens: true }) : undefined
   const { view } = await vms.leases.view(name)
   const kind = { ...planSurvival(input, diskBytes), ...applianceOf(input), ...platform }
@@ -85,7 +85,10 @@ function applianceOf(input: CommandInput<'vm.create'>): Partial<VmDefinition> {
   }
 }
 
-/** What `vm.create` would refuse, all of it, without making anything. */
+/**
+ * Handles `vm.plan`: lists every reason for which `vm.create` would fail, without creating
+ * anything.
+ */
 export async function vmPlan(
   vms: VmManager,
   input: CommandInput<'vm.plan'>,
@@ -132,11 +135,11 @@ function costsOf(
   return { ...hostWarnings(vm, candidates), ...(cost && { hashPauseMs: cost.pauseMs }) }
 }
 
-/** What the files of a guest leave its program, at least, where nobody knows what it needs. */
+/** The minimum memory for the guest's program beyond its files, since its real need is unknown. */
 const SPARE_MEBIBYTES = 8
 const MEMORY_STEP_MEBIBYTES = 16
 
-/** @throws {UsageError} a guest would find half of its files */
+/** @throws {UsageError} the image's files do not fit into the guest's memory */
 function checkMemory(
   { image, memoryMebibytes }: CommandInput<'vm.create'>,
   { memoryMebibytesMin }: FoundImage,
@@ -150,7 +153,10 @@ function checkMemory(
   )
 }
 
-/** What a new VM finds, and who hosts it. Rejects `ERR_NODE_NOT_READY` if too few can. */
+/**
+ * Chooses a new VM's platform and hosts. Rejects with `ERR_NODE_NOT_READY` if too few nodes can
+ * host it.
+ */
 async function platformFor(
   vms: VmManager,
   input: CommandInput<'vm.create'>,
@@ -179,7 +185,10 @@ async function platformFor(
   })
 }
 
-/** For a VM that daemons must reach this node becomes a gateway, if `opens` and none is there. */
+/**
+ * Chooses a new VM's address and gateways. If it has private ports, there is no gateway and `opens`
+ * is set, this node becomes one.
+ */
 async function networkFor(
   vms: VmManager,
   { address: wanted, privatePorts }: CommandInput<'vm.create'>,

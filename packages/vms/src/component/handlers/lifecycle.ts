@@ -1,4 +1,4 @@
-/** What `vm` commands do, on a node that runs. */
+/** The daemon's handlers of the `vm` commands for existing VMs. */
 import { randomBytes } from 'node:crypto'
 import { ConflictError, NotReadyError, UsageError } from '@mycelium/component'
 import type { AbortOptions, NodeId } from '@mycelium/interface'
@@ -12,11 +12,13 @@ import { stateOf, type VmView } from '../vm-view.ts'
 import type { VmManager } from '../vm-manager.ts'
 import { checkStopped } from '../volume/vm-volumes.ts'
 
-/** Of its console, beside how a VM is. */
+/** The most console lines that `vm.show` returns. */
 const SHOWN_LINES_MAX = 20
-/** For a backup to take a guest over whose lease is free, and to say so. */
+/** How long a standby may take to take over and record it, once the lease is free. */
 const TAKEOVER_MS_MAX = 15_000
-/** For a guest to be slowed down until it can be moved, and to go on there or where it was. */
+/**
+ * How long a migration may take: throttling the guest, and resuming it on the target or the source.
+ */
 const MOVE_MS_MAX = 45_000
 
 export async function vmList(vms: VmManager): Promise<CommandResult<'vm.list'>> {
@@ -84,14 +86,19 @@ export async function vmStop(
   return { vm: await describeNow(vms, definition) }
 }
 
-/** One with a scratch disk is to boot where it ran. */
+/**
+ * Returns the definition of the stopped VM. With a scratch disk, the active host is moved first, so
+ * that the VM boots there again.
+ */
 export function stoppedOn(vm: VmDefinition, active: NodeId | undefined): VmDefinition {
   const isFirst = (node: NodeId): number => Number(vm.survive === 'restart' && node === active)
   const hosts = vm.hosts.toSorted((one, other) => isFirst(other) - isFirst(one))
   return { ...vm, hosts, isStopped: true, startsAgain: undefined }
 }
 
-/** Boots a VM that was stopped for a change, if its guest has ended, and nobody else has. */
+/**
+ * Boots a VM that was stopped for a change, if its guest has ended and no other node has booted it.
+ */
 export async function startAgain(
   vms: VmManager,
   name: string,
@@ -156,13 +163,13 @@ export async function vmProtect(
   return { vm: await describeNow(vms, definition) }
 }
 
-/** Of a VM whose output is held nothing would ever be seen without backups. */
+/** Refuses `hold` without standbys, because the VM's output would never be released. */
 export function checkHolding(unprotected: VmDefinition['unprotected'], backups: number): void {
   if (unprotected === 'continue' || backups > 0) return
   throw new UsageError('what the VM says waits for a backup (--unprotected hold): it needs one')
 }
 
-/** Makes the node a backup first, if it is none. */
+/** Handles `vm.migrate`. The target becomes a standby first if it is not one. */
 export async function vmMigrate(
   vms: VmManager,
   { name, to }: CommandInput<'vm.migrate'>,
@@ -175,7 +182,7 @@ export async function vmMigrate(
   if (active === undefined) throw new NotReadyError(`${name} does not run`)
   const target = (to as NodeId | undefined) ?? backupsIn(now)[0]
   if (target === active) throw new ConflictError(`${name} runs there already`)
-  // A host more than it wants would be taken away again before the guest is there.
+  // Without standbys, the repair loop would remove the extra host before the guest got there.
   if (target === undefined || backups === 0) {
     const copy = `have a copy kept: mycelium vm protect ${name} --standbys 1`
     throw new NotReadyError(`no other node holds ${name} now`, {
@@ -202,7 +209,7 @@ export async function vmMigrate(
   try {
     return { vm: await describeNow(vms, definition, await untilMoved(vms, definition, options)) }
   } catch (error) {
-    // It must not happen later.
+    // Withdraw the request, so that the migration does not happen later.
     await vms.definitions.change(name, (now) =>
       now.move?.attempt === attempt ? { ...now, move: undefined } : undefined,
     )
@@ -210,7 +217,10 @@ export async function vmMigrate(
   }
 }
 
-/** Until it runs there. Rejects `ERR_NODE_NOT_READY` with why it stays. */
+/**
+ * Waits until the VM runs on the target. Rejects with `ERR_NODE_NOT_READY` and the reason if it
+ * does not.
+ */
 async function untilMoved(
   vms: VmManager,
   { name, move, ttlMs }: VmDefinition,
@@ -221,7 +231,7 @@ async function untilMoved(
   const signal = AbortSignal.any([settled.signal, ...(options.signal ? [options.signal] : [])])
   const refusalIn = (now: VmDefinition | undefined): string | undefined =>
     now?.move?.attempt === move?.attempt ? now?.move?.refusal : undefined
-  // With its record it may still have to go on where it was.
+  // While the record shows a departure, the guest may still resume on the source.
   const isOver = ({ active, record, view }: VmView): boolean =>
     active !== undefined && view.epoch > BigInt(epoch) && record?.departure === undefined
   try {
@@ -238,7 +248,7 @@ async function untilMoved(
   }
 }
 
-/** Has the host that runs it die, for those who want to see what follows. */
+/** Handles `vm.failover`: makes the active host process kill itself, to test a takeover. */
 export async function vmFailover(
   vms: VmManager,
   { name }: CommandInput<'vm.failover'>,
@@ -260,7 +270,7 @@ export async function vmFailover(
     const now = await vms.leases.until(name, isNext, within)
     return { vm: await describeNow(vms, definition, now) }
   } catch (error) {
-    // It must not happen later.
+    // Withdraw the request, so that the failover does not happen later.
     await vms.definitions.change(name, (now) => ({ ...now, failover: undefined }))
     throw error
   }
@@ -278,7 +288,10 @@ export async function vmDelete(
   return {}
 }
 
-/** @param now - what its lease tells, if that is known already */
+/**
+ * Returns the VM's current status.
+ * @param now - the state of its lease, if it has been read already
+ */
 export async function describeNow(
   vms: VmManager,
   definition: VmDefinition,
@@ -295,6 +308,7 @@ export async function describeNow(
   )
 }
 
+/** Reads a VM's definition. Rejects with `ERR_NODE_USAGE` if there is no such VM. */
 export async function definitionOf(vms: VmManager, name: string): Promise<VmDefinition> {
   const definition = await vms.definitions.find(name)
   if (definition === undefined) throw new UsageError(`there is no VM ${name}`)

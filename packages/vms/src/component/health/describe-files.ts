@@ -1,10 +1,10 @@
-/** What the reports of its hosts about their files add to how a VM is. */
+/** Turns the hosts' reports on a VM's files into parts of its status. */
 import type { NodeId } from '@mycelium/interface'
 import type { VmDefinition } from '../definition.ts'
 import type { VmState } from '../vm-view.ts'
 import type { FileReport } from './file-reports.ts'
 
-/** A node that is reached and hosts VMs. */
+/** A reachable node that hosts VMs. */
 interface ReportingHost {
   readonly node: NodeId
   readonly files?: FileReport
@@ -32,7 +32,7 @@ export function fixOfLostDisk({ name }: Pick<VmDefinition, 'name'>): string {
   )
 }
 
-/** Clauses for the message of a VM. There are none if all of its hosts have their files. */
+/** Returns clauses for a VM's status message, or none if all its hosts have their files. */
 export function describeFiles(
   vm: Hosted,
   state: VmState,
@@ -44,7 +44,7 @@ export function describeFiles(
   return vm.hosts.flatMap((node) => {
     const host = reporting.find((one) => one.node === node)
     const { disk, lacksImage } = host?.files ?? {}
-    // The record of a running VM tells which of its hosts count.
+    // For a running VM, the lease record already shows which hosts are in sync.
     const isUnknown = state === 'stopped' && vm.disk && (!host || disk === 'unchecked')
     return [
       ...(isUnknown ? [`the copy of its disk on ${node} cannot be checked now`] : []),

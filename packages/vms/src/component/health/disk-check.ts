@@ -10,8 +10,8 @@ import type { FileReport } from './file-reports.ts'
 import { RecentFault } from './recent-fault.ts'
 
 /**
- * An outdated copy of a stopped VM's disk is replaced as a whole after so long. A VM that is
- * started before that sends only what differs.
+ * How long an outdated copy of a stopped VM's disk is kept before it is replaced in full. A VM that
+ * is started before then sends only the differences.
  */
 export const OUTDATED_MS = 60_000
 
@@ -19,24 +19,24 @@ export interface DiskCheckDeps {
   readonly clock: Clock
   readonly self: NodeId
   readonly copies: Pick<DiskCopies, 'fetch' | 'isOpen'>
-  /** Rejects as a read of the lease. */
+  /** Reads the VM's lease, and rejects if that fails. */
   readonly view: (name: string) => Promise<VmView>
-  /** Of the VM's host process on this node, if there is one. */
+  /** Returns the state of the VM's host process on this node, if there is one. */
   readonly hostState: (name: string) => HostState | undefined
-  /** Other hosts of the VM that are reached and say that they have a good copy of its disk. */
+  /** Returns the VM's other reachable hosts that report a good copy of its disk. */
   readonly sourcesOf: (vm: VmDefinition) => readonly NodeId[]
 }
 
-/** Checks this node's copy of the disk of one VM, and has it copied again while that is stopped. */
+/** Checks this node's copy of one VM's disk, and fetches it again while the VM is stopped. */
 export class DiskCheck {
   readonly #deps: DiskCheckDeps
   readonly #disk: DiskInit
   readonly #fault: RecentFault
-  /** Undefined: the files are missing or cannot be read. */
+  /** The disk's state, or undefined if its files are missing or unreadable. */
   #state: DiskState | undefined
-  /** The copy has been here, so it is a fault if it is not. */
+  /** True once the copy has been seen here, so that its absence is a fault. */
   #isExpected = false
-  /** As {@link #isExpected}, if the first read of the lease shows that the VM has run. */
+  /** Acts like {@link #isExpected} if the first read of the lease shows that the VM has run. */
   #wasHosted: boolean
   /** The last read of the lease, and the definition at that time. */
   #known: { readonly vm: VmDefinition; readonly now: VmView } | undefined
@@ -56,7 +56,7 @@ export class DiskCheck {
     return this.#fault.shown
   }
 
-  /** Nobody runs the VM as it is defined here, and it could boot on this node. */
+  /** Returns true if no node runs the VM with this definition and it could boot on this node. */
   canBoot(vm: VmDefinition): boolean {
     return this.#known?.vm === vm && this.#known.now.active === undefined && this.report === 'good'
   }
@@ -76,7 +76,7 @@ export class DiskCheck {
     void this.#readLease(vm)
   }
 
-  /** The files are gone, also if the host process alone has noticed it. */
+  /** Reports the files as missing. It is also called when only the host process has noticed. */
   missed(vm: VmDefinition): void {
     this.#isExpected = true
     this.report = 'lacking'
@@ -139,7 +139,7 @@ export class DiskCheck {
       isFilled && (state.fencing > view.epoch || clock.now() < this.#outdatedSince + OUTDATED_MS)
     if (mustStay) return
     const isFetching = copies.fetch(vm, view.epoch, sourcesOf(vm))
-    // It is no fault that a copy is gone while it is replaced.
+    // A copy that is absent while it is being replaced is not a fault.
     if (isFetching && !this.#fault.isPresent) this.#isExpected = false
   }
 }

@@ -10,7 +10,7 @@ import type { VmDefinition } from '../definition.ts'
 import { diskOf } from '../disk-folders.ts'
 import type { VmView } from '../vm-view.ts'
 
-/** The id of the VM and the epoch of its last lease follow. */
+/** The channel purpose, followed by the VM's id and its last fencing epoch. */
 const PREFIX = 'vm-disk/1/'
 
 export interface DiskCopiesDeps {
@@ -18,9 +18,9 @@ export interface DiskCopiesDeps {
   readonly diskFolder: string
   readonly channels: BulkChannelProvider
   readonly logger: Logger
-  /** Rejects as a read of the lease. */
+  /** Reads the VM's lease, and rejects if that fails. */
   readonly view: (name: string) => Promise<VmView>
-  /** A host process of the VM is on this node, or is being started. */
+  /** Returns true if a host process of the VM is running or starting on this node. */
   readonly isHosting: (name: string) => boolean
 }
 
@@ -30,11 +30,11 @@ interface Transfer {
   readonly done: Promise<void>
 }
 
-/** Gives the disks of stopped VMs to their other hosts, and fetches them from those. */
+/** Transfers the disks of stopped VMs to and from their other hosts. */
 export class DiskCopies implements AsyncDisposable {
   readonly #deps: DiskCopiesDeps
   readonly #stopped = new AbortController()
-  /** By the id of the VM: one at a time has its disk open. */
+  /** The running transfers, by VM id. Only one at a time may have a disk open. */
   readonly #transfers = new Map<string, Transfer>()
   /** The stopped VMs that this node hosts, by id. */
   #vms = new Map<string, VmDefinition>()
@@ -48,7 +48,9 @@ export class DiskCopies implements AsyncDisposable {
     this.#serving = this.#serve()
   }
 
-  /** Ends the transfers of all but the stopped VMs among these. */
+  /**
+   * Sets the hosted VMs, and aborts the transfers of all VMs that are not stopped ones among them.
+   */
   follow(hosted: readonly VmDefinition[]): void {
     this.#vms = new Map(hosted.filter((vm) => vm.isStopped).map((vm) => [vm.id, vm]))
     for (const [id, { controller }] of this.#transfers) {
@@ -56,15 +58,17 @@ export class DiskCopies implements AsyncDisposable {
     }
   }
 
-  /** A transfer has the disk open, so that no host process could open it. */
+  /**
+   * Returns true while a transfer has the disk open, which keeps a host process from opening it.
+   */
   isOpen({ id }: VmDefinition): boolean {
     return this.#transfers.has(id)
   }
 
   /**
-   * Begins to fetch the disk from the first of `sources` that gives it.
+   * Starts to fetch the disk from the first of `sources` that sends it.
    *
-   * @returns false if there is none, or the disk here is in use
+   * @returns false if there is no source, or the local disk is in use
    */
   fetch(vm: VmDefinition, epoch: FencingEpoch, sources: readonly NodeId[]): boolean {
     const { channels, diskFolder, logger } = this.#deps

@@ -1,4 +1,4 @@
-/** What a host tells the other nodes, in its offer, about the files that it has of each VM. */
+/** Encodes and decodes the reports on VM files that a host puts into its service offer. */
 import type { ServiceDetails } from '@mycelium/spores'
 
 /** A text of an offer holds 512 characters, and an id has 16. */
@@ -6,14 +6,17 @@ const IDS_PER_TEXT = 30
 /** A list of an offer holds 64 texts. */
 const IDS_MAX = 64 * IDS_PER_TEXT
 
-/** What one host has found of one VM. */
+/** One host's report on the files of one VM. */
 export interface FileReport {
-  /** `lacking`: its copy is missing, or is outdated while nobody runs the VM. */
+  /** `lacking` means that its copy is missing, or is outdated while no node runs the VM. */
   readonly disk: 'good' | 'lacking' | 'unchecked'
   readonly lacksImage: boolean
 }
 
-/** @param reports - by the id of the VM */
+/**
+ * Encodes the reports for a service offer.
+ * @param reports - the reports by VM id
+ */
 export function detailsOfReports(reports: ReadonlyMap<string, FileReport>): ServiceDetails {
   const list = (isListed: (report: FileReport) => boolean): readonly string[] => {
     const ids = [...reports].flatMap(([id, report]) => (isListed(report) ? id : []))

@@ -4,14 +4,14 @@ import type { VmDefinition } from '../definition.ts'
 import type { ImageRef } from '../images/image-manager.ts'
 import { RecentFault } from './recent-fault.ts'
 
-/** After no node has given an image, all are asked again so much later. */
+/** The delay before a failed fetch of an image is retried. */
 const RETRY_MS = 10_000
 
 export interface ImageCheckDeps {
   readonly clock: Clock
   /** Whether all files of the image are on this node. Never rejects. */
   readonly hasImage: (image: ImageRef) => Promise<boolean>
-  /** Rejects if no node gives it. */
+  /** Fetches the image from another node. Rejects if no node sends it. */
   readonly fetchImage: (image: ImageRef) => Promise<unknown>
 }
 
@@ -19,7 +19,7 @@ export interface ImageCheckDeps {
 export class ImageCheck {
   readonly #deps: ImageCheckDeps
   readonly #fault: RecentFault
-  /** The digest of the image that has been here, so that it is a fault if it is not. */
+  /** The digest of the image that has been seen here, so that its absence is a fault. */
   #expected: string | undefined
   #fetchAt: MonotonicMs = -Infinity
   #hasFetchFailed = false

@@ -1,10 +1,10 @@
 import type { Fault } from '@mycelium/component'
 import type { Clock, MonotonicMs } from '@mycelium/interface'
 
-/** A fault that was repaired is shown so much longer, for its cause may still be there. */
+/** How long a repaired fault is still shown, since its cause may persist. */
 export const REPAIRED_SHOWN_MS: number = 5 * 60_000
 
-/** One kind of fault of one VM: as it is now, or as it was a short time ago. */
+/** One kind of fault of one VM, which is either present or recently repaired. */
 export class RecentFault {
   readonly #clock: Clock
   #fault: Fault | undefined
@@ -27,7 +27,7 @@ export class RecentFault {
     this.#until = Infinity
   }
 
-  /** Does nothing unless a fault is present. */
+  /** Marks the fault as repaired, with a new message. It does nothing if no fault is present. */
   repaired(words: Pick<Fault, 'message' | 'fix'>): void {
     if (this.#fault === undefined || !this.isPresent) return
     this.#fault = { ...this.#fault, ...words }

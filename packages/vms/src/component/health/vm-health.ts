@@ -9,12 +9,12 @@ import type { FileReport } from './file-reports.ts'
 import { ImageCheck, type ImageCheckDeps } from './image-check.ts'
 import { QemuCheck } from './qemu-check.ts'
 
-/** Between two checks of the files of a VM. Each reads one small file and looks at a few more. */
+/** The interval between checks of a VM's files. Each reads one small file and checks a few more. */
 export const CHECK_MS = 2_000
 
 export interface VmHealthDeps
   extends Omit<DiskCheckDeps, 'copies'>, DiskCopiesDeps, ImageCheckDeps {
-  /** The VM is defined as it was before this daemon started. */
+  /** Returns true if the VM's definition was last changed before this daemon started. */
   readonly isOlderThanDaemon: (vm: VmDefinition) => boolean
 }
 
@@ -31,7 +31,7 @@ interface Checks {
 export class VmHealth implements AsyncDisposable {
   readonly #deps: VmHealthDeps
   readonly #copies: DiskCopies
-  /** By the id of the VM. */
+  /** The checks, by VM id. */
   readonly #checks = new Map<string, Checks>()
 
   constructor(deps: VmHealthDeps) {
@@ -49,7 +49,7 @@ export class VmHealth implements AsyncDisposable {
     )
   }
 
-  /** For the other nodes, by the id of the VM. */
+  /** The reports for other nodes, by VM id. */
   get reports(): ReadonlyMap<string, FileReport> {
     return new Map(
       [...this.#checks].map(([id, { disk, image }]) => [
@@ -77,7 +77,10 @@ export class VmHealth implements AsyncDisposable {
     }
   }
 
-  /** A host process may end with a fault before the next look. */
+  /**
+   * Records a host's new state at once, since the process may exit with a fault before the next
+   * poll.
+   */
   hostChanged(name: string, state: HostState): void {
     for (const { vm, disk, qemu } of this.#checks.values()) {
       if (vm.name !== name) continue

@@ -3,13 +3,16 @@ import { DAEMON } from '../host-wire.ts'
 
 export interface DaemonChannelsDeps {
   readonly self: NodeId
-  /** On this machine. */
+  /** The Unix socket channels on this machine. */
   readonly near: BulkChannelProvider
-  /** To daemons of other nodes. */
+  /** The channels to the daemons of other nodes. */
   readonly far: BulkChannelProvider
 }
 
-/** Channels from the host of a VM to daemons: that of its own node is reached on this machine. */
+/**
+ * Opens channels from a VM's host process to daemons: over a Unix socket to its own, and over the
+ * network to the others.
+ */
 export class DaemonChannels implements BulkChannelProvider {
   readonly #deps: DaemonChannelsDeps
 

@@ -2,7 +2,7 @@ import { createBootingHost } from '@mycelium/endophyte'
 import { askForDisk } from '../volume/ask-for-disk.ts'
 import type { GuestRole } from './guest-role.ts'
 
-/** Runs a guest on its volume, or waits to boot it from there. */
+/** Runs a guest on its volume, or waits as a standby to boot it from there. */
 export const hostWithDisk: GuestRole = async (deps, { vm, setup, near, teller, wills, adopt }) => {
   const { id, self, isFirst, ttlMs, bootEpoch } = setup
   const isSurvived = (): boolean => wills.heirs.length > 0

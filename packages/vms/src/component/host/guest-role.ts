@@ -1,3 +1,4 @@
+/** The types and machine settings that the memory role and the disk role share. */
 import { open } from 'node:fs/promises'
 import { join } from 'node:path'
 import { openPrivateFolder } from '@mycelium/disk'
@@ -8,14 +9,14 @@ import type { HostSetup } from '../host-wire.ts'
 import type { StateReporter } from './state-reporter.ts'
 import type { LeaseRelease } from './lease-release.ts'
 
-/** What runs a guest here, or waits to, whatever of it survives. */
+/** The active or standby guest on this host, in either role. */
 export interface HostedGuest {
   readonly host: Pick<
     EndophyteHost,
     'addEventListener' | 'stop' | 'shutDown' | 'handOver' | 'pressPowerButton'
   > &
     Partial<Pick<EndophyteHost, 'setPeers'>>
-  /** Another host would go on with it. */
+  /** Returns true if another host could take over. */
   readonly isSurvived: () => boolean
   /** Compares its memory with its standbys. Absent if its memory is not replicated. */
   readonly verify?: (checkpoints: number, signal: AbortSignal) => Promise<MemoryComparison>
@@ -24,21 +25,22 @@ export interface HostedGuest {
 export interface RoleContext {
   readonly vm: string
   readonly setup: HostSetup
-  /** To the daemon of this node. */
+  /** The channels to this node's daemon. */
   readonly near: BulkChannelProvider
   readonly teller: StateReporter
   readonly wills: LeaseRelease
   readonly peers: () => readonly NodeId[]
-  /** From now on the daemon's orders are for this one. */
+  /** Registers the guest to which the daemon's commands apply from now on. */
   readonly adopt: (guest: HostedGuest) => void
 }
 
-/** Resolves with why the VM does not run or wait here any more. */
+/** Hosts a guest as active or standby. Resolves with the reason when that ends. */
 export type GuestRole = (
   deps: EndophyteHostDeps,
   context: RoleContext,
 ) => Promise<Error | undefined>
 
+/** Builds the QEMU machine configuration from the daemon's setup message. */
 export async function machineOf(
   setup: HostSetup,
   leaseSocket: string,
@@ -63,14 +65,17 @@ export async function machineOf(
   }
 }
 
-/** Sparse. What a guest wrote to it on this host before stays. @returns its path */
+/**
+ * Creates the sparse scratch disk, keeping what the guest wrote to it on this host before.
+ * @returns its path
+ */
 async function makeScratch({
   folder,
   sizeBytes,
 }: NonNullable<HostSetup['scratch']>): Promise<string> {
   const path = join(await openPrivateFolder(folder), 'scratch')
   await using file = await open(path, 'a')
-  // QEMU opens it as another user, by a descriptor; the folder keeps everybody else out.
+  // QEMU opens it as another user through a descriptor. The private directory keeps all others out.
   await file.chmod(0o666)
   await file.truncate(sizeBytes)
   return path

@@ -30,35 +30,38 @@ import { RelayedTransport } from './relayed-transport.ts'
 import { LeaseRelease } from './lease-release.ts'
 
 /**
- * A backup is given up after a silent second and the grace after it: output waits for it so long.
- * Shorter stalls of a machine are borne.
+ * A standby is dropped after one second of silence plus the grace period, and output is held for
+ * that long. Shorter stalls of a machine are tolerated.
  */
 const CHANNEL_TIMES = {
   ...{ keepAliveMs: 200, silenceMs: 1_000, graceMs: 1_000 },
-  // One whose process has died is not waited for.
+  // A standby whose process has died is dropped at once.
   isRefusalFinal: true,
 } as const
-/** By what survives of a VM. */
+/** The roles, keyed by what survives a host failure. */
 const ROLES = { memory: hostWithMemory, disk: hostWithDisk } as const
-/** For the active to write down that the guest has ended. */
+/** How long a standby waits for the active host to record that the guest has ended. */
 const BACKUP_END_MS = 5_000
-/** Between two presses of the power button: a guest that boots does not listen yet. */
+/** The interval at which the power button is pressed again, since a booting guest ignores it. */
 const PRESS_MS = 2_000
-/** A daemon that is started anew finds its hosts within this time. */
+/**
+ * The reconnect delay, and so the time within which a restarted daemon finds its host processes.
+ */
 const REDIAL_MS = 200
 
 export interface VmHostInit {
   readonly vm: string
-  /** Of the unix sockets of this machine's VMs; 0700. */
+  /** The directory of the Unix sockets of this machine's VMs, with mode 0700. */
   readonly folder: string
 }
 
 /**
- * The host process of one VM. It owns QEMU, its links and its lease, and needs its daemon only to
- * get to know nodes: while there is none the guest runs on, is protected, and is taken over. A
- * guest on a volume waits for its disk meanwhile, which the daemon serves.
+ * Runs the host process of one VM. It owns QEMU, its links and its lease, and needs its daemon only
+ * for introductions to other nodes. Without a daemon the guest keeps running, stays protected and
+ * can be taken over. A guest on a volume waits for its disk meanwhile, because the daemon serves
+ * it.
  *
- * Resolves when the VM does not run or wait here any more.
+ * Resolves when this node is no longer the VM's active host or standby.
  */
 export async function runVmHost(init: VmHostInit, signal: AbortSignal): Promise<number> {
   const clock = createBoottimeClock()
@@ -67,7 +70,7 @@ export async function runVmHost(init: VmHostInit, signal: AbortSignal): Promise<
     { clock, random },
     { local: hostSocketName(init.vm), folder: init.folder, ...CHANNEL_TIMES },
   )
-  await near.start() // refuses where another host of this VM runs
+  await near.start() // fails if another host process of this VM runs
   await using host = new HostProcess({ clock, random, near }, init.vm)
   signal.addEventListener('abort', () => host.end())
   await host.run()
@@ -77,7 +80,7 @@ export async function runVmHost(init: VmHostInit, signal: AbortSignal): Promise<
 interface HostProcessDeps {
   readonly clock: Clock
   readonly random: Random
-  /** To the daemon of this node. */
+  /** The channels to this node's daemon. */
   readonly near: ReturnType<typeof createUnixChannels>
 }
 
@@ -98,9 +101,9 @@ class HostProcess implements AsyncDisposable {
   #port: GatewaysVmPort | undefined
   #links: readonly NodeChannels[] = []
   #lastId = 0
-  /** Of the lease that this host has. */
+  /** The fencing epoch of the lease that this host holds. */
   #epoch: string | undefined
-  /** The last wish that it give the guest away. */
+  /** The last migration request that was attempted. */
   #attempt: string | undefined
   /** Ends the comparison of memory that the daemon has asked for. */
   #verifying: AbortController | undefined
@@ -117,7 +120,7 @@ class HostProcess implements AsyncDisposable {
     this.#ended.abort(new Error('this host of the VM is to end'))
   }
 
-  /** Keeps in touch with the daemon until the VM does not run or wait here any more. */
+  /** Stays connected to the daemon until this host process ends. */
   async run(): Promise<void> {
     const { near, clock } = this.#deps
     const { signal } = this.#ended
@@ -125,7 +128,7 @@ class HostProcess implements AsyncDisposable {
       try {
         await this.#converse(await near.open(DAEMON, controlPurpose(this.#vm), { signal }))
       } catch {
-        // There is no daemon now: the guest does not need one.
+        // The daemon is down, which does not affect the guest.
       }
       this.#control = undefined
       this.#verifying?.abort()
@@ -143,7 +146,8 @@ class HostProcess implements AsyncDisposable {
   async #converse(channel: BulkChannel): Promise<void> {
     const { signal } = this.#ended
     const end = (): void => {
-      channel.close({ signal: AbortSignal.timeout(REDIAL_MS) }).catch(() => {}) // nobody is there
+      // the daemon is gone
+      channel.close({ signal: AbortSignal.timeout(REDIAL_MS) }).catch(() => {})
     }
     signal.addEventListener('abort', end)
     this.#control = channel
@@ -166,10 +170,10 @@ class HostProcess implements AsyncDisposable {
   #told(message: ToHost): void {
     switch (message.type) {
       case 'setup':
-        // It was started again while this one, which does not run it, still waited for its end.
+        // The VM was started again while this standby was still waiting for it to end.
         if (this.#isEnding && !this.#epoch) return this.end()
         this.#setup ??= message.setup
-        // Another VM has this name now, or it is to boot again: a new host comes in place of this.
+        // The VM was replaced, changed or must reboot, so a new host process replaces this one.
         if (message.setup.id !== this.#setup.id) return this.end()
         if (message.setup.shape !== this.#setup.shape) return this.end()
         if (message.setup.bootEpoch !== this.#setup.bootEpoch && !this.#epoch) return this.end()
@@ -207,11 +211,15 @@ class HostProcess implements AsyncDisposable {
     }
   }
 
-  /** Backups follow to the end, and hear of it from the lease; where they do not, they end late. */
+  /**
+   * Ends the guest. Standbys keep replicating until the lease shows that it has ended, or until a
+   * timeout.
+   */
   async #endGuest(): Promise<void> {
     if (this.#isEnding) return
     this.#isEnding = true
-    // It follows nobody yet. If it waited, the VM might be started again by then, and end with it.
+    // This host has no role yet. If it waited, the VM might be started again meanwhile and then be
+    // ended by mistake.
     if (this.#running === undefined) return this.end()
     await this.#askToShutDown()
     if (this.#epoch === undefined && this.#setup?.survive === undefined) {
@@ -221,7 +229,10 @@ class HostProcess implements AsyncDisposable {
     else await this.#guest.host.shutDown()
   }
 
-  /** Until the guest has ended, or had its time. Backups hold its memory so long. */
+  /**
+   * Presses the power button until the guest has ended or its time is up. Standbys keep its memory
+   * meanwhile.
+   */
   async #askToShutDown(): Promise<void> {
     const { clock } = this.#deps
     const { signal } = this.#ended
@@ -234,13 +245,15 @@ class HostProcess implements AsyncDisposable {
     }
   }
 
-  /** The certificate of its links ends after a day; each setup brings a new one. */
+  /**
+   * Renews the certificate of the links. It expires after a day, and each setup brings a new one.
+   */
   #certify({ certificate }: HostSetup): void {
     const credentials = { certificate, privateKey: pemOf(this.#key.privateKey) }
     for (const channels of this.#links) channels.renew(credentials)
   }
 
-  /** Told again and again, until it has happened or been tried. */
+  /** Migrates the guest. The daemon repeats the request, so each attempt is made only once. */
   async #move({ to, epoch, attempt }: Extract<ToHost, { readonly type: 'move' }>): Promise<void> {
     const wish = `${epoch} ${attempt}`
     if (this.#guest === undefined || epoch !== this.#epoch || wish === this.#attempt) return
@@ -252,10 +265,13 @@ class HostProcess implements AsyncDisposable {
     }
   }
 
-  /** Told again and again until it has happened, or nobody wants it any more. */
+  /**
+   * Crashes this process for `vm failover`. The daemon repeats the request until it succeeds or is
+   * withdrawn.
+   */
   #fail(epoch: string): void {
     const isSurvived = this.#guest?.isSurvived() === true
-    // Nothing is put in order: whoever takes over finds what a death leaves behind.
+    // There is no cleanup, so that the standby sees a real crash.
     if (epoch === this.#epoch && isSurvived) process.kill(process.pid, 'SIGKILL')
   }
 
@@ -303,7 +319,10 @@ class HostProcess implements AsyncDisposable {
     void this.#running.then(() => this.end())
   }
 
-  /** Resolves with why the VM does not run or wait here any more. */
+  /**
+   * Opens the links, leases and network port, and runs the role. Resolves with the reason when the
+   * role ends.
+   */
   async #serve(setup: HostSetup, surroundings: Surroundings): Promise<Error | undefined> {
     const { clock, random } = this.#deps
     const { self } = setup
@@ -322,7 +341,7 @@ class HostProcess implements AsyncDisposable {
         purpose: willsPurpose(this.#vm),
         listen: surroundings.listen,
         reachable: () => this.#surroundings?.reachable ?? [],
-        take: (message) => void leases.giveBack(message).catch(() => {}), // it runs out by itself
+        take: (message) => void leases.giveBack(message).catch(() => {}), // the lease then expires
       },
     )
     this.#wills = this.#parts.use(wills)
@@ -374,7 +393,7 @@ class HostProcess implements AsyncDisposable {
     const init = { credentials, reachable, ...CHANNEL_TIMES }
     const far = createNodeChannels(
       { clock, random, trust, transport: transports.node },
-      { ...init, listen: { hosts: [], port: 0 } }, // nobody is awaited there: never started
+      { ...init, listen: { hosts: [], port: 0 } }, // outbound only, so never started
     )
     const hosts = createNodeChannels(
       { clock, random, trust, transport: transports.vm },

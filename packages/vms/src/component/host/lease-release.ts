@@ -10,9 +10,9 @@ const CIPHER = 'aes-256-gcm'
 const KEY_BYTES = 32
 const NONCE_BYTES = 12
 const TAG_BYTES = 16
-/** Of one heir: a machine has more only if it is odd. */
+/** The most addresses per peer. Few machines have more. */
 const PLACES_MAX = 4
-/** Of all heirs, as a guard takes them. */
+/** The most addresses of all peers together that a guard accepts. */
 const HEIRS_MAX = 16
 
 const places = z
@@ -26,10 +26,10 @@ const places = z
 
 export interface LeaseReleaseInit {
   readonly purpose: string
-  /** IP addresses to listen on, and those under which others reach them. */
+  /** The IP addresses to listen on, and those at which other hosts reach them. */
   readonly listen: readonly string[]
   readonly reachable: () => readonly string[]
-  /** What a host that has died wanted to be told. */
+  /** Receives the release message of a host that has died. */
   readonly take: (message: Uint8Array) => void
 }
 
@@ -39,8 +39,9 @@ interface Heir {
 }
 
 /**
- * Lets the hosts of a VM give back each other's leases. The guard of a host that dies tells its
- * heirs, if need be past its own daemon: by one message over plain TCP, which only they can read.
+ * Lets the hosts of a VM release each other's leases. When a host process dies, its guard sends one
+ * encrypted message (its "will") over plain TCP to the other hosts (its "heirs"). This works even
+ * if its own daemon is down.
  */
 export class LeaseRelease implements AsyncDisposable {
   readonly #init: LeaseReleaseInit
@@ -49,7 +50,7 @@ export class LeaseRelease implements AsyncDisposable {
   readonly #channels: BulkChannelProvider
   readonly #ended = new AbortController()
   readonly #servers: Server[] = []
-  /** Of those whose wills come here. */
+  /** The keys of the hosts whose release messages may arrive here. */
   readonly #keys = new Map<NodeId, Uint8Array>()
   readonly #heirs = new Map<NodeId, Heir>()
   #changed: (heirs: Heirs) => void = () => {}
@@ -66,7 +67,7 @@ export class LeaseRelease implements AsyncDisposable {
     })
   }
 
-  /** Rejects if it cannot listen anywhere. */
+  /** Starts to listen for release messages. Rejects if an address cannot be bound. */
   async start(): Promise<void> {
     for (const host of this.#init.listen) {
       const server = createServer()
@@ -84,12 +85,12 @@ export class LeaseRelease implements AsyncDisposable {
     this.#links.setNodes(peers)
   }
 
-  /** Nodes whose hosts of the VM live, and are in touch with this one. */
+  /** The nodes whose host processes of this VM are alive and connected to this one. */
   get heirs(): readonly NodeId[] {
     return [...this.#heirs.keys()]
   }
 
-  /** Calls `changed` now, and whenever there are others. */
+  /** Calls `changed` now and whenever the heirs change. */
   follow(changed: (heirs: Heirs) => void): void {
     this.#changed = changed
     this.#tell()
@@ -101,9 +102,9 @@ export class LeaseRelease implements AsyncDisposable {
     for (const server of this.#servers) server.close()
   }
 
-  // ---- as an heir
+  // ---- receiving other hosts' releases
 
-  /** Says where wills are taken, and hears how they are sealed. */
+  /** Tells a peer where to send its release message, and receives the key that encrypts it. */
   async #offer(channel: BulkChannel): Promise<void> {
     const ports = this.#servers.map((server) => (server.address() as AddressInfo).port)
     const offered = this.#init
@@ -112,7 +113,7 @@ export class LeaseRelease implements AsyncDisposable {
       .flatMap((host) => ports.map((port) => ({ host, port })))
       .slice(0, PLACES_MAX)
     await channel.send(Buffer.from(JSON.stringify(offered)))
-    // The key outlives the channel: the will comes when its maker is dead.
+    // The key outlives the channel, because the message arrives after its sender has died.
     for await (const { bytes } of channel.receive()) this.#keys.set(channel.remote, bytes)
   }
 
@@ -123,7 +124,7 @@ export class LeaseRelease implements AsyncDisposable {
     }
   }
 
-  // ---- as one that may die
+  // ---- preparing this host's release
 
   async #accept(): Promise<void> {
     const { signal } = this.#ended
@@ -132,7 +133,7 @@ export class LeaseRelease implements AsyncDisposable {
         this.#serve(channel).catch((error: unknown) => channel.abort(error as Error))
       }
     } catch {
-      // The end of the host, or of its links, which says more.
+      // The host or its links have ended, which is reported elsewhere.
     }
   }
 
@@ -146,7 +147,7 @@ export class LeaseRelease implements AsyncDisposable {
         this.#tell()
       }
     } finally {
-      // One that was started anew has another channel before the loss of this one is noticed.
+      // A restarted peer may have a new channel before the loss of this one is noticed.
       if (this.#heirs.get(remote)?.channel === channel) this.#heirs.delete(remote)
       this.#tell()
     }
@@ -166,7 +167,7 @@ function seal(key: Uint8Array, message: Uint8Array): Uint8Array {
   return Buffer.concat([nonce, cipher.update(message), cipher.final(), cipher.getAuthTag()])
 }
 
-/** Nothing: it was not sealed with this key. */
+/** Decrypts a message. Returns undefined if it was not encrypted with this key. */
 function unseal(key: Uint8Array, sealed: Uint8Array): Uint8Array | undefined {
   if (key.length !== KEY_BYTES || sealed.length < NONCE_BYTES + TAG_BYTES) return undefined
   const decipher = createDecipheriv(CIPHER, key, sealed.subarray(0, NONCE_BYTES), {

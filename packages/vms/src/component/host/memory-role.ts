@@ -3,14 +3,14 @@ import type { NodeId } from '@mycelium/interface'
 import type { GuestRole, RoleContext } from './guest-role.ts'
 import { verifyMemory } from './verify-memory.ts'
 
-/** Why a guest is not booted here: another host runs it, or holds more of it. */
+/** The error codes which mean that another host runs the guest or has newer state. */
 const ELSEWHERE: ReadonlySet<string> = new Set([
   'ERR_ENDOPHYTE_NOT_IN_SYNC',
   'ERR_LEASE_HELD',
   'ERR_LEASE_CHANGED',
 ])
 
-/** Runs a guest whose memory survives, or holds a copy of it. */
+/** Runs a guest with replicated memory, or acts as its standby. */
 export const hostWithMemory: GuestRole = async (deps, context) => {
   const { isFirst, disk, isNew } = context.setup
   if (isFirst || (disk && !isNew)) {
@@ -21,8 +21,9 @@ export const hostWithMemory: GuestRole = async (deps, context) => {
 }
 
 /**
- * As a backup. A definition of the first version does not say on which machine the guest booted:
- * on the newest of a QEMU that may be older, or newer, than the one here.
+ * Acts as a standby. A version 1 definition names no machine type: the guest booted on the newest
+ * one of a QEMU that may be older or newer than the local one. So this retries with the active
+ * host's type.
  */
 async function wait(deps: EndophyteHostDeps, context: RoleContext): Promise<Error | undefined> {
   const ended = await takePart(deps, context, 'backup')
@@ -35,7 +36,10 @@ async function wait(deps: EndophyteHostDeps, context: RoleContext): Promise<Erro
   return await wait({ ...deps, machine }, context)
 }
 
-/** `elsewhere`: it cannot be booted here, because it runs, or has died, on another node. */
+/**
+ * Runs one role until it ends. Returns `elsewhere` if the guest cannot boot here because it runs,
+ * or last ran, on another node.
+ */
 async function takePart(
   deps: EndophyteHostDeps,
   { vm, setup, teller, wills, peers, adopt }: RoleContext,

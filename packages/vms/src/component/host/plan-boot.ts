@@ -3,7 +3,9 @@ import { planPlatform, sharedPlatform } from '../fit-hosts.ts'
 import type { VmManager } from '../vm-manager.ts'
 import { isUsable } from '../volume/describe-disk.ts'
 
-/** Who hosts a VM that boots anew, and what it finds: its machines may be others by now. */
+/**
+ * Chooses the hosts and platform for a VM that boots again, since the machines may have changed.
+ */
 export async function planBoot(vms: VmManager, vm: VmDefinition): Promise<Partial<VmDefinition>> {
   const { accelerator, keepsAccelerator, hardware, cpus } = vm
   if (hardware === undefined) {
@@ -18,7 +20,8 @@ export async function planBoot(vms: VmManager, vm: VmDefinition): Promise<Partia
     namesGic: hardware.gicVersion !== undefined,
   }
   const known = await vms.placement.hosts(vm)
-  // Hosts replace each other. Where none is left, others can boot it if they reach its volume.
+  // Normally the remaining hosts replace lost ones. If none is left, other nodes can boot the VM if
+  // they reach its volume.
   const hasHost = known.some(({ node }) => vm.hosts.includes(node))
   const isMoved = !hasHost && isUsable(await vms.volumes.show(vm))
   const plan = planPlatform(known, wishes, { ...vm, lost: new Set(isMoved ? vm.hosts : []) })
@@ -27,8 +30,8 @@ export async function planBoot(vms: VmManager, vm: VmDefinition): Promise<Partia
 }
 
 /**
- * A VM of the first version boots anew: from now on its definition names what it finds, if all who
- * have to do with it understand that.
+ * Upgrades a version 1 definition to name its hardware at a reboot, if all its hosts and gateways
+ * can read that.
  */
 async function nameHardware(vms: VmManager, vm: VmDefinition): Promise<Partial<VmDefinition>> {
   const leading = await vms.findGateways()

@@ -13,25 +13,25 @@ import type { FromHost, IntroducerOf, ToHost } from '../host-wire.ts'
 
 type Handler = Parameters<MessageTransport['handle']>[0]
 
-/** Questions of introductions are short. */
+/** The size limit of a message. Introduction requests are short. */
 const MESSAGE_BYTES_MAX = 65_536
 const ASK_MS_MAX = 10_000
-/** Questions that wait for an answer. */
+/** The most pending requests. */
 const QUESTIONS_MAX = 256
 
 export interface RelayedTransportInit {
   readonly self: NodeId
   readonly of: IntroducerOf
-  /** Numbers that no other transport of this process gives. */
+  /** Returns a request id that is unique among all transports of this process. */
   readonly nextId: () => number
-  /** False: there is no daemon at the moment. */
+  /** Sends a message to the daemon. Returns false if no daemon is connected. */
   readonly tell: (message: FromHost) => boolean
 }
 
 /**
- * How the host process of a VM is introduced to other nodes: its daemon, whose connections these
- * are, carries the questions. While there is no daemon nobody can be asked; links that stand do
- * not need it.
+ * The transport for a host process's introductions to other nodes. Its daemon relays the requests
+ * over its own connections. Without a daemon no request can be sent, but established links keep
+ * working.
  */
 export class RelayedTransport
   extends TypedTarget<MessageTransportEvents>
@@ -54,7 +54,7 @@ export class RelayedTransport
     return this.#connected
   }
 
-  /** Introductions are questions. */
+  /** Always returns false, because introductions use only requests. */
   send(): boolean {
     return false
   }
@@ -90,7 +90,7 @@ export class RelayedTransport
     }
   }
 
-  /** What the daemon said; of use only to who asked. */
+  /** Handles a response from the daemon. Responses to another transport's requests are ignored. */
   told(message: Extract<ToHost, { readonly type: 'answer' | 'refusal' }>): void {
     const pending = this.#questions.get(message.id)
     if (message.type === 'answer') return pending?.resolve(message.answer)
@@ -102,7 +102,7 @@ export class RelayedTransport
     )
   }
 
-  /** A peer asks. Rejects as the handler does. */
+  /** Handles a peer's request. Rejects if the handler does. */
   async asked(from: NodeId, question: Uint8Array): Promise<Uint8Array> {
     const { signal } = new AbortController()
     if (this.#handler === undefined) throw new TransportUnreachableError(this.self, 'not ready')
@@ -116,7 +116,9 @@ export class RelayedTransport
     for (const peer of before) if (!nodes.includes(peer)) this.emit('peer:down', { peer })
   }
 
-  /** The daemon is gone: it may have asked, or not. */
+  /**
+   * Rejects all pending requests because the daemon is gone. They may or may not have been sent.
+   */
   daemonLost(): void {
     for (const { reject, to } of this.#questions.values()) {
       reject(new TransportLostError(to, 'the daemon here has ended'))

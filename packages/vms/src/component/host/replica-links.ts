@@ -11,24 +11,24 @@ import type { LeaderSource, LeaseTransport } from '@mycelium/spores'
 import { LEASE_MESSAGE_BYTES_MAX } from '@mycelium/spores/component'
 import { PersistentChannels } from '../persistent-channels.ts'
 
-/** A member that was just elected says so within a heartbeat. */
+/** The delay before the next voter is tried. A new leader announces itself within a heartbeat. */
 const SEARCH_MS = 50
 
 export interface ReplicaLinksDeps {
   readonly clock: Clock
-  /** To daemons. */
+  /** The channels to daemons. */
   readonly channels: BulkChannelProvider
 }
 
 export interface ReplicaLinksInit {
-  /** Who holds the leases: a delegate, as `<node>/<vm>`. */
+  /** The name of the lease holder, a delegate of the form `<node>/<vm>`. */
   readonly self: NodeId
   readonly purpose: string
 }
 
 /**
- * Channels of a VM's host to all who vote on leases, so that the guest needs no daemon of its own
- * node to go on; and who of them leads, found by asking one after the other.
+ * Connects a VM's host process to all voters, so that it can renew its lease without its own
+ * daemon. It finds the leader by trying the voters in turn.
  */
 export class ReplicaLinks
   extends TypedTarget<MessageTransportEvents>
@@ -63,7 +63,7 @@ export class ReplicaLinks
     return [...this.#up.keys()]
   }
 
-  /** What is lost is noticed by the counts of the protocol. */
+  /** Sends without confirmation. The lease protocol detects lost messages by its counters. */
   send(to: NodeId, message: Bytes): boolean {
     const channel = this.#up.get(to)
     channel?.send(message, { priority: 'control' }).catch(() => {})
@@ -101,7 +101,7 @@ export class ReplicaLinks
     for (const follower of [...this.#followers]) follower(leader)
   }
 
-  /** Whoever comes after the one that was asked last. */
+  /** Tries the voter after the one that was tried last. */
   #search(after?: NodeId): void {
     if (this.#leader !== undefined || this.#followers.size === 0) return
     const up = this.peers()
@@ -121,7 +121,7 @@ export class ReplicaLinks
         this.emit('message', { from: node, message: bytes })
       }
     } finally {
-      // One that was unwanted for a moment has another channel by now.
+      // A node that was removed and added again may already have a new channel.
       if (this.#up.get(node) === channel) this.#lost(node)
     }
   }
@@ -134,6 +134,6 @@ export class ReplicaLinks
 
   async [Symbol.asyncDispose](): Promise<void> {
     await this.#links[Symbol.asyncDispose]()
-    this.#cancelSearch?.() // the end of the leader's channel begins one
+    this.#cancelSearch?.() // closing the leader's channel starts a search
   }
 }

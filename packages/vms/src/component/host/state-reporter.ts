@@ -6,10 +6,12 @@ import type { FromHost, HostState, Takeover } from '../host-wire.ts'
 
 type Pace = NonNullable<HostState['pace']>
 
-/** Figures change with every epoch; people read them now and then. */
+/** The minimum interval between reports of statistics, which change with every checkpoint. */
 const FIGURES_MS = 1_000
 
-/** Tells the daemon how the VM is on this host; all of it again to a daemon that is new. */
+/**
+ * Reports the VM's state on this host to the daemon, and repeats all of it to a restarted daemon.
+ */
 export class StateReporter {
   readonly #tell: (message: FromHost) => void
   #state: HostState = { role: 'starting', text: 'starting' }
@@ -28,17 +30,17 @@ export class StateReporter {
   }
 
   has(role: 'active' | 'backup'): void {
-    // A backup may have taken over by then.
+    // A standby may already have taken over.
     if (this.#state.role !== 'starting') return
     this.#change({ role, text: role === 'active' ? 'runs it' : 'waits' })
   }
 
-  /** It has waited, and has booted the guest now. */
+  /** Reports that this standby has booted the guest. */
   booted(boot: NonNullable<HostState['boot']>): void {
     this.#change({ role: 'active', boot })
   }
 
-  /** @param reason - nothing: it was stopped here */
+  /** @param reason - undefined if the VM was stopped here */
   ended(reason: unknown): void {
     if (diskRefusalOf(reason)) return this.failed(withRemedy(reason))
     const text = reason instanceof Error ? reason.message : String(reason ?? 'the VM was stopped')
@@ -46,7 +48,7 @@ export class StateReporter {
     this.#change({ role: 'ended', text, ...unfit })
   }
 
-  /** @param text - why it could not take a role, or keep it */
+  /** @param text - why this host could not take or keep its role */
   failed(text: string): void {
     this.#change({ role: 'ended', text, hasFailed: true })
   }
@@ -115,7 +117,7 @@ export class StateReporter {
     const { role, text } = this.#state
     this.#state = { ...this.#state, ...change }
     const now = this.#state
-    // Into its log: the daemon may not be there to hear why a host has ended.
+    // Also log it, because the daemon may be down when a host ends.
     if (now.role !== role || now.text !== text) {
       process.stdout.write(`${new Date().toISOString()} ${now.role}: ${now.text}\n`)
     }
@@ -123,7 +125,10 @@ export class StateReporter {
   }
 }
 
-/** Of what QEMU printed: the first sentence says what is wrong, behind the name of the program. */
+/**
+ * Returns a message with the first sentence of QEMU's output, which says what is wrong, without the
+ * program name.
+ */
 function lineOf(output: string): string {
   const [sentence = ''] = output.trim().split(/\n|\. (?=[A-Z])/, 1)
   return `its QEMU does not take the guest: ${sentence.replace(/^qemu-[\w-]+: /, '')}`

@@ -11,7 +11,7 @@ const image = z.lazy(() =>
     /** SHA-256 in hexadecimal: the same on all nodes. */
     digest: z.string(),
     bytes: z.number(),
-    /** VMs from it keep what they write. */
+    /** True if the image has a disk, so that its VMs keep what they write. */
     hasDisk: z.boolean(),
     importedAt: unixSeconds,
   }),
@@ -19,7 +19,7 @@ const image = z.lazy(() =>
 
 const incomingFile = z.string().regex(/^[\w-]{1,64}$/)
 
-/** What a node can be asked about what VMs boot from. */
+/** The daemon's commands for VM images. */
 export const IMAGE_COMMANDS = {
   'image.import': {
     summary: 'Import a docker save archive or a disk image as a VM image',
@@ -31,21 +31,27 @@ export const IMAGE_COMMANDS = {
     input: z.lazy(() =>
       z.object({
         name: imageName,
-        /** In the folder of the node for what comes in; it is removed. */
+        /** The file's name in the node's incoming directory. The import removes it. */
         file: incomingFile,
-        /** What messages call that file: the one that a user gave. */
+        /** The name that the user gave for that file, for error messages. */
         origin: z.string().max(4_096).optional(),
         format: z.enum(['container', 'raw', 'qcow2', 'kernel']).default('container'),
-        /** Beside a kernel, in the same folder: its first file system. */
+        /** For a kernel: its initrd, in the same directory. */
         initrdFile: incomingFile.optional(),
-        /** Of a kernel. Absent: a console, and what a guest needs that goes on elsewhere. */
+        /**
+         * For a kernel: its command line. The default enables the console and what a guest needs
+         * for a failover.
+         */
         kernelArguments: z.string().max(2_048).optional(),
-        /** Of a disk: where its root file system is, as ext4. */
+        /** For a disk: the device of its ext4 root file system. */
         rootDevice: z
           .string()
           .regex(/^\/dev\/vda\d{0,2}$/, 'must be like /dev/vda1')
           .optional(),
-        /** Free on a disk for the files of a container. Absent: they lie in the VM's memory. */
+        /**
+         * For a container: the free space on a disk for its files. If absent, the files are kept in
+         * the VM's memory.
+         */
         spareMebibytes: z.int().min(16).max(1_048_576).optional(),
       }),
     ),
@@ -59,7 +65,7 @@ export const IMAGE_COMMANDS = {
     output: z.lazy(() =>
       z.object({
         images: z.array(image),
-        /** Those that are made here now, because a VM needs them, and what is done for it. */
+        /** The images that are being built here for a VM, with the current step. */
         making: z.array(z.object({ name: z.string(), step: z.string() })).optional(),
       }),
     ),

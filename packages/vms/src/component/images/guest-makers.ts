@@ -1,4 +1,7 @@
-/** For `import()`: that of the package itself would make all of it one part of the bundle. */
+/**
+ * Re-exports for a lazy `import()`. Importing the package itself that way would put all of it into
+ * one bundle chunk.
+ */
 export {
   prepareComposeGuest,
   prepareGuestImage,

@@ -1,6 +1,6 @@
 import type { Logger } from '@mycelium/interface'
 
-/** Slow work for images, which `image list` shows. */
+/** Tracks running image builds, which `image list` shows. */
 export class ImageJobs {
   readonly #logger: Logger
   readonly #steps = new Map<string, string>()
@@ -9,12 +9,12 @@ export class ImageJobs {
     this.#logger = logger
   }
 
-  /** By name of an image: what is done for it now, because it is slow. */
+  /** The current step of each build, by image name. */
   get steps(): ReadonlyMap<string, string> {
     return this.#steps
   }
 
-  /** Does slow work for an image, and lets others know how far it is. Rejects as `work`. */
+  /** Runs `work` for an image and records its progress. Rejects if `work` does. */
   async prepare<Result>(
     image: string,
     work: (init: { readonly onProgress: (step: string) => void }) => Promise<Result>,

@@ -28,10 +28,10 @@ import { isMadeHere, MADE_IMAGES, makeImage } from './made-images.ts'
 import type { ImageJobs } from './image-jobs.ts'
 
 const PREFIX = 'image/1/'
-/** The system that can be made here. */
+/** The name of the system image that is built on demand. */
 const COMPOSE = 'compose'
 
-/** Names an image for all nodes. */
+/** Identifies an image on all nodes. */
 export interface ImageRef {
   readonly name: string
   readonly digest: string
@@ -40,25 +40,36 @@ export interface ImageRef {
 export interface FoundImage {
   readonly ref: ImageRef
   readonly kernelArguments: string
-  /** What its disk holds at first. */
+  /** The initial size of its disk. */
   readonly diskBytes?: number
-  /** Of a guest, so that the files fit that it holds there; 0: not known. */
+  /** The least guest memory into which its in-memory files fit, or 0 if unknown. */
   readonly memoryMebibytesMin: number
 }
 
-/** As {@link ImageSource} says, of a file in {@link incomingFolder}. */
+/** An {@link ImageSource} whose files are in {@link incomingFolder}. */
 export interface ImportInit {
   readonly file: string
-  /** What its user calls it. @default its path */
+  /**
+   * The name that the user gave for the file.
+   * @default its path
+   */
   readonly origin?: string
   readonly format: 'container' | 'kernel' | DiskFormat
-  /** Of a kernel, and there as well: its first file system. */
+  /** For a kernel: its initrd, in the same directory. */
   readonly initrdFile?: string
-  /** Of a kernel. @default as {@link ImageSource} */
+  /**
+   * For a kernel: its command line.
+   * @default as in {@link ImageSource}
+   */
   readonly kernelArguments?: string
-  /** Of a disk: what holds the root file system. @default '/dev/vda' */
+  /**
+   * For a disk: the device of the root file system.
+   * @default '/dev/vda'
+   */
   readonly rootDevice?: string
-  /** Of a container: free on a disk for its files. Absent: they lie in its memory. */
+  /**
+   * For a container: the free space on a disk for its files. If absent, they are kept in memory.
+   */
   readonly spareBytes?: number
 }
 
@@ -68,14 +79,14 @@ export interface ImageManagerDeps {
   readonly making: ImageJobs
 }
 
-/** What VMs boot from, on this node; nodes give each other what they lack. */
+/** Manages this node's VM images, and exchanges missing ones with other nodes. */
 export class ImageManager implements AsyncDisposable {
   readonly #deps: ImageManagerDeps
   readonly #dataFolder: string
   readonly #folder: string
   readonly #stopped = new AbortController()
   readonly #makingSystems = new Serial()
-  /** Opened when it is first needed: most nodes have none. */
+  /** The store is opened on first use, since most nodes have no images. */
   #store: Promise<ImageStore> | undefined
   #serving: Promise<void> = Promise.resolve()
 
@@ -89,7 +100,10 @@ export class ImageManager implements AsyncDisposable {
     this.#serving = this.#serve()
   }
 
-  /** The image with this name, made first if it is one that can be. Rejects as making does. */
+  /**
+   * Returns the image with this name, after building it if it is a built-in one. Rejects if the
+   * build fails.
+   */
   async find(name: string, options: AbortOptions = {}): Promise<FoundImage> {
     const store = await this.#open()
     const known = store.listImages().find((image) => image.name === name)
@@ -103,7 +117,9 @@ export class ImageManager implements AsyncDisposable {
     return diskPath === undefined ? found : { ...found, diskBytes: (await stat(diskPath)).size }
   }
 
-  /** As {@link find}, for a system disk. `renew`: one that is made here, of the newest packages. */
+  /**
+   * Like {@link find}, for a system disk. `renew` rebuilds a built-in one from the newest packages.
+   */
   async findSystem(
     name: string,
     init: AbortOptions & { readonly renew?: true },
@@ -115,7 +131,10 @@ export class ImageManager implements AsyncDisposable {
     return { ...found, ref: { ...found.ref, name } }
   }
 
-  /** @returns its name in the store: each edition has one, since VMs keep theirs */
+  /**
+   * Builds the system image.
+   * @returns its name in the store, which differs per build because VMs keep their version
+   */
   async #makeSystem({ signal, renew }: AbortOptions & { readonly renew?: true }): Promise<string> {
     const { prepareComposeGuest } = await import('./guest-makers.ts')
     const options = signal && { signal }
@@ -131,7 +150,7 @@ export class ImageManager implements AsyncDisposable {
     return name
   }
 
-  /** Rejects as {@link find} does where there is none; one that is not made yet stays so. */
+  /** Like {@link find}, but returns undefined instead of building a built-in image. */
   async findMade(
     name: string,
     { systemDisk }: { readonly systemDisk?: boolean | undefined } = {},
@@ -151,7 +170,10 @@ export class ImageManager implements AsyncDisposable {
     return await store.importImage(name, sourceOf(guest))
   }
 
-  /** The files are removed, whatever becomes of them. Rejects as `ImageStore.importImage`. */
+  /**
+   * Imports an image, and removes the incoming files in any case. Rejects like
+   * `ImageStore.importImage`.
+   */
   async import(name: string, init: ImportInit, { signal }: AbortOptions = {}): Promise<ImageInfo> {
     const incoming = incomingFolder(this.#dataFolder)
     try {
@@ -180,7 +202,7 @@ export class ImageManager implements AsyncDisposable {
     return store !== undefined && (await openByDigest(store, digest)) !== undefined
   }
 
-  /** Its files here, fetched first from whichever of `nodes` has them. */
+  /** Returns the image's local files, after fetching them from one of `nodes` if necessary. */
   async ensure(
     { name, digest }: ImageRef,
     nodes: readonly NodeId[],
@@ -214,7 +236,7 @@ export class ImageManager implements AsyncDisposable {
 
   #open(): Promise<ImageStore> {
     this.#store ??= openImageStore({ folder: this.#folder }).catch((error: unknown) => {
-      this.#store = undefined // a full disk may be mended
+      this.#store = undefined // retry later, since a full disk may be cleared
       throw error
     })
     return this.#store
@@ -275,7 +297,7 @@ function missing(store: ImageStore, name: string): UsageError {
   return new UsageError(`there is no image ${name}; there are ${[...new Set(names)].join(', ')}`)
 }
 
-/** With the file that was given, not its copy, and the option to try. */
+/** Rewrites the error to name the user's file instead of its copy, and to suggest an option. */
 function inUsersWords(error: ImageRefusedError, { origin }: ImportInit): ImageRefusedError {
   const { path, reason, hint, cause } = error
   const option =
@@ -284,7 +306,7 @@ function inUsersWords(error: ImageRefusedError, { origin }: ImportInit): ImageRe
   return new ImageRefusedError(origin ?? path, `${reason}${fix}`, { cause })
 }
 
-/** @throws {UsageError} a kernel has no first file system */
+/** @throws {UsageError} a kernel has no initrd */
 function importedFrom(folder: string, init: ImportInit): ImageSource {
   const { format, initrdFile, kernelArguments, spareBytes, rootDevice } = init
   const path = join(folder, init.file)
@@ -307,7 +329,7 @@ function importedFrom(folder: string, init: ImportInit): ImageSource {
   }
 }
 
-/** Of a guest that is made, or was. */
+/** Returns the import source for a guest that was built here or fetched from another node. */
 function sourceOf(guest: KernelFiles & { readonly diskPath?: string }): ImageSource {
   const { kernelPath, initrdPath, kernelArguments, diskPath } = guest
   const kernel = { kernelPath, initrdPath, kernelArguments }

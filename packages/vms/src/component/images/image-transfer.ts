@@ -1,4 +1,7 @@
-/** How nodes give each other what VMs boot from: sizes, files, and of a disk what it holds. */
+/**
+ * Transfers an image between nodes: first the sizes, then the kernel and initrd, then the disk's
+ * non-zero parts.
+ */
 import { createReadStream } from 'node:fs'
 import { open, stat } from 'node:fs/promises'
 import { join } from 'node:path'
@@ -8,11 +11,11 @@ import type { BootImage } from '@mycelium/images'
 import type { BulkChannel, BulkMessage } from '@mycelium/interface'
 import * as z from 'zod'
 
-/** Of a kernel or an initrd: both lie in the guest's memory. */
+/** The size limit of a kernel or initrd, both of which must fit into the guest's memory. */
 const FILE_BYTES_MAX = 4 * 2 ** 30
-/** As the largest disk that a VM can have. */
+/** The size limit of a disk, which is the largest that a VM can have. */
 const DISK_BYTES_MAX = 64 * 2 ** 40
-/** Before a piece of a disk: where it belongs. What is zero is not sent. */
+/** The size of the offset before each piece of a disk. All-zero pieces are not sent. */
 const OFFSET_BYTES = 8
 
 const sizes = z.object({
@@ -38,9 +41,9 @@ export async function sendImage(image: BootImage, channel: BulkChannel): Promise
 }
 
 /**
- * Into new files in the folder.
+ * Receives an image into new files in the directory.
  *
- * @throws {NotReadyError} nothing comes, or something else
+ * @throws {NotReadyError} the peer sends nothing or invalid data
  */
 export async function receiveImage(channel: BulkChannel, folder: string): Promise<BootImage> {
   const pieces = channel.receive()
@@ -62,12 +65,12 @@ async function bytesOf(path: string): Promise<number> {
   return (await stat(path)).size
 }
 
-/** Of which each goes into one message, with its place. */
+/** Reads a file in pieces that fit into one message together with an offset. */
 function piecesOf(path: string, { messageBytesMax }: BulkChannel): AsyncIterable<Buffer> {
   return createReadStream(path, { highWaterMark: messageBytesMax - OFFSET_BYTES })
 }
 
-/** Writes so many bytes of what comes into a new file. */
+/** Writes the next `bytes` bytes from the channel into a new file. */
 async function keep(
   path: string,
   pieces: AsyncGenerator<BulkMessage, void, undefined>,
@@ -97,7 +100,7 @@ async function sendDisk(path: string, channel: BulkChannel): Promise<void> {
   }
 }
 
-/** Writes what comes of a disk, until the channel ends: pieces in ascending order. */
+/** Writes the pieces of a disk until the channel ends. They must come in ascending order. */
 async function keepDisk(
   path: string,
   pieces: AsyncGenerator<BulkMessage, void, undefined>,

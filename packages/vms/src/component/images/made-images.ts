@@ -1,6 +1,6 @@
 import type { GuestImage, GuestImageInit } from '@mycelium/images'
 
-/** What can be made where it is wanted, and the port that it serves. */
+/** The built-in images, which are built on demand, and the port that each serves. */
 const PORTS = { redis: 6_379, postgres: 5_432 } as const
 
 export type MadeImage = keyof typeof PORTS
@@ -8,17 +8,20 @@ export type MadeImage = keyof typeof PORTS
 /** Names of the images that every node can make. */
 export const MADE_IMAGES: readonly string[] = Object.keys(PORTS)
 
-/** Ports that are known of an image. */
+/** Returns the known ports of an image. */
 export function portsOf(name: string): readonly number[] {
   return isMadeHere(name) ? [PORTS[name]] : []
 }
 
-/** Every node has an image of this name, or can make it. */
+/** Returns true for a built-in image, which every node can build. */
 export function isMadeHere(name: string): name is MadeImage {
   return Object.hasOwn(PORTS, name)
 }
 
-/** From the cache, or of packages that are downloaded now. Rejects as `prepareRedisGuest`. */
+/**
+ * Returns a built-in image from the cache, or builds it from downloaded packages. Rejects like
+ * `prepareRedisGuest`.
+ */
 export async function makeImage(
   name: MadeImage,
   init: GuestImageInit,

@@ -1,35 +1,36 @@
+/** The schemas of the LAN commands. They keep their released names, `house.*`. */
 import { type CommandSpecs, nodeId, nothing } from '@mycelium/component'
 import * as z from 'zod'
 import { vmName } from '../commands.ts'
 
-/** Of the one record in the shared state. */
+/** The key of the LAN's single record in the shared state. */
 export const HOUSE_KEY = 'placement/house/plan'
-/** Times that `-p` may be given. */
+/** How often `-p` may be given. */
 export const PORT_ROWS_MAX = 64
 
 const published = z.lazy(() =>
   z.object({
     vm: z.string(),
-    /** Where the house reaches it now. */
+    /** The address at which the LAN reaches the VM now. */
     address: z.string().optional(),
-    /** The address or name that stays when another gateway takes over. */
+    /** The address or name that stays valid when another gateway takes over. */
     host: z.string().optional(),
-    /** That mDNS answers. */
+    /** Its mDNS names. */
     names: z.array(z.string()),
     ports: z.array(z.string()),
-    /** That work now. */
+    /** The URLs that work now. */
     urls: z.array(z.string()),
     holder: nodeId.optional(),
     /** Gateways that can take over from the holder. */
     standbys: z.array(nodeId),
-    /** What does not work, or works otherwise, for people. */
+    /** Messages about anything that does not work or works differently. */
     notes: z.array(z.string()),
   }),
 )
 
 export type Published = z.output<typeof published>
 
-/** What a node can be asked about the way from the house to VMs. */
+/** The daemon's commands for publishing VMs on the LAN. */
 export const HOUSE_COMMANDS = {
   'house.list': {
     summary: 'List the LAN address range and the published VMs',

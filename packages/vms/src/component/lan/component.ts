@@ -2,7 +2,7 @@ import { type Component, defineComponent } from '@mycelium/component'
 import { addHouse } from './cli.ts'
 import { HOUSE_COMMANDS, HOUSE_KEY } from './commands.ts'
 
-/** Addresses and names by which the local network reaches VMs. */
+/** The LAN component, which gives VMs virtual IPs and mDNS names. Its released name is `house`. */
 export const house: Component = defineComponent({
   name: 'house',
   needs: ['state', 'vms'],

@@ -1,4 +1,4 @@
-/** How a published VM stands, for people. */
+/** Builds the status of a published VM. */
 import type { NodeId } from '@mycelium/interface'
 import { placeOf, type Publication } from '../../core/lan/plan.ts'
 import { formatPorts, isLocal, urlOf } from '../../core/lan/ports.ts'
@@ -8,11 +8,11 @@ import type { Standing } from './gateway-state.ts'
 export interface Found {
   readonly holder?: NodeId | undefined
   readonly standing?: Standing | undefined
-  /** Gateways that could hold it. */
+  /** The gateways that could hold its virtual IP. */
   readonly able: readonly NodeId[]
   readonly names: readonly [string, string]
   readonly isStopped: boolean
-  /** Of its ports on the loopback of the node that is asked. */
+  /** A problem with its loopback ports on the responding node. */
   readonly localProblem: string | undefined
 }
 

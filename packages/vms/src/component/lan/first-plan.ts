@@ -2,12 +2,15 @@ import type { Clock, MonotonicMs } from '@mycelium/interface'
 import { Mirror, type MirrorDeps } from '@mycelium/spores'
 import { HOUSE_KEY } from './commands.ts'
 
-/** VMs are reached even if the component of the house does not start. */
+/**
+ * The longest wait for the plan, so that VMs are reachable even if the LAN component does not
+ * start.
+ */
 export const PLAN_MS_MAX = 5_000
 
 /**
- * A gateway that starts must know what is published before it hears guests. Their answers to the
- * house would leave under their own addresses, and a reset would end the connection.
+ * Delays a starting gateway until it knows the published ports. Otherwise the guests' replies to
+ * LAN clients would leave untranslated, and the clients would reset their connections.
  */
 export class FirstPlan implements AsyncDisposable {
   readonly #clock: Clock
@@ -24,7 +27,7 @@ export class FirstPlan implements AsyncDisposable {
     })
   }
 
-  /** The bound counts from the first call. */
+  /** Returns true while the gateway must wait. The timeout runs from the first call. */
   isAwaited(): boolean {
     this.#until ??= this.#clock.now() + PLAN_MS_MAX
     return this.#clock.now() < this.#until

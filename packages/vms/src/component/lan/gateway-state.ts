@@ -7,17 +7,17 @@ import { type AddressRange, formatRange } from '../../core/lan/plan.ts'
 
 const SERVICE = 'mycelium-house'
 
-/** The record of the lease of an address. */
+/** The lease record of a virtual IP. */
 const standing = z.object({
-  /** When the plan was written that its holder follows. */
+  /** The write time of the plan that the holder has applied. */
   planAt: z.number(),
-  /** Where the house reaches its VMs. */
+  /** The address at which the LAN reaches its VMs. */
   address: z.string().optional(),
-  /** Who has the address instead. */
+  /** The other device that uses the address, if there is a conflict. */
   stranger: z.string().optional(),
-  /** Why the holder opens ports of its own machine instead. */
+  /** Why the holder forwards ports of its own machine instead of holding the virtual IP. */
   whyPorts: z.string().optional(),
-  /** The first port of a VM that is not open, and why, by VM. */
+  /** For each affected VM, its first port that is not open and the reason. */
   problems: z.array(z.tuple([z.string(), z.string()])),
 })
 
@@ -29,20 +29,27 @@ export function leaseNameOf(held: string): string {
   return `house/${held}`
 }
 
-/** What a gateway can give the house: any address of the range, ports of its own, or nothing. */
+/**
+ * What a gateway can provide on the LAN: virtual IPs from the range, only its own ports, or
+ * nothing.
+ */
 export type Ability = 'address' | 'ports' | 'none'
 
-/** @param cutOff - addresses whose VMs it does not reach */
+/**
+ * Builds a gateway's LAN offer.
+ * @param cutOff - the virtual IPs whose VMs it cannot reach
+ */
 export function offerOf(range: AddressRange, ability: Ability, cutOff: readonly string[]): Offer {
   const details = { range: [formatRange(range)], gives: [ability] }
   return { service: SERVICE, details: { ...details, ...(cutOff.length > 0 && { cutOff }) } }
 }
 
+/** Returns the virtual IPs whose VMs a gateway reports as unreachable. */
 export function cutOffAt(directory: Directory, gateway: NodeId): readonly string[] {
   return directory.offersOf(SERVICE).find(({ node }) => node === gateway)?.details?.['cutOff'] ?? []
 }
 
-/** Those that are reached, and have said so of this range. */
+/** Returns the reachable gateways that advertise this ability for this range. */
 export function gatewaysWith(
   directory: Directory,
   range: AddressRange,

@@ -32,7 +32,7 @@ import { linksTo } from './link.ts'
 import { gatewaysWith, leaseNameOf, standingCodec } from './gateway-state.ts'
 import type { DatedPlan, StoredPlan } from './store.ts'
 
-/** For gateways to find a free address: each that is taken costs most of a second. */
+/** How long gateways have to find a free address. Each address in use costs almost a second. */
 const PUBLISH_MS_MAX = 60_000
 const UNDO_MS_MAX = 10_000
 
@@ -64,7 +64,10 @@ export function lanHandlers(deps: LanHandlersDeps): Handlers<Commands> {
   }
 }
 
-/** The commands, on any node: they change the plan, and read in leases what gateways make of it. */
+/**
+ * Implements the commands on any node. They change the plan, and read the gateways' results from
+ * the leases.
+ */
 class LanCommands {
   readonly #deps: LanHandlersDeps
   readonly #stored: StoredPlan
@@ -127,7 +130,7 @@ class LanCommands {
     return { vm }
   }
 
-  /** Tries one address after the other. Where none can be had, the VM gets back what it had. */
+  /** Tries addresses until one is free. If none is, the VM's previous publication is restored. */
   async #place(wish: Wish, definition: VmDefinition, signal: AbortSignal): Promise<Published> {
     const until = this.#deps.clock.now() + PUBLISH_MS_MAX
     const before = publicationOf((await this.#stored.read({ signal })).plan, wish.vm)
@@ -153,7 +156,9 @@ class LanCommands {
     }
   }
 
-  /** One gateway must lead to all that share an address. */
+  /**
+   * Refuses a shared address across subnets, because one gateway must serve all VMs that share it.
+   */
   #whyNotShared({ publications }: HousePlan, { name, network }: VmDefinition): Refusal | undefined {
     const { vm = '' } = publications.find((one) => one.isShared && one.vm !== name) ?? {}
     const both = [network, this.#deps.vms.definitions.get(vm)?.network]
@@ -225,7 +230,10 @@ class LanCommands {
     )
   }
 
-  /** Without VMs that were deleted. One that this version cannot read is still there. */
+  /**
+   * Returns the plan without deleted VMs. A VM whose definition this release cannot read still
+   * counts.
+   */
   async #living(plan: HousePlan, options: AbortOptions): Promise<HousePlan> {
     const { vms, state } = this.#deps
     const lives = await Promise.all(

@@ -1,4 +1,4 @@
-/** Where this machine is plugged into the house. */
+/** Finds this machine's interfaces on the LAN. */
 import { readFileSync } from 'node:fs'
 import { networkInterfaces } from 'node:os'
 import type { HouseLink } from '@mycelium/gateway'
@@ -6,7 +6,7 @@ import { routerIn } from '../../core/free-networks.ts'
 import type { AddressRange } from '../../core/lan/plan.ts'
 import { isHostOf, parseIpv4Interface } from '../../core/ipv4.ts'
 
-/** The interfaces that have a carrier and whose network has the whole range. */
+/** Returns the interfaces that have a carrier and whose subnet contains the whole range. */
 export function linksTo({ first, last }: AddressRange): readonly HouseLink[] {
   return Object.entries(networkInterfaces()).flatMap(([label, addresses = []]) =>
     addresses.flatMap(({ cidr, mac }) => {

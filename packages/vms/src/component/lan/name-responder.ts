@@ -7,7 +7,7 @@ import { hostOf } from '../definition.ts'
 
 const GROUP = '224.0.0.251'
 const PORT = 5_353
-/** RFC 6762, sections 11, 6 and 8.3. */
+/** These three values come from RFC 6762, sections 11, 6 and 8.3. */
 const HOPS = 255
 const REPEAT_MS_MIN = 1_000
 const ANNOUNCEMENTS = 2
@@ -15,26 +15,29 @@ const ANNOUNCEMENTS = 2
 interface Deps {
   readonly clock: Clock
   readonly logger: Logger
-  /** Asked before each answer. */
+  /** Returns true while the lease is valid. It is checked before each response. */
   mayAct(): boolean
 }
 
 interface Init {
-  /** Of this machine in the house, as `192.168.1.20/24`. */
+  /** This machine's address on the LAN, such as `192.168.1.20/24`. */
   readonly own: string
-  /** That the names have. */
+  /** The address to which the names resolve. */
   readonly address: string
 }
 
-/** Answers mDNS for the names of one address, beside whatever else answers on this machine. */
+/**
+ * An mDNS responder for the names of one address. It coexists with other responders on this
+ * machine.
+ */
 export class NameResponder implements Disposable {
   readonly #deps: Deps
   readonly #init: Init
   readonly #socket = createSocket({ type: 'udp4', reuseAddr: true })
-  /** When each was last told to everybody, and how often it is yet to be. */
+  /** For each name, when it was last announced and how many announcements are still due. */
   #names = new Map<string, { toldAt: MonotonicMs; owed: number }>()
   #isReady = false
-  /** Why no name is answered, for people. */
+  /** A message that says why the responder does not work, if it does not. */
   problem: string | undefined
 
   constructor(deps: Deps, init: Init) {
@@ -46,7 +49,7 @@ export class NameResponder implements Disposable {
       deps.logger.log('warn', 'names of VMs are not answered', { error: String(error) })
     }
     socket.on('error', fail).on('message', (message, from) => this.#hear(message, from))
-    // Bound to the group, it takes nothing away that is sent to this machine alone.
+    // Binding to the group address leaves unicast packets to the machine's other responders.
     socket.bind(PORT, GROUP, () => {
       try {
         socket.addMembership(GROUP, hostOf(init.own))
@@ -60,7 +63,7 @@ export class NameResponder implements Disposable {
     })
   }
 
-  /** These names and no others. To be called a few times a second: it sends what is due. */
+  /** Replaces the names and sends the announcements that are due. Call it a few times a second. */
   answerFor(names: readonly string[]): void {
     const before = this.#names
     this.#names = new Map(
@@ -97,7 +100,7 @@ export class NameResponder implements Disposable {
   }
 
   #send(message: Uint8Array, { address, port }: Pick<RemoteInfo, 'address' | 'port'>): void {
-    // What is lost is asked for again.
+    // Send errors are ignored, since resolvers repeat their queries.
     if (this.#deps.mayAct()) this.#socket.send(message, port, address, () => {})
   }
 }

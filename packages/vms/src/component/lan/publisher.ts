@@ -21,7 +21,7 @@ import { cutOffAt, gatewaysWith, offerOf } from './gateway-state.ts'
 import { type Relay, Relays } from './relays.ts'
 import type { DatedPlan } from './store.ts'
 
-/** A gateway that has only ports leaves those that have more so long to say it. */
+/** How long a gateway that can offer only its own ports waits for one that can hold virtual IPs. */
 const DEFER_MS = 3_000
 
 export interface HouseDeps extends NodeContext, PrimaryState {
@@ -32,7 +32,7 @@ interface Served extends Publication {
   readonly definition: VmDefinition
 }
 
-/** The best of some links, and why it takes no address. */
+/** The best of the LAN interfaces, and why it cannot carry a virtual IP, if it cannot. */
 interface Tried {
   readonly key: string
   readonly at: MonotonicMs
@@ -40,16 +40,20 @@ interface Tried {
   readonly why?: string | undefined
 }
 
+/** Returns the mDNS names of a VM in this network. */
 export function namesIn({ membership }: HouseDeps, vm: string): readonly [string, string] {
   return namesOf(vm, membership.status().network?.name ?? '')
 }
 
-/** What a gateway does for the house: it follows the plan, the VMs and its own interfaces. */
+/**
+ * A gateway's reconciler for the LAN. It derives virtual IPs, NAT rules and relays from the plan,
+ * the VMs and its own interfaces.
+ */
 export class Publisher implements AsyncDisposable {
   readonly #deps: HouseDeps
   readonly #gateway: ServiceGateway
   readonly #local: Relays
-  /** By their init. */
+  /** The virtual IP leases, keyed by the JSON of their init. */
   readonly #holdings = new Map<string, VirtualIpLease>()
   readonly #stopped = new AbortController()
   readonly #running: Promise<void>
@@ -57,7 +61,7 @@ export class Publisher implements AsyncDisposable {
   #published = ''
   #tried: Tried | undefined
   wanted: DatedPlan | undefined
-  /** Of the plan that is in effect here. */
+  /** The write time of the plan that is in effect here. */
   planAt = 0
   offers: readonly Offer[] = []
 
@@ -73,7 +77,7 @@ export class Publisher implements AsyncDisposable {
     }).run(() => this.wanted && this.#look(this.wanted))
   }
 
-  /** Of ports on this machine's loopback, by VM. */
+  /** The problems with ports on this machine's loopback, by VM. */
   get problems(): ReadonlyMap<string, string> {
     return this.#local.problems
   }
@@ -115,7 +119,9 @@ export class Publisher implements AsyncDisposable {
     this.#deps.vms.own.firstPlan?.followed()
   }
 
-  /** Those on the loopback; or with the address of this machine, those for the house. */
+  /**
+   * Returns a VM's loopback relays or, given this machine's LAN address, its relays for the LAN.
+   */
   #relaysOf({ vm, ports, definition }: Served, machine?: string): readonly Relay[] {
     const meant = eachPort(ports.filter((one) => isLocal(one) === (machine === undefined)))
     const host = hostOf(definition.network?.address ?? '')
@@ -128,7 +134,7 @@ export class Publisher implements AsyncDisposable {
     })
   }
 
-  /** The addresses that this gateway stands for. It also finds what it offers. */
+  /** Returns the virtual IPs for whose leases this gateway competes. It also updates `offers`. */
   #duties(
     range: AddressRange,
     all: readonly Served[],
@@ -151,7 +157,8 @@ export class Publisher implements AsyncDisposable {
     if (!link || (whyPorts && clock.now() < at + DEFER_MS)) return []
     const better = whyPorts ? gatewaysWith(directory, range, 'address') : []
     return [...Map.groupBy(all, ({ address }) => address)].flatMap(([address, vms]) => {
-      // One that is being added to a VM's gateways does not let go of those that share with it.
+      // One served VM is enough, so that a gateway keeps a shared address while it is being added
+      // to another VM's gateways.
       if (address === undefined || !vms.some(({ vm }) => this.#gateway.serves(vm))) return []
       if (vms.some(({ definition }) => better.some((node) => definition.gateways.includes(node))))
         return []
@@ -177,7 +184,7 @@ export class Publisher implements AsyncDisposable {
     })
   }
 
-  /** A machine may be in the house by cable and by Wi-Fi. */
+  /** Chooses the best interface, since a machine may be on the LAN by both Ethernet and Wi-Fi. */
   #try(links: readonly HouseLink[]): Tried {
     const key = JSON.stringify(links)
     if (this.#tried?.key === key) return this.#tried

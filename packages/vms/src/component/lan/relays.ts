@@ -1,14 +1,20 @@
-/** Ports of this machine itself that lead to guests. Their connections end with this process. */
+/**
+ * User-space TCP and UDP relays from ports of this machine to guests. Their connections end with
+ * this process.
+ */
 import { createSocket, type RemoteInfo, type Socket as UdpSocket } from 'node:dgram'
 import { createServer, type Socket } from 'node:net'
 import type { Clock, MonotonicMs } from '@mycelium/interface'
 import { placeOf } from '../../core/lan/plan.ts'
 import type { Port } from '../../core/lan/ports.ts'
 
-/** Of one port. More connections are refused; of UDP's senders the longest silent is forgotten. */
+/**
+ * The most clients per port. Further TCP connections are refused, and the UDP client that has been
+ * idle longest is evicted.
+ */
 const CLIENTS_MAX = 1_024
 const RETRY_MS = 1_000
-/** A client that has vanished does not keep its place. */
+/** The TCP socket options. Keepalive frees the slot of a client that has vanished. */
 export const STREAM = {
   allowHalfOpen: true,
   noDelay: true,
@@ -28,11 +34,17 @@ export interface Target {
 export interface Relay extends Pick<Port, 'protocol' | 'own'> {
   readonly vm: string
   readonly address: string
-  /** Absent: passt leads to the guest, and not with this protocol. */
+  /**
+   * The guest's address. It is undefined if the guest is behind passt, which does not forward this
+   * protocol.
+   */
   readonly to: Target | undefined
-  /** How TCP gets there; nothing: not now. */
+  /** Opens a TCP connection to the guest, or returns undefined if that is impossible now. */
   readonly dial?: () => Socket | undefined
-  /** Lets UDP from this port of the machine through the guest's firewall. @returns ends that */
+  /**
+   * Allows UDP from this local port through the guest's firewall.
+   * @returns a function that removes the rule
+   */
   readonly admit?: (from: number) => (() => void) | undefined
 }
 
@@ -53,13 +65,16 @@ export class Relays implements Disposable {
     this.#clock = clock
   }
 
-  /** The first of each VM, for people. */
+  /** The first problem of each VM, as a message for users. */
   get problems(): ReadonlyMap<string, string> {
     const all = [...this.#opened.values()].toReversed()
     return new Map(all.flatMap(({ vm, problem }) => (problem ? [[vm, problem]] : [])))
   }
 
-  /** These and no others; those that failed are tried again. Resolves when problems are known. */
+  /**
+   * Replaces the set of relays, and retries those that failed. Resolves when `problems` is up to
+   * date.
+   */
   async set(relays: readonly Relay[]): Promise<void> {
     const wanted = new Map(relays.map((relay) => [JSON.stringify(relay), relay]))
     for (const [key, opened] of this.#opened) {
@@ -73,7 +88,7 @@ export class Relays implements Disposable {
       before?.close()
       this.#opened.set(key, this.#open(relay))
     }
-    // Node binds to an address, and says so if it cannot, before the next turn of its loop.
+    // Node binds, and reports any failure, before the next turn of the event loop.
     await new Promise(setImmediate)
   }
 
@@ -88,7 +103,7 @@ export class Relays implements Disposable {
     const opened: Opened = { vm, close: () => {}, retryAt: Infinity }
     if (to === undefined) return { ...opened, problem: `${closed}: UDP needs root` }
     const fail: Fail = ({ code = '', syscall }) => {
-      // Anything else is about one client.
+      // Other errors concern only one client.
       if (syscall !== 'listen' && syscall !== 'bind') return
       opened.problem = `${closed}: ${REASONS[code] ?? code}`
       opened.retryAt = this.#clock.now() + RETRY_MS
@@ -98,7 +113,7 @@ export class Relays implements Disposable {
   }
 }
 
-/** @returns closes it */
+/** @returns a function that closes the relay */
 function relayTcp({ address, own, dial }: Relay, fail: Fail): () => void {
   const sockets = new Set<Socket>()
   const lead = (from: Socket, other: Socket): void => {
@@ -122,16 +137,16 @@ function relayTcp({ address, own, dial }: Relay, fail: Fail): () => void {
   }
 }
 
-/** @returns closes it */
+/** @returns a function that closes the relay */
 function relayUdp({ address, own, admit }: Relay, to: Target, fail: Fail): () => void {
   const senders = new Map<string, UdpSocket>()
-  const lose = (): void => {} // as any network may
+  const lose = (): void => {} // UDP may lose datagrams
   const socketFor = (client: RemoteInfo): UdpSocket => {
     const socket = createSocket('udp4', (answer, from) => {
       const isGuest = from.address === to.host && from.port === to.port
       if (isGuest) server.send(answer, client.port, client.address, lose)
     })
-    // It gets its port before its first datagram leaves.
+    // The socket gets its port before its first datagram is sent.
     return socket.on('error', lose).once('listening', () => {
       const end = admit?.(socket.address().port)
       if (end) socket.once('close', end)

@@ -19,7 +19,7 @@ import { PORT_MAX } from '../../core/lan/ports.ts'
 import { vmName } from '../commands.ts'
 import { HOUSE_KEY as key, PORT_ROWS_MAX } from './commands.ts'
 
-/** In each round one of those who write at once gets through. */
+/** The most attempts of a write. In each round, one of the concurrent writers succeeds. */
 const ATTEMPTS_MAX = 32
 
 const port = z.int().min(1).max(PORT_MAX)
@@ -51,13 +51,16 @@ const schema = z.object({
 
 export interface DatedPlan {
   readonly plan: HousePlan
-  /** When it was written: it grows with each change. */
+  /** The write time, which grows with each change. */
   readonly at: number
 }
 
 const EMPTY_PLAN: HousePlan = { publications: [] }
 
-/** The plan in the shared state. It is one record, so that no address or port is given twice. */
+/**
+ * The LAN plan in the shared state. It is a single record, so that no address or port is assigned
+ * twice.
+ */
 export class StoredPlan {
   readonly #records: SignedRecordStore<HousePlan>
 
@@ -72,7 +75,7 @@ export class StoredPlan {
     })
   }
 
-  /** Tells each new plan. By one that cannot be read, nothing is published. */
+  /** Calls `changed` with each new plan. An unreadable plan counts as empty. */
   follow(changed: (plan: DatedPlan) => void): AsyncDisposable {
     return this.#records.follow({ key }, () => changed(datedPlanOf(this.#records.cached.get(key))))
   }
@@ -81,7 +84,10 @@ export class StoredPlan {
     return datedPlanOf(await this.#records.read(key, options))
   }
 
-  /** Rejects `ERR_NODE_USAGE` or `ERR_NODE_CONFLICT` for a refusal, and as `transact`. */
+  /**
+   * Changes the plan. Rejects with `ERR_NODE_USAGE` or `ERR_NODE_CONFLICT` for a refusal, and
+   * otherwise like `transact`.
+   */
   async change(
     change: (before: HousePlan) => Promise<HousePlan | Refusal>,
     options: AbortOptions,
@@ -89,7 +95,7 @@ export class StoredPlan {
     const decide = async (before = EMPTY_PLAN) => {
       const plan = await change(before)
       if ('problem' in plan) throw new (plan.isTaken ? ConflictError : UsageError)(plan.problem)
-      // Without the record the component ends.
+      // An empty plan is deleted, which lets the component stop.
       const isEmpty = plan.range === undefined && plan.publications.length === 0
       return { value: isEmpty ? undefined : plan }
     }

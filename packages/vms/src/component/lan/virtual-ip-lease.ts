@@ -9,9 +9,9 @@ import { type Relay, Relays } from './relays.ts'
 
 export const POLL_INTERVAL_MS = 250
 const RETRY_MS = 1_000
-/** A lease that cannot be given back so soon runs out. */
+/** The timeout for releasing a lease. After that it is left to expire. */
 const RELEASE_MS_MAX = 1_000
-/** So many fit into the record of a lease. */
+/** The most problems that fit into a lease record. */
 const PROBLEMS_MAX = 24
 
 export interface VirtualIpLeaseDeps {
@@ -19,7 +19,7 @@ export interface VirtualIpLeaseDeps {
   readonly logger: Logger
   readonly leases: FencingLeases
   readonly doors: Pick<DoorSegment, 'open'>
-  /** Its id. */
+  /** The network's id. */
   readonly network: string
   ttlMs(): number
 }
@@ -27,21 +27,26 @@ export interface VirtualIpLeaseDeps {
 export interface VirtualIpLeaseInit {
   readonly address: string
   readonly link: HouseLink
-  /** Why it opens ports of this machine in place of the address. */
+  /** Why this gateway forwards its own ports instead of holding the virtual IP. */
   readonly whyPorts: string | undefined
-  /** This machine has the address itself, which ARP does not find from here. */
+  /**
+   * True if this machine itself has the address, a conflict that its own ARP probes cannot detect.
+   */
   readonly isOwn: boolean
 }
 
-/** What is behind an address. */
+/** What the holder of a virtual IP must serve. */
 export interface Duty {
   readonly planAt: number
-  /** By VM. */
+  /** The mDNS names, by VM. */
   readonly names: ReadonlyMap<string, readonly string[]>
   readonly relays: readonly Relay[]
 }
 
-/** Waits for the lease of one address, serves while it has it, and waits again. */
+/**
+ * Competes for the lease on one virtual IP, serves the address while it holds the lease, and then
+ * competes again.
+ */
 export class VirtualIpLease {
   readonly #deps: VirtualIpLeaseDeps
   readonly #init: VirtualIpLeaseInit
@@ -56,7 +61,7 @@ export class VirtualIpLease {
     this.#running = this.#run()
   }
 
-  /** Gives the lease back, so that the next need not wait. Never rejects. */
+  /** Releases the lease, so that the next gateway need not wait. Never rejects. */
   async stop(): Promise<void> {
     this.#stopped.abort(new Error('the address is not to be held here'))
     await this.#running
@@ -129,7 +134,11 @@ export class VirtualIpLease {
     return state.is === 'held' ? { address } : {}
   }
 
-  /** @returns what the lease is known to say; the address is served whether or not it does */
+  /**
+   * Writes the status to the lease record if it has changed. The address is served even if that
+   * fails.
+   * @returns what the record is known to contain
+   */
   async #tell(
     lease: FencingLease,
     { now, told }: { readonly now: Standing; readonly told: Standing | undefined },
@@ -151,7 +160,10 @@ export class VirtualIpLease {
   }
 }
 
-/** Locally administered. Another network in the same house has others, and so is a stranger. */
+/**
+ * Derives a locally administered MAC address. It depends on the network's id, so that another
+ * Mycelium network on the same LAN is detected as a conflict.
+ */
 function macIn(network: string, address: string): string {
   return `02${hash('sha256', `${network} ${address}`).slice(0, 10).replaceAll(/../g, ':$&')}`
 }

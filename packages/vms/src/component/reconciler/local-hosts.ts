@@ -25,81 +25,90 @@ import { partsOf } from '../purposes.ts'
 import type { FailedStarts } from '../failed-starts.ts'
 import { remedyOfVms } from '../words.ts'
 
-/** After a host that ended at once the next is started so much later, doubling up to the most. */
+/** The first delay before a host process that exited is restarted. It doubles up to the maximum. */
 const RESTART_MS_MIN = 500
 const RESTART_MS_MAX = 30_000
-/** Long before a host's certificate ends, so that it outlives a daemon that is away for hours. */
+/**
+ * How often a host's certificate is renewed. That is long before it expires, so that the host
+ * survives hours without a daemon.
+ */
 const RENEW_MS = DELEGATION_MS_MAX / 8
-/** Clocks of nodes may differ so much. */
+/** The tolerated clock skew between nodes. */
 const SKEW_MS = 5 * 60_000
 const NEVER = -Infinity
-/** A host that is bound to its daemon has so long to end in order; then it is killed. */
+/** How long a host process that is bound to its daemon has to exit before it is killed. */
 const STOP_MS_MAX = 5_000
 
 export interface LocalHostsDeps {
   readonly clock: Clock
   readonly logger: Logger
-  /** On this machine. */
+  /** The Unix socket channels on this machine. */
   readonly near: UnixChannels
-  /** Between hosts of one VM on different nodes; its handler is taken. */
+  /** The transport between a VM's hosts on different nodes. This class registers its handler. */
   readonly vmLinks: MessageTransport
   /** Asks the daemon of another node for an introduction. */
   readonly askNode: (to: NodeId, question: Uint8Array) => Promise<Uint8Array>
   readonly leaseDoor: PrimaryState['leaseDoor']
-  /** Never rejects. */
+  /** Serves a VM's volume over the channel. Never rejects. */
   readonly serveDisk: (channel: BulkChannel) => Promise<void>
-  /** With less, a guest would not outlast the other of two machines, whose place is slow. */
+  /**
+   * Returns the minimum lease duration. With two machines and a slow witness, a shorter lease would
+   * expire when the other machine fails.
+   */
   readonly ttlMsMin: () => number
   readonly bootImage: (definition: VmDefinition) => Promise<BootImage>
-  /** Whether it must not be started any more: its guest has ended. */
+  /** Returns true if the guest has ended, so that its host process must not be started again. */
   readonly hasEnded: (definition: VmDefinition) => Promise<boolean>
-  /** Guests that cannot go on here. */
+  /** The guests that this machine's QEMU has rejected. */
   readonly refusals: FailedStarts
-  /** Guests whose hosts do not start here. */
+  /** The guests whose host process fails to start here. */
   readonly failures: FailedStarts
-  /** A host has told how it is. */
+  /** Called when a host process reports its state. */
   readonly stateChanged: (vm: string, state: HostState) => void
-  /** Its guest was to be given away, and runs on here. */
+  /** Called when a migration has failed and the guest keeps running here. */
   readonly notMoved: (vm: string, notMoved: NonNullable<HostState['notMoved']>) => void
 }
 
 export interface LocalHostsInit {
   readonly self: NodeId
-  /** The node's private Ed25519 key, 32 bytes: certifies what hosts may do. */
+  /** The node's private Ed25519 key, 32 bytes, which signs the certificates of host processes. */
   readonly seed: Uint8Array
-  /** Of the unix sockets, and of what hosts print. */
+  /** The directories of the Unix sockets and of the hosts' logs. */
   readonly folder: string
   readonly logFolder: string
-  /** Of the VMs' disks. */
+  /** The directory of the VMs' disks. */
   readonly diskFolder: string
-  /** Host processes end with this one, and guests with them. */
+  /** If true, host processes and their guests end with this process. */
   readonly areBound: boolean
 }
 
-/** A VM that this node is to host. */
+/** A VM that this node should host. */
 interface Wanted {
   definition: VmDefinition
-  /** Why somebody should look at it, as was logged last. */
+  /** The alert that was logged last, if any. */
   alert: string | undefined
-  /** Its guest runs here, as was logged last. */
+  /** True if the log last said that the guest runs here. */
   isActive: boolean
   host: LocalHost | undefined
-  /** When its host was told what it needs, by the clock that its certificate goes by. */
+  /** When the host was last sent its setup, by the wall clock that its certificate uses. */
   setUpAt: UnixMs
   isStarting: boolean
-  /** As far as this daemon has started it. */
+  /** The host process, if this daemon started it. */
   child: ChildProcess | undefined
   restartAt: number
   restartMs: number
 }
 
-/** The host processes of VMs on this node: starts them, finds those that outlived a daemon. */
+/**
+ * Supervises the VM host processes on this node. It starts them, and reattaches those that outlived
+ * a daemon.
+ */
 export class LocalHosts implements AsyncDisposable {
   readonly #deps: LocalHostsDeps
   readonly #init: LocalHostsInit
   readonly #wanted = new Map<string, Wanted>()
   readonly #attached = new Map<string, LocalHost>()
-  /** Processes that are not to outlive this one. */
+  /** The processes that must not outlive this one. */
   readonly #bound = new Set<ChildProcess>()
   readonly #unhandle: () => void
 
@@ -120,7 +129,7 @@ export class LocalHosts implements AsyncDisposable {
     return [...this.#attached.keys()]
   }
 
-  /** How those are that are attached. */
+  /** The states of the attached host processes. */
   get states(): readonly (readonly [string, HostState])[] {
     return [...this.#attached].map(([vm, { state }]) => [vm, state])
   }
@@ -145,7 +154,7 @@ export class LocalHosts implements AsyncDisposable {
     } else channel.abort(new Error(`nobody here is for ${channel.purpose}`))
   }
 
-  /** The VM is to be hosted here: sees to it that it is, and tells its host what is new. */
+  /** Makes sure that the VM has a host process here, and sends it any changes. */
   want(definition: VmDefinition, surroundings: Surroundings): void {
     const { name } = definition
     let wanted = this.#wanted.get(name)
@@ -174,7 +183,7 @@ export class LocalHosts implements AsyncDisposable {
     if (definition.move) this.#move(name, host, definition.move)
     if (definition.failover) host.tell({ type: 'fail', ...definition.failover })
     const { publicKey } = host
-    // Below zero the clock was put back: the certificate may begin in the future.
+    // A negative age means that the clock was set back, so the certificate may not be valid yet.
     const ageMs = this.#deps.clock.unixMs() - wanted.setUpAt
     if (publicKey !== undefined && (ageMs < 0 || ageMs >= RENEW_MS)) {
       this.#setUp(wanted, host, publicKey)
@@ -187,13 +196,16 @@ export class LocalHosts implements AsyncDisposable {
     else if (move.refusal === undefined) this.#deps.notMoved(vm, notMoved)
   }
 
-  /** @param what - ends with it: the guest, for all nodes, or this host alone */
+  /**
+   * Stops hosting a VM.
+   * @param what - `guest` ends the VM on all nodes, and `host` only this host process
+   */
   unwant(vm: string, what: 'guest' | 'host'): void {
     this.#wanted.delete(vm)
     this.#attached.get(vm)?.tell({ type: 'end', what })
   }
 
-  /** Host processes go on, unless they are bound to this one. */
+  /** Leaves the host processes running, unless they are bound to this process. */
   async [Symbol.asyncDispose](): Promise<void> {
     this.#unhandle()
     if (!this.#init.areBound) return
@@ -223,7 +235,7 @@ export class LocalHosts implements AsyncDisposable {
     const { folder, logFolder, areBound: isBound } = this.#init
     const { definition } = wanted
     const { name: vm } = definition
-    // One that outlived the daemon before comes by itself.
+    // A host process that outlived the previous daemon reconnects by itself.
     if (await isAnswering(near.socketPath(hostSocketName(vm)))) return
     if (await hasEnded(definition)) return
     const logPath = join(logFolder, `${vm}.log`)
@@ -272,7 +284,7 @@ export class LocalHosts implements AsyncDisposable {
     this.#deps.failures.add(definition, error)
   }
 
-  // ---- talking
+  // ---- control channel
 
   async #attach(vm: string, channel: BulkChannel): Promise<void> {
     const { logger } = this.#deps
@@ -292,7 +304,7 @@ export class LocalHosts implements AsyncDisposable {
       logger.log('info', 'the host of a VM is gone', { vm, error: String(error) })
     } finally {
       if (this.#attached.get(vm) === host) this.#attached.delete(vm)
-      // Of one that was killed: no other takes its place.
+      // Remove the socket that a killed host left behind, if no new host will replace it.
       const socket = this.#deps.near.socketPath(hostSocketName(vm))
       if (!this.isHosting(vm)) await rm(socket, { force: true })
     }
@@ -323,13 +335,14 @@ export class LocalHosts implements AsyncDisposable {
       else logger.log('warn', 'VM is in danger', { vm, why: alert })
     }
     if (!wanted || (role !== 'active' && role !== 'backup')) return
-    // A backup has its role before it is filled, which is when it finds its disk full.
+    // Only the active role proves success. A standby has its role before the initial copy, which
+    // may still fill its disk.
     if (role === 'active') failures.delete(wanted.definition)
     if (!failures.has(wanted.definition)) wanted.restartMs = RESTART_MS_MIN
   }
 }
 
-/** Asks it to end its guest, and waits; kills it if it takes too long. */
+/** Asks a host process to end its guest and waits. Kills it after a timeout. */
 async function endChild(child: ChildProcess): Promise<void> {
   const ended = once(child, 'exit')
   child.kill('SIGTERM')

@@ -3,33 +3,39 @@ import { GATEWAYS_MAX } from '../../core/plan-vm-network.ts'
 import type { VmDefinition } from '../definition.ts'
 import { stateOf, type VmView } from '../vm-view.ts'
 
-/** A host that is away for so long is replaced. Its copy of the guest's memory is made anew. */
+/**
+ * How long a host may be unreachable before it is replaced. Its replacement needs a full copy of
+ * the guest's memory.
+ */
 const REPLACE_MS = 15_000
-/** A backup takes over within seconds: after so long nobody holds the memory of a VM any more. */
+/**
+ * How long a VM may run nowhere before its memory counts as lost. A standby takes over within
+ * seconds.
+ */
 const LOST_MS = 60_000
-/** Between two looks at whether a VM is lost. */
+/** The interval of the slower checks, such as whether a VM is lost. */
 const POLL_INTERVAL_MS = 5_000
 
 export interface HostRepairDeps {
   readonly clock: Clock
   readonly logger: Logger
   readonly self: NodeId
-  /** Other nodes that are connected. */
+  /** Returns the other nodes that are connected. */
   readonly reached: () => readonly NodeId[]
   readonly view: (name: string) => Promise<VmView>
-  /** Who is to host a VM, without those that are lost. */
+  /** Returns the nodes that should host a VM, avoiding the lost ones. */
   readonly plan: (definition: VmDefinition, lost: ReadonlySet<NodeId>) => Promise<readonly NodeId[]>
-  /** Nodes that cannot go on with a VM. */
+  /** Returns the nodes that cannot take over a VM. */
   readonly unfitFor: (definition: VmDefinition) => Promise<ReadonlySet<NodeId>>
-  /** Nobody runs the VM, and this node has a complete copy of its disk. */
+  /** Returns true if no node runs the VM and this node has a complete copy of its disk. */
   readonly canBoot: (definition: VmDefinition) => boolean
-  /** Who leads into the network of a VM. */
+  /** Returns the gateways of the VM's subnet. */
   readonly gatewaysOf: (definition: VmDefinition) => readonly NodeId[]
-  /** Lets its volume, if it has one, follow its hosts. */
+  /** Places the VM's volume, if it has one, on its hosts. */
   readonly placeVolume: (definition: VmDefinition) => Promise<void>
-  /** Boots one that was stopped for a change, if its guest has ended. */
+  /** Boots a VM that was stopped for a change, if its guest has ended. */
   readonly startAgain: (name: string) => Promise<void>
-  /** As `VmStore.change`. */
+  /** Changes a definition, like `VmStore.change`. */
   readonly change: (
     name: string,
     change: (before: VmDefinition) => VmDefinition | undefined,
@@ -37,9 +43,9 @@ export interface HostRepairDeps {
 }
 
 /**
- * Finds other hosts for VMs in place of those that are away, has new gateways lead to them, and
- * boots VMs from their disks whose hosts have all died, as after a power failure. Of the hosts of a
- * VM the first that is there sees to it.
+ * Replaces unreachable hosts, adds new gateways to VMs, and boots a VM from its disk when all its
+ * hosts have failed, as after a power failure. Each VM is repaired by the first of its hosts that
+ * is reachable.
  */
 export class HostRepair implements AsyncDisposable {
   readonly #deps: HostRepairDeps
@@ -61,7 +67,7 @@ export class HostRepair implements AsyncDisposable {
     })
   }
 
-  /** What is under way fails by whatever ends it. */
+  /** Waits for a running repair, which fails when its dependencies stop. */
   async [Symbol.asyncDispose](): Promise<void> {
     this.#isEnded = true
     await this.#mending
@@ -91,7 +97,7 @@ export class HostRepair implements AsyncDisposable {
       if (hosts.find((node) => !this.#away.has(node)) !== self) continue
       try {
         if (startsAgain && isLooking) await this.#deps.startAgain(name)
-        // Its disk needs as many copies as while it runs.
+        // A stopped VM's disk needs as many copies as a running one's.
         if (isStopped && isLooking && definition.disk) await this.#replace(definition, lost, true)
         if (isStopped) continue
         await this.#addGateways(definition)
@@ -105,7 +111,10 @@ export class HostRepair implements AsyncDisposable {
     }
   }
 
-  /** Those that are away stay, as long as there is room: who comes back goes on. */
+  /**
+   * Adds new gateways. Unreachable ones stay while there is room, so that they resume when they
+   * return.
+   */
   async #addGateways(definition: VmDefinition): Promise<void> {
     const { gatewaysOf, change, logger } = this.#deps
     const { name, gateways: before } = definition
@@ -134,11 +143,12 @@ export class HostRepair implements AsyncDisposable {
     const mayStay = (node: NodeId): boolean => !lost.has(node) && !unfit.has(node)
     if (hosts.length === backups + 1 && hosts.every(mayStay)) return
     const { active, record } = await view(name)
-    // Somebody who is still to be known is taking over its memory. From a volume anybody can boot.
+    // A standby that is not known yet is taking over the memory. A VM on a volume can boot
+    // anywhere.
     if (!definition.survive && active === undefined && record?.state === 'running') return
     const planned = await plan(definition, lost)
     if (planned.join() === hosts.join()) return
-    // A host that is away may have the last copy of its disk.
+    // An unreachable host may have the last copy of the disk.
     const isKept = canBoot(definition) && planned.includes(self)
     if (definition.disk && active === undefined && !isKept) return
     await change(name, (now) =>
@@ -147,7 +157,7 @@ export class HostRepair implements AsyncDisposable {
     logger.log('warn', 'hosts of a VM replaced', { vm: name, hosts: planned })
   }
 
-  /** From its disk, if its memory is lost. */
+  /** Boots a VM from its disk if its memory is lost. */
   async #boot(definition: VmDefinition): Promise<void> {
     const { clock, view, change, logger } = this.#deps
     const { name, id } = definition

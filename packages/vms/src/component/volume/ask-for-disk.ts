@@ -13,21 +13,25 @@ import {
 
 const RETRY_MS = 200
 /**
- * A guest waits so long for a daemon that is away, or refuses, while another host could boot it.
- * Shorter: an update of the daemon costs its memory. Longer: a dead daemon stalls it for longer.
+ * How long a running guest waits for a daemon that is down or refuses, while another host could
+ * boot it. If shorter, a daemon update would cost the guest its memory. If longer, a dead daemon
+ * would stall it for longer.
  */
 export const RESUME_MS_MAX = 60_000
-/** One that does not run yet has nothing to lose. */
+/** The same limit for a guest that is not running yet and so has nothing to lose. */
 export const BOOT_MS_MAX = 5_000
 
 export interface AskingDeps {
   readonly clock: Clock
   readonly near: Pick<BulkChannelProvider, 'open'>
-  /** Another host waits to boot the guest. */
+  /** Returns true if a standby is ready to boot the guest. */
   readonly isSurvived: () => boolean
 }
 
-/** In a host: has the daemon serve the volume. Rejects `ERR_ENDOPHYTE_DISK` when it gives up. */
+/**
+ * Asks the daemon, from a host process, to serve the VM's volume. Rejects with `ERR_ENDOPHYTE_DISK`
+ * when it gives up.
+ */
 export async function askForDisk(
   { clock, near, isSurvived }: AskingDeps,
   { vm, ...known }: Pick<DiskWish, 'id' | 'ttlMs'> & { readonly vm: string },

@@ -1,11 +1,14 @@
-/** What the volume of a VM adds to how that is. */
+/** Turns the state of a VM's volume into parts of the VM's status. */
 import type { VolumeView } from '@mycelium/storage/component'
 import type { VmDefinition } from '../definition.ts'
 import type { VmState } from '../vm-view.ts'
 
 export type DiskView = Pick<VolumeView, 'sizeBytes' | 'state' | 'message' | 'copies' | 'usedOn'>
 
-/** Copies in sync that may be lost. The last is none, also on a machine that does not run it. */
+/**
+ * Returns how many in-sync replicas can be lost. The last one never counts, even on a machine that
+ * does not run the VM.
+ */
 export function spareCopies(disk: DiskView | undefined): number {
   const inSync = disk?.copies.filter(({ state, isReached }) => state === 'in-sync' && isReached)
   return Math.max(0, (inSync?.length ?? 0) - 1)
@@ -15,7 +18,7 @@ export function isUsable(disk: DiskView | undefined): boolean {
   return disk?.state === 'healthy' || disk?.state === 'degraded'
 }
 
-/** Nothing: the words for any VM fit. */
+/** Returns a status message about the volume, or undefined if the general message applies. */
 export function diskMessage(
   { name, volume }: Pick<VmDefinition, 'name' | 'volume'>,
   state: VmState,

@@ -1,14 +1,15 @@
 /**
- * A host asks its daemon for the volume of its VM: one wish and one answer, as JSON, over a channel
- * of their own. The volume is served as long as that lasts, so a dead or frozen host keeps none.
+ * The protocol by which a host process asks its daemon for the VM's volume: one JSON request and
+ * one response on a dedicated channel. The volume is served while the channel lasts, so a dead or
+ * frozen host keeps none.
  */
 import * as z from 'zod'
 import type { BulkChannel, NodeId } from '@mycelium/interface'
 
 export const diskWish = z.object({
-  /** Of the VM: a later one may have its name. */
+  /** The VM's id, since a later VM may have the same name. */
   id: z.string(),
-  /** Of the VM's lease. */
+  /** The duration of the VM's lease. */
   ttlMs: z.int(),
   resume: z.int().exactOptional(),
   away: z
@@ -25,7 +26,7 @@ export const diskAnswer = z.discriminatedUnion('type', [
     exportName: z.string(),
     continuity: z.int(),
   }),
-  /** `isFinal`: asking again does not help. */
+  /** `isFinal` means that a retry cannot succeed. */
   z.object({ type: z.literal('refused'), why: z.string(), isFinal: z.boolean() }),
 ])
 export type DiskAnswer = z.output<typeof diskAnswer>
@@ -35,8 +36,8 @@ export function encodeDiskMessage(message: DiskWish | DiskAnswer): Uint8Array {
 }
 
 /**
- * The one message of the other side. Rejects as the channel, and if it is no such message.
- * `ended` resolves with the channel's end, and never rejects.
+ * Receives the other side's single message. Rejects if the channel fails or the message is invalid.
+ * `ended` resolves when the channel ends, and never rejects.
  */
 export async function receiveDiskMessage<Schema extends z.ZodType>(
   channel: BulkChannel,

@@ -1,11 +1,12 @@
+/** Validates `--survive` and its related options, and plans the VM's disk or volume. */
 import { UsageError } from '@mycelium/component'
 import type { CommandInput } from '../commands.ts'
 import type { VmDefinition } from '../definition.ts'
 
-/** Of a disk. */
+/** The block size of a disk. */
 const BLOCK_BYTES = 4_096
 const MEBIBYTE = 2 ** 20
-/** Beside a system disk. Only what is written takes room. */
+/** The default size of the blank disk next to a system disk. Only written blocks take space. */
 const BLANK_MEBIBYTES = 16_384
 
 type Wishes = Pick<
@@ -13,7 +14,7 @@ type Wishes = Pick<
   'image' | 'survive' | 'diskMebibytes' | 'encrypt' | 'unprotected' | 'pacing' | 'systemDisk'
 >
 
-/** @throws {UsageError} something is asked for that only the other kind of VM has */
+/** @throws {UsageError} an option does not apply to the chosen `survive` mode */
 export function checkSurvival(wishes: Wishes): void {
   const { survive = 'memory', diskMebibytes, encrypt, unprotected, pacing, systemDisk } = wishes
   if (survive === 'restart' && !systemDisk)
@@ -28,10 +29,10 @@ export function checkSurvival(wishes: Wishes): void {
 }
 
 /**
- * What a new definition says of what survives.
+ * Returns the fields of a new definition that say what survives a host failure.
  *
- * @param diskBytes - of the disk of its image; nothing: that has none
- * @throws {UsageError} the image does not fit
+ * @param diskBytes - the size of the image's disk, or undefined if it has none
+ * @throws {UsageError} the image has no disk, or it does not fit
  */
 export function planSurvival(
   { image, survive = 'memory', diskMebibytes, encrypt = false, systemDisk }: Wishes,
@@ -55,6 +56,6 @@ export function planSurvival(
     )
   }
   const volume = { bytes: mebibytes * MEBIBYTE, isEncrypted: encrypt, stage: 'planned' } as const
-  // It is started when its image is written.
+  // The VM is started once its image has been written to the volume.
   return { version: 3, survive, volume, isStopped: true }
 }

@@ -7,25 +7,26 @@ import { partsOf } from '../purposes.ts'
 import { diskWish, encodeDiskMessage, receiveDiskMessage } from './disk-wire.ts'
 
 /**
- * Of the time to live of the VM's lease, for that of its volume. Each is renewed at a third of its
- * own: so the volume of a dead machine is free no later than its VM.
+ * The duration of the volume's lease as a fraction of the VM's. Each is renewed after a third of
+ * its duration, so a failed machine's volume is free no later than its VM.
  */
 const TTL_PART = 2 / 3
-/** With less, a busy daemon would lose the volume again and again. */
+/** With a shorter lease, a busy daemon would keep losing the volume. */
 const TTL_MS_MIN = 2_000
 
 const FINAL: ReadonlySet<unknown> = new Set(['ERR_STORAGE_WRITES_LOST', 'ERR_STORAGE_NOT_FOUND'])
 
 const nbdBlockdev = z.object({ server: z.object({ path: z.string() }), export: z.string() })
 
-/** In a daemon: serves a host the volume of its VM while its channel lasts. Never rejects. */
+/** Serves a VM's volume to its host process for as long as the channel lasts. Never rejects. */
 export async function serveDisk(
   { volumes, logger }: { readonly volumes: Pick<Volumes, 'attach'>; readonly logger: Logger },
   channel: BulkChannel,
 ): Promise<void> {
   const { vm } = partsOf(channel.purpose)
   const end = (): void => channel.abort(new Error('the disk is not served any more'))
-  // The successor of a dead host would wait out the channel's grace. One that lives asks again.
+  // Close at once, or a dead host's successor would wait for the grace period. A live host asks
+  // again.
   channel.addEventListener('suspended', end)
   const gone = new AbortController()
   try {

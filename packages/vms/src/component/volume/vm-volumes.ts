@@ -6,7 +6,10 @@ import type { Volumes, VolumeView } from '@mycelium/storage/component'
 import { type VmDefinition, volumeNameOf } from '../definition.ts'
 import type { VmStore } from '../store.ts'
 
-/** The daemon of a guest that was stopped just now may still have its volume open. */
+/**
+ * The retries of a removal, since the daemon of a guest that has just stopped may still have the
+ * volume open.
+ */
 const CLOSING = { pauseMs: 250, triesMax: 20 } as const
 
 type Stage = NonNullable<VmDefinition['volume']>['stage']
@@ -14,13 +17,14 @@ type Stage = NonNullable<VmDefinition['volume']>['stage']
 export interface VmVolumesDeps {
   readonly volumes: Volumes
   readonly definitions: () => Pick<VmStore, 'find' | 'change' | 'delete'>
-  /** Of the disk of its image, on this machine. */
+  /** Returns the local path of the image's disk. */
   readonly imagePath: (vm: VmDefinition) => Promise<string | undefined>
 }
 
 /**
- * The volumes of VMs whose disks survive; for other VMs its methods do nothing. A definition comes
- * before its volume and goes after it, so whatever a crash leaves belongs to a VM that is listed.
+ * Manages the volumes of VMs whose disk survives. For other VMs its methods do nothing. A
+ * definition is created before its volume and deleted after it, so anything that a crash leaves
+ * behind belongs to a listed VM.
  */
 export class VmVolumes {
   readonly #deps: VmVolumesDeps
@@ -29,18 +33,20 @@ export class VmVolumes {
     this.#deps = deps
   }
 
-  /** As {@link prepare}; if that fails, the VM is deleted, unless its guest may have run. */
+  /** Like {@link prepare}, but deletes the VM on failure, unless its guest may have run. */
   async prepareNew(vm: VmDefinition, options: AbortOptions): Promise<void> {
     try {
       await this.prepare(vm, options)
     } catch (error) {
-      // If this fails too, the VM stays in the list, and says what to do.
+      // If this fails too, the VM stays listed and its status says what to do.
       await this.#discard(vm).catch(() => {})
       throw error
     }
   }
 
-  /** Making it takes long: by now another may have finished it, or given its name to a new VM. */
+  /**
+   * Deletes a half-created VM, unless another node has meanwhile finished it or reused its name.
+   */
   async #discard(vm: VmDefinition): Promise<void> {
     const definitions = this.#deps.definitions()
     const { id, volume } = await definitions.change(vm.name, (now) =>
@@ -53,7 +59,10 @@ export class VmVolumes {
     await definitions.delete(vm.name, (now) => checkStopped(now, vm))
   }
 
-  /** Makes it, and writes the image to it, as far as that is still to do. Then the VM may boot. */
+  /**
+   * Creates the volume and writes the image to it, skipping what is already done. The VM may then
+   * boot.
+   */
   async prepare(vm: VmDefinition, options: AbortOptions): Promise<void> {
     const { volumes, imagePath } = this.#deps
     if (vm.volume?.stage !== 'planned') return
@@ -73,7 +82,8 @@ export class VmVolumes {
       await this.protect(vm, options)
       await this.#write(vm, path, options)
     } catch (error) {
-      // Who deleted the VM before its volume was made has found none, and nobody else may erase it.
+      // A deletion that came before the volume existed found nothing to remove, and no other node
+      // may remove it.
       if ((await this.#stageOf(vm, {})) === 'removed') await this.#erase(vm, {})
       throw error
     }
@@ -86,7 +96,8 @@ export class VmVolumes {
 
   async #write(vm: VmDefinition, path: string | undefined, options: AbortOptions): Promise<void> {
     await using disk = await this.#deps.volumes.attach(volumeNameOf(vm), options)
-    // Under the lease: another may have finished meanwhile, and the guest have written since.
+    // Check again under the lease: another node may have finished, and the guest may have written
+    // since.
     const stage = await this.#stageOf(vm, options)
     if (stage === 'removed') throw new ConflictError(`${vm.name} was deleted meanwhile`)
     if (stage !== 'planned') return
@@ -95,25 +106,28 @@ export class VmVolumes {
     await this.#reach(vm, 'written', options)
   }
 
-  /** It gets a copy more than the VM wants backups, as soon as there are machines for them. */
+  /**
+   * Sets the volume's replica count to the number of standbys plus one. Replicas are added as
+   * machines become available.
+   */
   async protect(vm: VmDefinition, options: AbortOptions): Promise<void> {
     if (vm.volume === undefined) return
     const copies = vm.backups + 1
     await this.#deps.volumes.change(volumeNameOf(vm), { copies }, options).catch(ifMissing)
   }
 
-  /** Its hosts may open it, and get its new copies. */
+  /** Allows the VM's hosts to open the volume, and places new replicas on them. */
   async follow(vm: VmDefinition, options: AbortOptions = {}): Promise<void> {
     if (vm.volume?.stage !== 'written') return
     await this.#deps.volumes.change(volumeNameOf(vm), placesOf(vm), options)
   }
 
-  /** Nothing: there is none. */
+  /** Returns the volume's status, or undefined if there is no volume. */
   async show(vm: VmDefinition, options: AbortOptions = {}): Promise<VolumeView | undefined> {
     return vm.volume && (await this.#deps.volumes.show(volumeNameOf(vm), options).catch(ifMissing))
   }
 
-  /** Of a VM that is stopped, and never boots again. */
+  /** Removes the volume of a stopped VM, which can then never boot again. */
   async remove(vm: VmDefinition, options: AbortOptions): Promise<void> {
     if (vm.volume === undefined) return
     await this.#reach(vm, 'removed', options)
@@ -141,7 +155,7 @@ export class VmVolumes {
   }
 }
 
-/** @throws {ConflictError} it runs, or is not the one that was meant */
+/** @throws {ConflictError} the VM is running, or is another VM with the same name */
 export function checkStopped(
   { name, id, isStopped }: VmDefinition,
   meant: Pick<VmDefinition, 'id'>,

@@ -1,4 +1,4 @@
-/** As much of multicast DNS as it takes to tell the address of a name (RFC 6762). */
+/** The parts of multicast DNS that are needed to resolve a name to an IPv4 address (RFC 6762). */
 import { ipv4Bytes } from '@mycelium/interface/ipv4'
 
 const HEAD_BYTES = 12
@@ -6,23 +6,29 @@ const A = 1
 const NSEC = 47
 const ANY = 255
 const INTERNET = 1
-/** In the class of a record: it replaces what caches have. */
+/** The cache-flush bit in a record's class. */
 const FLUSH = 0x8000
 const AUTHORITATIVE_ANSWER = 0x8400
-/** Whether it is an answer, its opcode and its result: all 0 in a question. */
+/** The mask of the response flag, the opcode and the response code, which are all 0 in a query. */
 const NOT_A_QUESTION = 0xf80f
 const POINTER = 0xc0
 const LABEL_BYTES_MAX = 63
-/** Appendix C. Pointers let each question of a message repeat the longest name. */
+/**
+ * The length limit of a name (appendix C). With pointers, every question could repeat the longest
+ * name.
+ */
 const NAME_BYTES_MAX = 255
-/** Labels and pointers of one name, and questions of one message, that are read. */
+/** The most labels and pointers that are read per name, and questions per message. */
 const STEPS_MAX = 128
-/** A name that is gone is not taken back, it runs out. */
+/** The TTL of records. A removed name is not withdrawn, but expires. */
 const TTL_SECONDS = 30
-/** Section 6.7. */
+/** The TTL in legacy unicast responses (section 6.7). */
 const PLAIN_TTL_SECONDS = 10
 
-/** The second is for resolvers that ask only for names of two labels, as nss-mdns by default. */
+/**
+ * Returns a VM's two mDNS names. The second is for resolvers that query only two-label names, as
+ * nss-mdns does by default.
+ */
 export function namesOf(vm: string, network: string): readonly [string, string] {
   const words = network
     .normalize('NFKD')
@@ -44,7 +50,7 @@ export interface Query {
   readonly questions: readonly Question[]
 }
 
-/** Nothing: it is malformed, or no query. */
+/** Parses a query. Returns undefined if the message is malformed or not a query. */
 export function readQuery(message: Uint8Array): Query | undefined {
   const view = new DataView(message.buffer, message.byteOffset, message.byteLength)
   if (message.length < HEAD_BYTES || (view.getUint16(2) & NOT_A_QUESTION) !== 0) return undefined
@@ -92,7 +98,10 @@ function nameBytes(name: string): number[] {
   ])
 }
 
-/** For everybody: the address, and that the name has nothing else, so nobody waits for IPv6. */
+/**
+ * Builds a multicast response with the A record, and an NSEC record so that nobody waits for an
+ * IPv6 address.
+ */
 export function announcementOf(name: string, address: string): Uint8Array {
   const record = (type: number, data: readonly number[]): number[] => [
     ...nameBytes(name),
@@ -106,7 +115,7 @@ export function announcementOf(name: string, address: string): Uint8Array {
   ])
 }
 
-/** For a resolver that asks as it would ask a name server. */
+/** Builds a legacy unicast response, for a resolver that queries as it would a DNS server. */
 export function plainAnswerOf(id: number, { name, type }: Question, address: string): Uint8Array {
   const isAsked = type === A || type === ANY
   const record = [POINTER, HEAD_BYTES, ...words(A, INTERNET, 0, PLAIN_TTL_SECONDS, 4)]

@@ -1,28 +1,29 @@
-/** Which VM has which address and ports in the house. */
+/** The LAN plan: which VM has which virtual IP and ports. */
 import { formatIpv4, parseIpv4 } from '@mycelium/interface/ipv4'
 import { parseIpv4Interface } from '../ipv4.ts'
 import { eachPort, isLocal, type Port, type Ports } from './ports.ts'
 
 export const RANGE_ADDRESSES_MAX = 256
-/** As many as a gateway serves. */
+/** The most published VMs, which is as many as a gateway serves. */
 export const PUBLICATIONS_MAX = 64
-/** Of one VM: each may cost a socket. */
+/** The most published ports per VM. Each may cost a socket. */
 export const PORTS_MAX = 1_024
 
-/** Both belong to it. */
+/** An inclusive range of IPv4 addresses. */
 export interface AddressRange {
   readonly first: number
   readonly last: number
 }
 
+/** The virtual IP and published ports of one VM. */
 export interface Publication {
   readonly vm: string
-  /** Of the VM: another of its name is not published by that. */
+  /** The VM's id, so that a later VM with the same name is not published. */
   readonly id: string
-  /** Absent: all its ports are local. */
+  /** Its virtual IP. It is absent if all its ports are loopback ports. */
   readonly address?: string
   readonly isShared: boolean
-  /** Only local ones have an address. */
+  /** The ports. Only loopback ports have an `address`. */
   readonly ports: readonly Ports[]
 }
 
@@ -33,11 +34,11 @@ export interface HousePlan {
 
 export interface Refusal {
   readonly problem: string
-  /** Somebody else has what is wanted. */
+  /** True if the request conflicts with something that is already in use. */
   readonly isTaken?: boolean
 }
 
-/** Of `192.168.1.240-192.168.1.249`, `192.168.1.240-249`, `192.168.1.240/29` or one address. */
+/** Parses `192.168.1.240-192.168.1.249`, `192.168.1.240-249`, `192.168.1.240/29` or one address. */
 export function parseRange(text: string): AddressRange | Refusal {
   const [, start = '', end = start, prefix = '32'] =
     /^([\d.]+)(?:-([\d.]+)|\/([12]?\d|3[012]))?$/.exec(text) ?? []
@@ -78,13 +79,14 @@ export function without(plan: HousePlan, name: string): HousePlan {
   return { ...plan, publications: plan.publications.filter(({ vm }) => vm !== name) }
 }
 
-/** Its ports may name an address of the range. */
+/** A request to publish a VM. Its ports may name an address in the range. */
 export type Wish = Omit<Publication, 'address'>
 
 /**
- * A VM keeps its address where it can. Those that share one move together.
+ * Returns the plan with this VM published. The VM keeps its address if it can, and VMs that share
+ * an address move together.
  *
- * @param strangers - who was found to have an address, by address
+ * @param conflicts - the other devices that were found to use an address, by address
  */
 export function withPublication(
   plan: HousePlan,
@@ -169,7 +171,10 @@ export function placeOf(
   return `${address}:${own}/${protocol}`
 }
 
-/** With what a VM had before, unless that has gone to another meanwhile. */
+/**
+ * Returns the plan with a VM's earlier publication restored, unless another VM has taken its
+ * address or ports.
+ */
 export function restored(plan: HousePlan, before: Publication | undefined): HousePlan {
   if (before === undefined) return plan
   const { address, isShared } = before

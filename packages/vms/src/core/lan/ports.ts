@@ -1,4 +1,4 @@
-/** Ports as Docker's `-p` names them. */
+/** Parses and formats ports in the syntax of Docker's `-p`. */
 import { parseIpv4 } from '@mycelium/interface/ipv4'
 
 const FORM = /^(?:(?:([^:]*):)?(\d+(?:-\d+)?)?:)?(\d+(?:-\d+)?)(?:\/(\w+))?$/
@@ -6,18 +6,21 @@ export const PORT_MAX = 65_535
 
 export interface Port {
   readonly protocol: 'tcp' | 'udp'
-  /** On which it is open. Absent: the VM's in the house. */
+  /** The address to listen on. The default is the VM's virtual IP. */
   readonly address?: string
   readonly own: number
   readonly guest: number
 }
 
-/** So many ports in a row, on both sides. */
+/** A range of `count` consecutive ports on both sides. */
 export interface Ports extends Port {
   readonly count: number
 }
 
-/** Of `[[ADDRESS:][OWN]:]GUEST[/PROTOCOL]`. @returns why not, if it names none */
+/**
+ * Parses `[[ADDRESS:][OWN]:]GUEST[/PROTOCOL]`.
+ * @returns the ports, or an error message
+ */
 export function parsePorts(text: string): Ports | string {
   if (text.startsWith('[')) return 'guests have no IPv6'
   const [, address = '', ownText, guestText, named = 'tcp'] = FORM.exec(text) ?? []
@@ -54,12 +57,12 @@ export function eachPort(all: readonly Ports[]): readonly Port[] {
   )
 }
 
-/** For programs of a gateway's machine alone. */
+/** Returns true for a loopback port, which only programs on a gateway's machine can reach. */
 export function isLocal({ address }: Port): boolean {
   return address?.startsWith('127.') === true
 }
 
-/** What guests usually speak on a port. */
+/** The usual URL scheme of well-known ports. */
 const SCHEMES: Readonly<Record<number, string>> = {
   22: 'ssh',
   80: 'http',
