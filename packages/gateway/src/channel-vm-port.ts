@@ -49,7 +49,7 @@ export class ChannelVmPort extends TypedTarget<VmPortEvents> implements Gateways
     for (const [gateway, unwanted] of this.#dialed) {
       if (wanted.delete(gateway)) continue
       this.#dialed.delete(gateway)
-      unwanted.abort(new Error('the VM has no way there any more'))
+      unwanted.abort(new Error('the VM no longer uses this gateway'))
     }
     for (const gateway of wanted) {
       const unwanted = new AbortController()

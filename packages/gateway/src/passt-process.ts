@@ -120,7 +120,7 @@ export class PasstProcess {
     })
     child.on('close', (code) => {
       const last = code === null ? undefined : lastLineOf(complaint)
-      if (this.#child === child) this.#failed(last ?? 'its passt has ended')
+      if (this.#child === child) this.#failed(last ?? 'its passt process has exited')
     })
     this.#receive(child.stdio[3] as Socket)
     this.send(this.#introduction)
@@ -180,7 +180,7 @@ async function tryPorts(
 
 const REASONS: Readonly<Record<string, string>> = {
   EADDRINUSE: 'another program has this port',
-  EACCES: 'ports below 1024 need root, take a higher one',
+  EACCES: 'ports below 1024 need root, choose a higher one',
 }
 
 /** Returns passt's last error line, skipping its complaints about a missing syslog. */

@@ -98,13 +98,13 @@ function refusal(name: string, error: unknown): unknown {
   return new TapError({ name, reason: `${syscall}: ${code}`, fix }, { cause: error })
 }
 
-const FIX_LOST = 'start the gateway anew'
+const FIX_LOST = 'restart the gateway'
 const NEEDS_RIGHTS =
   'run it as root, or in a network namespace of its own (unshare --user --map-root-user --net)'
 const FIXES: Readonly<Record<string, string>> = {
   'open ENOENT': 'load the module: sudo modprobe tun',
   'open ENODEV': 'load the module: sudo modprobe tun',
   open: 'run it as root, or let its user open the device: sudo chmod 666 /dev/net/tun',
-  'TUNSETIFF EBUSY': 'take another name, or end the program that has this interface',
+  'TUNSETIFF EBUSY': 'choose another name, or stop the program that uses this interface',
   TUNSETIFF: NEEDS_RIGHTS,
 }

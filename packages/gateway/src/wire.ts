@@ -72,7 +72,7 @@ export function decodeHostMessage(bytes: Uint8Array): HostMessage {
       const activation = { type, fencing, received: toNumber(third) } as const
       expectNothing(rest)
       if (first === 0n) return activation
-      if (first >= fencing) throw new GatewayMessageError(`${fencing} runs on from ${first}`)
+      if (first >= fencing) throw new GatewayMessageError(`fencing epoch ${fencing} cannot resume from epoch ${first}`)
       return { ...activation, from: { fencing: first, counter: toNumber(second) } }
     }
     case 'sent':
@@ -127,12 +127,12 @@ function decode<Type extends string>(
   types: Readonly<Record<Type, number>>,
 ): Decoded<Type> {
   if (bytes.length < HEAD_BYTES) {
-    throw new GatewayMessageError(`a message of ${bytes.length} bytes`)
+    throw new GatewayMessageError(`a message of ${bytes.length} bytes is too short`)
   }
   const view = new DataView(bytes.buffer, bytes.byteOffset, HEAD_BYTES)
   const code = view.getUint8(0)
   const type = (Object.keys(types) as Type[]).find((name) => types[name] === code)
-  if (type === undefined) throw new GatewayMessageError(`a message of type ${code}`)
+  if (type === undefined) throw new GatewayMessageError(`unknown message type ${code}`)
   const number = (index: number): bigint => view.getBigUint64(8 + 8 * index, true)
   return {
     type,
@@ -143,10 +143,10 @@ function decode<Type extends string>(
 }
 
 function toNumber(value: bigint): number {
-  if (value > BigInt(Number.MAX_SAFE_INTEGER)) throw new GatewayMessageError(`number ${value}`)
+  if (value > BigInt(Number.MAX_SAFE_INTEGER)) throw new GatewayMessageError(`number ${value} is too large`)
   return Number(value)
 }
 
 function expectNothing({ length }: Uint8Array): void {
-  if (length > 0) throw new GatewayMessageError(`${length} bytes too many`)
+  if (length > 0) throw new GatewayMessageError(`a message has ${length} trailing bytes`)
 }

@@ -133,7 +133,7 @@ describe.skipIf(why !== '')(`a way to guests without root${why}`, () => {
     const [pid = 0] = pidsWith(line)
     expect(pid).toBeGreaterThan(1)
     process.kill(pid, 'SIGKILL')
-    await vi.waitFor(() => expect(whys).toEqual(['its passt has ended']), PATIENCE)
+    await vi.waitFor(() => expect(whys).toEqual(['its passt process has exited']), PATIENCE)
     await connected(guest.own)
     segment.setGuests([])
     await vi.waitFor(() => {

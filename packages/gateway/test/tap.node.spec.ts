@@ -65,8 +65,8 @@ describe.skipIf(why !== '')(`a TAP interface${why}`, () => {
     const ran = run(...NAMESPACE, ...NODE, `${twice}; process.exit()`)
     expect(JSON.parse(ran.stdout)).toEqual({
       code: 'ERR_GATEWAY_TAP',
-      message: expect.stringMatching(/^no interface same: TUNSETIFF: EBUSY\. To do: /) as string,
-      fix: 'take another name, or end the program that has this interface',
+      message: expect.stringMatching(/^TAP interface same is unavailable: TUNSETIFF: EBUSY\. To do: /) as string,
+      fix: 'choose another name, or stop the program that uses this interface',
     })
   })
 
@@ -86,7 +86,7 @@ describe.skipIf(why !== '')(`a TAP interface${why}`, () => {
     `,
     )
     expect(ran).toMatchObject({
-      stdout: 'no interface gone: it was deleted. To do: start the gateway anew\n',
+      stdout: 'TAP interface gone is unavailable: it was deleted. To do: restart the gateway\n',
       status: 0,
     })
   })
@@ -113,7 +113,7 @@ it('is refused to who may not have one, with what to do', ({ skip }) => {
   const { code, message } = JSON.parse(ran.stdout) as { code: string; message: string }
   expect(code).toBe('ERR_GATEWAY_TAP')
   expect(message).toMatch(
-    /^no interface mycelium%d: (?:open: EACCES|TUNSETIFF: EPERM)\. To do: run/,
+    /^TAP interface mycelium%d is unavailable: (?:open: EACCES|TUNSETIFF: EPERM)\. To do: run/,
   )
 })
 

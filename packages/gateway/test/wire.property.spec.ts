@@ -81,6 +81,6 @@ describe('messages', () => {
   it('of a host that runs on from a newer one are refused', () => {
     const from = { fencing: 7n, counter: 1 }
     const parts = encodeHostMessage({ type: 'activate', fencing: 7n, from, received: 0 })
-    expect(() => decodeHostMessage(joined(parts))).toThrow('7 runs on from 7')
+    expect(() => decodeHostMessage(joined(parts))).toThrow('epoch 7 cannot resume from epoch 7')
   })
 })

@@ -8,7 +8,7 @@ import { ipv4Bytes } from '@mycelium/interface/ipv4'
 export function parseMac(text: string): Uint8Array {
   const mac = Uint8Array.from(text.split(':'), (part) => Number.parseInt(part, 16))
   if (!/^[\da-f]{2}(?::[\da-f]{2}){5}$/i.test(text) || isGroup(mac)) {
-    throw new RangeError(`mac must be like 52:54:00:12:34:56, and of one card, got ${text}`)
+    throw new RangeError(`mac must be a unicast address like 52:54:00:12:34:56, got ${text}`)
   }
   return mac
 }

@@ -38,7 +38,7 @@ export function wholeFrames(bytes: Uint8Array): number {
 export function readBatch(bytes: Uint8Array): FrameBatch {
   const batch = countFrames(bytes)
   const isPassing = selectFrames(batch, hasPassingLength)?.count === batch.count
-  if (!isPassing) throw new GatewayMessageError(`a batch of ${batch.count} frames with a wrong one`)
+  if (!isPassing) throw new GatewayMessageError(`a batch of ${batch.count} frames has one of invalid length`)
   return batch
 }
 
@@ -59,7 +59,7 @@ function countFrames(bytes: Uint8Array): FrameBatch {
   let count = 0
   let at = 0
   for (; at < bytes.length; count++) at += LENGTH_BYTES + lengthAt(bytes, at)
-  if (at !== bytes.length) throw new GatewayMessageError('a batch that ends in a frame')
+  if (at !== bytes.length) throw new GatewayMessageError('the last frame of a batch is truncated')
   return { bytes, count }
 }
 

@@ -44,7 +44,7 @@ test('frames pass between the shortest and the longest; one of another length do
   expect(readBatch(batch(new Uint8Array(FRAME_BYTES_MIN), longest)).count).toBe(2)
   for (const size of [FRAME_BYTES_MIN - 1, FRAME_BYTES_MAX + 1, 0]) {
     const bad = batch(new Uint8Array(size), longest)
-    expect(() => readBatch(bad)).toThrow('a batch of 2 frames with a wrong one')
+    expect(() => readBatch(bad)).toThrow('a batch of 2 frames has one of invalid length')
     expect(passingFrames(bad)).toEqual({ bytes: batch(longest), count: 1 })
   }
   expect(() => readBatch(new Uint8Array(0))).toThrow('a batch of 0 frames')

@@ -99,7 +99,7 @@ export const vmPorts = z.lazy(() =>
     .array(z.object({ own: port, guest: port }))
     .max(16, 'at most 16')
     .refine((ports) => new Set(ports.map(({ own }) => own)).size === ports.length, {
-      message: 'a port leads to one of the guest, this names it twice',
+      message: 'a port is listed twice, but can be forwarded to only one guest port',
     }),
 )
 

@@ -89,7 +89,7 @@ export class Consoles implements Disposable {
       if (record?.lastLines && asked.after === undefined) {
         return { lines: record.lastLines, next: '', missed: 0 }
       }
-      throw new NotReadyError(`nobody runs ${vm}`)
+      throw new NotReadyError(`no node runs ${vm}`)
     }
     if (node === transport.self) return { ...(await this.#readHere(asked, signal)), node }
     const done = new AbortController()
@@ -108,7 +108,7 @@ export class Consoles implements Disposable {
       const answered = await transport.request(node, bytes, options)
       return { ...answer.parse(JSON.parse(Buffer.from(answered).toString())), node }
     } catch (cause) {
-      throw new NotReadyError(`${node} does not tell what ${vm} prints`, { cause })
+      throw new NotReadyError(`${node} did not send the console output of ${vm}`, { cause })
     } finally {
       done.abort()
     }

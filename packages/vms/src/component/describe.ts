@@ -18,7 +18,7 @@ const KEEPERS_MIN = 3
 const SAFE = {
   memory: 'protected',
   disk: 'its disk is protected',
-  restart: 'boots elsewhere after a death, without its scratch disk',
+  restart: 'boots elsewhere after a failure, without its scratch disk',
 } as const
 
 /**
@@ -156,7 +156,7 @@ export function unableOf(
     const why = hosts.includes(node) ? unfit : whyNotNew(candidate)
     if (why !== undefined) return { node, why }
     if (hosts.includes(node) || freeMebibytes >= needed) return []
-    return { node, why: `it has ${Math.max(0, freeMebibytes)} MiB for it, and needs ${needed}` }
+    return { node, why: `it has ${Math.max(0, freeMebibytes)} MiB free, and needs ${needed}` }
   })
 }
 
@@ -171,9 +171,9 @@ function wantedBy({ hardware, accelerator, cpus, ...guest }: VmDefinition): stri
 
 /** Returns the remedy for a VM that should be running but runs nowhere. */
 export function fixOfLost({ name, disk }: Pick<VmDefinition, 'name' | 'disk'>): string {
-  if (disk) return 'wait: if no backup takes over within a minute, it boots from its disk'
+  if (disk) return 'wait: if no standby takes over within a minute, it boots from its disk'
   const anew = `mycelium vm stop ${name}, then mycelium vm start ${name}`
-  return `wait for a backup; if none takes over, its memory is lost, and it begins anew by ${anew}`
+  return `wait for a standby; if none takes over, its memory is lost: reboot it with ${anew}`
 }
 
 /**
@@ -211,31 +211,31 @@ function vmStatusMessage(
     case 'starting':
       return 'starts'
     case 'lost':
-      return `nobody runs it. To do: ${fixOfLost(vm)}`
+      return `no node runs it. To do: ${fixOfLost(vm)}`
     case 'running': {
       if (vm.backups === 0) return 'runs, not protected'
       if (vm.protectedBy >= vm.backups) {
         if (bearsDeath(vm)) return SAFE[vm.survive ?? 'memory']
-        if (vm.pair) return 'held twice, but not every death is borne now: status says why'
-        return 'held twice, but lost with the node that alone votes: add a place or a third node'
+        if (vm.pair) return 'replicated, but not every failure is tolerated now: status says why'
+        return 'replicated, but lost if the only voter fails: add a witness or a third node'
       }
       const isHeld = vm.unprotected === 'hold' && vm.protectedBy === 0
-      const waits = 'what it says waits for a backup'
+      const waits = 'its output is held until a standby is in sync'
       if (vm.hosts <= vm.backups) {
         const count = vm.backups + 1 - vm.hosts
         const nodes = count === 1 ? 'node' : 'nodes'
         const wanted = `${count} more ${nodes} wanted: ${vm.wanted}`
         if (isHeld) return `${waits}: ${wanted}`
-        return vm.protectedBy === 0 ? `runs without a backup: ${wanted}` : wanted
+        return vm.protectedBy === 0 ? `runs without a standby: ${wanted}` : wanted
       }
       if (isHeld) return waits
       if (vm.away.length > 0) {
         const away = `${vm.away.join(', ')} cannot be reached`
-        return vm.protectedBy === 0 ? `unprotected: ${away}` : `lacks a backup: ${away}`
+        return vm.protectedBy === 0 ? `unprotected: ${away}` : `lacks a standby: ${away}`
       }
       return vm.protectedBy === 0
-        ? 'unprotected: its backup is being filled'
-        : 'one more backup is filled'
+        ? 'unprotected: its standby is syncing'
+        : 'one more standby is syncing'
     }
   }
 }

@@ -28,7 +28,7 @@ export async function takeDevGateway(before?: string): Promise<DevGateway> {
     const claim = await claimOf(address)
     if (claim !== undefined) return { address, [Symbol.asyncDispose]: claim }
   }
-  throw new NotReadyError('this machine reaches all networks that VMs could be in', {
+  throw new NotReadyError('all default subnets for VMs are in use on this machine', {
     fix: 'choose one with --gateway, as 10.77.0.1/24',
   })
 }

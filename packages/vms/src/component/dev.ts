@@ -38,7 +38,7 @@ export async function prepareDev({
       gateway = await takeGateway(opened, keptIn)
     } catch (error) {
       // After any error the dev network still starts, since it is useful without VMs.
-      lack = `VMs have no network: ${(error as Error).message}. Then start this anew`
+      lack = `VMs have no network: ${(error as Error).message}. Then run this command again`
     }
   }
   // The daemon reports why QEMU is unusable.

@@ -53,7 +53,7 @@ export function checkKernelArguments(vm: VmDefinition, image: Kernel): void {
   } catch (error) {
     throw new UsageError(`its boot files: ${(error as Error).message}`)
   }
-  if (excess > 0) throw new UsageError(`its boot files take ${excess} bytes more than there are`)
+  if (excess > 0) throw new UsageError(`its boot files take ${excess} bytes more than the limit`)
 }
 
 function kernelArgumentsOf(vm: VmDefinition, { kernelArguments }: Kernel): string {

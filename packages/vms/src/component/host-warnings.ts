@@ -51,7 +51,7 @@ function whyPaused(vm: PlacedVm, known: readonly KnownHost[]): string[] {
   const cost = (vm.survive ?? 'memory') === 'memory' ? hashCostOf(vm, known) : undefined
   if (cost === undefined) return []
   return [
-    `each checkpoint pauses the guest for up to ${cost.pauseMs} ms, and each answer waits for ` +
+    `each checkpoint pauses the guest for up to ${cost.pauseMs} ms, and each response waits for ` +
       `one. On ${cost.nodes.join(', ')} changed pages are found only by hashing all ` +
       `${vm.memoryMebibytes} MiB. To do: see what doctor says there, or choose --survive disk`,
   ]

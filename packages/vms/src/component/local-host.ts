@@ -81,7 +81,7 @@ export class LocalHost {
 
   /** Relays a request from a peer's host process. Rejects with the local host's error code. */
   async asked(from: NodeId, question: Uint8Array): Promise<Uint8Array> {
-    if (this.#questions.size >= QUESTIONS_MAX) throw new Error('too many questions wait')
+    if (this.#questions.size >= QUESTIONS_MAX) throw new Error('too many requests are pending')
     const id = ++this.#lastId
     const pending = Promise.withResolvers<Uint8Array>()
     this.#questions.set(id, pending)

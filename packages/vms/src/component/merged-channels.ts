@@ -9,7 +9,7 @@ export class MergedChannels implements BulkChannelProvider {
   }
 
   open(): never {
-    throw new TypeError('channels are opened at the provider that leads to the peer')
+    throw new TypeError('merged channels only accept: open a channel at its own provider')
   }
 
   /** Starts listening on all providers at once. */

@@ -30,7 +30,7 @@ export class PersistentChannels implements AsyncDisposable {
     for (const [node, end] of this.#ends) {
       if (nodes.includes(node)) continue
       this.#ends.delete(node)
-      end.abort(new Error('nothing is wanted of it any more'))
+      end.abort(new Error('the channel is no longer needed'))
     }
     for (const node of nodes) {
       if (this.#ends.has(node)) continue

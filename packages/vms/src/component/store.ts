@@ -107,7 +107,7 @@ export class VmStore implements AsyncDisposable {
     throw new ConflictError(
       (await this.find(name, options))
         ? `there is a VM ${name} already`
-        : `another VM has the address ${definition.network?.address} since a moment ago`,
+        : `another VM has just taken the address ${definition.network?.address}`,
     )
   }
 

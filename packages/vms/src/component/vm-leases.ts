@@ -55,7 +55,7 @@ export class VmLeases {
       await pause(POLL_INTERVAL_MS, signal, clock)
     }
     if (!late.aborted) throw signal.reason
-    throw new NotReadyError(`${name} does not get there`, { fix: `mycelium vm show ${name}` })
+    throw new NotReadyError(`timed out waiting for ${name}`, { fix: `mycelium vm show ${name}` })
   }
 
   /**

@@ -202,7 +202,7 @@ export class VmManager implements AsyncDisposable {
         stateChanged: (vm, state) => this.health.hostChanged(vm, state),
         notMoved: (vm, { attempt, why }) => {
           definitions.refuseMove(vm, attempt, why, this.#stopped).catch((error: unknown) => {
-            logger.log('debug', 'nobody hears why a VM stays', { vm, error: String(error) })
+            logger.log('debug', 'failed migration not recorded', { vm, error: String(error) })
           })
         },
       },
@@ -224,7 +224,7 @@ export class VmManager implements AsyncDisposable {
     this.#ends.use(
       await listenForReleases(this.#near.socketPath('release' as NodeId), (message) => {
         primary.leases.giveBack(message, this.#stopped).catch((error: unknown) => {
-          logger.log('debug', 'no lease given back', { error: String(error) })
+          logger.log('debug', 'lease not released', { error: String(error) })
         })
       }),
     )
@@ -356,7 +356,7 @@ export class VmManager implements AsyncDisposable {
     const ours = all.filter((one) => one.hosts.includes(this.#self) || hosts.isHosting(one.name))
     sweepDisks(diskFolderOf(paths.dataFolder), new Set(ours.map(diskNameOf)), clock.unixMs()).then(
       (count) => void (this.#hasDisks = count > 0),
-      (error: unknown) => logger.log('warn', 'old disks stay', { error: String(error) }),
+      (error: unknown) => logger.log('warn', 'old disks not removed', { error: String(error) }),
     )
   }
 

@@ -16,11 +16,11 @@ export function remedyOfVms(error: Parameters<RemedyOf>[0], vmDisk?: string): st
   switch (codeOf(error)) {
     case 'ERR_IMAGES_DAMAGED':
       return error.path?.endsWith('.json')
-        ? 'remove this file, with which all images go'
+        ? 'remove this file, which removes all images'
         : 'remove the image with mycelium image remove, and import it again'
     case 'ERR_ENDOPHYTE_DISK':
     case 'ERR_VOLUME_FORMAT':
-      return vmDisk && `if another node runs the VM, move ${vmDisk} away, and it is copied anew`
+      return vmDisk && `if another node runs the VM, move ${vmDisk} away, and it is copied again`
     default:
       return undefined
   }
@@ -48,13 +48,13 @@ export const VMS_WORDS: Words = {
     'VMs are hosted here': ({ isEmulated, reason }) =>
       isEmulated === 'true' ? `VMs run here, but slower than they could: ${reason}` : undefined,
     'gateway-guest-unreachable': ({ address, why }) =>
-      `${address} is not reached from here: ${why}`,
+      `${address} is unreachable from here: ${why}`,
     'VM runs here': ({ vm }) => `${vm} runs here`,
-    'VM taken over': ({ vm }) => `${vm} goes on here: the machine that ran it has failed`,
-    'VM is well again': ({ vm }) => `${vm} is well again`,
+    'VM taken over': ({ vm }) => `${vm} was taken over here: the machine that ran it has failed`,
+    'VM is well again': ({ vm }) => `${vm} is healthy again`,
     'VM is in danger': ({ vm, why }) => `${vm} is in danger: ${why}`,
     'VMs are reached by ports of this machine': () =>
-      'VMs are reached at addresses that begin with 127: this user may make no network interface',
+      'VMs are reached at addresses that begin with 127: this user may not create network interfaces',
     'image is made': ({ image, step }) => `${image}: ${step}`,
   },
 }

@@ -104,7 +104,7 @@ export function describeLack({
   ...guest
 }: GuestSize & Pick<VmHostsPlan, 'backups' | 'candidates'>): string {
   const needs = [`${memoryFor(guest, 'active')} MiB on the node that runs it`]
-  if (backups > 0) needs.push(`${memoryFor(guest, 'backup')} MiB on each backup`)
+  if (backups > 0) needs.push(`${memoryFor(guest, 'backup')} MiB on each standby`)
   const free = candidates
     .toSorted((one, other) => (other.freeMebibytes ?? 0) - (one.freeMebibytes ?? 0))
     .map(({ node, freeMebibytes = 0 }) => `${Math.max(0, freeMebibytes)} MiB on ${node}`)

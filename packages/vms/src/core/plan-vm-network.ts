@@ -76,7 +76,7 @@ export function planVmNetwork(request: VmNetworkRequest): VmNetworkPlan | VmNetw
     (one) => isHostOf(one, host) && (length === undefined || length === `${one.prefixLength}`),
   )
   if (network === undefined) {
-    return { problem: `no gateway leads to ${wanted}: they are ${names}`, isTaken: false }
+    return { problem: `${wanted} is in no gateway's subnet: the gateways are ${names}`, isTaken: false }
   }
   if (taken.has(host)) return { problem: `${text} is taken`, isTaken: true }
   return planOf({ ...network, host }, gateways)

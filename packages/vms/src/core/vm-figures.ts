@@ -15,9 +15,9 @@ export function alertOf(figures: VmFigures, backupsWanted: number): string | und
   const { role, backupCount, pace } = figures
   if (role !== 'active') return undefined
   // `backupCount` is undefined until the first standby is in sync, which is no reason for an alert.
-  if (backupsWanted > 0 && backupCount === 0) return 'no other node holds it'
+  if (backupsWanted > 0 && backupCount === 0) return 'it has no standby in sync'
   if (pace === undefined || pace.state === 'normal') return undefined
-  return `its backups do not keep up: ${pace.state}`
+  return `its standbys do not keep up: ${pace.state}`
 }
 
 /** Returns the metrics of the VMs that run here, labelled by name. */
@@ -38,9 +38,9 @@ export function vmMetrics(hosts: readonly (readonly [string, VmFigures])[]): rea
   })
   const seconds = (ms: number | undefined): number | undefined => ms && ms / 1_000
   return [
-    gauge('backups', 'Others that can go on with it.', ({ backupCount }) => backupCount),
-    gauge('pause_seconds', 'Of its last checkpoint.', ({ pauseMs }) => seconds(pauseMs)),
-    gauge('lag_seconds', 'Until backups held it.', ({ lagMs }) => seconds(lagMs)),
-    gauge('slowed_ratio', 'Of the time it shall not run.', ({ pace }) => pace?.intensity),
+    gauge('backups', 'Number of standbys that are in sync.', ({ backupCount }) => backupCount),
+    gauge('pause_seconds', 'How long the last checkpoint paused the VM.', ({ pauseMs }) => seconds(pauseMs)),
+    gauge('lag_seconds', 'Time until the standbys had the last checkpoint.', ({ lagMs }) => seconds(lagMs)),
+    gauge('slowed_ratio', 'Fraction of time that throttling pauses the VM.', ({ pace }) => pace?.intensity),
   ]
 }

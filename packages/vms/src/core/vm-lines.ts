@@ -22,30 +22,30 @@ export interface NewVmView {
 export function newVmLines({ vm, endpoints, answers }: NewVmView): readonly string[] {
   const { name, state, message } = vm
   const look = `mycelium vm console ${name}`
-  if (state !== 'running') return [`${name}: ${message}. What it said: ${look}`]
+  if (state !== 'running') return [`${name}: ${message}. Its console: ${look}`]
   const where = endpoints.join(' and ')
   const safety = [safetyOf(vm), ...reasonsOf(vm)]
   if (answers) return [...safety, `it answers at ${where}`]
-  if (where !== '') return [...safety, `it does not answer at ${where} yet; what it says: ${look}`]
-  return [...safety, `${addressOf(vm)}; what it says: ${look}`]
+  if (where !== '') return [...safety, `it does not answer at ${where} yet; its console: ${look}`]
+  return [...safety, `${addressOf(vm)}; its console: ${look}`]
 }
 
 function safetyOf({ name, hosts, backups, protectedBy, survive }: NewVmView['vm']): string {
   const count = protectedBy.length
   if (count > 0 && survive === 'disk') {
-    return `${name} runs; if its machine dies, another boots it from all that it has flushed`
+    return `${name} runs; if its machine fails, another boots it from all that it has flushed`
   }
-  if (count > 0) return `${name} runs, and ${count} other ${nodes(count)} can go on with it`
-  const lost = 'nobody goes on with it if its machine fails'
-  if (backups === 0) return `${name} runs without a backup: ${lost}`
-  if (hosts.length > 1) return `${name} runs, and its backup is being filled`
-  return `${name} runs without a backup, as no other node can hold one: ${lost}`
+  if (count > 0) return `${name} runs, and ${count} other ${nodes(count)} can take over`
+  const lost = 'no node takes over if its machine fails'
+  if (backups === 0) return `${name} runs without a standby: ${lost}`
+  if (hosts.length > 1) return `${name} runs, and its standby is syncing`
+  return `${name} runs without a standby, as no other node can be one: ${lost}`
 }
 
 /** Returns lines that explain why the VM has too few standbys. */
 function reasonsOf({ hosts, backups, unable = [] }: NewVmView['vm']): readonly string[] {
   if (hosts.length > backups) return []
-  return unable.map(({ node, why }) => `${node} cannot go on with it: ${why}`)
+  return unable.map(({ node, why }) => `${node} cannot take it over: ${why}`)
 }
 
 function nodes(count: number): string {
@@ -54,6 +54,6 @@ function nodes(count: number): string {
 
 function addressOf({ address, unreachable }: NewVmView['vm']): string {
   if (address === undefined) return 'it has no network'
-  const reason = unreachable === undefined ? '' : `, which is not reached from here: ${unreachable}`
+  const reason = unreachable === undefined ? '' : `, which is unreachable from here: ${unreachable}`
   return `its address is ${address}${reason}`
 }

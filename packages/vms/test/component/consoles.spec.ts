@@ -127,7 +127,7 @@ it('a guest that has ended left its last lines, for who has not read on until th
 
 it('who wants an answer now hears that nobody can give it', async () => {
   runOn(undefined)
-  await expect(read(c)).rejects.toMatchObject({ message: 'nobody runs db' })
+  await expect(read(c)).rejects.toMatchObject({ message: 'no node runs db' })
   runOn(c)
   const refusal = { code: 'ERR_NODE_NOT_READY' }
   await expect(read(c)).rejects.toMatchObject(refusal)

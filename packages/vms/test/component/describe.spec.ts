@@ -13,9 +13,9 @@ const runs = (record: VmView['record']): VmView => {
 }
 
 test.each([
-  ['hold', true, [], 'what it says waits for a backup'],
+  ['hold', true, [], 'its output is held until a standby is in sync'],
   ['hold', false, [b], 'protected'],
-  ['continue', false, [], 'unprotected: its backup is being filled'],
+  ['continue', false, [], 'unprotected: its standby is syncing'],
 ] as const)('with %s, waiting: %s', (unprotected, isWaiting, protectedBy, message) => {
   // While it waits, the record names who may go on with it, but does not hold it.
   const inSync = isWaiting ? [b] : protectedBy
@@ -32,7 +32,7 @@ test('a backup whose machine is off is not said to be filled', () => {
     return describeVm({ keeperCount: 3, gateway: undefined }, vm, now, hosts).message
   }
   expect(messageWith(a)).toBe('unprotected: b cannot be reached')
-  expect(messageWith(a, b)).toBe('unprotected: its backup is being filled')
+  expect(messageWith(a, b)).toBe('unprotected: its standby is syncing')
 })
 
 test('a host that does not start is named with why, for as long as it is missed', () => {
@@ -44,7 +44,7 @@ test('a host that does not start is named with why, for as long as it is missed'
     const vm = { ...db, hosts: [a, b] }
     return describeVm({ keeperCount: 3, gateway: undefined }, vm, now, candidates).message
   }
-  expect(messageWith([])).toBe('what it says waits for a backup; last failure on b: no room')
+  expect(messageWith([])).toBe('its output is held until a standby is in sync; last failure on b: no room')
   expect(messageWith([b])).toBe('protected')
 })
 
@@ -65,18 +65,18 @@ test('what node would help is told, whatever waits for it, and why others cannot
     candidates,
   )
   expect(message).toBe(
-    'what it says waits for a backup: 1 more node wanted: ' +
+    'its output is held until a standby is in sync: 1 more node wanted: ' +
       'an x86 machine with QEMU, 2 processors and 512 MiB free',
   )
   expect(unable).toEqual([
     { node: a, why: 'it was updated since' },
     { node: b, why: 'it is an ARM machine' },
-    { node: c, why: 'it has 511 MiB for it, and needs 512' },
+    { node: c, why: 'it has 511 MiB free, and needs 512' },
   ])
 })
 
 test.each([
-  [2, 'held twice, but lost with the node that alone votes: add a place or a third node'],
+  [2, 'replicated, but lost if the only voter fails: add a witness or a third node'],
   [3, 'protected'],
 ])('of %i nodes that keep the state one may go', (keeperCount, message) => {
   const now = runs({ state: 'running', inSync: [b] })
@@ -88,7 +88,7 @@ test.each([
 
 test.each([
   [[a, b], 'protected'],
-  [[b], 'held twice, but not every death is borne now: status says why'],
+  [[b], 'replicated, but not every failure is tolerated now: status says why'],
 ])('of two with a place %j may go', (mayDie, message) => {
   const now = runs({ state: 'running', inSync: [b] })
   const voters = { keeperCount: 2, gateway: undefined, pair: { mayDie } }
@@ -123,8 +123,8 @@ test('one that is stopped is on no node, though its lease may not be free yet', 
 
 test.each([
   [[b], 'in-sync', 'its disk is protected'],
-  [[b], 'joining', 'unprotected: its backup is being filled'],
-  [[], 'in-sync', 'unprotected: its backup is being filled'],
+  [[b], 'joining', 'unprotected: its standby is syncing'],
+  [[], 'in-sync', 'unprotected: its standby is syncing'],
 ] as const)('on a volume, with standbys %j and another copy %s', (inSync, state, message) => {
   const volume = { bytes: 2 ** 20, isEncrypted: false, stage: 'written' } as const
   const vm = someVm({ version: 3, survive: 'disk', volume })

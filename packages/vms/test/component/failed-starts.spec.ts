@@ -5,7 +5,7 @@ import { refusalIn, FailedStarts } from '../../src/component/failed-starts.ts'
 import { someVm } from '../some-vm.ts'
 
 const ABILITIES = { architecture: 'x86_64', machineTypes: ['pc-q35-7.2'] } as const
-const WHY = "its QEMU does not take the guest: Unknown savevm section or instance 'rng' 0"
+const WHY = "its QEMU cannot load the guest: Unknown savevm section or instance 'rng' 0"
 const vm = someVm()
 const anew = { ...vm, bootEpoch: '12' }
 

@@ -114,7 +114,7 @@ describe('hosts of a new VM have the memory', () => {
     const free = [-5, 700, 100, 300, 200, 400]
     const candidates = free.map((freeMebibytes, at) => candidate(`n${at}`, { freeMebibytes }))
     expect(describeLack({ backups: 1, memoryMebibytes: 256, candidates })).toBe(
-      'a guest with 256 MiB needs 564 MiB on the node that runs it and 512 MiB on each backup; ' +
+      'a guest with 256 MiB needs 564 MiB on the node that runs it and 512 MiB on each standby; ' +
         'there are 700 MiB on n1, 400 MiB on n5, 300 MiB on n3, 200 MiB on n4, 100 MiB on n2, ' +
         'less on 1 more',
     )

@@ -38,7 +38,7 @@ describe('the network of a new VM', () => {
     'is not to have %s, to which no gateway leads',
     (wanted) => {
       expect(planVmNetwork({ gateways: [one, twin], taken: [], wanted })).toEqual({
-        problem: `no gateway leads to ${wanted}: they are 10.79.0.1/24`,
+        problem: `${wanted} is in no gateway's subnet: the gateways are 10.79.0.1/24`,
         isTaken: false,
       })
     },

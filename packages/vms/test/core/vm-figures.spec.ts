@@ -5,14 +5,14 @@ const well = { role: 'active', backupCount: 1, pace: { state: 'normal', intensit
 
 describe('a VM gives an alert', () => {
   it('when no other node holds it any more, and one should', () => {
-    expect(alertOf({ ...well, backupCount: 0 }, 1)).toBe('no other node holds it')
+    expect(alertOf({ ...well, backupCount: 0 }, 1)).toBe('it has no standby in sync')
     expect(alertOf({ ...well, backupCount: 0 }, 0)).toBeUndefined()
     expect(alertOf({ role: 'active' }, 1)).toBeUndefined()
   })
 
   it('when its backups do not keep up', () => {
     const pace = { state: 'degraded', intensity: 0.9 }
-    expect(alertOf({ ...well, pace }, 1)).toBe('its backups do not keep up: degraded')
+    expect(alertOf({ ...well, pace }, 1)).toBe('its standbys do not keep up: degraded')
     expect(alertOf({ ...well, pace, role: 'backup' }, 1)).toBeUndefined()
     expect(alertOf(well, 1)).toBeUndefined()
   })

@@ -42,12 +42,12 @@ describe('a gateway leads to no VMs', () => {
 
   it('if another that comes first has it', () => {
     expect(conflictOf(one, [one, second], used([]))).toBeUndefined()
-    expect(conflictOf(second, [one, second], used([]))).toMatch(/^one leads to VMs as 10\.79\.0\.1/)
+    expect(conflictOf(second, [one, second], used([]))).toMatch(/^the gateway one has the address 10\.79\.0\.1/)
   })
 
   it('if another that leads to some already has it, whoever comes first', () => {
     expect(conflictOf(second, [one, second], used([], ['second']))).toBeUndefined()
-    expect(conflictOf(one, [one, second], used([], ['second']))).toMatch(/^second leads to VMs/)
+    expect(conflictOf(one, [one, second], used([], ['second']))).toMatch(/^the gateway second has/)
   })
 })
 

@@ -16,35 +16,35 @@ const linesOf = (
 ): readonly string[] => newVmLines({ vm: { ...vm, ...changes }, endpoints, answers })
 
 it.each([
-  [{}, /^cache runs without a backup, as no other node can hold one: nobody goes on with it/],
-  [{ backups: 0 }, /^cache runs without a backup: nobody goes on/],
-  [{ hosts: ['a', 'b'] }, 'cache runs, and its backup is being filled'],
-  [{ protectedBy: ['b'] }, 'cache runs, and 1 other node can go on with it'],
+  [{}, /^cache runs without a standby, as no other node can be one: no node takes over/],
+  [{ backups: 0 }, /^cache runs without a standby: no node takes over/],
+  [{ hosts: ['a', 'b'] }, 'cache runs, and its standby is syncing'],
+  [{ protectedBy: ['b'] }, 'cache runs, and 1 other node can take over'],
 ])('what a new VM survives: %j', (changes, line) => {
   expect(linesOf(changes)).toEqual([expect.stringMatching(line), 'it answers at 10.78.0.2:6379'])
 })
 
 it('why a new VM has no more backups is told as long as some are missing', () => {
   const unable = [{ node: 'b', why: 'it is an ARM machine' }]
-  expect(linesOf({ unable })[1]).toBe('b cannot go on with it: it is an ARM machine')
+  expect(linesOf({ unable })[1]).toBe('b cannot take it over: it is an ARM machine')
   expect(linesOf({ unable, hosts: ['a', 'c'] })).toHaveLength(2)
 })
 
 it('where a new VM is reached, as far as it is known', () => {
-  const look = 'what it says: mycelium vm console cache'
+  const look = 'its console: mycelium vm console cache'
   expect(linesOf({}, { answers: false })[1]).toBe(
     `it does not answer at 10.78.0.2:6379 yet; ${look}`,
   )
   const nowhere = { endpoints: [], answers: false }
   expect(linesOf({}, nowhere)[1]).toBe(`its address is 10.78.0.2; ${look}`)
   expect(linesOf({ unreachable: 'no ports' }, nowhere)[1]).toBe(
-    `its address is 10.78.0.2, which is not reached from here: no ports; ${look}`,
+    `its address is 10.78.0.2, which is unreachable from here: no ports; ${look}`,
   )
   expect(linesOf({ address: undefined }, nowhere)[1]).toBe(`it has no network; ${look}`)
 })
 
 it('a VM that does not run says why', () => {
   expect(linesOf({ state: 'stopped', message: 'stopped' })).toEqual([
-    'cache: stopped. What it said: mycelium vm console cache',
+    'cache: stopped. Its console: mycelium vm console cache',
   ])
 })

@@ -95,7 +95,7 @@ async function showPlan(
     ...warnings,
     ...ofHosts,
     ...lacks,
-    ...unable.map(({ node, why }) => `${node} cannot have it: ${why}`),
+    ...unable.map(({ node, why }) => `${node} cannot host it: ${why}`),
   ]
   const plan = {
     name,
@@ -109,7 +109,7 @@ async function showPlan(
   context.result('mycelium.deploy/1', { outcome: 'planned', plan, warnings: all }, () => [
     ...all.map(warningLine),
     ...renderTable(
-      ['NAME', 'IMAGE', 'MEMORY', 'BACKUPS', 'NODES'],
+      ['NAME', 'IMAGE', 'MEMORY', 'STANDBYS', 'NODES'],
       [[name, image, `${memoryMebibytes} MiB`, `${backups}`, hosts.join(' ')]],
     ),
   ])
@@ -161,7 +161,7 @@ export function differencesOf(existing: Vm, wanted: NewVm): string[] {
   const settings = [
     ['image', existing.image, wanted.image],
     ['memory', `${existing.memoryMebibytes} MiB`, `${wanted.memoryMebibytes} MiB`],
-    ['backups', `${existing.backups}`, `${wanted.backups}`],
+    ['standbys', `${existing.backups}`, `${wanted.backups}`],
     ['survive', existing.survive ?? 'memory', wanted.survive ?? 'memory'],
     // A disk that has been grown since still satisfies the manifest.
     ['disk', `${disk} MiB`, `${Math.max(disk, wanted.diskMebibytes ?? 0)} MiB`],

@@ -79,7 +79,7 @@ function fixFor({ problem }: ImagePullError, login: RegistryLogin | undefined): 
   if (login && 'password' in login && /^(["']).*\1$/.test(login.password)) {
     return 'leave out the quotes around the password, unless they are part of it'
   }
-  return 'check the name; log in by --user USER, or by docker login'
+  return 'check the name; log in with --user USER or docker login'
 }
 
 function referenceOf(origin: string): ImageReference {
@@ -109,6 +109,6 @@ async function loginFor(
   }
   if (file !== undefined) throw new UsageError('--password-file needs --user')
   const saved = await findSavedLogin(reference, { env: process.env, signal, note })
-  if (saved) progress(`log-in to ${reference.registry}: that of ${saved.file}`)
+  if (saved) progress(`using the credentials for ${reference.registry} from ${saved.file}`)
   return saved?.login
 }

@@ -25,7 +25,7 @@ interface ImportOptions extends NodeOptions {
 }
 
 const NO_IMAGE =
-  'there is no image: mycelium image import NAME FILE; redis and postgres are made here'
+  'there is no image: mycelium image import NAME FILE; redis and postgres are built on demand'
 
 type Image = CommandResult<'image.list'>['images'][number]
 
@@ -149,7 +149,7 @@ async function importImage(
 function checkImport({ disk, format, root, initrd, append }: ImportOptions): void {
   const isDisk = format === 'raw' || format === 'qcow2'
   if (disk !== undefined && format !== 'container') {
-    throw new UsageError('--disk is for containers, which have none')
+    throw new UsageError('--disk is for containers only')
   }
   if (root !== undefined && !isDisk) throw new UsageError('--root is for disks')
   if (format === 'kernel') {

@@ -79,7 +79,7 @@ async function copy(
       await makeFolders(dirname(join(to, name)), 0o777)
       await copyFile(join(from, name), join(to, name), constants.COPYFILE_FICLONE)
     }
-  } else throw new UsageError(`${from} is neither a file nor a folder nor a pipe`)
+  } else throw new UsageError(`${from} is not a file, a directory or a pipe`)
 }
 
 async function* bounded(chunks: AsyncIterable<string | Buffer>): AsyncGenerator<string | Buffer> {

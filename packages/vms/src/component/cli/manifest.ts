@@ -91,7 +91,7 @@ const is =
   (value: unknown): boolean =>
     value === wanted
 
-const LINKS_HERE = 'hosts of a VM use every way to each other, by what it can carry'
+const LINKS_HERE = 'the hosts of a VM use all links between them, weighted by bandwidth'
 
 const SURVIVE = 'spec.survive'
 const DISK = 'spec.vmSpec.diskSize'
@@ -133,7 +133,7 @@ const ENDOPHYTE_VM: ManifestForm = {
       BUFFER,
       {
         schema: buffer,
-        instead: 'at most 1Gi waits for backups',
+        instead: 'the buffer holds at most 1Gi',
         isMet: (value) => bytesOfQuantity(value) <= BUFFER_BYTES_MAX,
       },
     ],
@@ -157,7 +157,7 @@ const ENDOPHYTE_VM: ManifestForm = {
       'spec.backupStrategy.selectionCriteria',
       {
         schema: oneOf('latency-optimized', 'trust', 'spread'),
-        instead: 'backups are the nodes with the fewest VMs, of those the nearest',
+        instead: 'standbys are the nearest of the nodes with the fewest VMs',
       },
     ],
     [

@@ -43,8 +43,8 @@ async function checkDaemon(
 ): Promise<void> {
   const plan = await carryOut('vm.plan', { name, image, network: false, survive: 'disk' }, init)
   if (plan.survive !== undefined) return
-  throw new NotReadyError('the daemon is older than this command, and knows no --survive disk', {
-    fix: 'start it again, so that it is of this version',
+  throw new NotReadyError('the daemon is older than this command, and lacks --survive disk', {
+    fix: 'restart the daemon to update it',
   })
 }
 
@@ -58,7 +58,7 @@ async function tellSteps(
     while (!signal.aborted) {
       const { making = [] } = await carryOut('image.list', {}, { paths: pathsOf(options), signal })
       for (const { name, step } of making) {
-        const line = `${name} is made here first: ${step}`
+        const line = `building the image ${name} first: ${step}`
         if (!told.has(line)) progress(line)
         told.add(line)
       }

@@ -72,7 +72,7 @@ async function loginIn(
   reference: ImageReference,
   search: LoginSearch,
 ): Promise<RegistryLogin | undefined> {
-  const content = await readBounded({ file, what: 'a log-in', bytesMax: FILE_BYTES_MAX })
+  const content = await readBounded({ file, what: 'a credentials file', bytesMax: FILE_BYTES_MAX })
   const { auths, credHelpers, credsStore } = parse(FILE, decodeText(content), 'it')
   const helper = entryFor(reference, credHelpers ?? {}) ?? credsStore
   const entry = entryFor(reference, auths ?? {})

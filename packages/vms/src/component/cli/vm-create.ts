@@ -57,7 +57,7 @@ export function addCreate(vm: Command, act: Act): void {
     .requiredOption('--image <name>', 'image to boot; redis and postgres are built on demand')
     .option(
       '--memory <MiB>',
-      'guest memory; the active host needs up to 3 times as much',
+      'guest memory; its host needs 1.2 times as much, plus a buffer of up to 1 GiB',
       integer(64, 1_048_576),
       256,
     )

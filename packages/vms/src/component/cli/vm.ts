@@ -194,7 +194,7 @@ async function change<Name extends ChangeName>(
 
 export function renderVms(vms: readonly Vm[], typed: CommandContext['typed']): readonly string[] {
   return renderTable(
-    ['NAME', 'STATE', 'ADDRESS', 'NODE', 'BACKUPS', 'MEMORY', 'IMAGE', 'MESSAGE'],
+    ['NAME', 'STATE', 'ADDRESS', 'NODE', 'STANDBYS', 'MEMORY', 'IMAGE', 'MESSAGE'],
     vms.map((vm) => [
       vm.name,
       vm.state,
@@ -223,7 +223,7 @@ function renderVm(
     ...renderVolume(vm).map((line) => typed(line)),
     ...renderUnable(vm),
     ...(vm.warnings ? ['', ...vm.warnings.map(warningLine)] : []),
-    ...(vm.unreachable === undefined ? [] : ['', `not reached from here: ${vm.unreachable}`]),
+    ...(vm.unreachable === undefined ? [] : ['', `unreachable from here: ${vm.unreachable}`]),
     ...(here ? ['', `here: ${here.role}, ${here.text}`, ...renderPace(here)] : []),
     ...(takeover ? [`taken over at epoch ${takeover.epoch}`] : []),
     ...(output.length > 0 ? ['', ...output.map(plain)] : []),
@@ -234,12 +234,12 @@ function renderVolume({ volume }: Vm): readonly string[] {
   if (volume === undefined) return []
   const { name, mebibytes, isEncrypted } = volume
   const size = `${mebibytes} MiB${isEncrypted ? ', encrypted' : ''}`
-  return ['', `disk: ${size}; its copies: mycelium volume show ${name}`]
+  return ['', `disk: ${size}; its replicas: mycelium volume show ${name}`]
 }
 
 function renderUnable({ name, unable = [] }: Vm): readonly string[] {
   if (unable.length === 0) return []
-  return ['', ...unable.map(({ node, why }) => `${node} cannot go on with ${name}: ${why}`)]
+  return ['', ...unable.map(({ node, why }) => `${node} cannot take over ${name}: ${why}`)]
 }
 
 function renderPace({ pace, pauseMs, lagMs, tier }: Here): readonly string[] {
@@ -247,7 +247,7 @@ function renderPace({ pace, pauseMs, lagMs, tier }: Here): readonly string[] {
   const slowed = `slowed down by ${Math.round(100 * pace.intensity)} %`
   const [pause, lag] = [pauseMs, lagMs].map((ms) => `${ms.toFixed(1)} ms`)
   return [
-    `checkpoints: ${pause} pause, held after ${lag}${tier ? `, tier ${tier}` : ''}`,
+    `checkpoints: ${pause} pause, replicated after ${lag}${tier ? `, tier ${tier}` : ''}`,
     `pace: ${pace.state}, ${slowed}, latency ${pace.profile}`,
   ]
 }

@@ -122,7 +122,7 @@ export class OwnGateway implements AsyncDisposable {
     this.#tryAt = clock.now() + RETRY_MS
     this.volunteer(ours).catch((error: unknown) => {
       const why = (error as Error).message
-      if (why !== this.#problem) logger.log('warn', 'leads to no VMs', { why })
+      if (why !== this.#problem) logger.log('warn', 'gateway cannot serve VMs', { why })
       this.#problem = why
     })
   }

@@ -54,7 +54,7 @@ export class PrivatePorts implements Disposable {
     const vm = await this.#find(name, port, options)
     if (!this.#deps.isAuthority(this.#deps.self)) throw new UsageError(FULL_NODES)
     const others = vm.gateways.filter((node) => reached().includes(node))
-    let why = 'none of its gateways is reached'
+    let why = 'none of its gateways is reachable'
     for (const node of gateway()?.serves(name) ? [undefined, ...others] : others) {
       try {
         return await (node ? this.#through(node, vm, port, options) : this.#dial(vm, port, options))
@@ -87,7 +87,7 @@ export class PrivatePorts implements Disposable {
 
   async #dial(vm: VmDefinition, port: number, options: AbortOptions): Promise<Duplex> {
     const socket = this.#deps.gateway()?.dial(vm.name, port)
-    if (socket === undefined) throw new NotReadyError('its gateway does not lead there yet')
+    if (socket === undefined) throw new NotReadyError('its gateway does not serve it yet')
     return await this.#connected(socket, options)
   }
 
@@ -109,7 +109,7 @@ export class PrivatePorts implements Disposable {
     this.#streams.add(stream)
     // The stream may fail before the caller has added an error listener.
     stream.on('close', () => this.#streams.delete(stream)).on('error', () => {})
-    const late = setTimeout(() => stream.destroy(new Error('it is silent')), CONNECT_MS_MAX)
+    const late = setTimeout(() => stream.destroy(new Error('the connection timed out')), CONNECT_MS_MAX)
     try {
       await once(stream, 'connect', { signal })
       return stream

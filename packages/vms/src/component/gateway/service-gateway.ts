@@ -129,7 +129,7 @@ export class ServiceGateway implements AsyncDisposable {
     this.#self = self
     this.#logger = deps.logger
     const parsed = parseIpv4Interface(address)
-    if (parsed === undefined) throw new TypeError(`no address of a machine: ${address}`)
+    if (parsed === undefined) throw new TypeError(`invalid gateway address: ${address}`)
     this.#address = parsed
     checkApart(address)
     const { prefixLength } = parsed
@@ -192,7 +192,7 @@ export class ServiceGateway implements AsyncDisposable {
     const self = { node: this.#self, address: this.#address }
     const conflict = conflictOf(self, offers, usedBy(definitions))
     if (conflict !== undefined && conflict !== this.#conflict) {
-      this.#logger.log('error', 'leads to no VMs', { why: conflict })
+      this.#logger.log('error', 'gateway cannot serve VMs', { why: conflict })
     }
     this.#conflict = conflict
     this.#reached = new Set([this.#self, ...offers.map(({ node }) => node)])
@@ -347,7 +347,7 @@ export class ServiceGateway implements AsyncDisposable {
     }
     if (this.#conflict !== undefined) return { unreachable: this.#conflict }
     if (!gateways.includes(this.#self)) {
-      return { unreachable: 'this node leads there in a moment' }
+      return { unreachable: 'this node is about to become its gateway' }
     }
     if (this.#passt === undefined) return {}
     const unreachable =

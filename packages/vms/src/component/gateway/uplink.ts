@@ -60,7 +60,7 @@ export function checkWay(): void {
 
 function noWay(cause: TapError): NotReadyError {
   const fix = `${cause.fix}, or install passt: sudo apt-get install passt`
-  return new NotReadyError(`there is no way from here to VMs: ${cause.reason}`, { fix, cause })
+  return new NotReadyError(`this machine cannot be a gateway for VMs: ${cause.reason}`, { fix, cause })
 }
 
 /**

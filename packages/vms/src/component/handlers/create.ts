@@ -166,7 +166,7 @@ async function platformFor(
   for (const other of apartFrom) await definitionOf(vms, other)
   const known = await vms.findHosts({ name, apartFrom }, options)
   if (known.length === 0) {
-    throw new NotReadyError('no node that is reached can host VMs', {
+    throw new NotReadyError('no reachable node can host VMs', {
       fix: 'install QEMU on some: sudo apt-get install qemu-system-x86 passt',
     })
   }
@@ -202,10 +202,10 @@ async function networkFor(
   }
   if (gateways.length === 0 && leading.length > 0) {
     const nodes = leading.map(({ node }) => node).join(', ')
-    throw new NotReadyError(`no node leads to new VMs: ${nodes} must be updated`)
+    throw new NotReadyError(`no gateway can serve new VMs: ${nodes} must be updated`)
   }
   if (gateways.length === 0) {
-    throw new NotReadyError('no node that is reached leads to VMs', {
+    throw new NotReadyError('no reachable node is a gateway for VMs', {
       fix: 'start one with mycelium up --gateway 10.77.0.1/24, or make the VM with --no-network',
     })
   }

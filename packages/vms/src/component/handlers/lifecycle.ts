@@ -120,7 +120,7 @@ export async function vmStart(
     throw new NotReadyError(`${name} is still being stopped`, { fix: 'try again' })
   }
   if (stateOf(before, now) === 'lost' && before.survive === undefined) {
-    throw new NotReadyError(`nobody runs ${name}, and it was not stopped`, {
+    throw new NotReadyError(`no node runs ${name}, and it was not stopped`, {
       fix: fixOfLost(before),
     })
   }
@@ -166,7 +166,7 @@ export async function vmProtect(
 /** Refuses `hold` without standbys, because the VM's output would never be released. */
 export function checkHolding(unprotected: VmDefinition['unprotected'], backups: number): void {
   if (unprotected === 'continue' || backups > 0) return
-  throw new UsageError('what the VM says waits for a backup (--unprotected hold): it needs one')
+  throw new UsageError('--unprotected hold needs a standby, or the output is never released')
 }
 
 /** Handles `vm.migrate`. The target becomes a standby first if it is not one. */
@@ -184,8 +184,8 @@ export async function vmMigrate(
   if (target === active) throw new ConflictError(`${name} runs there already`)
   // Without standbys, the repair loop would remove the extra host before the guest got there.
   if (target === undefined || backups === 0) {
-    const copy = `have a copy kept: mycelium vm protect ${name} --standbys 1`
-    throw new NotReadyError(`no other node holds ${name} now`, {
+    const copy = `add a standby: mycelium vm protect ${name} --standbys 1`
+    throw new NotReadyError(`${name} has no standby in sync`, {
       fix: backups === 0 ? copy : 'name one with --to, or wait',
     })
   }
@@ -193,7 +193,7 @@ export async function vmMigrate(
     const all = await vms.placement.candidates(before)
     const candidates = all.filter(({ node }) => node === target)
     const [candidate] = candidates
-    if (!candidate) throw new UsageError(`${target} is not reached, or runs no VMs`)
+    if (!candidate) throw new UsageError(`${target} is unreachable, or hosts no VMs`)
     const why = whyNotNew(candidate)
     if (why !== undefined) throw new ConflictError(`${name} cannot run on ${target}: ${why}`)
     if (!hasRoom(candidate, before, 'active')) {
@@ -242,7 +242,7 @@ async function untilMoved(
       }),
     ])
     if (now.active === to) return now
-    throw new NotReadyError(`${to} did not go on with ${name}, which runs on ${now.active}`)
+    throw new NotReadyError(`${to} did not take over ${name}, which runs on ${now.active}`)
   } finally {
     settled.abort()
   }
@@ -258,8 +258,8 @@ export async function vmFailover(
   const before = await vms.leases.view(name)
   if (before.active === undefined) throw new NotReadyError(`${name} does not run`)
   if (backupsIn(before).length === 0) {
-    const fix = `wait for a backup: mycelium vm show ${name}`
-    throw new NotReadyError(`no other node holds ${name} now, which would be lost`, { fix })
+    const fix = `wait for a standby: mycelium vm show ${name}`
+    throw new NotReadyError(`${name} has no standby in sync, and would be lost`, { fix })
   }
   const { epoch } = before.view
   const failover = { epoch: String(epoch) }

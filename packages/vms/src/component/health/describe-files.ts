@@ -27,7 +27,7 @@ export function isDiskLost({ hosts }: Hosted, reporting: readonly ReportingHost[
 
 export function fixOfLostDisk({ name }: Pick<VmDefinition, 'name'>): string {
   return (
-    `if its folder was only moved or unmounted, run mycelium vm stop ${name} and put it back; ` +
+    `if its directory was only moved or unmounted, run mycelium vm stop ${name} and put it back; ` +
     'otherwise delete the VM or its project, and create it again'
   )
 }

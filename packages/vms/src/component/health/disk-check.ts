@@ -98,7 +98,7 @@ export class DiskCheck {
       return { message, fix: `wait until it is copied from another host: mycelium vm show ${name}` }
     }
     return {
-      message: `${message}, and no host that is reached has a complete copy`,
+      message: `${message}, and no reachable host has a complete copy`,
       fix: `start a host that has one; ${fixOfLostDisk(vm)}`,
     }
   }

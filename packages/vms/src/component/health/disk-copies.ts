@@ -117,10 +117,10 @@ export class DiskCopies implements AsyncDisposable {
         const vm = this.#vms.get(id)
         if (vm?.hosts.includes(channel.remote) && this.#isFree(vm)) {
           this.#begin(vm, (ended) => this.#give(channel, vm, epoch, ended))
-        } else channel.abort(new Error('that disk is not given now'))
+        } else channel.abort(new Error('that disk is not available now'))
       }
     } catch (error) {
-      if (!signal.aborted) logger.log('warn', 'disks are not given', { error: String(error) })
+      if (!signal.aborted) logger.log('warn', 'disks are not served', { error: String(error) })
     }
   }
 
@@ -138,7 +138,7 @@ export class DiskCopies implements AsyncDisposable {
       })
     } catch (error) {
       channel.abort(error as Error)
-      logger.log('info', 'disk of a VM not given', { vm: vm.name, error: String(error) })
+      logger.log('info', 'disk of a VM not sent', { vm: vm.name, error: String(error) })
     }
   }
 }

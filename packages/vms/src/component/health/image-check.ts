@@ -52,7 +52,7 @@ export class ImageCheck {
     if (!isFault) return
     const words = this.#hasFetchFailed
       ? {
-          message: `${what} is missing, and no node that is reached has it`,
+          message: `${what} is missing, and no reachable node has it`,
           fix: 'start a node that has it, or import the same file again: mycelium image import',
         }
       : { message: `${what} is missing`, fix: 'wait until it is copied from another node' }

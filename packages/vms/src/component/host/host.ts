@@ -117,7 +117,7 @@ class HostProcess implements AsyncDisposable {
   }
 
   end(): void {
-    this.#ended.abort(new Error('this host of the VM is to end'))
+    this.#ended.abort(new Error('this host process of the VM is stopping'))
   }
 
   /** Stays connected to the daemon until this host process ends. */

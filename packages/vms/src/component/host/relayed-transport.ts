@@ -64,7 +64,7 @@ export class RelayedTransport
     const signal = options.signal ? AbortSignal.any([options.signal, timeout]) : timeout
     signal.throwIfAborted()
     if (this.#questions.size >= QUESTIONS_MAX) {
-      throw new TransportUnreachableError(to, 'too many questions wait')
+      throw new TransportUnreachableError(to, 'too many requests are pending')
     }
     const id = this.#init.nextId()
     const question = wholeOf(message)

@@ -131,7 +131,7 @@ export class StateReporter {
  */
 function lineOf(output: string): string {
   const [sentence = ''] = output.trim().split(/\n|\. (?=[A-Z])/, 1)
-  return `its QEMU does not take the guest: ${sentence.replace(/^qemu-[\w-]+: /, '')}`
+  return `its QEMU cannot load the guest: ${sentence.replace(/^qemu-[\w-]+: /, '')}`
 }
 
 function paceOf({ state, level, intensity, profile }: Pace): Pace {

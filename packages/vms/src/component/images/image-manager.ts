@@ -256,7 +256,7 @@ export class ImageManager implements AsyncDisposable {
       const image = await store.importImage(name, sourceOf(files), { signal })
       if (image.digest === digest) return
       await store.removeImage(name)
-      throw new NotReadyError(`what ${node} gave is another image`)
+      throw new NotReadyError(`${node} sent an image with another digest`)
     } finally {
       await rm(folder, { recursive: true, force: true })
     }
@@ -269,11 +269,11 @@ export class ImageManager implements AsyncDisposable {
       for await (const channel of channels.accept(PREFIX, { signal })) {
         this.#give(channel).catch((error: unknown) => {
           channel.abort(errorOf(error))
-          logger.log('info', 'image not given', { to: channel.remote, error: String(error) })
+          logger.log('info', 'image not sent', { to: channel.remote, error: String(error) })
         })
       }
     } catch (error) {
-      if (!signal.aborted) logger.log('warn', 'images are not given', { error: String(error) })
+      if (!signal.aborted) logger.log('warn', 'images are not served', { error: String(error) })
     }
   }
 

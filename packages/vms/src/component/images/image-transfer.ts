@@ -80,7 +80,7 @@ async function keep(
   for (let left = bytes; left > 0;) {
     const piece = await pieces.next()
     if (piece.done === true || piece.value.bytes.length > left) {
-      throw new NotReadyError('the image came damaged')
+      throw new NotReadyError('the received image is damaged')
     }
     await writeAll(file, piece.value.bytes, bytes - left)
     left -= piece.value.bytes.length
@@ -114,7 +114,7 @@ async function keepDisk(
     const offset = piece.length > OFFSET_BYTES ? Number(piece.readBigUInt64BE()) : -1
     const content = piece.subarray(OFFSET_BYTES)
     if (offset < end || offset + content.length > bytes) {
-      throw new NotReadyError('the disk of the image came damaged')
+      throw new NotReadyError('the disk of the received image is damaged')
     }
     end = offset + content.length
     await writeAll(file, content, offset)

@@ -16,7 +16,7 @@ interface Options extends NodeOptions {
   readonly shared?: boolean
 }
 
-const SET_ASIDE = 'No addresses are set aside. Name some that your router gives to nobody:'
+const SET_ASIDE = 'No addresses are reserved. Choose some outside the DHCP range of your router:'
 const FIRST_STEP = [SET_ASIDE, '  mycelium lan range 192.168.1.240-249']
 const PUBLISH = 'Give a VM one of them: mycelium lan publish VM -p 80:80'
 
@@ -56,7 +56,7 @@ export const addHouse: AddCommand = (program, act) => {
     addDefaultCommand(house, 'list'),
     () => ({}),
     ({ range, vms }) => [
-      ...(range === undefined ? FIRST_STEP : [`${range} is set aside for VMs.`]),
+      ...(range === undefined ? FIRST_STEP : [`${range} is reserved for VMs.`]),
       ...(range !== undefined && vms.length === 0 ? [PUBLISH] : vms.flatMap(linesOf)),
     ],
   )
@@ -92,11 +92,11 @@ export const addHouse: AddCommand = (program, act) => {
 }
 
 function rangeLines({ range, isHere }: ResultOf<Commands['house.range']>): readonly string[] {
-  if (range === undefined) return ['No addresses are set aside any more.']
+  if (range === undefined) return ['No addresses are reserved any more.']
   const warning = isHere
     ? []
-    : ['This machine is in no network that has them all. A gateway must be.']
-  return [`${range} is set aside for VMs.`, ...warning, PUBLISH]
+    : ['This machine is not on a LAN that contains this range. At least one gateway must be.']
+  return [`${range} is reserved for VMs.`, ...warning, PUBLISH]
 }
 
 function linesOf({ vm, ports, holder, standbys, notes, urls }: Published): readonly string[] {

@@ -12,8 +12,8 @@ export const house: Component = defineComponent({
   words: {
     sentences: {
       'address is held here': ({ address }) =>
-        `the house reaches VMs at ${address} through this machine`,
-      'address is taken': ({ address, by }) => `${address} leads to no VM: ${by} has it`,
+        `this machine now holds ${address} for VMs on the LAN`,
+      'address is taken': ({ address, by }) => `the virtual IP ${address} cannot be used: ${by} has it`,
     },
   },
   load: async () => (await import('./running.ts')).createHouse,

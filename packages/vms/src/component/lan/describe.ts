@@ -50,7 +50,7 @@ function notesOf(
     isStopped && `it is stopped: mycelium vm start ${vm}`,
     stranger && `${stranger} has ${address}: publish ${vm} again, and it gets another address`,
     address && !stranger && !standing?.address && `no gateway holds ${address} now`,
-    whyPorts && `that gateway cannot take ${address}, as ${whyPorts}: it opens ports of its own`,
+    whyPorts && `that gateway cannot hold ${address}, as ${whyPorts}: it forwards its own ports`,
     whyPorts &&
       'so use the name; connections end with that daemon, and the guest sees no client address',
     ports.some(isLocal) && 'ports of 127.x are open on each gateway, for its own programs',

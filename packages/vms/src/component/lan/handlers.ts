@@ -188,15 +188,15 @@ class LanCommands {
       const outside = gatewaysWith(directory, plan.range, 'none')
       if (vms.definitions.get(vm)?.gateways.every((node) => outside.includes(node))) {
         throw new NotReadyError(
-          `no gateway of ${vm} is in a network that has all of ${formatRange(plan.range)}`,
+          `no gateway of ${vm} is on a LAN that contains all of ${formatRange(plan.range)}`,
           {
-            fix: 'set addresses of their local network aside; `ip address` there shows it',
+            fix: 'reserve addresses of their LAN; `ip address` on a gateway shows its subnet',
           },
         )
       }
     }
     throw new NotReadyError(`no gateway has taken an address for ${vm}`, {
-      fix: 'see that one of its gateways runs, with this version: mycelium nodes',
+      fix: 'check that one of its gateways runs this version: mycelium nodes',
     })
   }
 

@@ -45,8 +45,8 @@ export class NameResponder implements Disposable {
     this.#init = init
     const socket = this.#socket
     const fail = (error: unknown): void => {
-      this.problem = `its names are not answered: ${(error as NodeJS.ErrnoException).code}`
-      deps.logger.log('warn', 'names of VMs are not answered', { error: String(error) })
+      this.problem = `its mDNS names do not resolve: ${(error as NodeJS.ErrnoException).code}`
+      deps.logger.log('warn', 'mDNS names of VMs do not resolve', { error: String(error) })
     }
     socket.on('error', fail).on('message', (message, from) => this.#hear(message, from))
     // Binding to the group address leaves unicast packets to the machine's other responders.

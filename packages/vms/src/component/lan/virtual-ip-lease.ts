@@ -63,7 +63,7 @@ export class VirtualIpLease {
 
   /** Releases the lease, so that the next gateway need not wait. Never rejects. */
   async stop(): Promise<void> {
-    this.#stopped.abort(new Error('the address is not to be held here'))
+    this.#stopped.abort(new Error('this gateway no longer wants the virtual IP'))
     await this.#running
   }
 
@@ -75,7 +75,7 @@ export class VirtualIpLease {
       try {
         await this.#holdOnce(signal)
       } catch (error) {
-        logger.log('debug', 'no lease of an address', { address, error: String(error) })
+        logger.log('debug', 'lease of a virtual IP failed', { address, error: String(error) })
       }
       await pause(RETRY_MS, signal, clock)
     }
@@ -87,7 +87,7 @@ export class VirtualIpLease {
     const init = { ttlMs: this.#deps.ttlMs(), record: new Uint8Array() }
     await using lease = await leases.acquire(leaseNameOf(address), init, { signal })
     await this.#serve(lease, AbortSignal.any([signal, lease.lost])).catch((error: unknown) => {
-      logger.log('warn', 'an address cannot be held', { address, error: String(error) })
+      logger.log('warn', 'a virtual IP cannot be held', { address, error: String(error) })
     })
     await lease.release({ signal: AbortSignal.timeout(RELEASE_MS_MAX) })
   }
@@ -150,7 +150,7 @@ export class VirtualIpLease {
     try {
       await lease.update(standingCodec.encode(now), { signal })
     } catch (error) {
-      logger.log('debug', 'nobody hears how an address stands', { error: String(error) })
+      logger.log('debug', 'status of a virtual IP not recorded', { error: String(error) })
       return undefined
     }
     if (address && !told?.address) logger.log('info', 'address is held here', { address })

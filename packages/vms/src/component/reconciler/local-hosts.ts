@@ -151,7 +151,7 @@ export class LocalHosts implements AsyncDisposable {
       await this.#attach(vm, channel)
     } else if (what === 'disk' && channel.remote === hostSocketName(vm)) {
       await this.#deps.serveDisk(channel)
-    } else channel.abort(new Error(`nobody here is for ${channel.purpose}`))
+    } else channel.abort(new Error(`no handler for the channel ${channel.purpose}`))
   }
 
   /** Makes sure that the VM has a host process here, and sends it any changes. */
@@ -321,7 +321,7 @@ export class LocalHosts implements AsyncDisposable {
     const wanted = this.#wanted.get(vm)
     if (wanted && hasFailed) this.#failed(wanted, 'the host of a VM has failed', text)
     if (wanted && unfit !== undefined) {
-      logger.log('warn', 'a VM cannot go on here', { vm, why: unfit })
+      logger.log('warn', 'a VM cannot be resumed here', { vm, why: unfit })
       this.#deps.refusals.add(wanted.definition, unfit)
     }
     if (wanted && wanted.isActive !== (role === 'active')) {

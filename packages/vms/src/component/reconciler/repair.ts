@@ -129,7 +129,7 @@ export class HostRepair implements AsyncDisposable {
     await change(name, (now) =>
       now.gateways.join() === before.join() ? { ...now, gateways } : undefined,
     )
-    logger.log('info', 'more nodes lead to a VM', { vm: name, gateways: found })
+    logger.log('info', 'gateways added to a VM', { vm: name, gateways: found })
   }
 
   async #replace(
@@ -171,6 +171,6 @@ export class HostRepair implements AsyncDisposable {
     if (clock.now() < since + LOST_MS) return
     const bootEpoch = String(found.view.epoch)
     await change(name, (now) => (now.id === id ? { ...now, isNew: false, bootEpoch } : undefined))
-    logger.log('warn', 'all who held a VM have died: it boots from its disk', { vm: name })
+    logger.log('warn', 'all hosts of a VM have failed: it boots from its disk', { vm: name })
   }
 }

@@ -33,5 +33,5 @@ export function diskMessage(
   if (disk && !isUsable(disk)) return `its disk: ${disk.message}`
   if (state === 'running' && disk?.usedOn === undefined)
     return 'waits for its daemon to serve its disk'
-  return state === 'lost' ? 'nobody runs it: it boots when one of its hosts can' : undefined
+  return state === 'lost' ? 'no node runs it: it boots when one of its hosts can' : undefined
 }

@@ -160,7 +160,7 @@ export function checkStopped(
   { name, id, isStopped }: VmDefinition,
   meant: Pick<VmDefinition, 'id'>,
 ): void {
-  if (id !== meant.id) throw new ConflictError(`${name} is another VM since a moment ago`)
+  if (id !== meant.id) throw new ConflictError(`${name} has just been replaced by another VM`)
   if (!isStopped) throw new ConflictError(`${name} runs: first mycelium vm stop ${name}`)
 }
 

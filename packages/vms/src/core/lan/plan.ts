@@ -46,7 +46,7 @@ export function parseRange(text: string): AddressRange | Refusal {
   const named = parseIpv4(end.includes('.') ? end : start.replace(/\d+$/, end))
   const size = 2 ** (32 - Number(prefix))
   if (first === undefined || named === undefined || named < first || first % size !== 0) {
-    return { problem: `${text} is no range: it must be like 192.168.1.240-249 or 192.168.1.240/29` }
+    return { problem: `${text} is not a range: it must be like 192.168.1.240-249 or 192.168.1.240/29` }
   }
   const last = named + size - 1
   if (last - first < RANGE_ADDRESSES_MAX) return { first, last }
@@ -120,7 +120,7 @@ function chooseAddress(
   if (range === undefined) {
     return {
       problem:
-        'no addresses are set aside. To do: name some that your router gives to nobody, as in ' +
+        'no addresses are reserved. To do: choose some outside the DHCP range, as in ' +
         'mycelium lan range 192.168.1.240-249',
     }
   }
@@ -144,7 +144,7 @@ function chooseAddress(
   }
   const before = publications.find(({ vm }) => vm === wish.vm)?.address
   const free = [shared, before, ...all].find((one) => one && ownerOf(one) === undefined)
-  const remedy = 'set more aside, or publish several VMs with --shared'
+  const remedy = 'reserve more, or publish several VMs with --shared'
   return (
     free ?? { problem: `no address of ${formatRange(range)} is free: ${remedy}`, isTaken: true }
   )

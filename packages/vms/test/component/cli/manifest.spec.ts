@@ -118,7 +118,7 @@ describe('a manifest', () => {
     expect(plan(text)).toMatchObject({
       vm: { pacing: { bufferBytes: 2 ** 30 } },
       warnings: [
-        'spec.distributedRAM.bufferSize: 2Gi cannot be met here: at most 1Gi waits for backups',
+        'spec.distributedRAM.bufferSize: 2Gi cannot be met here: the buffer holds at most 1Gi',
         expect.stringMatching(/^spec.distributedRAM.throttlingCurve: custom cannot be met here/),
       ],
     })

@@ -58,7 +58,7 @@ describe('a failover', () => {
 
   it('is refused without a standby', async () => {
     now = viewOf(a, 5n)
-    await expect(failover()).rejects.toThrow('which would be lost')
+    await expect(failover()).rejects.toThrow('and would be lost')
     expect(vm.failover).toBeUndefined()
   })
 
@@ -78,7 +78,7 @@ describe('a migration', () => {
   })
 
   it.each([
-    [[], 'is not reached'],
+    [[], 'is unreachable'],
     [[{ node: c, unfit: 'it has no KVM' }], 'cannot run on c: it has no KVM'],
     [[{ node: c, freeMebibytes: 1 }], 'there are 1 MiB on c'],
   ])('to %j is refused, and changes nothing', async (known, words) => {
@@ -89,7 +89,7 @@ describe('a migration', () => {
 
   it('is taken back if another node goes on with the guest', async () => {
     later = [viewOf(a, 6n)]
-    await expect(migrate()).rejects.toThrow('b did not go on with db, which runs on a')
+    await expect(migrate()).rejects.toThrow('b did not take over db, which runs on a')
     expect(vm.move).toBeUndefined()
   })
 })
@@ -100,5 +100,5 @@ it('a VM is not started while it ends, or while a standby may still take over', 
   await expect(start()).rejects.toThrow('still being stopped')
   vm = someVm()
   now = viewOf(undefined, 5n, b)
-  await expect(start()).rejects.toThrow('nobody runs db, and it was not stopped')
+  await expect(start()).rejects.toThrow('no node runs db, and it was not stopped')
 })

@@ -178,7 +178,7 @@ describe('the disk of a stopped VM', () => {
     await clock.advance(OUTDATED_MS)
     // A later check of the same host has ended when the image is reported.
     host.hasImage = false
-    await until(() => host.faults.includes('no node that is reached'))
+    await until(() => host.faults.includes('no reachable node'))
     expect(network.opened).toEqual([])
   })
 
@@ -221,7 +221,7 @@ describe('a running VM', () => {
     const host = new Host(A)
     await allGood()
     host.hasImage = false
-    await until(() => host.faults.includes('no node that is reached has it'))
+    await until(() => host.faults.includes('no reachable node has it'))
     expect(host.faults).toMatch(/^vm-image-missing: the image redis of VM db is missing/)
     expect(host.health.reports.get(vm.id)?.lacksImage).toBe(true)
     host.isImageGiven = true

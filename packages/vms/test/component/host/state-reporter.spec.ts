@@ -61,7 +61,7 @@ it('tells a new daemon all about a guest that was moved here', () => {
 it('tells why its QEMU does not take the guest, in one sentence', () => {
   const reason = 'qemu-system-x86_64: Unknown section "hpet". Make sure that\nload failed'
   teller.ended(new MachineStateError({ doing: 'load', reason }))
-  expect(state()?.unfit).toBe('its QEMU does not take the guest: Unknown section "hpet"')
+  expect(state()?.unfit).toBe('its QEMU cannot load the guest: Unknown section "hpet"')
 })
 
 it('has failed if its disk is full', () => {

@@ -172,7 +172,7 @@ it('warns once when nobody else holds a guest any more, or backups do not keep u
   hosts.want(db, surroundings)
   for (const state of ['normal', 'degraded', 'degraded', 'normal'] as const) await runs(1, state)
   await runs(0, 'normal')
-  const expected = ['its backups do not keep up: degraded', 'no other node holds it']
+  const expected = ['its standbys do not keep up: degraded', 'it has no standby in sync']
   await vi.waitFor(() => expect(warnings).toEqual(expected))
 })
 
