@@ -1,4 +1,4 @@
-/** What the README's tables say is what the code does. */
+/** Checks the README's tables against the code. */
 import { readFileSync } from 'node:fs'
 import { CodedError } from '@mycelium/interface'
 import { expect, it } from 'vitest'
@@ -28,9 +28,9 @@ it('the limits are the constants', () => {
     `${VMS_MAX}`,
     `${FRAME_BYTES_MIN} to ${grouped(FRAME_BYTES_MAX)} bytes; others are dropped`,
     `${KEPT_BYTES_MAX / mebibyte} MiB and ${grouped(KEPT_FRAMES_MAX)} frames; ` +
-      'what comes on top is dropped',
-    'the same; the oldest is forgotten',
-    `${UNDERWAY_BYTES_MAX / mebibyte} MiB; what comes on top is dropped`,
+      'the excess is dropped',
+    'the same; the oldest is evicted',
+    `${UNDERWAY_BYTES_MAX / mebibyte} MiB; the excess is dropped`,
     `${AGREEMENT_MS_MAX} ms, then the guest runs without them`,
     `${QUESTIONS_MAX}; more are dropped`,
     `${ORIGINS_MAX}, then what was held before them is dropped`,
