@@ -26,7 +26,7 @@ export interface HostDeps {
 interface Cable {
   readonly id: number
   isCut: boolean
-  /** Messages arrive in order, each way. */
+  /** The last delivery time in each direction, which keeps messages in order. */
   lastAt: [number, number]
 }
 
@@ -40,16 +40,16 @@ export class HostNode {
   readonly #cables = new Map<GatewayNode, Cable>()
   held: Image | undefined
   isAlive = true
-  /** While it is frozen: what waits. */
+  /** The actions that are queued while the host is frozen. */
   #frozen: (() => void)[] | undefined
   #life: { readonly fencing: bigint; readonly parent: Image | undefined } | undefined
   sent = 0
   #got = new Map<GatewayNode, Set<number>>()
-  /** What QEMU has and the guest not yet. */
+  /** The frames that QEMU has received but the guest has not. */
   #card: { readonly gateway: GatewayNode; readonly frames: FrameBatch; checkpoint: number }[] = []
   #checkpoint = 0
   #holders: readonly HostNode[] = []
-  /** As in the core of `endophyte`: the first checkpoint after output began to be held. */
+  /** The first checkpoint after output began to be held, as in the core of `endophyte`. */
   #heldFrom: number | undefined = 0
   readonly #attached = new Set<HostNode>()
 
@@ -64,13 +64,13 @@ export class HostNode {
     return this.#life !== undefined
   }
 
-  // ---- what happens to it ----------------------------------------------------------------------
+  // ---- faults
 
   kill(): void {
     this.isAlive = false
     const { world, faults } = this.#deps
     for (const [gateway, cable] of this.#cables) {
-      // What it has sent may arrive all the same.
+      // Messages in flight may still arrive.
       if (world.random.below(2) === 0) cable.isCut = true
       const at = Math.max(
         cable.lastAt[0],
@@ -90,7 +90,7 @@ export class HostNode {
     for (const action of waiting) this.#run(action)
   }
 
-  /** The session with one gateway is lost, with all that is on its way. */
+  /** Breaks the connection to one gateway, and loses the messages in flight. */
   cut(gateway: GatewayNode): void {
     const cable = this.#cables.get(gateway)
     if (cable === undefined || cable.isCut) return
@@ -154,7 +154,7 @@ export class HostNode {
 
   // ---- the guest -------------------------------------------------------------------------------
 
-  /** Runs the guest: from its image, or from nothing. */
+  /** Runs the guest, from its checkpoint or by booting it. */
   activate(fencing: bigint, isBoot: boolean): void {
     const parent = isBoot ? undefined : this.held
     this.#life = { fencing, parent }
@@ -163,7 +163,7 @@ export class HostNode {
     const from: CheckpointName | undefined = parent?.name
     this.#step({ type: 'activate', fencing, ...(from && { from }) })
     const { random } = this.#deps.world
-    // The update of the record that says that nobody else holds the guest.
+    // Update the lease record to say that no standby is in sync.
     this.#after(random.below(this.#deps.faults.updateMsMax), () => this.#protect(0, []))
     this.#send()
     this.#nextCheckpoint()
@@ -182,7 +182,7 @@ export class HostNode {
     })
   }
 
-  /** The guest gets what is first in its card. */
+  /** Delivers the first `count` queued frames to the guest. */
   #take(count: number): void {
     for (const { gateway, frames } of this.#card.splice(0, count)) {
       const got = this.#got.get(gateway) ?? new Set()
@@ -193,7 +193,7 @@ export class HostNode {
 
   // ---- checkpoints -----------------------------------------------------------------------------
 
-  /** What the guest has gone through until now. */
+  /** Returns the guest's current state. */
   image(): Image {
     const { fencing = 0n, parent } = this.#life ?? {}
     const got = new Map([...this.#got].map(([gateway, numbers]) => [gateway, new Set(numbers)]))
@@ -256,7 +256,7 @@ export class HostNode {
     })
   }
 
-  /** A node that has come back. */
+  /** Adds a restarted node as a standby. */
   meet(peer: HostNode): void {
     if (this.#life !== undefined) this.#join(peer)
   }
@@ -266,7 +266,7 @@ export class HostNode {
     this.#holders = this.#holders.filter((one) => one !== peer)
   }
 
-  /** Output commit in short; `by` hold the checkpoint. */
+  /** A simplified output commit. `by` are the standbys that have the checkpoint. */
   #protect(checkpoint: number, by: readonly HostNode[]): void {
     const { authority } = this.#deps
     const fencing = this.#life?.fencing ?? 0n
@@ -276,7 +276,7 @@ export class HostNode {
       this.#step({ type: 'hold' })
     }
     const isCovered = this.#heldFrom !== undefined && checkpoint >= this.#heldFrom
-    // Who was replaced changes nothing, and lets nothing out.
+    // A replaced host can neither update the record nor release output.
     if (!authority.update(fencing, isCovered ? this.#holders : [])) return
     if (this.#heldFrom === undefined) return
     if (this.#holders.length === 0) {

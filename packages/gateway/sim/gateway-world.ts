@@ -8,7 +8,7 @@ import { FRAME_BYTES_MIN } from '../src/constants.ts'
 import { type FrameBatch, LENGTH_BYTES, readBatch, selectFrames } from '../src/core/frame-batch.ts'
 import type { GatewayMessage, GatewayPort, HostMessage } from '../src/core/gateway-port.ts'
 
-/** `number` counts the frames that one life of the guest sent, or those from outside (life 0). */
+/** Identifies a frame. `life` is the sender's fencing epoch, or 0 for inbound frames. */
 export interface FrameName {
   readonly life: number
   readonly number: number
@@ -36,12 +36,12 @@ export function namesOf(batch: FrameBatch): readonly FrameName[] {
   return names
 }
 
-/** What a guest has gone through when its checkpoint was taken. */
+/** The guest's state at a checkpoint. */
 export interface Image {
   readonly name: CheckpointName
-  /** Frames that this life had sent. */
+  /** The number of frames sent under this fencing epoch. */
   readonly sent: number
-  /** Numbers of frames from outside, by the gateway over which they came. */
+  /** The numbers of the inbound frames that it has received, by gateway. */
   readonly got: ReadonlyMap<GatewayNode, ReadonlySet<number>>
   readonly parent: Image | undefined
 }
@@ -54,25 +54,28 @@ function hasSent(image: Image | undefined, { life, number }: FrameName): boolean
 }
 
 export interface Faults {
-  /** Mean times; none: never. */
+  /** The mean times between faults. Undefined means never. */
   cutMs: number | undefined
   killMs: number | undefined
   freezeMs: number | undefined
   gatewayRestartMs: number | undefined
   delayMsMax: number
-  /** Of the first update of the record after a takeover. */
+  /** The longest delay of the first record update after a takeover. */
   updateMsMax: number
-  /** Between frames from outside. */
+  /** The mean time between inbound frames. */
   arrivalMs: number | undefined
 }
 
-/** A host, as far as others look at it. */
+/** The part of a host that the invariants inspect. */
 interface NamedHost {
   readonly id: string
   readonly held: Image | undefined
 }
 
-/** Who runs the guest, and who may after it. Updates are atomic: `endophyte` simulates them. */
+/**
+ * The lease: its epoch, and the hosts that may take over. Updates are atomic here; `endophyte`
+ * simulates them in detail.
+ */
 export class Authority {
   fencing = 0n
   record: ReadonlySet<NamedHost> = new Set()
@@ -87,7 +90,7 @@ export class Authority {
 
 type Port = typeof GatewayPort
 
-/** A gateway, and what was seen outside of it. */
+/** A simulated gateway, with checks on the frames that it forwards. */
 export class GatewayNode {
   readonly name: string
   readonly #world: World
@@ -95,18 +98,18 @@ export class GatewayNode {
   readonly #Port: Port
   #core: GatewayPort
   #restarts = 0
-  /** Hosts with a connection, by its number. */
+  /** The connected hosts, by connection number. */
   readonly #cables = new Map<number, (message: GatewayMessage) => void>()
-  /** The first life of this VM. */
+  /** The fencing epoch at which the VM last booted. */
   bootLife = 0
   #lastLife = 0
   #passed = new Map<number, number>()
-  /** Frames of the active that came, since the last restart. */
+  /** The frames received from the active host since the last restart. */
   #came: FrameName[] = []
   #passedSince = new Set<string>()
-  /** Lives of which it has heard. */
+  /** The fencing epochs whose activation it has received. */
   readonly #activations = new Set<number>()
-  /** Numbers of the frames from outside that the guest must have had. */
+  /** The range of inbound frames that the guest must have received. */
   #first = 1
   #last = 0
 
@@ -122,7 +125,7 @@ export class GatewayNode {
     return new this.#Port(++this.#restarts * 1_000_000)
   }
 
-  /** Everything that it knew is gone. */
+  /** Restarts the gateway without its state. */
   restart(): void {
     this.#core = this.#makeCore()
     this.#cables.clear()
@@ -132,7 +135,7 @@ export class GatewayNode {
     this.#lastLife = 0
   }
 
-  /** A VM was started from nothing. */
+  /** Records that the VM has booted. */
   booted(life: number): void {
     this.bootLife = life
     this.#first = this.#last + 1
@@ -149,7 +152,7 @@ export class GatewayNode {
   told(cable: number, message: HostMessage): void {
     if (!this.#cables.has(cable)) return
     const isActive = message.fencing >= this.#core.fencing
-    // Who boots from nothing gets nothing that came before.
+    // A freshly booted guest receives no earlier frames.
     if (message.type === 'activate') this.#activations.add(Number(message.fencing))
     const isBoot = message.type === 'activate' && message.from === undefined
     if (isBoot && message.fencing > this.#core.fencing) this.#first = this.#last + 1
@@ -157,7 +160,7 @@ export class GatewayNode {
     this.#step({ type: 'told', host: cable, message })
   }
 
-  /** Frames from outside. */
+  /** Injects inbound frames. */
   arrive(count: number): void {
     const frames = makeFrames({ life: 0, number: this.#last + 1 }, count)
     this.#last += count
@@ -182,7 +185,7 @@ export class GatewayNode {
     assert.ok(number > (this.#passed.get(life) ?? 0), `${where} was seen after a later one`)
     this.#passed.set(life, number)
     this.#passedSince.add(`${life}/${number}`)
-    if (life < this.bootLife) return // of a VM that is no more
+    if (life < this.bootLife) return // from before the last boot
     for (const { id, held } of this.#authority.record) {
       if (held === undefined) continue
       assert.ok(hasSent(held, frame), `${where} was seen, and ${id} may take over without it`)
@@ -190,8 +193,9 @@ export class GatewayNode {
   }
 
   /**
-   * All that came and that a guest at `image` has sent was seen, but for what came before a host
-   * that this gateway has never heard of: nobody can tell it what that one ran on from.
+   * Asserts that every received frame which a guest at `image` has sent was forwarded. Frames from
+   * before a host whose activation never arrived are exempt, since the gateway cannot know its
+   * checkpoint.
    */
   checkNothingLost(image: Image): void {
     let firstLife = this.bootLife

@@ -19,10 +19,10 @@ export const name = 'gateway'
 
 const FAULTS_MS = 5_000
 const HEALING_MS = 2_000
-/** Frames older than this have arrived when nothing fails. */
+/** The time within which a frame arrives if nothing fails. */
 const FLOW_MS = 500
 const STEPS_MAX = 400_000
-/** Longest time that a lease still has to run. */
+/** The longest remaining duration of a lease. */
 const LEASE_MS_MAX = 200
 const HOSTS = 3
 
@@ -78,7 +78,7 @@ class Cluster {
     return things[this.#world.random.below(Math.max(things.length, 1))]
   }
 
-  /** @param meanMs - asked each time; none: not now */
+  /** @param meanMs - called each time; undefined suspends the action */
   #sometimes(meanMs: () => number | undefined, action: () => void): void {
     const { clock, random } = this.#world
     const again = (): void => {
@@ -126,7 +126,7 @@ class Cluster {
     this.#replace(host)
   }
 
-  /** It sleeps until long after its lease has run out, and goes on as if nothing had happened. */
+  /** Freezes the active host until long after its lease has expired, and then lets it continue. */
   #freeze(): void {
     const { active } = this
     if (active === undefined) return
@@ -140,7 +140,7 @@ class Cluster {
     })
   }
 
-  /** All but the active are gone for good. */
+  /** Kills all hosts except the active one, without replacement. */
   desert(): void {
     for (const host of this.hosts) if (host !== this.active) host.kill()
   }
@@ -187,7 +187,7 @@ function swarm(random: World['random']): Faults {
   }
 }
 
-/** @param cores - others: with a bug that must be found */
+/** @param cores - replacements with a known bug that the simulation must find */
 export function simulate(seed: number, cores: Cores = { GatewayPort, HostPort }): SimulationResult {
   const world = createWorld({ seed })
   const { clock, random } = world

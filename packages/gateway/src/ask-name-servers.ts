@@ -2,7 +2,7 @@
 import { createSocket } from 'node:dgram'
 import { readFile } from 'node:fs/promises'
 import { connect, isIPv6 } from 'node:net'
-import { isAnswerTo, isCutOff } from './core/dns-message.ts'
+import { isAnswerTo, isTruncated } from './core/dns-message.ts'
 import { nameServersIn } from './core/name-servers.ts'
 
 /** The timeout for one server. A guest's C library waits 5 s in total. */
@@ -32,8 +32,8 @@ export async function askNameServers(
 ): Promise<Uint8Array | undefined> {
   for (const server of servers) {
     try {
-      const answer = await askOnce(question, server)
-      return isCutOff(answer) ? await askForAll(question, server).catch(() => answer) : answer
+      const answer = await queryOverUdp(question, server)
+      return isTruncated(answer) ? await queryOverTcp(question, server).catch(() => answer) : answer
     } catch {
       // This server is unreachable or silent, so the next one is tried.
     }
@@ -44,7 +44,10 @@ export async function askNameServers(
 /**
  * Queries over UDP from a fresh port, so that nobody else knows where to send a forged response.
  */
-async function askOnce(question: Uint8Array, { address, port }: NameServer): Promise<Uint8Array> {
+async function queryOverUdp(
+  question: Uint8Array,
+  { address, port }: NameServer,
+): Promise<Uint8Array> {
   const { promise, resolve, reject } = Promise.withResolvers<Uint8Array>()
   const socket = createSocket(isIPv6(address) ? 'udp6' : 'udp4')
   const late = setTimeout(() => reject(new Error('no answer')), ANSWER_MS_MAX)
@@ -63,7 +66,10 @@ async function askOnce(question: Uint8Array, { address, port }: NameServer): Pro
 }
 
 /** Queries over TCP, where each message has a length prefix (RFC 1035, section 4.2.2). */
-async function askForAll(question: Uint8Array, { address, port }: NameServer): Promise<Uint8Array> {
+async function queryOverTcp(
+  question: Uint8Array,
+  { address, port }: NameServer,
+): Promise<Uint8Array> {
   const { promise, resolve, reject } = Promise.withResolvers<Uint8Array>()
   const socket = connect({ host: address, port })
   const late = setTimeout(() => reject(new Error('no answer')), ANSWER_MS_MAX)

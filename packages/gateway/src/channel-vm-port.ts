@@ -9,7 +9,7 @@ import {
 import { errorOf } from '@mycelium/interface/errors'
 import { TypedTarget } from '@mycelium/interface/events'
 import { AGREEMENT_MS_MAX, FLUSH_MS_MAX, RECONNECT_MS, RECONNECT_MS_MAX } from './constants.ts'
-import { passingFrames } from './core/frame-batch.ts'
+import { validFrames } from './core/frame-batch.ts'
 import { HostPort, type HostPortInput } from './core/host-port.ts'
 import { FrameSender } from './frame-sender.ts'
 import type { GatewaysVmPort, VmPortDeps, VmPortInit } from './vm-port-types.ts'
@@ -95,7 +95,7 @@ export class ChannelVmPort extends TypedTarget<VmPortEvents> implements Gateways
   }
 
   send(frames: Uint8Array): void {
-    const passing = passingFrames(frames)
+    const passing = validFrames(frames)
     if (passing) this.#step({ type: 'send', frames: passing })
   }
 

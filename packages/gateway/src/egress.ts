@@ -1,6 +1,6 @@
 import { formatIpv4 } from '@mycelium/interface/ipv4'
-import { passingFrames, selectFrames } from './core/frame-batch.ts'
-import { ICMP, isOfMachine, networkOf, readPacket } from './core/packet.ts'
+import { validFrames, selectFrames } from './core/frame-batch.ts'
+import { ICMP, isUnicast, networkOf, readPacket } from './core/packet.ts'
 import type { PasstWay } from './passt-types.ts'
 import type { Segment } from './tap.ts'
 
@@ -24,13 +24,13 @@ export function withWayOut(segment: Segment, passt: PasstWay, init: WayOutInit):
     const packet = readPacket(frame)
     if (packet?.part !== 'whole') return false
     const { protocol, from, to, bodyAt } = packet
-    if (isNear(to.address) || !isOfMachine(to.address)) return false
+    if (isNear(to.address) || !isUnicast(to.address)) return false
     if (protocol === ICMP && frame[bodyAt] !== ECHO) return false
     return passt.carries(frame) && !init.isAnswer(formatIpv4(from.address), frame)
   }
   return {
     send: (frames) => {
-      const batch = passingFrames(frames)
+      const batch = validFrames(frames)
       const out = batch && selectFrames(batch, leaves)
       const rest = batch && out ? selectFrames(batch, (frame) => !leaves(frame)) : batch
       if (out) passt.send(out.bytes)

@@ -35,7 +35,10 @@ export class TapError extends KnownError<typeof TapError> {
     fields: { readonly name: string; readonly reason: string; readonly fix: string },
     options?: ErrorOptions,
   ) {
-    super(`TAP interface ${fields.name} is unavailable: ${fields.reason}. To do: ${fields.fix}`, options)
+    super(
+      `TAP interface ${fields.name} is unavailable: ${fields.reason}. To do: ${fields.fix}`,
+      options,
+    )
     this.reason = fields.reason
     this.fix = fields.fix
   }

@@ -1,7 +1,7 @@
 import type { BulkChannel } from '@mycelium/interface'
 import { errorOf } from '@mycelium/interface/errors'
 import { VMS_MAX } from './constants.ts'
-import { type FrameBatch, passingFrames, selectFrames } from './core/frame-batch.ts'
+import { type FrameBatch, validFrames, selectFrames } from './core/frame-batch.ts'
 import { NoPortError } from './errors.ts'
 import type {
   Gateway,
@@ -62,7 +62,7 @@ export class SegmentGateway implements Gateway {
     this.#stopping.signal.throwIfAborted()
     this.#deps.segment.receive(
       (frames) => {
-        const passing = passingFrames(frames)
+        const passing = validFrames(frames)
         if (passing) for (const { served } of this.#vms.values()) served.arrive(passing)
       },
       (error) => this.#log('gateway-segment-lost', { error }),

@@ -44,6 +44,21 @@ export {
   PasstMissingError,
   TapError,
 } from './errors.ts'
+
+// The same exports under their standard networking names.
+export { type WayOutInit as EgressInit, withWayOut as withEgress } from './egress.ts'
+export { type StandInSegment as ProxyArpSegment, withStandIn as withProxyArp } from './proxy-arp.ts'
+export type { HouseLink as LanLink } from './core/neighbours.ts'
+export {
+  type Door as VirtualIp,
+  type DoorInit as VirtualIpInit,
+  whyNoDoor as whyNoVirtualIp,
+} from './virtual-ip.ts'
+export {
+  type DoorSegment as VirtualIpSegment,
+  withDoors as withVirtualIps,
+} from './virtual-ip-segment.ts'
+
 export type { GatewaysVmPort, VmPortDeps, VmPortInit } from './vm-port-types.ts'
 export type {
   Gateway,

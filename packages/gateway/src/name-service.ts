@@ -1,8 +1,8 @@
 import { ipv4Bytes } from '@mycelium/interface/ipv4'
 import { askNameServers, ownNameServers } from './ask-name-servers.ts'
-import { cutOff, failureOf, isQuestion } from './core/dns-message.ts'
+import { truncated, failureOf, isQuestion } from './core/dns-message.ts'
 import { isTo, parseMac } from './core/ethernet.ts'
-import { passingFrames, selectFrames } from './core/frame-batch.ts'
+import { validFrames, selectFrames } from './core/frame-batch.ts'
 import { type Datagram, datagramFrame, PAYLOAD_BYTES_MAX, readDatagram } from './core/udp-frame.ts'
 import type { StandInSegment } from './proxy-arp.ts'
 
@@ -35,10 +35,10 @@ async function askOwnServers(question: Uint8Array): Promise<Uint8Array | undefin
  * @throws {RangeError} an address is malformed
  */
 export function withNames(segment: StandInSegment, init: NameServiceInit): StandInSegment {
-  return new NamingSegment(segment, init)
+  return new DnsSegment(segment, init)
 }
 
-class NamingSegment implements StandInSegment {
+class DnsSegment implements StandInSegment {
   readonly #segment: StandInSegment
   readonly #mac: Uint8Array
   readonly #own: string
@@ -65,7 +65,7 @@ class NamingSegment implements StandInSegment {
   }
 
   send(frames: Uint8Array): void {
-    const batch = passingFrames(frames)
+    const batch = validFrames(frames)
     const others = batch && selectFrames(batch, (frame) => !this.#takes(frame))
     if (others) this.#segment.send(others.bytes)
   }
@@ -93,7 +93,7 @@ class NamingSegment implements StandInSegment {
     this.#questions++
     try {
       const answer = (await this.#ask(payload)) ?? failureOf(payload)
-      const fitting = answer.length <= PAYLOAD_BYTES_MAX ? answer : cutOff(answer)
+      const fitting = answer.length <= PAYLOAD_BYTES_MAX ? answer : truncated(answer)
       this.#deliver(datagramFrame({ from: to, to: from, payload: fitting }))
     } finally {
       this.#questions--

@@ -16,7 +16,7 @@ const RETRY_MS = 1_000
 const UNSENT_BYTES_MAX: number = 4 * 1024 * 1024
 /** The largest frame that passt can send, which exceeds what the gateway forwards. */
 const PASST_FRAME_BYTES_MAX = 65_535 + 14
-const COMPLAINT_BYTES_MAX = 4_096
+const STDERR_BYTES_MAX = 4_096
 /** It is missing where the kernel has no user namespaces, without which passt does not run. */
 const GID_MAP = '/proc/self/gid_map'
 
@@ -114,12 +114,12 @@ export class PasstProcess {
     child.on('error', ({ message }) => this.#failed(message))
     if (child.pid === undefined) return
     this.#child = child
-    let complaint = ''
+    let stderr = ''
     child.stderr?.setEncoding('utf8').on('data', (text: string) => {
-      complaint = (complaint + text).slice(-COMPLAINT_BYTES_MAX)
+      stderr = (stderr + text).slice(-STDERR_BYTES_MAX)
     })
     child.on('close', (code) => {
-      const last = code === null ? undefined : lastLineOf(complaint)
+      const last = code === null ? undefined : lastLineOf(stderr)
       if (this.#child === child) this.#failed(last ?? 'its passt process has exited')
     })
     this.#receive(child.stdio[3] as Socket)
@@ -184,8 +184,8 @@ const REASONS: Readonly<Record<string, string>> = {
 }
 
 /** Returns passt's last error line, skipping its complaints about a missing syslog. */
-function lastLineOf(complaint: string): string | undefined {
-  return complaint
+function lastLineOf(stderr: string): string | undefined {
+  return stderr
     .split('\n')
     .findLast((line) => line.trim() !== '' && !line.includes('syslog'))
     ?.trim()

@@ -5,7 +5,7 @@ import type { Defaulted } from '@mycelium/interface'
 import { ipv4Bytes } from '@mycelium/interface/ipv4'
 import { withClock } from '@mycelium/interface/system'
 import { askedInArp, ipv4Target, isTo, parseMac } from './core/ethernet.ts'
-import { passingFrames, selectFrames } from './core/frame-batch.ts'
+import { validFrames, selectFrames } from './core/frame-batch.ts'
 import { localAddressesIn } from './core/local-addresses.ts'
 import { PasstMissingError } from './errors.ts'
 import { PASST, PasstProcess } from './passt-process.ts'
@@ -48,7 +48,7 @@ export function hasPasst(): boolean {
   return spawnSync(PASST, ['--version'], { stdio: 'ignore' }).error === undefined
 }
 
-interface Led {
+interface PasstEntry {
   readonly init: PasstGuest
   readonly mac: Uint8Array
   readonly process: PasstProcess
@@ -59,7 +59,7 @@ class PasstGateway implements PasstWay {
   readonly #init: PasstInit
   readonly #mac: Uint8Array
   readonly #address: string
-  readonly #guests = new Map<string, Led>()
+  readonly #guests = new Map<string, PasstEntry>()
   /** This machine's addresses, which guests must not reach. */
   #forbidden: ReadonlySet<string> = new Set()
   #deliver: (frames: Uint8Array) => void = () => {}
@@ -109,7 +109,7 @@ class PasstGateway implements PasstWay {
 
   /** Sends each frame only to its sender's passt, since every passt would respond to any guest. */
   send(frames: Uint8Array): void {
-    const batch = passingFrames(frames)
+    const batch = validFrames(frames)
     const ours = batch && selectFrames(batch, (frame) => this.#isForUs(frame))
     if (ours === undefined) return
     for (const { mac, process } of this.#guests.values()) {

@@ -1,6 +1,6 @@
 import { ipv4Bytes } from '@mycelium/interface/ipv4'
 import { arpFrame, askedInArp, parseMac, type Station } from './core/ethernet.ts'
-import { passingFrames, selectFrames } from './core/frame-batch.ts'
+import { validFrames, selectFrames } from './core/frame-batch.ts'
 import type { Segment } from './tap.ts'
 
 /** A segment with proxy ARP, by which its gateway stands in for other gateways. */
@@ -22,10 +22,10 @@ export interface StandInSegment extends Segment {
  * @param mac - this gateway's MAC address on the segment
  */
 export function withStandIn(segment: Segment, mac: string): StandInSegment {
-  return new AnsweringSegment(segment, mac)
+  return new ProxyArpSegment(segment, mac)
 }
 
-class AnsweringSegment implements StandInSegment {
+class ProxyArpSegment implements StandInSegment {
   readonly #segment: Segment
   readonly #mac: string
   #addresses: readonly string[] = []
@@ -50,7 +50,7 @@ class AnsweringSegment implements StandInSegment {
   }
 
   send(frames: Uint8Array): void {
-    const batch = passingFrames(frames)
+    const batch = validFrames(frames)
     const others = batch && selectFrames(batch, (frame) => !this.#answers(frame))
     if (others) this.#segment.send(others.bytes)
   }

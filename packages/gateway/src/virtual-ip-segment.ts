@@ -1,9 +1,9 @@
 import type { Clock } from '@mycelium/interface'
 import { withClock } from '@mycelium/interface/system'
-import { framesIn, passingFrames, selectFrames } from './core/frame-batch.ts'
+import { framesIn, validFrames, selectFrames } from './core/frame-batch.ts'
 import { addressOf, readPacket } from './core/packet.ts'
 import { type PublishedPort, Nat } from './core/nat.ts'
-import { CardDoor, type Door, type DoorInit } from './virtual-ip.ts'
+import { CardVirtualIp, type Door, type DoorInit } from './virtual-ip.ts'
 import type { Segment } from './tap.ts'
 
 /** A segment whose guests are reachable at virtual IPs ("doors") on this machine's LAN. */
@@ -28,14 +28,14 @@ export interface DoorSegment extends Segment {
  * @param deps - `clock` must be the clock of the leases
  */
 export function withDoors(segment: Segment, deps: { readonly clock?: Clock } = {}): DoorSegment {
-  return new TranslatingSegment(segment, withClock(deps).clock)
+  return new NatSegment(segment, withClock(deps).clock)
 }
 
-class TranslatingSegment implements DoorSegment {
+class NatSegment implements DoorSegment {
   readonly #segment: Segment
   readonly #clock: Clock
-  readonly #translator = new Nat()
-  readonly #doors = new Map<number, CardDoor>()
+  readonly #nat = new Nat()
+  readonly #virtualIps = new Map<number, CardVirtualIp>()
   #deliver: (frames: Uint8Array) => void = () => {}
 
   constructor(segment: Segment, clock: Clock) {
@@ -44,22 +44,23 @@ class TranslatingSegment implements DoorSegment {
   }
 
   publish(ports: readonly PublishedPort[]): void {
-    this.#translator.publish(ports)
+    this.#nat.publish(ports)
   }
 
   open(init: DoorInit): Door {
     const address = addressOf(init.address)
-    this.#doors.get(address)?.close()
-    for (const [other, { isClosed }] of this.#doors) if (isClosed) this.#doors.delete(other)
+    this.#virtualIps.get(address)?.close()
+    for (const [other, { isClosed }] of this.#virtualIps)
+      if (isClosed) this.#virtualIps.delete(other)
     const deliver = (frames: Uint8Array): void => this.#deliver(frames)
-    const door = new CardDoor({ clock: this.#clock, translator: this.#translator, deliver }, init)
-    this.#doors.set(address, door)
-    return door
+    const virtualIp = new CardVirtualIp({ clock: this.#clock, nat: this.#nat, deliver }, init)
+    this.#virtualIps.set(address, virtualIp)
+    return virtualIp
   }
 
   send(frames: Uint8Array): void {
-    if (this.#translator.isEmpty) return this.#segment.send(frames)
-    const batch = passingFrames(frames)
+    if (this.#nat.isEmpty) return this.#segment.send(frames)
+    const batch = validFrames(frames)
     const others = batch && selectFrames(batch, (frame) => !this.#takes(frame))
     if (others) this.#segment.send(others.bytes)
   }
@@ -67,24 +68,24 @@ class TranslatingSegment implements DoorSegment {
   receive(deliver: (frames: Uint8Array) => void, lost: (error: Error) => void): void {
     this.#deliver = deliver
     this.#segment.receive((frames) => {
-      for (const frame of this.#translator.isEmpty ? [] : framesIn(frames)) {
+      for (const frame of this.#nat.isEmpty ? [] : framesIn(frames)) {
         const packet = readPacket(frame)
-        if (packet) this.#translator.fromSegment(packet)
+        if (packet) this.#nat.fromSegment(packet)
       }
       deliver(frames)
     }, lost)
   }
 
   close(): void {
-    for (const door of this.#doors.values()) door.close()
+    for (const virtualIp of this.#virtualIps.values()) virtualIp.close()
     this.#segment.close()
   }
 
   #takes(sent: Uint8Array): boolean {
     const packet = readPacket(sent)
-    const isHeld = (address: number): boolean => this.#doors.get(address)?.isHeld === true
-    const outgoing = packet && this.#translator.fromGuest(packet, isHeld)
-    for (const { from, to, frame } of outgoing ?? []) this.#doors.get(from)?.send(to, frame)
+    const isHeld = (address: number): boolean => this.#virtualIps.get(address)?.isHeld === true
+    const outgoing = packet && this.#nat.fromGuest(packet, isHeld)
+    for (const { from, to, frame } of outgoing ?? []) this.#virtualIps.get(from)?.send(to, frame)
     return outgoing !== undefined
   }
 }

@@ -7,7 +7,7 @@ import { FRAME_BYTES_MAX } from './constants.ts'
 import { batchOf, framesIn } from './core/frame-batch.ts'
 import { type HouseLink, Neighbours } from './core/neighbours.ts'
 import { finishedFrames } from './core/offload.ts'
-import { addressOf, isOfMachine, readPacket } from './core/packet.ts'
+import { addressOf, isUnicast, readPacket } from './core/packet.ts'
 import type { Nat } from './core/nat.ts'
 
 /** The settings of one virtual IP. */
@@ -36,9 +36,9 @@ export interface Door {
   close(): void
 }
 
-export interface DoorDeps {
+export interface VirtualIpDeps {
   readonly clock: Clock
-  readonly translator: Nat
+  readonly nat: Nat
   /** Receives length-prefixed frames for guests. */
   deliver(frames: Uint8Array): void
 }
@@ -66,8 +66,8 @@ export function whyNoDoor({ name, mac }: HouseLink): string | undefined {
 }
 
 /** A virtual IP on a virtual network card. It handles ARP itself and passes packets to the NAT. */
-export class CardDoor implements Door {
-  readonly #deps: DoorDeps
+export class CardVirtualIp implements Door {
+  readonly #deps: VirtualIpDeps
   readonly #lease: DoorInit['lease']
   readonly #address: number
   readonly #claim: AddressClaim
@@ -76,7 +76,7 @@ export class CardDoor implements Door {
   #cancelTick = (): void => {}
   isClosed = false
 
-  constructor(deps: DoorDeps, { link, address, mac, lease }: DoorInit) {
+  constructor(deps: VirtualIpDeps, { link, address, mac, lease }: DoorInit) {
     this.#deps = deps
     this.#lease = lease
     this.#address = addressOf(address)
@@ -147,9 +147,9 @@ export class CardDoor implements Door {
     const packet = this.isHeld && frame.length <= FRAME_BYTES_MAX ? readPacket(frame) : undefined
     if (packet?.to.address !== this.#address) return undefined
     const [{ address }, mac] = [packet.from, frame.subarray(6, 12)]
-    if (!isOfMachine(address) || isGroup(mac)) return undefined
+    if (!isUnicast(address) || isGroup(mac)) return undefined
     this.#put(this.#neighbours.learn(address, mac, now))
-    const { toGuest, answer } = this.#deps.translator.fromHouse(packet)
+    const { toGuest, answer } = this.#deps.nat.fromLan(packet)
     if (answer) this.send(address, answer)
     return toGuest
   }

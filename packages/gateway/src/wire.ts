@@ -15,7 +15,7 @@ export function purposeOf(vm: string): string {
   return `vm/${vm}/port/1`
 }
 
-const HEAD_BYTES = 40
+const HEADER_BYTES = 40
 type HostType = HostMessage['type']
 type GatewayType = GatewayMessage['type']
 const HOST_TYPES: Readonly<Record<HostType, number>> = {
@@ -38,16 +38,16 @@ export function encodeHostMessage(message: HostMessage): readonly Uint8Array[] {
   switch (message.type) {
     case 'activate': {
       const { from, received } = message
-      return [encodeHead(type, fencing, from?.fencing, from?.counter, received)]
+      return [encodeHeader(type, fencing, from?.fencing, from?.counter, received)]
     }
     case 'sent':
-      return [encodeHead(type, fencing, message.checkpoint), message.frames.bytes]
+      return [encodeHeader(type, fencing, message.checkpoint), message.frames.bytes]
     case 'hold':
-      return [encodeHead(type, fencing, 0, message.received)]
+      return [encodeHeader(type, fencing, 0, message.received)]
     case 'release':
-      return [encodeHead(type, fencing, message.checkpoint, message.received)]
+      return [encodeHeader(type, fencing, message.checkpoint, message.received)]
     case 'open':
-      return [encodeHead(type, fencing)]
+      return [encodeHeader(type, fencing)]
   }
 }
 
@@ -57,9 +57,9 @@ export function encodeGatewayMessage(message: GatewayMessage): readonly Uint8Arr
   switch (message.type) {
     case 'activated':
     case 'fenced':
-      return [encodeHead(type, message.fencing)]
+      return [encodeHeader(type, message.fencing)]
     case 'arrived':
-      return [encodeHead(type, 0n, message.sequence), message.frames.bytes]
+      return [encodeHeader(type, 0n, message.sequence), message.frames.bytes]
   }
 }
 
@@ -72,7 +72,8 @@ export function decodeHostMessage(bytes: Uint8Array): HostMessage {
       const activation = { type, fencing, received: toNumber(third) } as const
       expectNothing(rest)
       if (first === 0n) return activation
-      if (first >= fencing) throw new GatewayMessageError(`fencing epoch ${fencing} cannot resume from epoch ${first}`)
+      if (first >= fencing)
+        throw new GatewayMessageError(`fencing epoch ${fencing} cannot resume from epoch ${first}`)
       return { ...activation, from: { fencing: first, counter: toNumber(second) } }
     }
     case 'sent':
@@ -102,12 +103,12 @@ export function decodeGatewayMessage(bytes: Uint8Array): GatewayMessage {
   }
 }
 
-function encodeHead(
+function encodeHeader(
   type: number,
   fencing: bigint,
   ...numbers: readonly (bigint | number | undefined)[]
 ): Uint8Array {
-  const view = new DataView(new ArrayBuffer(HEAD_BYTES))
+  const view = new DataView(new ArrayBuffer(HEADER_BYTES))
   view.setUint8(0, type)
   for (const [index, number = 0] of [fencing, ...numbers].entries()) {
     view.setBigUint64(8 + 8 * index, BigInt(number), true)
@@ -126,10 +127,10 @@ function decode<Type extends string>(
   bytes: Uint8Array,
   types: Readonly<Record<Type, number>>,
 ): Decoded<Type> {
-  if (bytes.length < HEAD_BYTES) {
+  if (bytes.length < HEADER_BYTES) {
     throw new GatewayMessageError(`a message of ${bytes.length} bytes is too short`)
   }
-  const view = new DataView(bytes.buffer, bytes.byteOffset, HEAD_BYTES)
+  const view = new DataView(bytes.buffer, bytes.byteOffset, HEADER_BYTES)
   const code = view.getUint8(0)
   const type = (Object.keys(types) as Type[]).find((name) => types[name] === code)
   if (type === undefined) throw new GatewayMessageError(`unknown message type ${code}`)
@@ -138,12 +139,13 @@ function decode<Type extends string>(
     type,
     fencing: number(0),
     numbers: [number(1), number(2), number(3)],
-    rest: bytes.subarray(HEAD_BYTES),
+    rest: bytes.subarray(HEADER_BYTES),
   }
 }
 
 function toNumber(value: bigint): number {
-  if (value > BigInt(Number.MAX_SAFE_INTEGER)) throw new GatewayMessageError(`number ${value} is too large`)
+  if (value > BigInt(Number.MAX_SAFE_INTEGER))
+    throw new GatewayMessageError(`number ${value} is too large`)
   return Number(value)
 }
 

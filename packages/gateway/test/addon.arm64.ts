@@ -1,6 +1,7 @@
 /**
- * The addon for arm64, under user-mode emulation, which has few of the calls that make interfaces:
- * it loads, and its errors reach JavaScript. With node:test: vitest's workers do not run there.
+ * Checks that the arm64 addon loads and that its errors reach JavaScript. It runs under user-mode
+ * emulation, which lacks most system calls for interfaces, and uses node:test because vitest's
+ * workers do not run there.
  */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'

@@ -1,4 +1,4 @@
-/** Guests ask their gateway for names, and that asks whoever its machine asks. */
+/** Tests the gateway's DNS forwarder. */
 import { createSocket } from 'node:dgram'
 import { once } from 'node:events'
 import { writeFile } from 'node:fs/promises'

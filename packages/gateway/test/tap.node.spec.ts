@@ -65,7 +65,9 @@ describe.skipIf(why !== '')(`a TAP interface${why}`, () => {
     const ran = run(...NAMESPACE, ...NODE, `${twice}; process.exit()`)
     expect(JSON.parse(ran.stdout)).toEqual({
       code: 'ERR_GATEWAY_TAP',
-      message: expect.stringMatching(/^TAP interface same is unavailable: TUNSETIFF: EBUSY\. To do: /) as string,
+      message: expect.stringMatching(
+        /^TAP interface same is unavailable: TUNSETIFF: EBUSY\. To do: /,
+      ) as string,
       fix: 'choose another name, or stop the program that uses this interface',
     })
   })

@@ -4,7 +4,7 @@
 const DNS_BYTES_MIN = 12
 const FLAGS_AT = 2
 const ANSWER = 0x8000
-const CUT_OFF = 0x0200
+const TRUNCATED = 0x0200
 const SERVER_FAILURE = 2
 /** The flags that a response copies from its query: the opcode and "recursion desired". */
 const REPEATED = 0x7900
@@ -20,18 +20,18 @@ export function isAnswerTo(question: Uint8Array, message: Uint8Array): boolean {
 }
 
 /** Returns true if the response is truncated, so that the query must be repeated over TCP. */
-export function isCutOff(answer: Uint8Array): boolean {
-  return (flagsOf(answer) & CUT_OFF) !== 0
+export function isTruncated(answer: Uint8Array): boolean {
+  return (flagsOf(answer) & TRUNCATED) !== 0
 }
 
 /** Returns a SERVFAIL response, for a query that no server answered. */
 export function failureOf(question: Uint8Array): Uint8Array {
-  return headOf(question, (flagsOf(question) & REPEATED) | ANSWER | SERVER_FAILURE)
+  return headerOf(question, (flagsOf(question) & REPEATED) | ANSWER | SERVER_FAILURE)
 }
 
 /** Returns only the header of an oversized response, with the truncation flag set. */
-export function cutOff(answer: Uint8Array): Uint8Array {
-  return headOf(answer, flagsOf(answer) | CUT_OFF)
+export function truncated(answer: Uint8Array): Uint8Array {
+  return headerOf(answer, flagsOf(answer) | TRUNCATED)
 }
 
 function flagsOf(message: Uint8Array): number {
@@ -39,7 +39,7 @@ function flagsOf(message: Uint8Array): number {
 }
 
 /** Returns a header with the message's id and these flags. All of its counts are 0. */
-function headOf(message: Uint8Array, flags: number): Uint8Array {
+function headerOf(message: Uint8Array, flags: number): Uint8Array {
   const head = new Uint8Array(DNS_BYTES_MIN)
   head.set([message[0] ?? 0, message[1] ?? 0, flags >> 8, flags & 0xff])
   return head

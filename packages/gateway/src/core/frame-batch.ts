@@ -37,8 +37,9 @@ export function wholeFrames(bytes: Uint8Array): number {
  */
 export function readBatch(bytes: Uint8Array): FrameBatch {
   const batch = countFrames(bytes)
-  const isPassing = selectFrames(batch, hasPassingLength)?.count === batch.count
-  if (!isPassing) throw new GatewayMessageError(`a batch of ${batch.count} frames has one of invalid length`)
+  const isPassing = selectFrames(batch, hasValidLength)?.count === batch.count
+  if (!isPassing)
+    throw new GatewayMessageError(`a batch of ${batch.count} frames has one of invalid length`)
   return batch
 }
 
@@ -47,11 +48,11 @@ export function readBatch(bytes: Uint8Array): FrameBatch {
  *
  * @throws {GatewayMessageError} `ERR_GATEWAY_MESSAGE`: the last frame is truncated
  */
-export function passingFrames(bytes: Uint8Array): FrameBatch | undefined {
-  return selectFrames(countFrames(bytes), hasPassingLength)
+export function validFrames(bytes: Uint8Array): FrameBatch | undefined {
+  return selectFrames(countFrames(bytes), hasValidLength)
 }
 
-function hasPassingLength({ length }: Uint8Array): boolean {
+function hasValidLength({ length }: Uint8Array): boolean {
   return length >= FRAME_BYTES_MIN && length <= FRAME_BYTES_MAX
 }
 

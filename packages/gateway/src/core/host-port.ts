@@ -36,7 +36,7 @@ interface Mark {
   readonly received: number
 }
 
-interface Cable {
+interface Connection {
   isConnected: boolean
   /** True if the gateway has acknowledged the activation under the current lease. */
   hasAgreed: boolean
@@ -47,7 +47,7 @@ interface Cable {
 
 /** @typeParam Gateway - the type that identifies a gateway */
 export class HostPort<Gateway> {
-  readonly #cables = new Map<Gateway, Cable>()
+  readonly #connections = new Map<Gateway, Connection>()
   #active: { readonly fencing: FencingEpoch; readonly from?: CheckpointName } | undefined
   /** The number of the next checkpoint. */
   #checkpoint = 1
@@ -55,7 +55,7 @@ export class HostPort<Gateway> {
 
   /** True if at least one gateway is connected and all connected ones have acknowledged. */
   get isAgreed(): boolean {
-    const connected = [...this.#cables.values()].filter(({ isConnected }) => isConnected)
+    const connected = [...this.#connections.values()].filter(({ isConnected }) => isConnected)
     return connected.length > 0 && connected.every(({ hasAgreed }) => hasAgreed)
   }
 
@@ -64,13 +64,13 @@ export class HostPort<Gateway> {
       case 'connected':
         return this.#connected(input.gateway)
       case 'gone': {
-        const cable = this.#cable(input.gateway)
-        cable.isConnected = false
-        cable.hasAgreed = false
+        const connection = this.#connection(input.gateway)
+        connection.isConnected = false
+        connection.hasAgreed = false
         return []
       }
       case 'told':
-        return this.#told(this.#cable(input.gateway), input.message)
+        return this.#told(this.#connection(input.gateway), input.message)
       case 'activate':
         return this.#activate(input)
       case 'capture':
@@ -105,7 +105,7 @@ export class HostPort<Gateway> {
         this.#isOpen = true
         return this.#tellAll(() => ({ type: 'open', fencing }))
       case 'release':
-        return this.#tellAll((cable) => this.#release(fencing, cable, input.checkpoint))
+        return this.#tellAll((connection) => this.#release(fencing, connection, input.checkpoint))
     }
   }
 
@@ -113,36 +113,40 @@ export class HostPort<Gateway> {
     this.#active = { fencing, ...(from && { from }) }
     this.#checkpoint = 1
     this.#isOpen = false
-    for (const cable of this.#cables.values()) {
-      cable.hasAgreed = false
-      cable.received = 0
-      cable.marks = []
+    for (const connection of this.#connections.values()) {
+      connection.hasAgreed = false
+      connection.received = 0
+      connection.marks = []
     }
-    return this.#tellAll((cable) => this.#activation(cable))
+    return this.#tellAll((connection) => this.#activation(connection))
   }
 
   #connected(gateway: Gateway): HostPortEffect<Gateway>[] {
-    const cable = this.#cable(gateway)
-    cable.isConnected = true
-    cable.hasAgreed = false
+    const connection = this.#connection(gateway)
+    connection.isConnected = true
+    connection.hasAgreed = false
     if (this.#active === undefined) return []
     const { fencing } = this.#active
     // The gateway learns what was released with the next checkpoint.
     const mode: HostMessage = this.#isOpen
       ? { type: 'open', fencing }
       : { type: 'hold', fencing, received: 0 }
-    return [this.#activation(cable), mode].map((message) => ({ type: 'tell', gateway, message }))
+    return [this.#activation(connection), mode].map((message) => ({
+      type: 'tell',
+      gateway,
+      message,
+    }))
   }
 
-  #activation({ received }: Cable): HostMessage {
+  #activation({ received }: Connection): HostMessage {
     const { fencing = 0n, from } = this.#active ?? {}
     return { type: 'activate', fencing, ...(from && { from }), received }
   }
 
-  #told(cable: Cable, message: GatewayMessage): HostPortEffect<Gateway>[] {
+  #told(connection: Connection, message: GatewayMessage): HostPortEffect<Gateway>[] {
     switch (message.type) {
       case 'activated':
-        if (message.fencing === this.#active?.fencing) cable.hasAgreed = true
+        if (message.fencing === this.#active?.fencing) connection.hasAgreed = true
         return []
       case 'fenced':
         // Ignore a response to a message that was sent under an older lease.
@@ -150,17 +154,17 @@ export class HostPort<Gateway> {
         return [{ type: 'fenced', fencing: message.fencing }]
       case 'arrived':
         // Frames that come before the acknowledgement belong to an earlier activation.
-        if (!cable.hasAgreed) return []
-        cable.received = message.sequence + message.frames.count - 1
+        if (!connection.hasAgreed) return []
+        connection.received = message.sequence + message.frames.count - 1
         return [{ type: 'deliver', frames: message.frames }]
     }
   }
 
   /** Records a checkpoint. The guest is paused meanwhile. */
   #capture(): void {
-    for (const cable of this.#cables.values()) {
-      cable.marks.push({ checkpoint: this.#checkpoint, received: cable.received })
-      if (cable.marks.length > MARKS_MAX) cable.marks.shift()
+    for (const connection of this.#connections.values()) {
+      connection.marks.push({ checkpoint: this.#checkpoint, received: connection.received })
+      if (connection.marks.length > MARKS_MAX) connection.marks.shift()
     }
     this.#checkpoint++
   }
@@ -170,27 +174,27 @@ export class HostPort<Gateway> {
    * just before the pause may still be queued in QEMU, which does not save it. Only frames from
    * before the previous checkpoint are certain to be in the guest.
    */
-  #release(fencing: FencingEpoch, cable: Cable, checkpoint: number): HostMessage {
-    const before = cable.marks.findLast((mark) => mark.checkpoint < checkpoint)
-    cable.marks = cable.marks.filter((mark) => mark.checkpoint >= checkpoint - 1)
+  #release(fencing: FencingEpoch, connection: Connection, checkpoint: number): HostMessage {
+    const before = connection.marks.findLast((mark) => mark.checkpoint < checkpoint)
+    connection.marks = connection.marks.filter((mark) => mark.checkpoint >= checkpoint - 1)
     return { type: 'release', fencing, checkpoint, received: before?.received ?? 0 }
   }
 
-  #tellAll(messageFor: (cable: Cable) => HostMessage): HostPortEffect<Gateway>[] {
+  #tellAll(messageFor: (connection: Connection) => HostMessage): HostPortEffect<Gateway>[] {
     const effects: HostPortEffect<Gateway>[] = []
-    for (const [gateway, cable] of this.#cables) {
-      if (!cable.isConnected) continue
-      effects.push({ type: 'tell', gateway, message: messageFor(cable) })
+    for (const [gateway, connection] of this.#connections) {
+      if (!connection.isConnected) continue
+      effects.push({ type: 'tell', gateway, message: messageFor(connection) })
     }
     return effects
   }
 
-  #cable(gateway: Gateway): Cable {
-    let cable = this.#cables.get(gateway)
-    if (cable === undefined) {
-      cable = { isConnected: false, hasAgreed: false, received: 0, marks: [] }
-      this.#cables.set(gateway, cable)
+  #connection(gateway: Gateway): Connection {
+    let connection = this.#connections.get(gateway)
+    if (connection === undefined) {
+      connection = { isConnected: false, hasAgreed: false, received: 0, marks: [] }
+      this.#connections.set(gateway, connection)
     }
-    return cable
+    return connection
   }
 }

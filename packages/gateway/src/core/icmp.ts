@@ -14,7 +14,7 @@ const ECHO_REPLY = 0
 const UNREACHABLE = 3
 const NO_SUCH_PORT = 3
 const ECHO = 8
-const HEAD_BYTES = 8
+const HEADER_BYTES = 8
 /** How much of the original packet's payload an error quotes. */
 const QUOTED_BYTES = 8
 const HOPS = 64
@@ -59,7 +59,7 @@ export function undelivered({
   part,
   bodyAt,
 }: Packet): Pick<Packet, 'protocol' | 'from'> | undefined {
-  const at = bodyAt + HEAD_BYTES
+  const at = bodyAt + HEADER_BYTES
   const isWhole = part === 'whole' && frame.length >= at + IP_BYTES_MIN + QUOTED_BYTES
   if (!isWhole || frame[bodyAt] !== UNREACHABLE || frame[at] !== 0x45) return undefined
   if (checksumOf(frame.subarray(bodyAt)) !== 0) return undefined
@@ -75,7 +75,7 @@ export function undelivered({
 export function undeliveredFor(packet: Packet, { address, port }: End): Uint8Array {
   const frame = new Uint8Array(packet.frame)
   const view = viewOf(frame)
-  const at = packet.bodyAt + HEAD_BYTES
+  const at = packet.bodyAt + HEADER_BYTES
   view.setUint32(IP_AT + 16, address)
   view.setUint32(at + 12, address)
   view.setUint16(at + IP_BYTES_MIN, port)

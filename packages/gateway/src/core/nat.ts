@@ -9,7 +9,7 @@ import {
   addressOf,
   type End,
   ICMP,
-  isOfMachine,
+  isUnicast,
   networkOf,
   type Packet,
   TCP,
@@ -36,7 +36,7 @@ export interface PublishedPort {
 }
 
 interface Route {
-  readonly house: End
+  readonly lan: End
   readonly guest: End
   readonly mac: Uint8Array
   /** Returns true for an address in the guest's subnet. */
@@ -67,7 +67,7 @@ function isSame(one: End, other: End): boolean {
 }
 
 export class Nat {
-  #byHouse = new Map<string, Route>()
+  #byLan = new Map<string, Route>()
   #byGuest = new Map<string, Route[]>()
   /** The endpoint that each client talks to: a virtual IP or the guest's own address. */
   readonly #flows = new Recent<string, End>(FLOWS_KEPT)
@@ -76,7 +76,7 @@ export class Nat {
   readonly #fragmented = new Recent<string, readonly Route[]>(FRAGMENTED_KEPT)
 
   get isEmpty(): boolean {
-    return this.#byHouse.size === 0
+    return this.#byLan.size === 0
   }
 
   /**
@@ -84,20 +84,20 @@ export class Nat {
    * @throws {RangeError} an address is malformed; then nothing has changed
    */
   publish(ports: readonly PublishedPort[]): void {
-    const [byHouse, byGuest] = [new Map<string, Route>(), new Map<string, Route[]>()]
+    const [byLan, byGuest] = [new Map<string, Route>(), new Map<string, Route[]>()]
     for (const { protocol: name, address, port, guest } of ports) {
       const protocol = name === 'tcp' ? TCP : UDP
       const route = {
-        house: { address: addressOf(address), port },
+        lan: { address: addressOf(address), port },
         guest: { address: addressOf(guest.address), port: guest.port },
         mac: parseMac(guest.mac),
         isNear: networkOf(guest.address),
       }
       const key = keyOf(protocol, route.guest)
-      byHouse.set(keyOf(protocol, route.house), route)
+      byLan.set(keyOf(protocol, route.lan), route)
       byGuest.set(key, [...(byGuest.get(key) ?? []), route])
     }
-    this.#byHouse = byHouse
+    this.#byLan = byLan
     this.#byGuest = byGuest
   }
 
@@ -109,12 +109,12 @@ export class Nat {
   /**
    * Translates a packet for a virtual IP. Returns a frame for the guest, an ICMP reply, or neither.
    */
-  fromHouse(packet: Packet): { readonly toGuest?: Uint8Array; readonly answer?: Uint8Array } {
+  fromLan(packet: Packet): { readonly toGuest?: Uint8Array; readonly answer?: Uint8Array } {
     const { protocol, from, to, part } = packet
     const about = protocol === ICMP ? undelivered(packet) : undefined
     const key = about ? keyOf(about.protocol, about.from) : keyOf(protocol, to)
     const route =
-      part === 'later' ? this.#fragmented.get(fragmentsOf(packet))?.[0] : this.#byHouse.get(key)
+      part === 'later' ? this.#fragmented.get(fragmentsOf(packet))?.[0] : this.#byLan.get(key)
     if (route === undefined) {
       const answer = answerTo(packet)
       return answer ? { answer } : {}
@@ -140,11 +140,11 @@ export class Nat {
     if (part === 'first') this.#fragmented.set(fragmentsOf(packet), routes ?? [])
     if (part === 'later' && routes?.length === 0) return undefined
     return routes
-      ?.filter(({ house }) => isHeld(house.address))
-      .map(({ house }) => ({
-        from: house.address,
+      ?.filter(({ lan }) => isHeld(lan.address))
+      .map(({ lan }) => ({
+        from: lan.address,
         to: to.address,
-        frame: withEnd(packet, 'from', house),
+        frame: withEnd(packet, 'from', lan),
       }))
   }
 
@@ -167,12 +167,12 @@ export class Nat {
 
   #routesOf({ protocol, from, to }: Packet): readonly Route[] | undefined {
     const routes = this.#byGuest.get(keyOf(protocol, from))
-    if (!routes || routes[0]?.isNear(to.address) || !isOfMachine(to.address)) return undefined
+    if (!routes || routes[0]?.isNear(to.address) || !isUnicast(to.address)) return undefined
     const known = this.#flows.get(flowOf(protocol, from, to))
     if (known)
-      return isSame(known, from) ? undefined : routes.filter(({ house }) => isSame(house, known))
+      return isSame(known, from) ? undefined : routes.filter(({ lan }) => isSame(lan, known))
     // The guest sends first, as after a takeover. Try every route; the client's reply shows the
     // right one.
-    return routes.filter(({ house }) => !this.#denied.get(flowOf(protocol, house, to)))
+    return routes.filter(({ lan }) => !this.#denied.get(flowOf(protocol, lan, to)))
   }
 }

@@ -8,7 +8,7 @@ import { IP_AT, type Packet, readPacket, seal, TCP, TCP_FLAGS_AT, viewOf } from 
  * The size of a `virtio_net_hdr` (virtio 1.2, 5.1.6). It is little-endian on all supported
  * machines.
  */
-const HEAD_BYTES = 10
+const HEADER_BYTES = 10
 const NEEDS_CHECKSUM = 1
 const SEGMENT_BYTES_AT = 4
 const UDP_HEAD_BYTES = 8
@@ -23,9 +23,9 @@ const OF_FIRST = 0x80
  * @param received - a `virtio_net_hdr` followed by a frame; it may be modified
  */
 export function finishedFrames(received: Uint8Array): readonly Uint8Array[] {
-  if (received.length < HEAD_BYTES) return []
+  if (received.length < HEADER_BYTES) return []
   const head = viewOf(received)
-  const frame = received.subarray(HEAD_BYTES)
+  const frame = received.subarray(HEADER_BYTES)
   const segmentBytes = head.getUint16(SEGMENT_BYTES_AT, true)
   if (segmentBytes === 0 && (head.getUint8(0) & NEEDS_CHECKSUM) === 0) return [frame]
   const packet = readPacket(frame)

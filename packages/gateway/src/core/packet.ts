@@ -62,7 +62,7 @@ export function networkOf(text: string): (address: number) => boolean {
  * Returns true for a unicast address: not "this network", loopback, multicast or broadcast (RFC
  * 1122, 3.2.1.3).
  */
-export function isOfMachine(address: number): boolean {
+export function isUnicast(address: number): boolean {
   const first = address >>> 24
   return first !== 0 && first !== 127 && first < 224
 }

@@ -1,7 +1,7 @@
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { FRAME_BYTES_MAX, FRAME_BYTES_MIN } from '../../src/constants.ts'
-import { passingFrames, readBatch, selectFrames } from '../../src/core/frame-batch.ts'
+import { validFrames, readBatch, selectFrames } from '../../src/core/frame-batch.ts'
 import { batch } from '../frames.ts'
 
 const frames = fc.array(fc.uint8Array({ minLength: FRAME_BYTES_MIN, maxLength: 40 }), {
@@ -34,7 +34,7 @@ test('a batch that is cut anywhere is refused', () => {
       fc.pre(!ends.includes(length))
       const refused = expect.objectContaining({ code: 'ERR_GATEWAY_MESSAGE' }) as unknown
       expect(() => readBatch(bytes.subarray(0, length))).toThrow(refused as Error)
-      expect(() => passingFrames(bytes.subarray(0, length))).toThrow(refused as Error)
+      expect(() => validFrames(bytes.subarray(0, length))).toThrow(refused as Error)
     }),
   )
 })
@@ -45,8 +45,8 @@ test('frames pass between the shortest and the longest; one of another length do
   for (const size of [FRAME_BYTES_MIN - 1, FRAME_BYTES_MAX + 1, 0]) {
     const bad = batch(new Uint8Array(size), longest)
     expect(() => readBatch(bad)).toThrow('a batch of 2 frames has one of invalid length')
-    expect(passingFrames(bad)).toEqual({ bytes: batch(longest), count: 1 })
+    expect(validFrames(bad)).toEqual({ bytes: batch(longest), count: 1 })
   }
   expect(() => readBatch(new Uint8Array(0))).toThrow('a batch of 0 frames')
-  expect(passingFrames(new Uint8Array(0))).toBeUndefined()
+  expect(validFrames(new Uint8Array(0))).toBeUndefined()
 })

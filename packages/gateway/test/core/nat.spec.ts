@@ -8,58 +8,54 @@ import { Nat } from '../../src/core/nat.ts'
 import { end, packet, read } from '../packets.ts'
 
 const [client, guest] = [end('192.0.2.2', 5_000), end('10.77.0.2', 7)]
-const house = (port: number): End => end('192.0.2.9', port)
+const lan = (port: number): End => end('192.0.2.9', port)
 const RESET = { flags: 4 }
 
 /** Ports 80 and 81 both lead to the guest. */
 function published(): Nat {
-  const translator = new Nat()
+  const nat = new Nat()
   const to = { mac: '52:54:00:00:00:02', address: '10.77.0.2/24', port: 7 }
-  translator.publish(
-    [80, 81].map((port) => ({ protocol: 'tcp', address: '192.0.2.9', port, guest: to })),
-  )
-  return translator
+  nat.publish([80, 81].map((port) => ({ protocol: 'tcp', address: '192.0.2.9', port, guest: to })))
+  return nat
 }
 
 /** From which ports of the house the guest's answer leaves. */
-function waysOf(translator: Nat, to = client, isHeld = true): number[] | undefined {
-  return translator
-    .fromGuest(packet(guest, to), () => isHeld)
-    ?.map(({ frame }) => read(frame).from.port)
+function waysOf(nat: Nat, to = client, isHeld = true): number[] | undefined {
+  return nat.fromGuest(packet(guest, to), () => isHeld)?.map(({ frame }) => read(frame).from.port)
 }
 
 it('answers go back the way that the client came, and no other', () => {
-  const translator = published()
-  translator.fromHouse(packet(client, house(81)))
-  expect(waysOf(translator)).toEqual([81])
-  expect(waysOf(translator, client, false)).toEqual([])
-  translator.fromSegment(packet(client, guest))
-  expect(waysOf(translator)).toBeUndefined()
-  expect(waysOf(translator, end('10.77.0.1', 1))).toBeUndefined()
+  const nat = published()
+  nat.fromLan(packet(client, lan(81)))
+  expect(waysOf(nat)).toEqual([81])
+  expect(waysOf(nat, client, false)).toEqual([])
+  nat.fromSegment(packet(client, guest))
+  expect(waysOf(nat)).toBeUndefined()
+  expect(waysOf(nat, end('10.77.0.1', 1))).toBeUndefined()
 })
 
 it('a new holder tries every way, and the reset of a wrong one does not reach the guest', () => {
-  const translator = published()
-  expect(waysOf(translator)).toEqual([80, 81])
-  expect(translator.fromHouse(packet(client, house(80), RESET))).toEqual({})
-  expect(waysOf(translator)).toEqual([81])
-  translator.fromHouse(packet(client, house(81)))
-  expect(translator.fromHouse(packet(client, house(81), RESET))).toHaveProperty('toGuest')
+  const nat = published()
+  expect(waysOf(nat)).toEqual([80, 81])
+  expect(nat.fromLan(packet(client, lan(80), RESET))).toEqual({})
+  expect(waysOf(nat)).toEqual([81])
+  nat.fromLan(packet(client, lan(81)))
+  expect(nat.fromLan(packet(client, lan(81), RESET))).toHaveProperty('toGuest')
 })
 
 it.each([
-  ['another port', packet(client, house(7))],
-  ['another protocol', packet(client, house(80), { protocol: UDP })],
-  ['a sender in the network of guests', packet(end('10.77.0.1', 1), house(80))],
+  ['another port', packet(client, lan(7))],
+  ['another protocol', packet(client, lan(80), { protocol: UDP })],
+  ['a sender in the network of guests', packet(end('10.77.0.1', 1), lan(80))],
 ])('%s does not reach the guest', (_, sent) => {
-  expect(published().fromHouse(sent)).not.toHaveProperty('toGuest')
+  expect(published().fromLan(sent)).not.toHaveProperty('toGuest')
 })
 
 it('answers a ping, and tells the guest of its packets that did not arrive', () => {
-  const ping = packet({ ...client, port: 8 << 8 }, house(0), { protocol: ICMP })
-  const echo = read(published().fromHouse(ping).answer)
+  const ping = packet({ ...client, port: 8 << 8 }, lan(0), { protocol: ICMP })
+  const echo = read(published().fromLan(ping).answer)
   expect([echo.to.address, echo.frame[echo.bodyAt]]).toEqual([client.address, 0])
-  const { toGuest } = published().fromHouse(read(answerTo(packet(house(80), client))))
+  const { toGuest } = published().fromLan(read(answerTo(packet(lan(80), client))))
   expect(undelivered(read(toGuest))).toEqual({ protocol: TCP, from: guest })
 })
 
@@ -74,11 +70,11 @@ it('adjusted checksums are those that are computed anew', () => {
 })
 
 it('no damaged frame throws', () => {
-  const translator = published()
+  const nat = published()
   const whole = fc.constantFrom(
-    packet(client, house(80)),
+    packet(client, lan(80)),
     packet(guest, client),
-    read(answerTo(packet(house(80), client))),
+    read(answerTo(packet(lan(80), client))),
   )
   const damage = fc.array(fc.tuple(fc.nat(60), fc.nat(255)))
   const length = fc.option(fc.nat(85), { freq: 2, nil: undefined })
@@ -89,8 +85,8 @@ it('no damaged frame throws', () => {
       for (const one of finishedFrames(bytes.subarray(0, cut)).flatMap(
         (each) => readPacket(each) ?? [],
       )) {
-        translator.fromHouse(one)
-        translator.fromGuest(one, () => true)
+        nat.fromLan(one)
+        nat.fromGuest(one, () => true)
       }
     }),
     { numRuns: 5_000 },

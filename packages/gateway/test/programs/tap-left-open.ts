@@ -1,4 +1,4 @@
-/** Leaves a TAP interface to a worker that is ended, and one to the end of the process. */
+/** Leaves one TAP interface open in a terminated worker, and one at process exit. */
 import { once } from 'node:events'
 import { networkInterfaces } from 'node:os'
 import { isMainThread, parentPort, Worker } from 'node:worker_threads'

@@ -1,4 +1,6 @@
-/** Beside virtual-ip.ts, in a network namespace of its own: hands it sockets of that namespace. */
+/**
+ * The peer of virtual-ip.ts. It runs in its own network namespace and passes sockets from there.
+ */
 import { createSocket } from 'node:dgram'
 import { connect, createServer } from 'node:net'
 

@@ -1,4 +1,4 @@
-/** In a network namespace of its own: a door between two real kernels, a client and a guest. */
+/** Tests a virtual IP between two real TCP stacks, a client and a guest, in a network namespace. */
 import assert from 'node:assert/strict'
 import { execFileSync, spawn } from 'node:child_process'
 import { randomBytes } from 'node:crypto'
@@ -70,17 +70,17 @@ ip(
 
 /** What is thrown under a call of the addon would end nothing. */
 const wrong = { secondWay: 0, tooLong: 0 }
-const doors = withDoors({
+const virtualIps = withDoors({
   send: (frames) => (wrong.secondWay += [...framesIn(frames)].filter(readPacket).length),
   receive: () => {},
   close: () => {},
 })
-doors.receive((frames) => {
+virtualIps.receive((frames) => {
   wrong.tooLong += [...framesIn(frames)].filter(({ length }) => length > 1_514).length
   tap.send(frames)
 }, assert.ifError)
-tap.receive((frames) => doors.send(frames), assert.ifError)
-doors.publish(
+tap.receive((frames) => virtualIps.send(frames), assert.ifError)
+virtualIps.publish(
   (['tcp', 'udp'] as const).map((protocol) => ({
     protocol,
     address: host,
@@ -89,13 +89,13 @@ doors.publish(
   })),
 )
 const lease = { validUntil: Infinity, lost: new AbortController().signal }
-const open = (address: string, mac: string): Door => doors.open({ link, address, mac, lease })
+const open = (address: string, mac: string): Door => virtualIps.open({ link, address, mac, lease })
 
 console.log('takes only a free address')
 assert.equal(whyNoDoor(link), undefined)
 assert.equal(whyNoDoor({ ...link, name: 'lo' }), 'it is not on Ethernet')
-const [door, taken] = [open(host, '02:00:00:00:00:f0'), open('192.0.2.2', '02:00:00:00:00:f1')]
-await until(() => door.state.is === 'held' && taken.state.is === 'taken')
+const [virtualIp, taken] = [open(host, '02:00:00:00:00:f0'), open('192.0.2.2', '02:00:00:00:00:f1')]
+await until(() => virtualIp.state.is === 'held' && taken.state.is === 'taken')
 
 console.log('carries streams of the house and of its own machine, under their addresses')
 const seen: unknown[] = []
@@ -142,6 +142,6 @@ await assert.rejects(laptop.get({ kind: 'connection', host, port: 80 }), /EHOSTU
 
 console.log('closes with its interface')
 ip(process.pid, 'link set eth0 down')
-await until(() => door.isClosed)
+await until(() => virtualIp.isClosed)
 assert.deepEqual(wrong, { secondWay: 0, tooLong: 0 })
 process.exit(0)

@@ -431,4 +431,4 @@ export type CommandOptions<Name extends keyof Commands> = OptionsOf<Commands[Nam
 export type CommandInput<Name extends keyof Commands> = InputOf<Commands[Name]>
 export type CommandResult<Name extends keyof Commands> = ResultOf<Commands[Name]>
 
-export const carryOut: Client<Commands> = clientOf({ ...IMAGE_COMMANDS, ...VM_COMMANDS })
+export const execute: Client<Commands> = clientOf({ ...IMAGE_COMMANDS, ...VM_COMMANDS })

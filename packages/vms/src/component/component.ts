@@ -7,7 +7,7 @@ import { VM_COMMANDS } from './commands.ts'
 import { VMS_PREFIX } from '../constants.ts'
 import { vmMetrics } from '../core/vm-figures.ts'
 import { hasTraces } from './folders.ts'
-import { house } from './lan/component.ts'
+import { lan } from './lan/component.ts'
 import { IMAGE_COMMANDS } from './images/commands.ts'
 import { VMS_SETTINGS } from './settings.ts'
 import { VMS_WORDS } from './words.ts'
@@ -59,4 +59,4 @@ const vms = defineComponent({
 /**
  * The components that give a node virtual machines. List them after `links`, `state` and `volumes`.
  */
-export const vmComponents: readonly Component[] = [leases, hosting, images, vms, house]
+export const vmComponents: readonly Component[] = [leases, hosting, images, vms, lan]

@@ -14,7 +14,7 @@ import type { VmManager } from './vm-manager.ts'
 import { spareCopies, diskMessage, type DiskView } from './volume/describe-disk.ts'
 
 /** With fewer voters, one failure may leave no majority to grant the lease to a standby. */
-const KEEPERS_MIN = 3
+const VOTERS_MIN = 3
 const SAFE = {
   memory: 'protected',
   disk: 'its disk is protected',
@@ -29,11 +29,11 @@ const SAFE = {
  */
 export function describeVm(
   {
-    keeperCount,
+    voterCount,
     gateway,
     pair,
     gateways = [],
-  }: Pick<VmManager, 'keeperCount' | 'gateway'> & Partial<Pick<VmManager, 'pair' | 'gateways'>>,
+  }: Pick<VmManager, 'voterCount' | 'gateway'> & Partial<Pick<VmManager, 'pair' | 'gateways'>>,
   definition: VmDefinition,
   now: VmView,
   candidates: readonly KnownHost[],
@@ -44,7 +44,7 @@ export function describeVm(
   const { active, view } = now
   const state = stateOf(definition, now)
   const copies = volume ? spareCopies(disk) : Infinity
-  const protectedBy = state === 'running' ? backupsWithFiles(now, candidates).slice(0, copies) : []
+  const protectedBy = state === 'running' ? standbysWithFiles(now, candidates).slice(0, copies) : []
   const diskBytes = (volume ?? definition.disk)?.bytes
   const missing = hosts.filter((node) => node !== active && !protectedBy.includes(node))
   const failures = candidates.flatMap(({ node, failure }) =>
@@ -63,7 +63,7 @@ export function describeVm(
     hosts: [...hosts],
     backups,
     protectedBy,
-    isProtected: protectedBy.length > 0 && bearsDeath({ pair, keeperCount }),
+    isProtected: protectedBy.length > 0 && toleratesFailure({ pair, voterCount }),
     ...(diskBytes && { diskMebibytes: Math.floor(diskBytes / 2 ** 20) }),
     unprotected,
     ...(network && { address: hostOf(network.address) }),
@@ -91,7 +91,7 @@ export function describeVm(
         protectedBy: protectedBy.length,
         hosts: hosts.length,
         away: awayOf(missing, active, candidates),
-        ...{ keeperCount, pair },
+        ...{ voterCount, pair },
         // A VM with `always` stops only on request, so its last lines explain nothing.
         lastLines: definition.restart === 'always' ? undefined : now.record?.lastLines,
         wanted: wantedBy(definition),
@@ -113,12 +113,12 @@ function describeAppliance(
 }
 
 /** Returns true if leases can still be granted after any one node fails. */
-function bearsDeath({ pair, keeperCount }: Pick<VmManager, 'pair' | 'keeperCount'>): boolean {
-  return pair ? pair.mayDie.length === 2 : keeperCount === 0 || keeperCount >= KEEPERS_MIN
+function toleratesFailure({ pair, voterCount }: Pick<VmManager, 'pair' | 'voterCount'>): boolean {
+  return pair ? pair.mayDie.length === 2 : voterCount === 0 || voterCount >= VOTERS_MIN
 }
 
 /** Returns the standbys that are in sync. */
-export function backupsIn({ record, active }: VmView): readonly NodeId[] {
+export function standbysIn({ record, active }: VmView): readonly NodeId[] {
   // A host that has just taken over is still listed in the record.
   return record ? holdersIn(record).filter((node) => node !== active) : []
 }
@@ -127,9 +127,9 @@ export function backupsIn({ record, active }: VmView): readonly NodeId[] {
  * Returns the in-sync standbys that have the VM's files. None counts while the active host lacks a
  * file, because the standby then has the only copy.
  */
-function backupsWithFiles(now: VmView, candidates: readonly KnownHost[]): readonly NodeId[] {
+function standbysWithFiles(now: VmView, candidates: readonly KnownHost[]): readonly NodeId[] {
   if (lacksFiles(now.active, candidates)) return []
-  return backupsIn(now).filter((node) => !lacksFiles(node, candidates))
+  return standbysIn(now).filter((node) => !lacksFiles(node, candidates))
 }
 
 /**
@@ -198,7 +198,7 @@ function vmStatusMessage(
     readonly hosts: number
     /** The missing standbys, if all of them are unreachable. */
     readonly away: readonly NodeId[]
-    readonly keeperCount: number
+    readonly voterCount: number
     readonly pair: VmManager['pair']
     readonly lastLines: readonly string[] | undefined
     /** What a node needs in order to be a standby. */
@@ -215,7 +215,7 @@ function vmStatusMessage(
     case 'running': {
       if (vm.backups === 0) return 'runs, not protected'
       if (vm.protectedBy >= vm.backups) {
-        if (bearsDeath(vm)) return SAFE[vm.survive ?? 'memory']
+        if (toleratesFailure(vm)) return SAFE[vm.survive ?? 'memory']
         if (vm.pair) return 'replicated, but not every failure is tolerated now: status says why'
         return 'replicated, but lost if the only voter fails: add a witness or a third node'
       }

@@ -108,7 +108,7 @@ function platformOf(
   return platform && { accelerator, hardware: { ...platform.hardware, cpuFeatures: [] } }
 }
 
-export interface PlatformWishes extends Pick<GuestNeeds, 'cpus'> {
+export interface PlatformRequest extends Pick<GuestNeeds, 'cpus'> {
   /** The architecture of its image. */
   readonly architecture: QemuArchitecture
   /** If absent, the best one is chosen. */
@@ -126,7 +126,7 @@ export interface PlatformWishes extends Pick<GuestNeeds, 'cpus'> {
  */
 export function planPlatform(
   hosts: readonly KnownHost[],
-  { architecture, accelerator, cpus, before, namesGic }: PlatformWishes,
+  { architecture, accelerator, cpus, before, namesGic }: PlatformRequest,
   plan: Omit<VmHostsPlan, 'candidates'>,
 ): PlatformPlan | undefined {
   const abilities = hosts.flatMap((host) => host.abilities ?? [])

@@ -13,7 +13,8 @@ export function createHostLeases(
 ): RunningComponent {
   const serve = async (channel: BulkChannel): Promise<void> => {
     const { vm, what } = partsOf(channel.purpose)
-    if (what !== 'leases') return channel.abort(new Error(`no handler for the channel ${channel.purpose}`))
+    if (what !== 'leases')
+      return channel.abort(new Error(`no handler for the channel ${channel.purpose}`))
     await context.leaseDoor.serve(`${channel.remote}/${vm}` as NodeId, channel)
   }
   return { handlers: {}, start: (run) => void acceptHosts(context, serve, run) }

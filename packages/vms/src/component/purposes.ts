@@ -11,7 +11,7 @@ export function leasesPurpose(vm: string): string {
 }
 
 /** The channels over which a VM's hosts exchange the addresses and keys for lease releases. */
-export function willsPurpose(vm: string): string {
+export function leaseReleasePurpose(vm: string): string {
   return `vm/${vm}/wills/1`
 }
 

@@ -48,7 +48,7 @@ const POLL_INTERVAL_MS = 250
 const OFFER_MS_MAX = 5_000
 const SWEEP_MS = 600_000
 /** The most nodes that a host process asks for its lease if the voters are unknown. */
-const KEEPERS_MAX = 16
+const VOTERS_MAX = 16
 /** The same timeouts as on the hosts' side, in `host.ts`. */
 const CHANNEL_TIMES = { keepAliveMs: 200, silenceMs: 1_000, graceMs: 1_000 } as const
 
@@ -82,8 +82,8 @@ export class VmManager implements AsyncDisposable {
   #definitions: VmStore | undefined
   #hosts: LocalHosts | undefined
   #consoles: Consoles | undefined
-  #mending: HostRepair | undefined
-  #keepers: readonly NodeId[] = []
+  #repair: HostRepair | undefined
+  #knownVoters: readonly NodeId[] = []
   /** When to look for orphaned disks next. */
   #sweepAt = 0
   /** True if there may be disks here that still have to be removed. */
@@ -150,7 +150,7 @@ export class VmManager implements AsyncDisposable {
   }
 
   /** The number of voters, or 0 if this node does not know it. */
-  get keeperCount(): number {
+  get voterCount(): number {
     return this.#voters.length
   }
 
@@ -217,7 +217,7 @@ export class VmManager implements AsyncDisposable {
     )
     this.#hosts = this.#ends.use(hosts)
     this.#ends.use(this.health).start()
-    this.#startMending(definitions)
+    this.#startRepair(definitions)
     this.#consoles = this.#ends.use(
       new Consoles({ clock, transport: transport('vm-consoles'), hosts, vms: this.leases }),
     )
@@ -233,7 +233,7 @@ export class VmManager implements AsyncDisposable {
     if (this.#init.gateway !== '') await this.own.open({ address: this.#init.gateway })
     const timing = { intervalMs: POLL_INTERVAL_MS, firstDelayMs: POLL_INTERVAL_MS }
     const init = { name: 'VMs', ...timing, signal: this.#stopped.signal }
-    void new ReconcileLoop(this.#deps, init).run(() => this.#look())
+    void new ReconcileLoop(this.#deps, init).run(() => this.#reconcile())
   }
 
   /**
@@ -301,9 +301,9 @@ export class VmManager implements AsyncDisposable {
     return this.#deps.fabric.peers.map(({ peer }) => peer)
   }
 
-  #startMending(definitions: VmStore): void {
+  #startRepair(definitions: VmStore): void {
     const { clock, logger } = this.#deps
-    this.#mending = this.#ends.use(
+    this.#repair = this.#ends.use(
       new HostRepair({
         clock,
         logger,
@@ -321,7 +321,7 @@ export class VmManager implements AsyncDisposable {
     )
   }
 
-  #look(): void {
+  #reconcile(): void {
     const [definitions, hosts] = [this.#definitions, this.#hosts]
     if (definitions?.isWhole !== true || hosts === undefined) return
     const { all } = definitions
@@ -330,7 +330,7 @@ export class VmManager implements AsyncDisposable {
     const hosted = all.filter(
       (one) => one.hosts.includes(this.#self) || hosts.get(one.name)?.state.role === 'active',
     )
-    this.health.look(hosted)
+    this.health.reconcile(hosted)
     this.#deps.hosting.files = this.health.reports
     for (const definition of all) {
       if (this.health.isDiskOpen(definition)) continue
@@ -345,8 +345,8 @@ export class VmManager implements AsyncDisposable {
     for (const vm of hosts.vms) if (definitions.get(vm) === undefined) hosts.unwant(vm, 'guest')
     const reached = new Set([this.#self, ...this.#peers])
     const gateways = this.gateways.filter(({ node }) => reached.has(node))
-    this.own.look(all, gateways)
-    this.#mending?.look(all)
+    this.own.reconcile(all, gateways)
+    this.#repair?.reconcile(all)
   }
 
   #sweepDisks(all: readonly VmDefinition[], hosts: LocalHosts): void {
@@ -374,14 +374,15 @@ export class VmManager implements AsyncDisposable {
   #surroundingsOf({ hosts, gateways }: VmDefinition): Surroundings {
     const { links } = this.#deps
     const voters = this.#voters
-    if (voters.length > 0) this.#keepers = voters
+    if (voters.length > 0) this.#knownVoters = voters
     return {
       peers: hosts.filter((node) => node !== this.#self),
       ...links.hosts,
       members: [...links.standings],
       connected: [...this.#peers],
       // A node without a replica does not know the voters. Any peer that is asked names the leader.
-      keepers: this.#keepers.length > 0 ? [...this.#keepers] : this.#peers.slice(0, KEEPERS_MAX),
+      keepers:
+        this.#knownVoters.length > 0 ? [...this.#knownVoters] : this.#peers.slice(0, VOTERS_MAX),
       gateways: [...gateways],
     }
   }

@@ -54,7 +54,7 @@ export const VMS_WORDS: Words = {
     'VM is well again': ({ vm }) => `${vm} is healthy again`,
     'VM is in danger': ({ vm, why }) => `${vm} is in danger: ${why}`,
     'VMs are reached by ports of this machine': () =>
-      'VMs are reached at addresses that begin with 127: this user may not create network interfaces',
+      'VMs are reached at addresses that begin with 127: this user cannot create an interface',
     'image is made': ({ image, step }) => `${image}: ${step}`,
   },
 }

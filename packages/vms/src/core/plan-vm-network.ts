@@ -76,7 +76,10 @@ export function planVmNetwork(request: VmNetworkRequest): VmNetworkPlan | VmNetw
     (one) => isHostOf(one, host) && (length === undefined || length === `${one.prefixLength}`),
   )
   if (network === undefined) {
-    return { problem: `${wanted} is in no gateway's subnet: the gateways are ${names}`, isTaken: false }
+    return {
+      problem: `${wanted} is in no gateway's subnet: the gateways are ${names}`,
+      isTaken: false,
+    }
   }
   if (taken.has(host)) return { problem: `${text} is taken`, isTaken: true }
   return planOf({ ...network, host }, gateways)

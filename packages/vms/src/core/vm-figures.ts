@@ -39,8 +39,16 @@ export function vmMetrics(hosts: readonly (readonly [string, VmFigures])[]): rea
   const seconds = (ms: number | undefined): number | undefined => ms && ms / 1_000
   return [
     gauge('backups', 'Number of standbys that are in sync.', ({ backupCount }) => backupCount),
-    gauge('pause_seconds', 'How long the last checkpoint paused the VM.', ({ pauseMs }) => seconds(pauseMs)),
-    gauge('lag_seconds', 'Time until the standbys had the last checkpoint.', ({ lagMs }) => seconds(lagMs)),
-    gauge('slowed_ratio', 'Fraction of time that throttling pauses the VM.', ({ pace }) => pace?.intensity),
+    gauge('pause_seconds', 'How long the last checkpoint paused the VM.', ({ pauseMs }) =>
+      seconds(pauseMs),
+    ),
+    gauge('lag_seconds', 'Time until the standbys had the last checkpoint.', ({ lagMs }) =>
+      seconds(lagMs),
+    ),
+    gauge(
+      'slowed_ratio',
+      'Fraction of time that throttling pauses the VM.',
+      ({ pace }) => pace?.intensity,
+    ),
   ]
 }

@@ -44,7 +44,9 @@ export function conflictOf(
   const same = gateways.filter((other) => other.address.host === address.host)
   const all = [node, ...same.map((other) => other.node)]
   const first = firstOf(all.filter((one) => used.gateways.has(one))) ?? firstOf(all)
-  return first === node ? undefined : `the gateway ${first} has the address ${host} too: choose another address`
+  return first === node
+    ? undefined
+    : `the gateway ${first} has the address ${host} too: choose another address`
 }
 
 /**

@@ -21,13 +21,13 @@ export interface NewVmView {
 /** Returns the lines to print. Commands in them are written as `mycelium COMMAND`. */
 export function newVmLines({ vm, endpoints, answers }: NewVmView): readonly string[] {
   const { name, state, message } = vm
-  const look = `mycelium vm console ${name}`
-  if (state !== 'running') return [`${name}: ${message}. Its console: ${look}`]
+  const hint = `mycelium vm console ${name}`
+  if (state !== 'running') return [`${name}: ${message}. Its console: ${hint}`]
   const where = endpoints.join(' and ')
   const safety = [safetyOf(vm), ...reasonsOf(vm)]
   if (answers) return [...safety, `it answers at ${where}`]
-  if (where !== '') return [...safety, `it does not answer at ${where} yet; its console: ${look}`]
-  return [...safety, `${addressOf(vm)}; its console: ${look}`]
+  if (where !== '') return [...safety, `it does not answer at ${where} yet; its console: ${hint}`]
+  return [...safety, `${addressOf(vm)}; its console: ${hint}`]
 }
 
 function safetyOf({ name, hosts, backups, protectedBy, survive }: NewVmView['vm']): string {

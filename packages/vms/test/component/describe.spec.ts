@@ -20,7 +20,7 @@ test.each([
   // While it waits, the record names who may go on with it, but does not hold it.
   const inSync = isWaiting ? [b] : protectedBy
   const now = runs({ state: 'running', inSync, ...(isWaiting && { isWaiting }) })
-  const shown = describeVm({ keeperCount: 3, gateway: undefined }, { ...db, unprotected }, now, [])
+  const shown = describeVm({ voterCount: 3, gateway: undefined }, { ...db, unprotected }, now, [])
   expect(shown).toMatchObject({ state: 'running', unprotected, protectedBy, message })
 })
 
@@ -29,7 +29,7 @@ test('a backup whose machine is off is not said to be filled', () => {
     const hosts = reached.map((node) => ({ node, vms: 0, rivals: 0, isGateway: false, cores: 2 }))
     const vm = { ...db, unprotected: 'continue' as const, hosts: [a, b] }
     const now = runs({ state: 'running', inSync: [] })
-    return describeVm({ keeperCount: 3, gateway: undefined }, vm, now, hosts).message
+    return describeVm({ voterCount: 3, gateway: undefined }, vm, now, hosts).message
   }
   expect(messageWith(a)).toBe('unprotected: b cannot be reached')
   expect(messageWith(a, b)).toBe('unprotected: its standby is syncing')
@@ -42,9 +42,11 @@ test('a host that does not start is named with why, for as long as it is missed'
   const messageWith = (inSync: readonly NodeId[]): string => {
     const now = runs({ state: 'running', inSync })
     const vm = { ...db, hosts: [a, b] }
-    return describeVm({ keeperCount: 3, gateway: undefined }, vm, now, candidates).message
+    return describeVm({ voterCount: 3, gateway: undefined }, vm, now, candidates).message
   }
-  expect(messageWith([])).toBe('its output is held until a standby is in sync; last failure on b: no room')
+  expect(messageWith([])).toBe(
+    'its output is held until a standby is in sync; last failure on b: no room',
+  )
   expect(messageWith([b])).toBe('protected')
 })
 
@@ -59,7 +61,7 @@ test('what node would help is told, whatever waits for it, and why others cannot
   ]
   const alone = { ...db, hosts: [a], cpus: 2 }
   const { message, unable } = describeVm(
-    { keeperCount: 3, gateway: undefined },
+    { voterCount: 3, gateway: undefined },
     alone,
     now,
     candidates,
@@ -78,9 +80,9 @@ test('what node would help is told, whatever waits for it, and why others cannot
 test.each([
   [2, 'replicated, but lost if the only voter fails: add a witness or a third node'],
   [3, 'protected'],
-])('of %i nodes that keep the state one may go', (keeperCount, message) => {
+])('of %i nodes that keep the state one may go', (voterCount, message) => {
   const now = runs({ state: 'running', inSync: [b] })
-  expect(describeVm({ keeperCount, gateway: undefined }, db, now, [])).toMatchObject({
+  expect(describeVm({ voterCount, gateway: undefined }, db, now, [])).toMatchObject({
     state: 'running',
     message,
   })
@@ -91,7 +93,7 @@ test.each([
   [[b], 'replicated, but not every failure is tolerated now: status says why'],
 ])('of two with a place %j may go', (mayDie, message) => {
   const now = runs({ state: 'running', inSync: [b] })
-  const voters = { keeperCount: 2, gateway: undefined, pair: { mayDie } }
+  const voters = { voterCount: 2, gateway: undefined, pair: { mayDie } }
   expect(describeVm(voters, db, now, []).message).toBe(message)
 })
 
@@ -106,13 +108,13 @@ test.each([
   const record = { state: 'stopped', inSync: [], lastLines } as const
   const now = { view: { name: 'db', version: 3n, epoch: 1n, record: new Uint8Array(1) }, record }
   const vm = { ...db, isStopped: true }
-  const { message } = describeVm({ keeperCount: 3, gateway: undefined }, vm, now, [])
+  const { message } = describeVm({ voterCount: 3, gateway: undefined }, vm, now, [])
   expect(message).toBe(`ended by itself${why}`)
 })
 
 test('one that is stopped is on no node, though its lease may not be free yet', () => {
   const shown = describeVm(
-    { keeperCount: 3, gateway: undefined },
+    { voterCount: 3, gateway: undefined },
     { ...db, isStopped: true },
     runs(undefined),
     [],
@@ -133,7 +135,7 @@ test.each([
   const disk = { sizeBytes: 2 ** 21, state: 'healthy', message: '', copies } as const
   const now = runs({ state: 'running', inSync })
   const shown = (usedOn?: NodeId) =>
-    describeVm({ keeperCount: 3, gateway: undefined }, vm, now, [], { ...disk, usedOn })
+    describeVm({ voterCount: 3, gateway: undefined }, vm, now, [], { ...disk, usedOn })
   expect(shown(a)).toMatchObject({ message, volume: { mebibytes: 2 } })
   expect(shown().message).toBe('waits for its daemon to serve its disk')
 })
@@ -148,7 +150,7 @@ test.each([
   const copies = nodes.map((node) => ({ ...well, node }))
   const disk = { sizeBytes: 2 ** 20, state: 'degraded', message: '', copies, usedOn: a } as const
   const now = runs({ state: 'running', inSync: [b] })
-  const shown = describeVm({ keeperCount: 3, gateway: undefined }, vm, now, [], disk)
+  const shown = describeVm({ voterCount: 3, gateway: undefined }, vm, now, [], disk)
   expect(shown.protectedBy).toEqual(protectedBy)
   expect(shown.message).toMatch(protectedBy.length > 0 ? /^its disk is protected/ : /^unprotected/)
 })

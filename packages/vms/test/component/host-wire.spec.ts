@@ -6,7 +6,7 @@ import {
   controlPurpose,
   leasesPurpose,
   partsOf,
-  willsPurpose,
+  leaseReleasePurpose,
 } from '../../src/component/purposes.ts'
 
 const QUESTION = [0, 1, 254, 255]
@@ -49,7 +49,9 @@ it.each(vectors)('$message.type of a $by of the first version is understood', (v
 })
 
 it('a purpose tells the VM and what the channel is for', () => {
-  expect([controlPurpose, leasesPurpose, willsPurpose].map((of) => partsOf(of('db-1')))).toEqual([
+  expect(
+    [controlPurpose, leasesPurpose, leaseReleasePurpose].map((of) => partsOf(of('db-1'))),
+  ).toEqual([
     { vm: 'db-1', what: 'control' },
     { vm: 'db-1', what: 'leases' },
     { vm: 'db-1', what: 'wills' },

@@ -1,4 +1,4 @@
-/** From what the network thinks of its nodes to the hosts of a VM, by each way. */
+/** Tests that the trust rank of nodes affects every path that chooses a VM's hosts. */
 import type { Standing } from '@mycelium/component'
 import type { HostAbilities } from '@mycelium/endophyte'
 import { hostArchitecture } from '@mycelium/images'

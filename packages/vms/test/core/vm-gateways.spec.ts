@@ -42,7 +42,9 @@ describe('a gateway leads to no VMs', () => {
 
   it('if another that comes first has it', () => {
     expect(conflictOf(one, [one, second], used([]))).toBeUndefined()
-    expect(conflictOf(second, [one, second], used([]))).toMatch(/^the gateway one has the address 10\.79\.0\.1/)
+    expect(conflictOf(second, [one, second], used([]))).toMatch(
+      /^the gateway one has the address 10\.79\.0\.1/,
+    )
   })
 
   it('if another that leads to some already has it, whoever comes first', () => {

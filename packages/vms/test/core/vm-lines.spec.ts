@@ -31,16 +31,16 @@ it('why a new VM has no more backups is told as long as some are missing', () =>
 })
 
 it('where a new VM is reached, as far as it is known', () => {
-  const look = 'its console: mycelium vm console cache'
+  const hint = 'its console: mycelium vm console cache'
   expect(linesOf({}, { answers: false })[1]).toBe(
-    `it does not answer at 10.78.0.2:6379 yet; ${look}`,
+    `it does not answer at 10.78.0.2:6379 yet; ${hint}`,
   )
   const nowhere = { endpoints: [], answers: false }
-  expect(linesOf({}, nowhere)[1]).toBe(`its address is 10.78.0.2; ${look}`)
+  expect(linesOf({}, nowhere)[1]).toBe(`its address is 10.78.0.2; ${hint}`)
   expect(linesOf({ unreachable: 'no ports' }, nowhere)[1]).toBe(
-    `its address is 10.78.0.2, which is unreachable from here: no ports; ${look}`,
+    `its address is 10.78.0.2, which is unreachable from here: no ports; ${hint}`,
   )
-  expect(linesOf({ address: undefined }, nowhere)[1]).toBe(`it has no network; ${look}`)
+  expect(linesOf({ address: undefined }, nowhere)[1]).toBe(`it has no network; ${hint}`)
 })
 
 it('a VM that does not run says why', () => {

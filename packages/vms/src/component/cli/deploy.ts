@@ -8,7 +8,7 @@ import {
   renderTable,
 } from '@mycelium/component/cli'
 import { parseYaml } from '@mycelium/component/yaml'
-import { carryOut, type CommandInput, type CommandResult } from '../commands.ts'
+import { execute, type CommandInput, type CommandResult } from '../commands.ts'
 import { imageName } from '../images/commands.ts'
 import { memoryFor } from '../../core/vm-memory.ts'
 import { isMadeHere } from '../images/made-images.ts'
@@ -127,7 +127,7 @@ async function lacksOf(vm: NewVm, options: DeployOptions, context: CommandContex
   const existing = await findVm(vm.name, options, context)
   if (existing === undefined) {
     const { signal } = context
-    return await carryOut('vm.plan', vm, { paths: pathsOf(options), signal })
+    return await execute('vm.plan', vm, { paths: pathsOf(options), signal })
   }
   const differences = differencesOf(existing, vm)
   const how = differences.length === 0 ? 'as the manifest says' : differences.join(', ')
@@ -149,7 +149,7 @@ async function findVm(
   options: DeployOptions,
   { signal }: CommandContext,
 ): Promise<Vm | undefined> {
-  const { vms } = await carryOut('vm.list', {}, { paths: pathsOf(options), signal })
+  const { vms } = await execute('vm.list', {}, { paths: pathsOf(options), signal })
   return vms.find((vm) => vm.name === name)
 }
 

@@ -18,7 +18,7 @@ import {
   pullImage,
   type RegistryLogin,
 } from '@mycelium/images'
-import { carryOut, type CommandResult } from '../commands.ts'
+import { execute, type CommandResult } from '../commands.ts'
 import { imageName } from '../images/commands.ts'
 import { openIncoming } from './incoming.ts'
 import { findSavedLogin } from './saved-login.ts'
@@ -45,7 +45,7 @@ export async function pullAndImport(
   const name = given.as === undefined ? nameOf(reference) : checkArgument(given.as, imageName)
   const paths = pathsOf(given)
   // Check the name before downloading gigabytes.
-  const { images } = await carryOut('image.list', {}, { paths, signal })
+  const { images } = await execute('image.list', {}, { paths, signal })
   if (images.some((image) => image.name === name)) {
     const error = new ImageExistsError(name)
     error.message += '. To do: remove it, or give --as NAME'
@@ -69,7 +69,7 @@ export async function pullAndImport(
     },
   )
   const input = { name, file, origin, ...(given.disk && { spareMebibytes: given.disk }) }
-  const { image } = await carryOut('image.import', input, { paths, signal })
+  const { image } = await execute('image.import', input, { paths, signal })
   return { image, source: `${reference.registry}/${reference.repository}@${digest}` }
 }
 

@@ -12,7 +12,7 @@ import {
   renderTable,
 } from '@mycelium/component/cli'
 import { type Command, Option } from 'commander'
-import { carryOut, type CommandResult } from '../commands.ts'
+import { execute, type CommandResult } from '../commands.ts'
 import { imageName } from '../images/commands.ts'
 import type { PullOptions } from './image-pull.ts'
 
@@ -60,7 +60,7 @@ export const addImage: AddCommand = (program, act) => {
   addPull(image, act)
   addNodeOptions(addDefaultCommand(image, 'list').description("List this node's images")).action(
     act(async (options: NodeOptions, { signal, result, typed }) => {
-      const { images } = await carryOut('image.list', {}, { paths: pathsOf(options), signal })
+      const { images } = await execute('image.list', {}, { paths: pathsOf(options), signal })
       result('mycelium.image.list/1', { images }, () =>
         images.length === 0 ? [typed(NO_IMAGE)] : renderImages(images),
       )
@@ -74,7 +74,7 @@ export const addImage: AddCommand = (program, act) => {
   addNodeOptions(removed).action(
     act(async (options: NodeOptions, { signal, result }) => {
       const name = checkArgument(removed.args[0] ?? '', imageName)
-      await carryOut('image.remove', { name }, { paths: pathsOf(options), signal })
+      await execute('image.remove', { name }, { paths: pathsOf(options), signal })
       result('mycelium.image.remove/1', { name }, () => [`${name} is removed`])
       return EXIT_OK
     }),
@@ -141,7 +141,7 @@ async function importImage(
     ...(initrd !== undefined && { initrdFile: await incoming.take(initrd) }),
     ...(append !== undefined && { kernelArguments: append }),
   }
-  const { image: made } = await carryOut('image.import', input, { paths, signal })
+  const { image: made } = await execute('image.import', input, { paths, signal })
   result('mycelium.image.import/1', { image: made }, () => renderImages([made]))
   return EXIT_OK
 }

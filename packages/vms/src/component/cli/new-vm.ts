@@ -2,7 +2,7 @@
 import { setTimeout } from 'node:timers/promises'
 import { NotReadyError } from '@mycelium/component'
 import { type CommandContext, inOneLine, type NodeOptions, pathsOf } from '@mycelium/component/cli'
-import { carryOut, type CommandOptions, type CommandResult } from '../commands.ts'
+import { execute, type CommandOptions, type CommandResult } from '../commands.ts'
 import { newVmLines } from '../../core/vm-lines.ts'
 
 /** How often the progress of image builds is polled. */
@@ -27,9 +27,9 @@ export async function createVm(
     await checkDaemon(input, { paths: pathsOf(options), signal })
   }
   const made = new AbortController()
-  const telling = tellSteps(options, { ...context, signal: made.signal })
+  const telling = reportSteps(options, { ...context, signal: made.signal })
   try {
-    return (await carryOut('vm.create', input, { paths: pathsOf(options), signal })).vm
+    return (await execute('vm.create', input, { paths: pathsOf(options), signal })).vm
   } finally {
     made.abort()
     await telling
@@ -39,9 +39,9 @@ export async function createVm(
 /** Rejects if the daemon is of the first release, which would silently ignore `--survive`. */
 async function checkDaemon(
   { name, image }: CommandOptions<'vm.create'>,
-  init: Parameters<typeof carryOut>[2],
+  init: Parameters<typeof execute>[2],
 ): Promise<void> {
-  const plan = await carryOut('vm.plan', { name, image, network: false, survive: 'disk' }, init)
+  const plan = await execute('vm.plan', { name, image, network: false, survive: 'disk' }, init)
   if (plan.survive !== undefined) return
   throw new NotReadyError('the daemon is older than this command, and lacks --survive disk', {
     fix: 'restart the daemon to update it',
@@ -49,14 +49,14 @@ async function checkDaemon(
 }
 
 /** Prints the steps of image builds until `signal` aborts. Never rejects. */
-async function tellSteps(
+async function reportSteps(
   options: NodeOptions,
   { signal, progress }: CommandContext,
 ): Promise<void> {
   const told = new Set<string>()
   try {
     while (!signal.aborted) {
-      const { making = [] } = await carryOut('image.list', {}, { paths: pathsOf(options), signal })
+      const { making = [] } = await execute('image.list', {}, { paths: pathsOf(options), signal })
       for (const { name, step } of making) {
         const line = `building the image ${name} first: ${step}`
         if (!told.has(line)) progress(line)
@@ -81,7 +81,7 @@ export async function describeNewVm(
   progress(`${name} boots`)
   for (;;) {
     const input = { name, waitSeconds: WAIT_SECONDS }
-    const found = await carryOut('vm.reach', input, { paths: pathsOf(options), signal })
+    const found = await execute('vm.reach', input, { paths: pathsOf(options), signal })
     if (found.isSettled || performance.now() >= endMs)
       return newVmLines(found).map((line) => typed(line))
   }

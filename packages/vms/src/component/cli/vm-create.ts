@@ -11,7 +11,7 @@ import {
 import { type Command, Option } from 'commander'
 import type * as z from 'zod'
 import {
-  carryOut,
+  execute,
   type CommandOptions,
   type CommandResult,
   DISK_MEBIBYTES_MAX,
@@ -193,7 +193,7 @@ async function noteSharing(
   { signal, note }: CommandContext,
 ): Promise<void> {
   if (apartFrom.length === 0) return
-  const { vms } = await carryOut('vm.list', {}, { paths: pathsOf(options), signal })
+  const { vms } = await execute('vm.list', {}, { paths: pathsOf(options), signal })
   const near = vms.filter((vm) => {
     return apartFrom.includes(vm.name) && vm.hosts.some((host) => hosts.includes(host))
   })

@@ -8,7 +8,7 @@ import {
   pathsOf,
 } from '@mycelium/component/cli'
 import type { Command } from 'commander'
-import { carryOut, type CommandResult, VERIFIED_CHECKPOINTS, vmName } from '../commands.ts'
+import { execute, type CommandResult, VERIFIED_CHECKPOINTS, vmName } from '../commands.ts'
 
 interface VerifyOptions extends NodeOptions {
   readonly checkpoints: number
@@ -31,7 +31,7 @@ export function addVerify(vm: Command, act: Act): void {
     act(async ({ checkpoints, ...options }: VerifyOptions, context) => {
       const input = { name: checkArgument(verify.args[0] ?? '', vmName), checkpoints }
       const { signal } = context
-      const found = await carryOut('vm.verify', input, { paths: pathsOf(options), signal })
+      const found = await execute('vm.verify', input, { paths: pathsOf(options), signal })
       context.result('mycelium.vm.verify/1', found, () => [describe(found)])
       return found.differingPagesMax === 0 ? EXIT_OK : EXIT_FAILED
     }),

@@ -14,7 +14,7 @@ import {
 } from '@mycelium/component/cli'
 import type { Command } from 'commander'
 import {
-  carryOut,
+  execute,
   type CommandName,
   type CommandOptions,
   type CommandResult,
@@ -55,7 +55,7 @@ export const addVm: AddCommand = (program, act) => {
     act(async (options: NodeOptions, context) => {
       const name = checkArgument(show.args[0] ?? '', vmName)
       const { signal } = context
-      const shown = await carryOut('vm.show', { name }, { paths: pathsOf(options), signal })
+      const shown = await execute('vm.show', { name }, { paths: pathsOf(options), signal })
       context.result('mycelium.vm.show/1', shown, () => renderVm(shown, context.typed))
       return EXIT_OK
     }),
@@ -88,7 +88,7 @@ async function printConsole(
       ...(last && { after: last.next }),
       ...(follow && { waitSeconds: WAIT_SECONDS }),
     }
-    const part: CommandResult<'vm.console'> = await carryOut('vm.console', input, init)
+    const part: CommandResult<'vm.console'> = await execute('vm.console', input, init)
     const { lines, missed, node = last?.node } = part
     if (last && node !== last.node) progress(`${name} runs on ${node} now`)
     if (missed > 0) progress(`${missed} lines before these are not kept any more`)
@@ -107,7 +107,7 @@ async function list(
   options: NodeOptions,
   { signal, result, typed }: CommandContext,
 ): Promise<number> {
-  const { vms } = await carryOut('vm.list', {}, { paths: pathsOf(options), signal })
+  const { vms } = await execute('vm.list', {}, { paths: pathsOf(options), signal })
   result('mycelium.vm.list/1', { vms }, () =>
     vms.length === 0
       ? [typed('there is no VM: mycelium vm create NAME --image redis')]
@@ -170,7 +170,7 @@ function addChanges(vm: Command, act: Act): void {
     act(async (options: NodeOptions, context) => {
       const name = checkArgument(remove.args[0] ?? '', vmName)
       const { signal } = context
-      await carryOut('vm.delete', { name }, { paths: pathsOf(options), signal })
+      await execute('vm.delete', { name }, { paths: pathsOf(options), signal })
       context.result('mycelium.vm.delete/1', { name }, () => [`${name} is deleted`])
       return EXIT_OK
     }),
@@ -184,7 +184,7 @@ async function change<Name extends ChangeName>(
   context: CommandContext,
 ): Promise<number> {
   const { signal } = context
-  const { vm } = await carryOut<CommandName & Name>(command, input, {
+  const { vm } = await execute<CommandName & Name>(command, input, {
     paths: pathsOf(options),
     signal,
   })

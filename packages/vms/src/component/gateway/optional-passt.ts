@@ -3,8 +3,8 @@ import {
   openPasst,
   type PasstWay,
   type Segment,
-  type WayOutInit,
-  withWayOut,
+  type EgressInit,
+  withEgress,
 } from '@mycelium/gateway'
 import type { Clock, Logger } from '@mycelium/interface'
 
@@ -12,7 +12,7 @@ import type { Clock, Logger } from '@mycelium/interface'
 const POLL_INTERVAL_MS = 2_000
 
 type Deps = { readonly clock: Clock; readonly logger: Logger }
-type Init = WayOutInit & { readonly mac: string }
+type Init = EgressInit & { readonly mac: string }
 
 /** A TAP interface whose guests reach the Internet through passt, as soon as that is installed. */
 export class OptionalPasst implements Segment {
@@ -43,7 +43,7 @@ export class OptionalPasst implements Segment {
     this.#pollAt = now + POLL_INTERVAL_MS
     if (!hasPasst()) return
     this.#passt = openPasst(this.#deps, this.#init)
-    this.#segment = withWayOut(this.#segment, this.#passt, this.#init)
+    this.#segment = withEgress(this.#segment, this.#passt, this.#init)
     if (this.#listeners) this.#passt.receive(...this.#listeners)
   }
 

@@ -110,7 +110,7 @@ export class OwnGateway implements AsyncDisposable {
    * Updates the served VMs, and opens an automatic gateway if a VM needs one.
    * @param offers - the offers of all reachable gateways
    */
-  look(all: readonly VmDefinition[], offers: readonly GatewayOffer[]): void {
+  reconcile(all: readonly VmDefinition[], offers: readonly GatewayOffer[]): void {
     const { clock, logger, self } = this.#deps
     if (this.firstPlan?.isAwaited() === false) this.gateway?.serve(all, offers)
     if (this.gateway || clock.now() < this.#tryAt) return

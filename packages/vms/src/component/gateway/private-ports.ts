@@ -109,7 +109,10 @@ export class PrivatePorts implements Disposable {
     this.#streams.add(stream)
     // The stream may fail before the caller has added an error listener.
     stream.on('close', () => this.#streams.delete(stream)).on('error', () => {})
-    const late = setTimeout(() => stream.destroy(new Error('the connection timed out')), CONNECT_MS_MAX)
+    const late = setTimeout(
+      () => stream.destroy(new Error('the connection timed out')),
+      CONNECT_MS_MAX,
+    )
     try {
       await once(stream, 'connect', { signal })
       return stream

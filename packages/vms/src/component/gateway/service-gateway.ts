@@ -2,7 +2,7 @@ import { connect, type Socket } from 'node:net'
 import type { KnownOffer, Offer } from '@mycelium/component'
 import {
   createGateway,
-  type DoorSegment,
+  type VirtualIpSegment,
   Firewall,
   type Gateway,
   type GatewayVmStats,
@@ -10,9 +10,9 @@ import {
   type OpenPort,
   type PasstWay,
   type RateLimit,
-  type StandInSegment,
+  type ProxyArpSegment,
   VMS_MAX,
-  withDoors,
+  withVirtualIps,
 } from '@mycelium/gateway'
 import type { BulkChannelProvider, Clock, Logger, NodeId } from '@mycelium/interface'
 import { formatIpv4 } from '@mycelium/interface/ipv4'
@@ -91,17 +91,17 @@ function loopbackOf(address: string): string {
 /** This node's gateway, which connects its machine and its LAN to the VMs. */
 export class ServiceGateway implements AsyncDisposable {
   readonly #gateway: Gateway
-  readonly #segment: StandInSegment
+  readonly #segment: ProxyArpSegment
   readonly #self: NodeId
   readonly #address: Ipv4Interface
   /** The passt segment, if this machine has no TAP interface in the VM subnet. */
   readonly #passt: PasstWay | undefined
-  readonly #wayOut: OptionalPasst | undefined
+  readonly #egress: OptionalPasst | undefined
   readonly #isAutomatic: boolean
   /** The gateway's address in the VM subnet, such as `10.77.0.1/24`. */
   readonly address: string
   /** The segment that forwards virtual IPs on the LAN to the VMs. */
-  readonly doors: DoorSegment
+  readonly virtualIps: VirtualIpSegment
   #published: ReadonlyMap<string, readonly OpenPort[]> = new Map()
   #served: ReadonlyMap<string, VmDefinition> = new Map()
   /** The firewalls, keyed by their VM's address. */
@@ -135,9 +135,9 @@ export class ServiceGateway implements AsyncDisposable {
     const { prefixLength } = parsed
     const isAnswer = (guest: string, frame: Uint8Array): boolean =>
       this.#firewalls.get(`${guest}/${prefixLength}`)?.isAnswer(frame) ?? true
-    const { segment, passt, wayOut } = openUplink(deps, { address, isAnswer })
+    const { segment, passt, egress } = openUplink(deps, { address, isAnswer })
     this.#isAutomatic = isAutomatic ?? false
-    this.#wayOut = wayOut
+    this.#egress = egress
     this.#segment = segment
     this.#passt = passt
     const carries = (from: string, to: string): boolean => {
@@ -145,14 +145,14 @@ export class ServiceGateway implements AsyncDisposable {
       return carriesBetween(this.#self, both, this.#reached)
     }
     this.address = address
-    this.doors = withDoors(segment, deps)
+    this.virtualIps = withVirtualIps(segment, deps)
     this.#gateway = createGateway(
       {
         ...deps,
-        segment: this.doors,
+        segment: this.virtualIps,
         carries,
         firewallOf: (vm) => this.#firewallOf(vm),
-        booted: (vm) => this.#hangUp(vm),
+        booted: (vm) => this.#closeConnections(vm),
       },
       { vms: [] },
     )
@@ -176,7 +176,7 @@ export class ServiceGateway implements AsyncDisposable {
   get #traits(): string[] {
     return [
       ...(this.#isAutomatic ? ['automatic'] : []),
-      ...((this.#passt ?? this.#wayOut?.passt) ? [] : ['no-passt']),
+      ...((this.#passt ?? this.#egress?.passt) ? [] : ['no-passt']),
     ]
   }
 
@@ -209,9 +209,13 @@ export class ServiceGateway implements AsyncDisposable {
     this.#gateway.setVms(vms)
     const isNew = vms.some(({ vm }) => !this.#served.has(vm))
     this.#served = new Map(served.flatMap((vm) => (vm.network ? [[vm.name, vm]] : [])))
-    this.#beRouter(new Set(served.flatMap(({ network }) => network?.router ?? [])), offers, isNew)
+    this.#standInForRouters(
+      new Set(served.flatMap(({ network }) => network?.router ?? [])),
+      offers,
+      isNew,
+    )
     this.#guard(served)
-    this.#leadByPasst(served)
+    this.#configurePasst(served)
   }
 
   serves(vm: string): boolean {
@@ -272,7 +276,7 @@ export class ServiceGateway implements AsyncDisposable {
    * Closes the connections to a guest that has rebooted. A client that only reads would wait
    * forever.
    */
-  #hangUp(vm: string): void {
+  #closeConnections(vm: string): void {
     for (const [socket, to] of this.#dialled) {
       if (to === vm) socket.destroy(new Error(`${vm} has booted again`))
     }
@@ -303,7 +307,7 @@ export class ServiceGateway implements AsyncDisposable {
     }
   }
 
-  #leadByPasst(served: readonly VmDefinition[]): void {
+  #configurePasst(served: readonly VmDefinition[]): void {
     const guestOf = ({ network, ports }: VmDefinition) => {
       if (network === undefined) return []
       const { mac, address } = network
@@ -311,15 +315,15 @@ export class ServiceGateway implements AsyncDisposable {
     }
     this.#passt?.setGuests(served.flatMap(guestOf).map((guest) => ({ ...guest, hasLine: true })))
     const closed = served.filter(({ privatePorts }) => privatePorts).flatMap(guestOf)
-    this.#wayOut?.poll()
-    this.#wayOut?.passt?.setGuests(closed.map((guest) => ({ ...guest, ports: [] })))
+    this.#egress?.poll()
+    this.#egress?.passt?.setGuests(closed.map((guest) => ({ ...guest, ports: [] })))
   }
 
   /**
    * Does proxy ARP for routers that are gone, since each guest has one gateway as its default
    * route.
    */
-  #beRouter(
+  #standInForRouters(
     routers: ReadonlySet<string>,
     offers: readonly GatewayOffer[],
     hasNewVms: boolean,

@@ -7,11 +7,11 @@ import {
   openTap,
   type PasstWay,
   type Segment,
-  type StandInSegment,
+  type ProxyArpSegment,
   TapError,
-  type WayOutInit,
+  type EgressInit,
   withNames,
-  withStandIn,
+  withProxyArp,
 } from '@mycelium/gateway'
 import type { Clock, Logger } from '@mycelium/interface'
 import { isOverlapping, parseIpv4Interface } from '../../core/ipv4.ts'
@@ -19,11 +19,11 @@ import { hostOf, macOf } from '../definition.ts'
 import { OptionalPasst } from './optional-passt.ts'
 
 export interface Uplink {
-  readonly segment: StandInSegment
+  readonly segment: ProxyArpSegment
   /** The passt segment, if there is no TAP interface. */
   readonly passt?: PasstWay
   /** The Internet access through passt, if there is a TAP interface. */
-  readonly wayOut?: OptionalPasst
+  readonly egress?: OptionalPasst
 }
 
 /**
@@ -60,7 +60,10 @@ export function checkWay(): void {
 
 function noWay(cause: TapError): NotReadyError {
   const fix = `${cause.fix}, or install passt: sudo apt-get install passt`
-  return new NotReadyError(`this machine cannot be a gateway for VMs: ${cause.reason}`, { fix, cause })
+  return new NotReadyError(`this machine cannot be a gateway for VMs: ${cause.reason}`, {
+    fix,
+    cause,
+  })
 }
 
 /**
@@ -70,16 +73,16 @@ function noWay(cause: TapError): NotReadyError {
  */
 export function openUplink(
   deps: { readonly clock: Clock; readonly logger: Logger },
-  init: WayOutInit,
+  init: EgressInit,
 ): Uplink {
   const { address } = init
-  const answering = (segment: Segment, mac: string): StandInSegment =>
-    withNames(withStandIn(segment, mac), { mac, address: hostOf(address) })
+  const answering = (segment: Segment, mac: string): ProxyArpSegment =>
+    withNames(withProxyArp(segment, mac), { mac, address: hostOf(address) })
   try {
     const tap = openTap({ address })
     const [{ mac } = { mac: '' }] = networkInterfaces()[tap.name] ?? []
-    const wayOut = new OptionalPasst(deps, tap, { ...init, mac })
-    return { segment: answering(wayOut, mac), wayOut }
+    const egress = new OptionalPasst(deps, tap, { ...init, mac })
+    return { segment: answering(egress, mac), egress }
   } catch (error) {
     if (!(error instanceof TapError)) throw error
     if (!hasPasst()) throw noWay(error)

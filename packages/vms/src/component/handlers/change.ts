@@ -33,7 +33,8 @@ export async function vmChange(
   const { active } = await vms.leases.view(name)
   // One write records the whole change, so that the hosts can finish it if this daemon fails.
   const change = (now: VmDefinition): VmDefinition | undefined => {
-    if (now.id !== before.id) throw new ConflictError(`${name} has just been replaced by another VM`)
+    if (now.id !== before.id)
+      throw new ConflictError(`${name} has just been replaced by another VM`)
     if (!isReshaped(now, wish)) return ports && { ...now, ports }
     const changed = { ...now, ...wish, ports: ports ?? now.ports, shape: (now.shape ?? 0) + 1 }
     return now.isStopped ? changed : { ...stoppedOn(changed, active), startsAgain: true }

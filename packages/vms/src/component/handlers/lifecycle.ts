@@ -5,7 +5,7 @@ import type { AbortOptions, NodeId } from '@mycelium/interface'
 import type { CommandInput, CommandResult } from '../commands.ts'
 import { describeLack, hasRoom, whyNotNew } from '../../core/plan-vm-hosts.ts'
 import type { VmDefinition } from '../definition.ts'
-import { backupsIn, describeVm, fixOfLost } from '../describe.ts'
+import { standbysIn, describeVm, fixOfLost } from '../describe.ts'
 import { fixOfLostDisk, isDiskLost } from '../health/describe-files.ts'
 import { planBoot } from '../host/plan-boot.ts'
 import { stateOf, type VmView } from '../vm-view.ts'
@@ -180,7 +180,7 @@ export async function vmMigrate(
   const now = await vms.leases.view(name)
   const { view, active } = now
   if (active === undefined) throw new NotReadyError(`${name} does not run`)
-  const target = (to as NodeId | undefined) ?? backupsIn(now)[0]
+  const target = (to as NodeId | undefined) ?? standbysIn(now)[0]
   if (target === active) throw new ConflictError(`${name} runs there already`)
   // Without standbys, the repair loop would remove the extra host before the guest got there.
   if (target === undefined || backups === 0) {
@@ -202,7 +202,7 @@ export async function vmMigrate(
     const change = (now: VmDefinition): VmDefinition => ({ ...now, hosts: [active, target] })
     await vms.volumes.follow(await vms.definitions.change(name, change, options), options)
   }
-  await vms.leases.until(name, (latest) => backupsIn(latest).includes(target), options)
+  await vms.leases.until(name, (latest) => standbysIn(latest).includes(target), options)
   const attempt = randomBytes(8).toString('hex')
   const move = { to: target, epoch: String(view.epoch), attempt }
   const definition = await vms.definitions.change(name, (now) => ({ ...now, move }), options)
@@ -257,7 +257,7 @@ export async function vmFailover(
   const { ttlMs } = await definitionOf(vms, name)
   const before = await vms.leases.view(name)
   if (before.active === undefined) throw new NotReadyError(`${name} does not run`)
-  if (backupsIn(before).length === 0) {
+  if (standbysIn(before).length === 0) {
     const fix = `wait for a standby: mycelium vm show ${name}`
     throw new NotReadyError(`${name} has no standby in sync, and would be lost`, { fix })
   }

@@ -60,7 +60,7 @@ export class VmHealth implements AsyncDisposable {
   }
 
   /** Begins the checks that are due. Call it several times a second. */
-  look(hosted: readonly VmDefinition[]): void {
+  reconcile(hosted: readonly VmDefinition[]): void {
     const { clock, hostState } = this.#deps
     this.#copies.follow(hosted)
     for (const id of this.#checks.keys()) {

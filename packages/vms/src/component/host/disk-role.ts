@@ -3,10 +3,13 @@ import { askForDisk } from '../volume/ask-for-disk.ts'
 import type { GuestRole } from './guest-role.ts'
 
 /** Runs a guest on its volume, or waits as a standby to boot it from there. */
-export const hostWithDisk: GuestRole = async (deps, { vm, setup, near, teller, wills, adopt }) => {
+export const hostWithDisk: GuestRole = async (
+  deps,
+  { vm, setup, near, reporter, leaseRelease, adopt },
+) => {
   const { id, self, isFirst, ttlMs, bootEpoch } = setup
-  const isSurvived = (): boolean => wills.heirs.length > 0
-  const asking = { clock: deps.clock, near, isSurvived }
+  const hasStandby = (): boolean => leaseRelease.heirs.length > 0
+  const asking = { clock: deps.clock, near, hasStandby }
   await using host = createBootingHost(
     { ...deps, attachDisk: (request) => askForDisk(asking, { vm, id, ttlMs }, request) },
     {
@@ -18,17 +21,17 @@ export const hostWithDisk: GuestRole = async (deps, { vm, setup, near, teller, w
       prefersRunner: setup.scratch !== undefined,
     },
   )
-  adopt({ host, isSurvived })
-  teller.listen(host)
+  adopt({ host, hasStandby })
+  reporter.listen(host)
   host.addEventListener('lease', ({ detail: { at: grantedAt } }) => {
     host.addEventListener('machine', () =>
-      teller.booted({ grantedAt, runningAt: deps.clock.now() }),
+      reporter.booted({ grantedAt, runningAt: deps.clock.now() }),
     )
   })
-  wills.follow((heirs) => {
+  leaseRelease.follow((heirs) => {
     host.setHeirs(heirs)
-    host.setStandbys(wills.heirs)
+    host.setStandbys(leaseRelease.heirs)
   })
-  teller.has('backup')
+  reporter.has('backup')
   return await host.run()
 }

@@ -17,7 +17,7 @@ export interface HostedGuest {
   > &
     Partial<Pick<EndophyteHost, 'setPeers'>>
   /** Returns true if another host could take over. */
-  readonly isSurvived: () => boolean
+  readonly hasStandby: () => boolean
   /** Compares its memory with its standbys. Absent if its memory is not replicated. */
   readonly verify?: (checkpoints: number, signal: AbortSignal) => Promise<MemoryComparison>
 }
@@ -27,8 +27,8 @@ export interface RoleContext {
   readonly setup: HostSetup
   /** The channels to this node's daemon. */
   readonly near: BulkChannelProvider
-  readonly teller: StateReporter
-  readonly wills: LeaseRelease
+  readonly reporter: StateReporter
+  readonly leaseRelease: LeaseRelease
   readonly peers: () => readonly NodeId[]
   /** Registers the guest to which the daemon's commands apply from now on. */
   readonly adopt: (guest: HostedGuest) => void

@@ -18,7 +18,7 @@ import {
   type Surroundings,
   type ToHost,
 } from '../host-wire.ts'
-import { controlPurpose, leasesPurpose, willsPurpose } from '../purposes.ts'
+import { controlPurpose, leasesPurpose, leaseReleasePurpose } from '../purposes.ts'
 import { remedyOfVms } from '../words.ts'
 import { DaemonChannels } from './daemon-channels.ts'
 import { hostWithDisk } from './disk-role.ts'
@@ -90,14 +90,14 @@ class HostProcess implements AsyncDisposable {
   readonly #key = generateKeyPairSync('ed25519')
   readonly #ended = new AbortController()
   readonly #parts = new AsyncDisposableStack()
-  readonly #teller: StateReporter
+  readonly #reporter: StateReporter
   #control: BulkChannel | undefined
   #setup: HostSetup | undefined
   #surroundings: Surroundings | undefined
   #running: Promise<void> | undefined
   #guest: HostedGuest | undefined
-  #keepers: ReplicaLinks | undefined
-  #wills: LeaseRelease | undefined
+  #voters: ReplicaLinks | undefined
+  #leaseRelease: LeaseRelease | undefined
   #port: GatewaysVmPort | undefined
   #links: readonly NodeChannels[] = []
   #lastId = 0
@@ -113,7 +113,7 @@ class HostProcess implements AsyncDisposable {
   constructor(deps: HostProcessDeps, vm: string) {
     this.#deps = deps
     this.#vm = vm
-    this.#teller = new StateReporter((message) => this.#tell(message))
+    this.#reporter = new StateReporter((message) => this.#tell(message))
   }
 
   end(): void {
@@ -126,7 +126,7 @@ class HostProcess implements AsyncDisposable {
     const { signal } = this.#ended
     while (!signal.aborted) {
       try {
-        await this.#converse(await near.open(DAEMON, controlPurpose(this.#vm), { signal }))
+        await this.#serveControl(await near.open(DAEMON, controlPurpose(this.#vm), { signal }))
       } catch {
         // The daemon is down, which does not affect the guest.
       }
@@ -143,7 +143,7 @@ class HostProcess implements AsyncDisposable {
     await this.#parts.disposeAsync()
   }
 
-  async #converse(channel: BulkChannel): Promise<void> {
+  async #serveControl(channel: BulkChannel): Promise<void> {
     const { signal } = this.#ended
     const end = (): void => {
       // the daemon is gone
@@ -154,7 +154,7 @@ class HostProcess implements AsyncDisposable {
     try {
       const publicKey = this.#key.publicKey.export({ type: 'spki', format: 'pem' }).toString()
       this.#tell({ type: 'hello', pid: process.pid, publicKey })
-      this.#teller.tellAll()
+      this.#reporter.tellAll()
       for await (const { bytes } of channel.receive()) this.#told(decodeToHost(bytes))
     } finally {
       signal.removeEventListener('abort', end)
@@ -261,7 +261,7 @@ class HostProcess implements AsyncDisposable {
     try {
       await this.#guest.host.handOver(to)
     } catch (error) {
-      this.#teller.notMoved(attempt, (error as Error).message)
+      this.#reporter.notMoved(attempt, (error as Error).message)
     }
   }
 
@@ -270,9 +270,9 @@ class HostProcess implements AsyncDisposable {
    * withdrawn.
    */
   #fail(epoch: string): void {
-    const isSurvived = this.#guest?.isSurvived() === true
+    const hasStandby = this.#guest?.hasStandby() === true
     // There is no cleanup, so that the standby sees a real crash.
-    if (epoch === this.#epoch && isSurvived) process.kill(process.pid, 'SIGKILL')
+    if (epoch === this.#epoch && hasStandby) process.kill(process.pid, 'SIGKILL')
   }
 
   async #verify({ id, checkpoints }: Extract<ToHost, { readonly type: 'verify' }>): Promise<void> {
@@ -301,8 +301,8 @@ class HostProcess implements AsyncDisposable {
   #surround(surroundings: Surroundings): void {
     this.#surroundings = surroundings
     for (const one of Object.values(this.#transports ?? {})) one.connected(surroundings.connected)
-    this.#keepers?.setKeepers(surroundings.keepers)
-    this.#wills?.setPeers(surroundings.peers)
+    this.#voters?.setVoters(surroundings.keepers)
+    this.#leaseRelease?.setPeers(surroundings.peers)
     if (surroundings.gateways?.length) this.#port?.setGateways(surroundings.gateways)
     this.#guest?.host.setPeers?.(surroundings.peers)
   }
@@ -310,9 +310,9 @@ class HostProcess implements AsyncDisposable {
   #begin(): void {
     if (this.#running || !this.#setup || !this.#surroundings || this.#ended.signal.aborted) return
     this.#running = this.#serve(this.#setup, this.#surroundings).then(
-      (reason) => this.#teller.ended(reason),
+      (reason) => this.#reporter.ended(reason),
       (error: unknown) =>
-        this.#teller.failed(
+        this.#reporter.failed(
           withRemedy(error, (one) => remedyOfVms(one, this.#setup?.disk?.folder)),
         ),
     )
@@ -327,25 +327,25 @@ class HostProcess implements AsyncDisposable {
     const { clock, random } = this.#deps
     const { self } = setup
     const { daemons, hosts } = await this.#openLinks(setup, surroundings)
-    const keepers = new ReplicaLinks(
+    const voters = new ReplicaLinks(
       { clock, channels: daemons },
       { self: `${self}/${this.#vm}` as NodeId, purpose: leasesPurpose(this.#vm) },
     )
-    this.#parts.use(keepers)
-    this.#keepers = keepers
-    const leases = createPrimaryLeases({ clock, random, transport: keepers, leaders: keepers })
+    this.#parts.use(voters)
+    this.#voters = voters
+    const leases = createPrimaryLeases({ clock, random, transport: voters, leaders: voters })
     this.#parts.use(leases)
-    const wills = new LeaseRelease(
+    const leaseRelease = new LeaseRelease(
       { clock, channels: hosts },
       {
-        purpose: willsPurpose(this.#vm),
+        purpose: leaseReleasePurpose(this.#vm),
         listen: surroundings.listen,
         reachable: () => this.#surroundings?.reachable ?? [],
         take: (message) => void leases.giveBack(message).catch(() => {}), // the lease then expires
       },
     )
-    this.#wills = this.#parts.use(wills)
-    await wills.start()
+    this.#leaseRelease = this.#parts.use(leaseRelease)
+    await leaseRelease.start()
     const { gateways, mac } = setup
     const port =
       mac !== undefined && gateways.length > 0
@@ -357,7 +357,7 @@ class HostProcess implements AsyncDisposable {
     this.#surround(this.#surroundings ?? surroundings)
     if (this.#ended.signal.aborted) return undefined
     return await ROLES[setup.survive ?? 'memory'](deps, {
-      ...{ vm: this.#vm, setup, near: this.#deps.near, teller: this.#teller, wills },
+      ...{ vm: this.#vm, setup, near: this.#deps.near, reporter: this.#reporter, leaseRelease },
       peers: () => this.#surroundings?.peers ?? [],
       adopt: (guest) => {
         this.#guest = guest

@@ -11,7 +11,7 @@ const KEY_BYTES = 32
 const NONCE_BYTES = 12
 const TAG_BYTES = 16
 /** The most addresses per peer. Few machines have more. */
-const PLACES_MAX = 4
+const ADDRESSES_MAX = 4
 /** The most addresses of all peers together that a guard accepts. */
 const HEIRS_MAX = 16
 
@@ -22,7 +22,7 @@ const places = z
       port: z.int().min(1).max(65_535),
     }),
   )
-  .max(PLACES_MAX)
+  .max(ADDRESSES_MAX)
 
 export interface LeaseReleaseInit {
   readonly purpose: string
@@ -111,7 +111,7 @@ export class LeaseRelease implements AsyncDisposable {
       .reachable()
       .filter((host) => isIP(host) > 0)
       .flatMap((host) => ports.map((port) => ({ host, port })))
-      .slice(0, PLACES_MAX)
+      .slice(0, ADDRESSES_MAX)
     await channel.send(Buffer.from(JSON.stringify(offered)))
     // The key outlives the channel, because the message arrives after its sender has died.
     for await (const { bytes } of channel.receive()) this.#keys.set(channel.remote, bytes)

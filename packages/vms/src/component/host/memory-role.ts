@@ -14,7 +14,7 @@ const ELSEWHERE: ReadonlySet<string> = new Set([
 export const hostWithMemory: GuestRole = async (deps, context) => {
   const { isFirst, disk, isNew } = context.setup
   if (isFirst || (disk && !isNew)) {
-    const ended = await takePart(deps, context, 'active')
+    const ended = await runRole(deps, context, 'active')
     if (ended !== 'elsewhere') return ended
   }
   return await wait(deps, context)
@@ -26,7 +26,7 @@ export const hostWithMemory: GuestRole = async (deps, context) => {
  * host's type.
  */
 async function wait(deps: EndophyteHostDeps, context: RoleContext): Promise<Error | undefined> {
-  const ended = await takePart(deps, context, 'backup')
+  const ended = await runRole(deps, context, 'backup')
   if (ended === 'elsewhere') return undefined
   const { qemu, hardware } = deps.machine
   if (!(ended instanceof OtherMachineError) || hardware) return ended
@@ -40,9 +40,9 @@ async function wait(deps: EndophyteHostDeps, context: RoleContext): Promise<Erro
  * Runs one role until it ends. Returns `elsewhere` if the guest cannot boot here because it runs,
  * or last ran, on another node.
  */
-async function takePart(
+async function runRole(
   deps: EndophyteHostDeps,
-  { vm, setup, teller, wills, peers, adopt }: RoleContext,
+  { vm, setup, reporter, leaseRelease, peers, adopt }: RoleContext,
   role: 'active' | 'backup',
 ): Promise<Error | undefined | 'elsewhere'> {
   const { self, ttlMs, unprotected, pacing, bootEpoch, isNew, disk } = setup
@@ -51,12 +51,12 @@ async function takePart(
   const host = createEndophyteHost(deps, options)
   adopt({
     host,
-    isSurvived: () => (host.stats()?.inSync.length ?? 0) > 0,
+    hasStandby: () => (host.stats()?.inSync.length ?? 0) > 0,
     verify: (checkpoints, signal) => verifyMemory(host, checkpoints, signal),
   })
-  teller.listen(host)
-  teller.listenToEpochs(host, deps.clock)
-  wills.follow((heirs) => host.setHeirs(heirs))
+  reporter.listen(host)
+  reporter.listenToEpochs(host, deps.clock)
+  leaseRelease.follow((heirs) => host.setHeirs(heirs))
   try {
     if (role === 'backup') await host.startBackup()
     else {
@@ -69,7 +69,7 @@ async function takePart(
     if (role === 'active' && ELSEWHERE.has(code)) return 'elsewhere'
     throw error
   }
-  teller.has(role)
+  reporter.has(role)
   host.setPeers(peers())
   const reason = await host.ended
   await host.stop()

@@ -53,7 +53,7 @@ export class ReplicaLinks
     })
   }
 
-  setKeepers(nodes: readonly NodeId[]): void {
+  setVoters(nodes: readonly NodeId[]): void {
     this.#links.setNodes(nodes)
   }
 

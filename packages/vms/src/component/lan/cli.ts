@@ -16,8 +16,8 @@ interface Options extends NodeOptions {
   readonly shared?: boolean
 }
 
-const SET_ASIDE = 'No addresses are reserved. Choose some outside the DHCP range of your router:'
-const FIRST_STEP = [SET_ASIDE, '  mycelium lan range 192.168.1.240-249']
+const NO_RANGE = 'No addresses are reserved. Choose some outside the DHCP range of your router:'
+const FIRST_STEP = [NO_RANGE, '  mycelium lan range 192.168.1.240-249']
 const PUBLISH = 'Give a VM one of them: mycelium lan publish VM -p 80:80'
 
 const DESCRIPTIONS: Readonly<Record<keyof Commands, string>> = {
@@ -28,8 +28,8 @@ const DESCRIPTIONS: Readonly<Record<keyof Commands, string>> = {
 }
 
 /** Adds `mycelium lan`, which was released as `house`. */
-export const addHouse: AddCommand = (program, act) => {
-  const house = program
+export const addLan: AddCommand = (program, act) => {
+  const lan = program
     .command('lan')
     .alias('house')
     .description('Publish VMs on the LAN under virtual IP addresses')
@@ -53,7 +53,7 @@ export const addHouse: AddCommand = (program, act) => {
   }
   add(
     'house.list',
-    addDefaultCommand(house, 'list'),
+    addDefaultCommand(lan, 'list'),
     () => ({}),
     ({ range, vms }) => [
       ...(range === undefined ? FIRST_STEP : [`${range} is reserved for VMs.`]),
@@ -62,13 +62,13 @@ export const addHouse: AddCommand = (program, act) => {
   )
   add(
     'house.range',
-    house
+    lan
       .command('range')
       .argument('<addresses>', 'address range, such as 192.168.1.240-249, or none'),
     (range) => ({ range }),
     rangeLines,
   )
-  const publish = house
+  const publish = lan
     .command('publish')
     .argument('<vm>', 'VM name')
     .requiredOption(
@@ -85,7 +85,7 @@ export const addHouse: AddCommand = (program, act) => {
   )
   add(
     'house.unpublish',
-    house.command('unpublish').argument('<vm>', 'VM name'),
+    lan.command('unpublish').argument('<vm>', 'VM name'),
     (vm) => ({ vm }),
     ({ vm }) => [`${vm} has no published ports any more.`],
   )
@@ -101,8 +101,8 @@ function rangeLines({ range, isHere }: ResultOf<Commands['house.range']>): reado
 
 function linesOf({ vm, ports, holder, standbys, notes, urls }: Published): readonly string[] {
   const others = standbys.length === 1 ? 'another gateway' : `${standbys.length} other gateways`
-  const heirs = standbys.length === 0 ? 'no other gateway' : others
-  const held = holder === undefined ? [] : [`through ${holder}; ${heirs} can take over`]
+  const successors = standbys.length === 0 ? 'no other gateway' : others
+  const held = holder === undefined ? [] : [`through ${holder}; ${successors} can take over`]
   return [
     `${vm} publishes ${ports.join(', ')}`,
     ...[...held, ...notes, ...urls].map((line) => `  ${line}`),

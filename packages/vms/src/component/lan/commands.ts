@@ -4,7 +4,7 @@ import * as z from 'zod'
 import { vmName } from '../commands.ts'
 
 /** The key of the LAN's single record in the shared state. */
-export const HOUSE_KEY = 'placement/house/plan'
+export const LAN_KEY = 'placement/house/plan'
 /** How often `-p` may be given. */
 export const PORT_ROWS_MAX = 64
 

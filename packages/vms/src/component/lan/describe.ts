@@ -1,13 +1,13 @@
 /** Builds the status of a published VM. */
 import type { NodeId } from '@mycelium/interface'
-import { placeOf, type Publication } from '../../core/lan/plan.ts'
+import { endpointOf, type Publication } from '../../core/lan/plan.ts'
 import { formatPorts, isLocal, urlOf } from '../../core/lan/ports.ts'
 import type { Published } from './commands.ts'
-import type { Standing } from './gateway-state.ts'
+import type { VirtualIpStatus } from './gateway-state.ts'
 
 export interface Found {
   readonly holder?: NodeId | undefined
-  readonly standing?: Standing | undefined
+  readonly status?: VirtualIpStatus | undefined
   /** The gateways that could hold its virtual IP. */
   readonly able: readonly NodeId[]
   readonly names: readonly [string, string]
@@ -18,21 +18,21 @@ export interface Found {
 
 export function describePublication(publication: Publication, found: Found): Published {
   const { vm, ports } = publication
-  const { holder, standing, able, names } = found
-  const address = standing?.address
+  const { holder, status, able, names } = found
+  const address = status?.address
   const hosts = address === undefined ? [] : [address, names[0]]
   const notes = notesOf(publication, found)
   const urls = ports
     .toSorted((one, other) => Number(isLocal(other)) - Number(isLocal(one)))
     .flatMap((one) => {
-      const closed = `${placeOf(one.address ?? address ?? '', one)} `
+      const closed = `${endpointOf(one.address ?? address ?? '', one)} `
       if (notes.some((note) => note.startsWith(closed))) return []
       return (one.address ? [one.address] : hosts).map((host) => urlOf(host, one))
     })
   return {
     vm,
     ...(address !== undefined && { address, holder }),
-    ...(publication.address && { host: standing?.whyPorts ? names[0] : publication.address }),
+    ...(publication.address && { host: status?.whyPorts ? names[0] : publication.address }),
     names: publication.address === undefined ? [] : [...names],
     ports: ports.map(formatPorts),
     urls,
@@ -43,13 +43,13 @@ export function describePublication(publication: Publication, found: Found): Pub
 
 function notesOf(
   { vm, address, ports }: Publication,
-  { standing, isStopped, localProblem }: Found,
+  { status, isStopped, localProblem }: Found,
 ): string[] {
-  const { stranger, whyPorts, problems = [] } = standing ?? {}
+  const { stranger, whyPorts, problems = [] } = status ?? {}
   const notes = [
     isStopped && `it is stopped: mycelium vm start ${vm}`,
     stranger && `${stranger} has ${address}: publish ${vm} again, and it gets another address`,
-    address && !stranger && !standing?.address && `no gateway holds ${address} now`,
+    address && !stranger && !status?.address && `no gateway holds ${address} now`,
     whyPorts && `that gateway cannot hold ${address}, as ${whyPorts}: it forwards its own ports`,
     whyPorts &&
       'so use the name; connections end with that daemon, and the guest sees no client address',

@@ -1,6 +1,6 @@
 import type { Clock, MonotonicMs } from '@mycelium/interface'
 import { Mirror, type MirrorDeps } from '@mycelium/spores'
-import { HOUSE_KEY } from './commands.ts'
+import { LAN_KEY } from './commands.ts'
 
 /**
  * The longest wait for the plan, so that VMs are reachable even if the LAN component does not
@@ -20,7 +20,7 @@ export class FirstPlan implements AsyncDisposable {
   constructor(deps: MirrorDeps) {
     this.#clock = deps.clock
     let isThere = false
-    this.#mirror = new Mirror(deps, { prefix: HOUSE_KEY, changed: () => void (isThere = true) })
+    this.#mirror = new Mirror(deps, { prefix: LAN_KEY, changed: () => void (isThere = true) })
     void this.#mirror.whole.then(async () => {
       if (!isThere) this.followed()
       await this.#mirror.stop()

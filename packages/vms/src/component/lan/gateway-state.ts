@@ -8,7 +8,7 @@ import { type AddressRange, formatRange } from '../../core/lan/plan.ts'
 const SERVICE = 'mycelium-house'
 
 /** The lease record of a virtual IP. */
-const standing = z.object({
+const status = z.object({
   /** The write time of the plan that the holder has applied. */
   planAt: z.number(),
   /** The address at which the LAN reaches its VMs. */
@@ -21,9 +21,9 @@ const standing = z.object({
   problems: z.array(z.tuple([z.string(), z.string()])),
 })
 
-export type Standing = z.output<typeof standing>
+export type VirtualIpStatus = z.output<typeof status>
 
-export const standingCodec: RecordCodec<Standing> = jsonCodec(standing)
+export const statusCodec: RecordCodec<VirtualIpStatus> = jsonCodec(status)
 
 export function leaseNameOf(held: string): string {
   return `house/${held}`

@@ -11,12 +11,12 @@ import { pause } from '@mycelium/interface/system'
 import { VMS_PREFIX } from '../../constants.ts'
 import {
   formatRange,
-  type HousePlan,
+  type LanPlan,
   parseRange,
   type Publication,
   type Refusal,
   restored,
-  type Wish,
+  type PublishRequest,
   without,
   withPublication,
   withRange,
@@ -26,10 +26,10 @@ import { isSameNetwork, parseIpv4Interface } from '../../core/ipv4.ts'
 import { checkPrivate, type VmDefinition } from '../definition.ts'
 import type { HOUSE_COMMANDS, Published } from './commands.ts'
 import { describePublication, type Found } from './describe.ts'
-import { type HouseDeps, namesIn, type Publisher } from './publisher.ts'
+import { type LanDeps, namesIn, type Publisher } from './publisher.ts'
 import { POLL_INTERVAL_MS } from './virtual-ip-lease.ts'
 import { linksTo } from './link.ts'
-import { gatewaysWith, leaseNameOf, standingCodec } from './gateway-state.ts'
+import { gatewaysWith, leaseNameOf, statusCodec } from './gateway-state.ts'
 import type { DatedPlan, StoredPlan } from './store.ts'
 
 /** How long gateways have to find a free address. Each address in use costs almost a second. */
@@ -40,7 +40,7 @@ type Commands = typeof HOUSE_COMMANDS
 type Input<Name extends keyof Commands> = InputOf<Commands[Name]>
 type Result<Name extends keyof Commands> = Promise<ResultOf<Commands[Name]>>
 
-interface LanHandlersDeps extends HouseDeps {
+interface LanHandlersDeps extends LanDeps {
   readonly stored: StoredPlan
   /** Aborts when the node stops. */
   readonly stopped: AbortSignal
@@ -131,25 +131,29 @@ class LanCommands {
   }
 
   /** Tries addresses until one is free. If none is, the VM's previous publication is restored. */
-  async #place(wish: Wish, definition: VmDefinition, signal: AbortSignal): Promise<Published> {
+  async #place(
+    wish: PublishRequest,
+    definition: VmDefinition,
+    signal: AbortSignal,
+  ): Promise<Published> {
     const until = this.#deps.clock.now() + PUBLISH_MS_MAX
     const before = publicationOf((await this.#stored.read({ signal })).plan, wish.vm)
-    const strangers = new Map<string, string>()
-    const change = (plan: HousePlan): HousePlan | Refusal =>
+    const conflicts = new Map<string, string>()
+    const change = (plan: LanPlan): LanPlan | Refusal =>
       (wish.isShared ? this.#whyNotShared(plan, definition) : undefined) ??
-      withPublication(plan, wish, strangers)
+      withPublication(plan, wish, conflicts)
     let written = await this.#change(change, { signal })
     try {
       for (;;) {
         const publication: Publication = publicationOf(written.plan, wish.vm) ?? wish
         const found = await this.#untilFollowed(written, publication, { until, signal })
-        const stranger = found.standing?.stranger
+        const stranger = found.status?.stranger
         if (stranger === undefined) return describePublication(publication, found)
-        strangers.set(publication.address ?? '', stranger)
+        conflicts.set(publication.address ?? '', stranger)
         written = await this.#change(change, { signal })
       }
     } catch (error) {
-      const undo = (plan: HousePlan): HousePlan =>
+      const undo = (plan: LanPlan): LanPlan =>
         restored(without(plan, wish.vm), before?.id === wish.id ? before : undefined)
       await this.#change(undo, { signal: AbortSignal.timeout(UNDO_MS_MAX) })
       throw error
@@ -159,7 +163,7 @@ class LanCommands {
   /**
    * Refuses a shared address across subnets, because one gateway must serve all VMs that share it.
    */
-  #whyNotShared({ publications }: HousePlan, { name, network }: VmDefinition): Refusal | undefined {
+  #whyNotShared({ publications }: LanPlan, { name, network }: VmDefinition): Refusal | undefined {
     const { vm = '' } = publications.find((one) => one.isShared && one.vm !== name) ?? {}
     const both = [network, this.#deps.vms.definitions.get(vm)?.network]
     const [own, other] = both.map((one) => parseIpv4Interface(one?.address ?? ''))
@@ -183,8 +187,8 @@ class LanCommands {
       })
       if (!found) continue
       if (address === undefined || plan.range === undefined) return found
-      const { standing } = found
-      if (standing && standing.planAt >= at && (standing.address ?? standing.stranger)) return found
+      const { status } = found
+      if (status && status.planAt >= at && (status.address ?? status.stranger)) return found
       const outside = gatewaysWith(directory, plan.range, 'none')
       if (vms.definitions.get(vm)?.gateways.every((node) => outside.includes(node))) {
         throw new NotReadyError(
@@ -201,7 +205,7 @@ class LanCommands {
   }
 
   async #find(
-    { range }: HousePlan,
+    { range }: LanPlan,
     { vm, address }: Publication,
     options: AbortOptions,
   ): Promise<Found> {
@@ -215,13 +219,13 @@ class LanCommands {
     if (address === undefined || range === undefined) return { ...known, able: [] }
     const lease = leaseNameOf(address)
     const { holder, record } = await leases.read(lease, options)
-    const standing = holder && standingCodec.decode(record, lease)
-    const able = gatewaysWith(directory, range, standing?.whyPorts ? 'ports' : 'address')
-    return { ...known, holder, standing, able: able.filter((node) => gateways.includes(node)) }
+    const status = holder && statusCodec.decode(record, lease)
+    const able = gatewaysWith(directory, range, status?.whyPorts ? 'ports' : 'address')
+    return { ...known, holder, status, able: able.filter((node) => gateways.includes(node)) }
   }
 
   async #change(
-    change: (plan: HousePlan) => HousePlan | Refusal,
+    change: (plan: LanPlan) => LanPlan | Refusal,
     options: AbortOptions,
   ): Promise<DatedPlan> {
     return await this.#stored.change(
@@ -234,7 +238,7 @@ class LanCommands {
    * Returns the plan without deleted VMs. A VM whose definition this release cannot read still
    * counts.
    */
-  async #living(plan: HousePlan, options: AbortOptions): Promise<HousePlan> {
+  async #living(plan: LanPlan, options: AbortOptions): Promise<LanPlan> {
     const { vms, state } = this.#deps
     const lives = await Promise.all(
       plan.publications.map(async ({ vm, id }) => {
@@ -248,6 +252,6 @@ class LanCommands {
   }
 }
 
-function publicationOf({ publications }: HousePlan, name: string): Publication | undefined {
+function publicationOf({ publications }: LanPlan, name: string): Publication | undefined {
   return publications.find(({ vm }) => vm === name)
 }

@@ -1,13 +1,13 @@
 /** Finds this machine's interfaces on the LAN. */
 import { readFileSync } from 'node:fs'
 import { networkInterfaces } from 'node:os'
-import type { HouseLink } from '@mycelium/gateway'
+import type { LanLink } from '@mycelium/gateway'
 import { routerIn } from '../../core/free-networks.ts'
 import type { AddressRange } from '../../core/lan/plan.ts'
 import { isHostOf, parseIpv4Interface } from '../../core/ipv4.ts'
 
 /** Returns the interfaces that have a carrier and whose subnet contains the whole range. */
-export function linksTo({ first, last }: AddressRange): readonly HouseLink[] {
+export function linksTo({ first, last }: AddressRange): readonly LanLink[] {
   return Object.entries(networkInterfaces()).flatMap(([label, addresses = []]) =>
     addresses.flatMap(({ cidr, mac }) => {
       const own = parseIpv4Interface(cidr ?? '')

@@ -1,5 +1,5 @@
 import { type NodeContext, type Offer, ReconcileLoop } from '@mycelium/component'
-import { type HouseLink, type OpenPort, type PublishedPort, whyNoDoor } from '@mycelium/gateway'
+import { type LanLink, type OpenPort, type PublishedPort, whyNoVirtualIp } from '@mycelium/gateway'
 import type { MonotonicMs } from '@mycelium/interface'
 import type { PrimaryState } from '@mycelium/spores/component'
 import { VM_TTL_MS } from '../commands.ts'
@@ -24,7 +24,7 @@ import type { DatedPlan } from './store.ts'
 /** How long a gateway that can offer only its own ports waits for one that can hold virtual IPs. */
 const DEFER_MS = 3_000
 
-export interface HouseDeps extends NodeContext, PrimaryState {
+export interface LanDeps extends NodeContext, PrimaryState {
   readonly vms: VmManager
 }
 
@@ -36,12 +36,12 @@ interface Served extends Publication {
 interface Tried {
   readonly key: string
   readonly at: MonotonicMs
-  readonly link?: HouseLink
+  readonly link?: LanLink
   readonly why?: string | undefined
 }
 
 /** Returns the mDNS names of a VM in this network. */
-export function namesIn({ membership }: HouseDeps, vm: string): readonly [string, string] {
+export function namesIn({ membership }: LanDeps, vm: string): readonly [string, string] {
   return namesOf(vm, membership.status().network?.name ?? '')
 }
 
@@ -50,11 +50,11 @@ export function namesIn({ membership }: HouseDeps, vm: string): readonly [string
  * the VMs and its own interfaces.
  */
 export class Publisher implements AsyncDisposable {
-  readonly #deps: HouseDeps
+  readonly #deps: LanDeps
   readonly #gateway: ServiceGateway
   readonly #local: Relays
   /** The virtual IP leases, keyed by the JSON of their init. */
-  readonly #holdings = new Map<string, VirtualIpLease>()
+  readonly #addressLeases = new Map<string, VirtualIpLease>()
   readonly #stopped = new AbortController()
   readonly #running: Promise<void>
   readonly #cutOff = new CutOff()
@@ -65,7 +65,7 @@ export class Publisher implements AsyncDisposable {
   planAt = 0
   offers: readonly Offer[] = []
 
-  constructor(deps: HouseDeps, gateway: ServiceGateway) {
+  constructor(deps: LanDeps, gateway: ServiceGateway) {
     this.#deps = deps
     this.#gateway = gateway
     this.#local = new Relays(deps.clock)
@@ -74,7 +74,7 @@ export class Publisher implements AsyncDisposable {
       intervalMs: POLL_INTERVAL_MS,
       failureLevel: 'debug',
       signal: this.#stopped.signal,
-    }).run(() => this.wanted && this.#look(this.wanted))
+    }).run(() => this.wanted && this.#reconcile(this.wanted))
   }
 
   /** The problems with ports on this machine's loopback, by VM. */
@@ -89,7 +89,7 @@ export class Publisher implements AsyncDisposable {
     await this.#hold([])
   }
 
-  async #look({ plan: { range, publications }, at }: DatedPlan): Promise<void> {
+  async #reconcile({ plan: { range, publications }, at }: DatedPlan): Promise<void> {
     const { definitions } = this.#deps.vms
     const all = publications.flatMap((one): Served[] => {
       const definition = definitions.get(one.vm)
@@ -106,7 +106,7 @@ export class Publisher implements AsyncDisposable {
   #publish(all: readonly Served[], at: number): void {
     const key = [at, ...all.map(({ id }) => id)].join()
     if (key === this.#published) return
-    this.#gateway.doors.publish(all.flatMap(publishedPortsOf))
+    this.#gateway.virtualIps.publish(all.flatMap(publishedPortsOf))
     // Loopback ports are open to the sockets of their relays alone. The gateway's address would
     // not do: pods and containers that this machine masquerades have it too.
     const openOf = ({ ports }: Served): OpenPort[] =>
@@ -185,10 +185,10 @@ export class Publisher implements AsyncDisposable {
   }
 
   /** Chooses the best interface, since a machine may be on the LAN by both Ethernet and Wi-Fi. */
-  #try(links: readonly HouseLink[]): Tried {
+  #try(links: readonly LanLink[]): Tried {
     const key = JSON.stringify(links)
     if (this.#tried?.key === key) return this.#tried
-    const all = links.map((link) => ({ link, why: whyNoDoor(link) }))
+    const all = links.map((link) => ({ link, why: whyNoVirtualIp(link) }))
     const best = all.find(({ why }) => why === undefined) ?? all[0]
     this.#tried = { key, at: this.#deps.clock.now(), ...best }
     return this.#tried
@@ -196,16 +196,20 @@ export class Publisher implements AsyncDisposable {
 
   async #hold(duties: readonly (readonly [VirtualIpLeaseInit, Duty])[]): Promise<void> {
     const wanted = new Map(duties.map((one) => [JSON.stringify(one[0]), one]))
-    const gone = [...this.#holdings].filter(([key]) => !wanted.has(key))
-    for (const [key] of gone) this.#holdings.delete(key)
-    await Promise.all(gone.map(([, holding]) => holding.stop()))
+    const gone = [...this.#addressLeases].filter(([key]) => !wanted.has(key))
+    for (const [key] of gone) this.#addressLeases.delete(key)
+    await Promise.all(gone.map(([, addressLease]) => addressLease.stop()))
     const ttlMs = (): number => Math.max(VM_TTL_MS, this.#deps.vms.pair?.leaseTtlMs ?? 0)
     for (const [key, [init, duty]] of wanted) {
-      const holding =
-        this.#holdings.get(key) ??
-        new VirtualIpLease({ ...this.#deps, doors: this.#gateway.doors, ttlMs }, init, duty)
-      holding.duty = duty
-      this.#holdings.set(key, holding)
+      const addressLease =
+        this.#addressLeases.get(key) ??
+        new VirtualIpLease(
+          { ...this.#deps, virtualIps: this.#gateway.virtualIps, ttlMs },
+          init,
+          duty,
+        )
+      addressLease.duty = duty
+      this.#addressLeases.set(key, addressLease)
     }
   }
 }

@@ -5,7 +5,7 @@
 import { createSocket, type RemoteInfo, type Socket as UdpSocket } from 'node:dgram'
 import { createServer, type Socket } from 'node:net'
 import type { Clock, MonotonicMs } from '@mycelium/interface'
-import { placeOf } from '../../core/lan/plan.ts'
+import { endpointOf } from '../../core/lan/plan.ts'
 import type { Port } from '../../core/lan/ports.ts'
 
 /**
@@ -99,7 +99,7 @@ export class Relays implements Disposable {
 
   #open(relay: Relay): Opened {
     const { vm, to, protocol, address } = relay
-    const closed = `${placeOf(address, relay)} is not open`
+    const closed = `${endpointOf(address, relay)} is not open`
     const opened: Opened = { vm, close: () => {}, retryAt: Infinity }
     if (to === undefined) return { ...opened, problem: `${closed}: UDP needs root` }
     const fail: Fail = ({ code = '', syscall }) => {

@@ -2,11 +2,11 @@ import { NotReadyError, type RunningComponent } from '@mycelium/component'
 import { AsyncDisposableStack } from '@mycelium/interface/disposal'
 import type { HOUSE_COMMANDS } from './commands.ts'
 import { lanHandlers } from './handlers.ts'
-import { type HouseDeps, Publisher } from './publisher.ts'
+import { type LanDeps, Publisher } from './publisher.ts'
 import { StoredPlan } from './store.ts'
 
 /** Creates the LAN component. Every node answers its commands, and gateways run a publisher. */
-export function createHouse(deps: HouseDeps): RunningComponent<typeof HOUSE_COMMANDS> {
+export function createLan(deps: LanDeps): RunningComponent<typeof HOUSE_COMMANDS> {
   const stored = new StoredPlan(deps)
   const ends = new AsyncDisposableStack()
   const stop = new AbortController()

@@ -9,7 +9,7 @@ import {
 } from '@mycelium/spores/component'
 import * as z from 'zod'
 import {
-  type HousePlan,
+  type LanPlan,
   PORTS_MAX,
   PUBLICATIONS_MAX,
   RANGE_ADDRESSES_MAX,
@@ -17,7 +17,7 @@ import {
 } from '../../core/lan/plan.ts'
 import { PORT_MAX } from '../../core/lan/ports.ts'
 import { vmName } from '../commands.ts'
-import { HOUSE_KEY as key, PORT_ROWS_MAX } from './commands.ts'
+import { LAN_KEY as key, PORT_ROWS_MAX } from './commands.ts'
 
 /** The most attempts of a write. In each round, one of the concurrent writers succeeds. */
 const ATTEMPTS_MAX = 32
@@ -50,23 +50,23 @@ const schema = z.object({
 })
 
 export interface DatedPlan {
-  readonly plan: HousePlan
+  readonly plan: LanPlan
   /** The write time, which grows with each change. */
   readonly at: number
 }
 
-const EMPTY_PLAN: HousePlan = { publications: [] }
+const EMPTY_PLAN: LanPlan = { publications: [] }
 
 /**
  * The LAN plan in the shared state. It is a single record, so that no address or port is assigned
  * twice.
  */
 export class StoredPlan {
-  readonly #records: SignedRecordStore<HousePlan>
+  readonly #records: SignedRecordStore<LanPlan>
 
   constructor(deps: SignedRecordStoreDeps) {
     this.#records = new SignedRecordStore(deps, {
-      codec: jsonCodec<HousePlan>(schema),
+      codec: jsonCodec<LanPlan>(schema),
       attemptsMax: ATTEMPTS_MAX,
       // The commands of the LAN report an invalid record as `ERR_SPORES_RECORD`.
       onUnreadable: (error) => {
@@ -89,7 +89,7 @@ export class StoredPlan {
    * otherwise like `transact`.
    */
   async change(
-    change: (before: HousePlan) => Promise<HousePlan | Refusal>,
+    change: (before: LanPlan) => Promise<LanPlan | Refusal>,
     options: AbortOptions,
   ): Promise<DatedPlan> {
     const decide = async (before = EMPTY_PLAN) => {
@@ -103,6 +103,6 @@ export class StoredPlan {
   }
 }
 
-function datedPlanOf(record: StoredRecord<HousePlan | undefined> | undefined): DatedPlan {
+function datedPlanOf(record: StoredRecord<LanPlan | undefined> | undefined): DatedPlan {
   return { plan: record?.value ?? EMPTY_PLAN, at: record?.at ?? 0 }
 }

@@ -1,10 +1,10 @@
 import { hash } from 'node:crypto'
-import type { Door, DoorSegment, HouseLink } from '@mycelium/gateway'
+import type { VirtualIp, VirtualIpSegment, LanLink } from '@mycelium/gateway'
 import type { Clock, FencingLease, FencingLeases, Logger } from '@mycelium/interface'
 import { pause } from '@mycelium/interface/system'
 import { hostOf } from '../definition.ts'
 import { NameResponder } from './name-responder.ts'
-import { leaseNameOf, type Standing, standingCodec } from './gateway-state.ts'
+import { leaseNameOf, type VirtualIpStatus, statusCodec } from './gateway-state.ts'
 import { type Relay, Relays } from './relays.ts'
 
 export const POLL_INTERVAL_MS = 250
@@ -18,7 +18,7 @@ export interface VirtualIpLeaseDeps {
   readonly clock: Clock
   readonly logger: Logger
   readonly leases: FencingLeases
-  readonly doors: Pick<DoorSegment, 'open'>
+  readonly virtualIps: Pick<VirtualIpSegment, 'open'>
   /** The network's id. */
   readonly network: string
   ttlMs(): number
@@ -26,7 +26,7 @@ export interface VirtualIpLeaseDeps {
 
 export interface VirtualIpLeaseInit {
   readonly address: string
-  readonly link: HouseLink
+  readonly link: LanLink
   /** Why this gateway forwards its own ports instead of holding the virtual IP. */
   readonly whyPorts: string | undefined
   /**
@@ -93,22 +93,22 @@ export class VirtualIpLease {
   }
 
   async #serve(lease: FencingLease, signal: AbortSignal): Promise<void> {
-    const { clock, logger, doors, network } = this.#deps
+    const { clock, logger, virtualIps, network } = this.#deps
     const { link, whyPorts, isOwn } = this.#init
     const address = whyPorts === undefined ? this.#init.address : hostOf(link.address)
     const mayAct = (): boolean => !signal.aborted && clock.now() < lease.validUntil
     using relays = new Relays(clock)
     using responder = new NameResponder({ clock, logger, mayAct }, { own: link.address, address })
-    const hasDoor = whyPorts === undefined && !isOwn
-    const door = hasDoor
-      ? doors.open({ link, address, mac: macIn(network, address), lease })
+    const hasVirtualIp = whyPorts === undefined && !isOwn
+    const virtualIp = hasVirtualIp
+      ? virtualIps.open({ link, address, mac: macIn(network, address), lease })
       : undefined
     try {
-      let told: Standing | undefined
-      while (!signal.aborted && door?.isClosed !== true) {
+      let told: VirtualIpStatus | undefined
+      while (!signal.aborted && virtualIp?.isClosed !== true) {
         const { planAt, names, relays: wanted } = this.duty
         await relays.set(wanted)
-        const where = this.#where(door, address)
+        const where = this.#where(virtualIp, address)
         responder.answerFor(where.address === undefined ? [] : [...names.values()].flat())
         const { problem } = responder
         const unnamed = problem
@@ -123,13 +123,17 @@ export class VirtualIpLease {
         await pause(POLL_INTERVAL_MS, signal, clock)
       }
     } finally {
-      door?.close()
+      virtualIp?.close()
     }
   }
 
-  #where(door: Door | undefined, address: string): Pick<Standing, 'address' | 'stranger'> {
-    if (door === undefined) return this.#init.whyPorts ? { address } : { stranger: 'a gateway' }
-    const { state } = door
+  #where(
+    virtualIp: VirtualIp | undefined,
+    address: string,
+  ): Pick<VirtualIpStatus, 'address' | 'stranger'> {
+    if (virtualIp === undefined)
+      return this.#init.whyPorts ? { address } : { stranger: 'a gateway' }
+    const { state } = virtualIp
     if (state.is === 'taken') return { stranger: `the device ${state.by}` }
     return state.is === 'held' ? { address } : {}
   }
@@ -141,14 +145,14 @@ export class VirtualIpLease {
    */
   async #tell(
     lease: FencingLease,
-    { now, told }: { readonly now: Standing; readonly told: Standing | undefined },
+    { now, told }: { readonly now: VirtualIpStatus; readonly told: VirtualIpStatus | undefined },
     signal: AbortSignal,
-  ): Promise<Standing | undefined> {
+  ): Promise<VirtualIpStatus | undefined> {
     if (JSON.stringify(now) === JSON.stringify(told)) return told
     const { logger } = this.#deps
     const { address, stranger: by } = now
     try {
-      await lease.update(standingCodec.encode(now), { signal })
+      await lease.update(statusCodec.encode(now), { signal })
     } catch (error) {
       logger.log('debug', 'status of a virtual IP not recorded', { error: String(error) })
       return undefined

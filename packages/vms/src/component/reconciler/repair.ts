@@ -51,26 +51,26 @@ export class HostRepair implements AsyncDisposable {
   readonly #deps: HostRepairDeps
   readonly #away = new Map<NodeId, MonotonicMs>()
   readonly #lost = new Map<string, MonotonicMs>()
-  #lookAt = 0
-  #mending: Promise<void> | undefined
+  #pollAt = 0
+  #repairing: Promise<void> | undefined
   #isEnded = false
 
   constructor(deps: HostRepairDeps) {
     this.#deps = deps
   }
 
-  look(all: readonly VmDefinition[]): void {
+  reconcile(all: readonly VmDefinition[]): void {
     this.#noteAway(all)
     if (this.#isEnded) return
-    this.#mending ??= this.#mend(all).finally(() => {
-      this.#mending = undefined
+    this.#repairing ??= this.#repair(all).finally(() => {
+      this.#repairing = undefined
     })
   }
 
   /** Waits for a running repair, which fails when its dependencies stop. */
   async [Symbol.asyncDispose](): Promise<void> {
     this.#isEnded = true
-    await this.#mending
+    await this.#repairing
   }
 
   #noteAway(all: readonly VmDefinition[]): void {
@@ -85,25 +85,25 @@ export class HostRepair implements AsyncDisposable {
     }
   }
 
-  async #mend(all: readonly VmDefinition[]): Promise<void> {
+  async #repair(all: readonly VmDefinition[]): Promise<void> {
     const { clock, self, logger } = this.#deps
     const now = clock.now()
     const away = [...this.#away].filter(([, at]) => at <= now - REPLACE_MS)
     const lost = new Set(away.map(([node]) => node))
-    const isLooking = now >= this.#lookAt
-    if (isLooking) this.#lookAt = now + POLL_INTERVAL_MS
+    const isPollDue = now >= this.#pollAt
+    if (isPollDue) this.#pollAt = now + POLL_INTERVAL_MS
     for (const definition of all) {
       const { name, hosts, isStopped, startsAgain } = definition
       if (hosts.find((node) => !this.#away.has(node)) !== self) continue
       try {
-        if (startsAgain && isLooking) await this.#deps.startAgain(name)
+        if (startsAgain && isPollDue) await this.#deps.startAgain(name)
         // A stopped VM's disk needs as many copies as a running one's.
-        if (isStopped && isLooking && definition.disk) await this.#replace(definition, lost, true)
+        if (isStopped && isPollDue && definition.disk) await this.#replace(definition, lost, true)
         if (isStopped) continue
         await this.#addGateways(definition)
-        await this.#replace(definition, lost, isLooking)
-        if (isLooking && definition.disk) await this.#boot(definition)
-        if (isLooking) await this.#deps.placeVolume(definition)
+        await this.#replace(definition, lost, isPollDue)
+        if (isPollDue && definition.disk) await this.#boot(definition)
+        if (isPollDue) await this.#deps.placeVolume(definition)
       } catch (error) {
         if (this.#isEnded) return
         logger.log('debug', 'hosts not replaced', { vm: name, error: String(error) })
@@ -135,11 +135,11 @@ export class HostRepair implements AsyncDisposable {
   async #replace(
     definition: VmDefinition,
     lost: ReadonlySet<NodeId>,
-    isLooking: boolean,
+    isPollDue: boolean,
   ): Promise<void> {
     const { view, plan, change, logger, unfitFor, canBoot, self } = this.#deps
     const { name, hosts, backups } = definition
-    const unfit = isLooking ? await unfitFor(definition) : new Set()
+    const unfit = isPollDue ? await unfitFor(definition) : new Set()
     const mayStay = (node: NodeId): boolean => !lost.has(node) && !unfit.has(node)
     if (hosts.length === backups + 1 && hosts.every(mayStay)) return
     const { active, record } = await view(name)

@@ -4,9 +4,9 @@ import { pause } from '@mycelium/interface/system'
 import { DAEMON } from '../host-wire.ts'
 import { diskPurpose } from '../purposes.ts'
 import {
-  type DiskAnswer,
-  diskAnswer,
-  type DiskWish,
+  type VolumeResponse,
+  volumeResponse,
+  type VolumeRequest,
   encodeDiskMessage,
   receiveDiskMessage,
 } from './disk-wire.ts'
@@ -25,7 +25,7 @@ export interface AskingDeps {
   readonly clock: Clock
   readonly near: Pick<BulkChannelProvider, 'open'>
   /** Returns true if a standby is ready to boot the guest. */
-  readonly isSurvived: () => boolean
+  readonly hasStandby: () => boolean
 }
 
 /**
@@ -33,8 +33,8 @@ export interface AskingDeps {
  * when it gives up.
  */
 export async function askForDisk(
-  { clock, near, isSurvived }: AskingDeps,
-  { vm, ...known }: Pick<DiskWish, 'id' | 'ttlMs'> & { readonly vm: string },
+  { clock, near, hasStandby }: AskingDeps,
+  { vm, ...known }: Pick<VolumeRequest, 'id' | 'ttlMs'> & { readonly vm: string },
   { signal, ...request }: DiskRequest,
 ): Promise<AttachedDisk> {
   const isRunning = request.resume !== undefined
@@ -45,7 +45,7 @@ export async function askForDisk(
       (error: unknown) => ({ why: `the daemon does not answer: ${String(error)}`, isFinal: false }),
     )
     if (!('why' in answer)) return answer
-    const isLate = clock.now() >= until && (!isRunning || isSurvived())
+    const isLate = clock.now() >= until && (!isRunning || hasStandby())
     if (answer.isFinal || isLate) throw new DiskError(answer.why)
     await pause(RETRY_MS, signal, clock)
   }
@@ -54,16 +54,16 @@ export async function askForDisk(
 async function askOnce(
   near: AskingDeps['near'],
   vm: string,
-  wish: DiskWish,
+  wish: VolumeRequest,
   signal: AbortSignal,
-): Promise<AttachedDisk | Extract<DiskAnswer, { readonly type: 'refused' }>> {
+): Promise<AttachedDisk | Extract<VolumeResponse, { readonly type: 'refused' }>> {
   const channel = await near.open(DAEMON, diskPurpose(vm), { signal })
   const end = (): void => channel.abort(new Error('the disk is not wanted any more'))
   signal.addEventListener('abort', end)
   try {
     signal.throwIfAborted()
     await channel.send(encodeDiskMessage(wish))
-    const { message, ended: lost } = await receiveDiskMessage(channel, diskAnswer)
+    const { message, ended: lost } = await receiveDiskMessage(channel, volumeResponse)
     if (message.type === 'served') {
       return { ...message, lost, [Symbol.asyncDispose]: () => Promise.resolve(end()) }
     }

@@ -6,7 +6,7 @@
 import * as z from 'zod'
 import type { BulkChannel, NodeId } from '@mycelium/interface'
 
-export const diskWish = z.object({
+export const volumeRequest = z.object({
   /** The VM's id, since a later VM may have the same name. */
   id: z.string(),
   /** The duration of the VM's lease. */
@@ -17,9 +17,9 @@ export const diskWish = z.object({
     .transform((id) => id as NodeId)
     .exactOptional(),
 })
-export type DiskWish = z.output<typeof diskWish>
+export type VolumeRequest = z.output<typeof volumeRequest>
 
-export const diskAnswer = z.discriminatedUnion('type', [
+export const volumeResponse = z.discriminatedUnion('type', [
   z.object({
     type: z.literal('served'),
     socketPath: z.string(),
@@ -29,9 +29,9 @@ export const diskAnswer = z.discriminatedUnion('type', [
   /** `isFinal` means that a retry cannot succeed. */
   z.object({ type: z.literal('refused'), why: z.string(), isFinal: z.boolean() }),
 ])
-export type DiskAnswer = z.output<typeof diskAnswer>
+export type VolumeResponse = z.output<typeof volumeResponse>
 
-export function encodeDiskMessage(message: DiskWish | DiskAnswer): Uint8Array {
+export function encodeDiskMessage(message: VolumeRequest | VolumeResponse): Uint8Array {
   return Buffer.from(JSON.stringify(message))
 }
 

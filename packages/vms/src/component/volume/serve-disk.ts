@@ -4,7 +4,7 @@ import type { Volumes } from '@mycelium/storage/component'
 import * as z from 'zod'
 import { volumeNameOf } from '../definition.ts'
 import { partsOf } from '../purposes.ts'
-import { diskWish, encodeDiskMessage, receiveDiskMessage } from './disk-wire.ts'
+import { volumeRequest, encodeDiskMessage, receiveDiskMessage } from './disk-wire.ts'
 
 /**
  * The duration of the volume's lease as a fraction of the VM's. Each is renewed after a third of
@@ -30,7 +30,7 @@ export async function serveDisk(
   channel.addEventListener('suspended', end)
   const gone = new AbortController()
   try {
-    const { message, ended } = await receiveDiskMessage(channel, diskWish)
+    const { message, ended } = await receiveDiskMessage(channel, volumeRequest)
     void ended.then(() => gone.abort())
     const { id, ttlMs, resume, away } = message
     await using disk = await volumes.attach(volumeNameOf({ name: vm, id }), {

@@ -74,7 +74,7 @@ export class VmVolumes {
     if (found === undefined || found.state === 'incomplete') {
       const belongsTo = `VM ${vm.name}`
       await volumes.create(
-        { name, sizeBytes, encrypt, belongsTo, copies: vm.hosts.length, ...placesOf(vm) },
+        { name, sizeBytes, encrypt, belongsTo, copies: vm.hosts.length, ...placementOf(vm) },
         options,
       )
     }
@@ -119,7 +119,7 @@ export class VmVolumes {
   /** Allows the VM's hosts to open the volume, and places new replicas on them. */
   async follow(vm: VmDefinition, options: AbortOptions = {}): Promise<void> {
     if (vm.volume?.stage !== 'written') return
-    await this.#deps.volumes.change(volumeNameOf(vm), placesOf(vm), options)
+    await this.#deps.volumes.change(volumeNameOf(vm), placementOf(vm), options)
   }
 
   /** Returns the volume's status, or undefined if there is no volume. */
@@ -164,7 +164,7 @@ export function checkStopped(
   if (!isStopped) throw new ConflictError(`${name} runs: first mycelium vm stop ${name}`)
 }
 
-function placesOf({ hosts }: VmDefinition) {
+function placementOf({ hosts }: VmDefinition) {
   return { on: [...hosts], allow: [...hosts] }
 }
 

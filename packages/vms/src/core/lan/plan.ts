@@ -27,7 +27,7 @@ export interface Publication {
   readonly ports: readonly Ports[]
 }
 
-export interface HousePlan {
+export interface LanPlan {
   readonly range?: AddressRange
   readonly publications: readonly Publication[]
 }
@@ -46,7 +46,9 @@ export function parseRange(text: string): AddressRange | Refusal {
   const named = parseIpv4(end.includes('.') ? end : start.replace(/\d+$/, end))
   const size = 2 ** (32 - Number(prefix))
   if (first === undefined || named === undefined || named < first || first % size !== 0) {
-    return { problem: `${text} is not a range: it must be like 192.168.1.240-249 or 192.168.1.240/29` }
+    return {
+      problem: `${text} is not a range: it must be like 192.168.1.240-249 or 192.168.1.240/29`,
+    }
   }
   const last = named + size - 1
   if (last - first < RANGE_ADDRESSES_MAX) return { first, last }
@@ -65,9 +67,9 @@ function addressesOf(range: AddressRange | undefined): readonly string[] {
 }
 
 export function withRange(
-  { publications }: HousePlan,
+  { publications }: LanPlan,
   range: AddressRange | undefined,
-): HousePlan | Refusal {
+): LanPlan | Refusal {
   const all = addressesOf(range)
   const outside = publications.find(({ address }) => address && !all.includes(address))
   if (outside === undefined) return { ...(range && { range }), publications }
@@ -75,12 +77,12 @@ export function withRange(
   return { problem: `${vm} has ${address}. To do: mycelium lan unpublish ${vm}`, isTaken: true }
 }
 
-export function without(plan: HousePlan, name: string): HousePlan {
+export function without(plan: LanPlan, name: string): LanPlan {
   return { ...plan, publications: plan.publications.filter(({ vm }) => vm !== name) }
 }
 
 /** A request to publish a VM. Its ports may name an address in the range. */
-export type Wish = Omit<Publication, 'address'>
+export type PublishRequest = Omit<Publication, 'address'>
 
 /**
  * Returns the plan with this VM published. The VM keeps its address if it can, and VMs that share
@@ -89,16 +91,16 @@ export type Wish = Omit<Publication, 'address'>
  * @param conflicts - the other devices that were found to use an address, by address
  */
 export function withPublication(
-  plan: HousePlan,
-  wish: Wish,
-  strangers: ReadonlyMap<string, string> = new Map(),
-): HousePlan | Refusal {
+  plan: LanPlan,
+  wish: PublishRequest,
+  conflicts: ReadonlyMap<string, string> = new Map(),
+): LanPlan | Refusal {
   const others = without(plan, wish.vm).publications
   if (others.length >= PUBLICATIONS_MAX)
     return { problem: `at most ${PUBLICATIONS_MAX} VMs can be published`, isTaken: true }
   if (wish.ports.reduce((sum, { count }) => sum + count, 0) > PORTS_MAX)
     return { problem: `a VM can publish at most ${PORTS_MAX} ports` }
-  const address = wish.ports.every(isLocal) ? undefined : chooseAddress(plan, wish, strangers)
+  const address = wish.ports.every(isLocal) ? undefined : chooseAddress(plan, wish, conflicts)
   if (typeof address === 'object') return address
   const isShared = wish.isShared && address !== undefined
   const ports = wish.ports.map((one): Ports => {
@@ -113,9 +115,9 @@ export function withPublication(
 }
 
 function chooseAddress(
-  { range, publications }: HousePlan,
-  wish: Wish,
-  strangers: ReadonlyMap<string, string>,
+  { range, publications }: LanPlan,
+  wish: PublishRequest,
+  conflicts: ReadonlyMap<string, string>,
 ): string | Refusal {
   if (range === undefined) {
     return {
@@ -126,7 +128,7 @@ function chooseAddress(
   }
   const others = publications.filter(({ vm }) => vm !== wish.vm)
   const ownerOf = (address: string): string | undefined =>
-    strangers.get(address) ??
+    conflicts.get(address) ??
     others.find((one) => one.address === address && !(one.isShared && wish.isShared))?.vm
   const all = addressesOf(range)
   const shared = others.find(({ isShared }) => isShared && wish.isShared)?.address
@@ -154,7 +156,7 @@ function clashIn(publications: readonly Publication[]): Refusal | undefined {
   const owners = new Map<string, string>()
   for (const { vm, address, ports } of publications) {
     for (const port of eachPort(ports)) {
-      const place = placeOf(port.address ?? address ?? '', port)
+      const place = endpointOf(port.address ?? address ?? '', port)
       const owner = owners.get(place)
       if (owner === vm) return { problem: `the port ${port.own}/${port.protocol} is named twice` }
       if (owner) return { problem: `${owner} has ${place}: take another port`, isTaken: true }
@@ -164,7 +166,7 @@ function clashIn(publications: readonly Publication[]): Refusal | undefined {
   return undefined
 }
 
-export function placeOf(
+export function endpointOf(
   address: string,
   { own, protocol }: Pick<Port, 'own' | 'protocol'>,
 ): string {
@@ -175,7 +177,7 @@ export function placeOf(
  * Returns the plan with a VM's earlier publication restored, unless another VM has taken its
  * address or ports.
  */
-export function restored(plan: HousePlan, before: Publication | undefined): HousePlan {
+export function restored(plan: LanPlan, before: Publication | undefined): LanPlan {
   if (before === undefined) return plan
   const { address, isShared } = before
   const ports = before.ports.map((one) => (address && !isShared ? { address, ...one } : one))

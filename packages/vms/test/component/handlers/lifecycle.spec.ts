@@ -1,4 +1,4 @@
-/** What `vm failover` and `vm migrate` decide, against a lease that does as it is told. */
+/** Tests the decisions of `vm failover` and `vm migrate` against a scripted lease. */
 import { NotReadyError } from '@mycelium/component'
 import type { NodeId } from '@mycelium/interface'
 import { beforeEach, describe, expect, it } from 'vitest'
@@ -23,7 +23,7 @@ let later: VmView[]
 let candidates: Partial<KnownHost>[]
 
 const vms = {
-  keeperCount: 3,
+  voterCount: 3,
   definitions: {
     find: () => vm,
     change: (_: string, to: (now: VmDefinition) => VmDefinition | undefined) => (vm = to(vm) ?? vm),

@@ -23,7 +23,7 @@ function describeWith(isStopped: boolean, ...reports: readonly (FileReport | 'ol
     ...(files !== 'older' && { files }),
   }))
   return describeVm(
-    { keeperCount: 3, gateway: undefined },
+    { voterCount: 3, gateway: undefined },
     someVm({ disk: { bytes: 4_096 }, isStopped }),
     { view, record: { state: 'running', inSync: [b] }, ...(!isStopped && { active: a }) },
     candidates,

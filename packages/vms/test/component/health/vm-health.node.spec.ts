@@ -1,4 +1,4 @@
-/** Hosts of one VM with real files; their daemons are no more than what the checks ask for. */
+/** Tests the health checks with real files and minimal stand-ins for the daemons. */
 import { mkdir, mkdtemp, readFile, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -95,7 +95,7 @@ async function until(isSo: () => boolean): Promise<void> {
     () => {
       if (isSo()) return true
       vm = { ...vm } // a new definition is checked at once
-      for (const { health } of hosts) health.look([vm])
+      for (const { health } of hosts) health.reconcile([vm])
       return false
     },
     { timeout: 60_000, interval: 10 },
@@ -141,7 +141,7 @@ describe('the disk of a stopped VM', () => {
     await host.remove()
     await vi.waitUntil(async () => {
       await clock.advance(CHECK_MS)
-      host.health.look([vm])
+      host.health.reconcile([vm])
       return host.report === 'lacking'
     }, 60_000)
     expect(host.faults).toMatch(/^vm-disk-missing: .* VM db .* no host .* -> .* create it again$/)

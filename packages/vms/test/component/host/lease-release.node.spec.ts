@@ -23,7 +23,7 @@ afterEach(async () => {
 })
 
 interface VmHost {
-  readonly wills: LeaseRelease
+  readonly leaseRelease: LeaseRelease
   /** Wills of others that it could read. */
   readonly taken: string[]
   /** Whom its guard would tell. */
@@ -32,7 +32,7 @@ interface VmHost {
 
 async function startHost(node: NodeId, { peers = [], vm = 'db' }: Peers = {}): Promise<VmHost> {
   const taken: string[] = []
-  const wills = new LeaseRelease(
+  const leaseRelease = new LeaseRelease(
     { clock: createVirtualClock(), channels: network.provider(node) },
     {
       purpose: `vm/${vm}/wills/1`,
@@ -41,11 +41,11 @@ async function startHost(node: NodeId, { peers = [], vm = 'db' }: Peers = {}): P
       take: (message) => taken.push(Buffer.from(message).toString()),
     },
   )
-  ends.use(wills)
-  await wills.start()
-  const host: VmHost = { wills, taken, heirs: { places: [], seal: (message) => message } }
-  wills.follow((heirs) => (host.heirs = heirs))
-  wills.setPeers(peers)
+  ends.use(leaseRelease)
+  await leaseRelease.start()
+  const host: VmHost = { leaseRelease, taken, heirs: { places: [], seal: (message) => message } }
+  leaseRelease.follow((heirs) => (host.heirs = heirs))
+  leaseRelease.setPeers(peers)
   return host
 }
 interface Peers {
@@ -74,7 +74,7 @@ describe('the will of a host', () => {
     const places = await heirsOf(dying, 2)
     const will = dying.heirs.seal(Buffer.from(RELEASE))
     expect(Buffer.from(will).includes(RELEASE)).toBe(false)
-    await dying.wills[Symbol.asyncDispose]()
+    await dying.leaseRelease[Symbol.asyncDispose]()
     for (const place of places) await send(place, will)
     await vi.waitFor(() => expect(heirs.map(({ taken }) => taken)).toEqual([[RELEASE], [RELEASE]]))
   })
@@ -121,7 +121,7 @@ describe('heirs', () => {
     await vi.waitFor(() => expect(dying.heirs.places.at(-1)).not.toEqual(before))
     const now = dying.heirs.places.at(-1)
     const { promise: changed, resolve } = Promise.withResolvers<Heirs>()
-    dying.wills.follow((heirs) => {
+    dying.leaseRelease.follow((heirs) => {
       if (old.acceptor.state === 'closed') resolve(heirs)
     })
     old.lose()
@@ -143,10 +143,10 @@ describe('heirs', () => {
 })
 
 it('a host that cannot listen says so', async () => {
-  const wills = new LeaseRelease(
+  const leaseRelease = new LeaseRelease(
     { clock: createVirtualClock(), channels: network.provider(A) },
     { purpose: 'vm/db/wills/1', listen: ['192.0.2.1'], reachable: () => [], take: () => {} },
   )
-  ends.use(wills)
-  await expect(wills.start()).rejects.toMatchObject({ code: 'EADDRNOTAVAIL' })
+  ends.use(leaseRelease)
+  await expect(leaseRelease.start()).rejects.toMatchObject({ code: 'EADDRNOTAVAIL' })
 })

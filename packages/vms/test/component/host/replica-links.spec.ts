@@ -23,7 +23,7 @@ beforeEach(async () => {
     { self: SELF, purpose: 'vm/db/leases/1' },
   )
   leaders = []
-  links.setKeepers([A, B, C])
+  links.setVoters([A, B, C])
   await clock.advance(0)
 })
 afterEach(async () => {
@@ -118,8 +118,8 @@ describe('messages', () => {
   })
 
   it('go over the channel of now where a keeper was unwanted for a moment', async () => {
-    links.setKeepers([A, C])
-    links.setKeepers([A, B, C])
+    links.setVoters([A, C])
+    links.setVoters([A, B, C])
     await clock.advance(LONG_MS)
     expect(links.send(B, Buffer.from('well'))).toBe(true)
     const { value } = await network.lastTo(B).acceptor.receive().next()

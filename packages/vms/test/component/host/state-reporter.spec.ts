@@ -13,7 +13,7 @@ class Events extends TypedTarget<EndophyteEvents> {
 }
 
 let told: FromHost[]
-let teller: StateReporter
+let reporter: StateReporter
 let host: Events
 const state = () => told.findLast((one) => one.type === 'state')?.state
 
@@ -21,12 +21,12 @@ beforeEach(() => {
   const log = vi.spyOn(process.stdout, 'write').mockReturnValue(true)
   onTestFinished(() => log.mockRestore())
   told = []
-  teller = new StateReporter((message) => told.push(decodeFromHost(encodeControl(message))))
+  reporter = new StateReporter((message) => told.push(decodeFromHost(encodeControl(message))))
   host = new Events()
-  teller.listen(host)
-  teller.listenToEpochs(host as unknown as EndophyteHost, createVirtualClock())
+  reporter.listen(host)
+  reporter.listenToEpochs(host as unknown as EndophyteHost, createVirtualClock())
   host.tell('machine', { pid: 7, accelerator: 'tcg', vcpuThreads: [8] })
-  teller.has('backup')
+  reporter.has('backup')
 })
 
 it('tells a hung QEMU with its process id, until that answers again', () => {
@@ -38,7 +38,7 @@ it('tells a hung QEMU with its process id, until that answers again', () => {
 
 it('still tells a missing disk in its last state', () => {
   host.tell('fault', { name: 'disk-missing', isPresent: true })
-  teller.ended(new Error('its files are gone'))
+  reporter.ended(new Error('its files are gone'))
   expect(state()).toMatchObject({ role: 'ended', text: 'its files are gone', isDiskMissing: true })
 })
 
@@ -47,10 +47,10 @@ it('tells a new daemon all about a guest that was moved here', () => {
   host.tell('takeover', { epoch: '4.9', fencing: 5n, ...times })
   host.tell('moved', { from: 'a' as NodeId, blackoutMs: 20 })
   host.tell('in-sync', { members: ['a' as NodeId] })
-  teller.has('backup') // it comes late
-  teller.notMoved('one', 'it writes too fast')
+  reporter.has('backup') // it comes late
+  reporter.notMoved('one', 'it writes too fast')
   told = []
-  teller.tellAll()
+  reporter.tellAll()
   expect(told).toMatchObject([
     { state: { role: 'active', backupCount: 1, notMoved: { attempt: 'one' } } },
     { type: 'machine', pid: 7, vcpuThreads: [8] },
@@ -60,11 +60,13 @@ it('tells a new daemon all about a guest that was moved here', () => {
 
 it('tells why its QEMU does not take the guest, in one sentence', () => {
   const reason = 'qemu-system-x86_64: Unknown section "hpet". Make sure that\nload failed'
-  teller.ended(new MachineStateError({ doing: 'load', reason }))
+  reporter.ended(new MachineStateError({ doing: 'load', reason }))
   expect(state()?.unfit).toBe('its QEMU cannot load the guest: Unknown section "hpet"')
 })
 
 it('has failed if its disk is full', () => {
-  teller.ended(Object.assign(new Error('ENOSPC'), { code: 'ENOSPC', syscall: 'write', errno: -28 }))
+  reporter.ended(
+    Object.assign(new Error('ENOSPC'), { code: 'ENOSPC', syscall: 'write', errno: -28 }),
+  )
   expect(state()).toMatchObject({ role: 'ended', hasFailed: true })
 })

@@ -1,7 +1,7 @@
 import { createMemoryKeyValueStates } from '@mycelium/interface/testing'
 import { createVirtualClock } from '@mycelium/simulator'
 import { expect, it, onTestFinished } from 'vitest'
-import { HOUSE_KEY } from '../../../src/component/lan/commands.ts'
+import { LAN_KEY } from '../../../src/component/lan/commands.ts'
 import { FirstPlan, PLAN_MS_MAX } from '../../../src/component/lan/first-plan.ts'
 
 it('a gateway waits for a plan only where there is one, and not for ever', async () => {
@@ -13,7 +13,7 @@ it('a gateway waits for a plan only where there is one, and not for ever', async
   await clock.advance(0)
   await deps.state.transact({
     compare: [],
-    success: [{ type: 'put', key: HOUSE_KEY, value: Uint8Array.of(1) }],
+    success: [{ type: 'put', key: LAN_KEY, value: Uint8Array.of(1) }],
   })
   await using soon = new FirstPlan(deps)
   await using never = new FirstPlan(deps)

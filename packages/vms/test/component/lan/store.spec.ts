@@ -2,7 +2,7 @@ import { createCrypto, createSigner, networkIdOf } from '@mycelium/identity'
 import { createMemoryKeyValueStates } from '@mycelium/interface/testing'
 import { createVirtualClock } from '@mycelium/simulator'
 import { expect, it, onTestFinished } from 'vitest'
-import { HOUSE_KEY } from '../../../src/component/lan/commands.ts'
+import { LAN_KEY } from '../../../src/component/lan/commands.ts'
 import { type DatedPlan, StoredPlan } from '../../../src/component/lan/store.ts'
 
 const EMPTY = { publications: [] }
@@ -27,7 +27,7 @@ it('reports each plan with its time, and deletes the record of an empty plan', a
   expect(await stored.change(async () => RANGED, {})).toEqual({ plan: RANGED, at: 1_000 })
   expect(await stored.change(async () => EMPTY, {})).toEqual({ plan: EMPTY, at: 1_001 })
   await clock.advance(0)
-  expect(await state.get(HOUSE_KEY)).toBeUndefined()
+  expect(await state.get(LAN_KEY)).toBeUndefined()
   expect(seen).toEqual([
     { plan: RANGED, at: 1_000 },
     { plan: EMPTY, at: 0 },
@@ -38,7 +38,7 @@ it('rejects a refused change, and a record without a valid signature', async () 
   const { state, stored } = createKit()
   const refused = stored.change(async () => ({ problem: 'it is taken', isTaken: true }), {})
   await expect(refused).rejects.toMatchObject({ code: 'ERR_NODE_CONFLICT' })
-  const put = { type: 'put', key: HOUSE_KEY, value: Uint8Array.of(1) } as const
+  const put = { type: 'put', key: LAN_KEY, value: Uint8Array.of(1) } as const
   await state.transact({ compare: [], success: [put] })
   await expect(stored.read({})).rejects.toMatchObject({ code: 'ERR_SPORES_RECORD' })
 })

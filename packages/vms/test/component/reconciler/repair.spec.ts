@@ -14,7 +14,7 @@ let definition: VmDefinition
 let reached: readonly NodeId[]
 let holder: NodeId | undefined
 let record: VmRecord
-let mending: HostRepair
+let repairing: HostRepair
 let gateways: readonly NodeId[]
 let unfit: readonly NodeId[]
 let canBoot: boolean
@@ -28,7 +28,7 @@ beforeEach(() => {
   holder = `${OTHER}/db` as NodeId
   record = { state: 'running', inSync: [SELF] }
   definition = someVm({ hosts: [SELF, OTHER], bootEpoch: '4', disk: { bytes: 4_096 } })
-  mending = new HostRepair({
+  repairing = new HostRepair({
     clock,
     logger: { log: () => {} },
     self: SELF,
@@ -61,7 +61,7 @@ beforeEach(() => {
 
 async function pass(seconds: number): Promise<void> {
   for (let passed = 0; passed < seconds * 1_000; passed += POLL_INTERVAL_MS) {
-    mending.look([definition])
+    repairing.reconcile([definition])
     await clock.advance(POLL_INTERVAL_MS)
   }
 }

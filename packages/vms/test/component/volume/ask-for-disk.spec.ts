@@ -13,7 +13,7 @@ import {
 import { serveDisk } from '../../../src/component/volume/serve-disk.ts'
 
 /** A host asks a daemon whose volume is refused. @returns when it gives up, and what was asked */
-async function ask(refusal: Error, request: object, isSurvived: boolean) {
+async function ask(refusal: Error, request: object, hasStandby: boolean) {
   const clock = createVirtualClock()
   const began = clock.now()
   const asked: Parameters<Volumes['attach']>[] = []
@@ -30,7 +30,7 @@ async function ask(refusal: Error, request: object, isSurvived: boolean) {
   onTestFinished(() => ended.abort())
   let afterMs = Infinity
   askForDisk(
-    { clock, near: { open }, isSurvived: () => isSurvived },
+    { clock, near: { open }, hasStandby: () => hasStandby },
     { vm: 'db', id: '0123456789abcdef', ttlMs: 6_000 },
     { ...request, signal: ended.signal },
   ).catch(() => (afterMs = clock.now() - began))
@@ -50,6 +50,6 @@ it.each([
   ['a boot', {}, false, BOOT_MS_MAX],
   ['a guest that another could boot', { resume: 3 }, true, RESUME_MS_MAX],
   ['a guest that nobody else could boot', { resume: 3 }, false, Infinity],
-])('%s has its patience with a daemon that refuses', async (_, request, isSurvived, afterMs) => {
-  expect(await ask(new StorageClosedError(), request, isSurvived)).toMatchObject({ afterMs })
+])('%s has its patience with a daemon that refuses', async (_, request, hasStandby, afterMs) => {
+  expect(await ask(new StorageClosedError(), request, hasStandby)).toMatchObject({ afterMs })
 })

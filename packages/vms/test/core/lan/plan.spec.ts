@@ -2,7 +2,7 @@ import { expect, it } from 'vitest'
 import {
   type AddressRange,
   formatRange,
-  type HousePlan,
+  type LanPlan,
   parseRange,
   PUBLICATIONS_MAX,
   restored,
@@ -12,10 +12,10 @@ import {
 } from '../../../src/core/lan/plan.ts'
 import { parsePorts, type Ports } from '../../../src/core/lan/ports.ts'
 
-const EMPTY: HousePlan = { range: parseRange('10.0.0.1-3') as AddressRange, publications: [] }
+const EMPTY: LanPlan = { range: parseRange('10.0.0.1-3') as AddressRange, publications: [] }
 
 /** Of lines `VM PORTS...`; VMs whose names begin with s share. */
-function planOf(lines: readonly string[], plan = EMPTY, taken = ''): HousePlan {
+function planOf(lines: readonly string[], plan = EMPTY, taken = ''): LanPlan {
   return lines.reduce((before, line) => {
     const [vm = '', ...texts] = line.split(' ')
     const wish = {
@@ -30,7 +30,7 @@ function planOf(lines: readonly string[], plan = EMPTY, taken = ''): HousePlan {
   }, plan)
 }
 
-function endsOf({ publications }: HousePlan): string {
+function endsOf({ publications }: LanPlan): string {
   return publications.map(({ vm, address = '-' }) => `${vm}${address.at(-1)}`).join(' ')
 }
 

@@ -108,7 +108,7 @@ const verbs = {
     for (const [index, { address = '' }] of publications.entries()) {
       const first = parseIpv4(address) ?? 0
       for (const link of linksTo({ first, last: first }))
-        gateway.doors.open({ link, address, mac: `02:00:00:00:00:0${index}`, lease })
+        gateway.virtualIps.open({ link, address, mac: `02:00:00:00:00:0${index}`, lease })
     }
     await openPrivatePorts(vms, gateway)
   },
