@@ -196,7 +196,7 @@ describe('a gateway', () => {
   it.each([
     [Array.from({ length: VMS_MAX + 1 }, (_, index) => ({ ...GUEST_VM, vm: `${index}` })), 'most'],
     [[GUEST_VM, GUEST_VM], 'vms must differ, got vm twice'],
-    [[{ ...GUEST_VM, mac: 'x' }], 'mac must be like'],
+    [[{ ...GUEST_VM, mac: 'x' }], 'mac must be a unicast address like'],
   ])('refuses what it cannot serve', (vms, message) => {
     const clock = createSystemClock()
     expect(() => createGateway({ clock } as GatewayDeps, { vms })).toThrow(message)

@@ -43,6 +43,6 @@ it('a question of ARP is read as it was asked, and nothing else is one', () => {
 })
 
 it('refuses what is no address', () => {
-  expect(() => withStandIn(new MemorySegment(), '')).toThrow('mac must be like')
+  expect(() => withStandIn(new MemorySegment(), '')).toThrow('mac must be a unicast address like')
   expect(() => withStandIn(new MemorySegment(), MAC).standInFor(['x'])).toThrow('10.77.0.2')
 })

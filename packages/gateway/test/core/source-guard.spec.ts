@@ -44,7 +44,7 @@ describe('a guest may not send', () => {
 it.each(['52:54:00:00:00', '52-54-00-00-00-01', '53:54:00:00:00:01', '5:54:00:00:00:01', ''])(
   'the MAC address %j is refused',
   (text) => {
-    expect(() => parseMac(text)).toThrow(/^mac must be like .*, got/)
+    expect(() => parseMac(text)).toThrow(/^mac must be a unicast address like .*, got/)
   },
 )
 

@@ -148,7 +148,7 @@ describe.skipIf(!mayRun)(
       )
 
     /**
-     * Each round probes all cells at once, and ends when all open ones are reached. So the probes of
+     * Each round probes all cells at once, and ends when all open ones are reached. So probes of
      * a closed cell have had several times as long as the slowest of those needed.
      *
      * @returns the cells that are not as expected

@@ -144,7 +144,9 @@ describe('the disk of a stopped VM', () => {
       host.health.reconcile([vm])
       return host.report === 'lacking'
     }, 60_000)
-    expect(host.faults).toMatch(/^vm-disk-missing: .* VM db .* no host .* -> .* create it again$/)
+    expect(host.faults).toMatch(
+      /^vm-disk-missing: .* VM db .* no reachable host .* -> .* create it again$/,
+    )
     expect(host.health.canBoot(vm)).toBe(false)
   })
 
