@@ -1,7 +1,7 @@
 /**
- * The network of VMs that survive the death of their host. A gateway stands between them and the
- * world: it lets nothing out that a failover could undo, and gives a host that takes over what the
- * guest may have missed, so that open connections go on.
+ * Networking for VMs that survive the failure of their host. A gateway sits between the VMs and the
+ * outside. It holds output that a failover could undo, and replays input that the guest may have
+ * missed to the host that takes over, so that open connections continue.
  *
  * @packageDocumentation
  */
@@ -44,6 +44,21 @@ export {
   PasstMissingError,
   TapError,
 } from './errors.ts'
+
+// The same exports under their standard networking names.
+export { type WayOutInit as EgressInit, withWayOut as withEgress } from './egress.ts'
+export { type StandInSegment as ProxyArpSegment, withStandIn as withProxyArp } from './proxy-arp.ts'
+export type { HouseLink as LanLink } from './core/neighbours.ts'
+export {
+  type Door as VirtualIp,
+  type DoorInit as VirtualIpInit,
+  whyNoDoor as whyNoVirtualIp,
+} from './virtual-ip.ts'
+export {
+  type DoorSegment as VirtualIpSegment,
+  withDoors as withVirtualIps,
+} from './virtual-ip-segment.ts'
+
 export type { GatewaysVmPort, VmPortDeps, VmPortInit } from './vm-port-types.ts'
 export type {
   Gateway,
@@ -53,15 +68,19 @@ export type {
   GatewayVmStats,
 } from './gateway-types.ts'
 
-/** @throws {RangeError} an address is malformed, a VM named twice, or there are too many */
+/**
+ * Creates a gateway. Call `start` to begin serving.
+ * @throws {RangeError} an address is malformed, a VM is listed twice, or there are too many VMs
+ */
 export function createGateway(deps: Defaulted<GatewayDeps>, init: GatewayInit): Gateway {
   return new SegmentGateway(withClock(deps), init)
 }
 
 /**
- * The host's end. Connects at once, and again, until it is disposed of.
+ * Creates the host's end of a VM's network. It connects at once, and reconnects until it is
+ * disposed of.
  *
- * @throws {RangeError} `init.gateways` names none
+ * @throws {RangeError} `init.gateways` is empty
  */
 export function createVmPort(deps: Defaulted<VmPortDeps>, init: VmPortInit): GatewaysVmPort {
   return new ChannelVmPort(withClock(deps), init)

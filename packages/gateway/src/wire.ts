@@ -1,19 +1,21 @@
 /**
- * Messages between the host of a VM and a gateway. One head of 40 bytes, little-endian: type u8,
- * seven zeroes, then four numbers of 64 bits, 0 where a message has no use for one. Frames follow
- * it as they are.
+ * The wire format between a VM's host and a gateway. Each message has a 40-byte little-endian
+ * header: the type (u8), seven zero bytes, and four 64-bit numbers, which are 0 where unused.
+ * Frames follow the header unchanged.
  */
 import { readBatch } from './core/frame-batch.ts'
 import type { GatewayMessage, HostMessage } from './core/gateway-port.ts'
 import { GatewayMessageError } from './errors.ts'
 
-/** What channels between hosts of a VM and gateways are opened for. A change of the messages needs
- * another number. */
+/**
+ * Returns the purpose of the channels between a VM's hosts and its gateways. Any change to the
+ * messages needs a new version number here.
+ */
 export function purposeOf(vm: string): string {
   return `vm/${vm}/port/1`
 }
 
-const HEAD_BYTES = 40
+const HEADER_BYTES = 40
 type HostType = HostMessage['type']
 type GatewayType = GatewayMessage['type']
 const HOST_TYPES: Readonly<Record<HostType, number>> = {
@@ -29,35 +31,35 @@ const GATEWAY_TYPES: Readonly<Record<GatewayType, number>> = {
   arrived: 18,
 }
 
-/** The message in one or two parts; frames are not copied. */
+/** Encodes a message as one or two parts, without copying its frames. */
 export function encodeHostMessage(message: HostMessage): readonly Uint8Array[] {
   const { fencing } = message
   const type = HOST_TYPES[message.type]
   switch (message.type) {
     case 'activate': {
       const { from, received } = message
-      return [encodeHead(type, fencing, from?.fencing, from?.counter, received)]
+      return [encodeHeader(type, fencing, from?.fencing, from?.counter, received)]
     }
     case 'sent':
-      return [encodeHead(type, fencing, message.checkpoint), message.frames.bytes]
+      return [encodeHeader(type, fencing, message.checkpoint), message.frames.bytes]
     case 'hold':
-      return [encodeHead(type, fencing, 0, message.received)]
+      return [encodeHeader(type, fencing, 0, message.received)]
     case 'release':
-      return [encodeHead(type, fencing, message.checkpoint, message.received)]
+      return [encodeHeader(type, fencing, message.checkpoint, message.received)]
     case 'open':
-      return [encodeHead(type, fencing)]
+      return [encodeHeader(type, fencing)]
   }
 }
 
-/** As {@link encodeHostMessage}. */
+/** Encodes a gateway's message like {@link encodeHostMessage}. */
 export function encodeGatewayMessage(message: GatewayMessage): readonly Uint8Array[] {
   const type = GATEWAY_TYPES[message.type]
   switch (message.type) {
     case 'activated':
     case 'fenced':
-      return [encodeHead(type, message.fencing)]
+      return [encodeHeader(type, message.fencing)]
     case 'arrived':
-      return [encodeHead(type, 0n, message.sequence), message.frames.bytes]
+      return [encodeHeader(type, 0n, message.sequence), message.frames.bytes]
   }
 }
 
@@ -70,7 +72,8 @@ export function decodeHostMessage(bytes: Uint8Array): HostMessage {
       const activation = { type, fencing, received: toNumber(third) } as const
       expectNothing(rest)
       if (first === 0n) return activation
-      if (first >= fencing) throw new GatewayMessageError(`${fencing} runs on from ${first}`)
+      if (first >= fencing)
+        throw new GatewayMessageError(`fencing epoch ${fencing} cannot resume from epoch ${first}`)
       return { ...activation, from: { fencing: first, counter: toNumber(second) } }
     }
     case 'sent':
@@ -100,12 +103,12 @@ export function decodeGatewayMessage(bytes: Uint8Array): GatewayMessage {
   }
 }
 
-function encodeHead(
+function encodeHeader(
   type: number,
   fencing: bigint,
   ...numbers: readonly (bigint | number | undefined)[]
 ): Uint8Array {
-  const view = new DataView(new ArrayBuffer(HEAD_BYTES))
+  const view = new DataView(new ArrayBuffer(HEADER_BYTES))
   view.setUint8(0, type)
   for (const [index, number = 0] of [fencing, ...numbers].entries()) {
     view.setBigUint64(8 + 8 * index, BigInt(number), true)
@@ -124,27 +127,28 @@ function decode<Type extends string>(
   bytes: Uint8Array,
   types: Readonly<Record<Type, number>>,
 ): Decoded<Type> {
-  if (bytes.length < HEAD_BYTES) {
-    throw new GatewayMessageError(`a message of ${bytes.length} bytes`)
+  if (bytes.length < HEADER_BYTES) {
+    throw new GatewayMessageError(`a message of ${bytes.length} bytes is too short`)
   }
-  const view = new DataView(bytes.buffer, bytes.byteOffset, HEAD_BYTES)
+  const view = new DataView(bytes.buffer, bytes.byteOffset, HEADER_BYTES)
   const code = view.getUint8(0)
   const type = (Object.keys(types) as Type[]).find((name) => types[name] === code)
-  if (type === undefined) throw new GatewayMessageError(`a message of type ${code}`)
+  if (type === undefined) throw new GatewayMessageError(`unknown message type ${code}`)
   const number = (index: number): bigint => view.getBigUint64(8 + 8 * index, true)
   return {
     type,
     fencing: number(0),
     numbers: [number(1), number(2), number(3)],
-    rest: bytes.subarray(HEAD_BYTES),
+    rest: bytes.subarray(HEADER_BYTES),
   }
 }
 
 function toNumber(value: bigint): number {
-  if (value > BigInt(Number.MAX_SAFE_INTEGER)) throw new GatewayMessageError(`number ${value}`)
+  if (value > BigInt(Number.MAX_SAFE_INTEGER))
+    throw new GatewayMessageError(`number ${value} is too large`)
   return Number(value)
 }
 
 function expectNothing({ length }: Uint8Array): void {
-  if (length > 0) throw new GatewayMessageError(`${length} bytes too many`)
+  if (length > 0) throw new GatewayMessageError(`a message has ${length} trailing bytes`)
 }

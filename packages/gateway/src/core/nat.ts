@@ -1,7 +1,7 @@
 /**
- * Between addresses of the house and ports of guests. A client keeps its own address and port, so
- * all that a connection needs follows from what is published, and any gateway can carry it on.
- * What is remembered here is learnt again from the client's next packet.
+ * Destination NAT between virtual IPs on the LAN and guest ports. Clients keep their address and
+ * port, so the published ports determine the whole translation and any gateway can continue a
+ * connection. The state kept here is learned again from the client's next packet.
  */
 import { parseMac } from './ethernet.ts'
 import { answerTo, undelivered, undeliveredFor } from './icmp.ts'
@@ -9,7 +9,7 @@ import {
   addressOf,
   type End,
   ICMP,
-  isOfMachine,
+  isUnicast,
   networkOf,
   type Packet,
   TCP,
@@ -19,31 +19,31 @@ import {
 } from './packet.ts'
 import { Recent } from './recent.ts'
 
-/** Some MB when a scanner has filled it. */
+/** How many flows are remembered. A table that a port scan has filled takes a few MB. */
 const FLOWS_KEPT = 16_384
-/** Fragments of one packet follow each other closely. */
+/** How many fragmented packets are remembered. Fragments of one packet arrive close together. */
 const FRAGMENTED_KEPT = 256
 const RESET = 0x04
 
-/** A port of an address in the house, and the port of a guest that it leads to. */
+/** A port of a virtual IP, and the guest port that it is forwarded to. */
 export interface PublishedPort {
   readonly protocol: 'tcp' | 'udp'
-  /** IPv4. */
+  /** The virtual IP (IPv4). */
   readonly address: string
   readonly port: number
-  /** Its `address` is with the length of its network's prefix, as `10.77.0.2/24`. */
+  /** The target. Its `address` includes the prefix length, such as `10.77.0.2/24`. */
   readonly guest: { readonly mac: string; readonly address: string; readonly port: number }
 }
 
 interface Route {
-  readonly house: End
+  readonly lan: End
   readonly guest: End
   readonly mac: Uint8Array
-  /** In the network of the guest. */
+  /** Returns true for an address in the guest's subnet. */
   readonly isNear: (address: number) => boolean
 }
 
-/** A frame that is yet to get its MAC addresses, with those of its packet. */
+/** An outbound frame that has no MAC addresses yet, with the IP addresses of its packet. */
 export interface Outgoing {
   readonly from: number
   readonly to: number
@@ -67,54 +67,59 @@ function isSame(one: End, other: End): boolean {
 }
 
 export class Nat {
-  #byHouse = new Map<string, Route>()
+  #byLan = new Map<string, Route>()
   #byGuest = new Map<string, Route[]>()
-  /** Which end a client talks to: one of the house, or the guest's own. */
+  /** The endpoint that each client talks to: a virtual IP or the guest's own address. */
   readonly #flows = new Recent<string, End>(FLOWS_KEPT)
-  /** Ends of the house that a client has no connection to. */
+  /** Pairs of a published port and a client that are known to have no connection. */
   readonly #denied = new Recent<string, true>(FLOWS_KEPT)
   readonly #fragmented = new Recent<string, readonly Route[]>(FRAGMENTED_KEPT)
 
   get isEmpty(): boolean {
-    return this.#byHouse.size === 0
+    return this.#byLan.size === 0
   }
 
-  /** @throws {RangeError} an address is malformed; then nothing has changed */
+  /**
+   * Replaces the published ports.
+   * @throws {RangeError} an address is malformed; then nothing has changed
+   */
   publish(ports: readonly PublishedPort[]): void {
-    const [byHouse, byGuest] = [new Map<string, Route>(), new Map<string, Route[]>()]
+    const [byLan, byGuest] = [new Map<string, Route>(), new Map<string, Route[]>()]
     for (const { protocol: name, address, port, guest } of ports) {
       const protocol = name === 'tcp' ? TCP : UDP
       const route = {
-        house: { address: addressOf(address), port },
+        lan: { address: addressOf(address), port },
         guest: { address: addressOf(guest.address), port: guest.port },
         mac: parseMac(guest.mac),
         isNear: networkOf(guest.address),
       }
       const key = keyOf(protocol, route.guest)
-      byHouse.set(keyOf(protocol, route.house), route)
+      byLan.set(keyOf(protocol, route.lan), route)
       byGuest.set(key, [...(byGuest.get(key) ?? []), route])
     }
-    this.#byHouse = byHouse
+    this.#byLan = byLan
     this.#byGuest = byGuest
   }
 
-  /** Sees what comes for a guest's own address: its answers are to go back that way. */
+  /** Records a packet for a guest's own address, so that the replies are not translated. */
   fromSegment({ protocol, from, to }: Packet): void {
     if (this.#byGuest.has(keyOf(protocol, to))) this.#flows.set(flowOf(protocol, to, from), to)
   }
 
-  /** What comes of a packet for an address of the house. */
-  fromHouse(packet: Packet): { readonly toGuest?: Uint8Array; readonly answer?: Uint8Array } {
+  /**
+   * Translates a packet for a virtual IP. Returns a frame for the guest, an ICMP reply, or neither.
+   */
+  fromLan(packet: Packet): { readonly toGuest?: Uint8Array; readonly answer?: Uint8Array } {
     const { protocol, from, to, part } = packet
     const about = protocol === ICMP ? undelivered(packet) : undefined
     const key = about ? keyOf(about.protocol, about.from) : keyOf(protocol, to)
     const route =
-      part === 'later' ? this.#fragmented.get(fragmentsOf(packet))?.[0] : this.#byHouse.get(key)
+      part === 'later' ? this.#fragmented.get(fragmentsOf(packet))?.[0] : this.#byLan.get(key)
     if (route === undefined) {
       const answer = answerTo(packet)
       return answer ? { answer } : {}
     }
-    // Guests may trust their neighbours, and nobody in the house is one.
+    // Guests may trust their own subnet, so no LAN client may use a source address in it.
     if (route.isNear(from.address)) return {}
     if (!about && part !== 'later' && !this.#learn(packet, route)) return {}
     const toGuest = about ? undeliveredFor(packet, route.guest) : withEnd(packet, 'to', route.guest)
@@ -123,10 +128,10 @@ export class Nat {
   }
 
   /**
-   * Every gateway sees what a guest sends. What is for the house must pass no other way, or the
-   * client would reset a connection that it does not know under the guest's own address.
+   * Translates a packet from a guest. Every gateway sees it, and a packet for the LAN must take no
+   * other path: the client would get it from the guest's own address and reset the connection.
    *
-   * @returns what to send from the addresses that are held here; nothing: it is not for the house
+   * @returns the frames to send from virtual IPs held here; undefined if it is not for the LAN
    */
   fromGuest(packet: Packet, isHeld: (address: number) => boolean): readonly Outgoing[] | undefined {
     const { part, to } = packet
@@ -135,15 +140,18 @@ export class Nat {
     if (part === 'first') this.#fragmented.set(fragmentsOf(packet), routes ?? [])
     if (part === 'later' && routes?.length === 0) return undefined
     return routes
-      ?.filter(({ house }) => isHeld(house.address))
-      .map(({ house }) => ({
-        from: house.address,
+      ?.filter(({ lan }) => isHeld(lan.address))
+      .map(({ lan }) => ({
+        from: lan.address,
         to: to.address,
-        frame: withEnd(packet, 'from', house),
+        frame: withEnd(packet, 'from', lan),
       }))
   }
 
-  /** @returns false: it only says that {@link #routesOf} has guessed wrong */
+  /**
+   * Records the packet's flow.
+   * @returns false for a reset that only shows that {@link #routesOf} guessed wrong
+   */
   #learn(packet: Packet, route: Route): boolean {
     const { protocol, from, to, frame, bodyAt, part } = packet
     const flow = flowOf(protocol, route.guest, from)
@@ -159,11 +167,12 @@ export class Nat {
 
   #routesOf({ protocol, from, to }: Packet): readonly Route[] | undefined {
     const routes = this.#byGuest.get(keyOf(protocol, from))
-    if (!routes || routes[0]?.isNear(to.address) || !isOfMachine(to.address)) return undefined
+    if (!routes || routes[0]?.isNear(to.address) || !isUnicast(to.address)) return undefined
     const known = this.#flows.get(flowOf(protocol, from, to))
     if (known)
-      return isSame(known, from) ? undefined : routes.filter(({ house }) => isSame(house, known))
-    // The guest speaks first, as after a takeover: the client's answer tells which end it knows.
-    return routes.filter(({ house }) => !this.#denied.get(flowOf(protocol, house, to)))
+      return isSame(known, from) ? undefined : routes.filter(({ lan }) => isSame(lan, known))
+    // The guest sends first, as after a takeover. Try every route; the client's reply shows the
+    // right one.
+    return routes.filter(({ lan }) => !this.#denied.get(flowOf(protocol, lan, to)))
   }
 }

@@ -1,4 +1,4 @@
-/** How a VM is, in words and figures for people and programs. */
+/** Builds the status of a VM that commands return. */
 import { describePlatform, holdersIn } from '@mycelium/endophyte'
 import type { NodeId } from '@mycelium/interface'
 import type { CommandResult } from './commands.ts'
@@ -13,26 +13,27 @@ import { stateOf, type VmState, type VmView } from './vm-view.ts'
 import type { VmManager } from './vm-manager.ts'
 import { spareCopies, diskMessage, type DiskView } from './volume/describe-disk.ts'
 
-/** Of fewer that vote on leases one death may leave no majority, and nobody may take over. */
-const KEEPERS_MIN = 3
+/** With fewer voters, one failure may leave no majority to grant the lease to a standby. */
+const VOTERS_MIN = 3
 const SAFE = {
   memory: 'protected',
   disk: 'its disk is protected',
-  restart: 'boots elsewhere after a death, without its scratch disk',
+  restart: 'boots elsewhere after a failure, without its scratch disk',
 } as const
 
 /**
- * @param now - what its lease tells
- * @param candidates - nodes that host VMs
+ * Returns the status of a VM.
+ * @param now - the state of its lease
+ * @param candidates - the nodes that host VMs
  * @param disk - its volume
  */
 export function describeVm(
   {
-    keeperCount,
+    voterCount,
     gateway,
     pair,
     gateways = [],
-  }: Pick<VmManager, 'keeperCount' | 'gateway'> & Partial<Pick<VmManager, 'pair' | 'gateways'>>,
+  }: Pick<VmManager, 'voterCount' | 'gateway'> & Partial<Pick<VmManager, 'pair' | 'gateways'>>,
   definition: VmDefinition,
   now: VmView,
   candidates: readonly KnownHost[],
@@ -43,7 +44,7 @@ export function describeVm(
   const { active, view } = now
   const state = stateOf(definition, now)
   const copies = volume ? spareCopies(disk) : Infinity
-  const protectedBy = state === 'running' ? backupsWithFiles(now, candidates).slice(0, copies) : []
+  const protectedBy = state === 'running' ? standbysWithFiles(now, candidates).slice(0, copies) : []
   const diskBytes = (volume ?? definition.disk)?.bytes
   const missing = hosts.filter((node) => node !== active && !protectedBy.includes(node))
   const failures = candidates.flatMap(({ node, failure }) =>
@@ -57,12 +58,12 @@ export function describeVm(
     image: image.name,
     ...describeAppliance(definition, gateways),
     state,
-    // Until its lease is given back somebody still has one that is stopped.
+    // A stopped VM still has a holder until its lease is released.
     ...(active !== undefined && state !== 'stopped' && { node: active }),
     hosts: [...hosts],
     backups,
     protectedBy,
-    isProtected: protectedBy.length > 0 && bearsDeath({ pair, keeperCount }),
+    isProtected: protectedBy.length > 0 && toleratesFailure({ pair, voterCount }),
     ...(diskBytes && { diskMebibytes: Math.floor(diskBytes / 2 ** 20) }),
     unprotected,
     ...(network && { address: hostOf(network.address) }),
@@ -90,8 +91,8 @@ export function describeVm(
         protectedBy: protectedBy.length,
         hosts: hosts.length,
         away: awayOf(missing, active, candidates),
-        ...{ keeperCount, pair },
-        // One that would have booted again was asked to end.
+        ...{ voterCount, pair },
+        // A VM with `always` stops only on request, so its last lines explain nothing.
         lastLines: definition.restart === 'always' ? undefined : now.record?.lastLines,
         wanted: wantedBy(definition),
       })
@@ -111,24 +112,30 @@ function describeAppliance(
   }
 }
 
-/** Whether leases are still granted after the death of any one node. */
-function bearsDeath({ pair, keeperCount }: Pick<VmManager, 'pair' | 'keeperCount'>): boolean {
-  return pair ? pair.mayDie.length === 2 : keeperCount === 0 || keeperCount >= KEEPERS_MIN
+/** Returns true if leases can still be granted after any one node fails. */
+function toleratesFailure({ pair, voterCount }: Pick<VmManager, 'pair' | 'voterCount'>): boolean {
+  return pair ? pair.mayDie.length === 2 : voterCount === 0 || voterCount >= VOTERS_MIN
 }
 
-/** Who can go on with it as it is now. */
-export function backupsIn({ record, active }: VmView): readonly NodeId[] {
-  // Who has just taken it over is in the record still.
+/** Returns the standbys that are in sync. */
+export function standbysIn({ record, active }: VmView): readonly NodeId[] {
+  // A host that has just taken over is still listed in the record.
   return record ? holdersIn(record).filter((node) => node !== active) : []
 }
 
-/** None counts while the active lacks a file, for the standby then has the only copy. */
-function backupsWithFiles(now: VmView, candidates: readonly KnownHost[]): readonly NodeId[] {
+/**
+ * Returns the in-sync standbys that have the VM's files. None counts while the active host lacks a
+ * file, because the standby then has the only copy.
+ */
+function standbysWithFiles(now: VmView, candidates: readonly KnownHost[]): readonly NodeId[] {
   if (lacksFiles(now.active, candidates)) return []
-  return backupsIn(now).filter((node) => !lacksFiles(node, candidates))
+  return standbysIn(now).filter((node) => !lacksFiles(node, candidates))
 }
 
-/** All of `missing` if none is reached. A node that has not heard of the active cannot tell. */
+/**
+ * Returns `missing` if all of those nodes are unreachable. A node that does not reach the active
+ * host cannot tell, and returns none.
+ */
 function awayOf(
   missing: readonly NodeId[],
   active: NodeId | undefined,
@@ -138,7 +145,7 @@ function awayOf(
   return isReached(active) && !missing.some(isReached) ? missing : []
 }
 
-/** Nodes that cannot go on with a VM, and why. */
+/** Returns the nodes that cannot take over a VM, with the reasons. */
 export function unableOf(
   { hosts, ...guest }: Pick<VmDefinition, 'hosts'> & GuestSize,
   candidates: readonly HostCandidate[],
@@ -149,11 +156,11 @@ export function unableOf(
     const why = hosts.includes(node) ? unfit : whyNotNew(candidate)
     if (why !== undefined) return { node, why }
     if (hosts.includes(node) || freeMebibytes >= needed) return []
-    return { node, why: `it has ${Math.max(0, freeMebibytes)} MiB for it, and needs ${needed}` }
+    return { node, why: `it has ${Math.max(0, freeMebibytes)} MiB free, and needs ${needed}` }
   })
 }
 
-/** What lets a node go on with a VM, in words. */
+/** Describes what a node needs in order to be a standby for this VM. */
 function wantedBy({ hardware, accelerator, cpus, ...guest }: VmDefinition): string {
   const machine = hardware
     ? `${describePlatform({ accelerator, hardware })} with QEMU`
@@ -162,13 +169,17 @@ function wantedBy({ hardware, accelerator, cpus, ...guest }: VmDefinition): stri
   return `${machine}${processors} and ${memoryFor(guest, 'backup')} MiB free`
 }
 
+/** Returns the remedy for a VM that should be running but runs nowhere. */
 export function fixOfLost({ name, disk }: Pick<VmDefinition, 'name' | 'disk'>): string {
-  if (disk) return 'wait: if no backup takes over within a minute, it boots from its disk'
+  if (disk) return 'wait: if no standby takes over within a minute, it boots from its disk'
   const anew = `mycelium vm stop ${name}, then mycelium vm start ${name}`
-  return `wait for a backup; if none takes over, its memory is lost, and it begins anew by ${anew}`
+  return `wait for a standby; if none takes over, its memory is lost: reboot it with ${anew}`
 }
 
-/** Process 1 of most guests says how their program ended, and before that perhaps why. */
+/**
+ * Says why a guest exited. The init process of most guests prints the exit status, and sometimes a
+ * hint before it.
+ */
 function whyEnded(lastLines: readonly string[]): string {
   const said = lastLines.flatMap((line) => /^guest: (.*)$/.exec(line)?.[1] ?? [])
   const hint = said.find((line) => line.startsWith('the first line of '))
@@ -185,12 +196,12 @@ function vmStatusMessage(
     readonly survive: VmDefinition['survive']
     readonly protectedBy: number
     readonly hosts: number
-    /** The missing backups, if none of them is reached. */
+    /** The missing standbys, if all of them are unreachable. */
     readonly away: readonly NodeId[]
-    readonly keeperCount: number
+    readonly voterCount: number
     readonly pair: VmManager['pair']
     readonly lastLines: readonly string[] | undefined
-    /** What node could hold a copy. */
+    /** What a node needs in order to be a standby. */
     readonly wanted: string
   },
 ): string {
@@ -200,31 +211,31 @@ function vmStatusMessage(
     case 'starting':
       return 'starts'
     case 'lost':
-      return `nobody runs it. To do: ${fixOfLost(vm)}`
+      return `no node runs it. To do: ${fixOfLost(vm)}`
     case 'running': {
       if (vm.backups === 0) return 'runs, not protected'
       if (vm.protectedBy >= vm.backups) {
-        if (bearsDeath(vm)) return SAFE[vm.survive ?? 'memory']
-        if (vm.pair) return 'held twice, but not every death is borne now: status says why'
-        return 'held twice, but lost with the node that alone votes: add a place or a third node'
+        if (toleratesFailure(vm)) return SAFE[vm.survive ?? 'memory']
+        if (vm.pair) return 'replicated, but not every failure is tolerated now: status says why'
+        return 'replicated, but lost if the only voter fails: add a witness or a third node'
       }
       const isHeld = vm.unprotected === 'hold' && vm.protectedBy === 0
-      const waits = 'what it says waits for a backup'
+      const waits = 'its output is held until a standby is in sync'
       if (vm.hosts <= vm.backups) {
         const count = vm.backups + 1 - vm.hosts
         const nodes = count === 1 ? 'node' : 'nodes'
         const wanted = `${count} more ${nodes} wanted: ${vm.wanted}`
         if (isHeld) return `${waits}: ${wanted}`
-        return vm.protectedBy === 0 ? `runs without a backup: ${wanted}` : wanted
+        return vm.protectedBy === 0 ? `runs without a standby: ${wanted}` : wanted
       }
       if (isHeld) return waits
       if (vm.away.length > 0) {
         const away = `${vm.away.join(', ')} cannot be reached`
-        return vm.protectedBy === 0 ? `unprotected: ${away}` : `lacks a backup: ${away}`
+        return vm.protectedBy === 0 ? `unprotected: ${away}` : `lacks a standby: ${away}`
       }
       return vm.protectedBy === 0
-        ? 'unprotected: its backup is being filled'
-        : 'one more backup is filled'
+        ? 'unprotected: its standby is syncing'
+        : 'one more standby is syncing'
     }
   }
 }

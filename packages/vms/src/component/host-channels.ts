@@ -4,19 +4,23 @@ import type { BulkChannel, NodeId } from '@mycelium/interface'
 import type { PrimaryState } from '@mycelium/spores/component'
 import { partsOf } from './purposes.ts'
 
-/** Takes those of hosts on other machines, which come for their leases alone. */
+/**
+ * Creates the `vm-leases` component, which accepts lease channels from host processes on other
+ * machines.
+ */
 export function createHostLeases(
   context: Pick<NodeContext & Links & PrimaryState, 'channels' | 'logger' | 'leaseDoor'>,
 ): RunningComponent {
   const serve = async (channel: BulkChannel): Promise<void> => {
     const { vm, what } = partsOf(channel.purpose)
-    if (what !== 'leases') return channel.abort(new Error(`nobody here is for ${channel.purpose}`))
+    if (what !== 'leases')
+      return channel.abort(new Error(`no handler for the channel ${channel.purpose}`))
     await context.leaseDoor.serve(`${channel.remote}/${vm}` as NodeId, channel)
   }
   return { handlers: {}, start: (run) => void acceptHosts(context, serve, run) }
 }
 
-/** Until `signal` aborts. Never rejects. */
+/** Accepts channels from host processes until `signal` aborts. Never rejects. */
 export async function acceptHosts(
   { channels, logger }: Links & Pick<NodeContext, 'logger'>,
   serve: (channel: BulkChannel) => Promise<void>,

@@ -24,9 +24,10 @@ export function hostWarnings(vm: PlacedVm, known: readonly KnownHost[]): { warni
 }
 
 /**
- * What the tier `hash` costs a VM whose memory is copied: the pause of one checkpoint with all its
- * memory in use, on the slowest of the hosts that have only that tier. A standby counts too, since
- * it runs the VM after a takeover. Nothing: no host hashes, or the VM has no standby.
+ * Estimates the cost of the tier `hash` for a VM with replicated memory: the pause of one
+ * checkpoint with all memory in use, on the slowest host that has only that tier. Standbys count
+ * too, since they run the VM after a takeover. Returns undefined if no host hashes or the VM has no
+ * standby.
  */
 export function hashCostOf(
   vm: PlacedVm,
@@ -50,7 +51,7 @@ function whyPaused(vm: PlacedVm, known: readonly KnownHost[]): string[] {
   const cost = (vm.survive ?? 'memory') === 'memory' ? hashCostOf(vm, known) : undefined
   if (cost === undefined) return []
   return [
-    `each checkpoint pauses the guest for up to ${cost.pauseMs} ms, and each answer waits for ` +
+    `each checkpoint pauses the guest for up to ${cost.pauseMs} ms, and each response waits for ` +
       `one. On ${cost.nodes.join(', ')} changed pages are found only by hashing all ` +
       `${vm.memoryMebibytes} MiB. To do: see what doctor says there, or choose --survive disk`,
   ]

@@ -42,14 +42,14 @@ import { VmLeases } from './vm-leases.ts'
 import { serveDisk } from './volume/serve-disk.ts'
 import { VmVolumes } from './volume/vm-volumes.ts'
 
-/** How late a host hears of what has changed around it. */
+/** The interval of the reconcile loop, and so how late a host process learns of changes. */
 const POLL_INTERVAL_MS = 250
-/** From the start of a gateway, or host, until it is known of. */
+/** How long the offer of a newly started gateway or host may take to become known. */
 const OFFER_MS_MAX = 5_000
 const SWEEP_MS = 600_000
-/** Nodes that a host asks for its lease where nobody knows who votes. */
-const KEEPERS_MAX = 16
-/** As the channels of hosts: see `host.ts`. */
+/** The most nodes that a host process asks for its lease if the voters are unknown. */
+const VOTERS_MAX = 16
+/** The same timeouts as on the hosts' side, in `host.ts`. */
 const CHANNEL_TIMES = { keepAliveMs: 200, silenceMs: 1_000, graceMs: 1_000 } as const
 
 export interface VmManagerDeps
@@ -58,11 +58,14 @@ export interface VmManagerDeps
 }
 
 export interface VmManagerInit extends Pick<ConfigOf<VmsShape>, 'gateway'> {
-  /** For {@link HostRepair}. */
+  /** Boots a VM that was stopped for a change. {@link HostRepair} calls it. */
   readonly startAgain: (name: string, options: AbortOptions) => Promise<void>
 }
 
-/** VMs in a daemon: hosts those that it should, and leads to those that it may. */
+/**
+ * The VM subsystem of a daemon. It hosts the VMs assigned to this node and acts as their gateway
+ * where it can.
+ */
 export class VmManager implements AsyncDisposable {
   readonly images: ImageManager
   readonly placement: Placement
@@ -79,11 +82,11 @@ export class VmManager implements AsyncDisposable {
   #definitions: VmStore | undefined
   #hosts: LocalHosts | undefined
   #consoles: Consoles | undefined
-  #mending: HostRepair | undefined
-  #keepers: readonly NodeId[] = []
-  /** When disks are looked at that nobody wants. */
+  #repair: HostRepair | undefined
+  #knownVoters: readonly NodeId[] = []
+  /** When to look for orphaned disks next. */
   #sweepAt = 0
-  /** Some may lie here that are yet to be removed. */
+  /** True if there may be disks here that still have to be removed. */
   #hasDisks = false
 
   constructor(deps: VmManagerDeps, init: VmManagerInit) {
@@ -125,7 +128,7 @@ export class VmManager implements AsyncDisposable {
     })
   }
 
-  /** There is a VM, or what is left of one; or that is not known yet. */
+  /** True if there is a VM or a leftover of one, or if that is not known yet. */
   get hasWork(): boolean {
     if (this.#definitions?.isWhole !== true) return true
     return this.#definitions.all.length > 0 || this.hostStates.length > 0 || this.#hasDisks
@@ -135,7 +138,10 @@ export class VmManager implements AsyncDisposable {
     return this.#hosts?.states ?? []
   }
 
-  /** Waits a moment for the VMs of the network to be read. Rejects as a read of the state. */
+  /**
+   * Waits briefly until the VM definitions have been read. Rejects if the shared state cannot be
+   * read.
+   */
   async untilKnown(options: AbortOptions): Promise<void> {
     if (this.#definitions?.isWhole !== false) return
     const { clock, state } = this.#deps
@@ -143,12 +149,12 @@ export class VmManager implements AsyncDisposable {
     await Promise.race([this.#definitions.whole, pause(OFFER_MS_MAX, this.#stopped.signal, clock)])
   }
 
-  /** How many nodes vote on who runs a VM; 0: not known here. */
-  get keeperCount(): number {
+  /** The number of voters, or 0 if this node does not know it. */
+  get voterCount(): number {
     return this.#voters.length
   }
 
-  /** Where two machines and a place vote, if this node is one of them. */
+  /** The status of a group of two machines and a witness, if this node is one of the two. */
   get pair(): PairStanding | undefined {
     return this.#deps.primary.status().pair
   }
@@ -196,7 +202,7 @@ export class VmManager implements AsyncDisposable {
         stateChanged: (vm, state) => this.health.hostChanged(vm, state),
         notMoved: (vm, { attempt, why }) => {
           definitions.refuseMove(vm, attempt, why, this.#stopped).catch((error: unknown) => {
-            logger.log('debug', 'nobody hears why a VM stays', { vm, error: String(error) })
+            logger.log('debug', 'failed migration not recorded', { vm, error: String(error) })
           })
         },
       },
@@ -211,14 +217,14 @@ export class VmManager implements AsyncDisposable {
     )
     this.#hosts = this.#ends.use(hosts)
     this.#ends.use(this.health).start()
-    this.#startMending(definitions)
+    this.#startRepair(definitions)
     this.#consoles = this.#ends.use(
       new Consoles({ clock, transport: transport('vm-consoles'), hosts, vms: this.leases }),
     )
     this.#ends.use(
       await listenForReleases(this.#near.socketPath('release' as NodeId), (message) => {
         primary.leases.giveBack(message, this.#stopped).catch((error: unknown) => {
-          logger.log('debug', 'no lease given back', { error: String(error) })
+          logger.log('debug', 'lease not released', { error: String(error) })
         })
       }),
     )
@@ -227,10 +233,12 @@ export class VmManager implements AsyncDisposable {
     if (this.#init.gateway !== '') await this.own.open({ address: this.#init.gateway })
     const timing = { intervalMs: POLL_INTERVAL_MS, firstDelayMs: POLL_INTERVAL_MS }
     const init = { name: 'VMs', ...timing, signal: this.#stopped.signal }
-    void new ReconcileLoop(this.#deps, init).run(() => this.#look())
+    void new ReconcileLoop(this.#deps, init).run(() => this.#reconcile())
   }
 
-  /** Nodes that lead to VMs; waits a moment for the first, which may have started just now. */
+  /**
+   * Returns the gateways. If there is none, it waits briefly for one that may have just started.
+   */
   async findGateways({ signal }: AbortOptions = {}): Promise<readonly GatewayOffer[]> {
     const { clock } = this.#deps
     const end = AbortSignal.any([this.#stopped.signal, ...(signal ? [signal] : [])])
@@ -242,7 +250,10 @@ export class VmManager implements AsyncDisposable {
     return this.gateways
   }
 
-  /** Nodes that host VMs; waits until this one knows whether it does, and has said so. */
+  /**
+   * Returns the nodes that host VMs, after waiting until this node has probed itself and advertised
+   * the result.
+   */
   async findHosts(
     vm: Pick<VmDefinition, 'name' | 'apartFrom'>,
     { signal }: AbortOptions = {},
@@ -260,27 +271,28 @@ export class VmManager implements AsyncDisposable {
     }
   }
 
-  /** Hosts of VMs go on. */
+  /** Stops the manager. Host processes keep running. */
   async [Symbol.asyncDispose](): Promise<void> {
     this.#stopped.abort(new Error('the node stops'))
     const { hasWork } = this
     await this.#ends.disposeAsync()
-    // The next daemon takes it for a trace of VMs. With a socket in it, it stays.
+    // The next daemon would take the directory as a sign of VMs. `rmdir` keeps it if it holds a
+    // socket.
     if (!hasWork) await rmdir(hostFolderOf(this.#deps.paths.socket)).catch(() => {})
   }
 
-  /** None where this node does not keep the state. */
+  /** The voters. The list is empty if this node has no replica of the shared state. */
   get #voters(): readonly NodeId[] {
     const members = this.#deps.primary.status().view?.members ?? []
     return members.filter(({ role }) => role !== 'learner').map(({ node }) => node)
   }
 
-  /** Those that are reached. */
+  /** The reachable gateways. */
   get gateways(): readonly GatewayOffer[] {
     return gatewaysIn((service) => this.#offersOf(service))
   }
 
-  /** What nodes that are reached say of a service that they offer. */
+  /** Returns the reachable nodes' offers for a service. */
   #offersOf(service: string): readonly KnownOffer[] {
     return this.#deps.directory.offersOf(service).filter(({ isReached }) => isReached)
   }
@@ -289,9 +301,9 @@ export class VmManager implements AsyncDisposable {
     return this.#deps.fabric.peers.map(({ peer }) => peer)
   }
 
-  #startMending(definitions: VmStore): void {
+  #startRepair(definitions: VmStore): void {
     const { clock, logger } = this.#deps
-    this.#mending = this.#ends.use(
+    this.#repair = this.#ends.use(
       new HostRepair({
         clock,
         logger,
@@ -309,15 +321,16 @@ export class VmManager implements AsyncDisposable {
     )
   }
 
-  #look(): void {
+  #reconcile(): void {
     const [definitions, hosts] = [this.#definitions, this.#hosts]
     if (definitions?.isWhole !== true || hosts === undefined) return
     const { all } = definitions
-    // Nobody takes the guest from the one that runs it: it gives it away, or dies.
+    // The active host keeps the guest until it hands it over or fails, even if it is no longer
+    // listed.
     const hosted = all.filter(
       (one) => one.hosts.includes(this.#self) || hosts.get(one.name)?.state.role === 'active',
     )
-    this.health.look(hosted)
+    this.health.reconcile(hosted)
     this.#deps.hosting.files = this.health.reports
     for (const definition of all) {
       if (this.health.isDiskOpen(definition)) continue
@@ -332,8 +345,8 @@ export class VmManager implements AsyncDisposable {
     for (const vm of hosts.vms) if (definitions.get(vm) === undefined) hosts.unwant(vm, 'guest')
     const reached = new Set([this.#self, ...this.#peers])
     const gateways = this.gateways.filter(({ node }) => reached.has(node))
-    this.own.look(all, gateways)
-    this.#mending?.look(all)
+    this.own.reconcile(all, gateways)
+    this.#repair?.reconcile(all)
   }
 
   #sweepDisks(all: readonly VmDefinition[], hosts: LocalHosts): void {
@@ -343,11 +356,11 @@ export class VmManager implements AsyncDisposable {
     const ours = all.filter((one) => one.hosts.includes(this.#self) || hosts.isHosting(one.name))
     sweepDisks(diskFolderOf(paths.dataFolder), new Set(ours.map(diskNameOf)), clock.unixMs()).then(
       (count) => void (this.#hasDisks = count > 0),
-      (error: unknown) => logger.log('warn', 'old disks stay', { error: String(error) }),
+      (error: unknown) => logger.log('warn', 'old disks not removed', { error: String(error) }),
     )
   }
 
-  /** Nodes that lead into its network now. */
+  /** Returns the usable gateways of the VM's subnet. */
   #gatewaysOf({ network }: VmDefinition): readonly NodeId[] {
     const own = parseIpv4Interface(network?.address ?? '')
     const used = usedBy(this.#definitions?.all ?? [])
@@ -361,19 +374,20 @@ export class VmManager implements AsyncDisposable {
   #surroundingsOf({ hosts, gateways }: VmDefinition): Surroundings {
     const { links } = this.#deps
     const voters = this.#voters
-    if (voters.length > 0) this.#keepers = voters
+    if (voters.length > 0) this.#knownVoters = voters
     return {
       peers: hosts.filter((node) => node !== this.#self),
       ...links.hosts,
       members: [...links.standings],
       connected: [...this.#peers],
-      // A node that keeps no state does not know who does: whoever is asked says who leads.
-      keepers: this.#keepers.length > 0 ? [...this.#keepers] : this.#peers.slice(0, KEEPERS_MAX),
+      // A node without a replica does not know the voters. Any peer that is asked names the leader.
+      keepers:
+        this.#knownVoters.length > 0 ? [...this.#knownVoters] : this.#peers.slice(0, VOTERS_MAX),
       gateways: [...gateways],
     }
   }
 
-  /** A guest that shut down stays so until it is started again, unless it always should be. */
+  /** Returns true if the guest has shut down, and applies its restart policy to the definition. */
   async #hasEnded({ name, bootEpoch }: VmDefinition): Promise<boolean> {
     const { view, record } = await this.leases.view(name)
     if (record?.state !== 'stopped' || view.epoch <= BigInt(bootEpoch)) return false

@@ -1,3 +1,4 @@
+/** Implements `mycelium deploy` for VM manifests. */
 import { codeOf, ConflictError, EXIT_OK, UsageError } from '@mycelium/component'
 import {
   checkArgument,
@@ -7,7 +8,7 @@ import {
   renderTable,
 } from '@mycelium/component/cli'
 import { parseYaml } from '@mycelium/component/yaml'
-import { carryOut, type CommandInput, type CommandResult } from '../commands.ts'
+import { execute, type CommandInput, type CommandResult } from '../commands.ts'
 import { imageName } from '../images/commands.ts'
 import { memoryFor } from '../../core/vm-memory.ts'
 import { isMadeHere } from '../images/made-images.ts'
@@ -25,12 +26,12 @@ interface DeployOptions extends NodeOptions {
 type NewVm = CommandInput<'vm.create'>
 
 interface ManifestText {
-  /** Of the text, for messages. */
+  /** Where the text came from, for error messages. */
   readonly source: string
   readonly text: string
 }
 
-/** Makes the VM that a manifest describes, unless it is there. */
+/** Creates the VM that a manifest describes, unless it already exists. */
 export async function deployManifest(
   manifest: ManifestText,
   options: DeployOptions,
@@ -78,7 +79,7 @@ function readManifest(
   }
 }
 
-/** Also where no node runs: then the manifest alone is judged. */
+/** Prints the plan. If no node is running, only the manifest itself is checked. */
 async function showPlan(
   { vm, warnings }: Deployment,
   options: DeployOptions,
@@ -94,7 +95,7 @@ async function showPlan(
     ...warnings,
     ...ofHosts,
     ...lacks,
-    ...unable.map(({ node, why }) => `${node} cannot have it: ${why}`),
+    ...unable.map(({ node, why }) => `${node} cannot host it: ${why}`),
   ]
   const plan = {
     name,
@@ -108,7 +109,7 @@ async function showPlan(
   context.result('mycelium.deploy/1', { outcome: 'planned', plan, warnings: all }, () => [
     ...all.map(warningLine),
     ...renderTable(
-      ['NAME', 'IMAGE', 'MEMORY', 'BACKUPS', 'NODES'],
+      ['NAME', 'IMAGE', 'MEMORY', 'STANDBYS', 'NODES'],
       [[name, image, `${memoryMebibytes} MiB`, `${backups}`, hosts.join(' ')]],
     ),
   ])
@@ -126,7 +127,7 @@ async function lacksOf(vm: NewVm, options: DeployOptions, context: CommandContex
   const existing = await findVm(vm.name, options, context)
   if (existing === undefined) {
     const { signal } = context
-    return await carryOut('vm.plan', vm, { paths: pathsOf(options), signal })
+    return await execute('vm.plan', vm, { paths: pathsOf(options), signal })
   }
   const differences = differencesOf(existing, vm)
   const how = differences.length === 0 ? 'as the manifest says' : differences.join(', ')
@@ -148,11 +149,11 @@ async function findVm(
   options: DeployOptions,
   { signal }: CommandContext,
 ): Promise<Vm | undefined> {
-  const { vms } = await carryOut('vm.list', {}, { paths: pathsOf(options), signal })
+  const { vms } = await execute('vm.list', {}, { paths: pathsOf(options), signal })
   return vms.find((vm) => vm.name === name)
 }
 
-/** As `memory 256 MiB, not 512 MiB`. */
+/** Lists the settings that differ, such as `memory 256 MiB, not 512 MiB`. */
 export function differencesOf(existing: Vm, wanted: NewVm): string[] {
   const pacing = ({ pacing: said }: Pick<Vm, 'pacing'>): string => JSON.stringify(said ?? {})
   const yesOrNo = (isSo = false): string => (isSo ? 'yes' : 'no')
@@ -160,9 +161,9 @@ export function differencesOf(existing: Vm, wanted: NewVm): string[] {
   const settings = [
     ['image', existing.image, wanted.image],
     ['memory', `${existing.memoryMebibytes} MiB`, `${wanted.memoryMebibytes} MiB`],
-    ['backups', `${existing.backups}`, `${wanted.backups}`],
+    ['standbys', `${existing.backups}`, `${wanted.backups}`],
     ['survive', existing.survive ?? 'memory', wanted.survive ?? 'memory'],
-    // One that was grown since is as large as it has to be.
+    // A disk that has been grown since still satisfies the manifest.
     ['disk', `${disk} MiB`, `${Math.max(disk, wanted.diskMebibytes ?? 0)} MiB`],
     ['encrypt', yesOrNo(existing.volume?.isEncrypted), yesOrNo(wanted.encrypt)],
     ['pacing', pacing(existing), pacing(wanted)],

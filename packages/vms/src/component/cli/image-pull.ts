@@ -1,4 +1,7 @@
-/** The command fetches, and the daemon imports: it never sees a log-in. See ADR 0022. */
+/**
+ * Implements `image pull`. The CLI downloads and the daemon imports, so the daemon never sees
+ * credentials. See ADR 0022.
+ */
 import { codeOf, NotReadyError, UsageError } from '@mycelium/component'
 import {
   checkArgument,
@@ -15,7 +18,7 @@ import {
   pullImage,
   type RegistryLogin,
 } from '@mycelium/images'
-import { carryOut, type CommandResult } from '../commands.ts'
+import { execute, type CommandResult } from '../commands.ts'
 import { imageName } from '../images/commands.ts'
 import { openIncoming } from './incoming.ts'
 import { findSavedLogin } from './saved-login.ts'
@@ -28,7 +31,10 @@ export interface PullOptions extends NodeOptions {
   readonly plainHttp?: true
 }
 
-/** @returns the image, and the name that stands for it in its registry for ever */
+/**
+ * Pulls and imports an image.
+ * @returns the image, and its permanent reference (by digest) in the registry
+ */
 export async function pullAndImport(
   origin: string,
   given: PullOptions,
@@ -38,8 +44,8 @@ export async function pullAndImport(
   const reference = referenceOf(origin)
   const name = given.as === undefined ? nameOf(reference) : checkArgument(given.as, imageName)
   const paths = pathsOf(given)
-  // Before gigabytes are fetched for nothing.
-  const { images } = await carryOut('image.list', {}, { paths, signal })
+  // Check the name before downloading gigabytes.
+  const { images } = await execute('image.list', {}, { paths, signal })
   if (images.some((image) => image.name === name)) {
     const error = new ImageExistsError(name)
     error.message += '. To do: remove it, or give --as NAME'
@@ -63,7 +69,7 @@ export async function pullAndImport(
     },
   )
   const input = { name, file, origin, ...(given.disk && { spareMebibytes: given.disk }) }
-  const { image } = await carryOut('image.import', input, { paths, signal })
+  const { image } = await execute('image.import', input, { paths, signal })
   return { image, source: `${reference.registry}/${reference.repository}@${digest}` }
 }
 
@@ -73,7 +79,7 @@ function fixFor({ problem }: ImagePullError, login: RegistryLogin | undefined): 
   if (login && 'password' in login && /^(["']).*\1$/.test(login.password)) {
     return 'leave out the quotes around the password, unless they are part of it'
   }
-  return 'check the name; log in by --user USER, or by docker login'
+  return 'check the name; log in with --user USER or docker login'
 }
 
 function referenceOf(origin: string): ImageReference {
@@ -103,6 +109,6 @@ async function loginFor(
   }
   if (file !== undefined) throw new UsageError('--password-file needs --user')
   const saved = await findSavedLogin(reference, { env: process.env, signal, note })
-  if (saved) progress(`log-in to ${reference.registry}: that of ${saved.file}`)
+  if (saved) progress(`using the credentials for ${reference.registry} from ${saved.file}`)
   return saved?.login
 }

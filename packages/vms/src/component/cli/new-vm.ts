@@ -1,19 +1,22 @@
+/** Creates a VM from the CLI and reports progress until it is reachable. */
 import { setTimeout } from 'node:timers/promises'
 import { NotReadyError } from '@mycelium/component'
 import { type CommandContext, inOneLine, type NodeOptions, pathsOf } from '@mycelium/component/cli'
-import { carryOut, type CommandOptions, type CommandResult } from '../commands.ts'
+import { execute, type CommandOptions, type CommandResult } from '../commands.ts'
 import { newVmLines } from '../../core/vm-lines.ts'
 
-/** Between two looks at what images are waited for. */
+/** How often the progress of image builds is polled. */
 const POLL_INTERVAL_MS = 500
-/** For a guest to boot and to answer: one that is emulated on a busy machine takes a minute. */
+/**
+ * How long to wait for a new guest to respond. An emulated guest on a busy machine takes a minute.
+ */
 const BOOT_MS_MAX = 120_000
-/** Of one question for it. */
+/** How long one `vm.reach` request waits. */
 const WAIT_SECONDS = 10
 
 type Vm = CommandResult<'vm.create'>['vm']
 
-/** Has a VM made, and says meanwhile what is fetched for it. */
+/** Creates a VM, and prints the progress of building its image meanwhile. */
 export async function createVm(
   input: CommandOptions<'vm.create'>,
   options: NodeOptions,
@@ -24,49 +27,51 @@ export async function createVm(
     await checkDaemon(input, { paths: pathsOf(options), signal })
   }
   const made = new AbortController()
-  const telling = tellSteps(options, { ...context, signal: made.signal })
+  const telling = reportSteps(options, { ...context, signal: made.signal })
   try {
-    return (await carryOut('vm.create', input, { paths: pathsOf(options), signal })).vm
+    return (await execute('vm.create', input, { paths: pathsOf(options), signal })).vm
   } finally {
     made.abort()
     await telling
   }
 }
 
-/** One of the first release would make another kind of VM, and not say so. */
+/** Rejects if the daemon is of the first release, which would silently ignore `--survive`. */
 async function checkDaemon(
   { name, image }: CommandOptions<'vm.create'>,
-  init: Parameters<typeof carryOut>[2],
+  init: Parameters<typeof execute>[2],
 ): Promise<void> {
-  const plan = await carryOut('vm.plan', { name, image, network: false, survive: 'disk' }, init)
+  const plan = await execute('vm.plan', { name, image, network: false, survive: 'disk' }, init)
   if (plan.survive !== undefined) return
-  throw new NotReadyError('the daemon is older than this command, and knows no --survive disk', {
-    fix: 'start it again, so that it is of this version',
+  throw new NotReadyError('the daemon is older than this command, and lacks --survive disk', {
+    fix: 'restart the daemon to update it',
   })
 }
 
-/** Never rejects: whether the images come is another's matter. */
-async function tellSteps(
+/** Prints the steps of image builds until `signal` aborts. Never rejects. */
+async function reportSteps(
   options: NodeOptions,
   { signal, progress }: CommandContext,
 ): Promise<void> {
   const told = new Set<string>()
   try {
     while (!signal.aborted) {
-      const { making = [] } = await carryOut('image.list', {}, { paths: pathsOf(options), signal })
+      const { making = [] } = await execute('image.list', {}, { paths: pathsOf(options), signal })
       for (const { name, step } of making) {
-        const line = `${name} is made here first: ${step}`
+        const line = `building the image ${name} first: ${step}`
         if (!told.has(line)) progress(line)
         told.add(line)
       }
       await setTimeout(POLL_INTERVAL_MS, undefined, { signal })
     }
   } catch {
-    // The VM is made, or is not: that is told by whoever asked for it.
+    // The `vm.create` request reports any failure.
   }
 }
 
-/** Waits until a new VM answers, as far as that is seen from here, and says what is true then. */
+/**
+ * Waits until a new VM responds, if this machine can reach it, and returns lines about its state.
+ */
 export async function describeNewVm(
   { name }: Vm,
   options: NodeOptions,
@@ -76,7 +81,7 @@ export async function describeNewVm(
   progress(`${name} boots`)
   for (;;) {
     const input = { name, waitSeconds: WAIT_SECONDS }
-    const found = await carryOut('vm.reach', input, { paths: pathsOf(options), signal })
+    const found = await execute('vm.reach', input, { paths: pathsOf(options), signal })
     if (found.isSettled || performance.now() >= endMs)
       return newVmLines(found).map((line) => typed(line))
   }

@@ -14,7 +14,7 @@ import {
 } from '@mycelium/component/cli'
 import type { Command } from 'commander'
 import {
-  carryOut,
+  execute,
   type CommandName,
   type CommandOptions,
   type CommandResult,
@@ -33,7 +33,7 @@ interface ConsoleOptions extends NodeOptions {
   readonly follow?: boolean
 }
 
-/** Of a question for what is new on a console. */
+/** How long one request waits for new console output. */
 const WAIT_SECONDS = 5
 
 export type Vm = CommandResult<'vm.list'>['vms'][number]
@@ -55,7 +55,7 @@ export const addVm: AddCommand = (program, act) => {
     act(async (options: NodeOptions, context) => {
       const name = checkArgument(show.args[0] ?? '', vmName)
       const { signal } = context
-      const shown = await carryOut('vm.show', { name }, { paths: pathsOf(options), signal })
+      const shown = await execute('vm.show', { name }, { paths: pathsOf(options), signal })
       context.result('mycelium.vm.show/1', shown, () => renderVm(shown, context.typed))
       return EXIT_OK
     }),
@@ -88,7 +88,7 @@ async function printConsole(
       ...(last && { after: last.next }),
       ...(follow && { waitSeconds: WAIT_SECONDS }),
     }
-    const part: CommandResult<'vm.console'> = await carryOut('vm.console', input, init)
+    const part: CommandResult<'vm.console'> = await execute('vm.console', input, init)
     const { lines, missed, node = last?.node } = part
     if (last && node !== last.node) progress(`${name} runs on ${node} now`)
     if (missed > 0) progress(`${missed} lines before these are not kept any more`)
@@ -98,7 +98,7 @@ async function printConsole(
   return EXIT_OK
 }
 
-/** A guest must not command the terminal of whoever looks at it. */
+/** Removes control sequences, so that a guest cannot control the reader's terminal. */
 function plain(line: string): string {
   return inOneLine(stripVTControlCharacters(line).replaceAll('\t', '  '))
 }
@@ -107,7 +107,7 @@ async function list(
   options: NodeOptions,
   { signal, result, typed }: CommandContext,
 ): Promise<number> {
-  const { vms } = await carryOut('vm.list', {}, { paths: pathsOf(options), signal })
+  const { vms } = await execute('vm.list', {}, { paths: pathsOf(options), signal })
   result('mycelium.vm.list/1', { vms }, () =>
     vms.length === 0
       ? [typed('there is no VM: mycelium vm create NAME --image redis')]
@@ -170,7 +170,7 @@ function addChanges(vm: Command, act: Act): void {
     act(async (options: NodeOptions, context) => {
       const name = checkArgument(remove.args[0] ?? '', vmName)
       const { signal } = context
-      await carryOut('vm.delete', { name }, { paths: pathsOf(options), signal })
+      await execute('vm.delete', { name }, { paths: pathsOf(options), signal })
       context.result('mycelium.vm.delete/1', { name }, () => [`${name} is deleted`])
       return EXIT_OK
     }),
@@ -184,7 +184,7 @@ async function change<Name extends ChangeName>(
   context: CommandContext,
 ): Promise<number> {
   const { signal } = context
-  const { vm } = await carryOut<CommandName & Name>(command, input, {
+  const { vm } = await execute<CommandName & Name>(command, input, {
     paths: pathsOf(options),
     signal,
   })
@@ -194,7 +194,7 @@ async function change<Name extends ChangeName>(
 
 export function renderVms(vms: readonly Vm[], typed: CommandContext['typed']): readonly string[] {
   return renderTable(
-    ['NAME', 'STATE', 'ADDRESS', 'NODE', 'BACKUPS', 'MEMORY', 'IMAGE', 'MESSAGE'],
+    ['NAME', 'STATE', 'ADDRESS', 'NODE', 'STANDBYS', 'MEMORY', 'IMAGE', 'MESSAGE'],
     vms.map((vm) => [
       vm.name,
       vm.state,
@@ -223,7 +223,7 @@ function renderVm(
     ...renderVolume(vm).map((line) => typed(line)),
     ...renderUnable(vm),
     ...(vm.warnings ? ['', ...vm.warnings.map(warningLine)] : []),
-    ...(vm.unreachable === undefined ? [] : ['', `not reached from here: ${vm.unreachable}`]),
+    ...(vm.unreachable === undefined ? [] : ['', `unreachable from here: ${vm.unreachable}`]),
     ...(here ? ['', `here: ${here.role}, ${here.text}`, ...renderPace(here)] : []),
     ...(takeover ? [`taken over at epoch ${takeover.epoch}`] : []),
     ...(output.length > 0 ? ['', ...output.map(plain)] : []),
@@ -234,12 +234,12 @@ function renderVolume({ volume }: Vm): readonly string[] {
   if (volume === undefined) return []
   const { name, mebibytes, isEncrypted } = volume
   const size = `${mebibytes} MiB${isEncrypted ? ', encrypted' : ''}`
-  return ['', `disk: ${size}; its copies: mycelium volume show ${name}`]
+  return ['', `disk: ${size}; its replicas: mycelium volume show ${name}`]
 }
 
 function renderUnable({ name, unable = [] }: Vm): readonly string[] {
   if (unable.length === 0) return []
-  return ['', ...unable.map(({ node, why }) => `${node} cannot go on with ${name}: ${why}`)]
+  return ['', ...unable.map(({ node, why }) => `${node} cannot take over ${name}: ${why}`)]
 }
 
 function renderPace({ pace, pauseMs, lagMs, tier }: Here): readonly string[] {
@@ -247,7 +247,7 @@ function renderPace({ pace, pauseMs, lagMs, tier }: Here): readonly string[] {
   const slowed = `slowed down by ${Math.round(100 * pace.intensity)} %`
   const [pause, lag] = [pauseMs, lagMs].map((ms) => `${ms.toFixed(1)} ms`)
   return [
-    `checkpoints: ${pause} pause, held after ${lag}${tier ? `, tier ${tier}` : ''}`,
+    `checkpoints: ${pause} pause, replicated after ${lag}${tier ? `, tier ${tier}` : ''}`,
     `pace: ${pace.state}, ${slowed}, latency ${pace.profile}`,
   ]
 }

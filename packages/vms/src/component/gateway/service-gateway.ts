@@ -2,7 +2,7 @@ import { connect, type Socket } from 'node:net'
 import type { KnownOffer, Offer } from '@mycelium/component'
 import {
   createGateway,
-  type DoorSegment,
+  type VirtualIpSegment,
   Firewall,
   type Gateway,
   type GatewayVmStats,
@@ -10,9 +10,9 @@ import {
   type OpenPort,
   type PasstWay,
   type RateLimit,
-  type StandInSegment,
+  type ProxyArpSegment,
   VMS_MAX,
-  withDoors,
+  withVirtualIps,
 } from '@mycelium/gateway'
 import type { BulkChannelProvider, Clock, Logger, NodeId } from '@mycelium/interface'
 import { formatIpv4 } from '@mycelium/interface/ipv4'
@@ -32,20 +32,23 @@ import { STREAM } from '../lan/relays.ts'
 import type { OptionalPasst } from './optional-passt.ts'
 import { checkApart, openUplink } from './uplink.ts'
 
-/** How the registry has the network that one leads to. */
+/** The form in which a gateway advertises its address and prefix length. */
 const ENDPOINT = /^\/ip4\/([\d.]+)\/ipcidr\/(\d{1,2})$/
 
-/** Two of the largest frames. */
+/** The smallest burst of a rate limit: two frames of the maximum size. */
 const BURST_BYTES_MIN = 20_000
 
 export interface ServiceGatewayDeps {
   readonly clock: Clock
   readonly logger: Logger
-  /** From hosts on this machine and on others. */
+  /** Accepts channels from host processes on this and other machines. */
   readonly channels: BulkChannelProvider
 }
 
-/** @param offersOf - what nodes say that offer a service */
+/**
+ * Returns the advertised gateways.
+ * @param offersOf - returns the offers for a service
+ */
 export function gatewaysIn(
   offersOf: (service: string) => readonly KnownOffer[],
 ): readonly GatewayOffer[] {
@@ -71,49 +74,49 @@ function traitsOf(traits: readonly string[] = []): Partial<GatewayOffer> {
   }
 }
 
-/** At once it may send what is allowed for a tenth of a second. */
+/** Returns a rate limit whose burst is a tenth of a second of traffic. */
 function limitOf(megabitsPerSecond: number): RateLimit {
   const bytesPerSecond = megabitsPerSecond * 125_000
   return { bytesPerSecond, burstBytes: Math.max(bytesPerSecond / 10, BURST_BYTES_MIN) }
 }
 
-/** In the loopback network: each VM has one of its own, so that all can serve the same port. */
+/** Maps a VM's address to its own loopback address, so that all VMs can use the same port. */
 function loopbackOf(address: string): string {
-  // 127.0.0 is that of programs which mean this machine.
+  // Avoid 127.0.0.x, which local programs use.
   return hostOf(address)
     .replace(/^\d+/, '127')
     .replace(/^127\.0\.0\./, '127.255.0.')
 }
 
-/** This machine's way to the VMs. */
+/** This node's gateway, which connects its machine and its LAN to the VMs. */
 export class ServiceGateway implements AsyncDisposable {
   readonly #gateway: Gateway
-  readonly #segment: StandInSegment
+  readonly #segment: ProxyArpSegment
   readonly #self: NodeId
   readonly #address: Ipv4Interface
-  /** Where this machine has no interface in their network. */
+  /** The passt segment, if this machine has no TAP interface in the VM subnet. */
   readonly #passt: PasstWay | undefined
-  readonly #wayOut: OptionalPasst | undefined
+  readonly #egress: OptionalPasst | undefined
   readonly #isAutomatic: boolean
-  /** Its own among the VMs, as `10.77.0.1/24`. */
+  /** The gateway's address in the VM subnet, such as `10.77.0.1/24`. */
   readonly address: string
-  /** The ways from the house to its VMs. */
-  readonly doors: DoorSegment
+  /** The segment that forwards virtual IPs on the LAN to the VMs. */
+  readonly virtualIps: VirtualIpSegment
   #published: ReadonlyMap<string, readonly OpenPort[]> = new Map()
   #served: ReadonlyMap<string, VmDefinition> = new Map()
-  /** By the address of their VM. */
+  /** The firewalls, keyed by their VM's address. */
   #firewalls = new Map<string, Firewall>()
-  /** With their VMs. */
+  /** The sockets that `dial` has opened, with the names of their VMs. */
   readonly #dialled = new Map<Socket, string>()
   #gatewaysOf: ReadonlyMap<string, readonly NodeId[]> = new Map()
   #reached: ReadonlySet<NodeId> = new Set()
-  /** Why this node cannot lead to VMs. */
+  /** The address conflict that keeps this node from serving VMs, if any. */
   #conflict: string | undefined
   readonly #logger: Logger
 
   /**
-   * @throws {NotReadyError} the system gives neither an interface nor ports; `fix` says what to do
-   * @throws {ConflictError} this machine is in that network by another interface
+   * @throws {NotReadyError} neither a TAP interface nor passt is available; `fix` says what to do
+   * @throws {ConflictError} another interface of this machine is in that subnet
    */
   constructor(
     deps: ServiceGatewayDeps,
@@ -126,15 +129,15 @@ export class ServiceGateway implements AsyncDisposable {
     this.#self = self
     this.#logger = deps.logger
     const parsed = parseIpv4Interface(address)
-    if (parsed === undefined) throw new TypeError(`no address of a machine: ${address}`)
+    if (parsed === undefined) throw new TypeError(`invalid gateway address: ${address}`)
     this.#address = parsed
     checkApart(address)
     const { prefixLength } = parsed
     const isAnswer = (guest: string, frame: Uint8Array): boolean =>
       this.#firewalls.get(`${guest}/${prefixLength}`)?.isAnswer(frame) ?? true
-    const { segment, passt, wayOut } = openUplink(deps, { address, isAnswer })
+    const { segment, passt, egress } = openUplink(deps, { address, isAnswer })
     this.#isAutomatic = isAutomatic ?? false
-    this.#wayOut = wayOut
+    this.#egress = egress
     this.#segment = segment
     this.#passt = passt
     const carries = (from: string, to: string): boolean => {
@@ -142,20 +145,20 @@ export class ServiceGateway implements AsyncDisposable {
       return carriesBetween(this.#self, both, this.#reached)
     }
     this.address = address
-    this.doors = withDoors(segment, deps)
+    this.virtualIps = withVirtualIps(segment, deps)
     this.#gateway = createGateway(
       {
         ...deps,
-        segment: this.doors,
+        segment: this.virtualIps,
         carries,
         firewallOf: (vm) => this.#firewallOf(vm),
-        booted: (vm) => this.#hangUp(vm),
+        booted: (vm) => this.#closeConnections(vm),
       },
       { vms: [] },
     )
   }
 
-  /** For the registry. */
+  /** The service offer that advertises this gateway. */
   get offer(): Offer {
     const traits = this.#traits
     return {
@@ -165,7 +168,7 @@ export class ServiceGateway implements AsyncDisposable {
     }
   }
 
-  /** As others read {@link offer}. */
+  /** {@link offer} as other nodes decode it. */
   get asOffered(): GatewayOffer {
     return { node: this.#self, address: this.#address, ...traitsOf(this.#traits) }
   }
@@ -173,7 +176,7 @@ export class ServiceGateway implements AsyncDisposable {
   get #traits(): string[] {
     return [
       ...(this.#isAutomatic ? ['automatic'] : []),
-      ...((this.#passt ?? this.#wayOut?.passt) ? [] : ['no-passt']),
+      ...((this.#passt ?? this.#egress?.passt) ? [] : ['no-passt']),
     ]
   }
 
@@ -181,17 +184,20 @@ export class ServiceGateway implements AsyncDisposable {
     await this.#gateway.start()
   }
 
-  /** @param offers - of all who are reached and lead to VMs */
+  /**
+   * Serves the VMs that list this node as a gateway.
+   * @param offers - the offers of all reachable gateways
+   */
   serve(definitions: readonly VmDefinition[], offers: readonly GatewayOffer[]): void {
     const self = { node: this.#self, address: this.#address }
     const conflict = conflictOf(self, offers, usedBy(definitions))
     if (conflict !== undefined && conflict !== this.#conflict) {
-      this.#logger.log('error', 'leads to no VMs', { why: conflict })
+      this.#logger.log('error', 'gateway cannot serve VMs', { why: conflict })
     }
     this.#conflict = conflict
     this.#reached = new Set([this.#self, ...offers.map(({ node }) => node)])
     this.#gatewaysOf = new Map(definitions.map(({ name, gateways }) => [name, gateways]))
-    // It takes no more.
+    // A gateway serves at most `VMS_MAX` VMs.
     const served = definitions
       .filter(({ gateways }) => gateways.includes(this.#self) && conflict === undefined)
       .slice(0, VMS_MAX)
@@ -203,32 +209,42 @@ export class ServiceGateway implements AsyncDisposable {
     this.#gateway.setVms(vms)
     const isNew = vms.some(({ vm }) => !this.#served.has(vm))
     this.#served = new Map(served.flatMap((vm) => (vm.network ? [[vm.name, vm]] : [])))
-    this.#beRouter(new Set(served.flatMap(({ network }) => network?.router ?? [])), offers, isNew)
+    this.#standInForRouters(
+      new Set(served.flatMap(({ network }) => network?.router ?? [])),
+      offers,
+      isNew,
+    )
     this.#guard(served)
-    this.#leadByPasst(served)
+    this.#configurePasst(served)
   }
 
   serves(vm: string): boolean {
     return this.#served.has(vm)
   }
 
-  /** Whether the host that runs a VM is connected. */
+  /** Returns true if the VM's active host is connected. */
   reaches(vm: string): boolean {
     return this.#gateway.reaches(vm)
   }
 
-  /** Programs of this machine reach VMs at their own addresses, by UDP too. */
+  /**
+   * True if there is a TAP interface, so that local programs reach VMs at their own addresses, also
+   * over UDP.
+   */
   get hasInterface(): boolean {
     return this.#passt === undefined
   }
 
-  /** Ports of guests that the house has published, by VM. */
+  /** Opens the guest ports that are published on the LAN, given by VM name. */
   publish(ports: ReadonlyMap<string, readonly OpenPort[]>): void {
     this.#published = ports
     this.#guard([...this.#served.values()])
   }
 
-  /** Connects to any TCP port of a guest, a private one too. Nothing: it does not lead there. */
+  /**
+   * Connects to any TCP port of a guest, including a private one. Returns undefined if this gateway
+   * cannot reach the guest.
+   */
   dial(vm: string, guest: number): Socket | undefined {
     const { network } = this.#served.get(vm) ?? {}
     const line = network && this.#passt?.lineTo(network.mac)
@@ -237,7 +253,7 @@ export class ServiceGateway implements AsyncDisposable {
     const socket = connect({ host, port, ...STREAM })
     this.#dialled.set(socket, vm)
     socket.once('close', () => this.#dialled.delete(socket))
-    // By then it has its port, and none of its frames was read yet.
+    // On the next tick the socket has its local port, and none of its frames has been read yet.
     process.nextTick(() => {
       if (socket.localPort === undefined) return
       const ports = { own: socket.localPort, guest }
@@ -248,13 +264,19 @@ export class ServiceGateway implements AsyncDisposable {
     return socket
   }
 
-  /** Lets a UDP socket of this machine reach a port of a closed guest. @returns ends that */
+  /**
+   * Allows a local UDP socket through a guest's firewall.
+   * @returns a function that removes the rule
+   */
   admitUdp(vm: string, ports: LeadPort): (() => void) | undefined {
     return this.#firewallOf(vm)?.admit({ ...ports, protocol: 'udp' })
   }
 
-  /** Who only listens would wait for ever. */
-  #hangUp(vm: string): void {
+  /**
+   * Closes the connections to a guest that has rebooted. A client that only reads would wait
+   * forever.
+   */
+  #closeConnections(vm: string): void {
     for (const [socket, to] of this.#dialled) {
       if (to === vm) socket.destroy(new Error(`${vm} has booted again`))
     }
@@ -264,7 +286,10 @@ export class ServiceGateway implements AsyncDisposable {
     return this.#firewalls.get(this.#served.get(vm)?.network?.address ?? '')
   }
 
-  /** VMs with private ports are closed, but for those that were given or are published. */
+  /**
+   * Updates the firewalls. A VM with private ports accepts traffic only on its forwarded and
+   * published ports.
+   */
   #guard(served: readonly VmDefinition[]): void {
     const before = this.#firewalls
     this.#firewalls = new Map()
@@ -282,7 +307,7 @@ export class ServiceGateway implements AsyncDisposable {
     }
   }
 
-  #leadByPasst(served: readonly VmDefinition[]): void {
+  #configurePasst(served: readonly VmDefinition[]): void {
     const guestOf = ({ network, ports }: VmDefinition) => {
       if (network === undefined) return []
       const { mac, address } = network
@@ -290,12 +315,15 @@ export class ServiceGateway implements AsyncDisposable {
     }
     this.#passt?.setGuests(served.flatMap(guestOf).map((guest) => ({ ...guest, hasLine: true })))
     const closed = served.filter(({ privatePorts }) => privatePorts).flatMap(guestOf)
-    this.#wayOut?.poll()
-    this.#wayOut?.passt?.setGuests(closed.map((guest) => ({ ...guest, ports: [] })))
+    this.#egress?.poll()
+    this.#egress?.passt?.setGuests(closed.map((guest) => ({ ...guest, ports: [] })))
   }
 
-  /** A guest sends what is for the world to the address of one gateway, which may be gone. */
-  #beRouter(
+  /**
+   * Does proxy ARP for routers that are gone, since each guest has one gateway as its default
+   * route.
+   */
+  #standInForRouters(
     routers: ReadonlySet<string>,
     offers: readonly GatewayOffer[],
     hasNewVms: boolean,
@@ -306,7 +334,10 @@ export class ServiceGateway implements AsyncDisposable {
     this.#segment.standInFor(routersToStandInFor(self, routers, offers))
   }
 
-  /** How programs of this machine reach a VM where they cannot use its own address. */
+  /**
+   * Returns the loopback addresses at which local programs reach a VM, or why they cannot. It is
+   * empty if they can use the VM's own address.
+   */
   waysTo({
     gateways,
     network,
@@ -320,7 +351,7 @@ export class ServiceGateway implements AsyncDisposable {
     }
     if (this.#conflict !== undefined) return { unreachable: this.#conflict }
     if (!gateways.includes(this.#self)) {
-      return { unreachable: 'this node leads there in a moment' }
+      return { unreachable: 'this node is about to become its gateway' }
     }
     if (this.#passt === undefined) return {}
     const unreachable =
@@ -332,7 +363,7 @@ export class ServiceGateway implements AsyncDisposable {
     return { reachedAt: ports.map(({ own }) => `${loopbackOf(network.address)}:${own}`) }
   }
 
-  /** Where programs of this machine reach a VM, with its ports, as far as those are known. */
+  /** Returns the known addresses and ports at which local programs reach a VM. */
   endpointsOf(vm: VmDefinition): readonly string[] {
     const { reachedAt, unreachable } = this.waysTo(vm)
     if (vm.network === undefined || unreachable !== undefined) return []
@@ -340,7 +371,7 @@ export class ServiceGateway implements AsyncDisposable {
     return reachedAt ?? vm.ports.map(({ guest }) => `${host}:${guest}`)
   }
 
-  /** What it let out of a VM, and what a failover has undone; nothing if it does not lead there. */
+  /** Returns a VM's frame counters, or undefined if this gateway does not serve it. */
   stats(vm: string): GatewayVmStats | undefined {
     return this.#served.has(vm) ? this.#gateway.stats(vm) : undefined
   }

@@ -1,4 +1,4 @@
-/** What lies between a gateway and its machine. */
+/** Connects a gateway to its machine, through a TAP interface or passt. */
 import { networkInterfaces } from 'node:os'
 import { ConflictError, NotReadyError } from '@mycelium/component'
 import {
@@ -7,11 +7,11 @@ import {
   openTap,
   type PasstWay,
   type Segment,
-  type StandInSegment,
+  type ProxyArpSegment,
   TapError,
-  type WayOutInit,
+  type EgressInit,
   withNames,
-  withStandIn,
+  withProxyArp,
 } from '@mycelium/gateway'
 import type { Clock, Logger } from '@mycelium/interface'
 import { isOverlapping, parseIpv4Interface } from '../../core/ipv4.ts'
@@ -19,17 +19,17 @@ import { hostOf, macOf } from '../definition.ts'
 import { OptionalPasst } from './optional-passt.ts'
 
 export interface Uplink {
-  readonly segment: StandInSegment
-  /** In place of an interface. */
+  readonly segment: ProxyArpSegment
+  /** The passt segment, if there is no TAP interface. */
   readonly passt?: PasstWay
-  /** Beside an interface, to the world. */
-  readonly wayOut?: OptionalPasst
+  /** The Internet access through passt, if there is a TAP interface. */
+  readonly egress?: OptionalPasst
 }
 
 /**
- * Packets for others would go to the VMs.
+ * Checks that no local interface overlaps the VM subnet, or its packets would be routed to the VMs.
  *
- * @throws {ConflictError} this machine has an interface in that network
+ * @throws {ConflictError} this machine has an interface in that subnet
  */
 export function checkApart(text: string): void {
   const address = parseIpv4Interface(text)
@@ -45,9 +45,9 @@ export function checkApart(text: string): void {
 }
 
 /**
- * Whether this machine could have a way to VMs.
+ * Checks that this machine can be a gateway.
  *
- * @throws {NotReadyError} it gives neither an interface nor ports; `fix` says what to do
+ * @throws {NotReadyError} neither a TAP interface nor passt is available; `fix` says what to do
  */
 export function checkWay(): void {
   try {
@@ -60,26 +60,29 @@ export function checkWay(): void {
 
 function noWay(cause: TapError): NotReadyError {
   const fix = `${cause.fix}, or install passt: sudo apt-get install passt`
-  return new NotReadyError(`there is no way from here to VMs: ${cause.reason}`, { fix, cause })
+  return new NotReadyError(`this machine cannot be a gateway for VMs: ${cause.reason}`, {
+    fix,
+    cause,
+  })
 }
 
 /**
- * An interface of this machine, or where the system gives none ports of it.
+ * Opens a TAP interface, or falls back to port forwarding with passt.
  *
- * @throws {NotReadyError} neither can be had
+ * @throws {NotReadyError} neither is available
  */
 export function openUplink(
   deps: { readonly clock: Clock; readonly logger: Logger },
-  init: WayOutInit,
+  init: EgressInit,
 ): Uplink {
   const { address } = init
-  const answering = (segment: Segment, mac: string): StandInSegment =>
-    withNames(withStandIn(segment, mac), { mac, address: hostOf(address) })
+  const answering = (segment: Segment, mac: string): ProxyArpSegment =>
+    withNames(withProxyArp(segment, mac), { mac, address: hostOf(address) })
   try {
     const tap = openTap({ address })
     const [{ mac } = { mac: '' }] = networkInterfaces()[tap.name] ?? []
-    const wayOut = new OptionalPasst(deps, tap, { ...init, mac })
-    return { segment: answering(wayOut, mac), wayOut }
+    const egress = new OptionalPasst(deps, tap, { ...init, mac })
+    return { segment: answering(egress, mac), egress }
   } catch (error) {
     if (!(error instanceof TapError)) throw error
     if (!hasPasst()) throw noWay(error)

@@ -3,29 +3,30 @@ import type { NodeId } from '@mycelium/interface'
 import type { GuestRole, RoleContext } from './guest-role.ts'
 import { verifyMemory } from './verify-memory.ts'
 
-/** Why a guest is not booted here: another host runs it, or holds more of it. */
+/** The error codes which mean that another host runs the guest or has newer state. */
 const ELSEWHERE: ReadonlySet<string> = new Set([
   'ERR_ENDOPHYTE_NOT_IN_SYNC',
   'ERR_LEASE_HELD',
   'ERR_LEASE_CHANGED',
 ])
 
-/** Runs a guest whose memory survives, or holds a copy of it. */
+/** Runs a guest with replicated memory, or acts as its standby. */
 export const hostWithMemory: GuestRole = async (deps, context) => {
   const { isFirst, disk, isNew } = context.setup
   if (isFirst || (disk && !isNew)) {
-    const ended = await takePart(deps, context, 'active')
+    const ended = await runRole(deps, context, 'active')
     if (ended !== 'elsewhere') return ended
   }
   return await wait(deps, context)
 }
 
 /**
- * As a backup. A definition of the first version does not say on which machine the guest booted:
- * on the newest of a QEMU that may be older, or newer, than the one here.
+ * Acts as a standby. A version 1 definition names no machine type: the guest booted on the newest
+ * one of a QEMU that may be older or newer than the local one. So this retries with the active
+ * host's type.
  */
 async function wait(deps: EndophyteHostDeps, context: RoleContext): Promise<Error | undefined> {
-  const ended = await takePart(deps, context, 'backup')
+  const ended = await runRole(deps, context, 'backup')
   if (ended === 'elsewhere') return undefined
   const { qemu, hardware } = deps.machine
   if (!(ended instanceof OtherMachineError) || hardware) return ended
@@ -35,10 +36,13 @@ async function wait(deps: EndophyteHostDeps, context: RoleContext): Promise<Erro
   return await wait({ ...deps, machine }, context)
 }
 
-/** `elsewhere`: it cannot be booted here, because it runs, or has died, on another node. */
-async function takePart(
+/**
+ * Runs one role until it ends. Returns `elsewhere` if the guest cannot boot here because it runs,
+ * or last ran, on another node.
+ */
+async function runRole(
   deps: EndophyteHostDeps,
-  { vm, setup, teller, wills, peers, adopt }: RoleContext,
+  { vm, setup, reporter, leaseRelease, peers, adopt }: RoleContext,
   role: 'active' | 'backup',
 ): Promise<Error | undefined | 'elsewhere'> {
   const { self, ttlMs, unprotected, pacing, bootEpoch, isNew, disk } = setup
@@ -47,12 +51,12 @@ async function takePart(
   const host = createEndophyteHost(deps, options)
   adopt({
     host,
-    isSurvived: () => (host.stats()?.inSync.length ?? 0) > 0,
+    hasStandby: () => (host.stats()?.inSync.length ?? 0) > 0,
     verify: (checkpoints, signal) => verifyMemory(host, checkpoints, signal),
   })
-  teller.listen(host)
-  teller.listenToEpochs(host, deps.clock)
-  wills.follow((heirs) => host.setHeirs(heirs))
+  reporter.listen(host)
+  reporter.listenToEpochs(host, deps.clock)
+  leaseRelease.follow((heirs) => host.setHeirs(heirs))
   try {
     if (role === 'backup') await host.startBackup()
     else {
@@ -65,7 +69,7 @@ async function takePart(
     if (role === 'active' && ELSEWHERE.has(code)) return 'elsewhere'
     throw error
   }
-  teller.has(role)
+  reporter.has(role)
   host.setPeers(peers())
   const reason = await host.ended
   await host.stop()

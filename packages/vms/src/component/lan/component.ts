@@ -1,20 +1,21 @@
 import { type Component, defineComponent } from '@mycelium/component'
-import { addHouse } from './cli.ts'
-import { HOUSE_COMMANDS, HOUSE_KEY } from './commands.ts'
+import { addLan } from './cli.ts'
+import { HOUSE_COMMANDS, LAN_KEY } from './commands.ts'
 
-/** Addresses and names by which the local network reaches VMs. */
-export const house: Component = defineComponent({
+/** The LAN component, which gives VMs virtual IPs and mDNS names. Its released name is `house`. */
+export const lan: Component = defineComponent({
   name: 'house',
   needs: ['state', 'vms'],
-  records: HOUSE_KEY,
+  records: LAN_KEY,
   commands: HOUSE_COMMANDS,
-  cli: addHouse,
+  cli: addLan,
   words: {
     sentences: {
       'address is held here': ({ address }) =>
-        `the house reaches VMs at ${address} through this machine`,
-      'address is taken': ({ address, by }) => `${address} leads to no VM: ${by} has it`,
+        `this machine now holds ${address} for VMs on the LAN`,
+      'address is taken': ({ address, by }) =>
+        `the virtual IP ${address} cannot be used: ${by} has it`,
     },
   },
-  load: async () => (await import('./running.ts')).createHouse,
+  load: async () => (await import('./running.ts')).createLan,
 })

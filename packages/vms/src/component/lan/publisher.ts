@@ -1,5 +1,5 @@
 import { type NodeContext, type Offer, ReconcileLoop } from '@mycelium/component'
-import { type HouseLink, type OpenPort, type PublishedPort, whyNoDoor } from '@mycelium/gateway'
+import { type LanLink, type OpenPort, type PublishedPort, whyNoVirtualIp } from '@mycelium/gateway'
 import type { MonotonicMs } from '@mycelium/interface'
 import type { PrimaryState } from '@mycelium/spores/component'
 import { VM_TTL_MS } from '../commands.ts'
@@ -21,10 +21,10 @@ import { cutOffAt, gatewaysWith, offerOf } from './gateway-state.ts'
 import { type Relay, Relays } from './relays.ts'
 import type { DatedPlan } from './store.ts'
 
-/** A gateway that has only ports leaves those that have more so long to say it. */
+/** How long a gateway that can offer only its own ports waits for one that can hold virtual IPs. */
 const DEFER_MS = 3_000
 
-export interface HouseDeps extends NodeContext, PrimaryState {
+export interface LanDeps extends NodeContext, PrimaryState {
   readonly vms: VmManager
 }
 
@@ -32,36 +32,40 @@ interface Served extends Publication {
   readonly definition: VmDefinition
 }
 
-/** The best of some links, and why it takes no address. */
+/** The best of the LAN interfaces, and why it cannot carry a virtual IP, if it cannot. */
 interface Tried {
   readonly key: string
   readonly at: MonotonicMs
-  readonly link?: HouseLink
+  readonly link?: LanLink
   readonly why?: string | undefined
 }
 
-export function namesIn({ membership }: HouseDeps, vm: string): readonly [string, string] {
+/** Returns the mDNS names of a VM in this network. */
+export function namesIn({ membership }: LanDeps, vm: string): readonly [string, string] {
   return namesOf(vm, membership.status().network?.name ?? '')
 }
 
-/** What a gateway does for the house: it follows the plan, the VMs and its own interfaces. */
+/**
+ * A gateway's reconciler for the LAN. It derives virtual IPs, NAT rules and relays from the plan,
+ * the VMs and its own interfaces.
+ */
 export class Publisher implements AsyncDisposable {
-  readonly #deps: HouseDeps
+  readonly #deps: LanDeps
   readonly #gateway: ServiceGateway
   readonly #local: Relays
-  /** By their init. */
-  readonly #holdings = new Map<string, VirtualIpLease>()
+  /** The virtual IP leases, keyed by the JSON of their init. */
+  readonly #addressLeases = new Map<string, VirtualIpLease>()
   readonly #stopped = new AbortController()
   readonly #running: Promise<void>
   readonly #cutOff = new CutOff()
   #published = ''
   #tried: Tried | undefined
   wanted: DatedPlan | undefined
-  /** Of the plan that is in effect here. */
+  /** The write time of the plan that is in effect here. */
   planAt = 0
   offers: readonly Offer[] = []
 
-  constructor(deps: HouseDeps, gateway: ServiceGateway) {
+  constructor(deps: LanDeps, gateway: ServiceGateway) {
     this.#deps = deps
     this.#gateway = gateway
     this.#local = new Relays(deps.clock)
@@ -70,10 +74,10 @@ export class Publisher implements AsyncDisposable {
       intervalMs: POLL_INTERVAL_MS,
       failureLevel: 'debug',
       signal: this.#stopped.signal,
-    }).run(() => this.wanted && this.#look(this.wanted))
+    }).run(() => this.wanted && this.#reconcile(this.wanted))
   }
 
-  /** Of ports on this machine's loopback, by VM. */
+  /** The problems with ports on this machine's loopback, by VM. */
   get problems(): ReadonlyMap<string, string> {
     return this.#local.problems
   }
@@ -85,7 +89,7 @@ export class Publisher implements AsyncDisposable {
     await this.#hold([])
   }
 
-  async #look({ plan: { range, publications }, at }: DatedPlan): Promise<void> {
+  async #reconcile({ plan: { range, publications }, at }: DatedPlan): Promise<void> {
     const { definitions } = this.#deps.vms
     const all = publications.flatMap((one): Served[] => {
       const definition = definitions.get(one.vm)
@@ -102,7 +106,7 @@ export class Publisher implements AsyncDisposable {
   #publish(all: readonly Served[], at: number): void {
     const key = [at, ...all.map(({ id }) => id)].join()
     if (key === this.#published) return
-    this.#gateway.doors.publish(all.flatMap(publishedPortsOf))
+    this.#gateway.virtualIps.publish(all.flatMap(publishedPortsOf))
     // Loopback ports are open to the sockets of their relays alone. The gateway's address would
     // not do: pods and containers that this machine masquerades have it too.
     const openOf = ({ ports }: Served): OpenPort[] =>
@@ -115,7 +119,9 @@ export class Publisher implements AsyncDisposable {
     this.#deps.vms.own.firstPlan?.followed()
   }
 
-  /** Those on the loopback; or with the address of this machine, those for the house. */
+  /**
+   * Returns a VM's loopback relays or, given this machine's LAN address, its relays for the LAN.
+   */
   #relaysOf({ vm, ports, definition }: Served, machine?: string): readonly Relay[] {
     const meant = eachPort(ports.filter((one) => isLocal(one) === (machine === undefined)))
     const host = hostOf(definition.network?.address ?? '')
@@ -128,7 +134,7 @@ export class Publisher implements AsyncDisposable {
     })
   }
 
-  /** The addresses that this gateway stands for. It also finds what it offers. */
+  /** Returns the virtual IPs for whose leases this gateway competes. It also updates `offers`. */
   #duties(
     range: AddressRange,
     all: readonly Served[],
@@ -151,7 +157,8 @@ export class Publisher implements AsyncDisposable {
     if (!link || (whyPorts && clock.now() < at + DEFER_MS)) return []
     const better = whyPorts ? gatewaysWith(directory, range, 'address') : []
     return [...Map.groupBy(all, ({ address }) => address)].flatMap(([address, vms]) => {
-      // One that is being added to a VM's gateways does not let go of those that share with it.
+      // One served VM is enough, so that a gateway keeps a shared address while it is being added
+      // to another VM's gateways.
       if (address === undefined || !vms.some(({ vm }) => this.#gateway.serves(vm))) return []
       if (vms.some(({ definition }) => better.some((node) => definition.gateways.includes(node))))
         return []
@@ -177,11 +184,11 @@ export class Publisher implements AsyncDisposable {
     })
   }
 
-  /** A machine may be in the house by cable and by Wi-Fi. */
-  #try(links: readonly HouseLink[]): Tried {
+  /** Chooses the best interface, since a machine may be on the LAN by both Ethernet and Wi-Fi. */
+  #try(links: readonly LanLink[]): Tried {
     const key = JSON.stringify(links)
     if (this.#tried?.key === key) return this.#tried
-    const all = links.map((link) => ({ link, why: whyNoDoor(link) }))
+    const all = links.map((link) => ({ link, why: whyNoVirtualIp(link) }))
     const best = all.find(({ why }) => why === undefined) ?? all[0]
     this.#tried = { key, at: this.#deps.clock.now(), ...best }
     return this.#tried
@@ -189,16 +196,20 @@ export class Publisher implements AsyncDisposable {
 
   async #hold(duties: readonly (readonly [VirtualIpLeaseInit, Duty])[]): Promise<void> {
     const wanted = new Map(duties.map((one) => [JSON.stringify(one[0]), one]))
-    const gone = [...this.#holdings].filter(([key]) => !wanted.has(key))
-    for (const [key] of gone) this.#holdings.delete(key)
-    await Promise.all(gone.map(([, holding]) => holding.stop()))
+    const gone = [...this.#addressLeases].filter(([key]) => !wanted.has(key))
+    for (const [key] of gone) this.#addressLeases.delete(key)
+    await Promise.all(gone.map(([, addressLease]) => addressLease.stop()))
     const ttlMs = (): number => Math.max(VM_TTL_MS, this.#deps.vms.pair?.leaseTtlMs ?? 0)
     for (const [key, [init, duty]] of wanted) {
-      const holding =
-        this.#holdings.get(key) ??
-        new VirtualIpLease({ ...this.#deps, doors: this.#gateway.doors, ttlMs }, init, duty)
-      holding.duty = duty
-      this.#holdings.set(key, holding)
+      const addressLease =
+        this.#addressLeases.get(key) ??
+        new VirtualIpLease(
+          { ...this.#deps, virtualIps: this.#gateway.virtualIps, ttlMs },
+          init,
+          duty,
+        )
+      addressLease.duty = duty
+      this.#addressLeases.set(key, addressLease)
     }
   }
 }

@@ -9,7 +9,7 @@ import {
 } from '@mycelium/spores/component'
 import * as z from 'zod'
 import {
-  type HousePlan,
+  type LanPlan,
   PORTS_MAX,
   PUBLICATIONS_MAX,
   RANGE_ADDRESSES_MAX,
@@ -17,9 +17,9 @@ import {
 } from '../../core/lan/plan.ts'
 import { PORT_MAX } from '../../core/lan/ports.ts'
 import { vmName } from '../commands.ts'
-import { HOUSE_KEY as key, PORT_ROWS_MAX } from './commands.ts'
+import { LAN_KEY as key, PORT_ROWS_MAX } from './commands.ts'
 
-/** In each round one of those who write at once gets through. */
+/** The most attempts of a write. In each round, one of the concurrent writers succeeds. */
 const ATTEMPTS_MAX = 32
 
 const port = z.int().min(1).max(PORT_MAX)
@@ -50,20 +50,23 @@ const schema = z.object({
 })
 
 export interface DatedPlan {
-  readonly plan: HousePlan
-  /** When it was written: it grows with each change. */
+  readonly plan: LanPlan
+  /** The write time, which grows with each change. */
   readonly at: number
 }
 
-const EMPTY_PLAN: HousePlan = { publications: [] }
+const EMPTY_PLAN: LanPlan = { publications: [] }
 
-/** The plan in the shared state. It is one record, so that no address or port is given twice. */
+/**
+ * The LAN plan in the shared state. It is a single record, so that no address or port is assigned
+ * twice.
+ */
 export class StoredPlan {
-  readonly #records: SignedRecordStore<HousePlan>
+  readonly #records: SignedRecordStore<LanPlan>
 
   constructor(deps: SignedRecordStoreDeps) {
     this.#records = new SignedRecordStore(deps, {
-      codec: jsonCodec<HousePlan>(schema),
+      codec: jsonCodec<LanPlan>(schema),
       attemptsMax: ATTEMPTS_MAX,
       // The commands of the LAN report an invalid record as `ERR_SPORES_RECORD`.
       onUnreadable: (error) => {
@@ -72,7 +75,7 @@ export class StoredPlan {
     })
   }
 
-  /** Tells each new plan. By one that cannot be read, nothing is published. */
+  /** Calls `changed` with each new plan. An unreadable plan counts as empty. */
   follow(changed: (plan: DatedPlan) => void): AsyncDisposable {
     return this.#records.follow({ key }, () => changed(datedPlanOf(this.#records.cached.get(key))))
   }
@@ -81,15 +84,18 @@ export class StoredPlan {
     return datedPlanOf(await this.#records.read(key, options))
   }
 
-  /** Rejects `ERR_NODE_USAGE` or `ERR_NODE_CONFLICT` for a refusal, and as `transact`. */
+  /**
+   * Changes the plan. Rejects with `ERR_NODE_USAGE` or `ERR_NODE_CONFLICT` for a refusal, and
+   * otherwise like `transact`.
+   */
   async change(
-    change: (before: HousePlan) => Promise<HousePlan | Refusal>,
+    change: (before: LanPlan) => Promise<LanPlan | Refusal>,
     options: AbortOptions,
   ): Promise<DatedPlan> {
     const decide = async (before = EMPTY_PLAN) => {
       const plan = await change(before)
       if ('problem' in plan) throw new (plan.isTaken ? ConflictError : UsageError)(plan.problem)
-      // Without the record the component ends.
+      // An empty plan is deleted, which lets the component stop.
       const isEmpty = plan.range === undefined && plan.publications.length === 0
       return { value: isEmpty ? undefined : plan }
     }
@@ -97,6 +103,6 @@ export class StoredPlan {
   }
 }
 
-function datedPlanOf(record: StoredRecord<HousePlan | undefined> | undefined): DatedPlan {
+function datedPlanOf(record: StoredRecord<LanPlan | undefined> | undefined): DatedPlan {
   return { plan: record?.value ?? EMPTY_PLAN, at: record?.at ?? 0 }
 }

@@ -1,47 +1,52 @@
 import { hash } from 'node:crypto'
-import type { Door, DoorSegment, HouseLink } from '@mycelium/gateway'
+import type { VirtualIp, VirtualIpSegment, LanLink } from '@mycelium/gateway'
 import type { Clock, FencingLease, FencingLeases, Logger } from '@mycelium/interface'
 import { pause } from '@mycelium/interface/system'
 import { hostOf } from '../definition.ts'
 import { NameResponder } from './name-responder.ts'
-import { leaseNameOf, type Standing, standingCodec } from './gateway-state.ts'
+import { leaseNameOf, type VirtualIpStatus, statusCodec } from './gateway-state.ts'
 import { type Relay, Relays } from './relays.ts'
 
 export const POLL_INTERVAL_MS = 250
 const RETRY_MS = 1_000
-/** A lease that cannot be given back so soon runs out. */
+/** The timeout for releasing a lease. After that it is left to expire. */
 const RELEASE_MS_MAX = 1_000
-/** So many fit into the record of a lease. */
+/** The most problems that fit into a lease record. */
 const PROBLEMS_MAX = 24
 
 export interface VirtualIpLeaseDeps {
   readonly clock: Clock
   readonly logger: Logger
   readonly leases: FencingLeases
-  readonly doors: Pick<DoorSegment, 'open'>
-  /** Its id. */
+  readonly virtualIps: Pick<VirtualIpSegment, 'open'>
+  /** The network's id. */
   readonly network: string
   ttlMs(): number
 }
 
 export interface VirtualIpLeaseInit {
   readonly address: string
-  readonly link: HouseLink
-  /** Why it opens ports of this machine in place of the address. */
+  readonly link: LanLink
+  /** Why this gateway forwards its own ports instead of holding the virtual IP. */
   readonly whyPorts: string | undefined
-  /** This machine has the address itself, which ARP does not find from here. */
+  /**
+   * True if this machine itself has the address, a conflict that its own ARP probes cannot detect.
+   */
   readonly isOwn: boolean
 }
 
-/** What is behind an address. */
+/** What the holder of a virtual IP must serve. */
 export interface Duty {
   readonly planAt: number
-  /** By VM. */
+  /** The mDNS names, by VM. */
   readonly names: ReadonlyMap<string, readonly string[]>
   readonly relays: readonly Relay[]
 }
 
-/** Waits for the lease of one address, serves while it has it, and waits again. */
+/**
+ * Competes for the lease on one virtual IP, serves the address while it holds the lease, and then
+ * competes again.
+ */
 export class VirtualIpLease {
   readonly #deps: VirtualIpLeaseDeps
   readonly #init: VirtualIpLeaseInit
@@ -56,9 +61,9 @@ export class VirtualIpLease {
     this.#running = this.#run()
   }
 
-  /** Gives the lease back, so that the next need not wait. Never rejects. */
+  /** Releases the lease, so that the next gateway need not wait. Never rejects. */
   async stop(): Promise<void> {
-    this.#stopped.abort(new Error('the address is not to be held here'))
+    this.#stopped.abort(new Error('this gateway no longer wants the virtual IP'))
     await this.#running
   }
 
@@ -70,7 +75,7 @@ export class VirtualIpLease {
       try {
         await this.#holdOnce(signal)
       } catch (error) {
-        logger.log('debug', 'no lease of an address', { address, error: String(error) })
+        logger.log('debug', 'lease of a virtual IP failed', { address, error: String(error) })
       }
       await pause(RETRY_MS, signal, clock)
     }
@@ -82,28 +87,28 @@ export class VirtualIpLease {
     const init = { ttlMs: this.#deps.ttlMs(), record: new Uint8Array() }
     await using lease = await leases.acquire(leaseNameOf(address), init, { signal })
     await this.#serve(lease, AbortSignal.any([signal, lease.lost])).catch((error: unknown) => {
-      logger.log('warn', 'an address cannot be held', { address, error: String(error) })
+      logger.log('warn', 'a virtual IP cannot be held', { address, error: String(error) })
     })
     await lease.release({ signal: AbortSignal.timeout(RELEASE_MS_MAX) })
   }
 
   async #serve(lease: FencingLease, signal: AbortSignal): Promise<void> {
-    const { clock, logger, doors, network } = this.#deps
+    const { clock, logger, virtualIps, network } = this.#deps
     const { link, whyPorts, isOwn } = this.#init
     const address = whyPorts === undefined ? this.#init.address : hostOf(link.address)
     const mayAct = (): boolean => !signal.aborted && clock.now() < lease.validUntil
     using relays = new Relays(clock)
     using responder = new NameResponder({ clock, logger, mayAct }, { own: link.address, address })
-    const hasDoor = whyPorts === undefined && !isOwn
-    const door = hasDoor
-      ? doors.open({ link, address, mac: macIn(network, address), lease })
+    const hasVirtualIp = whyPorts === undefined && !isOwn
+    const virtualIp = hasVirtualIp
+      ? virtualIps.open({ link, address, mac: macIn(network, address), lease })
       : undefined
     try {
-      let told: Standing | undefined
-      while (!signal.aborted && door?.isClosed !== true) {
+      let told: VirtualIpStatus | undefined
+      while (!signal.aborted && virtualIp?.isClosed !== true) {
         const { planAt, names, relays: wanted } = this.duty
         await relays.set(wanted)
-        const where = this.#where(door, address)
+        const where = this.#where(virtualIp, address)
         responder.answerFor(where.address === undefined ? [] : [...names.values()].flat())
         const { problem } = responder
         const unnamed = problem
@@ -118,30 +123,38 @@ export class VirtualIpLease {
         await pause(POLL_INTERVAL_MS, signal, clock)
       }
     } finally {
-      door?.close()
+      virtualIp?.close()
     }
   }
 
-  #where(door: Door | undefined, address: string): Pick<Standing, 'address' | 'stranger'> {
-    if (door === undefined) return this.#init.whyPorts ? { address } : { stranger: 'a gateway' }
-    const { state } = door
+  #where(
+    virtualIp: VirtualIp | undefined,
+    address: string,
+  ): Pick<VirtualIpStatus, 'address' | 'stranger'> {
+    if (virtualIp === undefined)
+      return this.#init.whyPorts ? { address } : { stranger: 'a gateway' }
+    const { state } = virtualIp
     if (state.is === 'taken') return { stranger: `the device ${state.by}` }
     return state.is === 'held' ? { address } : {}
   }
 
-  /** @returns what the lease is known to say; the address is served whether or not it does */
+  /**
+   * Writes the status to the lease record if it has changed. The address is served even if that
+   * fails.
+   * @returns what the record is known to contain
+   */
   async #tell(
     lease: FencingLease,
-    { now, told }: { readonly now: Standing; readonly told: Standing | undefined },
+    { now, told }: { readonly now: VirtualIpStatus; readonly told: VirtualIpStatus | undefined },
     signal: AbortSignal,
-  ): Promise<Standing | undefined> {
+  ): Promise<VirtualIpStatus | undefined> {
     if (JSON.stringify(now) === JSON.stringify(told)) return told
     const { logger } = this.#deps
     const { address, stranger: by } = now
     try {
-      await lease.update(standingCodec.encode(now), { signal })
+      await lease.update(statusCodec.encode(now), { signal })
     } catch (error) {
-      logger.log('debug', 'nobody hears how an address stands', { error: String(error) })
+      logger.log('debug', 'status of a virtual IP not recorded', { error: String(error) })
       return undefined
     }
     if (address && !told?.address) logger.log('info', 'address is held here', { address })
@@ -151,7 +164,10 @@ export class VirtualIpLease {
   }
 }
 
-/** Locally administered. Another network in the same house has others, and so is a stranger. */
+/**
+ * Derives a locally administered MAC address. It depends on the network's id, so that another
+ * Mycelium network on the same LAN is detected as a conflict.
+ */
 function macIn(network: string, address: string): string {
   return `02${hash('sha256', `${network} ${address}`).slice(0, 10).replaceAll(/../g, ':$&')}`
 }

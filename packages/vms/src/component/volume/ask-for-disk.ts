@@ -4,33 +4,37 @@ import { pause } from '@mycelium/interface/system'
 import { DAEMON } from '../host-wire.ts'
 import { diskPurpose } from '../purposes.ts'
 import {
-  type DiskAnswer,
-  diskAnswer,
-  type DiskWish,
+  type VolumeResponse,
+  volumeResponse,
+  type VolumeRequest,
   encodeDiskMessage,
   receiveDiskMessage,
 } from './disk-wire.ts'
 
 const RETRY_MS = 200
 /**
- * A guest waits so long for a daemon that is away, or refuses, while another host could boot it.
- * Shorter: an update of the daemon costs its memory. Longer: a dead daemon stalls it for longer.
+ * How long a running guest waits for a daemon that is down or refuses, while another host could
+ * boot it. If shorter, a daemon update would cost the guest its memory. If longer, a dead daemon
+ * would stall it for longer.
  */
 export const RESUME_MS_MAX = 60_000
-/** One that does not run yet has nothing to lose. */
+/** The same limit for a guest that is not running yet and so has nothing to lose. */
 export const BOOT_MS_MAX = 5_000
 
 export interface AskingDeps {
   readonly clock: Clock
   readonly near: Pick<BulkChannelProvider, 'open'>
-  /** Another host waits to boot the guest. */
-  readonly isSurvived: () => boolean
+  /** Returns true if a standby is ready to boot the guest. */
+  readonly hasStandby: () => boolean
 }
 
-/** In a host: has the daemon serve the volume. Rejects `ERR_ENDOPHYTE_DISK` when it gives up. */
+/**
+ * Asks the daemon, from a host process, to serve the VM's volume. Rejects with `ERR_ENDOPHYTE_DISK`
+ * when it gives up.
+ */
 export async function askForDisk(
-  { clock, near, isSurvived }: AskingDeps,
-  { vm, ...known }: Pick<DiskWish, 'id' | 'ttlMs'> & { readonly vm: string },
+  { clock, near, hasStandby }: AskingDeps,
+  { vm, ...known }: Pick<VolumeRequest, 'id' | 'ttlMs'> & { readonly vm: string },
   { signal, ...request }: DiskRequest,
 ): Promise<AttachedDisk> {
   const isRunning = request.resume !== undefined
@@ -41,7 +45,7 @@ export async function askForDisk(
       (error: unknown) => ({ why: `the daemon does not answer: ${String(error)}`, isFinal: false }),
     )
     if (!('why' in answer)) return answer
-    const isLate = clock.now() >= until && (!isRunning || isSurvived())
+    const isLate = clock.now() >= until && (!isRunning || hasStandby())
     if (answer.isFinal || isLate) throw new DiskError(answer.why)
     await pause(RETRY_MS, signal, clock)
   }
@@ -50,16 +54,16 @@ export async function askForDisk(
 async function askOnce(
   near: AskingDeps['near'],
   vm: string,
-  wish: DiskWish,
+  wish: VolumeRequest,
   signal: AbortSignal,
-): Promise<AttachedDisk | Extract<DiskAnswer, { readonly type: 'refused' }>> {
+): Promise<AttachedDisk | Extract<VolumeResponse, { readonly type: 'refused' }>> {
   const channel = await near.open(DAEMON, diskPurpose(vm), { signal })
   const end = (): void => channel.abort(new Error('the disk is not wanted any more'))
   signal.addEventListener('abort', end)
   try {
     signal.throwIfAborted()
     await channel.send(encodeDiskMessage(wish))
-    const { message, ended: lost } = await receiveDiskMessage(channel, diskAnswer)
+    const { message, ended: lost } = await receiveDiskMessage(channel, volumeResponse)
     if (message.type === 'served') {
       return { ...message, lost, [Symbol.asyncDispose]: () => Promise.resolve(end()) }
     }

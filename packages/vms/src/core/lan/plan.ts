@@ -1,43 +1,44 @@
-/** Which VM has which address and ports in the house. */
+/** The LAN plan: which VM has which virtual IP and ports. */
 import { formatIpv4, parseIpv4 } from '@mycelium/interface/ipv4'
 import { parseIpv4Interface } from '../ipv4.ts'
 import { eachPort, isLocal, type Port, type Ports } from './ports.ts'
 
 export const RANGE_ADDRESSES_MAX = 256
-/** As many as a gateway serves. */
+/** The most published VMs, which is as many as a gateway serves. */
 export const PUBLICATIONS_MAX = 64
-/** Of one VM: each may cost a socket. */
+/** The most published ports per VM. Each may cost a socket. */
 export const PORTS_MAX = 1_024
 
-/** Both belong to it. */
+/** An inclusive range of IPv4 addresses. */
 export interface AddressRange {
   readonly first: number
   readonly last: number
 }
 
+/** The virtual IP and published ports of one VM. */
 export interface Publication {
   readonly vm: string
-  /** Of the VM: another of its name is not published by that. */
+  /** The VM's id, so that a later VM with the same name is not published. */
   readonly id: string
-  /** Absent: all its ports are local. */
+  /** Its virtual IP. It is absent if all its ports are loopback ports. */
   readonly address?: string
   readonly isShared: boolean
-  /** Only local ones have an address. */
+  /** The ports. Only loopback ports have an `address`. */
   readonly ports: readonly Ports[]
 }
 
-export interface HousePlan {
+export interface LanPlan {
   readonly range?: AddressRange
   readonly publications: readonly Publication[]
 }
 
 export interface Refusal {
   readonly problem: string
-  /** Somebody else has what is wanted. */
+  /** True if the request conflicts with something that is already in use. */
   readonly isTaken?: boolean
 }
 
-/** Of `192.168.1.240-192.168.1.249`, `192.168.1.240-249`, `192.168.1.240/29` or one address. */
+/** Parses `192.168.1.240-192.168.1.249`, `192.168.1.240-249`, `192.168.1.240/29` or one address. */
 export function parseRange(text: string): AddressRange | Refusal {
   const [, start = '', end = start, prefix = '32'] =
     /^([\d.]+)(?:-([\d.]+)|\/([12]?\d|3[012]))?$/.exec(text) ?? []
@@ -45,7 +46,9 @@ export function parseRange(text: string): AddressRange | Refusal {
   const named = parseIpv4(end.includes('.') ? end : start.replace(/\d+$/, end))
   const size = 2 ** (32 - Number(prefix))
   if (first === undefined || named === undefined || named < first || first % size !== 0) {
-    return { problem: `${text} is no range: it must be like 192.168.1.240-249 or 192.168.1.240/29` }
+    return {
+      problem: `${text} is not a range: it must be like 192.168.1.240-249 or 192.168.1.240/29`,
+    }
   }
   const last = named + size - 1
   if (last - first < RANGE_ADDRESSES_MAX) return { first, last }
@@ -64,9 +67,9 @@ function addressesOf(range: AddressRange | undefined): readonly string[] {
 }
 
 export function withRange(
-  { publications }: HousePlan,
+  { publications }: LanPlan,
   range: AddressRange | undefined,
-): HousePlan | Refusal {
+): LanPlan | Refusal {
   const all = addressesOf(range)
   const outside = publications.find(({ address }) => address && !all.includes(address))
   if (outside === undefined) return { ...(range && { range }), publications }
@@ -74,29 +77,30 @@ export function withRange(
   return { problem: `${vm} has ${address}. To do: mycelium lan unpublish ${vm}`, isTaken: true }
 }
 
-export function without(plan: HousePlan, name: string): HousePlan {
+export function without(plan: LanPlan, name: string): LanPlan {
   return { ...plan, publications: plan.publications.filter(({ vm }) => vm !== name) }
 }
 
-/** Its ports may name an address of the range. */
-export type Wish = Omit<Publication, 'address'>
+/** A request to publish a VM. Its ports may name an address in the range. */
+export type PublishRequest = Omit<Publication, 'address'>
 
 /**
- * A VM keeps its address where it can. Those that share one move together.
+ * Returns the plan with this VM published. The VM keeps its address if it can, and VMs that share
+ * an address move together.
  *
- * @param strangers - who was found to have an address, by address
+ * @param conflicts - the other devices that were found to use an address, by address
  */
 export function withPublication(
-  plan: HousePlan,
-  wish: Wish,
-  strangers: ReadonlyMap<string, string> = new Map(),
-): HousePlan | Refusal {
+  plan: LanPlan,
+  wish: PublishRequest,
+  conflicts: ReadonlyMap<string, string> = new Map(),
+): LanPlan | Refusal {
   const others = without(plan, wish.vm).publications
   if (others.length >= PUBLICATIONS_MAX)
     return { problem: `at most ${PUBLICATIONS_MAX} VMs can be published`, isTaken: true }
   if (wish.ports.reduce((sum, { count }) => sum + count, 0) > PORTS_MAX)
     return { problem: `a VM can publish at most ${PORTS_MAX} ports` }
-  const address = wish.ports.every(isLocal) ? undefined : chooseAddress(plan, wish, strangers)
+  const address = wish.ports.every(isLocal) ? undefined : chooseAddress(plan, wish, conflicts)
   if (typeof address === 'object') return address
   const isShared = wish.isShared && address !== undefined
   const ports = wish.ports.map((one): Ports => {
@@ -111,20 +115,20 @@ export function withPublication(
 }
 
 function chooseAddress(
-  { range, publications }: HousePlan,
-  wish: Wish,
-  strangers: ReadonlyMap<string, string>,
+  { range, publications }: LanPlan,
+  wish: PublishRequest,
+  conflicts: ReadonlyMap<string, string>,
 ): string | Refusal {
   if (range === undefined) {
     return {
       problem:
-        'no addresses are set aside. To do: name some that your router gives to nobody, as in ' +
+        'no addresses are reserved. To do: choose some outside the DHCP range, as in ' +
         'mycelium lan range 192.168.1.240-249',
     }
   }
   const others = publications.filter(({ vm }) => vm !== wish.vm)
   const ownerOf = (address: string): string | undefined =>
-    strangers.get(address) ??
+    conflicts.get(address) ??
     others.find((one) => one.address === address && !(one.isShared && wish.isShared))?.vm
   const all = addressesOf(range)
   const shared = others.find(({ isShared }) => isShared && wish.isShared)?.address
@@ -142,7 +146,7 @@ function chooseAddress(
   }
   const before = publications.find(({ vm }) => vm === wish.vm)?.address
   const free = [shared, before, ...all].find((one) => one && ownerOf(one) === undefined)
-  const remedy = 'set more aside, or publish several VMs with --shared'
+  const remedy = 'reserve more, or publish several VMs with --shared'
   return (
     free ?? { problem: `no address of ${formatRange(range)} is free: ${remedy}`, isTaken: true }
   )
@@ -152,7 +156,7 @@ function clashIn(publications: readonly Publication[]): Refusal | undefined {
   const owners = new Map<string, string>()
   for (const { vm, address, ports } of publications) {
     for (const port of eachPort(ports)) {
-      const place = placeOf(port.address ?? address ?? '', port)
+      const place = endpointOf(port.address ?? address ?? '', port)
       const owner = owners.get(place)
       if (owner === vm) return { problem: `the port ${port.own}/${port.protocol} is named twice` }
       if (owner) return { problem: `${owner} has ${place}: take another port`, isTaken: true }
@@ -162,15 +166,18 @@ function clashIn(publications: readonly Publication[]): Refusal | undefined {
   return undefined
 }
 
-export function placeOf(
+export function endpointOf(
   address: string,
   { own, protocol }: Pick<Port, 'own' | 'protocol'>,
 ): string {
   return `${address}:${own}/${protocol}`
 }
 
-/** With what a VM had before, unless that has gone to another meanwhile. */
-export function restored(plan: HousePlan, before: Publication | undefined): HousePlan {
+/**
+ * Returns the plan with a VM's earlier publication restored, unless another VM has taken its
+ * address or ports.
+ */
+export function restored(plan: LanPlan, before: Publication | undefined): LanPlan {
   if (before === undefined) return plan
   const { address, isShared } = before
   const ports = before.ports.map((one) => (address && !isShared ? { address, ...one } : one))

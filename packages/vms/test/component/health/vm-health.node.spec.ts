@@ -1,4 +1,4 @@
-/** Hosts of one VM with real files; their daemons are no more than what the checks ask for. */
+/** Tests the health checks with real files and minimal stand-ins for the daemons. */
 import { mkdir, mkdtemp, readFile, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -95,7 +95,7 @@ async function until(isSo: () => boolean): Promise<void> {
     () => {
       if (isSo()) return true
       vm = { ...vm } // a new definition is checked at once
-      for (const { health } of hosts) health.look([vm])
+      for (const { health } of hosts) health.reconcile([vm])
       return false
     },
     { timeout: 60_000, interval: 10 },
@@ -141,10 +141,12 @@ describe('the disk of a stopped VM', () => {
     await host.remove()
     await vi.waitUntil(async () => {
       await clock.advance(CHECK_MS)
-      host.health.look([vm])
+      host.health.reconcile([vm])
       return host.report === 'lacking'
     }, 60_000)
-    expect(host.faults).toMatch(/^vm-disk-missing: .* VM db .* no host .* -> .* create it again$/)
+    expect(host.faults).toMatch(
+      /^vm-disk-missing: .* VM db .* no reachable host .* -> .* create it again$/,
+    )
     expect(host.health.canBoot(vm)).toBe(false)
   })
 
@@ -178,7 +180,7 @@ describe('the disk of a stopped VM', () => {
     await clock.advance(OUTDATED_MS)
     // A later check of the same host has ended when the image is reported.
     host.hasImage = false
-    await until(() => host.faults.includes('no node that is reached'))
+    await until(() => host.faults.includes('no reachable node'))
     expect(network.opened).toEqual([])
   })
 
@@ -221,7 +223,7 @@ describe('a running VM', () => {
     const host = new Host(A)
     await allGood()
     host.hasImage = false
-    await until(() => host.faults.includes('no node that is reached has it'))
+    await until(() => host.faults.includes('no reachable node has it'))
     expect(host.faults).toMatch(/^vm-image-missing: the image redis of VM db is missing/)
     expect(host.health.reports.get(vm.id)?.lacksImage).toBe(true)
     host.isImageGiven = true
