@@ -43,7 +43,7 @@ describe('the command line', () => {
       [
         'a port twice',
         () => ['vm', 'create', 'x', '--image', 'redis', '--ports', '80:1,80:2', ...at('down')],
-        '--ports 80:1,80:2: a port leads to one of the guest, this names it twice',
+        '--ports 80:1,80:2: a port is listed twice, but can be forwarded to only one guest port',
       ],
       [
         'a port beyond the last',

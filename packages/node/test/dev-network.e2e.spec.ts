@@ -80,7 +80,7 @@ it.skipIf(lack !== '')(
     const answer = second.shown()
     expect(code, answer).toBe(0)
     expect(answer).toMatch(/^in the dev network \S+mycelium-dev-\S+$/m)
-    expect(answer).toMatch(/^cache runs without a backup, as no other node can hold one: /m)
+    expect(answer).toMatch(/^cache runs without a standby, as no other node can be one: /m)
     const [, endpoint = ''] = /^it answers at (\S+)$/m.exec(answer) ?? []
     expect(await ping(endpoint)).toBe('+PONG\r\n')
     expect(shown()).toMatch(/^\d\d:\d\d:\d\d {2}cache runs here$/m)

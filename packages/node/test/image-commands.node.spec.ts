@@ -86,7 +86,7 @@ it('a container comes as a folder, or through a pipe', async () => {
 it('a container is pulled with a log-in, of which the node learns nothing', async () => {
   const host = `127.0.0.1:${(registry.address() as AddressInfo).port}`
   const name = `${host}/team/my_shop`
-  expect(await image('pull', name)).toMatchObject(failure(3, 'log in by --user USER'))
+  expect(await image('pull', name)).toMatchObject(failure(3, 'log in with --user USER'))
   expect(await image('pull', `${host}/Shop`)).toMatchObject(failure(2, 'in lower case'))
   expect(await image('pull', `${host}/2048`)).toMatchObject(failure(2, 'give --as NAME'))
   const inQuotes = ['--user', 'ada', '--password-file', place.put('quoted', `"${PASSWORD}"`)]

@@ -83,7 +83,7 @@ it(
     const { unable = [] } = await shows({
       unable: [{ why: expect.stringContaining('virtio-rng') as string }],
       hosts: [first],
-      message: expect.stringMatching(/^runs without a backup: 1 more node wanted/) as string,
+      message: expect.stringMatching(/^runs without a standby: 1 more node wanted/) as string,
     })
     expect([...protectors]).toEqual([])
 

@@ -103,10 +103,10 @@ const before = setUp()
 
 await assert.rejects(
   mycelium('house publish cache -p 6379'),
-  /with 2: .*no addresses are set aside/,
+  /with 2: .*no addresses are reserved/,
 )
 await mycelium('house range 10.99.0.4-9')
-await assert.rejects(mycelium('house publish cache -p 6379'), /no gateway of cache is in a network/)
+await assert.rejects(mycelium('house publish cache -p 6379'), /no gateway of cache is on a LAN/)
 // Its first address is the laptop's.
 await mycelium('house range 10.203.0.4-9')
 const said = await mycelium('house publish cache -p 7000:6379 -p 7001:6379 -p 127.0.0.1:7002:6379')
