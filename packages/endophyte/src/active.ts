@@ -36,33 +36,35 @@ export interface ActiveDeps {
   readonly lease: FencingLease
   readonly channels: BulkChannelProvider
   readonly clock: Clock
-  /** Activated for this lease. */
+  /** The guest's network port, already activated for this lease. */
   readonly port?: VmPort | undefined
   emit<Name extends keyof EndophyteEvents>(name: Name, detail: EndophyteEvents[Name]): void
 }
 
-/** Runs the guest and replicates it: what an active host consists of, and how it ends. */
+/**
+ * The active role: runs the guest, replicates it to the standbys, and decides when it must stop.
+ */
 export class ActiveVm {
   readonly #deps: ActiveDeps
   readonly #config: VmConfig
   readonly #lines: StatusLines
   readonly #commit: OutputCommit
-  /** From its start on. */
+  /** The sending side of memory replication. It is set by `start`. */
   #primary: RamPrimary | undefined
   readonly #end = Promise.withResolvers<Error | undefined>()
   readonly #stopping = new AbortController()
   readonly #dialer: PeerDialer
-  /** If the guest has a disk, from its start on. */
+  /** The sending side of disk replication. It is set by `start` if the guest has a disk. */
   #disk: DiskSource | undefined
   readonly #epochs: EpochLoop
   #closing: Promise<unknown> = Promise.resolve()
   #hasLeft = false
   #isShuttingDown = false
-  /** Checks in a row that found the disk's files gone while a backup held the guest. */
+  /** How many consecutive checks found the disk's files missing while a standby was in sync. */
   #protectedChecks = 0
-  /** Of a guest that was moved here. */
+  /** Where and when the guest was paused, if it was migrated here. */
   readonly #departure: VmDeparture | undefined
-  /** Settles, never rejects, when no epoch is taken any more. */
+  /** Resolves when the checkpoint loop has ended. Never rejects. */
   #loop: Promise<void> = Promise.resolve()
 
   constructor(deps: ActiveDeps, config: VmConfig, record: Uint8Array) {
@@ -84,7 +86,7 @@ export class ActiveVm {
         waiting: () => this.#epochs.wake(),
         unsettled: () => this.#disk?.unsettled,
         stopped: () => {
-          // The record says so: nobody restarts the guest from a checkpoint.
+          // The lease record says `stopped`, so no standby restarts the guest from a checkpoint.
           this.#finish(new GuestEndedError('the guest has shut down'))
         },
       },
@@ -107,12 +109,12 @@ export class ActiveVm {
     )
   }
 
-  /** Settles when this VM does not run here any more: with the reason, or nothing after `stop`. */
+  /** Resolves when the VM no longer runs here, with the reason, or undefined after `stop`. */
   get ended(): Promise<Error | undefined> {
     return this.#end.promise
   }
 
-  /** Lets the guest run, and replicates it from then on. If it rejects, everything is stopped. */
+  /** Resumes the guest and starts replicating it. If this rejects, everything has been stopped. */
   async start(): Promise<void> {
     try {
       await this.#start()
@@ -145,7 +147,7 @@ export class ActiveVm {
     watchFaults({ ...this.#deps, signal, found: (fault, reason) => this.#faulted(fault, reason) })
     await machine.cont()
     this.#tellArrival(clock.now())
-    // Not before it runs: until then others may go on with it.
+    // The record is updated only once the guest runs. Until then other hosts may resume it.
     this.#commit.protect({ type: 'begin' })
     port?.receive((frames) => machine.deliver(frames))
     const primary = await this.#startPrimary()
@@ -155,7 +157,7 @@ export class ActiveVm {
     const tracking = describeTracker(primary.tracker, machine.pid)
     if (tracking !== undefined) this.#lines.say(tracking)
     this.#loop = this.#epochs.run(primary, this.#disk).catch((error: unknown) => {
-      // Of a QEMU that is gone its exit tells more.
+      // If QEMU is gone, its exit event gives the better reason.
       if (!(error instanceof QmpLostError)) this.#fail(error)
     })
     this.#dialer.start()
@@ -299,7 +301,7 @@ export class ActiveVm {
     }
   }
 
-  /** @returns whether a backup goes on from before the guest can notice it */
+  /** Handles a disk error. Returns true if a standby takes over, so the guest never sees it. */
   #diskFailed(cause: unknown): boolean {
     if (!this.#isProtected) {
       this.#lines.say(`the disk of the guest fails: ${errorOf(cause).message}`, 'disk')
@@ -314,7 +316,10 @@ export class ActiveVm {
     this.#finish(new DiskError(`the disk of the guest fails here: ${message}`, { cause }))
   }
 
-  /** Without a backup the guest stays: its memory, or its open disk, is the only copy. */
+  /**
+   * Handles a detected fault. Without a standby the guest keeps running, because its memory or its
+   * open disk is the only copy.
+   */
   #faulted(fault: MachineFault, reason: Error): void {
     if (fault === 'disk-missing') {
       this.#protectedChecks = this.#isProtected ? this.#protectedChecks + 1 : 0
@@ -323,7 +328,7 @@ export class ActiveVm {
     else if (this.#isProtected) this.#finish(reason)
   }
 
-  /** Another host would take over. At first the record names this host too, as a backup. */
+  /** True if another host could take over. At first the record also names this host as in sync. */
   get #isProtected(): boolean {
     return this.#commit.inSync.some((id) => id !== this.#config.self)
   }
@@ -332,24 +337,24 @@ export class ActiveVm {
     return this.#primary?.backups() ?? []
   }
 
-  /** Nodes that may be backups; connects to those that are new, gives up those that are no more. */
+  /** Sets the nodes that may be standbys. Connects to new ones and detaches removed ones. */
   setPeers(peers: readonly NodeId[]): void {
     this.#dialer.setPeers(peers)
     const removed = this.#backups().filter(({ id }) => !peers.includes(id))
     for (const { id } of removed) void this.#primary?.detach(id)
   }
 
-  /** Page hashes with each epoch, which every backup compares: slow. */
+  /** Sends page hashes with each checkpoint for the standbys to compare. This is slow. */
   setHashing(isOn: boolean): void {
     this.#epochs.isHashing = isOn
   }
 
-  /** Who could go on with the guest now. */
+  /** The nodes that could take over now. */
   get inSync(): readonly NodeId[] {
     return this.#commit.inSync
   }
 
-  /** Nothing before its memory is tracked. */
+  /** Returns replication statistics, or undefined until memory tracking has started. */
   stats(): EndophyteStats | undefined {
     if (this.#primary === undefined) return undefined
     const { epochs, lastEpochBytes, sentBytes, pages, encodedBytes, backlogPages } =
@@ -366,35 +371,40 @@ export class ActiveVm {
     }
   }
 
-  /** Ends the VM. With a disk backups get all that the guest did first, if they can. */
+  /** Ends the VM permanently. If it has a disk, tries to send a final checkpoint first. */
   async shutDown(): Promise<void> {
     this.#isShuttingDown = true
     if (this.#disk === undefined) this.#shutDown(false)
     else {
-      // A QEMU that hangs gives no last epoch.
+      // A hung QEMU yields no final checkpoint. `#faulted` handles that case.
       this.#epochs.leave().then(
         () => this.#shutDown(true),
-        () => this.#shutDown(false), // nobody else holds it
+        () => this.#shutDown(false), // no standby has the final checkpoint
       )
     }
     await this.ended
   }
 
-  /** Writes down that the guest has ended, which ends the VM here. Until then it may run on: no
-   * more of it is seen. */
+  /**
+   * Records in the lease that the guest has stopped, which ends the VM here. The guest may run
+   * until the record is committed, but none of its further output is released.
+   */
   #shutDown(isCaptured: boolean): void {
     this.#epochs.shutDown()
     this.#commit.protect({ type: 'shutdown', isCaptured })
   }
 
-  /** The guest was given away, and may have to go on here all the same: see {@link handOver}. */
+  /**
+   * True once the guest was handed over. It may still have to resume here: see {@link handOver}.
+   */
   get hasLeft(): boolean {
     return this.#hasLeft
   }
 
   /**
-   * Gives the guest and its lease to a backup. Resolves when QEMU is gone here, with what the guest
-   * needs to go on with the memory that is left; if it rejects, the guest runs on.
+   * Hands the guest and its lease to a standby. Resolves once the local QEMU is gone, with the
+   * final checkpoint, from which the memory left here can be resumed. If this rejects, the guest
+   * keeps running.
    */
   async handOver(to: NodeId): Promise<LastEpoch> {
     const { self: node, holderOf = (id) => id } = this.#config
@@ -402,7 +412,7 @@ export class ActiveVm {
     let last: LastEpoch
     try {
       last = await this.#epochs.leave(to, (stoppedAt) => {
-        // Beside the epoch: it costs no time.
+        // The record is updated while the checkpoint is in flight, which adds no downtime.
         this.#commit.protect({ type: 'depart', departure: { node, stoppedAt, bootId } })
       })
       await this.#commit.departed(to)
@@ -415,14 +425,14 @@ export class ActiveVm {
     this.#hasLeft = true
     const { lease, clock } = this.#deps
     this.#finish(new GuestEndedError(`the guest was moved to ${to}`), () =>
-      // If nobody knows whether it was, the lease tells who asks for it.
+      // If the outcome of the transfer is unknown, the next attempt to acquire the lease decides.
       within(clock, RELEASE_MS_MAX, (options) => lease.transfer(holderOf(to), options)),
     )
     await this.#closing
     return last
   }
 
-  /** Stops the guest here, and gives the lease back once QEMU is gone. Idempotent. */
+  /** Stops the guest here, and releases the lease once QEMU is gone. Idempotent. */
   async stop(): Promise<void> {
     this.#finish(undefined)
     await this.#closing
@@ -434,7 +444,10 @@ export class ActiveVm {
     return new VmLeaseLostError(text, { cause: lease.lost.reason })
   }
 
-  /** Something broke. Near the deadline that is what the guard does, and no cause of its own. */
+  /**
+   * Ends the VM after an error. Near the lease deadline the guard kills QEMU, so an error at that
+   * time is reported as a lost lease.
+   */
   #fail(error: unknown): void {
     const { lease, clock } = this.#deps
     const killedAt = lease.validUntil - GUARD_LEAD_MS
@@ -442,14 +455,17 @@ export class ActiveVm {
     else this.#finish(errorOf(error))
   }
 
-  /** @param passOn - what becomes of the lease of a guest that stands still, before QEMU ends */
+  /**
+   * Ends the VM here.
+   * @param passOn - transfers the lease of the paused guest before QEMU ends
+   */
   #finish(reason: Error | undefined, passOn?: () => Promise<void>): void {
     if (this.#stopping.signal.aborted) return
     this.#stopping.abort(reason)
     this.#closing = Promise.all([
-      // First of all the guest: everything else can wait.
+      // Stopping the guest is the most urgent step.
       passOn ? passOn().then(() => this.#endGuest(reason)) : this.#endGuest(reason),
-      // The loop may wait for an acknowledgement that only this ends. Backups miss the active now.
+      // This also ends the loop's wait for an acknowledgement, and disconnects the standbys.
       this.#primary?.stop().then(() => this.#loop),
     ])
   }

@@ -36,24 +36,27 @@ import { watchFaults } from './watch-faults.ts'
 
 export interface BackupDeps {
   readonly machine: Machine
-  /** One with the same memory, that only tries whether the guest could go on here. */
+  /** Creates a machine over the same memory that only tests whether a device state loads. */
   readonly createTrial: () => Machine
   readonly leases: HeldLeases
   readonly channels: BulkChannelProvider
   readonly clock: Clock
-  /** Where the guest's network card is plugged in. */
+  /** The port for the guest's network card. */
   readonly port?: VmPort | undefined
   emit<Name extends keyof EndophyteEvents>(name: Name, detail: EndophyteEvents[Name]): void
 }
 
-/** What a backup that has taken over hands on. The guest is loaded, paused, and unique. */
+/** The result of a takeover. The guest is loaded and paused, and runs nowhere else. */
 export interface TakenOver {
   readonly lease: HeldLease
-  /** As committed with the grant. */
+  /** The lease record as committed with the grant. */
   readonly record: Uint8Array
 }
 
-/** Holds the image of a VM beside a waiting QEMU, and takes over when the active is gone. */
+/**
+ * The standby role: keeps a VM's checkpoints beside a waiting QEMU, and takes over when the active
+ * host fails.
+ */
 export class BackupVm {
   readonly #deps: BackupDeps
   readonly #config: VmConfig
@@ -63,19 +66,19 @@ export class BackupVm {
   #replica: RamBackup | undefined
   #state: DeviceState | undefined
   readonly #trials: StateTrials
-  /** If the VM has a disk. */
+  /** The receiving side of disk replication, if the VM has a disk. */
   #disk: DiskReplica | undefined
   #contending: AbortController | undefined
-  /** Settles, never rejects, when the last attempt to take over has ended. */
+  /** Resolves when the latest takeover attempt has ended. Never rejects. */
   #contention: Promise<void> = Promise.resolve()
-  /** When the active was first missed. */
+  /** When contact with the active host was lost. */
   #missedAt: MonotonicMs | undefined
   #isTakingOver = false
-  /** It has missed the active, and found that it may not take over. */
+  /** True if this standby has lost the active host and found that it may not take over. */
   #isRefused = false
-  /** The newest that was heard of the lease. */
+  /** The latest known state of the lease. */
   #known: LeaseView | undefined
-  /** The lease of the active whose channel was attached last. */
+  /** The fencing epoch of the active host whose channel was attached last. */
   #followed: bigint | undefined
 
   constructor(deps: BackupDeps, config: VmConfig) {
@@ -92,7 +95,7 @@ export class BackupVm {
     })
   }
 
-  /** Settles with the VM taken over, or with why it never will be (an error after `stop`, too). */
+  /** Resolves after a takeover, or with the reason why there will be none (also after `stop`). */
   get outcome(): Promise<TakenOver | Error> {
     return this.#outcome.promise
   }
@@ -110,7 +113,7 @@ export class BackupVm {
     this.#stopping.signal.throwIfAborted()
     this.#disk = machine.disk?.follow(() => this.#replica?.applied !== undefined)
     void this.#disk?.refusal.then(this.#outcome.resolve)
-    // After QEMU's start: whatever it wrote into the RAM by then is part of the image.
+    // Replication starts after QEMU, so what QEMU wrote to RAM at start is part of the image.
     this.#replica = createBackup(
       { region: machine.region },
       {
@@ -142,14 +145,16 @@ export class BackupVm {
     watchFaults({ ...this.#deps, signal, found: (fault, reason) => this.#faulted(fault, reason) })
   }
 
-  /** It ends, so that it does not count any more. Its next host is filled anew. */
+  /**
+   * Ends this standby, so that it no longer counts as in sync. Its replacement gets a full sync.
+   */
   #faulted(fault: MachineFault, reason: Error): void {
-    // Without the active, the files that are open here may be the last copy of the disk.
+    // With the active host gone, the files that are open here may be the last copy of the disk.
     const mayTakeOver = this.#contending !== undefined && !this.#isRefused
     if (fault === 'qemu-hung' || !mayTakeOver) this.#outcome.resolve(reason)
   }
 
-  /** Kills the waiting QEMU. A lease that was granted meanwhile is given back. Idempotent. */
+  /** Kills the waiting QEMU, and releases a lease that was granted in the meantime. Idempotent. */
   async stop(): Promise<void> {
     const reason = new GuestEndedError('the backup was stopped')
     this.#stopping.abort(reason)
@@ -225,7 +230,10 @@ export class BackupVm {
     this.#missed('its last epoch has come since')
   }
 
-  /** Never acknowledged, a guest that cannot go on here has no backup in this one. */
+  /**
+   * Throws if the state is for another machine type. The checkpoint is then never acknowledged, so
+   * this standby never counts as in sync.
+   */
   #checkMachine(state: DeviceState): DeviceState {
     const { machineType: own } = this.#deps.machine
     if (own === undefined) return state
@@ -238,7 +246,7 @@ export class BackupVm {
 
   // ---- taking over -----------------------------------------------------------------------------
 
-  /** Keeps a way to whoever grants the lease, and its record, for the moment of a takeover. */
+  /** Watches the lease, so that a takeover already has a connection and the current record. */
   async #follow(): Promise<void> {
     const { leases, clock } = this.#deps
     const { signal } = this.#stopping
@@ -246,20 +254,26 @@ export class BackupVm {
       try {
         for await (const view of leases.watch(this.#config.vm, { signal })) this.#heard(view)
       } catch {
-        // Nobody grants leases now: whoever takes over asks again.
+        // The lease server is unavailable. A takeover reads the lease again.
       }
       await sleep(clock, RECONNECT_MS, signal)
     }
   }
 
-  /** A process that dies closes its sockets last, long after its guard has spoken. */
+  /**
+   * Treats a released lease as the loss of the active host. This is the earlier sign: a dying
+   * process closes its sockets long after its guard has released the lease.
+   */
   #heard(view: LeaseView): void {
     this.#known = view
     const isFree = view.holder === undefined && view.epoch === this.#followed
     if (isFree) this.#missed('its lease was given back')
   }
 
-  /** What is known already, if it lets this backup take over; the lease refuses what is old. */
+  /**
+   * Returns the cached lease if it allows a takeover, and otherwise reads it. A stale cache is
+   * safe, because `acquire` checks the version.
+   */
   async #readRecord(known: LeaseView | undefined, signal: AbortSignal): Promise<LeaseView> {
     if (known !== undefined && known.record.length > 0) {
       const record = decodeVmRecord(known.record)
@@ -275,7 +289,7 @@ export class BackupVm {
     this.#contending = undefined
   }
 
-  /** The active is silent. Who is right, it or we, is the lease's to say. */
+  /** Starts competing for the lease after contact is lost. The lease decides who runs the guest. */
   #missed(why: string): void {
     if (this.#stopping.signal.aborted || this.#isTakingOver) return
     if (this.#contending !== undefined) return
@@ -284,7 +298,7 @@ export class BackupVm {
     this.#lines.say(`the active is missed: ${why}`)
     const contending = new AbortController()
     this.#contending = contending
-    // An attempt that was given up must have ended before the next begins.
+    // An aborted attempt must end before the next one begins.
     this.#contention = this.#contention
       .then(() => this.#contend(contending.signal))
       .catch((error: unknown) => {
@@ -327,7 +341,7 @@ export class BackupVm {
     }
   }
 
-  /** Why this backup may not take over, if it may not. */
+  /** Returns the reason why this standby may not take over, or undefined if it may. */
   #whyNot(record: VmRecord): NotInSyncError | undefined {
     const { self, vm } = this.#config
     if (!record.inSync.includes(self)) {
@@ -343,8 +357,8 @@ export class BackupVm {
   }
 
   /**
-   * Whether the record changes after `view`, within the time that an update of a dead active may
-   * take: the one that makes this node a member may be on its way.
+   * Waits up to one lease TTL for the record to change after `view`. The failed active host may
+   * have an update in flight that adds this node to the in-sync set.
    */
   async #changes({ version }: LeaseView, signal: AbortSignal): Promise<boolean> {
     const { leases, clock } = this.#deps
@@ -357,9 +371,9 @@ export class BackupVm {
     try {
       for await (const view of leases.watch(vm, { signal: either })) {
         if (view.version > version) return true
-        if (view.holder === undefined) return false // nobody can change it any more
+        if (view.holder === undefined) return false // without a holder it cannot change
       }
-      return true // the leases were stopped, and say so to whoever asks
+      return true // the lease client was stopped, which the next read reports
     } catch (error) {
       if (!either.aborted) throw error
     } finally {
@@ -371,8 +385,8 @@ export class BackupVm {
   async #takeOver(view: LeaseView, record: VmRecord, signal: AbortSignal): Promise<void> {
     const { leases, machine, clock } = this.#deps
     const { vm, ttlMs } = this.#config
-    // All whom it names hold everything that was seen outside, until this side releases more. It
-    // still names this node, which may have to ask again if nobody knows whether it was granted.
+    // The record stays as it is: its members have all released output until this host releases
+    // more. It must still name this node, which has to retry if the outcome is unknown.
     const granted = encodeVmRecord(record)
     const missedAt = this.#missedAt ?? clock.now()
     const lease = await leases.acquire(
@@ -409,14 +423,14 @@ export class BackupVm {
         ...verified,
       })
     } catch (error) {
-      // The guest never ran here: another backup may have its turn at once.
+      // The guest never ran here, so another standby may take over at once.
       await machine.stop()
       await giveBack(lease, clock)
       throw error
     }
     const taken = { lease, record: granted }
     this.#outcome.resolve(taken)
-    // Its QEMU may have ended in the last moment: nobody would ever give the lease back.
+    // If QEMU ended at the last moment, nobody else would release the lease.
     if ((await this.outcome) !== taken) await giveBack(lease, clock)
   }
 
@@ -427,13 +441,15 @@ export class BackupVm {
     if (replica === undefined) throw new NotInSyncError('the backup is not started')
     const version = await replica.promote()
     await this.#disk?.promote()
-    // The last epoch may have been on its way to the disk while the lease was asked for.
+    // The last checkpoint may still have been on its way to the disk while the lease was requested.
     if (this.#disk?.isWhole === false) throw new NotInSyncError('its disk lacks the last epoch')
     this.#hashes = replica.hashes()
     return version
   }
 
-  /** To be called before `state` is loaded. The result counts the pages that loading changed. */
+  /**
+   * Call this before loading `state`. The returned function counts the pages that loading changed.
+   */
   #prepareComparison(state: Uint8Array): () => Promise<number> {
     const { region, accelerator } = this.#deps.machine
     const hashes = this.#hashes
@@ -444,13 +460,13 @@ export class BackupVm {
   }
 }
 
-/** Refusals of the lease after which it is asked for again, and how people are told. */
+/** The lease error codes that are worth a retry, each with its status message. */
 export const TRANSIENT_REFUSALS: ReadonlyMap<string | undefined, string> = new Map([
   ['ERR_LEASE_UNAVAILABLE', 'the lease server does not answer'],
   ['ERR_LEASE_OUTCOME_UNKNOWN', 'the lease server does not know whether it granted the lease'],
 ])
 
-/** `vm/<vm>/ram/<fencing epoch>` */
+/** Parses the fencing epoch from a channel purpose, `vm/<vm>/ram/<fencing epoch>`. */
 function fencingOf(purpose: string): bigint | undefined {
   const digits = /\/(\d{1,19})$/.exec(purpose)?.[1]
   return digits === undefined ? undefined : BigInt(digits)

@@ -1,45 +1,52 @@
-/** Rounds of copying with the guest running before an epoch with which a backup may join. Each
- * round leaves what the guest wrote during it; more rounds do not help a guest that writes faster
- * than memory is copied. */
+/**
+ * The maximum number of pre-copy rounds before a checkpoint with which a standby may join. Each
+ * round leaves the pages written during it, so more rounds do not help if the guest writes faster
+ * than memory is copied.
+ */
 export const PRECOPY_ROUNDS_MAX = 8
 
-/** Between attempts to reach a backup. A local attempt costs well under a millisecond. */
+/** The delay between attempts to reach a standby. A local attempt costs well under 1 ms. */
 export const RECONNECT_MS = 250
 
-/** Before an update of the record that failed is tried again. */
+/** The delay before a failed update of the lease record is retried. */
 export const UPDATE_RETRY_MS = 100
 
-/** How long giving a lease back may take; then it runs out by itself. */
+/** The timeout for releasing a lease. After it, the lease is left to expire. */
 export const RELEASE_MS_MAX = 1_000
 
-/** From epoch to epoch: below, a guest would stand still for most of the time; above, output would
- * wait for longer than anybody does. */
+/**
+ * The bounds of the checkpoint interval. Below the minimum a guest would be paused most of the
+ * time. Above the maximum its output would wait longer than any client does.
+ */
 export const INTERVAL_MS_MIN = 5
 export const INTERVAL_MS_MAX = 60_000
 
-/** While output waits, a guest that has work goes on for so many times its pause. More: it computes
- * faster. Fewer: clients wait less for a guest that is busy with something else. */
+/**
+ * How long a busy guest runs between checkpoints while output waits, in multiples of its pause.
+ * Higher values let it compute faster. Lower values reduce the latency for its clients.
+ */
 export const BUSY_PAUSES = 8
 
-/** While an epoch is on its way: from look to look at how much waits. Shorter: a guest that writes
- * fast is slowed down sooner. Longer: fewer pages are copied again because they were written again.
+/**
+ * How often the backlog is measured while a checkpoint is in flight. A shorter interval throttles a
+ * fast writer sooner. A longer one copies fewer pages twice.
  */
 export const POLL_INTERVAL_MS = 50
 
-/** Part of the time that looks may take: finding dirty pages costs up to 42 ms per GiB. */
+/** The largest share of time spent measuring the backlog. A scan costs up to 42 ms per GiB. */
 export const LOOKS_PART_MAX: number = 1 / 8
 
-/** Smaller changes of the intensity are no event. */
+/** The smallest change of throttle intensity that emits a `pacing` event. */
 export const INTENSITY_STEP = 0.05
 
-/** How long a guest may be slowed down to be moved, by how far away its backups are. */
+/** How long a guest may be throttled for a migration, by the latency profile of its standbys. */
 export const CONVERGE_MS = { low: 5_000, medium: 30_000, high: 30_000 } as const
 
 /**
- * An active whose disk files are gone ends when it has had a backup at so many checks in a row. By
- * then that backup has checked its own files, which may have been removed at the same time.
+ * An active host with missing disk files ends after this many consecutive checks with a standby in
+ * sync. By then the standby has checked its own files, which may have been removed too.
  */
 export const PROTECTED_CHECKS_MIN = 4
 
-/** The guard kills a guest so long before the deadline: `kKillLead` in guard.cc. */
+/** How long before the deadline the guard kills a guest: `kKillLead` in guard.cc. */
 export const GUARD_LEAD_MS = 5

@@ -24,46 +24,46 @@ export interface EpochLoopDeps {
   readonly clock: Clock
   readonly commit: OutputCommit
   readonly lines: StatusLines
-  /** No epoch begins after its abort. */
+  /** No checkpoint starts after this signal aborts. */
   readonly signal: AbortSignal
   emit<Name extends keyof EndophyteEvents>(name: Name, detail: EndophyteEvents[Name]): void
 }
 
-/** A guest that stands still, as others hold it and as it is here. */
+/** The final checkpoint of a paused guest, which both this host and the standbys have. */
 export interface LastEpoch {
   readonly name: EpochName
-  /** What its memory here needs to go on. */
+  /** The device state needed to resume from the local memory. */
   readonly state: DeviceState
 }
 
 type EpochArrival = Pick<Checkpoint, 'name' | 'dirtyPages'> & Pick<Acknowledgement, 'by'>
 
 interface Leaving extends PromiseWithResolvers<LastEpoch> {
-  /** Who must hold the last epoch; none: anybody. */
+  /** The standby that must have the final checkpoint. Undefined if any will do. */
   readonly to: NodeId | undefined
   readonly stopped: (at: MonotonicMs) => void
 }
 
-/** Without a reason each abort makes an error, with its stack. */
+/** An abort reason. Without one, each abort would create an error with a stack trace. */
 const ARRIVED = 'the epoch has arrived'
 
-/** Takes epochs of a running guest, one after the other, and tells of them. */
+/** Takes and sends the checkpoints of a running guest, one at a time, and reports them. */
 export class EpochLoop {
   readonly #deps: EpochLoopDeps
   readonly #taker: EpochTaker
   readonly #pacing: GuestPacing
-  /** Of the epoch that is being taken. */
+  /** The console lines of the checkpoint being taken. */
   #captured: CapturedLines | undefined
   #capturedDisk: DiskEpoch | undefined
   #disk: DiskSource | undefined
   #last: EpochReport | undefined
-  /** Between the starts of the last two epochs. */
+  /** The time between the starts of the last two checkpoints. */
   #epochMs: number | undefined
   #isPausedByOther = false
   #isShutDown = false
-  /** Somebody waits for the last epoch, after which the guest does not go on here. */
+  /** The pending request for a final checkpoint, after which the guest stays paused. */
   #leaving: Leaving | undefined
-  /** After the epoch that was captured last the guest was not continued, because of that. */
+  /** True if the latest capture is the final one, so the guest was not resumed. */
   #isLast = false
   #wake: () => void = () => {}
 
@@ -105,13 +105,13 @@ export class EpochLoop {
     signal.addEventListener('abort', () => this.wake())
   }
 
-  /** Page hashes with each epoch, which every backup compares: slow. */
+  /** Sends page hashes with each checkpoint for the standbys to compare. This is slow. */
   set isHashing(isOn: boolean) {
     this.#taker.isHashing = isOn
     this.wake()
   }
 
-  /** Pacing, and the last epoch that a backup holds. */
+  /** Returns the pacing state and the measurements of the last acknowledged checkpoint. */
   stats(): Pick<
     EndophyteStats,
     'pacing' | 'epochMs' | 'pauseMs' | 'lagMs' | 'dirtyPages' | 'lastAcknowledged'
@@ -129,12 +129,12 @@ export class EpochLoop {
     }
   }
 
-  /** Something has changed that epochs may wait for. */
+  /** Makes the loop reconsider when the next checkpoint is due. */
   wake(): void {
     this.#wake()
   }
 
-  /** Somebody else paused the guest. */
+  /** Reports that something other than this loop paused the guest. */
   pausedByOther(): void {
     if (this.#isPausedByOther) return
     this.#isPausedByOther = true
@@ -142,7 +142,7 @@ export class EpochLoop {
     this.wake()
   }
 
-  /** Somebody else continued it. */
+  /** Reports that something other than this loop resumed the guest. */
   continuedByOther(): void {
     this.#taker.resumed()
     this.#pacing.continuedByOther()
@@ -152,18 +152,18 @@ export class EpochLoop {
     this.wake()
   }
 
-  /** The guest has shut down: there is nothing more to capture. */
+  /** Reports that the guest has shut down, so there is nothing more to capture. */
   shutDown(): void {
     this.#isShutDown = true
   }
 
   /**
-   * Takes one more epoch, after which the guest stands still until {@link stay}. Resolves when
-   * everybody in sync holds it; when nobody does, rejects, and the guest goes on.
+   * Takes a final checkpoint, after which the guest stays paused until {@link stay}. Resolves when
+   * all in-sync standbys have it. If none has it, this rejects and the guest resumes.
    *
-   * @param to - must hold it. The guest is slowed down first, until it can stand still for what is
-   * left; if that takes too long, it rejects `ERR_ENDOPHYTE_NOT_MOVED`
-   * @param stopped - called when the guest stands still, and the last epoch is on its way
+   * @param to - the standby that must have it. The guest is first throttled until little is left to
+   * send. If that takes too long, this rejects with `ERR_ENDOPHYTE_NOT_MOVED`.
+   * @param stopped - called when the guest is paused and the final checkpoint is in flight
    */
   async leave(to?: NodeId, stopped: Leaving['stopped'] = () => {}): Promise<LastEpoch> {
     const { clock } = this.#deps
@@ -173,7 +173,7 @@ export class EpochLoop {
     const endsAt = to === undefined ? Infinity : this.#pacing.converge()
     this.wake()
     const cancel = clock.schedule(endsAt, () => {
-      // What it stands still for is so little that it will arrive, or nobody is there any more.
+      // The final checkpoint is small, so either it arrives soon or the standby is lost.
       if (this.#isLast) return
       this.stay(new NotMovedError(`the guest writes faster than ${to} takes it: it stays`))
     })
@@ -184,7 +184,7 @@ export class EpochLoop {
     }
   }
 
-  /** The guest goes on here, if it was to leave. */
+  /** Cancels a pending {@link leave}, and lets the guest continue here. */
   stay(reason: Error): void {
     if (this.#leaving === undefined) return
     this.#leaving.reject(reason)
@@ -193,7 +193,7 @@ export class EpochLoop {
     this.wake()
   }
 
-  /** Until the signal aborts. Rejects when QEMU or the memory fails. */
+  /** Runs until the signal aborts. Rejects if QEMU or memory tracking fails. */
   async run(primary: RamPrimary, disk?: DiskSource): Promise<void> {
     this.#disk = disk
     try {
@@ -220,7 +220,7 @@ export class EpochLoop {
     }
   }
 
-  /** While nobody is in sync dirty pages are first copied with the guest running. */
+  /** Copies dirty pages while the guest runs, for standbys that are not yet in sync. */
   async #precopy(primary: RamPrimary): Promise<void> {
     for (let round = 0; round < PRECOPY_ROUNDS_MAX; round++) {
       if (this.#deps.signal.aborted) return
@@ -249,7 +249,7 @@ export class EpochLoop {
     await this.#pacing.arrived(primary, arrived?.dirtyPages)
   }
 
-  /** Until the guest has left, or is to go on here. */
+  /** Completes a {@link leave}, and waits until the guest has moved or must resume here. */
   async #leave(arrived: EpochArrival | undefined): Promise<void> {
     const { to, resolve } = this.#leaving ?? {}
     const { state } = this.#taker
@@ -259,18 +259,18 @@ export class EpochLoop {
     while (this.#leaving !== undefined && !this.#deps.signal.aborted) await this.#woken()
   }
 
-  /** Who waits for the last epoch waits in vain. */
+  /** Fails a pending {@link leave}, because no standby will get the final checkpoint. */
   #missing(): void {
     this.stay(new NotInSyncError('nobody else holds all of the guest: it stays'))
   }
 
-  /** Until everybody in sync holds it; nothing if nobody does. */
+  /** Sends a checkpoint and waits for all in-sync standbys. Returns undefined if none has it. */
   async #send(
     { measures, seal }: TakenEpoch,
     lines: CapturedLines | undefined,
     primary: RamPrimary,
   ): Promise<EpochArrival | undefined> {
-    // Before the memory, so that all of the epoch is there when its memory is whole.
+    // The disk goes first, so that a checkpoint is complete as soon as its memory is.
     if (this.#capturedDisk) await this.#disk?.send(this.#capturedDisk)
     const checkpoint = await seal().finally(() => this.#disk?.sealed())
     if (lines) this.#deps.commit.sealed(lines, checkpoint.name.counter)
@@ -286,10 +286,10 @@ export class EpochLoop {
     try {
       acknowledgement = await acknowledged
     } catch {
-      return undefined // stopped meanwhile
+      return undefined // replication was stopped
     }
     const { by, mismatchPages } = acknowledgement
-    if (by.length === 0) return undefined // a backup is filled, or the last one was lost
+    if (by.length === 0) return undefined // a standby is still syncing, or the last was lost
     const report: EpochReport = {
       ...measured,
       name: formatName(name),
@@ -305,7 +305,7 @@ export class EpochLoop {
     return { name, dirtyPages, by }
   }
 
-  /** Until it is time for an epoch, or until the VM ends here. */
+  /** Waits until a checkpoint is due, or until the VM ends here. */
   async #untilDue(primary: RamPrimary): Promise<void> {
     const { clock, machine, signal } = this.#deps
     let isIdle = false

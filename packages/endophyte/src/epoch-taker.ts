@@ -10,9 +10,9 @@ import type { EpochReport } from './host-types.ts'
 import type { Machine } from './machine.ts'
 import { comparesContent } from './tiers.ts'
 
-/** So many pages are copied in the time in which QEMU saves its devices. */
+/** The number of pages that can be copied while QEMU saves its device state. */
 const PAUSE_PAGES_MAX = 1_024
-/** After a longer time the last epoch says nothing of the pages of the next. */
+/** After a longer gap, the size of the last checkpoint does not predict the next. */
 const PAUSE_GAP_MS_MAX = 20
 
 const NOTHING = new Uint8Array()
@@ -20,63 +20,63 @@ const NOTHING = new Uint8Array()
 export interface EpochTakerDeps {
   readonly machine: Machine
   readonly clock: Clock
-  /** Asked again right before the guest is stopped. */
+  /** Returns whether a checkpoint may be taken. It is checked again just before the pause. */
   mayTake(): boolean
   /**
-   * Called while the guest stands still, when everything of the epoch is captured.
+   * Called while the guest is paused, once the checkpoint is captured.
    *
-   * @returns whether the guest may go on; else {@link EpochTaker.continue} lets it
+   * @returns whether to resume the guest now. Otherwise {@link EpochTaker.continue} resumes it.
    */
   captured(startedAt: MonotonicMs): boolean
-  /** The guest was not continued, because somebody else has paused it or it has shut down. */
+  /** Called if the guest was not resumed, because it was paused externally or has shut down. */
   paused(): void
-  /** Somebody continued the guest while it was captured: there is no epoch. */
+  /** Called if the guest was resumed externally during the capture, which is then discarded. */
   torn(): void
 }
 
-/** What was seen of an epoch on its way out of the machine. */
+/** The measurements taken while a checkpoint is captured. */
 export type EpochMeasures = Pick<EpochReport, 'startedAt' | 'pauseMs' | 'tailPages' | 'isHashed'>
 
-/** Captured, and not sent yet. */
+/** A checkpoint that is captured but not yet sent. */
 export interface TakenEpoch {
   readonly startedAt: MonotonicMs
-  /** When the guest goes on, if it does. The epoch need not wait for that. */
+  /** Resolves once the guest is resumed, if it is. Sending need not wait for this. */
   readonly measures: Promise<EpochMeasures>
-  /** When the guest stood still. */
+  /** When the guest was paused. */
   readonly stoppedAt: MonotonicMs
-  /** Sends it. To be called once, before the next epoch. */
+  /** Sends the checkpoint. Call it once, before the next one is taken. */
   seal(): Promise<Checkpoint>
 }
 
-/** Takes epochs of a machine: stop, capture, continue; and stops and continues it in between. */
+/** Captures a machine's checkpoints (pause, capture, resume). It also pauses for throttling. */
 export class EpochTaker {
   readonly #deps: EpochTakerDeps
   #head: Uint8Array | undefined
   #lastState: Uint8Array | undefined
-  /** Of the last epoch. */
+  /** The number of pages in the last checkpoint. */
   #pages = 0
   #startedAt: MonotonicMs = -Infinity
-  /** Times that somebody else continued the guest. */
+  /** How often the guest was resumed externally. */
   #resumptions = 0
-  /** Page hashes with each epoch. */
+  /** Whether each checkpoint includes page hashes. */
   isHashing = false
 
   constructor(deps: EpochTakerDeps) {
     this.#deps = deps
   }
 
-  /** Of the last epoch. */
+  /** The device state of the last checkpoint. */
   get state(): DeviceState | undefined {
     const [head, tail] = [this.#head, this.#lastState]
     return head && tail && { head, tail }
   }
 
-  /** Somebody else continued the guest. */
+  /** Reports that the guest was resumed externally. */
   resumed(): void {
     this.#resumptions++
   }
 
-  /** One epoch; nothing if it could not be taken. */
+  /** Captures one checkpoint. Returns undefined if that was not possible. */
   async take(primary: RamPrimary): Promise<TakenEpoch | undefined> {
     const { machine, clock } = this.#deps
     if (!this.#deps.mayTake()) return undefined
@@ -87,13 +87,13 @@ export class EpochTaker {
       return undefined
     }
     const capture = await primary.beginEpoch()
-    // A tier that reads all memory scans once, when the devices have written their last.
+    // A tier that reads all memory scans only once, after the devices' last writes.
     const scansOnce = comparesContent(primary.tracker.tier)
     const mayBeMany =
       this.#pages > PAUSE_PAGES_MAX || clock.now() - this.#startedAt > PAUSE_GAP_MS_MAX
-    // Many dirty pages are copied while the guest runs: it then stands still for few.
+    // Copy a large dirty set while the guest runs, so that the pause covers only a few pages.
     if (mayBeMany && !scansOnce) await capture.precopy()
-    // What was waited for may have taken long.
+    // The steps above may have taken a long time.
     if (!this.#deps.mayTake()) {
       capture.abandon()
       return undefined
@@ -119,12 +119,12 @@ export class EpochTaker {
     const tailPages = scansOnce ? 0 : await capture.captureTail()
     if (isHashed) await capture.hash()
     if (resumptions !== this.#resumptions) {
-      // The guest ran while it was copied: this is no image of one moment.
+      // The guest ran during the copy, so the image is inconsistent.
       capture.abandon()
       this.#deps.torn()
       return undefined
     }
-    // If somebody paused the guest meanwhile, or it shut down, the epoch is good all the same.
+    // The checkpoint is valid even if the guest has since been paused externally or has shut down.
     const continued = this.#deps.captured(startedAt) ? this.continue() : Promise.resolve()
     this.#pages = primary.stats().waitingPages
     const attachment = this.#attachment(this.#head, tail, primary)
@@ -138,10 +138,10 @@ export class EpochTaker {
     }
   }
 
-  /** Between epochs, or while one is sent. @returns false: somebody else has paused the guest */
+  /** Pauses the guest outside a capture. Returns false if it was already paused externally. */
   async pause(): Promise<boolean> {
     try {
-      // QEMU answers for both together, and what it saves is as good as nothing.
+      // QEMU answers both commands together, and saving the state costs almost nothing.
       await this.#deps.machine.stopAndSaveState().state
       return true
     } catch (error) {
@@ -162,7 +162,7 @@ export class EpochTaker {
     const last = this.#lastState
     this.#lastState = tail
     const difference = last && encodeStateDifference(last, tail)
-    // Only who joins gets the whole, a quarter of a MiB; and who joins was there at the beginning.
+    // Only a joining standby needs the full state (256 KiB). It was attached before the capture.
     const isWanted = primary.backups().some(({ phase }) => phase !== 'in-sync')
     const full = isWanted || !difference ? encodeDeviceState({ head, tail }) : NOTHING
     return { full, ...(difference && { difference }) }

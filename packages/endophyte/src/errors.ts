@@ -6,7 +6,7 @@ import { KnownError } from '@mycelium/interface/errors'
 export class QmpError extends KnownError<typeof QmpError> {
   static readonly kind = { name: 'QmpError', code: 'ERR_ENDOPHYTE_QMP' } as const
   readonly command: string
-  /** QEMU's own class, as `GenericError` or `CommandNotFound`. */
+  /** QEMU's error class, such as `GenericError` or `CommandNotFound`. */
   readonly qmpClass: string
   readonly description: string
   constructor(
@@ -20,8 +20,10 @@ export class QmpError extends KnownError<typeof QmpError> {
   }
 }
 
-/** The QMP connection ended, or QEMU sent what no QEMU sends. Whether the command was carried out
- * is not known. */
+/**
+ * The QMP connection ended, or QEMU violated the protocol. The command may or may not have been
+ * executed.
+ */
 export class QmpLostError extends KnownError<typeof QmpLostError> {
   static readonly kind = { name: 'QmpLostError', code: 'ERR_ENDOPHYTE_QMP_LOST' } as const
   readonly reason: string
@@ -31,7 +33,7 @@ export class QmpLostError extends KnownError<typeof QmpLostError> {
   }
 }
 
-/** Too many QMP commands without a reply. Nothing was sent. */
+/** Too many QMP commands are unanswered. Nothing was sent. */
 export class QmpBusyError extends KnownError<typeof QmpBusyError> {
   static readonly kind = { name: 'QmpBusyError', code: 'ERR_ENDOPHYTE_QMP_BUSY' } as const
   readonly pendingMax: number
@@ -45,7 +47,7 @@ export class QmpBusyError extends KnownError<typeof QmpBusyError> {
 export class NoQemuError extends KnownError<typeof NoQemuError> {
   static readonly kind = { name: 'NoQemuError', code: 'ERR_ENDOPHYTE_NO_QEMU' } as const
   readonly binary: string
-  /** The command to type. */
+  /** The command that installs QEMU. */
   readonly fix: string
   constructor(
     fields: { readonly binary: string; readonly packageName: string },
@@ -96,7 +98,7 @@ export class QemuFeatureError extends KnownError<typeof QemuFeatureError> {
 /** QEMU did not start. */
 export class QemuStartError extends KnownError<typeof QemuStartError> {
   static readonly kind = { name: 'QemuStartError', code: 'ERR_ENDOPHYTE_QEMU_START' } as const
-  /** The end of what QEMU printed; may be empty. */
+  /** The end of QEMU's output. It may be empty. */
   readonly output: string
   constructor(
     fields: { readonly reason: string; readonly output: string },
@@ -116,7 +118,7 @@ export class QemuClosedError extends KnownError<typeof QemuClosedError> {
   }
 }
 
-/** Somebody else paused the guest (or it shut down): it is not ours to continue. */
+/** The guest was paused externally or has shut down, so this host must not resume it. */
 export class QemuPausedError extends KnownError<typeof QemuPausedError> {
   static readonly kind = { name: 'QemuPausedError', code: 'ERR_ENDOPHYTE_PAUSED' } as const
   constructor(options?: ErrorOptions) {
@@ -139,7 +141,7 @@ export class MachineStateError extends KnownError<typeof MachineStateError> {
   }
 }
 
-/** A migration stream is not what QEMU writes. */
+/** A migration stream is malformed. */
 export class MigrationStreamError extends KnownError<typeof MigrationStreamError> {
   static readonly kind = { name: 'MigrationStreamError', code: 'ERR_ENDOPHYTE_STREAM' } as const
   readonly reason: string
@@ -149,7 +151,7 @@ export class MigrationStreamError extends KnownError<typeof MigrationStreamError
   }
 }
 
-/** What comes from the guest's network card is not what QEMU writes; the card is of no use. */
+/** The frame stream of the guest's network card is malformed, and the card no longer works. */
 export class NetworkStreamError extends KnownError<typeof NetworkStreamError> {
   static readonly kind = {
     name: 'NetworkStreamError',
@@ -159,7 +161,7 @@ export class NetworkStreamError extends KnownError<typeof NetworkStreamError> {
 
 // ---- Guard and roles ----------------------------------------------------------------------------
 
-/** The guard executable is not there; `tried` are the places. */
+/** The guard executable is missing. `tried` lists the paths that were checked. */
 export class GuardMissingError extends KnownError<typeof GuardMissingError> {
   static readonly kind = { name: 'GuardMissingError', code: 'ERR_ENDOPHYTE_NO_GUARD' } as const
   readonly tried: readonly string[]
@@ -171,7 +173,7 @@ export class GuardMissingError extends KnownError<typeof GuardMissingError> {
   }
 }
 
-/** The guard did not start what it should guard; the message ends with what it said. */
+/** The guard could not start its program. The message ends with the reason. */
 export class GuardStartError extends KnownError<typeof GuardStartError> {
   static readonly kind = { name: 'GuardStartError', code: 'ERR_ENDOPHYTE_GUARD_START' } as const
 
@@ -180,30 +182,30 @@ export class GuardStartError extends KnownError<typeof GuardStartError> {
   }
 }
 
-/** A device state or a difference of one does not fit together. */
+/** A device state, or a delta of one, is malformed. */
 export class StateError extends KnownError<typeof StateError> {
   static readonly kind = { name: 'StateError', code: 'ERR_ENDOPHYTE_STATE' } as const
 }
 
-/** The record that stands with a VM's lease is not one of this version. */
+/** A VM's lease record is malformed or of another version. */
 export class RecordError extends KnownError<typeof RecordError> {
   static readonly kind = { name: 'RecordError', code: 'ERR_ENDOPHYTE_RECORD' } as const
 }
 
-/** A backup that is not in the in-sync set, or holds no complete epoch, does not take over. */
+/** This host lacks the VM's latest state, so it may not take over or start the VM. */
 export class NotInSyncError extends KnownError<typeof NotInSyncError> {
   static readonly kind = { name: 'NotInSyncError', code: 'ERR_ENDOPHYTE_NOT_IN_SYNC' } as const
 }
 
-/** The guest was to go on elsewhere, and goes on where it was. */
+/** A migration failed, and the guest continues on its original host. */
 export class NotMovedError extends KnownError<typeof NotMovedError> {
   static readonly kind = { name: 'NotMovedError', code: 'ERR_ENDOPHYTE_NOT_MOVED' } as const
 }
 
-/** A guest has booted on a machine that this backup's QEMU was not started as. */
+/** The guest has a different machine type than this standby's QEMU. */
 export class OtherMachineError extends KnownError<typeof OtherMachineError> {
   static readonly kind = { name: 'OtherMachineError', code: 'ERR_ENDOPHYTE_OTHER_MACHINE' } as const
-  /** What the guest has, as QEMU calls it. */
+  /** The guest's machine type, by QEMU's name. */
   readonly machineType: string
 
   constructor(
@@ -220,12 +222,12 @@ export class GuestEndedError extends KnownError<typeof GuestEndedError> {
   static readonly kind = { name: 'GuestEndedError', code: 'ERR_ENDOPHYTE_GUEST_ENDED' } as const
 }
 
-/** The lease on the VM is lost: its guest was stopped. */
+/** The VM's lease was lost, so its guest was stopped. */
 export class VmLeaseLostError extends KnownError<typeof VmLeaseLostError> {
   static readonly kind = { name: 'VmLeaseLostError', code: 'ERR_ENDOPHYTE_LEASE_LOST' } as const
 }
 
-/** The disk of a VM cannot be used, or what is said about it does not fit together. */
+/** A VM's disk is unusable, or a message about it is invalid. */
 export class DiskError extends KnownError<typeof DiskError> {
   static readonly kind = { name: 'DiskError', code: 'ERR_ENDOPHYTE_DISK' } as const
 }

@@ -2,9 +2,9 @@ import type { AbortOptions, Clock, FencingLease } from '@mycelium/interface'
 import { RELEASE_MS_MAX } from './constants.ts'
 
 /**
- * Releases `lease`, whose guest is surely gone, so that the next need not wait until it has run
- * out. Never rejects: one that is lost, or cannot be given back in {@link RELEASE_MS_MAX}, does
- * run out.
+ * Releases the lease of a guest that is known to be gone, so that the next host need not wait for
+ * it to expire. Never rejects: if the release fails or exceeds {@link RELEASE_MS_MAX}, the lease
+ * expires.
  */
 export async function giveBack(lease: FencingLease, clock: Clock): Promise<void> {
   await within(clock, RELEASE_MS_MAX, (options) => lease.release(options))

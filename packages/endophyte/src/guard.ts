@@ -1,3 +1,7 @@
+/**
+ * Starts a program under the guard, a native process that kills it at a deadline or when this
+ * process dies. The two communicate through a page of shared memory.
+ */
 import { spawn } from 'node:child_process'
 import type { ChildProcess, StdioOptions } from 'node:child_process'
 import { accessSync, constants, readFileSync, readdirSync } from 'node:fs'
@@ -11,7 +15,7 @@ import { createRegion, type Region } from '@mycelium/ram'
 import { GuardMissingError, GuardStartError } from './errors.ts'
 import { keepFound } from './kept-file.ts'
 
-/** Memory that the guard maps as well. Zeroes at first; used for one guard only. */
+/** Memory shared with the guard. It starts as zeroes, and serves only one guard. */
 export interface DeadlinePage {
   readonly fd: number
   /** The mapping itself. Unmap it after the guarded process has ended. */
@@ -20,8 +24,10 @@ export interface DeadlinePage {
 
 const GUARD_NAME = 'mycelium-guard'
 const DEADLINE_PAGE_BYTES = 4096
-/** Regions are made of pages, of which some machines have no smaller ones. What nobody writes to
- * takes no memory. */
+/**
+ * The size of the region, which is the largest page size of any supported machine. Untouched parts
+ * take no memory.
+ */
 const DEADLINE_REGION_BYTES = 65_536
 /** "MYCGUARD". The layout is that of native/src/guard/deadline_page.h. */
 const MAGIC = 0x445241554743594dn
@@ -32,10 +38,10 @@ const WILL_OFFSET = 1152
 const WILL_BYTES_MAX = 1280
 const HEIRS_OFFSET = 2432
 const HEIRS_MAX = 16
-/** IPv6 address, port in network order, two bytes for nothing. */
+/** The size of a recipient: IPv6 address, port in network order, and two bytes of padding. */
 const HEIR_BYTES = 20
 const NS_PER_MS = 1_000_000
-/** How often a dying program without a guard is looked at. */
+/** How often to check whether a program whose guard was killed has exited. */
 const GONE_POLL_MS = 5
 
 /** Indices of the 64-bit words. */
@@ -60,13 +66,14 @@ const STATE_STARTING = 0n
 const STATE_FAILED = 3n
 const REASONS = ['unknown', 'exit', 'deadline', 'host-died', 'signal', 'bad-deadline'] as const
 
-/** Where somebody listens. */
+/** A TCP address. */
 export interface SocketPlace {
-  /** IP address. */
+  /** The IP address. */
   readonly host: string
   readonly port: number
 }
 
+/** The options of {@link spawnGuarded}. */
 export interface GuardedInit {
   readonly command: string
   readonly args: readonly string[]
@@ -87,57 +94,59 @@ export interface GuardedInit {
   readonly guardPath?: string
 }
 
+/** How a guarded program ended. */
 export interface GuardedExit {
-  /** Of the program. */
+  /** The program's exit code. */
   readonly code: number | null
   readonly signal: NodeJS.Signals | null
-  /** `unknown`: the guard itself was killed, by the kernel's timer or by somebody. */
+  /** Why it ended. `unknown` means that the guard itself was killed, e.g. by the kernel's timer. */
   readonly reason: (typeof REASONS)[number]
 }
 
-/** A program that dies with its deadline and with this process. */
+/** A program that is killed at its deadline, or when this process dies. */
 export interface GuardedProcess {
-  /** Of the program itself, not of the guard. */
+  /** The process id of the program itself, not of the guard. */
   readonly pid: number
   readonly guardPid: number
   /** The guard; its standard streams are the program's. */
   readonly guard: ChildProcess
-  /** The guard's memory cannot be swapped out. False where RLIMIT_MEMLOCK forbids it. */
+  /** True if the guard's memory cannot be swapped out. False where RLIMIT_MEMLOCK forbids that. */
   readonly isLocked: boolean
-  /** For which deadline the kernel's timer stands; undefined: none yet. */
+  /** The deadline for which the kernel's timer is armed, or undefined if there is none yet. */
   readonly armedUntil: MonotonicMs | undefined
   /**
-   * The program dies at `at` at the latest (CLOCK_BOOTTIME). Without a deadline it may live on: set
-   * one before it may act. Earlier than the last one: ignored, deadlines only grow. Synchronous,
-   * one store into shared memory. At most 120 s ahead, else the guard kills at once.
+   * Sets the time (CLOCK_BOOTTIME) by which the program is killed. Without a deadline it runs
+   * indefinitely, so set one before it may act. Deadlines only grow: an earlier one is ignored. One
+   * that is more than 120 s ahead makes the guard kill at once. This is a single synchronous store
+   * into shared memory.
    */
   setDeadline(at: MonotonicMs): void
   /**
-   * What the guard sends to `releasePath` once the program is reaped before its deadline (see
-   * `HeldLease.releaseMessage`), whoever died first; undefined: nothing. Take it back before a
-   * program ends whose work nobody shall take over.
+   * Sets the message that the guard sends to `releasePath` if the program is reaped before its
+   * deadline, whichever process died first (see `HeldLease.releaseMessage`). Undefined clears it.
+   * Clear it before ending a program that no other host should take over.
    *
-   * @throws {RangeError} more than 1,024 bytes
+   * @throws {RangeError} if it exceeds 1,024 bytes
    */
   setReleaseMessage(message: Uint8Array | undefined): void
   /**
-   * What the guard sends to all `heirs` as well, where it sends the release message: each gets it
-   * over a TCP connection of its own, within a second or not at all.
+   * Sets a message (`will`) that the guard sends to remote recipients (`heirs`) whenever it sends
+   * the release message. Each gets it over its own TCP connection, within a second or not at all.
    *
-   * @throws {RangeError} more than 1,280 bytes or 16 heirs, or one that is no IP address
+   * @throws {RangeError} for more than 1,280 bytes or 16 recipients, or an invalid IP address
    */
   setWill(will: Uint8Array | undefined, heirs: readonly SocketPlace[]): void
-  /** Kills the program (SIGKILL) by way of the guard. Idempotent. */
+  /** Makes the guard kill the program with SIGKILL. Idempotent. */
   kill(): void
-  /** When the program is dead: it executes nothing any more. Never rejects. */
+  /** Resolves when the program is dead and can execute nothing more. Never rejects. */
   readonly exited: Promise<GuardedExit>
 }
 
 /**
- * The guard executable that ships with this package.
+ * Returns the path of the guard executable that ships with this package.
  *
- * @param root - the folder that holds `prebuilds/`; by default the same step up, which is right
- * from src/, from dist/, and from a bundle's dist/
+ * @param root - the directory that contains `prebuilds/`. The default, one level up, is right for
+ * src/, dist/ and a bundle's dist/.
  * @throws {GuardMissingError}
  */
 export function findGuard(root: string = fileURLToPath(new URL('..', import.meta.url))): string {
@@ -153,12 +162,12 @@ export function findGuard(root: string = fileURLToPath(new URL('..', import.meta
 const keptGuard = keepFound(() => findGuard())
 
 /**
- * Starts a program under a guard. Resolves when it runs. The calling thread must be the main
- * thread: the guard takes the end of the thread that started it for the end of the host.
+ * Starts a program under a guard, and resolves when it runs. Call it from the main thread, because
+ * the guard treats the end of the calling thread as the death of the host process.
  *
  * @throws {GuardMissingError} as a rejection
- * @throws {GuardStartError} as a rejection: no such program, no permission
- * @throws {RangeError} as a rejection: the page is too small
+ * @throws {GuardStartError} as a rejection, if the program is missing or not executable
+ * @throws {RangeError} as a rejection, if the page is too small
  */
 export async function spawnGuarded(init: GuardedInit): Promise<GuardedProcess> {
   const words = preparePage(init.page)
@@ -193,12 +202,12 @@ export async function spawnGuarded(init: GuardedInit): Promise<GuardedProcess> {
   return new SpawnedProcess(guard, init.page.buffer, words, exited)
 }
 
-/** For one {@link DeadlinePage}. */
+/** Creates the shared memory for one {@link DeadlinePage}. */
 export function createDeadlineRegion(): Region {
   return createRegion({ bytes: DEADLINE_REGION_BYTES, name: 'mycelium-deadline' })
 }
 
-/** 0 after the page was unmapped: too early, and yet no reason to end this process. */
+/** Reads a word. Returns 0 if the page was unmapped too early, instead of crashing this process. */
 function load(words: BigUint64Array, index: number): bigint {
   return words.length === 0 ? 0n : Atomics.load(words, index)
 }
@@ -216,15 +225,15 @@ function preparePage({ buffer }: DeadlinePage): BigUint64Array {
 }
 
 /**
- * A guard that was killed did not see the end of its program. The kernel kills that with it, but a
- * moment later, and until then nobody may be told that it is dead.
+ * Polls until a program whose guard was killed has exited. The kernel kills the program a moment
+ * after the guard, and it must not be reported as dead before then.
  */
 function untilGone(pid: number, callback: () => void): void {
   if (isGone(pid)) callback()
   else setTimeout(() => untilGone(pid, callback), GONE_POLL_MS)
 }
 
-/** A zombie executes nothing, once none of its threads is left. */
+/** A zombie counts as gone once all of its other threads have ended. */
 function isGone(pid: number): boolean {
   if (pid === 0) return true // it was never started
   try {
@@ -236,7 +245,7 @@ function isGone(pid: number): boolean {
   }
 }
 
-/** The guard says one byte when the program runs; if it cannot, it ends. */
+/** Waits for the byte that the guard sends once the program runs. On failure the guard exits. */
 function untilReady(guard: ChildProcess, ready: Readable, words: BigUint64Array): Promise<void> {
   return new Promise((resolve, reject) => {
     guard.once('error', (cause) => reject(new GuardStartError('it does not run', { cause })))
@@ -248,7 +257,7 @@ function untilReady(guard: ChildProcess, ready: Readable, words: BigUint64Array)
       if (state === STATE_FAILED) reject(new GuardStartError(getSystemErrorName(-errno)))
       else if (state === STATE_STARTING) {
         reject(new GuardStartError(`it ended with ${code ?? signal}`))
-      } else resolve() // it ran, and was over before its byte was read
+      } else resolve() // the program ran and exited before the byte was read
     })
   })
 }
@@ -297,7 +306,7 @@ class SpawnedProcess implements GuardedProcess {
       throw new RangeError(`message must have at most ${RELEASE_BYTES_MAX} bytes, got ${length}`)
     }
     if (this.#words.length === 0) return
-    // The length last: the guard never sees it with other bytes.
+    // The length is stored last, so that the guard never sees a partial message.
     Atomics.store(this.#words, WORD.releaseBytes, 0n)
     if (message === undefined) return
     new Uint8Array(this.#buffer, RELEASE_OFFSET, length).set(message)
@@ -328,13 +337,13 @@ function encodeHeir({ host, port }: SocketPlace): readonly number[] {
   return [...encodeAddress(host), port >> 8, port & 0xff, 0, 0]
 }
 
-/** 16 bytes: an IPv4 address is mapped into IPv6 (RFC 4291, 2.5.5.2). */
+/** Encodes an address in 16 bytes. IPv4 is mapped into IPv6 (RFC 4291, 2.5.5.2). */
 function encodeAddress(host: string): readonly number[] {
   if (isIPv4(host))
     return [...new Array<number>(10).fill(0), 0xff, 0xff, ...host.split('.').map(Number)]
-  // One with a zone, fe80::1%eth0, has no place for that in 16 bytes.
+  // A zone, as in fe80::1%eth0, does not fit into 16 bytes.
   if (!isIPv6(host) || host.includes('%')) throw new RangeError(`${host} is no IP address`)
-  // A URL writes it without dotted parts.
+  // URL normalises the address, which removes any dotted IPv4 part.
   const [left = '', right] = new URL(`http://[${host}]`).hostname.slice(1, -1).split('::')
   const groups = (text: string): string[] => (text === '' ? [] : text.split(':'))
   const [first, last] = [groups(left), groups(right ?? '')]

@@ -1,3 +1,4 @@
+/** Implements `Machine` with a QEMU that runs under the guard. */
 import { Duplex } from 'node:stream'
 import { TypedTarget } from '@mycelium/interface/events'
 import type { HeldLease } from '@mycelium/lease'
@@ -31,24 +32,27 @@ import { qemuUser } from './qemu/user.ts'
 import { sweepVcpuQuotas, VcpuQuota } from './vcpu-quota.ts'
 import { VcpuWatch } from './vcpu-watch.ts'
 
-/** Kernel and first file system of a guest; readable by everybody. */
+/** The kernel and initrd of a guest. Both must be readable by all users. */
 export interface GuestFiles {
   readonly kernelPath: string
   readonly initrdPath: string
 }
 
-/** What runs a guest on this host. Equal on all hosts of one VM but for paths. */
+/** The description of a guest's machine. Except for paths, it is the same on all hosts of a VM. */
 export interface GuardedMachineInit {
   readonly qemu: QemuProbe
-  /** @default the newest that `qemu` has, which is another one in each version of it */
+  /**
+   * The virtual hardware.
+   * @default the newest that `qemu` has, which differs between versions
+   */
   readonly hardware?: GuestHardware
   readonly accelerator: QemuAccelerator
   readonly guest: GuestFiles
   /** The guest kernel's command line. */
   readonly kernelArguments: string
-  /** A multiple of 1 MiB, at least 64 MiB. */
+  /** The size of the RAM: a multiple of 1 MiB, and at least 64 MiB. */
   readonly memoryBytes: number
-  /** Socket of the lease server, for the guard. */
+  /** The lease server's socket, through which the guard releases the lease. */
   readonly leaseSocket?: string
   /** @default 1 */
   readonly vcpus?: number
@@ -56,23 +60,26 @@ export interface GuardedMachineInit {
   readonly networkCard?: NetworkCardInit
   /** @default none */
   readonly disk?: DiskInit
-  /** Behind `disk`, in order. @default [] */
+  /**
+   * Further disks that follow `disk`, in order.
+   * @default []
+   */
   readonly localDisks?: readonly LocalDisk[]
   /** Further arguments of QEMU, in order. @default [] */
   readonly deviceArguments?: readonly string[]
 }
 
-/** Of an NBD server. */
+/** An export of an NBD server. */
 interface ExportedDisk {
-  /** Names its socket. */
+  /** A descriptor that refers to the server's socket. */
   readonly socketFd: number
   readonly exportName: string
 }
 
 /**
- * A machine of QEMU under a guard.
+ * Creates a machine whose QEMU runs under a guard.
  *
- * @param region - its RAM, which is its own from now on; by default a new one
+ * @param region - the RAM, of which the machine takes ownership. By default a new one is created.
  */
 export function createGuardedMachine(
   init: GuardedMachineInit,
@@ -83,8 +90,8 @@ export function createGuardedMachine(
 }
 
 /**
- * Makes the machines of one VM on this host, one after the other. The guest's files
- * stay what they were for the first of them, until this is disposed.
+ * Creates the successive machines of one VM on this host. It keeps the guest's files open until it
+ * is disposed, so that all machines get the same files.
  */
 export class GuardedMachines implements Disposable {
   readonly #init: GuardedMachineInit
@@ -94,17 +101,22 @@ export class GuardedMachines implements Disposable {
     this.#init = init
   }
 
-  /** As {@link createGuardedMachine}. @throws the system's error: a file cannot be read */
+  /**
+   * Like {@link createGuardedMachine}.
+   * @throws the system's error if a file cannot be read
+   */
   create(role: QemuRole, region?: Region): Machine {
     return createGuardedMachine(this.keepFiles(), role, region)
   }
 
-  /** One that boots from `disk`. @throws as `create` */
+  /** Creates an unreplicated machine that boots from `disk`. Throws like `create`. */
   createLone(disk: ExportedDisk): LoneMachine {
     return new GuardedMachine({ ...this.keepFiles(), exported: disk }, 'run')
   }
 
-  /** From now on. @throws as `create` */
+  /**
+   * Opens the guest's files, and returns the description with stable paths. Throws like `create`.
+   */
   keepFiles(): GuardedMachineInit {
     const { guest, localDisks = [] } = this.#init
     const keep = (path: string): string => {
@@ -130,18 +142,18 @@ class GuardedMachine extends TypedTarget<MachineEvents> implements LoneMachine {
   readonly accelerator: string
   readonly machineType: string
   readonly disk: GuestDisk | undefined
-  /** Shared with the guard: how long QEMU may live. */
+  /** The memory, shared with the guard, that holds QEMU's deadline. */
   readonly #page: Region
   readonly #qemu: Qemu
   readonly #hangCheck: HangCheck
-  /** Another process serves its disk, and only that knows whether QEMU waits for it. */
+  /** True if another process serves the disk. It is then unknown whether QEMU waits for it. */
   readonly #isDiskExported: boolean
   readonly #releasePath: string | undefined
   #preload: Preload | undefined
   #guarded: GuardedProcess | undefined
   readonly #unbinding = new AbortController()
   #isStopped = false
-  /** Made when it is first needed, which for most guests is never. */
+  /** The CPU quota. It is created on first use, which most guests never reach. */
   #quota: VcpuQuota | undefined
   #isQuotaRefused = false
   #watch: VcpuWatch | undefined
@@ -222,7 +234,7 @@ class GuardedMachine extends TypedTarget<MachineEvents> implements LoneMachine {
     try {
       this.#quota = VcpuQuota.open(this.pid, this.vcpuThreads)
     } catch {
-      // No groups here, or no right to make one: whoever throttles has another way.
+      // Cgroups are missing or not writable. The caller then throttles by pausing the guest.
       this.#isQuotaRefused = true
     }
   }
@@ -258,7 +270,7 @@ class GuardedMachine extends TypedTarget<MachineEvents> implements LoneMachine {
   stopAndSaveState(): StoppedState {
     this.#quota?.lift()
     const saved = this.#qemu.stopAndSaveState()
-    // Saving stops it once more, and QEMU sends each flush on to NBD, with writes before or not.
+    // Saving stops the guest again, and QEMU forwards each flush to NBD even without writes.
     this.disk?.stopping(saved.state)
     return saved
   }
@@ -346,7 +358,7 @@ class GuardedMachine extends TypedTarget<MachineEvents> implements LoneMachine {
       })
     }
     this.#qemu.addEventListener('shutdown', ({ detail }) => {
-      this.disk?.stopping(new Promise(() => {})) // there is no capture to wait for
+      this.disk?.stopping(new Promise(() => {})) // no capture will follow
       this.emit('shutdown', { cause: detail.reason })
     })
     this.#qemu.addEventListener('exited', ({ detail }) => {
@@ -355,7 +367,7 @@ class GuardedMachine extends TypedTarget<MachineEvents> implements LoneMachine {
     })
   }
 
-  /** QEMU's real parent is the guard, which dies with this process and takes QEMU with it. */
+  /** Spawns QEMU as a child of the guard, which kills it when this process dies. */
   #createSpawner(openPreload: () => Preload | undefined): QemuSpawner {
     return {
       spawn: async (command, args, descriptors, { user } = {}): Promise<QemuProcess> => {

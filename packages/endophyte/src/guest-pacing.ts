@@ -26,7 +26,7 @@ import { comparesContent } from './tiers.ts'
 
 const COMPRESSIONS = { off: 'none', adaptive: 'lz4', on: 'zstd' } as const
 
-/** What people are told while backups do not keep up. */
+/** The status text for each pacing state while the standbys lag behind. */
 const LINES: Readonly<Record<Pacing['state'], string>> = {
   normal: 'it is slowed down',
   paused: 'it stands still until they do',
@@ -38,44 +38,44 @@ export interface GuestPacingDeps {
   readonly clock: Clock
   readonly commit: OutputCommit
   readonly lines: StatusLines
-  /** All are slowed down alike. */
+  /** The parts of the guest to throttle, all with the same intensity. */
   readonly brakes: readonly Brake[]
-  /** Has the guest stand still. False: somebody else has paused it. */
+  /** Pauses the guest. Returns false if it was already paused externally. */
   pause(): Promise<boolean>
-  /** Lets it go on. */
+  /** Resumes the guest. */
   continue(): Promise<void>
   emit<Name extends keyof EndophyteEvents>(name: Name, detail: EndophyteEvents[Name]): void
 }
 
 /**
- * Slows a guest down while its backups do not keep up, and says when its next epoch is due: the I/O
+ * Throttles a guest while its standbys lag behind, and schedules its checkpoints. This is the I/O
  * shell around {@link Pacer}.
  *
- * Where a brake does not work the guest is not continued at once after its capture, but stands
- * still for as long as the intensity asks for, or until the epoch has arrived.
+ * If the vCPUs cannot be throttled, the guest instead stays paused after each capture, for as long
+ * as the intensity requires or until the checkpoint has arrived.
  */
 export class GuestPacing {
   readonly #deps: GuestPacingDeps
   readonly #pacer: Pacer
-  /** Given: it does not follow the profile. */
+  /** The configured compression, which overrides the latency profile. */
   readonly #compression: Compression | undefined
-  /** None where an interval is given. */
+  /** The backoff for idle guests. Undefined if an interval is configured. */
   readonly #quiet: Quiet | undefined
-  /** Given: it does not follow the guest. */
+  /** True if the output interval is configured, and so does not adapt to the guest. */
   readonly #hasOutputInterval: boolean
   #told: Pacing
-  /** Greatest intensity since the last capture. */
+  /** The highest intensity since the last capture. */
   #peak = 0
   #hasBrakes = true
-  /** The guest stands still because of us, outside of captures. */
+  /** True while this class keeps the guest paused outside a capture. */
   #isStanding = false
   #standsUntil: MonotonicMs = -Infinity
   #ranSince: MonotonicMs
   /** How long the last checkpoint paused the guest. */
   #pauseMs = 0
-  /** People were told that backups do not keep up. */
+  /** True once a status line has reported that the standbys lag behind. */
   #isBehind = false
-  /** Before the guest is moved. */
+  /** The throttling for a pending migration. */
   #convergence: Convergence | undefined
 
   constructor(deps: GuestPacingDeps, config: VmConfig) {
@@ -93,7 +93,7 @@ export class GuestPacing {
     return this.#pacer.pacing
   }
 
-  /** @param isAwaited - by a backup that joins, for a move, or to compare memory */
+  /** @param isAwaited - whether a joining standby, a migration or a hash comparison needs one */
   nextEpochAt(isAwaited: boolean): MonotonicMs {
     const { isWaiting, isHeld } = this.#deps.commit
     const at = this.#pacer.checkpointAt(isWaiting)
@@ -101,29 +101,29 @@ export class GuestPacing {
     return isUrgent ? at : Math.max(at, this.#quiet?.until ?? at)
   }
 
-  /** The next epoch is due sooner than that if the guest has nothing to do: it loses nothing. */
+  /** True if the next checkpoint should be taken as soon as the guest is idle, when it is free. */
   get isDueWhenIdle(): boolean {
     return !this.#hasOutputInterval && this.#deps.commit.isAwaited
   }
 
-  /** Slows the guest down more and more, to move it. @returns when that has taken too long */
+  /** Starts throttling the guest progressively for a migration. Returns the deadline. */
   converge(): MonotonicMs {
     const { profile } = this.pacing
     this.#convergence = new Convergence(this.#deps.clock.now(), CONVERGE_MS[profile])
     return this.#convergence.endsAt
   }
 
-  /** It stays. */
+  /** Ends the throttling for a migration. */
   relax(): void {
     this.#convergence = undefined
   }
 
-  /** If the guest is to be moved: it can stand still for what is left to send. */
+  /** True if little enough is left to send for the final pause, or if no migration is pending. */
   get isConverged(): boolean {
     return this.#convergence?.isReached ?? true
   }
 
-  /** The guest is captured. @returns whether it goes on at once */
+  /** Reports a capture. Returns whether the guest may resume at once. */
   captured(startedAt: MonotonicMs): boolean {
     const ranMs = startedAt - this.#ranSince
     const share = this.#hasBrakes ? 0 : this.#peak
@@ -133,14 +133,14 @@ export class GuestPacing {
     return !this.#isStanding
   }
 
-  /** After an epoch the guest goes on, unless it was told to stand. */
+  /** Records the pause of a checkpoint. The guest has resumed, unless it must stay paused. */
   resumed(startedAt: MonotonicMs, pauseMs: number): void {
     this.#ranSince = this.#deps.clock.now()
     this.#pauseMs = pauseMs
     this.#pacer.step({ type: 'checkpoint', startedAt, pauseMs }, this.#ranSince)
   }
 
-  /** An epoch was taken, and is about to be encoded. */
+  /** Updates the profile and the compression for a checkpoint that is about to be encoded. */
   taken(startedAt: MonotonicMs, primary: RamPrimary): void {
     const now = this.#deps.clock.now()
     this.#quiet?.taken(startedAt, primary.stats().waitingPages)
@@ -148,7 +148,7 @@ export class GuestPacing {
       .backups()
       .flatMap(({ phase, roundTripMs }) => (phase === 'in-sync' ? (roundTripMs ?? []) : []))
     if (trips.length === 0) return
-    // Output waits for the one that is farthest away.
+    // Output waits for the most distant standby.
     const { profile } = this.#pacer.step({ type: 'round-trip', ms: Math.max(...trips) }, now)
     const compression = this.#quiet?.isWorthPacking
       ? 'zstd'
@@ -156,7 +156,10 @@ export class GuestPacing {
     if (this.#compression === undefined) primary.setCompression(compression)
   }
 
-  /** Watches how much waits, while an epoch is on its way: until `signal` aborts. */
+  /**
+   * Polls the backlog and adjusts throttling while a checkpoint is in flight, until `signal`
+   * aborts.
+   */
   async watch(primary: RamPrimary, signal: AbortSignal): Promise<void> {
     const { clock } = this.#deps
     // Where a scan reads all memory, it takes about as long as the last pause.
@@ -173,7 +176,10 @@ export class GuestPacing {
     }
   }
 
-  /** The epoch has arrived, or nobody needs one. @param pages - that it brought */
+  /**
+   * Reports that the checkpoint has arrived, or that none is needed.
+   * @param pages - its size
+   */
   async arrived(primary: RamPrimary, pages = 0): Promise<void> {
     this.#convergence?.arrived((pages * PAGE_BYTES) / this.#pacer.bufferBytes)
     this.#standsUntil = -Infinity
@@ -184,7 +190,7 @@ export class GuestPacing {
     this.#deps.lines.say('the backups keep up with the guest again')
   }
 
-  /** Somebody else continued the guest. */
+  /** Reports that the guest was resumed externally. */
   continuedByOther(): void {
     this.#isStanding = false
   }
@@ -195,7 +201,7 @@ export class GuestPacing {
 
   async #follow(primary: RamPrimary): Promise<void> {
     const { clock, brakes, commit } = this.#deps
-    // A backup that joins is filled while the guest runs as it likes.
+    // The initial sync of a standby does not throttle the guest.
     const isAhead = primary.backups().some(({ phase }) => phase === 'in-sync')
     const bytes = isAhead ? primary.stats().waitingPages * PAGE_BYTES : 0
     const { intensity: needed, state } = this.#pacer.step({ type: 'backlog', bytes }, clock.now())

@@ -1,3 +1,4 @@
+/** The public types of a host that runs a VM with memory replication. */
 import type {
   AbortOptions,
   BulkChannelProvider,
@@ -25,83 +26,97 @@ import type { UnprotectedPolicy } from './core/protection.ts'
 import type { GuardedMachineInit } from './guarded-machine.ts'
 import type { Heirs } from './machine.ts'
 
-/** Leases whose grants a guard can watch over. */
+/** Leases whose grants a guard can enforce and release. */
 export interface HeldLeases extends FencingLeases {
   acquire(name: string, init: LeaseInit, options?: AbortOptions): Promise<HeldLease>
 }
 
-/** One VM, as this host sees it. How it is paced is explained in the README. */
+/** The configuration of one VM on this host. The README explains the pacing settings. */
 export interface VmConfig extends PacerInit {
-  /** Its name: of its lease, of its region, in the purposes of its channels. */
+  /** The VM's name. It also names the lease, the memory region and the channels. */
   readonly vm: string
   /** This node. */
   readonly self: NodeId
-  /** Nodes that may be its backups. */
+  /** The nodes that may be standbys. */
   readonly peers: readonly NodeId[]
-  /** Time to live of the lease: after a silent death nobody takes over for so long. */
+  /** The lease's time to live. After a silent failure, a takeover waits up to this long. */
   readonly ttlMs: number
   /**
-   * While nobody else holds the guest, at first and whenever the last backup has left: what it says
-   * is seen all the same, and lost with this host (`continue`), or waits until a backup holds it
-   * (`hold`). Equal on all hosts of the VM. @default 'continue'
+   * What happens to output while no standby is in sync, at first or after the last has left. With
+   * `continue` it is released, and its state is lost if this host fails. With `hold` it waits for a
+   * standby. It must be the same on all hosts of the VM.
+   * @default 'continue'
    */
   readonly unprotected?: UnprotectedPolicy
-  /** @default the best that works */
+  /**
+   * The method of finding dirty pages.
+   * @default the best that works
+   */
   readonly tier?: TrackerTierName
   /**
-   * @default by the round trip to the backups: none, `lz4` from 10 ms, `zstd` from 100 ms; and
-   * `zstd` for a quiet guest
+   * The compression of pages.
+   * @default by the round-trip time to the standbys: none, `lz4` from 10 ms, `zstd` from 100 ms;
+   * and `zstd` for a mostly idle guest
    */
   readonly compression?: Compression
-  /** Compare the RAM with the last epoch after loading, before the guest runs. @default false */
+  /**
+   * Whether a takeover compares the RAM with the checkpoint before resuming.
+   * @default false
+   */
   readonly verify?: boolean
-  /** The name by which a node's host of this VM holds leases. @default the node's */
+  /**
+   * Maps a node to the name under which its host holds this VM's lease.
+   * @default the node's id
+   */
   readonly holderOf?: (node: NodeId) => NodeId
 }
 
+/** The measurements of one acknowledged checkpoint ("epoch"). */
 export interface EpochReport {
   /** `<fencing epoch>.<counter>` */
   readonly name: string
-  /** CLOCK_BOOTTIME at which the guest was asked to stand still. */
+  /** The CLOCK_BOOTTIME at which QEMU was asked to pause the guest. */
   readonly startedAt: MonotonicMs
-  /** From then until it was captured and known to run again, which may be a little later than it
-   * ran; if it had to stand longer for backups that do not keep up, without that. */
+  /**
+   * The time from `startedAt` until the guest was known to run again, which may be slightly after
+   * it resumed. Extra pauses for lagging standbys are not included.
+   */
   readonly pauseMs: number
   readonly dirtyPages: number
-  /** Of them, found only after the device state was saved. */
+  /** The dirty pages that were found only after the device state was saved. */
   readonly tailPages: number
-  /** Sent to all backups together. */
+  /** The bytes sent to all standbys together. */
   readonly bytes: number
-  /** From the end of the pause until every backup in sync held the epoch. */
+  /** The time from the end of the pause until every in-sync standby had the checkpoint. */
   readonly lagMs: number
   readonly acknowledgedBy: readonly NodeId[]
-  /** The whole memory was hashed during the pause, which made it longer. */
+  /** True if all memory was hashed during the pause, which made it longer. */
   readonly isHashed: boolean
   readonly mismatchPages?: number
 }
 
-/** How the replication of an active VM goes. Times in milliseconds. */
+/** The replication statistics of an active VM. An "epoch" is a checkpoint. */
 export interface EndophyteStats {
   readonly pacing: Pacing
-  /** Epochs acknowledged since this host became active. */
+  /** The number of checkpoints acknowledged since this host became active. */
   readonly epochs: number
-  /** From the start of the last epoch to the start of the one before. */
+  /** The time between the starts of the last two checkpoints. */
   readonly epochMs?: number
   readonly pauseMs?: number
   readonly lagMs?: number
   readonly dirtyPages?: number
-  /** Bytes of the last epoch, to all backups together. */
+  /** The bytes of the last checkpoint, summed over all standbys. */
   readonly epochBytes: number
-  /** Bytes handed to channels, fills included. */
+  /** The bytes handed to channels, including full syncs. */
   readonly sentBytes: number
-  /** Pages by encoding, of epochs and fills. */
+  /** The number of pages by encoding, in checkpoints and full syncs. */
   readonly pages: EncodingStats
-  /** What these pages take in messages: their sum is all of it, but for heads. */
+  /** The encoded size of those pages, without message headers. */
   readonly encodedBytes: EncodedBytes
-  /** Pages that the backup furthest behind still lacks. */
+  /** The number of pages that the slowest standby still lacks. */
   readonly backlogPages: number
   readonly lastAcknowledged?: string
-  /** Who holds the guest, as committed. */
+  /** The committed in-sync set. */
   readonly inSync: readonly NodeId[]
 }
 
@@ -111,19 +126,20 @@ export interface EndophyteStats {
  */
 export type MachineFault = 'disk-missing' | 'qemu-hung'
 
+/** The events of a VM's host. */
 export interface EndophyteEvents {
-  /** What goes on, for people. */
+  /** A human-readable status line. */
   status: { readonly text: string }
   /** A lease was granted to this host. */
   lease: { readonly epoch: FencingEpoch; readonly at: MonotonicMs }
-  /** QEMU is up (a backup's waits). */
+  /** QEMU has started. On a standby it waits for a state. */
   machine: {
     readonly pid: number
     readonly accelerator: string
-    /** Thread ids of its vCPUs: whether the guest runs can be seen from outside. */
+    /** The thread ids of the vCPUs, which show from outside whether the guest runs. */
     readonly vcpuThreads: readonly number[]
   }
-  /** A check has found this fault on this host, or does not find it any more. */
+  /** A fault was detected on this host, or has cleared. */
   fault: { readonly name: MachineFault; readonly isPresent: boolean }
   tracker: TrackerInfo
   /** The guest restarted itself. */
@@ -133,23 +149,23 @@ export interface EndophyteEvents {
     readonly phase: BackupPhase | 'lost'
     readonly reason?: string
   }
-  /** Who holds the guest, as committed; empty: the VM is unprotected. */
+  /** The committed in-sync set has changed. If it is empty, the VM is unprotected. */
   'in-sync': { readonly members: readonly NodeId[] }
-  /** How the guest is paced has changed. */
+  /** The pacing of the guest has changed. */
   pacing: Pacing
-  /** An epoch was acknowledged. */
+  /** A checkpoint was acknowledged. */
   epoch: EpochReport
-  /** What the guest printed, at once; a failover may undo it. */
+  /** Console lines as soon as they are printed. A failover may undo them. */
   console: { readonly lines: readonly string[]; readonly at: MonotonicMs }
-  /** What the guest printed and no failover will undo. */
+  /** Committed console lines, which no failover will undo. */
   output: { readonly lines: readonly string[] }
-  /** On a backup: an epoch was applied. */
+  /** This standby has applied a checkpoint. */
   applied: { readonly name: string; readonly mismatchPages?: number }
-  /** This backup does not take over. */
+  /** This standby may not take over. */
   'refused-takeover': { readonly code: string; readonly text: string }
-  /** The guest runs here now. All times are CLOCK_BOOTTIME. */
+  /** This host has taken over the guest. All times are CLOCK_BOOTTIME. */
   takeover: {
-    /** The epoch from which it runs on. */
+    /** The checkpoint from which the guest resumes. */
     readonly epoch: string
     readonly fencing: FencingEpoch
     readonly missedAt: MonotonicMs
@@ -157,11 +173,13 @@ export interface EndophyteEvents {
     readonly loadedAt: MonotonicMs
     readonly mismatchPages?: number
   }
-  /** The guest that was moved here runs. */
+  /** A guest that was migrated here is running. */
   moved: {
     readonly from: NodeId
-    /** How long it ran nowhere: from QEMU's answer to `stop` there to that to `cont` here. Only if
-     * both hosts are on one machine: others have other clocks. */
+    /**
+     * The downtime, from QEMU's reply to `stop` on the source to its reply to `cont` here. It is
+     * present only if both hosts are on one machine, and so share a clock.
+     */
     readonly blackoutMs?: number
   }
 }
@@ -169,64 +187,77 @@ export interface EndophyteEvents {
 export interface EndophyteHostDeps {
   readonly leases: HeldLeases
   readonly channels: BulkChannelProvider
-  /** CLOCK_BOOTTIME, as the guard's and that of `leases`. @default `createBoottimeClock()` */
+  /**
+   * A CLOCK_BOOTTIME clock, as the guard and `leases` use.
+   * @default `createBoottimeClock()`
+   */
   readonly clock: Clock
   /**
-   * Where the guest's network card is plugged in; each host of the VM has one of its own. Stays the
-   * caller's, who closes it after the host. @default nowhere
+   * The port for the guest's network card. Each host has its own. The caller owns it, and closes it
+   * after the host.
+   * @default none
    */
   readonly port?: VmPort
-  /** @internal What runs the guest. */
+  /** @internal The machine that runs the guest. */
   readonly machine: GuardedMachineInit
 }
 
+/** The options of {@link EndophyteHost.startActive}. */
 export interface StartOptions {
   /**
-   * Boots a guest whose memory is lost, with all who held it, from its disk here. It waits until
-   * their lease has run out. While a backup in sync lives, leave it to that. @default false
+   * Boots from the local disk a guest whose memory was lost on all hosts, after waiting for the old
+   * lease to expire. Do not use it while an in-sync standby survives.
+   * @default false
    */
   readonly fromDisk?: boolean
-  /** Only while this is the last lease on the VM, 0n: none. Later it has run, and a backup may hold
-   * it. @default any */
+  /**
+   * Starts only if this is still the VM's latest fencing epoch (0n for none). After a later one the
+   * VM has run, and a standby may have its state.
+   * @default any
+   */
   readonly after?: FencingEpoch
-  /** The guest begins with a new disk, whatever VM had this name before. @default false */
+  /**
+   * Starts with a new disk, ignoring any earlier VM of this name.
+   * @default false
+   */
   readonly isNew?: boolean
 }
 
-/** One VM on one host, active or backup. */
+/** One VM on one host, as the active host or as a standby ("backup"). */
 export interface EndophyteHost extends AsyncDisposable, TypedEvents<EndophyteEvents> {
-  /** Settles when the VM does not run or wait here any more: with the reason, or with nothing after
-   * `stop`. */
+  /**
+   * Resolves when the VM no longer runs or waits here, with the reason, or undefined after `stop`.
+   */
   readonly ended: Promise<Error | undefined>
   /**
    * Boots the guest here. Rejects with `ERR_ENDOPHYTE_NOT_IN_SYNC` if it has run before and was not
-   * shut down, or if its disk here lacks some of what it wrote; with `ERR_LEASE_HELD` if it runs
-   * elsewhere.
+   * shut down, or if the local disk lacks some of its writes. Rejects with `ERR_LEASE_HELD` if it
+   * runs elsewhere.
    */
   startActive(options?: StartOptions): Promise<void>
-  /** Waits as a backup, and goes on as the active when it takes over. */
+  /** Starts as a standby, which becomes the active host after a takeover. */
   startBackup(): Promise<void>
   setPeers(peers: readonly NodeId[]): void
   /**
-   * Whom the guard tells that the lease is free, once this process and QEMU are dead, beside the
-   * lease server: they help where nobody on this machine is left to tell it.
+   * Sets the remote nodes that the guard notifies, besides the lease server, once this process and
+   * QEMU are dead. They release the lease if nothing on this machine is left to do so.
    */
   setHeirs(heirs: Heirs): void
-  /** Sends page hashes with every epoch, for backups to compare. Lengthens each pause. */
+  /** Sends page hashes with every checkpoint for standbys to compare. This lengthens each pause. */
   setHashing(isOn: boolean): void
-  /** Nothing while this host is not active. */
+  /** Returns replication statistics, or undefined while this host is not active. */
   stats(): EndophyteStats | undefined
   /**
-   * Ends the VM for good, as if the guest had shut down: no backup takes it over. Settles when this
-   * is known to all. Elsewhere than on the active it does what `stop` does.
+   * Ends the VM permanently, as if the guest had shut down, so that no standby takes over. Resolves
+   * once that is committed. On a standby this equals `stop`.
    */
   shutDown(): Promise<void>
-  /** Asks the guest to shut down, if it runs here. One that still boots may miss that. */
+  /** Asks the guest to shut down, if it runs here. A guest that is still booting may miss this. */
   pressPowerButton(): void
   /**
-   * Moves the running guest to a backup that is in sync. Settles when it runs there, and this host
-   * has ended. Whatever goes wrong until then, the guest goes on, here or with another that holds
-   * it: if here, it rejects `ERR_ENDOPHYTE_NOT_IN_SYNC` or `ERR_ENDOPHYTE_NOT_MOVED`.
+   * Migrates the running guest to an in-sync standby. Resolves when it runs there and this host has
+   * ended. After any failure the guest continues, here or on another in-sync standby. If it
+   * continues here, this rejects with `ERR_ENDOPHYTE_NOT_IN_SYNC` or `ERR_ENDOPHYTE_NOT_MOVED`.
    */
   handOver(to: NodeId): Promise<void>
   /** Stops the guest or the waiting QEMU. Idempotent. */

@@ -22,20 +22,20 @@ import type { Machine } from './machine.ts'
 import type { Heirs } from './machine.ts'
 import { regain } from './regain.ts'
 
-/** What makes the machine is not the host's business. */
+/** The host's dependencies without the machine, which a factory supplies. */
 export type VmHostDeps = Omit<EndophyteHostDeps, 'machine'>
 
-/** With this memory, or a new one. One that tries does not own it. */
+/** Creates a machine over `region`, or over new memory. A `try` machine does not own the memory. */
 export type CreateMachine = (role: QemuRole, region?: Region) => Machine
 
-/** One VM on one host, in whatever role it has at the moment. */
+/** One VM on one host. It starts the active or the standby role, and switches between them. */
 export class VmHost extends TypedTarget<EndophyteEvents> implements EndophyteHost {
   readonly #deps: VmHostDeps
   readonly #config: VmConfig
   readonly #createMachine: CreateMachine
   readonly #end = Promise.withResolvers<Error | undefined>()
   readonly #stopping = new AbortController()
-  /** Settle, never reject, when nothing more is begun. */
+  /** These two resolve when starting and switching roles have ended. They never reject. */
   #begun: Promise<void> | undefined
   #continued: Promise<void> = Promise.resolve()
   #machine: Machine | undefined
@@ -84,7 +84,7 @@ export class VmHost extends TypedTarget<EndophyteEvents> implements EndophyteHos
         `${vm} was to start after lease epoch ${after}, and had ${view.epoch}`,
       )
     }
-    // Its memory is with its backups: a start from nothing would throw it away.
+    // The standbys have the guest's memory, which a fresh boot would discard.
     if (last?.state === 'running' && !fromDisk) {
       throw new NotInSyncError(
         `${vm} runs or has died under lease epoch ${view.epoch}: it is not ` +
@@ -96,12 +96,12 @@ export class VmHost extends TypedTarget<EndophyteEvents> implements EndophyteHos
     await this.#openDisk(machine, before && { epoch: view.epoch, record: before }, isNew)
     const waiting = unprotected === 'hold' ? { isWaiting: true } : {}
     const record = encodeVmRecord({ state: 'running', inSync: [], ...waiting })
-    // If this host dies before its disk is marked as used, it may boot the guest from it again.
+    // If this host fails before its disk is marked as used, it may still boot from that disk.
     const inSync = machine.disk ? [self] : []
     const named = encodeVmRecord({ state: 'running', inSync, ...waiting })
     const lease = await leases.acquire(
       vm,
-      // Those who held it may have died a moment ago.
+      // The previous hosts may have failed only just now, so wait for their lease to expire.
       { ttlMs, record: named, expectVersion: view.version, wait: fromDisk },
       { signal },
     )
@@ -127,7 +127,7 @@ export class VmHost extends TypedTarget<EndophyteEvents> implements EndophyteHos
     return machine
   }
 
-  /** @param last - lease under which the VM ran; none: it never did, or the leases forgot it */
+  /** @param last - the VM's last lease. Undefined if it never ran, or the lease store forgot it. */
   async #openDisk({ disk }: Machine, last: LastLease | undefined, isNew: boolean | undefined) {
     const { vm, self } = this.#config
     if (disk === undefined) {
@@ -180,7 +180,7 @@ export class VmHost extends TypedTarget<EndophyteEvents> implements EndophyteHos
   pressPowerButton(): void {
     if (this.#active === undefined) return
     this.#machine?.disk?.shuttingDown()
-    this.#machine?.pressPowerButton().catch(() => {}) // it has ended
+    this.#machine?.pressPowerButton().catch(() => {}) // the guest has ended
   }
 
   async shutDown(): Promise<void> {
@@ -201,7 +201,7 @@ export class VmHost extends TypedTarget<EndophyteEvents> implements EndophyteHos
     await followed
   }
 
-  /** Until the guest runs elsewhere; or here again, where it stood, and then it rejects. */
+  /** Waits until the guest runs elsewhere. If it has to resume here instead, this rejects. */
   async #follow({ name: from, state }: LastEpoch, to: NodeId): Promise<void> {
     const { clock, port } = this.#deps
     const { signal } = this.#stopping
@@ -233,7 +233,7 @@ export class VmHost extends TypedTarget<EndophyteEvents> implements EndophyteHos
     this.#stopping.abort(stopped())
     await this.#active?.stop()
     await this.#backup?.stop()
-    // What still starts fails by this.
+    // This makes a start that is still in progress fail.
     await this.#machine?.stop()
     await this.#begun
     await this.#continued
@@ -245,7 +245,7 @@ export class VmHost extends TypedTarget<EndophyteEvents> implements EndophyteHos
     await this.stop()
   }
 
-  /** From backup to active, if it comes to that. */
+  /** Waits for the standby's outcome, and becomes the active host after a takeover. */
   async #continue(backup: BackupVm): Promise<void> {
     const outcome = await backup.outcome
     if (outcome instanceof Error) {
@@ -256,7 +256,7 @@ export class VmHost extends TypedTarget<EndophyteEvents> implements EndophyteHos
     await this.#goOn(outcome)
   }
 
-  /** Never rejects: if the guest cannot run here, this host ends. */
+  /** Resumes the guest here. Never rejects: on failure this host ends. */
   async #goOn(taken: TakenOver, prepare?: () => Promise<void>): Promise<void> {
     try {
       await prepare?.()
@@ -268,7 +268,7 @@ export class VmHost extends TypedTarget<EndophyteEvents> implements EndophyteHos
     }
   }
 
-  /** The guest is ready to run, and the lease is ours. */
+  /** Starts the active role. The guest must be ready to run, and this host must hold the lease. */
   async #activate({ lease, record }: TakenOver): Promise<void> {
     this.#stopping.signal.throwIfAborted()
     const machine = this.#machine
@@ -283,13 +283,13 @@ export class VmHost extends TypedTarget<EndophyteEvents> implements EndophyteHos
     this.#active = active
     active.setHashing(this.#isHashing)
     void active.ended.then((reason) => {
-      // What becomes of a guest that was given away is not known yet.
+      // After a handover, `#follow` decides how this host ends.
       if (!active.hasLeft) this.#settle(reason)
     })
     await active.start()
   }
 
-  /** Whatever ended while it was being stopped ended by that. */
+  /** Resolves `ended`, except during `stop`, which is then the real cause. */
   #settle(reason: Error | undefined): void {
     if (!this.#stopping.signal.aborted) this.#end.resolve(reason)
   }

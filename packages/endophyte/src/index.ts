@@ -1,6 +1,7 @@
 /**
- * Endophytes: unmodified VMs whose memory and device state are replicated to backup hosts, and
- * which run on there from their last checkpoint when the active host dies.
+ * Fault-tolerant VMs (endophytes). The memory and device state of an unmodified guest are
+ * replicated to standby hosts, which resume it from its last checkpoint when the active host fails.
+ * In this API a standby is called a "backup", and a checkpoint an "epoch".
  *
  * @packageDocumentation
  */
@@ -134,7 +135,10 @@ export type {
   VmConfig,
 } from './host-types.ts'
 
-/** @throws {RangeError} a number of `config` is out of range */
+/**
+ * Creates one host of a VM with memory replication.
+ * @throws {RangeError} if a number in `config` is out of range
+ */
 export function createEndophyteHost(
   deps: Defaulted<EndophyteHostDeps>,
   config: VmConfig,
@@ -145,7 +149,7 @@ export function createEndophyteHost(
     if (value !== undefined) checkMs(name, value, INTERVAL_MS_MIN, INTERVAL_MS_MAX)
   }
   checkMs('ttlMs', ttlMs, LEASE_TTL_MS_MIN, LEASE_TTL_MS_MAX)
-  createPacer(config) // throws now what it would throw when this host becomes active
+  createPacer(config) // validates the pacing settings now, not at a takeover
   const machines = new GuardedMachines(deps.machine)
   const host = new VmHost(withClock(deps, createBoottimeClock), config, (role, region) =>
     machines.create(role, region),
@@ -154,7 +158,10 @@ export function createEndophyteHost(
   return host
 }
 
-/** @throws {RangeError} `config.ttlMs` is out of range */
+/**
+ * Creates one host of a VM that fails over by rebooting.
+ * @throws {RangeError} if `config.ttlMs` is out of range
+ */
 export function createBootingHost(
   deps: Defaulted<BootingHostDeps>,
   config: BootingConfig,

@@ -1,8 +1,8 @@
 import { closeSync, openSync } from 'node:fs'
 
 /**
- * A file that stays what it was for as long as this process needs it, whatever becomes of its name:
- * a process that runs one guest lives on while updates replace programs and images are removed.
+ * Keeps a file open, so that it stays usable even if its path is replaced or removed. A host
+ * process keeps running while updates replace programs and images are removed.
  */
 export class KeptFile implements Disposable {
   readonly #fd: number
@@ -12,7 +12,7 @@ export class KeptFile implements Disposable {
     this.#fd = openSync(path, 'r')
   }
 
-  /** For this process and its children, to open or to run it. */
+  /** A path through which this process and its children can open or execute the file. */
   get path(): string {
     return `/proc/${process.pid}/fd/${this.#fd}`
   }
@@ -23,9 +23,8 @@ export class KeptFile implements Disposable {
 }
 
 /**
- * For what ships with this version: once found it stays the same for as long as this process lives.
- *
- * @returns what gives its path
+ * Returns a function that finds a bundled file on first use and pins it for the life of the
+ * process. That function returns the file's stable path.
  */
 export function keepFound(find: () => string): () => string {
   let kept: KeptFile | undefined

@@ -1,6 +1,6 @@
 /**
- * One QEMU with everything that belongs to it on this host: its RAM, its guard, its console. What
- * the roles (active, backup) see of it; `guarded-machine.ts` makes it.
+ * The interface through which the active and standby roles control one QEMU with its RAM, guard and
+ * console. `guarded-machine.ts` implements it.
  */
 import type { EventSource } from '@mycelium/interface'
 import type { HeldLease } from '@mycelium/lease'
@@ -9,96 +9,104 @@ import type { GuestDisk } from './disk/guest-disk.ts'
 import type { SocketPlace } from './guard.ts'
 
 export interface MachineEvents {
-  /** Lines of the guest's serial console, without their ends. */
+  /** Lines of the guest's serial console, without line endings. */
   console: { readonly lines: readonly string[] }
-  /** Somebody else stopped or continued the guest. */
+  /** The guest was paused or resumed externally. */
   paused: object
   resumed: object
-  /** The guest shut down or panicked; QEMU still lives. */
+  /** The guest shut down or panicked. QEMU is still running. */
   shutdown: { readonly cause: string }
   /** The guest restarted itself. */
   reset: object
-  /** The guest has sent these frames: whole ones, each behind its length (4 bytes, big-endian). */
+  /** The guest sent these whole frames, each prefixed with its 4-byte big-endian length. */
   frames: { readonly frames: Uint8Array }
-  /** Its network card is of no use any more. */
+  /** The guest's network card no longer works. */
   unplugged: { readonly reason: string }
   /** QEMU is gone, for whatever reason. */
   exited: { readonly reason: string }
 }
 
 export interface StoppedState {
-  /** The guest stands still. */
+  /** Resolves when the guest is paused. */
   readonly stopped: Promise<void>
-  /** Its device state, complete. By then all frames were told that it had sent. */
+  /** Resolves with the device state, after all frames sent before the pause have been emitted. */
   readonly state: Promise<Uint8Array>
 }
 
-/** A part of a guest that can be slowed down: its vCPUs today, its disk when it has one. */
+/** A part of a guest that can be throttled. Currently only the vCPUs are. */
 export interface Brake {
   /**
-   * @param intensity - part of the time in which it does nothing, 0 to 1, until it is told
-   * otherwise; 0: it is not slowed down
-   * @returns false: it cannot be slowed down here
+   * Sets the throttling until the next call.
+   * @param intensity - the share of time to stay idle, from 0 (no throttling) to 1
+   * @returns false if throttling is not possible on this host
    */
   throttle(intensity: number): boolean
 }
 
-/** As a {@link Brake} it slows its vCPUs down, and them only; never while it stops or starts. */
+/** One QEMU. As a {@link Brake} it throttles only the vCPUs, and not while pausing or resuming. */
 export interface Machine extends EventSource<MachineEvents>, Brake, AsyncDisposable {
   /** Guest RAM. */
   readonly region: Region
   /** QEMU's process. */
   readonly pid: number
-  /** The process that writes to the RAM, and the ways to track it. Undefined: this process. */
+  /** The process that writes to the RAM, and the ways to track it. Undefined means this process. */
   readonly writer: RamPrimaryInit['writer']
-  /** Its threads that run the guest; none before {@link start}, or without QEMU. */
+  /** The vCPU thread ids. Empty before {@link start}, or without QEMU. */
   readonly vcpuThreads: readonly number[]
   /** `kvm` or `tcg`. */
   readonly accelerator: string
-  /** As QEMU calls it; none: it is no QEMU. */
+  /** QEMU's machine type. Undefined if the machine is not a QEMU. */
   readonly machineType: string | undefined
   /** Its disk, if it has one. */
   readonly disk: GuestDisk | undefined
   /** Starts QEMU, paused, and its guard. */
   start(): Promise<void>
-  /** From now on the guest runs only as long as `lease` is valid: the guard kills QEMU at that
-   * moment, and gives the lease back if QEMU dies before. To be called before the guest runs. */
+  /**
+   * Ties the guest to `lease`: the guard kills QEMU when the lease expires, and releases the lease
+   * if QEMU dies earlier. Call it before the guest runs.
+   */
   bind(lease: HeldLease): void
-  /** Who else hears from the guard that the lease is free. */
+  /** Sets the remote nodes that the guard notifies when it releases the lease. */
   setHeirs(heirs: Heirs): void
-  /** One request for both, since each way to QEMU costs time in which the guest stands still.
-   * Rejects `ERR_ENDOPHYTE_PAUSED` if somebody else has paused the guest. */
+  /**
+   * Pauses the guest and saves its device state in one request, since each round trip to QEMU
+   * lengthens the pause. Rejects with `ERR_ENDOPHYTE_PAUSED` if it was paused externally.
+   */
   stopAndSaveState(): StoppedState
   cont(): Promise<void>
-  /** Calls back once, perhaps at once, when the guest is idle. @returns what cancels it */
+  /** Calls back once when the guest is idle, possibly at once. Returns a cancel function. */
   whenIdle(callback: () => void): () => void
   /** Whether QEMU has been stuck for ten calls. Call it once a second, after {@link start}. */
   isHung(): Promise<boolean>
   /** Asks the guest to shut down. */
   pressPowerButton(): Promise<void>
-  /** Frames for the guest; they may be lost. The array must not change any more. */
+  /**
+   * Delivers frames to the guest, or drops them. The caller must not change the array afterwards.
+   */
   deliver(frames: Uint8Array): void
-  /** The part of a loadable stream that comes before the device state. Pauses the guest shortly;
-   * continues it, unless it was paused before. */
+  /**
+   * Saves the head, the part of a migration stream before the device state. This pauses a running
+   * guest briefly.
+   */
   saveHead(): Promise<Uint8Array>
   /** Loads head and device state into a waiting QEMU. The guest stays paused. */
   load(head: Uint8Array, state: Uint8Array): Promise<void>
   /** Kills QEMU and waits until it is gone. Idempotent. */
   stop(): Promise<void>
-  /** Ends it as disposing does, but leaves its RAM, as it is, to the caller. */
+  /** Disposes of the machine, but hands its unchanged RAM to the caller. */
   leaveRegion(): Promise<Region>
 }
 
-/** One whose memory nobody copies, and whose disk another process serves. */
+/** A machine whose memory is not replicated, and whose disk another process serves. */
 export interface LoneMachine extends Machine {
-  /** If an error of its disk has halted the guest, lets it go on with the same request. */
+  /** Resumes a guest that a disk error has halted, which retries the same request. */
   retryDisk(): Promise<void>
 }
 
-/** Whoever can give a lease back for a host that has died. */
+/** The remote nodes ("heirs") that can release the lease of a failed host on its behalf. */
 export interface Heirs {
-  /** Where they listen: at most 16. Each gets the sealed message over a connection of its own. */
+  /** Their addresses, at most 16. Each gets the sealed message over its own connection. */
   readonly places: readonly SocketPlace[]
-  /** Encrypts the message, for whoever reads it can give the lease back; adds at most 256 bytes. */
+  /** Encrypts the message, since any reader could release the lease. Adds at most 256 bytes. */
   seal(message: Uint8Array): Uint8Array
 }

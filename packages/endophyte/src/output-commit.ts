@@ -26,19 +26,19 @@ export interface OutputCommitDeps {
   readonly clock: Clock
   readonly lines: StatusLines
   readonly unprotected: UnprotectedPolicy
-  /** No update of the record begins after its abort. */
+  /** No update of the lease record starts after this signal aborts. */
   readonly signal: AbortSignal
   emit<Name extends keyof EndophyteEvents>(name: Name, detail: EndophyteEvents[Name]): void
-  /** Output waits that is in no epoch yet. */
+  /** Called when buffered output needs a checkpoint. */
   waiting(): void
-  /** Where the guest's network card is plugged in. */
+  /** The port for the guest's network card. */
   readonly port?: VmPort | undefined
   /**
-   * Present while the disk here lacks something that the guest takes for durable. Resolves when it
-   * has that. If it rejects, the guest is ended here, and nothing more of it is seen.
+   * Returns a promise while the local disk lacks data that the guest considers durable. If the
+   * promise rejects, the guest is ended here and no more output is released.
    */
   unsettled(): Promise<void> | undefined
-  /** The record says that the guest has shut down. */
+  /** Called once the lease record says that the guest has shut down. */
   stopped(): void
 }
 
@@ -47,47 +47,49 @@ const UNPROTECTED_LINES: Readonly<Record<UnprotectedPolicy, string>> = {
   hold: 'unprotected: what the guest says waits until a backup holds it',
 }
 
-/** The I/O shell around {@link ProtectionCore} and {@link OutputGate}: record, output (console and
- * network), and who is in sync. */
+/**
+ * Buffers and releases console and network output, and maintains the lease record. This is the I/O
+ * shell around {@link ProtectionCore} and {@link OutputGate}.
+ */
 export class OutputCommit {
   readonly #deps: OutputCommitDeps
   readonly #protection: ProtectionCore
   readonly #output = new OutputGate()
-  /** Output must wait for backups, unless it is shown all the same by best effort. */
+  /** True if output must wait for the standbys, unless best-effort mode overrides that. */
   #isHeld = true
   #isBestEffort = false
-  /** Output passes at once. This follows the two above when the disk here has settled. */
+  /** True if output passes at once. It follows the two flags above once the disk has settled. */
   #isOpen = false
   #holds = 0
-  /** The end of the steps that wait for the disk here, in order. */
+  /** The tail of the queue of steps that wait for the local disk. */
   #deferred: Promise<void> | undefined
   #captures = 0
-  /** The guest has sent something since the last capture, and it waits. */
+  /** True if frames sent since the last capture are buffered. */
   #hasSent = false
-  /** The record has changed. */
+  /** Called when the record has changed. */
   #updated: () => void = () => {}
   #isDiskWaiting = false
   #releasedEpoch = 0
-  /** Nobody could take over, and that was said. */
+  /** True once a status line has reported that the VM is unprotected. */
   #isUnprotected = false
   #lastLines: readonly string[] = []
-  /** Nobody has ended the guest: what it said last tells why it ended. */
+  /** True if the guest shut down by itself. Its last console lines then explain why. */
   hasEndedByItself = false
 
-  /** @param record - as committed with the grant of the lease */
+  /** @param record - the record as committed with the grant of the lease */
   constructor(deps: OutputCommitDeps, record: Uint8Array) {
     this.#deps = deps
     this.#protection = new ProtectionCore(decodeVmRecord(record), deps.unprotected)
   }
 
-  /** Who holds the guest, as committed. */
+  /** The committed in-sync set. */
   get inSync(): readonly NodeId[] {
     return this.#protection.inSync
   }
 
   /**
-   * Resolves when the record says that the guest has departed, and that `to` holds it. Rejects when
-   * that cannot be, or takes longer than {@link RELEASE_MS_MAX}.
+   * Resolves when the committed record has the departure and names `to` as in sync. Rejects if that
+   * fails or takes longer than {@link RELEASE_MS_MAX}.
    */
   async departed(to: NodeId): Promise<void> {
     const { clock, signal } = this.#deps
@@ -106,38 +108,42 @@ export class OutputCommit {
     throw new NotMovedError(`the lease does not say in time that the guest moves to ${to}`)
   }
 
-  /** It may take over as it is: for a moment nothing may be written there. */
+  /**
+   * Returns true if the node may still take over with its current state, so must not be resynced.
+   */
   mustStay(node: NodeId): boolean {
     return this.#protection.mustStay(node)
   }
 
-  /** Output waits until backups have the epoch. */
+  /** True if output waits until the standbys have its checkpoint. */
   get isHeld(): boolean {
     return this.#isHeld && !this.#isBestEffort
   }
 
-  /** The last epoch that whoever could take over holds; 0: none. */
+  /** The latest checkpoint that every standby which could take over has, or 0. */
   get releasedEpoch(): number {
     return this.#releasedEpoch
   }
 
-  /** The guest waits for the next epoch, which should come soon: its output, or its disk. */
+  /** True if output or a disk write waits for the next checkpoint. */
   get isWaiting(): boolean {
     return this.#output.isWaiting || this.isAwaited
   }
 
-  /** By a program, which may do nothing meanwhile: behind the network, or in the guest. */
+  /**
+   * True if a program may be blocked on the next checkpoint: a network client, or a disk writer.
+   */
   get isAwaited(): boolean {
     return this.#hasSent || this.#isDiskWaiting
   }
 
-  /** The guest does not write on before the next epoch. */
+  /** Reports that the guest's disk writes are blocked until the next checkpoint. */
   waitForDisk(): void {
     this.#isDiskWaiting = true
     this.#deps.waiting()
   }
 
-  /** While it is on, what the guest says is let out at once: a failover may undo it. */
+  /** While this is on, output is released at once, and a failover may undo it. */
   set isBestEffort(isOn: boolean) {
     if (isOn === this.#isBestEffort) return
     this.#isBestEffort = isOn
@@ -149,7 +155,7 @@ export class OutputCommit {
     for (const effect of this.#protection.step(input)) this.#perform(effect)
   }
 
-  /** What the guest printed. */
+  /** Accepts console lines from the guest. */
   print(lines: readonly string[]): void {
     this.#lastLines = [...this.#lastLines, ...lines].slice(-LAST_LINES_MAX)
     const wasFull = this.#output.isFull
@@ -160,7 +166,7 @@ export class OutputCommit {
     if (this.isWaiting) this.#deps.waiting()
   }
 
-  /** What the guest's network card sent. */
+  /** Accepts frames from the guest's network card. */
   send(frames: Uint8Array): void {
     const { port } = this.#deps
     port?.send(frames)
@@ -169,7 +175,7 @@ export class OutputCommit {
     this.#deps.waiting()
   }
 
-  /** The guest stands still: what it has printed is part of this epoch. */
+  /** Assigns the buffered output to the checkpoint being captured. The guest must be paused. */
   capture(): CapturedLines {
     this.#captures++
     this.#hasSent = false
@@ -178,9 +184,9 @@ export class OutputCommit {
     return this.#output.capture()
   }
 
-  /** The captured epoch has got its number. */
+  /** Reports the number of the captured checkpoint. */
   sealed(captured: CapturedLines, epoch: number): void {
-    // Frames went out under this number before the epoch had it.
+    // The port has already numbered the frames by counting captures.
     assert.equal(epoch, this.#captures, 'epochs are numbered as they are captured')
     this.#show(this.#output.sealed(captured, epoch))
   }
@@ -195,7 +201,7 @@ export class OutputCommit {
   #open(): void {
     const holds = this.#holds
     this.#whenSettled(() => {
-      if (this.#holds !== holds) return // a backup has come meanwhile
+      if (this.#holds !== holds) return // a standby has joined in the meantime
       this.#isOpen = true
       this.#hasSent = false
       this.#show(this.#output.open())
@@ -204,8 +210,8 @@ export class OutputCommit {
   }
 
   /**
-   * After a power failure of all hosts the guest may boot from the disk here. So output waits for
-   * that disk as it does for those of the backups.
+   * Runs `step` once the local disk has settled. After a power failure of all hosts the guest may
+   * boot from this disk, so output waits for it just as for the standbys' disks.
    */
   #whenSettled(step: () => void): void {
     const unsettled = this.#deps.unsettled()
@@ -252,7 +258,7 @@ export class OutputCommit {
     }
   }
 
-  /** That a guest is protected at first is what everybody expects. */
+  /** Reports changes of protection. The first protection is expected, and is not reported. */
   #tellProtection(members: readonly NodeId[]): void {
     const isUnprotected = members.length === 0
     if (isUnprotected === this.#isUnprotected) return
@@ -267,13 +273,13 @@ export class OutputCommit {
   async #update(wanted: VmRecord): Promise<void> {
     const { lease, clock, signal, lines, unsettled } = this.#deps
     try {
-      // A backup that leaves takes with it what only it has made durable.
+      // A departing standby may have the only durable copy of some writes, so flush locally first.
       await unsettled()
     } catch {
-      return // the record goes on naming those who have it
+      return // the record keeps naming the standbys that have them
     }
     const isEnd = wanted.state === 'stopped' && this.hasEndedByItself
-    // The end is heard on another socket than the console: by now all of that is read.
+    // The shutdown event and the console use different sockets. Two turns drain the console.
     for (let turn = 0; isEnd && turn < 2; turn++) await nextTurn()
     const record = isEnd ? { ...wanted, lastLines: lastLinesOf(this.#lastLines) } : wanted
     try {

@@ -5,16 +5,16 @@ import { sleep } from './sleep.ts'
 export interface PeerDialerDeps {
   readonly channels: BulkChannelProvider
   readonly clock: Clock
-  /** What each channel is opened for. */
+  /** The purpose with which each channel is opened. */
   readonly purpose: string
-  /** No attempt begins after its abort. */
+  /** No attempt starts after this signal aborts. */
   readonly signal: AbortSignal
   isAttached(peer: NodeId): boolean
-  /** Rejects if it cannot be attached now. */
+  /** Attaches a new channel. Rejects if that is not possible now. */
   attach(channel: BulkChannel): Promise<void>
 }
 
-/** Keeps channels to all peers: tries each until it is attached or no peer any more. */
+/** Keeps a channel to each peer, retrying until the peer is attached or removed. */
 export class PeerDialer {
   readonly #deps: PeerDialerDeps
   readonly #dialing = new Set<NodeId>()
@@ -26,7 +26,7 @@ export class PeerDialer {
     this.#peers = peers
   }
 
-  /** From now on channels can be attached. */
+  /** Starts dialling. Call it once channels can be attached. */
   start(): void {
     this.#isStarted = true
     this.setPeers(this.#peers)
@@ -41,7 +41,7 @@ export class PeerDialer {
     return this.#peers.includes(node)
   }
 
-  /** To be called when a peer was lost. */
+  /** Dials a peer unless that is in progress. Call it when a peer is lost. */
   redial(peer: NodeId): void {
     if (this.#dialing.has(peer)) return
     this.#dialing.add(peer)
@@ -57,11 +57,11 @@ export class PeerDialer {
         await attach(channel)
       } catch (error) {
         channel?.abort(error instanceof Error ? error : new Error(String(error)))
-        // Unreachable, or not ready yet: it is asked again, as long as it is a peer.
+        // The peer is unreachable or not ready yet, so retry.
         await sleep(clock, RECONNECT_MS, signal)
       }
     }
-    // In the same turn as the last look: a loss right after it must find nobody dialing.
+    // This is in the same turn as the last check, so that a loss right after it starts a new dial.
     this.#dialing.delete(peer)
   }
 }

@@ -5,16 +5,16 @@ import type { StatusLines } from './status-lines.ts'
 
 export interface PlugInDeps {
   readonly machine: Machine
-  /** Activated for this host. */
+  /** The port, already activated for this host. */
   readonly port: VmPort | undefined
   readonly commit: Pick<OutputCommit, 'send'>
   readonly lines: StatusLines
   readonly signal: AbortSignal
-  /** Another host has the VM. */
+  /** Called when another host has taken the VM over. */
   fenced(): void
 }
 
-/** Hands what the guest's network card sends to its port, until `signal` aborts. */
+/** Forwards the frames of the guest's network card to its port, until `signal` aborts. */
 export function plugIn({ machine, port, commit, lines, signal, fenced }: PlugInDeps): void {
   machine.addEventListener('frames', ({ detail }) => commit.send(detail.frames), { signal })
   machine.addEventListener(

@@ -102,13 +102,13 @@ class ShimSocket {
   #connection: Socket | undefined
   readonly listener = new NamelessSocket((connection) => {
     if (this.#connection) return connection.destroy()
-    connection.on('error', () => {}) // QEMU is gone, which others notice
+    connection.on('error', () => {}) // QEMU's exit is handled elsewhere
     connection.unref()
     this.#connection = connection
   })
 
   get connectionFd(): number | undefined {
-    // Node has no public way to it.
+    // Node has no public API for a socket's descriptor.
     const handle = (this.#connection as { readonly _handle?: { readonly fd: number } } | undefined)
       ?._handle
     return handle?.fd
@@ -125,6 +125,6 @@ function openUserfaultDevice(): number | undefined {
   try {
     return openSync('/dev/userfaultfd', constants.O_RDWR)
   } catch {
-    return undefined // it is root's alone, and new in Linux 6.1
+    return undefined // it needs root and Linux 6.1
   }
 }

@@ -23,25 +23,28 @@ import { readArmProcessor, registersIn } from './probe-arm.ts'
 import { converse, type QemuProbe } from './qemu/probe.ts'
 import type { QemuSpawner } from './qemu/spawner.ts'
 
+/** The result of {@link probeAccelerator}. */
 export interface AcceleratorProbe {
   readonly accelerator: QemuAccelerator
-  /** What guests see of this machine's; absent: theirs is emulated. */
+  /** This machine's CPU as guests see it. Absent if their CPU is emulated. */
   readonly processor?: HostProcessor
-  /** Why, for people. */
+  /** A human-readable reason for the result. */
   readonly reason: string
-  /** What would give this user KVM, as a command; absent where none does. */
+  /** A command that would give this user KVM, if there is one. */
   readonly fix?: string
 }
 
 export interface AcceleratorProbeInit extends AbortOptions {
   readonly qemu: QemuProbe
-  /** What is booted; made only where there is a KVM to try. A few instructions would prove little:
-   * a KVM was seen that ran firmware and boot loader but no kernel. */
+  /**
+   * The image to boot. A function is called only if there is a KVM to try. A full boot is needed:
+   * one KVM was seen to run the firmware and boot loader, but no kernel.
+   */
   readonly image: GuestImage | (() => Promise<GuestImage>)
   /**
-   * Starts the QEMU that is asked about the CPU. The guest always starts under the guard.
+   * Starts the QEMU that is queried about the CPU. The guest always starts under the guard.
    *
-   * @default one whose program ends with this process
+   * @default a spawner whose program ends with this process
    */
   readonly spawner?: QemuSpawner
   /** @default '/dev/kvm' */
@@ -53,10 +56,10 @@ const GUEST_MEMORY_BYTES = 128 * 1_048_576
 const POLL_INTERVAL_MS = 250
 
 /**
- * `kvm` if the demo guest really boots with it, otherwise `tcg`, which runs everywhere but slower.
- * The guest has the user, guard, machine type and CPU of a new VM on this host. It gets 8 s, not
- * counting the time that it waits for a CPU, and a minute at most. The caller keeps the result.
- * Rejects only on abort.
+ * Chooses `kvm` if the demo guest really boots with it, and otherwise `tcg`, which is slower but
+ * works everywhere. The guest has the user, guard, machine type and CPU of a new VM on this host.
+ * It gets 8 s, not counting time spent waiting for a CPU, and at most a minute. The caller should
+ * cache the result. Rejects only on abort.
  */
 export async function probeAccelerator(init: AcceleratorProbeInit): Promise<AcceleratorProbe> {
   const { qemu, kvmDevice = '/dev/kvm', signal } = init
@@ -89,7 +92,7 @@ export function explainFailure(
   device: string,
 ): Pick<AcceleratorProbe, 'reason' | 'fix'> {
   const output = error instanceof QemuStartError ? firstLine(error.output) : ''
-  // Only the QEMU of root runs as another user than the process that starts it.
+  // This happens only for root, whose QEMU runs as a different user.
   if (output.includes('KVM kernel module: Permission denied')) {
     return {
       reason: `${device} may not be opened by QEMU, which runs as nobody with the device's group`,
@@ -100,7 +103,7 @@ export function explainFailure(
   return { reason: `${device} exists but does not run a guest: ${why}` }
 }
 
-/** What lets this user open a device: its group, where that may, as on Debian and Ubuntu. */
+/** Returns a command that gives this user access to a device, through its group if possible. */
 export async function accessFix(device: string, groupFile = '/etc/group'): Promise<string> {
   const { mode, gid } = await stat(device)
   const groups = await readFile(groupFile, 'utf8').catch(() => '')
@@ -110,7 +113,7 @@ export async function accessFix(device: string, groupFile = '/etc/group'): Promi
   return `sudo usermod -aG ${name} $USER, then log in again`
 }
 
-/** Rejects if guests would lack what those on other hosts have. */
+/** Queries the host's CPU. Rejects if it lacks a feature that all guests need. */
 async function findProcessor(init: AcceleratorProbeInit): Promise<HostProcessor> {
   const { architecture, binary } = init.qemu
   if (architecture === 'aarch64') return await converse(binary, 'kvm', init, readArmProcessor)
@@ -120,7 +123,7 @@ async function findProcessor(init: AcceleratorProbeInit): Promise<HostProcessor>
   return readProcessor(model.props ?? {})
 }
 
-/** Resolves with `processor` and what only a running guest shows of it. */
+/** Boots a guest, and returns `processor` with the traits that only a running guest reveals. */
 async function bootWithKvm(
   { qemu, signal }: AcceleratorProbeInit,
   guest: GuestImage,
@@ -191,7 +194,7 @@ async function readRunQueueMs({ pid, vcpuThreads: [thread] }: Machine): Promise<
   return runQueueMsIn(await readFile(path, 'latin1').catch(() => ''))
 }
 
-/** Without the name of the program in front. */
+/** Returns the first line without the program name that prefixes it. */
 function firstLine(text: string): string {
   const [line = ''] = text.trim().split('\n', 1)
   return line.replace(/^\S+: /, '')

@@ -1,4 +1,4 @@
-/** Reads what tells an arm64 host with KVM from others. */
+/** Reads the traits that distinguish arm64 hosts with KVM. */
 import { createHash } from 'node:crypto'
 import { readdir, readFile } from 'node:fs/promises'
 import { join } from 'node:path'
@@ -6,12 +6,12 @@ import { type ArmTraits, findRegisterIds, gicVersionsFor } from './core/arm-host
 import type { HostProcessor } from './core/host-abilities.ts'
 import type { QmpClient } from './qmp/client.ts'
 
-/** Holds a CPU's maker, part and revision, to which a guest's kernel adapts itself. */
+/** The file with a CPU's vendor, part and revision, to which a guest's kernel adapts itself. */
 const MIDR_FILE = 'regs/identification/midr_el1'
 /** 64 bits are enough to tell a few kernels apart. */
 const DIGEST_CHARS = 16
 
-/** @param qmp - of a QEMU with KVM and without a machine */
+/** @param qmp - a connection to a QEMU that has KVM and no machine */
 export async function readArmProcessor(
   qmp: Pick<QmpClient, 'execute'>,
   cpuDirectory: string = '/sys/devices/system/cpu',

@@ -11,23 +11,24 @@ import type { Machine } from './machine.ts'
 import { DIRTY_LOG_QEMU_MAJOR_MAX } from './preload.ts'
 import type { QemuProbe } from './qemu/probe.ts'
 
+/** The result of {@link probeTiers}. */
 export interface TierProbe {
-  /** Ways to find dirty pages that work here, best first. */
+  /** The methods of finding dirty pages that work here, the best first. */
   readonly works: readonly TrackerTierName[]
-  /** Those that do not, and why. */
+  /** The methods that do not work, with the reasons. */
   readonly rejected: readonly { readonly tier: TrackerTierName; readonly reason: string }[]
   /** How long one scan of the tier `hash` takes here, for each GiB of memory in use. */
   readonly hashMsPerGibibyte?: number
 }
 
 export interface TierProbeInit extends AbortOptions {
-  /** What would run guests. Absent: only the memory of this process is tried. */
+  /** The QEMU and guest files to test with. If absent, only this process's memory is tested. */
   readonly guests?: { readonly qemu: QemuProbe; readonly guest: GuestFiles }
 }
 
-/** Best first. */
+/** All tiers, the best first. */
 const TIERS: readonly TrackerTierName[] = ['async', 'sync', 'log', 'hash', 'shadow']
-/** The smallest guest; nothing of it is ever run. */
+/** The smallest guest size. The guest never runs. */
 const GUEST_BYTES = 64 * 1_048_576
 const REGION_BYTES = 1_048_576
 /** The memory on which `hash` is timed: enough for all threads, and beyond most caches. */
@@ -39,11 +40,11 @@ const NO_LOG =
   'as distributions build it, and is not started by a script'
 
 /**
- * Lets the tracker test each of its ways on a real QEMU, started as one for a guest is (its user,
- * its sandbox, its guard) and never run: what this process may do may be forbidden there. Takes
- * 0.1 s. Where `hash` is the best tier, it also times that.
+ * Tests each tracking tier on a paused QEMU with the user, sandbox and guard of a real guest,
+ * because what this process may do can be forbidden there. It takes about 0.1 s. If `hash` is the
+ * best tier, it also measures that.
  *
- * Rejects with what keeps QEMU or the tracker from starting at all, as `ERR_ENDOPHYTE_NO_GUARD`,
+ * Rejects if QEMU or the tracker cannot start at all, for example with `ERR_ENDOPHYTE_NO_GUARD`,
  * `ERR_ENDOPHYTE_QEMU_START` or `ERR_RAM_NO_ADDON`.
  */
 export async function probeTiers({ guests, signal }: TierProbeInit = {}): Promise<TierProbe> {
@@ -55,7 +56,7 @@ export async function probeTiers({ guests, signal }: TierProbeInit = {}): Promis
   await using machine = createGuardedMachine(
     {
       ...guests,
-      accelerator: 'tcg', // makes no difference to memory, and is everywhere
+      accelerator: 'tcg', // always available, and tracking is the same
       kernelArguments: '',
       memoryBytes: GUEST_BYTES,
     },
@@ -98,7 +99,7 @@ async function tryTier(
   await primary.start()
 }
 
-/** Returns the milliseconds per GiB of the fastest scan: the others met other work. */
+/** Returns the milliseconds per GiB of the fastest scan, which other work disturbed least. */
 async function timeHash(): Promise<number> {
   const clock = createBoottimeClock()
   using region = createRegion({ bytes: TIMED_BYTES, name: 'mycelium-probe' })

@@ -7,10 +7,10 @@ import type { HeldLeases, VmConfig } from './host-types.ts'
 import { sleep } from './sleep.ts'
 
 /**
- * Waits until a guest that was given away runs elsewhere, or has to go on here: whoever got it may
- * die before it runs there, and then it stands with this host as with all in sync.
+ * Waits, after a handover, until the guest runs elsewhere or must resume here. The target may fail
+ * before it resumes the guest, and this host may then take over like any in-sync standby.
  *
- * @returns its lease, if it is to go on here
+ * @returns the lease, if the guest must resume here
  */
 export async function regain(
   { leases, clock }: { readonly leases: HeldLeases; readonly clock: Clock },

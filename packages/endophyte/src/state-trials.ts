@@ -4,39 +4,42 @@ import { StateTrialCore, type StateTrialEffect, type StateTrialInput } from './c
 import { MachineStateError } from './errors.ts'
 import type { Machine } from './machine.ts'
 
-/** Loading takes milliseconds, and on a machine that is far too busy a hundred times that. */
+/**
+ * The time limit for loading. It takes milliseconds, or 100 times that on an overloaded machine.
+ */
 const LOAD_MS_MAX = 10_000
 
 export interface StateTrialsDeps {
   readonly clock: Clock
-  /** One that only tries states, with the memory here: see `QemuRole`. */
+  /** Creates a machine with the role `try` over the local memory: see `QemuRole`. */
   readonly createMachine: () => Machine
-  /** The guest cannot go on here. */
+  /** Called when the guest cannot be resumed on this host. */
   readonly gaveUp: (error: MachineStateError) => void
-  /** It cannot be tried now. */
+  /** Called when a trial could not be run. */
   readonly failed: (error: Error) => void
 }
 
-/** Finds out whether the guest could go on here: the I/O shell around {@link StateTrialCore}. */
+/** Tests whether this standby could resume the guest: the I/O shell of {@link StateTrialCore}. */
 export class StateTrials {
   readonly #deps: StateTrialsDeps
   readonly #core = new StateTrialCore()
   #machine: Machine | undefined
   #isStopped = false
-  /** Settles, never rejects, when the last trial has ended. */
+  /** Resolves when the latest trial has ended. Never rejects. */
   #trial: Promise<void> = Promise.resolve()
 
   constructor(deps: StateTrialsDeps) {
     this.#deps = deps
   }
 
-  /** A state like that of the last epoch could be loaded here. */
+  /** True if a state like that of the last checkpoint has loaded here. */
   get isUsable(): boolean {
     return this.#core.isUsable
   }
 
-  /** An epoch is whole here. The next must not be applied before it resolves, which mostly is at
-   * once. */
+  /**
+   * Reports an applied checkpoint. Await it before applying the next. It usually resolves at once.
+   */
   async applied(state: DeviceState): Promise<void> {
     await this.#step({ type: 'applied', state, at: this.#deps.clock.now() })
   }
@@ -93,9 +96,12 @@ export class StateTrials {
     await this.#end(error)
   }
 
-  /** @param error - nothing: the state was loaded */
+  /**
+   * Ends a trial.
+   * @param error - undefined if the state loaded
+   */
   async #end(error: unknown): Promise<void> {
-    // The memory is not its own.
+    // The trial machine does not own the memory.
     await this.#machine?.leaveRegion()
     this.#machine = undefined
     if (this.#isStopped) return

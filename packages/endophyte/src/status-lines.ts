@@ -1,7 +1,7 @@
-/** Lines for people about things that may go on for long: each is said once, until it changes. */
+/** Emits status lines, and suppresses repeats while a condition lasts. */
 export class StatusLines {
   readonly #emit: (text: string) => void
-  /** What was said last, by topic. */
+  /** The last line of each topic. */
   readonly #said = new Map<string, string>()
 
   constructor(emit: (text: string) => void) {
@@ -9,8 +9,9 @@ export class StatusLines {
   }
 
   /**
-   * @param topic - what it is about, one of few; a line that comes again under its topic is not
-   * said again before {@link over}. None: said in any case.
+   * Emits a line.
+   * @param topic - one of a few keys. A repeat of the topic's last line is suppressed until
+   * {@link over}. A line without a topic is always emitted.
    */
   say(text: string, topic?: string): void {
     if (topic !== undefined) {
@@ -20,7 +21,7 @@ export class StatusLines {
     this.#emit(text)
   }
 
-  /** It has passed: if it comes again it is said again. */
+  /** Marks a topic's condition as ended, so that its next line is emitted. */
   over(topic: string): void {
     this.#said.delete(topic)
   }

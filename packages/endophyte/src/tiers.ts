@@ -5,7 +5,7 @@ export function comparesContent(tier: TrackerTierName): boolean {
   return tier === 'hash' || tier === 'shadow'
 }
 
-/** A line for people, unless the best tier is used: others make each epoch longer. */
+/** Returns a status line, unless the best tier is used. Other tiers make checkpoints slower. */
 export function describeTracker({ tier, rejected }: TrackerInfo, pid: number): string | undefined {
   if (rejected.length === 0) return undefined
   const reasons = Map.groupBy(rejected, ({ reason }) => reason.replaceAll(`process ${pid}`, 'QEMU'))

@@ -15,16 +15,16 @@ import { findCpuGroup, QUOTA_PERIOD_US, quotaUs } from './core/cpu-group.ts'
 const GROUP_PREFIX = 'mycelium-vcpu-'
 
 /**
- * Limits the processor time of a guest's vCPUs, and of nothing else of its QEMU: that must answer.
+ * Limits the CPU time of a guest's vCPUs. QEMU's other threads stay responsive.
  *
- * Everything here is synchronous: a write to a control group takes some microseconds, less than a
- * way through the thread pool, and the limit must be off before QEMU is asked to stop.
+ * All methods are synchronous. A write to a cgroup takes microseconds, less than the thread pool's
+ * overhead, and the limit must be lifted before QEMU is asked to pause.
  */
 export class VcpuQuota {
   readonly #folder: string
   readonly #version: 1 | 2
   readonly #threads: number
-  /** Of the file that says the limit. */
+  /** The descriptor of the cgroup file that holds the limit. */
   readonly #fd: number
   #intensity = 0
   #written = ''
@@ -37,10 +37,10 @@ export class VcpuQuota {
   }
 
   /**
-   * Puts threads into a group of their own, without a limit.
+   * Moves threads into a new cgroup, without a limit.
    *
-   * @param pid - of their process, a child of this one; names the group
-   * @throws the system's error: no groups, or no right to make one
+   * @param pid - their process, a child of this one. It names the group.
+   * @throws the system's error if cgroups are missing or not writable
    */
   static open(pid: number, threads: readonly number[]): VcpuQuota {
     const place = findPlace()
@@ -52,8 +52,8 @@ export class VcpuQuota {
       if (version === 1) {
         writeFileSync(join(folder, 'cpu.cfs_period_us'), `${QUOTA_PERIOD_US}`)
       } else {
-        // In this order: a group with processes hands a controller on only to threads. It goes on
-        // doing so: guests beside this one may need it.
+        // The order matters: a group with processes delegates a controller only to threaded groups.
+        // The controller stays enabled, because other guests may need it.
         writeFileSync(join(folder, 'cgroup.type'), 'threaded')
         writeFileSync(join(parent, 'cgroup.subtree_control'), '+cpu')
       }
@@ -67,15 +67,16 @@ export class VcpuQuota {
   }
 
   /**
-   * @param intensity - part of the time in which the vCPUs do not run, from now on; 0: no limit
-   * @returns false: somebody has taken the group away, and its limit with it
+   * Sets the limit.
+   * @param intensity - the share of time in which the vCPUs do not run, or 0 for no limit
+   * @returns false if the group, and so its limit, has been removed
    */
   limit(intensity: number): boolean {
     this.#intensity = intensity
     return this.#write(intensity)
   }
 
-  /** Off, until {@link restore}: a vCPU that waits for its time does not stop before. */
+  /** Lifts the limit until {@link restore}, because a throttled vCPU cannot pause until it runs. */
   lift(): void {
     this.#write(0)
   }
@@ -84,7 +85,7 @@ export class VcpuQuota {
     this.#write(this.#intensity)
   }
 
-  /** When the threads are gone. */
+  /** Removes the group. Call it when the threads are gone. */
   close(): void {
     closeSync(this.#fd)
     removeGroup(this.#folder)
@@ -104,18 +105,18 @@ export class VcpuQuota {
   }
 }
 
-/** Removes the groups of guests that are gone, whose hosts were killed before they could. */
+/** Removes the groups that killed host processes have left behind. */
 export function sweepVcpuQuotas(): void {
   try {
     const folder = findPlace()?.folder
     if (folder === undefined) return
     for (const name of readdirSync(folder)) {
       const pid = name.startsWith(GROUP_PREFIX) && name.slice(GROUP_PREFIX.length)
-      // One that is just being made has no thread yet, but a process.
+      // A group that is being created has no thread yet, but its process exists.
       if (pid !== false && !existsSync(`/proc/${pid}`)) removeGroup(join(folder, name))
     }
   } catch {
-    // Whoever may not look here has left nothing here.
+    // A process that cannot read this directory has created no groups in it.
   }
 }
 
@@ -124,7 +125,7 @@ function findPlace(): ReturnType<typeof findCpuGroup> {
   return findCpuGroup(read('cgroup'), read('mountinfo'))
 }
 
-/** The kernel keeps a group that has threads. */
+/** Removes a group if it can. The kernel refuses while the group has threads. */
 function removeGroup(folder: string): void {
   try {
     rmdirSync(folder)

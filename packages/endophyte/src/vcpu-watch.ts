@@ -1,20 +1,20 @@
 import { closeSync, openSync, readSync } from 'node:fs'
 
-/** Timers know whole milliseconds, and a guest that has answered is idle within a part of one. */
+/** The first polls block briefly, because timers have 1 ms resolution and a guest idles sooner. */
 const NAP_MS = 0.1
 const NAPS_MAX = 6
-/** The state comes behind a number and a name of 16 bytes at most: proc_pid_stat(5). */
+/** The state follows the id and a name of at most 16 bytes: see proc_pid_stat(5). */
 const STAT_BYTES = 48
 const NAME_END = 0x29
 const RUNNING = 0x52
 
-/** Tells when a guest has nothing to do, by what the kernel says of the threads of its vCPUs. */
+/** Detects when a guest is idle, from the scheduler state of its vCPU threads. */
 export class VcpuWatch implements Disposable {
   readonly #fds: number[] = []
   readonly #stat = new Uint8Array(STAT_BYTES)
   readonly #pillow = new Int32Array(new SharedArrayBuffer(Int32Array.BYTES_PER_ELEMENT))
 
-  /** Where the threads cannot be looked at, the guest is never idle. */
+  /** If the threads cannot be inspected, the guest never counts as idle. */
   constructor(pid: number, threads: readonly number[]) {
     try {
       for (const thread of threads)
@@ -24,7 +24,7 @@ export class VcpuWatch implements Disposable {
     }
   }
 
-  /** Calls back once, perhaps at once, when no vCPU runs or wants to. @returns what cancels it */
+  /** Calls back once when no vCPU is runnable, possibly at once. Returns a cancel function. */
   whenIdle(callback: () => void): () => void {
     let cancel = (): void => {}
     const look = (naps: number): void => {
@@ -52,7 +52,7 @@ export class VcpuWatch implements Disposable {
     try {
       return this.#fds.length > 0 && !this.#fds.some((fd) => this.#isRunning(fd))
     } catch {
-      return false // QEMU is gone, which its exit tells
+      return false // QEMU is gone, which its exit event reports
     }
   }
 

@@ -11,7 +11,7 @@ export interface WatchFaultsDeps {
   readonly clock: Clock
   readonly signal: AbortSignal
   emit(name: 'fault', detail: EndophyteEvents['fault']): void
-  /** Called after each check that finds the fault, with the reason for a host that ends by it. */
+  /** Called after each check that finds the fault, with the error to use if the host ends. */
   found(fault: MachineFault, reason: Error): void
 }
 
@@ -24,7 +24,7 @@ const REASONS: Readonly<Record<MachineFault, () => Error>> = {
 export function watchFaults(deps: WatchFaultsDeps): void {
   const { machine } = deps
   const { disk } = machine
-  // Each has a loop of its own, because a check of a disk that hangs does not return.
+  // Each fault has its own loop, because the check of a hung disk never returns.
   void watch(deps, 'qemu-hung', () => machine.isHung())
   if (disk) void watch(deps, 'disk-missing', () => disk.isMissing())
 }

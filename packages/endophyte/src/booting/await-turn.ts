@@ -7,16 +7,17 @@ import { decodeVmRecord, encodeVmRecord } from '../core/vm-record.ts'
 import { sleep } from '../sleep.ts'
 import type { BootingConfig, BootingHostDeps } from './types.ts'
 
-/** For the host whose turn it is to start and to ask for the lease; it may be dead. */
+/** How long other hosts wait for the preferred host to acquire the lease. It may have failed. */
 const HEAD_START_MS = 10_000
 
+/** The right to boot the VM. */
 export interface Turn {
   readonly lease: HeldLease
-  /** Ran it, and did not hand it over. */
+  /** The previous host, if it ran the VM and did not hand it over. */
   readonly away?: NodeId
 }
 
-/** Stands in line for the lease of a VM. Resolves with nothing when its guest has ended. */
+/** Waits for the lease of a VM. Resolves with undefined if the guest has shut down. */
 export async function awaitTurn(
   { leases, clock }: Pick<BootingHostDeps, 'leases' | 'clock'>,
   config: BootingConfig,

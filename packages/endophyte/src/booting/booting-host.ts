@@ -25,10 +25,11 @@ import { awaitTurn, type Turn } from './await-turn.ts'
 import { DiskCable } from './disk-cable.ts'
 import type { AttachedDisk, BootingConfig, BootingHost, BootingHostDeps } from './types.ts'
 
-/** A guest that its disk has halted repeats the request after so long. */
+/** The delay before a guest that a disk error has halted retries the request. */
 const RETRY_MS = 1_000
 const RUNS = 'runs it'
 
+/** Implements {@link BootingHost}: failover by rebooting the guest from a shared disk. */
 export class BootingVmHost extends TypedTarget<EndophyteEvents> implements BootingHost {
   readonly #deps: BootingHostDeps
   readonly #config: BootingConfig
@@ -36,14 +37,14 @@ export class BootingVmHost extends TypedTarget<EndophyteEvents> implements Booti
   readonly #ending = new AbortController()
   readonly #end = Promise.withResolvers<Error | undefined>()
   readonly #lines = new StatusLines((text) => this.emit('status', { text }))
-  /** Settles, never rejects, when nothing is left. */
+  /** Resolves when `run` has ended and released everything. Never rejects. */
   #ran: Promise<unknown> | undefined
   #lease: HeldLease | undefined
   #machine: LoneMachine | undefined
   #heirs: Heirs | undefined
   #standbys: readonly NodeId[] = []
   #lastLines: readonly string[] = []
-  /** What the record is to say when the guest leaves in order. */
+  /** The final fields of the lease record, set on an orderly shutdown or handover. */
   #farewell: Partial<VmRecord> | undefined
   #recorded: Promise<void> = Promise.resolve()
 
@@ -73,7 +74,7 @@ export class BootingVmHost extends TypedTarget<EndophyteEvents> implements Booti
   }
 
   pressPowerButton(): void {
-    this.#machine?.pressPowerButton().catch(() => {}) // it does not run yet, or has ended
+    this.#machine?.pressPowerButton().catch(() => {}) // not running yet, or ended
   }
 
   async shutDown(): Promise<void> {
@@ -149,7 +150,10 @@ export class BootingVmHost extends TypedTarget<EndophyteEvents> implements Booti
     this.#record()
   }
 
-  /** Until the end. The guest goes on only with a disk that has all it was told is written. */
+  /**
+   * Keeps the disk attached until the host ends. After a reconnect the guest continues only if the
+   * disk still has every acknowledged write.
+   */
   async #keep(first: AttachedDisk, cable: DiskCable): Promise<void> {
     const { signal } = this.#ending
     try {
@@ -197,13 +201,13 @@ export class BootingVmHost extends TypedTarget<EndophyteEvents> implements Booti
   }
 
   async #poweredOff(): Promise<void> {
-    // The end is heard on another socket than the console: by then all of that is read.
+    // The shutdown event and the console use different sockets. Two turns drain the console.
     for (let turn = 0; turn < 2; turn++) await nextTurn()
     const lastLines = lastLinesOf(this.#lastLines)
     await this.#leave({ state: 'stopped', lastLines }, 'the guest has shut down')
   }
 
-  /** The record first: the guard gives the lease back as soon as QEMU is dead. */
+  /** Updates the record and then stops. The guard releases the lease as soon as QEMU is dead. */
   async #leave(farewell: Partial<VmRecord>, why: string): Promise<void> {
     this.#farewell = { ...this.#farewell, ...farewell }
     this.#record()
@@ -223,7 +227,7 @@ export class BootingVmHost extends TypedTarget<EndophyteEvents> implements Booti
           await lease.update(record, { signal })
           return this.emit('in-sync', { members: inSync })
         } catch {
-          // Nobody grants leases now. If that lasts, this one is lost.
+          // The lease server is unavailable. If that lasts, the lease expires.
           await sleep(this.#deps.clock, UPDATE_RETRY_MS, signal)
         }
       }
@@ -235,10 +239,10 @@ export class BootingVmHost extends TypedTarget<EndophyteEvents> implements Booti
     this.#finish(new VmLeaseLostError(text, { cause: this.#lease?.lost.reason }))
   }
 
-  /** The first reason counts. */
+  /** Ends this host. Only the first reason is kept. */
   #finish(reason: Error | undefined): void {
     this.#ending.abort(reason)
     this.#end.resolve(reason)
-    void this.#machine?.stop() // also one that still starts
+    void this.#machine?.stop() // also a machine that is still starting
   }
 }

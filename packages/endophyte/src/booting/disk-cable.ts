@@ -2,17 +2,18 @@ import { connect, type Socket } from 'node:net'
 import { NamelessSocket } from '../qemu/nameless-socket.ts'
 
 /**
- * Leads QEMU to whatever serves its disk at the moment. QEMU may open no path of the node; and here
- * its connection waits for the next server, where it would try again up to 16 s late.
+ * Proxies QEMU's NBD connection to whichever server currently serves the disk. QEMU may not open
+ * paths of the node. The proxy also holds the connection until the next server is there, whereas
+ * QEMU's own retry could be up to 16 s late.
  */
 export class DiskCable implements Disposable {
   readonly #socket = new NamelessSocket((client) => this.#take(client))
   #path: string | undefined
-  /** QEMU has one connection at a time. */
+  /** QEMU's connection. It has only one at a time. */
   #client: Socket | undefined
   #server: Socket | undefined
 
-  /** For QEMU to connect to. */
+  /** The descriptor of the socket to which QEMU connects. */
   get fd(): number {
     return this.#socket.fd
   }
@@ -22,7 +23,7 @@ export class DiskCable implements Disposable {
     this.#join()
   }
 
-  /** QEMU connects again, and repeats what was not answered. */
+  /** Drops the server. QEMU then reconnects and repeats its unanswered requests. */
   unplug(): void {
     this.#path = undefined
     if (this.#server) this.#drop()

@@ -3,47 +3,60 @@ import type { BootOrder } from '../core/boot-turn.ts'
 import type { EndophyteEvents, EndophyteHostDeps, VmConfig } from '../host-types.ts'
 import type { Heirs } from '../machine.ts'
 
-/** A disk that is served by NBD on this machine, and to no other writer, until it is disposed. */
+/** A disk that NBD serves on this machine, with no other writer, until it is disposed. */
 export interface AttachedDisk extends AsyncDisposable {
   readonly socketPath: string
   readonly exportName: string
-  /** For {@link DiskRequest.resume}. */
+  /** The value to pass as {@link DiskRequest.resume} when the disk is attached again. */
   readonly continuity: number
-  /** Resolves when it is not served any more. Never rejects. */
+  /** Resolves when the disk is no longer served. Never rejects. */
   readonly lost: Promise<void>
 }
 
+/** The options for attaching the guest's disk. */
 export interface DiskRequest extends Required<AbortOptions> {
-  /** The guest runs, and counts on all that it wrote under this continuity, flushed or not. */
+  /**
+   * The continuity of the earlier attachment. It is set when the guest is already running, and so
+   * depends on every write made under it, flushed or not.
+   */
   readonly resume?: number
-  /** Ran the guest before, and may be dead: not worth waiting for. */
+  /** The node that ran the guest before. It may have failed, so it is not worth waiting for. */
   readonly away?: NodeId
 }
 
 export interface BootingHostDeps extends Omit<EndophyteHostDeps, 'channels'> {
-  /** Waits as long as that can help. If it rejects, the guest ends here and boots again. */
+  /**
+   * Attaches the disk, and waits as long as that may still succeed. If it rejects, the guest ends
+   * here and is booted again.
+   */
   readonly attachDisk: (request: DiskRequest) => Promise<AttachedDisk>
 }
 
 export type BootingConfig = BootOrder & Pick<VmConfig, 'vm' | 'ttlMs'>
 
-/** One host of a VM whose disk all hosts reach, and whose memory dies with the one that runs it. */
+/**
+ * One host of a VM with cold failover: all hosts can reach the disk, memory is not replicated, and
+ * the guest reboots when its host fails.
+ */
 export interface BootingHost extends AsyncDisposable, TypedEvents<EndophyteEvents> {
   /**
-   * Waits for the lease, boots the guest, and runs it. Once only. Resolves with why it does not run
-   * or wait here any more, with nothing after `stop`. Rejects if it cannot be booted here.
+   * Waits for the lease, then boots and runs the guest. Call it once. Resolves with the reason why
+   * the VM no longer runs or waits here, or undefined after `stop`. Rejects if the guest cannot
+   * boot here.
    */
   run(): Promise<Error | undefined>
-  /** Other hosts that wait to boot it: the record of the lease names them as `inSync`. */
+  /**
+   * Sets the other hosts that are ready to boot the guest. The lease record has them as `inSync`.
+   */
   setStandbys(nodes: readonly NodeId[]): void
-  /** As that of `EndophyteHost`. */
+  /** See `EndophyteHost.setHeirs`. */
   setHeirs(heirs: Heirs): void
-  /** As that of `EndophyteHost`. */
+  /** See `EndophyteHost.pressPowerButton`. */
   pressPowerButton(): void
-  /** Cuts the guest's power for good: nobody boots it. Where it does not run, as `stop`. */
+  /** Powers the guest off permanently: no host boots it again. On a standby this equals `stop`. */
   shutDown(): Promise<void>
-  /** Cuts its power, and lets a standby boot it. Rejects `ERR_ENDOPHYTE_NOT_MOVED`. */
+  /** Powers the guest off and lets a standby boot it. May reject with `ERR_ENDOPHYTE_NOT_MOVED`. */
   handOver(to: NodeId): Promise<void>
-  /** Ends the guest here, or the waiting. Idempotent. */
+  /** Stops the guest here, or stops waiting for the lease. Idempotent. */
   stop(): Promise<void>
 }

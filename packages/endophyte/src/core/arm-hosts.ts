@@ -1,21 +1,21 @@
 /**
- * What tells arm64 hosts with KVM apart. Their guests see the host's own CPU, so one MIDR is not
+ * Compares arm64 hosts with KVM. Their guests see the host's own CPU, so an equal MIDR is not
  * enough for two hosts to exchange a running guest.
  */
 import type { GicVersion } from './qemu-command.ts'
 
-/** What an arm64 host tells beside the MIDR of its first CPU. */
+/** What an arm64 host reports in addition to the MIDR of its first CPU. */
 export interface ArmTraits {
-  /** Those that its KVM can give guests. */
+  /** The GIC versions that its KVM can give guests. */
   readonly gicVersions: readonly GicVersion[]
   /** The distinct MIDRs of its cores, sorted. A vCPU may run on any of them. */
   readonly coreKinds: readonly string[]
-  /** The system registers that its kernel saves for a vCPU. Absent: they could not be read. */
+  /** The system registers that its kernel saves for a vCPU. Absent if they could not be read. */
   readonly registers?: { readonly count: number; readonly digest: string }
 }
 
 export interface ArmGuest {
-  /** Absent: each host's QEMU chooses. */
+  /** The guest's GIC version. If it is absent, each host's QEMU chooses. */
   readonly gicVersion?: GicVersion | undefined
   readonly cpus: number
 }
@@ -23,16 +23,16 @@ export interface ArmGuest {
 /** GICv2 has eight CPU interfaces. */
 const GIC_2_CPUS_MAX = 8
 
-/** The versions that can serve so many vCPUs, the best first. */
+/** Returns the GIC versions that support this many vCPUs, the best first. */
 export function gicVersionsFor(cpus: number): readonly GicVersion[] {
   return cpus > GIC_2_CPUS_MAX ? [3] : [3, 2]
 }
 
 /**
- * Why a host cannot load the state of a guest that runs on `source`, for people; nothing: it can,
- * as far as is known without trying.
+ * Explains why `host` cannot load the state of a guest that runs on `source`. Returns undefined if
+ * no obstacle is known without trying.
  *
- * @param way - `both`: the guest must be able to return, too
+ * @param way - `both` if the guest must also be able to move back
  */
 export function whyCannotLoad(
   { host, source }: { readonly host: ArmTraits; readonly source: ArmTraits },
@@ -73,7 +73,7 @@ const ID_PREFIXES = [0x40, 0x60]
  * lists them. They are stored as a 32-bit count and 64-bit ids in ascending order, all big-endian
  * (`cpreg_vmstate_indexes` in QEMU's target/arm/machine.c).
  *
- * @returns nothing if the state has no such list
+ * @returns undefined if the state has no such list
  */
 export function findRegisterIds(state: Uint8Array): readonly bigint[] | undefined {
   const view = new DataView(state.buffer, state.byteOffset, state.byteLength)

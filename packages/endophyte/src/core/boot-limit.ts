@@ -6,9 +6,9 @@ const RUNNING_MS_MAX = 8_000
 const ELAPSED_MS_MAX = 60_000
 
 export interface BootTimes {
-  /** Since QEMU was started. */
+  /** The time since QEMU was started. */
   readonly elapsedMs: number
-  /** Since the guest was allowed to run. */
+  /** The time since the guest was allowed to run. */
   readonly runningMs: number
   /** How long its vCPU has waited for a CPU of the host. */
   readonly runQueueMs: number

@@ -1,26 +1,30 @@
-/** Whose turn it is to boot a guest whose memory nobody holds. */
+/** Decides which host boots a guest whose memory is not replicated. */
 import type { FencingEpoch, LeaseView, NodeId } from '@mycelium/interface'
 import { decodeVmRecord } from './vm-record.ts'
 
+/** What a host needs to know to decide whether it boots the guest. */
 export interface BootOrder {
   readonly self: NodeId
-  /** Of the lease when the VM was last to be started: an end until then does not count. */
+  /** The fencing epoch when the VM's start was last requested. Shutdowns up to it are ignored. */
   readonly after: FencingEpoch
-  /** This host is to be the first that runs it. */
+  /** True if this host should be the first to run the guest. */
   readonly isFirst: boolean
-  /** Who ran it has something that others lack: when all hosts start, it goes first. */
+  /** True if the previous host has data that the others lack, so it goes first when all start. */
   readonly prefersRunner?: boolean
 }
 
 /**
  * - `called`: it is this host's turn
- * - `later`: it is another's, who gets a head start
- * - `any`: it runs, or its host has died: whoever gets the lease next
- * - `never`: it has ended
+ * - `later`: it is the turn of another host, which gets a head start
+ * - `any`: the guest runs or its host has failed, and whoever gets the lease next boots it
+ * - `never`: the guest has shut down
  */
 export type BootTurn = 'called' | 'later' | 'any' | 'never'
 
-/** @throws {RecordError} */
+/**
+ * Decides from the lease whose turn it is.
+ * @throws {RecordError}
+ */
 export function bootTurn(view: Pick<LeaseView, 'epoch' | 'record'>, order: BootOrder): BootTurn {
   if (view.epoch <= order.after || view.record.length === 0) {
     return order.isFirst ? 'called' : 'later'

@@ -1,16 +1,18 @@
-/** A longer line of the guest is given in pieces of this length. */
+/** The maximum length of a console line. Longer lines are split. */
 export const CONSOLE_LINE_BYTES_MAX = 4_096
 
 const NEWLINE = 0x0a
 
-/** Cuts what a guest prints into lines, without their ends (`\r\n` from a serial port). Bytes that
- * are no UTF-8 become U+FFFD: a guest may print anything. */
+/**
+ * Splits console output into lines, without their endings (CR LF from a serial port). Invalid UTF-8
+ * becomes U+FFFD, since a guest may print anything.
+ */
 export class ConsoleLines {
   readonly #decoder = new TextDecoder('utf-8')
   readonly #line = new Uint8Array(CONSOLE_LINE_BYTES_MAX)
   #length = 0
 
-  /** @returns the lines that are complete now */
+  /** Adds bytes, and returns the lines that they complete. */
   push(bytes: Uint8Array): string[] {
     const lines: string[] = []
     for (const byte of bytes) {

@@ -1,14 +1,16 @@
 /**
- * The first half of a planned move: the guest is slowed down more and more, until what is left to
- * send is so little that it can stand still for that. Without I/O.
+ * The first phase of a live migration, without I/O. The guest is throttled progressively until so
+ * little is left to send that it can be paused for the rest.
  */
 import type { MonotonicMs } from '@mycelium/interface'
 
-/** Part of the buffer that an epoch may bring for the next one to be the last. Higher: guests that
- * write fast are moved too. Lower: they stand still for less. */
+/**
+ * A checkpoint that fills at most this share of the buffer allows the next one to be the last.
+ * Higher values let faster writers migrate. Lower values shorten the downtime.
+ */
 const CONVERGED_LEVEL = 0.05
 const INTENSITY_MAX = 0.9
-/** Of the time; then the guest is as slow as it gets, and has the rest to come to an end. */
+/** The share of the time limit over which throttling rises to its maximum, where it then stays. */
 const RISE_PART = 0.5
 
 export class Convergence {
@@ -16,23 +18,26 @@ export class Convergence {
   readonly #beganAt: MonotonicMs
   #isReached = false
 
-  /** @param limitMs - how long it may take */
+  /** @param limitMs - the time limit for converging */
   constructor(now: MonotonicMs, limitMs: number) {
     this.#beganAt = now
     this.endsAt = now + limitMs
   }
 
-  /** The next epoch may be the last. */
+  /** True if the next checkpoint may be the last. */
   get isReached(): boolean {
     return this.#isReached
   }
 
-  /** @param level - what an epoch brought, as part of the buffer */
+  /**
+   * Records a delivered checkpoint.
+   * @param level - its size as a share of the buffer
+   */
   arrived(level: number): void {
     this.#isReached = level <= CONVERGED_LEVEL
   }
 
-  /** Part of the time in which the guest shall do nothing. */
+  /** Returns the share of time for which the guest should be paused. */
   intensityAt(now: MonotonicMs): number {
     const riseMs = (this.endsAt - this.#beganAt) * RISE_PART
     return INTENSITY_MAX * Math.min(1, (now - this.#beganAt) / riseMs)

@@ -31,10 +31,10 @@ const AMD_CONTROLS = [
   ...['amd-ssbd', 'virt-ssbd', 'amd-no-ssb', 'amd-psfd'],
 ]
 
-/** The makers whose CPUs have AMD's speculation controls. */
+/** The vendors whose CPUs have AMD's speculation controls. */
 const LIKE_AMD = ['AuthenticAMD', 'HygonGenuine']
 
-/** For a feature, the one without which QEMU refuses it or guests cannot use it. */
+/** Maps a feature to its prerequisite, without which QEMU refuses it or guests cannot use it. */
 const PREREQUISITES: Readonly<Record<string, string>> = {
   invpcid: 'pcid',
   stibp: 'spec-ctrl',

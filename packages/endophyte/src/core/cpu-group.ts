@@ -1,24 +1,27 @@
 /**
- * Where the processor time of some threads of this process's children can be limited: a control
- * group of Linux, of version 1 or 2. Pure. See cgroups(7) and Documentation/admin-guide/cgroup-v2.
+ * The cgroup (version 1 or 2) under which the CPU time of child threads can be limited. See
+ * cgroups(7) and Documentation/admin-guide/cgroup-v2.
  */
 
 export interface CpuGroupPlace {
   readonly version: 1 | 2
-  /** The group of this process, in which others are made. */
+  /** The directory of this process's cgroup, in which new groups are created. */
   readonly folder: string
 }
 
-/** From one look of the kernel at what threads have used to the next. The usual 100 ms would let a
- * guest stand still for so long at a time, and delay each `stop` that finds it so. */
+/**
+ * The period of the CPU quota. The usual 100 ms would pause a guest for that long at a time, and
+ * delay every `stop` that arrives during such a pause.
+ */
 export const QUOTA_PERIOD_US = 10_000
-/** The kernel takes no less. */
+/** The smallest quota that the kernel accepts. */
 const QUOTA_US_MIN = 1_000
 
 /**
- * @param groups - /proc/self/cgroup
- * @param mounts - /proc/self/mountinfo
- * @returns nothing if no group is mounted that could do it
+ * Finds this process's cgroup for the CPU controller.
+ * @param groups - the content of /proc/self/cgroup
+ * @param mounts - the content of /proc/self/mountinfo
+ * @returns undefined if no suitable hierarchy is mounted
  */
 export function findCpuGroup(groups: string, mounts: string): CpuGroupPlace | undefined {
   // ID:CONTROLLERS:PATH; version 2 has the ID 0 and no controllers here.
@@ -29,7 +32,7 @@ export function findCpuGroup(groups: string, mounts: string): CpuGroupPlace | un
   if (path === undefined) return undefined
   const version = first ? 1 : 2
   for (const mount of mounts.split('\n')) {
-    // ID PARENT DEVICE ROOT PLACE OPTIONS [TAG...] - TYPE SOURCE OPTIONS
+    // ID PARENT DEVICE ROOT MOUNTPOINT OPTIONS [TAG...] - TYPE SOURCE OPTIONS
     const [before = '', after = ''] = mount.split(' - ')
     const [type, , options = ''] = after.split(' ')
     const isIt = first
@@ -43,7 +46,7 @@ export function findCpuGroup(groups: string, mounts: string): CpuGroupPlace | un
   return undefined
 }
 
-/** `path` as seen from `root`, as '' or '/...'. In a container only a part of the tree is there. */
+/** Returns `path` relative to `root`, as '' or '/...'. A container mounts only a subtree. */
 function within(path: string, root: string): string | undefined {
   const base = root === '/' ? '' : root
   if (path !== base && !path.startsWith(`${base}/`)) return undefined
@@ -51,7 +54,7 @@ function within(path: string, root: string): string | undefined {
   return below === '/' ? '' : below
 }
 
-/** Microseconds per period for `threads` together; undefined: no limit. */
+/** Returns the microseconds per period for all `threads` together, or undefined for no limit. */
 export function quotaUs(intensity: number, threads: number): number | undefined {
   if (intensity <= 0) return undefined
   return Math.max(QUOTA_US_MIN, Math.round((1 - intensity) * threads * QUOTA_PERIOD_US))

@@ -1,57 +1,56 @@
 /**
- * What a backup does with the disk of its VM, without I/O.
+ * The state machine of a standby's disk, without I/O.
  *
- * Memory and disk are of one moment, or the backup does not take over. The writes of an epoch wait
- * aside until its memory is applied; then they go to the disk through a journal, as a whole. While
- * the backup is being filled its disk is of no moment, and whatever comes is written at once: it is
- * one again with the first epoch whose memory is whole.
+ * A standby takes over only if its memory and disk are of the same checkpoint. So the writes of a
+ * checkpoint are buffered until its memory is applied, and then go to the disk atomically through a
+ * journal. During a resync the disk is inconsistent and writes are applied at once. It becomes
+ * consistent again with the first checkpoint whose memory is complete.
  */
 import type { FencingEpoch } from '@mycelium/interface'
 import { DiskError } from '../errors.ts'
 import { costOf, type DiskWrite } from './disk-write.ts'
 
 export type DiskReplicaInput =
-  /** An active begins to fill the disk, under this lease. */
+  /** An active host starts a resync under this fencing epoch. */
   | { readonly type: 'offered'; readonly fencing: FencingEpoch }
-  /** Part of what the disk lacks. */
+  /** A batch of resync data. */
   | { readonly type: 'fill'; readonly writes: readonly DiskWrite[] }
-  /** Part of what the guest wrote in an epoch (1, 2, ...), in order. */
+  /** The next batch of the guest's writes in a checkpoint (1, 2, ...). */
   | {
       readonly type: 'epoch'
       readonly epoch: number
       readonly writes: readonly DiskWrite[]
-      /** The memory here is that of an epoch. */
+      /** True if the local memory is a complete checkpoint. */
       readonly isMemoryWhole: boolean
     }
-  /** The memory is that of `epoch` now. */
+  /** The memory of checkpoint `epoch` was applied. */
   | { readonly type: 'applied'; readonly epoch: number }
-  /** The guest will run here. */
+  /** This standby takes over. */
   | { readonly type: 'promoted' }
-  /** An effect could not be carried out: nobody knows what the disk is now. */
+  /** An effect failed, so the content of the disk is unknown. */
   | { readonly type: 'failed' }
 
 export type DiskReplicaEffect =
-  /** Durably: from now on the disk is of no moment. */
+  /** Durably mark the disk as inconsistent. */
   | { readonly type: 'open' }
-  /** To the disk, at once. */
+  /** Write directly to the disk. */
   | { readonly type: 'write'; readonly writes: readonly DiskWrite[] }
-  /** All that was written in this epoch: durably, and after a crash either all of it or nothing. */
+  /** Write everything of this checkpoint durably and atomically. */
   | { readonly type: 'commit'; readonly epoch: number; readonly writes: readonly DiskWrite[] }
-  /** Durably: all that was written is the disk of one moment, the end of this epoch. */
+  /** Flush, and durably mark the disk as consistent at the end of this checkpoint. */
   | { readonly type: 'close'; readonly fencing: FencingEpoch; readonly epoch: number }
 
-/** What may wait for its epoch. An active lets its guest write far less in one. */
+/** The limit on buffered writes. An active host allows far less in one checkpoint. */
 export const WAITING_BYTES_MAX: number = 2 ** 30
 
 export class DiskReplicaCore {
-  /** Of the active that fills the disk, or has filled it. */
+  /** The fencing epoch of the active host that started the latest resync. */
   #fencing: FencingEpoch | undefined
-  /** The disk is of one moment. */
   #isWhole = false
   #waiting: { readonly epoch: number; readonly writes: readonly DiskWrite[] }[] = []
   #waitingBytes = 0
 
-  /** Disk and memory are of one moment, if the memory is of one. */
+  /** True if the disk is consistent. It then matches the memory, if that is complete. */
   get isWhole(): boolean {
     return this.#isWhole
   }
@@ -71,7 +70,7 @@ export class DiskReplicaCore {
       case 'applied':
         return this.#applied(input.epoch)
       case 'promoted':
-        // What waits is of an epoch that never was whole here.
+        // Buffered writes belong to a checkpoint that never arrived completely.
         this.#take(Infinity)
         return []
       case 'failed':
@@ -98,7 +97,7 @@ export class DiskReplicaCore {
       throw new DiskError(`${this.#waitingBytes} bytes of one epoch are too many`)
     }
     if (this.#isWhole && isMemoryWhole) return []
-    // Nobody could take over from here: epochs come in order, so there is nothing to wait for.
+    // This standby cannot take over anyway, and checkpoints arrive in order, so write at once.
     const effects: DiskReplicaEffect[] = this.#isWhole ? [{ type: 'open' }] : []
     this.#isWhole = false
     return [...effects, { type: 'write', writes: this.#take(Infinity) }]
@@ -116,7 +115,7 @@ export class DiskReplicaCore {
     ]
   }
 
-  /** What waits of the epochs up to this one. */
+  /** Removes and returns the buffered writes of all checkpoints up to `epoch`. */
   #take(epoch: number): readonly DiskWrite[] {
     const taken = this.#waiting.filter((one) => one.epoch <= epoch).flatMap(({ writes }) => writes)
     this.#waiting = this.#waiting.filter((one) => one.epoch > epoch)

@@ -1,18 +1,21 @@
 /**
- * What the disk of a VM on one host is, as it stands beside it, and whether the guest may be booted
- * from it after all who held its memory have died.
+ * The state of one host's copy of a VM's disk, which is stored beside it. It decides whether the
+ * guest may boot from that copy after all hosts with its memory have failed.
  */
 import type { FencingEpoch, NodeId } from '@mycelium/interface'
 import { DiskError } from '../errors.ts'
 import type { VmRecord } from './vm-record.ts'
 
+/** What one host's copy of a VM's disk contains. */
 export type DiskState =
-  /** Nothing yet, or it is being filled: of no moment. */
+  /** The disk is empty or being resynced, and so inconsistent. */
   | { readonly kind: 'incomplete' }
-  /** With its journal the disk of one epoch of this lease: of this one, or a later one that the
-   * journal names. */
+  /**
+   * The disk and its journal hold a checkpoint of this lease: `epoch`, or a later one that the
+   * journal names.
+   */
   | { readonly kind: 'replica'; readonly fencing: FencingEpoch; readonly epoch: number }
-  /** The guest writes, or wrote, to it here, under this lease: as after a power failure. */
+  /** The guest writes or wrote to the disk here under this lease. It is crash-consistent. */
   | { readonly kind: 'used'; readonly fencing: FencingEpoch }
 
 export function encodeDiskState(state: DiskState): Uint8Array {
@@ -21,7 +24,7 @@ export function encodeDiskState(state: DiskState): Uint8Array {
 }
 
 /**
- * @param path - where they are from
+ * @param path - the source file, for error messages
  * @throws {DiskError} `ERR_ENDOPHYTE_DISK`
  */
 export function decodeDiskState(bytes: Uint8Array, path: string): DiskState {
@@ -49,10 +52,10 @@ export interface LastLease {
   readonly record: VmRecord
 }
 
-/** Whether everything that was seen of the guest, and all that it flushed, is on this disk. */
+/** Returns true if this disk has every write that the guest flushed or that clients have seen. */
 export function holdsAll(state: DiskState, { epoch, record }: LastLease, self: NodeId): boolean {
   if (state.kind === 'incomplete') return false
-  // Leases that were restored from a backup do not know of the later ones.
+  // A lease store that was restored from a backup does not know the later leases.
   if (state.kind === 'used' && state.fencing >= epoch) return true
   return record.inSync.includes(self)
 }

@@ -1,26 +1,24 @@
+/** Measures disk writes and splits them into batches of bounded size. */
 import type { DiskWrite } from '@mycelium/storage/core'
 
 export type { DiskWrite }
 
-/** What a write takes in memory and in messages, at most. */
+/** Returns the most bytes that a write takes in memory or in a message. */
 export function costOf({ bytes }: DiskWrite): number {
   return WRITE_HEAD_BYTES + (bytes?.length ?? 0)
 }
 
-/** Offset, length and kind of a write. */
+/** The size of a write's header, which holds its offset, length and kind. */
 export const WRITE_HEAD_BYTES = 16
 
-/** How much a group may take, and the blocks in which a disk is written. */
+/** The maximum size of a batch, and the block size of the disk. */
 interface GroupLimits {
-  /** At least a head and a block. */
+  /** The limit must fit at least one header and one block. */
   readonly bytesMax: number
   readonly blockBytes: number
 }
 
-/**
- * The same writes in groups that take at most `bytesMax` each; those that are longer come in parts,
- * of whole blocks.
- */
+/** Splits writes into batches of at most `bytesMax`. Long writes are cut at block boundaries. */
 export function* groupWrites(
   writes: readonly DiskWrite[],
   { bytesMax, blockBytes }: GroupLimits,

@@ -1,21 +1,20 @@
-/** Ethernet frames in the stream of QEMU's network sockets, each behind its length: 4 bytes,
- * big-endian. */
+/** QEMU's network sockets prefix each Ethernet frame with a 4-byte big-endian length. */
 import { NetworkStreamError } from '../errors.ts'
 
 const LENGTH_BYTES = 4
-/** QEMU sends none that is longer: NET_BUFSIZE of its include/net/net.h. */
+/** The longest frame that QEMU sends: NET_BUFSIZE in its include/net/net.h. */
 export const STREAM_FRAME_BYTES_MAX = 69_632
 
 const NOTHING = new Uint8Array(0)
 
 /** Cuts the stream into whole frames. */
 export class FrameStream {
-  /** The beginning of a frame. */
+  /** The start of an incomplete frame. */
   #rest: Uint8Array = NOTHING
 
   /**
-   * The frames that are complete now, with their lengths; nothing while the next one is not. Parts
-   * of `bytes`, where that is possible.
+   * Adds bytes and returns all complete frames with their length prefixes, or undefined if there is
+   * none. The result is a view of `bytes` where possible.
    *
    * @throws {NetworkStreamError} `ERR_ENDOPHYTE_NETWORK_STREAM`
    */

@@ -1,26 +1,26 @@
 /**
- * Tells a QEMU that hangs from one that is slow, without I/O. A slow QEMU has a thread that runs,
- * waits for a CPU or waits for the kernel, or it waits for its disk. One that hangs has none of it.
+ * Distinguishes a hung QEMU from a slow one, without I/O. A slow QEMU has a thread that runs or
+ * waits for a CPU or the kernel, or it waits for its disk. A hung one does none of these.
  */
 
 /**
- * So many samples in a row, a second apart, make a hang. Samples are counted instead of time, so
- * that a pause of the whole machine counts for nothing.
+ * This many consecutive samples, a second apart, count as a hang. Counting samples instead of time
+ * means that a pause of the whole machine is ignored.
  */
 export const HUNG_SAMPLES = 10
 
-/** Of a QEMU that has not answered a command yet. */
+/** A sample of a QEMU that has not yet answered a command. */
 export interface QemuSample {
   /** The content of `/proc/PID/task/TID/stat` for each of its threads; see proc_pid_stat(5). */
   readonly threads: readonly string[]
-  /** It may be waiting for a request to its disk. */
+  /** True if QEMU may be waiting for a disk request. */
   readonly mayWaitForDisk: boolean
 }
 
-/** Stopped by a signal, or by a debugger. */
+/** The thread states for "stopped by a signal" and "stopped by a debugger". */
 const STOPPED = ['T', 't']
 const SLEEPING = 'S'
-/** Of `utime` among the fields behind the name of the thread; `stime` follows it. */
+/** The index of `utime` among the fields after the thread's name. `stime` follows it. */
 const UTIME_INDEX = 11
 
 export class HangDetector {
@@ -42,7 +42,7 @@ export class HangDetector {
       .flatMap((one) => one.slice(UTIME_INDEX, UTIME_INDEX + 2))
       .reduce((sum, ticks) => sum + Number(ticks), 0)
     const states = fields.map(([state = '']) => state)
-    // Workers that the kernel runs inside of the process may sleep on through a stop.
+    // Kernel workers inside the process may stay asleep while it is stopped.
     const isStopped = states.some((state) => STOPPED.includes(state))
     const isAsleep = states.length > 0 && states.every((state) => state === SLEEPING)
     const hasRun = cpuTicks !== (this.#cpuTicks ?? cpuTicks)

@@ -1,54 +1,54 @@
 /**
- * What hosts can give guests, and which of them can go on with one: a guest that has booted goes on
- * only where it finds the same machine and the same processor.
+ * Describes what hosts can offer guests, and which hosts can resume a given guest. A guest that has
+ * booted needs the same machine type and the same CPU wherever it continues.
  */
 import { type ArmTraits, gicVersionsFor } from './arm-hosts.ts'
 import { offeredFeatures } from './cpu-features.ts'
 import type { GuestHardware, QemuAccelerator, QemuArchitecture } from './qemu-command.ts'
 import { machineTypeOf, QEMU_VERSION_MIN } from './qemu-probe.ts'
 
-/** A processor that guests see by KVM. */
+/** A host's CPU, as guests see it under KVM. */
 export interface HostProcessor {
-  /** As it names itself; on arm64 with its part and revision, which guests see too. */
+  /** The vendor string. On arm64 it includes the part and revision, which guests see too. */
   readonly maker: string
-  /** Of those that guests may be given. */
+  /** The CPU features that guests may be given. */
   readonly features: readonly string[]
-  /** Absent: it is no arm64 CPU, or its node is too old to tell. */
+  /** Absent if this is not an arm64 CPU, or if its node is too old to report this. */
   readonly arm?: ArmTraits
 }
 
-/** What a machine can give guests of its own architecture. */
+/** What a machine can offer guests of its own architecture. */
 export interface HostAbilities {
   readonly architecture: QemuArchitecture
-  /** Those of its QEMU that supported versions have. */
+  /** The machine types of its QEMU that belong to supported versions. */
   readonly machineTypes: readonly string[]
-  /** Absent: it emulates. */
+  /** The CPU under KVM. Absent if the host emulates. */
   readonly kvm?: HostProcessor
-  /** Why it has no KVM and what to do, for people. Absent: it has KVM, or does not tell. */
+  /** Why the host has no KVM, and how to fix it. Absent if it has KVM or does not report this. */
   readonly emulation?: { readonly reason: string; readonly fix: string }
-  /** How it finds a guest's changed pages. Absent: it does not tell. */
+  /** How the host finds dirty pages. Absent if it does not report this. */
   readonly tracking?: {
-    /** The best that works. */
+    /** The best tier that works. */
     readonly tier: string
     /** For the tier `hash`: how long one scan takes, for each GiB in use. */
     readonly hashMsPerGibibyte?: number
   }
 }
 
-/** What runs a guest, alike on all of its hosts. */
+/** The accelerator and virtual hardware of a guest, which are the same on all of its hosts. */
 export interface GuestPlatform {
   readonly accelerator: QemuAccelerator
   readonly hardware: GuestHardware
 }
 
-/** Of x86-64-v2, which every host gives its guests. */
+/** The features of x86-64-v2, which every host must give its guests. */
 const NEEDED_FEATURES = ['cx16', 'lahf-lm', 'popcnt', 'pni', 'sse4.1', 'sse4.2', 'ssse3']
 
 /**
- * What guests may see of a processor.
+ * Extracts the vendor and the features that guests may see.
  *
- * @param properties - of the model `host`, by QEMU's names
- * @throws {Error} it lacks what all hosts give
+ * @param properties - the properties of QEMU's CPU model `host`
+ * @throws {Error} if a required feature is missing
  */
 export function readProcessor(properties: Readonly<Record<string, unknown>>): HostProcessor {
   const lacks = NEEDED_FEATURES.filter((name) => properties[name] !== true)
@@ -59,13 +59,13 @@ export function readProcessor(properties: Readonly<Record<string, unknown>>): Ho
   return { maker: vendor, features: offeredFeatures(vendor, (name) => properties[name] === true) }
 }
 
-/** The first that have all of x86-64-v2, which KVM gives on all processors since 2011. */
+/** The oldest model with all of x86-64-v2. KVM can provide it on all CPUs since 2011. */
 const X86_MODEL = 'Nehalem-v1'
 
 /**
- * An emulated processor, the same on every host. Guests are told that AMD made it, because their
- * kernels protect themselves from faults of Intel's, which makes each system call of an emulated
- * guest a third dearer. It has AVX, which costs nothing while no program uses it.
+ * Returns the emulated platform, which is the same on every host. The CPU claims to be from AMD,
+ * because kernels enable mitigations for Intel CPUs that make each emulated system call a third
+ * slower. It has AVX, which costs nothing until a program uses it.
  */
 export function emulatedPlatform(architecture: QemuArchitecture): GuestPlatform {
   const processor =
@@ -76,10 +76,10 @@ export function emulatedPlatform(architecture: QemuArchitecture): GuestPlatform 
 }
 
 /**
- * What a new guest may find, the fastest first: by KVM on processors of one maker, those of which
- * there are most first; and emulated.
+ * Lists the platforms for a new guest, the fastest first: one with KVM for each CPU vendor, the
+ * most common vendor first, and then emulation.
  *
- * @param hosts - those that may run it
+ * @param hosts - the hosts that may run the guest
  */
 export function platformsOn(
   architecture: QemuArchitecture,
@@ -98,16 +98,16 @@ export function platformsOn(
   ]
 }
 
-/** Without its processor. */
+/** Returns the virtual hardware except for the CPU. */
 function machineOf(architecture: QemuArchitecture): Omit<GuestHardware, 'cpuModel'> {
   const machineType = machineTypeOf(architecture, QEMU_VERSION_MIN)
   return { architecture, machineType, hasAcpi: architecture === 'x86_64' }
 }
 
 /**
- * The machine of a new guest under KVM, with the features that all `processors` have.
+ * Returns the platform of a new guest under KVM, with the features common to all `processors`.
  *
- * @param processors - at least one, all of one maker
+ * @param processors - at least one, all from the same vendor
  */
 export function acceleratedPlatform(
   architecture: QemuArchitecture,
@@ -122,8 +122,9 @@ export function acceleratedPlatform(
 }
 
 /**
- * A platform once for each GIC version that some host has, the best first. Only KVM on arm64 needs
- * that: emulation chooses alike on all hosts. Other platforms are returned as they are.
+ * Returns a variant of the platform for each GIC version that some host has, the best first. Only
+ * KVM on arm64 needs this, because emulation makes the same choice on all hosts. Other platforms
+ * are returned unchanged.
  */
 export function withGicVersions(
   platform: GuestPlatform,
@@ -143,7 +144,7 @@ const MAKERS: Readonly<Record<string, string>> = { GenuineIntel: 'Intel', Authen
 /** A description names this many features, and counts the rest. */
 const FEATURES_NAMED_MAX = 11
 
-/** What machine can give guests this, for people. */
+/** Describes, for a message, the kind of machine that can provide this platform. */
 export function describePlatform({ accelerator, hardware }: GuestPlatform): string {
   const { architecture, cpuMaker = '', cpuFeatures = [] } = hardware
   const machine = MACHINES[architecture]
@@ -154,7 +155,7 @@ export function describePlatform({ accelerator, hardware }: GuestPlatform): stri
   return `${machine} with KVM on a processor of ${MAKERS[cpuMaker] ?? cpuMaker}${features},`
 }
 
-/** Why a host cannot go on with a guest, for people; nothing: it can. */
+/** Explains why a host cannot run a guest of this platform. Returns undefined if it can. */
 export function whyUnfit(
   { architecture, machineTypes, kvm }: HostAbilities,
   { accelerator, hardware }: GuestPlatform,

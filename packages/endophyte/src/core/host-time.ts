@@ -1,28 +1,32 @@
 /**
- * A guest stands still for each checkpoint, and its clock with it. So it asks its host for the
- * time, by Ethernet frames to itself; the other end is guest/clock.c of `@mycelium/images`.
+ * Time synchronisation for guests. A guest's clock stops during each checkpoint, so the guest
+ * requests the time from its host with Ethernet frames addressed to itself. The client is
+ * guest/clock.c in `@mycelium/images`.
  */
 
-/** For experiments in one's own network (IEEE 802). */
+/** The EtherType that IEEE 802 reserves for local experiments. */
 const TYPE_TIME = 0x88b5
 const TYPE_AT = 12
-/** `time`, as a number. */
+/** The ASCII bytes of `time`. */
 const MARK = 0x74696d65
 const MARK_AT = 14
-/** Nanoseconds since 1970; 0 in a question. */
+/** The offset of the time, in nanoseconds since 1970. The time is 0 in a request. */
 const TIME_AT = 18
 const QUESTION_BYTES_MIN = 26
 const LENGTH_BYTES = 4
 const NS_PER_MS = 1_000_000n
 
 export interface SortedFrames {
-  /** The last question for the time, behind its length; a copy. */
+  /** A copy of the last time request, with its length prefix. */
   readonly question?: Uint8Array
-  /** What is not for the host, in order: parts of what the guest has sent. */
+  /** All other frames in order, as views of the input. */
   readonly others: readonly Uint8Array[]
 }
 
-/** @param frames - whole ones, each behind its length */
+/**
+ * Separates time requests from other frames.
+ * @param frames - whole, length-prefixed frames
+ */
 export function takeTimeQuestions(frames: Uint8Array): SortedFrames {
   const view = new DataView(frames.buffer, frames.byteOffset, frames.byteLength)
   const others: Uint8Array[] = []
@@ -33,7 +37,7 @@ export function takeTimeQuestions(frames: Uint8Array): SortedFrames {
     if (isQuestion(view, at + LENGTH_BYTES, end)) {
       if (start < at) others.push(frames.subarray(start, at))
       start = end
-      // Not `slice`: that of a Buffer copies nothing.
+      // `slice` would not copy a Buffer.
       question = new Uint8Array(frames.subarray(at, end))
     }
     at = end
@@ -42,7 +46,7 @@ export function takeTimeQuestions(frames: Uint8Array): SortedFrames {
   return { ...(question && { question }), others }
 }
 
-/** @param question - stays as it is */
+/** Returns the response to a time request, which is not modified. */
 export function answerTime(question: Uint8Array, unixMs: number): Uint8Array {
   const answer = new Uint8Array(question)
   const ns = BigInt(Math.round(unixMs)) * NS_PER_MS

@@ -14,11 +14,11 @@ const NANOSECONDS_PER_SECOND = 1_000_000_000
 /** A q35 machine with RAM above 4 GiB has the first 2 GiB of it at address 0. */
 const HIGH_RAM = { address: 2 ** 32, offset: 2 ** 31 } as const
 
-/** A place that may hold KVM's wall clock. */
+/** A location that may hold KVM's wall clock. */
 export interface ClockCandidate {
   /** Its offset in the memory. */
   readonly offset: number
-  /** A copy, from before the loading, of the one or two pages in which it lies. */
+  /** A copy of the one or two pages that contain it, taken before the state is loaded. */
   readonly pages: Uint8Array
 }
 
@@ -30,7 +30,7 @@ export interface CheckpointMemory {
 
 /**
  * Finds where the wall clock may be, before the state is loaded. The state does not describe its
- * layout, so each of its 64-bit values counts that points to something like a wall clock.
+ * layout, so every 64-bit value that points to something like a wall clock is a candidate.
  */
 export function findClockCandidates(
   state: Uint8Array,

@@ -22,7 +22,7 @@ const VERSION = 3
 const HEADER_BYTES = 8
 const SECTION_FULL = 0x04
 const CONFIGURATION = 0x07
-/** Names have 20 characters; more means that it is none. */
+/** The limit on a machine type's name. Real names have about 20 characters. */
 const NAME_BYTES_MAX = 255
 const SUBSECTION = 0x05
 const SECTION_FOOTER = 0x7e
@@ -31,19 +31,21 @@ const END = 0x00
 const SLASH = 0x2f
 const decoder = new TextDecoder()
 
-/** 288 KB were seen for a q35 machine without disks. Much more means that RAM itself was sent. */
+/**
+ * The limit on a head. A q35 machine without disks had 288 KB. Far more means that RAM was sent.
+ */
 export const HEAD_BYTES_MAX = 16_777_216
-/** 33 KB were seen for the same machine; up to 170 KB for one with default devices. */
+/** The limit on a device state. That machine had 33 KB, and up to 170 KB with default devices. */
 export const STATE_BYTES_MAX = 16_777_216
 
 /**
- * The head of an ordinary migration of a machine.
+ * Extracts the head from an ordinary migration stream.
  *
  * @param migration - the whole stream, taken with `x-ignore-shared`
- * @param state - a device state of the same machine, of any moment
+ * @param state - any device state of the same machine
  * @returns a view of `migration`
- * @throws {MigrationStreamError} `ERR_ENDOPHYTE_STREAM`: one of both is no such stream, or they are
- *   not of one machine
+ * @throws {MigrationStreamError} `ERR_ENDOPHYTE_STREAM` if either is malformed, or if they are from
+ * different machines
  */
 export function cutHead(migration: Uint8Array, state: Uint8Array): Uint8Array {
   checkHeader(migration, 'migration')
@@ -60,7 +62,7 @@ export function cutHead(migration: Uint8Array, state: Uint8Array): Uint8Array {
     at >= 0;
     at = indexOf(migration, section, at + 1)
   ) {
-    // Bytes of a page may look like the section; in front of the real one, another section ends.
+    // Page data may look like the section. The real one follows the footer of another section.
     if (migration[at - FOOTER_BYTES] === SECTION_FOOTER) cuts.push(at)
   }
   const [cut, other] = cuts
@@ -74,10 +76,10 @@ export function cutHead(migration: Uint8Array, state: Uint8Array): Uint8Array {
 }
 
 /**
- * A stream that a waiting QEMU loads.
+ * Joins a head and a device state into a stream that a waiting QEMU can load.
  *
- * @param head - from {@link cutHead}
- * @param state - of the same machine, of the moment at which it shall continue
+ * @param head - the result of {@link cutHead}
+ * @param state - the device state from which the same machine should continue
  * @returns a new array
  * @throws {MigrationStreamError} `ERR_ENDOPHYTE_STREAM`
  */
@@ -94,7 +96,7 @@ export function joinStream(head: Uint8Array, state: Uint8Array): Uint8Array {
 }
 
 /**
- * The machine that a guest was given, as `pc-q35-7.2`: the configuration that a head begins with.
+ * Reads the machine type, such as `pc-q35-7.2`, from the configuration section of a head.
  *
  * @throws {MigrationStreamError} `ERR_ENDOPHYTE_STREAM`
  */
@@ -112,8 +114,8 @@ export function machineTypeIn(head: Uint8Array): string {
 }
 
 /**
- * What a device state consists of: names of sections and subsections, each with its version. They
- * are found by how they begin, so that a device's own data may add one that is none.
+ * Lists the sections and subsections of a device state by name and version. They are recognised by
+ * their first bytes, so a device's own data may add a false entry.
  */
 export function partsOf(state: Uint8Array): readonly string[] {
   const parts: string[] = []
@@ -139,7 +141,7 @@ function isAfterSection(state: Uint8Array, at: number): boolean {
 
 const isPrintable = (byte: number): boolean => byte > 0x20 && byte < 0x7f
 
-/** Type, id, name, instance and version of the first device section. */
+/** Returns the header of the first device section: type, id, name, instance and version. */
 function firstSection(state: Uint8Array): Uint8Array {
   checkState(state)
   const nameLength = state[HEADER_BYTES + 5] ?? 0

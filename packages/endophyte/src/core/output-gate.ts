@@ -1,25 +1,25 @@
 /**
- * Lines that a guest printed and that nobody may see yet, without I/O. They belong to the epoch
- * that was captured after they came, and leave in order.
+ * Buffers console lines until they may be released, without I/O. A line belongs to the first
+ * checkpoint captured after it was printed. Lines are released in order.
  */
 
-/** What may wait: some seconds of a console at full speed. What comes on top is dropped. */
+/** The buffer limit, a few seconds of console output at full speed. The excess is dropped. */
 export const HELD_BYTES_MAX: number = 4 * 1024 * 1024
 
-/** Beside its characters a line costs about so much memory. */
+/** The approximate memory cost of a line in addition to its characters. */
 const LINE_OVERHEAD_BYTES = 64
 
-/** The lines of one epoch, from its capture until it is sealed. */
+/** The lines of one checkpoint. `epoch` is undefined until the checkpoint is sealed. */
 export interface CapturedLines {
   epoch: number | undefined
   readonly lines: readonly string[]
 }
 
 const bytesOf = (lines: readonly string[]): number =>
-  // UTF-16 in the worst case.
+  // A character takes two bytes in the worst case (UTF-16).
   lines.reduce((sum, line) => sum + 2 * line.length + LINE_OVERHEAD_BYTES, 0)
 
-/** What a method returns are the lines that may be seen now. */
+/** The buffer of console output. Its methods return the lines that may be shown now. */
 export class OutputGate {
   #isHolding = true
   #releasedEpoch = 0
@@ -28,12 +28,12 @@ export class OutputGate {
   #heldBytes = 0
   #isFull = false
 
-  /** Lines were dropped, and none has left since. */
+  /** True if lines were dropped and none has been released since. */
   get isFull(): boolean {
     return this.#isFull
   }
 
-  /** Something is held that is in no epoch yet. */
+  /** True if some buffered lines are not yet part of a checkpoint. */
   get isWaiting(): boolean {
     return this.#isHolding && this.#current.length > 0
   }
@@ -42,7 +42,7 @@ export class OutputGate {
     if (!this.#isHolding) return lines
     for (const line of lines) {
       const bytes = bytesOf([line])
-      // None after one that is missing, or nobody could tell where it is.
+      // After one dropped line all later ones are dropped too, so that there is a single gap.
       if (this.#isFull || this.#heldBytes + bytes > HELD_BYTES_MAX) {
         this.#isFull = true
         break
@@ -57,7 +57,7 @@ export class OutputGate {
     this.#isHolding = true
   }
 
-  /** The guest stands still: what it has printed is part of this epoch. */
+  /** Assigns the buffered lines to the checkpoint being captured. The guest must be paused. */
   capture(): CapturedLines {
     const captured: CapturedLines = { epoch: undefined, lines: this.#current }
     this.#current = []
@@ -65,13 +65,13 @@ export class OutputGate {
     return captured
   }
 
-  /** The captured epoch has got its number; it may have been released already. */
+  /** Sets the number of a captured checkpoint, which may already have been released. */
   sealed(captured: CapturedLines, epoch: number): readonly string[] {
     captured.epoch = epoch
     return this.release(this.#releasedEpoch)
   }
 
-  /** Everything up to the seal of `epoch` may be seen. */
+  /** Releases the lines of all checkpoints up to `epoch`. */
   release(epoch: number): readonly string[] {
     this.#releasedEpoch = epoch
     const isFree = (one: CapturedLines): boolean => one.epoch !== undefined && one.epoch <= epoch
@@ -82,7 +82,7 @@ export class OutputGate {
     return lines
   }
 
-  /** Everything may be seen, and what comes passes. */
+  /** Releases everything, and lets later lines pass at once. */
   open(): readonly string[] {
     this.#isHolding = false
     const lines = [...this.#captured.flatMap((one) => one.lines), ...this.#current]

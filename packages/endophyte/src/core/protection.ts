@@ -1,17 +1,17 @@
 /**
  * Output commit and the in-sync set of one active VM, without I/O.
  *
- * What leaves the VM in an epoch may be seen outside only when every backup that could take over
- * holds that epoch. Who could take over stands in the committed record of the lease; while an
- * update of the record is on its way, both its old and its new content count.
+ * The output of a checkpoint is released only when every standby that could take over has that
+ * checkpoint. The committed lease record names those standbys. While an update of the record is in
+ * flight, both its old and its new members count.
  *
- * While nobody holds the guest, one of two things happens:
+ * While no standby is in sync, the policy decides:
  *
- * - `continue`: the empty set is committed, and output passes at once ("open"). A backup enters the
- *   record only with an epoch that was captured after output began to be held: whatever passed
- *   before is part of it.
- * - `hold`: the record goes on naming the last who held it, and output waits until it names one who
- *   does. So whatever is seen has outlived the active from the moment on in which it is seen.
+ * - `continue`: the empty set is committed, and output passes at once ("open"). A standby enters
+ *   the record only with a checkpoint captured after buffering resumed, so that the checkpoint
+ *   covers all output that passed before.
+ * - `hold`: the record keeps naming the last in-sync standbys, and output waits until it names one
+ *   that is in sync now. So released output always survives a failure of the active host.
  */
 import type { NodeId } from '@mycelium/interface'
 import {
@@ -23,68 +23,68 @@ import {
   type VmState,
 } from './vm-record.ts'
 
-/** What happens to output while nobody else holds the guest. */
+/** What happens to output while no standby is in sync: it passes, or it is buffered. */
 export type UnprotectedPolicy = 'continue' | 'hold'
 
 export type ProtectionInput =
-  /** First. */
+  /** The first input, sent once the guest runs. */
   | { readonly type: 'begin' }
   /**
-   * `epoch` (1, 2, ...) is held by all of `by`, and by nobody else that is attached. The capture of
-   * the next epoch begins after this step.
+   * Checkpoint `epoch` (1, 2, ...) was acknowledged by all of `by`, and by no other attached
+   * standby. The next capture begins after this step.
    */
   | { readonly type: 'acknowledged'; readonly epoch: number; readonly by: readonly NodeId[] }
-  /** A backup went away or must be filled anew: it gets no more epochs. */
+  /** A standby disconnected or needs a resync, and gets no more checkpoints. */
   | { readonly type: 'left'; readonly backup: NodeId }
-  /** The guest stands still, and is to go on with one of those who hold it; or not: it goes on. */
+  /** The guest is paused to migrate to an in-sync standby. `stay` cancels the migration. */
   | { readonly type: 'depart'; readonly departure: VmDeparture }
   | { readonly type: 'stay' }
   /** The guest has ended. */
   | {
       readonly type: 'shutdown'
-      /** Nothing of it came after the last epoch: whoever holds that holds all. */
+      /** True if the last checkpoint contains everything that the guest did. */
       readonly isCaptured: boolean
     }
-  /** The update asked for is committed. */
+  /** The requested update was committed. */
   | { readonly type: 'updated' }
-  /** It was refused or its outcome is unknown: both contents count until one is committed. */
+  /** The update failed or its outcome is unknown. Both versions count until one is committed. */
   | { readonly type: 'update-failed' }
 
 export type ProtectionEffect =
   /** Commit this record; answer with `updated` or `update-failed`. */
   | { readonly type: 'update'; readonly record: VmRecord }
-  /** From now on output waits for `release`. */
+  /** Buffer output from now on, until `release`. */
   | { readonly type: 'hold' }
-  /** Everything up to the seal of `epoch` may be seen outside. */
+  /** Release the output of all checkpoints up to `epoch`. */
   | { readonly type: 'release'; readonly epoch: number }
-  /** Everything held may be seen, and what comes passes at once. */
+  /** Release all output, and let later output pass at once. */
   | { readonly type: 'open' }
-  /** Those who hold the guest, as committed, are others now. */
+  /** The committed in-sync set has changed. */
   | { readonly type: 'in-sync'; readonly members: readonly NodeId[] }
-  /** The record says that the guest has stopped: nobody takes over, and `open` comes with it. */
+  /** The record now says `stopped`, so no standby takes over. An `open` effect accompanies this. */
   | { readonly type: 'stopped' }
 
 export class ProtectionCore {
   #committed: VmRecord
   #pending: VmRecord | undefined
-  /** The record may be that of an update whose outcome is unknown, and not {@link #committed}. */
+  /** True if the stored record may be an update with unknown outcome, not {@link #committed}. */
   #isDoubtful = false
-  /** Members of such updates. */
+  /** The members named by updates with unknown outcome. */
   #doubtful: ReadonlySet<NodeId> = new Set()
-  /** Who holds the newest acknowledged epoch and is still attached. */
+  /** The attached standbys that have the newest acknowledged checkpoint. */
   #holders: readonly NodeId[] = []
   #state: VmState = 'running'
-  /** Of a guest that has ended: see `shutdown`. */
+  /** The `isCaptured` of the `shutdown` input. */
   #isCaptured = false
   #departure: VmDeparture | undefined
   #acknowledgedEpoch = 0
   #acknowledgedBy: readonly NodeId[] = []
   #releasedEpoch = 0
-  /** The first epoch captured after output began to be held; none while it passes. */
+  /** The first checkpoint captured after buffering began. Undefined while output passes. */
   #heldFrom: number | undefined = 0
   readonly #mustHold: boolean
 
-  /** @param record - as committed with the grant of the lease */
+  /** @param record - the record as committed with the grant of the lease */
   constructor(record: VmRecord, unprotected: UnprotectedPolicy) {
     this.#committed = record
     this.#mustHold = unprotected === 'hold'
@@ -94,15 +94,15 @@ export class ProtectionCore {
     return holdersIn(this.#committed)
   }
 
-  /** Whoever is in sync may go on with the guest, or this host as it has it: that is committed. */
+  /** True once the departure is committed. This host or any in-sync standby may then resume. */
   get hasDeparted(): boolean {
     return this.#departure !== undefined && this.#committed.departure === this.#departure
   }
 
   /**
-   * A backup that is not attached must stay as it is: it may take over until an update is committed
-   * that comes soon. Of those for whom output waits none is spared, or nobody would ever hold the
-   * guest again.
+   * Returns true if a detached standby must not be resynced yet, because it may take over until the
+   * next update is committed. Under `hold`, the members of a settled waiting record may be
+   * resynced, since otherwise no standby would ever be in sync again.
    */
   mustStay(backup: NodeId): boolean {
     const isSettled = this.#committed.isWaiting === true && this.#pending === undefined
@@ -169,15 +169,15 @@ export class ProtectionCore {
     return effects
   }
 
-  /** Those who hold an epoch that has in it whatever was seen outside. */
+  /** Returns the standbys whose checkpoint covers all released output. */
   #eligible(): readonly NodeId[] {
     const isCovered = this.#heldFrom !== undefined && this.#acknowledgedEpoch >= this.#heldFrom
     return isCovered ? [...this.#holders].sort() : []
   }
 
-  /** One update at a time; the next is made of what is true when the last has ended. */
+  /** Requests a record update if one is needed. Only one is in flight at a time. */
   #update(): ProtectionEffect[] {
-    // Of a guest that has stopped nothing changes any more.
+    // The record of a stopped guest is final.
     if (this.#pending !== undefined || this.#committed.state === 'stopped') return []
     const record = this.#record()
     if (sameRecord(record, this.#committed) && !this.#isDoubtful) return []
@@ -185,7 +185,7 @@ export class ProtectionCore {
     return [{ type: 'update', record }]
   }
 
-  /** As it should be. */
+  /** Returns the desired record. */
   #record(): VmRecord {
     const state = this.#state
     const inSync = this.#eligible()

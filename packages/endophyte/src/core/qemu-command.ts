@@ -1,27 +1,33 @@
 /**
- * QEMU's command line. The active and the waiting side must have the same machine to the last
- * address, so both are built here from one description; only `-incoming defer` differs.
+ * Builds QEMU's command line. The active host and the standbys need identical machines, down to
+ * every address, so both come from one description and differ only in `-incoming defer`.
  */
 
 export type QemuArchitecture = 'x86_64' | 'aarch64'
 export type QemuAccelerator = 'kvm' | 'tcg'
-/** Of arm64's Generic Interrupt Controller. */
+/** A version of arm64's Generic Interrupt Controller. */
 export type GicVersion = 2 | 3
 
-/** What a guest finds when it boots, and goes on finding on whatever host it runs. */
+/** The virtual hardware that a guest boots with, and keeps on every host. */
 export interface GuestHardware {
   readonly architecture: QemuArchitecture
-  /** With its version, as `pc-q35-7.2`: a name without one means another machine in each QEMU. */
+  /** A versioned machine type, such as `pc-q35-7.2`. An unversioned one differs in each QEMU. */
   readonly machineType: string
-  /** A named model with its version, never `host`: hosts differ. */
+  /** A versioned CPU model. On x86-64 it is never `host`, because hosts differ. */
   readonly cpuModel: string
-  /** Under KVM only a host of the same shows it; emulated it is a name. @default the model's */
+  /**
+   * The CPU vendor. Under KVM it must match the host's.
+   * @default the model's
+   */
   readonly cpuMaker?: string
-  /** What the processor has beside its model, as QEMU calls it. @default [] */
+  /**
+   * CPU features in addition to the model's, by QEMU's names.
+   * @default []
+   */
   readonly cpuFeatures?: readonly string[]
   /**
-   * Tables that describe the machine. QEMU fills them up to whole pages of its host, and has no
-   * room for those of a host with larger pages. Guests on arm64 have a device tree instead.
+   * Whether the machine has ACPI tables. QEMU pads them to the page size of its host, and cannot
+   * load those from a host with larger pages. Guests on arm64 use a device tree instead.
    *
    * @default true
    */
@@ -34,14 +40,15 @@ export interface GuestHardware {
   readonly gicVersion?: GicVersion
 }
 
-/** The machine as the guest sees it. Equal on all hosts of one VM. */
+/** The machine as the guest sees it. It is the same on all hosts of a VM. */
 export interface QemuMachine extends GuestHardware {
   readonly accelerator: QemuAccelerator
-  /** A multiple of {@link MEMORY_BYTES_STEP}. */
+  /** The size of the RAM, a multiple of {@link MEMORY_BYTES_STEP}. */
   readonly memoryBytes: number
   /**
-   * Its RAM is QEMU's own anonymous memory, not the inherited memory file. Nobody can replicate
-   * that, but it gets transparent huge pages, which distributions deny to shared memory.
+   * Whether the RAM is QEMU's anonymous memory instead of the inherited memory file. Such RAM
+   * cannot be replicated, but it gets transparent huge pages, which distributions disable for
+   * shared memory.
    *
    * @default false
    */
@@ -51,59 +58,64 @@ export interface QemuMachine extends GuestHardware {
   readonly kernelArguments: string
   /** @default none */
   readonly networkCard?: NetworkCardInit
-  /** A disk, served over a descriptor. @default false */
+  /**
+   * Whether the machine has a disk that is served over a connected socket.
+   * @default false
+   */
   readonly hasDisk?: boolean
-  /** In place of that: an export of the NBD server whose socket the descriptor names. */
+  /** The alternative to `hasDisk`: an export of the NBD server behind the disk descriptor. */
   readonly diskExport?: string
-  /** Behind that disk, in order: raw files, from descriptor {@link DESCRIPTOR_COUNT} on. */
+  /** Further disks in order, as raw files from descriptor {@link DESCRIPTOR_COUNT} on. */
   readonly localDisks?: readonly LocalDisk[]
-  /** Further arguments, in order; addresses must be fixed. */
+  /** Further arguments for QEMU, in order. Device addresses must be fixed. */
   readonly deviceArguments: readonly string[]
 }
 
-/** A virtio card. Its cable is a descriptor, as all that QEMU has. */
+/** A virtio network card. QEMU exchanges its frames over an inherited socket. */
 export interface NetworkCardInit {
-  /** As `52:54:00:12:34:56`. */
+  /** The MAC address, such as `52:54:00:12:34:56`. */
   readonly mac: string
 }
 
-/** A virtio disk, /dev/vda for its guest. It is kept in a folder of each host. */
+/** A replicated virtio disk, /dev/vda in the guest. Each host keeps its copy in a directory. */
 export interface DiskInit {
-  /** The disk's own on this host; made with mode 0700 if it is missing. */
+  /** The disk's own directory on this host. It is created with mode 0700 if it is missing. */
   readonly folder: string
-  /** A multiple of 4,096; equal on all hosts. */
+  /** The size, a multiple of 4,096. It must be the same on all hosts. */
   readonly sizeBytes: number
-  /** A raw image that the disk holds when the guest starts for the first time. @default zeroes */
+  /**
+   * A raw image with the initial content of the disk.
+   * @default zeroes
+   */
   readonly imagePath?: string
 }
 
 /**
- * A raw file of this host as a virtio disk, outside the epochs. A guest whose memory goes on
- * elsewhere may have only such as are read-only, and equal on all hosts.
+ * A local raw file as a virtio disk that is not replicated. If the guest's memory is replicated,
+ * such disks must be read-only and identical on all hosts.
  */
 export interface LocalDisk {
-  /** Open to everybody by its own mode, as far as the guest may use it: QEMU is another user. */
+  /** The file. Its mode must give all users the access needed, since QEMU runs as another user. */
   readonly path: string
   /** @default false */
   readonly isWritable?: boolean
 }
 
-/** `-m` in whole MiB, so that QEMU never rounds up and RAM stays exactly as large as its file. */
+/** The granularity of `-m`. With whole MiB QEMU never rounds up, so RAM matches its file. */
 export const MEMORY_BYTES_STEP = 1_048_576
-/** Under this the demo's kernel does not boot. */
+/** The smallest RAM in which the demo's kernel boots. */
 export const MEMORY_BYTES_MIN: number = 64 * MEMORY_BYTES_STEP
-/** 1 TiB, far above what can be replicated in time; keeps all arithmetic exact. */
+/** The largest RAM, 1 TiB. It is far more than can be replicated, and keeps arithmetic exact. */
 export const MEMORY_BYTES_MAX: number = 2 ** 40
-/** What a q35 machine takes without an interrupt remapper is 255. */
+/** The most vCPUs that a q35 machine supports without interrupt remapping. */
 export const VCPUS_MAX = 255
 /** COMMAND_LINE_SIZE of Linux on x86-64 and arm64. */
 export const KERNEL_ARGUMENTS_BYTES_MAX = 2_047
 
-/** How long QEMU waits for an NBD server that is away: a year. */
+/** How long QEMU waits for an unreachable NBD server: a year. */
 const RECONNECT_SECONDS = 365 * 86_400
 
-/** The numbers of QEMU's descriptors. On both sides the same, because they stand in its
- * arguments. */
+/** QEMU's descriptor numbers. They appear in its arguments, so they are the same on all hosts. */
 export const DESCRIPTOR = {
   qmp: 3,
   console: 4,
@@ -118,31 +130,30 @@ export const DESCRIPTOR = {
 } as const
 export const DESCRIPTOR_COUNT = 13
 
-/** Where QEMU writes the device state: a file without a name. */
+/** The path of the unnamed file to which QEMU writes the device state. */
 export const STATE_PATH: string = path(DESCRIPTOR.state)
 /** Where a waiting QEMU reads its state. */
 export const INCOMING_URI: string = `fd:${DESCRIPTOR.incoming}`
-/** Where QEMU connects to migrate: QEMU 7.2 takes no number of a descriptor for that. */
+/** The socket to which QEMU migrates. QEMU 7.2 accepts no descriptor number for this. */
 export const OUTGOING_URI: string = `unix:${path(DESCRIPTOR.outgoing)}`
 
 /**
- * Everything a QEMU that runs one guest may not do. `resourcecontrol=deny` forbids scheduling and
- * affinity changes; those of the vCPU threads are made from outside.
+ * QEMU's seccomp restrictions. `resourcecontrol=deny` forbids scheduling and affinity changes, so
+ * those of the vCPU threads are made from outside.
  */
 const SANDBOX = 'on,obsolete=deny,elevateprivileges=deny,spawn=deny,resourcecontrol=deny'
 
 /**
  * - `run`: boots the guest
- * - `wait`: a backup, which loads a state later
- * - `try`: loads a state, and does nothing more: what it writes to the memory it keeps to itself,
- *   and it has no disk to write to
+ * - `wait`: belongs to a standby, and loads a state later
+ * - `try`: only tests whether a state loads. Its memory is copy-on-write, and it has no real disk.
  */
 export type QemuRole = 'run' | 'wait' | 'try'
 
 /**
- * The arguments of QEMU, without its name. It starts paused.
+ * Builds QEMU's arguments, without the program name. The guest starts paused.
  *
- * @throws {RangeError} a number or text is out of its bounds
+ * @throws {RangeError} if a number or text is out of bounds
  */
 export function buildQemuArguments(machine: QemuMachine, role: QemuRole): string[] {
   checkMachine(machine)
@@ -156,8 +167,7 @@ export function buildQemuArguments(machine: QemuMachine, role: QemuRole): string
     '-display',
     'none',
     ...(machine.architecture === 'x86_64' ? ['-vga', 'none'] : []),
-    // suppress-vmdesc: the joined stream has no description of itself at its end, and must need
-    // none.
+    // suppress-vmdesc: the joined stream has no trailing description, so QEMU must not expect one.
     '-machine',
     `${machine.machineType},memory-backend=mem,suppress-vmdesc=on` +
       (machine.hasAcpi === false ? ',acpi=off' : '') +
@@ -170,7 +180,7 @@ export function buildQemuArguments(machine: QemuMachine, role: QemuRole): string
     mebibytes,
     '-smp',
     `${machine.vcpus}`,
-    // A named file, not memory-backend-memfd: from QEMU 8.1 on x-ignore-shared skips only these.
+    // This is not memory-backend-memfd: since QEMU 8.1, x-ignore-shared skips only named files.
     '-object',
     machine.isMemoryPrivate === true
       ? `memory-backend-ram,id=mem,size=${mebibytes}`
@@ -195,7 +205,7 @@ export function buildQemuArguments(machine: QemuMachine, role: QemuRole): string
     ...(machine.diskExport === undefined ? [] : exportArguments(machine.diskExport)),
     ...(machine.localDisks ?? []).flatMap(localDiskArguments),
     ...machine.deviceArguments,
-    // A guest that ends must not take QEMU with it: its death would call the backup.
+    // QEMU must outlive a guest that shuts down, because its exit would trigger a takeover.
     '-action',
     'shutdown=pause,panic=pause',
     '-S',
@@ -207,12 +217,14 @@ function describeCpu({ architecture, cpuModel, cpuMaker, cpuFeatures = [] }: Qem
   if (architecture === 'aarch64') return cpuModel
   const maker = cpuMaker === undefined ? [] : [`vendor=${cpuMaker}`]
   const features = cpuFeatures.map((name) => `${name}=on`)
-  // enforce: rather no start than a CPU that lacks what the other side's has.
+  // enforce: refuse to start rather than lack a CPU feature that the other hosts have.
   return [cpuModel, ...maker, ...features, 'enforce'].join(',')
 }
 
-/** Without a header for offloads, which this kind of socket has not, QEMU turns them all off: each
- * frame is complete. `romfile=`: nobody boots from it. */
+/**
+ * This kind of socket has no header for offloads, so QEMU disables them and each frame is complete.
+ * `romfile=` omits the boot ROM, since no guest boots from the network.
+ */
 function networkArguments(card: NetworkCardInit | undefined): readonly string[] {
   if (card === undefined) return []
   return [
@@ -223,7 +235,7 @@ function networkArguments(card: NetworkCardInit | undefined): readonly string[] 
   ]
 }
 
-/** Nothing is kept in QEMU, and what the guest frees is given back. */
+/** QEMU caches nothing, and passes the guest's discards on. */
 function diskArguments(role: QemuRole): readonly string[] {
   const node = 'node-name=disk,discard=unmap,cache.direct=on'
   const disk =
@@ -233,7 +245,7 @@ function diskArguments(role: QemuRole): readonly string[] {
   return ['-blockdev', disk, '-device', 'virtio-blk-pci,drive=disk']
 }
 
-/** The guest sees no error: it waits for a server that is away, and is halted by a refusal. */
+/** The guest never sees an error: it waits for an unreachable server, and an error halts it. */
 function exportArguments(name: string): readonly string[] {
   const blockdev = {
     driver: 'nbd',
@@ -247,7 +259,7 @@ function exportArguments(name: string): readonly string[] {
   return ['-blockdev', JSON.stringify(blockdev), '-device', device]
 }
 
-/** Without locks: several QEMUs read one file. A full disk of the host halts the guest. */
+/** Locking is off because several QEMUs read one file. A full host disk halts the guest. */
 function localDiskArguments({ isWritable }: LocalDisk, index: number): readonly string[] {
   const file = `driver=file,node-name=local${index},filename=${path(DESCRIPTOR_COUNT + index)}`
   return [
@@ -256,8 +268,10 @@ function localDiskArguments({ isWritable }: LocalDisk, index: number): readonly 
   ]
 }
 
-/** A descriptor as a path: QEMU opens it anew, so permissions of the file count, not those of the
- * folders above it. */
+/**
+ * Returns the path of a descriptor. QEMU reopens the file through it, so only the file's own
+ * permissions matter, not those of its directories.
+ */
 function path(descriptor: number): string {
   return `/proc/self/fd/${descriptor}`
 }
@@ -285,7 +299,7 @@ function checkMachine(machine: QemuMachine): void {
   const names = Object.entries({ machineType, cpuModel, cpuMaker })
   for (const feature of cpuFeatures) names.push(['cpuFeatures', feature])
   for (const [name, value] of names) {
-    // A comma would begin a further option.
+    // A comma would start another option.
     if (!/^[\w.-]+$/.test(value)) {
       throw new RangeError(
         `${name} must be letters, digits, '.', '_' or '-', got ` + JSON.stringify(value),

@@ -1,4 +1,4 @@
-/** What an installed QEMU must be able to do, and how that is read from its answers. */
+/** The requirements on an installed QEMU, and the parsing of its responses. */
 
 import type { QemuAccelerator, QemuArchitecture } from './qemu-command.ts'
 
@@ -8,12 +8,12 @@ export interface QemuVersion {
   readonly micro: number
 }
 
-/** The version of Debian 12; the oldest on which everything here was tried. */
+/** The oldest supported version, that of Debian 12. */
 export const QEMU_VERSION_MIN: QemuVersion = { major: 7, minor: 2, micro: 0 }
 
 const PACKAGES = { x86_64: 'qemu-system-x86', aarch64: 'qemu-system-arm' } as const
 
-/** Debian's and Ubuntu's package with the program. */
+/** Returns the name of QEMU's package in Debian and Ubuntu. */
 export function qemuPackage(architecture: QemuArchitecture): string {
   return PACKAGES[architecture]
 }
@@ -22,7 +22,7 @@ export function qemuBinary(architecture: QemuArchitecture): string {
   return `qemu-system-${architecture}`
 }
 
-/** @param text - what `--version` prints. @returns undefined: no QEMU prints that */
+/** Parses the output of `--version`. Returns undefined if it is not QEMU's. */
 export function parseQemuVersion(text: string): QemuVersion | undefined {
   const match = /^QEMU emulator version (\d+)\.(\d+)\.(\d+)/m.exec(text)
   if (!match) return undefined
@@ -41,7 +41,7 @@ export function formatVersion({ major, minor, micro }: QemuVersion): string {
 
 const FAMILIES = { x86_64: 'pc-q35', aarch64: 'virt' } as const
 
-/** The machine type of this very version: it exists in all later ones too. */
+/** Returns the machine type of this QEMU version, which all later versions have too. */
 export function machineTypeOf(
   architecture: QemuArchitecture,
   { major, minor }: QemuVersion,
@@ -49,7 +49,7 @@ export function machineTypeOf(
   return `${FAMILIES[architecture]}-${major}.${minor}`
 }
 
-/** Those of supported versions, of which a guest may have been given any. */
+/** Selects the machine types of supported versions. A guest may have any of them. */
 export function supportedMachineTypes(
   architecture: QemuArchitecture,
   all: readonly string[],
@@ -63,10 +63,10 @@ export function supportedMachineTypes(
 }
 
 /**
- * A CPU for guests of which nobody says what they find. Another one would be another machine for
- * those that hosts of earlier versions run.
- * - kvm on x86-64: all that the 64-bit processors of AMD and Intel since 2011 have in common
- * - kvm on arm64 knows only `host`
+ * Returns the CPU model for guests that specify no hardware. It must not change, because hosts of
+ * earlier releases run such guests with this model.
+ * - KVM on x86-64: the features common to all 64-bit CPUs of AMD and Intel since 2011
+ * - KVM on arm64 supports only `host`
  */
 export function cpuModelOf(architecture: QemuArchitecture, accelerator: QemuAccelerator): string {
   if (architecture === 'x86_64') return accelerator === 'kvm' ? 'Nehalem-v1' : 'qemu64-v1'
@@ -89,7 +89,7 @@ export interface QemuAnswers {
   readonly machineTypes: readonly string[]
 }
 
-/** What is needed and not there, each as words for people. */
+/** Lists the required features that are missing, worded for an error message. */
 export function missingFeatures(answers: QemuAnswers, machineType: string): string[] {
   return [
     ...missing(COMMANDS, answers.commands).map((name) => `QMP command ${name}`),

@@ -3,9 +3,11 @@
  * or by their order (QEMU, docs/interop/qmp-spec.rst).
  */
 
-/** Longest line from QEMU. The longest that we ask for, `query-commands`, has about 20 KiB. */
+/**
+ * The longest line accepted from QEMU. The longest reply, to `query-commands`, has about 20 KiB.
+ */
 export const QMP_LINE_BYTES_MAX = 1_048_576
-/** Commands without a reply. The driver never has more than three; more is a leak of the caller. */
+/** The limit on unanswered commands. The driver has at most three, so more indicates a leak. */
 export const QMP_PENDING_MAX = 64
 
 export interface QmpCommand {
@@ -16,7 +18,7 @@ export interface QmpCommand {
 export interface QmpEventRecord {
   readonly name: string
   readonly data: Readonly<Record<string, unknown>>
-  /** By QEMU's wall clock, in milliseconds; for people only. */
+  /** The time by QEMU's wall clock. Use it only for display. */
   readonly unixMs: number
 }
 
@@ -44,7 +46,7 @@ export interface QmpVersion {
   readonly major: number
   readonly minor: number
   readonly micro: number
-  /** The distributor's addition, as `Debian 1:7.2+dfsg-7`; may be empty. */
+  /** The distribution's suffix, such as `Debian 1:7.2+dfsg-7`. It may be empty. */
   readonly package: string
 }
 
@@ -62,7 +64,7 @@ export class QmpSession {
   #broken = false
   readonly #isTerse: boolean
 
-  /** @param isTerse - commands have neither an id nor the end of a line */
+  /** @param isTerse - whether to send commands without an id and without a newline */
   constructor(isTerse = false) {
     this.#isTerse = isTerse
   }
@@ -101,7 +103,7 @@ export class QmpSession {
         effects.push(this.#break(`a line is longer than ${QMP_LINE_BYTES_MAX} bytes`))
         break
       }
-      // A copy: the bytes belong to the caller and may change after this step.
+      // Copy the bytes, because the caller may change them after this step.
       if (part.length > 0) this.#parts.push(part.slice())
       this.#partBytes += part.length
       if (end < 0) break

@@ -1,15 +1,15 @@
 /**
- * Epochs of a guest that writes little come seldom. Nobody has seen what it did since the last one,
- * or that would have had an epoch at once; but each costs a pause, and the pages that any kernel
- * writes again and again. ADR 38 has the measurement.
+ * Lengthens the checkpoint interval of a guest that writes little. This is safe because output
+ * triggers a checkpoint at once. Each checkpoint costs a pause, and the pages that any kernel keeps
+ * rewriting. ADR 38 has the measurement.
  */
 import type { MonotonicMs } from '@mycelium/interface'
 
-/** Longer: less traffic. Shorter: a takeover undoes less, and a burst is noticed sooner. */
+/** The longest interval. Longer saves traffic. Shorter loses less and notices a burst sooner. */
 export const QUIET_MS_MAX = 4_000
-/** What an epoch may gather, 16 MiB: the next output waits until that is sent. */
+/** The target size of a checkpoint, 16 MiB. The next output has to wait until that much is sent. */
 export const QUIET_PAGES_MAX = 4_096
-/** Epochs so far apart are worth the milliseconds that compression takes. */
+/** Checkpoints at least this far apart are worth the milliseconds that compression takes. */
 const SELDOM_MS = 200
 
 export class Quiet {
@@ -17,17 +17,17 @@ export class Quiet {
   #until: MonotonicMs = -Infinity
   #isWorthPacking = false
 
-  /** No epoch is needed before, unless somebody waits for one. */
+  /** The time before which no checkpoint is needed, unless something waits for one. */
   get until(): MonotonicMs {
     return this.#until
   }
 
-  /** Of the last epoch. */
+  /** True if the last checkpoint is worth compressing. */
   get isWorthPacking(): boolean {
     return this.#isWorthPacking
   }
 
-  /** The time to the next epoch doubles at most, so it is short after a time of much output. */
+  /** Records a checkpoint. The interval at most doubles, so it stays short after much output. */
   taken(startedAt: MonotonicMs, pages: number): void {
     const gapMs = startedAt - (this.#startedAt ?? startedAt)
     this.#startedAt = startedAt

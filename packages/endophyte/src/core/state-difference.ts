@@ -1,13 +1,13 @@
 /**
- * Difference between two device states. From epoch to epoch 0.1 to 0.4 KiB of 80 to 170 KiB differ,
- * so blocks that differ are sent whole.
+ * Delta encoding of device states. Between checkpoints, 0.1 to 0.4 KiB of 80 to 170 KiB differ, so
+ * the differing blocks are sent whole.
  *
- * Layout, little-endian: u32 length of the new state, then for each run of differing blocks u32
- * offset, u32 length, bytes.
+ * The layout is little-endian: u32 length of the new state, then for each run of differing blocks
+ * u32 offset, u32 length, bytes.
  */
 import { StateError } from '../errors.ts'
 
-/** Smaller blocks carry fewer equal bytes, more heads of 8 bytes; 64 suits scattered counters. */
+/** Smaller blocks send fewer equal bytes but more 8-byte headers. 64 suits scattered counters. */
 const BLOCK_BYTES = 64
 
 /** Bound on a device state: 170 KiB were seen, hot-plugged devices add to it. */
@@ -16,7 +16,7 @@ export const STATE_BYTES_MAX: number = 8 * 1024 * 1024
 const viewOf = (bytes: Uint8Array): DataView =>
   new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength)
 
-/** What turns `base` into `next`. */
+/** Returns the delta that turns `base` into `next`. */
 export function encodeStateDifference(base: Uint8Array, next: Uint8Array): Uint8Array {
   const runs: { start: number; end: number }[] = []
   for (let start = 0; start < next.byteLength; start += BLOCK_BYTES) {
@@ -48,7 +48,10 @@ function isEqual(base: Uint8Array, next: Uint8Array, start: number, end: number)
   return true
 }
 
-/** @throws {StateError} `ERR_ENDOPHYTE_STATE`: the difference does not fit together */
+/**
+ * Applies a delta.
+ * @throws {StateError} `ERR_ENDOPHYTE_STATE` if it is malformed
+ */
 export function applyStateDifference(base: Uint8Array, difference: Uint8Array): Uint8Array {
   if (difference.byteLength < 4) throw new StateError('device state: difference too short')
   const view = viewOf(difference)
@@ -73,13 +76,15 @@ export function applyStateDifference(base: Uint8Array, difference: Uint8Array): 
   return next
 }
 
-/** Device state of a VM: `head` (once) and `tail` (each epoch); see VM replication in docs. */
+/**
+ * A VM's device state. `head` is captured once, `tail` in each checkpoint (migration-stream.ts).
+ */
 export interface DeviceState {
   readonly head: Uint8Array
   readonly tail: Uint8Array
 }
 
-/** u32 length of the head, head, tail. */
+/** Encodes a state as the u32 length of the head, the head, and the tail. */
 export function encodeDeviceState({ head, tail }: DeviceState): Uint8Array {
   const bytes = new Uint8Array(4 + head.byteLength + tail.byteLength)
   viewOf(bytes).setUint32(0, head.byteLength, true)
@@ -88,7 +93,10 @@ export function encodeDeviceState({ head, tail }: DeviceState): Uint8Array {
   return bytes
 }
 
-/** Copies: the message that it came in need not be kept. @throws {StateError} */
+/**
+ * Decodes into copies, so that the message need not be kept.
+ * @throws {StateError}
+ */
 export function decodeDeviceState(bytes: Uint8Array): DeviceState {
   if (bytes.byteLength < 4) throw new StateError('device state too short')
   const headBytes = viewOf(bytes).getUint32(0, true)

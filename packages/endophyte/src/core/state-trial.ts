@@ -1,55 +1,55 @@
 /**
- * Whether the guest could go on here, without I/O: its state is loaded into a QEMU that does
- * nothing more, beside the epochs. A backup counts only then.
+ * Decides, without I/O, when a standby test-loads a device state into a throwaway QEMU. The standby
+ * counts as in sync only after such a trial has succeeded.
  *
- * The memory changes under that QEMU as the next epochs are applied. So a refusal counts only when
- * it comes again while no epoch is applied, which then waits for it: nobody else's epochs are held
- * up for a state that loads.
+ * Trials run while further checkpoints change the memory, which can cause a false rejection. So a
+ * rejected trial is repeated with checkpoints held back, and only a second rejection counts. A
+ * state that loads therefore never delays the other standbys.
  */
 import type { MonotonicMs } from '@mycelium/interface'
 import { partsOf } from './migration-stream.ts'
 import type { DeviceState } from './state-difference.ts'
 
-/** Between two looks at what a state consists of. Longer: what cannot be loaded is found later. */
+/** How often the state is checked for new sections. Longer finds an unloadable state later. */
 const POLL_INTERVAL_MS = 1_000
-/** Far more than QEMU's machines have. */
+/** The limit on remembered sections, far more than any machine of QEMU has. */
 const PARTS_MAX = 4_096
-/** After a QEMU that could not be asked. */
+/** The delay after a trial whose QEMU failed. */
 const RETRY_MS = 10_000
 
 export type StateTrialInput =
-  /** An epoch is whole here. */
+  /** A checkpoint was applied completely. */
   | { readonly type: 'applied'; readonly state: DeviceState; readonly at: MonotonicMs }
-  /** The QEMU that was started waits for a state. */
+  /** The trial QEMU has started and waits for a state. */
   | { readonly type: 'started' }
   | { readonly type: 'loaded' }
-  /** It does not take the state. */
+  /** QEMU rejected the state. */
   | { readonly type: 'refused'; readonly reason: string }
-  /** It could not be started, or has died: that says nothing of the state. */
+  /** QEMU did not start or has died, which says nothing about the state. */
   | { readonly type: 'failed' }
 
 export type StateTrialEffect =
-  /** A QEMU that is to wait for a state. */
+  /** Start a trial QEMU. */
   | { readonly type: 'start' }
-  /** This one. `isAlone`: no epoch is applied until it has answered. */
+  /** Load this state. With `isAlone`, apply no checkpoint until the result is known. */
   | { readonly type: 'load'; readonly state: DeviceState; readonly isAlone: boolean }
-  /** The guest cannot go on here. */
+  /** The guest cannot be resumed on this host. */
   | { readonly type: 'give-up'; readonly reason: string }
 
 export class StateTrialCore {
   #phase: 'none' | 'starting' | 'started' | 'loading' = 'none'
   #isUsable = false
-  /** It was refused, perhaps because its memory changed meanwhile. */
+  /** True after one rejection, which concurrent changes to the memory may have caused. */
   #isDoubted = false
   #nextAt: MonotonicMs = 0
-  /** Under trial. */
+  /** The state being tested. */
   #state: DeviceState | undefined
-  /** Of QEMU at the active, whose states were loaded. */
+  /** The head of the states that loaded. It identifies the active host's QEMU. */
   #head: Uint8Array | undefined
-  /** What they consisted of. */
+  /** The sections and subsections of the states that loaded. */
   readonly #parts = new Set<string>()
 
-  /** A state was loaded, and none has been refused since. */
+  /** True if a state has loaded, and none has been finally rejected since. */
   get isUsable(): boolean {
     return this.#isUsable
   }

@@ -1,40 +1,44 @@
-/**
- * The record that stands with a VM's lease: who may take the VM over.
- */
+/** The record stored with a VM's lease, which says who may take the VM over. */
 import type { MonotonicMs, NodeId } from '@mycelium/interface'
 import { RecordError } from '../errors.ts'
 
-/** `stopped`: the guest has ended, nobody restarts it from a checkpoint. */
+/** `stopped` means that the guest has shut down, and no host resumes it from a checkpoint. */
 export type VmState = 'running' | 'stopped'
 
-/** Where a guest stood still to go on elsewhere. */
+/** Where and when a guest was paused for a migration. */
 export interface VmDeparture {
-  /** It has the guest as it stood then, as those in sync have it. */
+  /** The source host. Like the in-sync standbys, it still has the paused guest's state. */
   readonly node: NodeId
-  /** By the clock of the machine that was booted under this id. */
+  /** The time of the pause, on the monotonic clock of the boot that `bootId` names. */
   readonly stoppedAt: MonotonicMs
   readonly bootId: string
 }
 
+/** The record stored with a VM's lease. */
 export interface VmRecord {
   readonly state: VmState
-  /** Backups that hold every epoch whose output was released, in ascending order; of a VM that has
-   * stopped those that hold all that it wrote. */
+  /**
+   * The standbys that have every checkpoint whose output was released, in ascending order. For a
+   * stopped VM, the standbys that have all of its writes.
+   */
   readonly inSync: readonly NodeId[]
-  /** They were the last to hold the guest, and what it says waits until a backup holds it again.
-   * Whoever of them is still there may take over: nothing was seen that it lacks. @default false */
+  /**
+   * True if `inSync` names the last standbys that were in sync, and output waits for a new one. Any
+   * of them that survives may take over, since it has all released output.
+   * @default false
+   */
   readonly isWaiting?: boolean
-  /** The guest is on its way: the first to run it takes this out. */
+  /** Set during a migration. The first host to resume the guest removes it. */
   readonly departure?: VmDeparture
-  /** Of the console of a guest that has ended by itself. */
+  /** The last console lines of a guest that shut down by itself. */
   readonly lastLines?: readonly string[]
-  /** Of a guest that boots again after a death: who runs it, or did last. */
+  /** For a VM that fails over by rebooting, the host that runs it or ran it last. */
   readonly runner?: NodeId
-  /** Is to boot it next. */
+  /** The host that should boot the VM next. */
   readonly successor?: NodeId
 }
 
-/** Who holds the guest as it is now. */
+/** Returns the standbys that are in sync with the guest right now. */
 export function holdersIn({ inSync, isWaiting }: VmRecord): readonly NodeId[] {
   return isWaiting === true ? [] : inSync
 }
@@ -46,10 +50,10 @@ const NODE_ID_CHARS_MAX = 128
 
 export const LAST_LINES_MAX = 10
 const LAST_LINE_CHARS_MAX = 200
-/** As JSON: half of what a record may have. */
+/** The limit on `lastLines` as JSON, which is half of a record's limit. */
 export const LAST_LINES_BYTES_MAX = 2_048
 
-/** What a record may say of what a guest printed. */
+/** Trims console lines to what fits into a record. */
 export function lastLinesOf(lines: readonly string[]): readonly string[] {
   const last = lines.slice(-LAST_LINES_MAX).map((line) => line.slice(0, LAST_LINE_CHARS_MAX))
   const bytes = (): number => new TextEncoder().encode(JSON.stringify(last)).length
@@ -57,7 +61,7 @@ export function lastLinesOf(lines: readonly string[]): readonly string[] {
   return last
 }
 
-/** JSON: people read it in `status`. */
+/** Encodes a record as JSON, so that it is readable in `status`. */
 export function encodeVmRecord(record: VmRecord): Uint8Array {
   return new TextEncoder().encode(JSON.stringify({ version: 1, ...record }))
 }
@@ -106,7 +110,7 @@ function isVmRecord(value: unknown): value is VmRecord {
   )
 }
 
-/** The same ids in any order; neither has one twice. */
+/** Compares two sets of ids, ignoring order. Neither may contain duplicates. */
 export function sameMembers(one: readonly NodeId[], other: readonly NodeId[]): boolean {
   return one.length === other.length && one.every((id) => other.includes(id))
 }

@@ -1,4 +1,4 @@
-/** The files in the folder of a VM's disk, and whether they are there. */
+/** Locates and inspects the files in the directory of a VM's disk. */
 import type { BigIntStats } from 'node:fs'
 import { stat } from 'node:fs/promises'
 import { join } from 'node:path'
@@ -23,10 +23,10 @@ export function diskPathsIn(folder: string): DiskPaths {
 }
 
 /**
- * Reads what the copy of a VM's disk on this host is, without opening or changing it.
+ * Reads the state of this host's copy of a VM's disk, without opening or changing the disk.
  *
- * @returns undefined if the copy was never filled, or a file with some of its content is missing
- * @throws {DiskError} `ERR_ENDOPHYTE_DISK`: its state is damaged, or it has another size
+ * @returns undefined if the copy was never filled, or if one of its data files is missing
+ * @throws {DiskError} `ERR_ENDOPHYTE_DISK` if the state is damaged, or the size is wrong
  */
 export async function readDiskState(init: DiskInit): Promise<DiskState | undefined> {
   const paths = diskPathsIn(init.folder)
@@ -39,7 +39,7 @@ export async function readStateFile({ state }: DiskPaths): Promise<DiskState | u
   return bytes && decodeDiskState(bytes, state)
 }
 
-/** Whether the files are there that hold a disk in this state. Throws as {@link readDiskState}. */
+/** Checks that the data files for this state exist. Throws like {@link readDiskState}. */
 export async function hasContent(
   { folder, sizeBytes }: DiskInit,
   state: DiskState,
@@ -54,8 +54,8 @@ export async function hasContent(
 }
 
 /**
- * A text that changes when a file that an open disk writes to is removed, replaced or hidden by a
- * mount, or when its image is cut short. The number of an open file is given to no other.
+ * Returns a fingerprint that changes when a file of an open disk is removed, replaced or hidden by
+ * a mount, or when the image is truncated. The inode number of an open file is never reused.
  */
 export async function identifyFiles(paths: DiskPaths): Promise<string> {
   const files = await Promise.all([paths.image, paths.journal, paths.marks].map(statIfThere))

@@ -27,15 +27,15 @@ import {
 import { Journal } from './journal.ts'
 
 /**
- * Beyond it the disk is made durable as a whole and the journal begins anew. Longer: more room and
- * a longer start after a crash. Shorter: epochs wait for that more often.
+ * The journal size at which the disk is flushed and the journal is cleared. A larger journal takes
+ * more space and longer to recover. A smaller one delays checkpoints more often.
  */
 const JOURNAL_BYTES_MAX: number = 64 * 2 ** 20
 
-/** The folder's one writer is the process that has it open: leases rule who may write there. */
+/** A constant writer epoch. Only one process opens the directory, and the VM's lease fences it. */
 const WRITER = { epoch: 1n }
 
-/** As the epoch of a disk that holds all of a lease. */
+/** The checkpoint number that stands for all checkpoints of a lease. */
 export const ALL_EPOCHS: number = Number.MAX_SAFE_INTEGER
 
 interface Parts {
@@ -43,18 +43,18 @@ interface Parts {
   readonly journal: Journal
   readonly marks: RegionMarks
   readonly paths: DiskPaths
-  /** As {@link identifyFiles} found them when they were opened. */
+  /** The result of {@link identifyFiles} when the files were opened. */
   readonly identity: string
-  /** None: it has no file yet. */
+  /** Undefined if there is no state file yet. */
   readonly state: DiskState | undefined
 }
 
-/** The disk of a VM on this host: a raw image, what it is, and the journal of what it was given. */
+/** This host's copy of a VM's disk: a raw image, its state, a journal and a dirty-region bitmap. */
 export class DiskFolder {
   readonly volume: BlockVolume
-  /** Where the disk may hold what others lack, while a guest uses it. */
+  /** The regions that may hold writes which the standbys lack, while a guest uses the disk. */
   readonly marks: RegionMarks
-  /** Actives of earlier versions cut long writes within blocks, and so they lie in journals. */
+  /** Unaligned access, since earlier releases split writes inside blocks, also in journals. */
   readonly #bytes: ByteAccess
   readonly #paths: DiskPaths
   readonly #identity: string
@@ -62,7 +62,7 @@ export class DiskFolder {
   #state: DiskState
   #hasStateFile: boolean
   #isMissing = false
-  /** Of a replica. */
+  /** The write history, if the disk is a replica. */
   #history: DiskHistory | undefined
 
   private constructor({ volume, journal, marks, paths, identity, state }: Parts) {
@@ -76,7 +76,7 @@ export class DiskFolder {
     this.#hasStateFile = state !== undefined
   }
 
-  /** Rejects as `openFileVolume` does, and `ERR_ENDOPHYTE_DISK`. */
+  /** Opens and recovers the disk. Rejects like `openFileVolume`, or with `ERR_ENDOPHYTE_DISK`. */
   static async open(init: DiskInit): Promise<DiskFolder> {
     const { folder, sizeBytes } = init
     if (sizeBytes > DISK_BYTES_MAX) {
@@ -84,7 +84,7 @@ export class DiskFolder {
     }
     await openPrivateFolder(folder)
     const paths = diskPathsIn(folder)
-    // Missing files are made anew below, and the state must never describe those blank ones.
+    // Missing files are recreated below, and the old state must never describe those blank files.
     const before = await readStateFile(paths)
     if (before && !(await hasContent(init, before))) await removeFile(paths.state)
     const hasMarks = (await statIfThere(paths.marks)) !== undefined
@@ -111,14 +111,14 @@ export class DiskFolder {
     return this.#state
   }
 
-  /** What is known of the writes to a replica; nothing of any other disk. */
+  /** The write history of a replica. Undefined for a disk in any other state. */
   get history(): DiskHistory | undefined {
     return this.#history
   }
 
   /**
-   * Whether its files were removed or replaced since it was opened. It can still be read and
-   * written then, but nothing of it is left once it is closed.
+   * Returns true if the files were removed or replaced since they were opened. The disk then still
+   * works, but its content is lost when it is closed.
    */
   async isMissing(): Promise<boolean> {
     try {
@@ -127,12 +127,12 @@ export class DiskFolder {
         this.#isMissing = true
       }
     } catch {
-      // A disk that fails says so at the next write.
+      // A failing disk is reported by the next write.
     }
     return this.#isMissing
   }
 
-  /** Durably: it may differ from all other disks anywhere. */
+  /** Durably marks every region as possibly different from the other copies. */
   async markAll(): Promise<void> {
     await this.marks.change(() => DiskMap.full(this.volume.sizeBytes, REGION_BYTES))
   }
@@ -140,7 +140,7 @@ export class DiskFolder {
   async #recover(): Promise<void> {
     const state = this.#state
     if (state.kind !== 'replica') {
-      // What it holds is older than the disk.
+      // The journal's entries are older than the disk.
       await this.#journal.clear()
       return
     }
@@ -153,9 +153,9 @@ export class DiskFolder {
   }
 
   /**
-   * What to say to an active that will fill it.
+   * Describes this copy to an active host that is about to resync it.
    *
-   * @param ends - of the leases that the active knows
+   * @param ends - the last checkpoint of each lease that the active host knows
    */
   origin(ends: readonly DiskEnd[]): DiskOrigin | undefined {
     const state = this.#state
@@ -163,7 +163,7 @@ export class DiskFolder {
     return { fencing: state.fencing, epoch: ALL_EPOCHS, later: this.marks.map }
   }
 
-  /** In order. */
+  /** Applies the writes in order. */
   async write(writes: readonly DiskWrite[]): Promise<void> {
     for (const { offset, length, bytes } of writes) {
       if (bytes) await this.#bytes.write(offset, bytes)
@@ -171,7 +171,7 @@ export class DiskFolder {
     }
   }
 
-  /** To a replica: durably, and after a crash all of an epoch or none. */
+  /** Writes a checkpoint to a replica, durably and atomically. */
   async commit(epoch: number, writes: readonly DiskWrite[]): Promise<void> {
     if (writes.length > 0) {
       await this.#journal.append({ epoch, writes })
@@ -184,19 +184,19 @@ export class DiskFolder {
   async #shorten(): Promise<void> {
     await this.volume.flush()
     if (this.#state.kind === 'replica' && this.#history !== undefined) {
-      // Before the journal forgets them: nobody may think that these epochs are not here.
+      // The state must record these checkpoints before the journal is cleared.
       await this.#setState({ ...this.#state, epoch: this.#history.epoch })
     }
     await this.#journal.clear()
   }
 
-  /** Durably: it is of no moment. */
+  /** Durably marks the disk as inconsistent for a resync. */
   async beginFilling(): Promise<void> {
     this.#history = undefined
     if (this.#state.kind !== 'incomplete') await this.#setState({ kind: 'incomplete' })
   }
 
-  /** Durably: all that was written is the disk at the end of this epoch. */
+  /** Flushes, and durably marks the disk as a replica at the end of this checkpoint. */
   async endFilling(fencing: FencingEpoch, epoch: number): Promise<void> {
     await this.volume.flush()
     await this.#journal.clear()
@@ -204,7 +204,7 @@ export class DiskFolder {
     this.#history = new DiskHistory(fencing, this.volume.sizeBytes, epoch)
   }
 
-  /** Durably: a guest writes to it from now on, under this lease. */
+  /** Durably marks the disk as written by a local guest under this lease. */
   async use(fencing: FencingEpoch): Promise<void> {
     await this.volume.flush()
     await this.#setState({ kind: 'used', fencing })
@@ -213,7 +213,7 @@ export class DiskFolder {
   }
 
   async #setState(state: DiskState): Promise<void> {
-    // The file would describe other files than those that are open here.
+    // If the files were replaced, the state file would describe the wrong ones.
     if (!(await this.isMissing())) await replaceFile(this.#paths.state, encodeDiskState(state))
     this.#hasStateFile = true
     this.#state = state

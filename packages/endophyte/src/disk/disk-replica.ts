@@ -14,35 +14,35 @@ import { SharedChannel } from './shared-channel.ts'
 import { sparseReader } from './sparse-reader.ts'
 import { decodeDiskMessage, type DiskMessage, encodeDiskMessage } from './wire.ts'
 
-/** Keeps the disk of a VM that runs elsewhere: the I/O shell around {@link DiskReplicaCore}. */
+/** The receiving side of disk replication: the I/O shell around {@link DiskReplicaCore}. */
 export class DiskReplica {
   readonly #folder: DiskFolder
   readonly #core = new DiskReplicaCore()
   readonly #isMemoryWhole: () => boolean
   readonly #refusal = Promise.withResolvers<DiskError>()
   #channel: BulkChannel | undefined
-  /** Of the active at the other end. */
+  /** The fencing epoch of the connected active host. */
   #fencing: FencingEpoch = 0n
-  /** One thing at a time, also across a change of channel. */
+  /** Serialises all work, even across a change of channel. */
   readonly #serial = new Serial()
 
-  /** @param isMemoryWhole - whether the memory here is that of an epoch */
+  /** @param isMemoryWhole - returns whether the local memory is a complete checkpoint */
   constructor(folder: DiskFolder, isMemoryWhole: () => boolean) {
     this.#folder = folder
     this.#isMemoryWhole = isMemoryWhole
   }
 
-  /** It is of the same moment as the memory, if that is of one. */
+  /** True if the disk is consistent. It then matches the memory, if that is complete. */
   get isWhole(): boolean {
     return this.#core.isWhole
   }
 
-  /** Resolves when the disk of this host is full, read-only or broken: no filling helps then. */
+  /** Resolves when the host's disk is full, read-only or broken, which no resync can repair. */
   get refusal(): Promise<DiskError> {
     return this.#refusal.promise
   }
 
-  /** Follows the active at the other end, and no other any more. @returns the channel for memory */
+  /** Switches to the active host at the other end. Returns the channel for memory messages. */
   attach(channel: BulkChannel): BulkChannel {
     this.#channel = channel
     const { memory } = new SharedChannel(channel, (bytes) =>
@@ -53,12 +53,12 @@ export class DiskReplica {
     return memory
   }
 
-  /** The memory is that of `epoch` now. Resolves when the disk is too, durably. */
+  /** Reports that the memory of `epoch` was applied. Resolves when the disk durably matches it. */
   async applied(epoch: number): Promise<void> {
     await this.#serial.run(() => this.#step({ type: 'applied', epoch }))
   }
 
-  /** The guest will run here: the disk stays what it is. */
+  /** Stops replication for a takeover, leaving the disk at the last applied checkpoint. */
   async promote(): Promise<void> {
     this.#channel = undefined
     await this.#serial.run(() => this.#step({ type: 'promoted' }))
@@ -71,7 +71,7 @@ export class DiskReplica {
         return await this.#introduce(channel, message)
       case 'compare':
         await this.#step({ type: 'offered', fencing: this.#fencing })
-        // Beside what comes: the active sends what differs before it has all sums.
+        // This runs concurrently, because the active host sends data before it has all checksums.
         this.#sendSums(channel, message.regions).catch((error: unknown) => abort(channel, error))
         return
       case 'writes': {
@@ -123,7 +123,7 @@ export class DiskReplica {
         const text = `the disk of the guest cannot be kept here: ${refusal.words}`
         this.#refusal.resolve(new DiskError(text, { cause: error }))
       }
-      // Filled anew it may be good again.
+      // Dropping the channel leads to a resync, which may repair the disk.
       if (this.#channel) abort(this.#channel, error)
       throw error
     }

@@ -16,34 +16,40 @@ import { SharedChannel } from './shared-channel.ts'
 import { type ChunkReader, sparseReader } from './sparse-reader.ts'
 import { decodeDiskMessage, encodeDiskMessage, HEAD_BYTES } from './wire.ts'
 
-/** Chunks that a backup may lack when its disk begins to follow: 4 MiB. */
+/** A standby starts to get each checkpoint's writes once it lacks at most 64 chunks (4 MiB). */
 const REST_CHUNKS_MAX = 64
-/** After so many rounds it follows whatever it lacks: more do not help against a guest that writes
- * faster than the channel carries. */
+/**
+ * The limit on catch-up rounds. More do not help if the guest writes faster than the channel
+ * carries.
+ */
 const ROUNDS_MAX = 8
 
 interface Follower {
   readonly channel: BulkChannel
-  /** A chunk that was read must be sent before what the guest writes later: one thing at a time. */
+  /**
+   * The tail of the send queue. A chunk that was read must be sent before the guest's later writes.
+   */
   last: Promise<unknown>
 }
 
-/** What a guest wrote in one epoch, in order. */
+/** The guest's writes in one checkpoint, in order. */
 export interface DiskEpoch {
   readonly epoch: number
   readonly writes: readonly DiskWrite[]
 }
 
-/** Gives the disk of a guest that runs here to its backups. */
+/**
+ * The sending side of disk replication: resyncs standbys and sends them each checkpoint's writes.
+ */
 export class DiskSource {
   readonly #disk: ServedDisk
   readonly #histories: readonly DiskHistory[]
-  /** They get what the guest writes in each epoch. */
+  /** The standbys that get the writes of each checkpoint. */
   readonly #followers = new Map<NodeId, Follower>()
-  /** Settles when the memory of the epoch that was captured last is sealed. */
+  /** Resolves when the memory of the latest captured checkpoint is sealed. */
   #sealed = Promise.withResolvers<void>()
 
-  /** @param histories - what is known of the disk's writes: the last one is that of this lease */
+  /** @param histories - the known write histories of the disk. The last is the current lease's. */
   constructor(disk: ServedDisk, histories: readonly [...DiskHistory[], DiskHistory]) {
     this.#disk = disk
     this.#histories = histories
@@ -51,10 +57,10 @@ export class DiskSource {
   }
 
   /**
-   * Brings the disk at the other end up to date while the guest runs. When it resolves, that disk
-   * is whole with the next epoch that is captured, and gets each from now on.
+   * Resyncs a standby's disk while the guest runs. Once this resolves, that disk becomes consistent
+   * with the next captured checkpoint, and gets all later ones.
    *
-   * @returns the channel for the memory
+   * @returns the channel for memory messages
    */
   async join(channel: BulkChannel): Promise<BulkChannel> {
     const disk = this.#disk
@@ -73,13 +79,13 @@ export class DiskSource {
         await this.#fill(follower, lacking)
       }
       this.#follow(follower)
-      // Whatever is written from now on is part of an epoch that it gets. What was begun before
-      // may be part of none.
+      // Later writes are part of a checkpoint that the standby gets. Writes already in flight may
+      // be part of none, so wait for them.
       await disk.idle()
       disk.listeners.delete(listener)
       await this.#fill(follower, lacking)
-      // What was sent last may be newer than an epoch that is captured and not sealed yet: the
-      // memory must not join with that one.
+      // The data just sent may be newer than a checkpoint that is captured but not yet sealed. The
+      // memory must not join with that checkpoint.
       await this.#sealed.promise
     } catch (error) {
       this.#leave(follower)
@@ -90,7 +96,7 @@ export class DiskSource {
     return shared.memory
   }
 
-  /** The guest stands still: what it wrote since the last call is part of this epoch. */
+  /** Returns the writes since the last call as a new checkpoint. The guest must be paused. */
   capture(): DiskEpoch {
     this.#sealed = Promise.withResolvers()
     const current = this.#histories.at(-1)
@@ -99,7 +105,7 @@ export class DiskSource {
     return { epoch, writes: this.#disk.capture() }
   }
 
-  /** Resolves when all who follow are sent what was captured, before the memory of that epoch. */
+  /** Sends a checkpoint's writes to all followers. Its memory must be sent after this resolves. */
   async send({ epoch, writes }: DiskEpoch): Promise<void> {
     if (writes.length === 0) return
     const messages: Uint8Array[] = []
@@ -116,7 +122,7 @@ export class DiskSource {
     await Promise.all(sent)
   }
 
-  /** The memory of what was captured last is sealed, or never will be. */
+  /** Reports that the memory of the latest capture is sealed, or never will be. */
   sealed(): void {
     this.#sealed.resolve()
   }
@@ -135,7 +141,7 @@ export class DiskSource {
 
   #leave(follower: Follower): void {
     const { remote } = follower.channel
-    // Its memory must not go on without its disk.
+    // Memory replication must not continue without the disk.
     follower.channel.abort(new DiskError(`the disk of ${remote} does not follow any more`))
     if (this.#followers.get(remote) !== follower) return
     this.#followers.delete(remote)
@@ -150,7 +156,7 @@ export class DiskSource {
     return result
   }
 
-  /** @returns the regions in which the disk at the other end may differ */
+  /** Negotiates with the standby, and returns the regions in which its disk may differ. */
   async #agree(shared: SharedChannel, { channel }: Follower): Promise<DiskMap> {
     const { sizeBytes } = this.#disk
     const current = this.#histories.at(-1)
@@ -170,7 +176,7 @@ export class DiskSource {
 
   async #compare(shared: SharedChannel, follower: Follower, regions: DiskMap): Promise<void> {
     const { sizeBytes } = this.#disk
-    // What the guest writes meanwhile is sent afterwards.
+    // Writes that happen during the comparison are sent afterwards.
     const read = sparseReader(this.#disk)
     let first = 0
     for (const chunks of groupChunks(chunksOf(regions, sizeBytes))) {
@@ -188,7 +194,7 @@ export class DiskSource {
     for (const chunks of groupChunks(lacking.drain())) await this.#sendChunks(follower, chunks)
   }
 
-  /** @param sums - of what it has there; nothing is sent of what is here too */
+  /** @param sums - the standby's checksums. Chunks that match them are not sent. */
   async #sendChunks(
     follower: Follower,
     chunks: readonly number[],

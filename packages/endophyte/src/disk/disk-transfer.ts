@@ -15,18 +15,18 @@ import { sparseReader } from './sparse-reader.ts'
 import { decodeDiskMessage, encodeDiskMessage, HEAD_BYTES } from './wire.ts'
 
 /**
- * Sends the chunks of a disk that are not empty, then a message without any. Nobody else can open
- * the disk meanwhile; abort the channel to end that.
+ * Sends the non-empty chunks of a disk, and then an empty message. Nobody else can open the disk
+ * until this ends. Abort the channel to cancel it.
  *
- * Rejects with `ERR_ENDOPHYTE_DISK` if this copy lacks something that the guest wrote under `last`,
- * and as the files and the channel do.
+ * Rejects with `ERR_ENDOPHYTE_DISK` if this copy lacks some of what the guest wrote under `last`,
+ * and with the errors of the files and the channel.
  */
 export async function sendDisk(
   channel: BulkChannel,
   init: DiskInit,
   { last, self }: { readonly last: LastLease; readonly self: NodeId },
 ): Promise<void> {
-  // Opening a disk that is missing would make its files.
+  // Opening a missing disk would create its files.
   await using folder = (await readDiskState(init)) && (await DiskFolder.open(init))
   if (folder === undefined || !holdsAll(folder.state, last, self)) {
     throw new DiskError(`${self} has no complete copy of the disk`)
@@ -45,12 +45,13 @@ export async function sendDisk(
 }
 
 /**
- * Replaces the copy of a disk on this host with what {@link sendDisk} sends. The old copy stays
- * until the first message has come. The new one counts only when all of it is durable.
+ * Replaces this host's copy of a disk with what {@link sendDisk} sends. The old copy is kept until
+ * the first message arrives. The new one is valid only once all of it is durable.
  *
- * Rejects with `ERR_ENDOPHYTE_DISK` if the channel ends early, and as the files and the channel do.
+ * Rejects with `ERR_ENDOPHYTE_DISK` if the channel ends early, and with the errors of the files and
+ * the channel.
  *
- * @param epoch - of the last lease on the VM
+ * @param epoch - the fencing epoch of the last lease on the VM
  */
 export async function receiveDisk(
   channel: BulkChannel,
@@ -67,7 +68,7 @@ export async function receiveDisk(
         await folder.write(message.writes)
         continue
       }
-      // Nobody knows the history of this copy: the next active compares all of it.
+      // This copy has no history, so the next resync must compare all of it.
       await folder.markAll()
       return await folder.use(epoch)
     }

@@ -12,25 +12,25 @@ import { DiskSource } from './disk-source.ts'
 import { type DiskUser, ServedDisk } from './served-disk.ts'
 import { writeImage } from './write-image.ts'
 
-/** What the disk has to do with output commit. */
+/** The part of output commit that the disk uses. */
 export interface DiskCommit {
-  /** What the guest says waits until backups have what it wrote before. */
+  /** True if output is buffered until the standbys have the preceding writes. */
   readonly isHeld: boolean
-  /** Whoever could take over holds this epoch. */
+  /** The latest checkpoint that every standby which could take over has. */
   readonly releasedEpoch: number
-  /** An epoch should come soon. */
+  /** Requests a checkpoint soon. */
   waitForDisk(): void
 }
 
 /**
- * Regions that were written to in so many epochs stay marked. More: a disk that comes back compares
- * more. Fewer: a guest that writes to the same places waits for marks more often.
+ * A written region stays marked for this many checkpoints. Higher values make a resync compare
+ * more. Lower values make a guest that rewrites the same regions wait for the bitmap more often.
  */
 const MARKED_EPOCHS = 64
-/** For the last epoch of a guest that is off to reach its backups. */
+/** How long to poll for the standbys to get the last writes of a guest that has powered off. */
 const LAST_EPOCH = { pauseMs: 20, triesMax: 250 } as const
 
-/** The disk of a VM on this host, whatever role that has. */
+/** The disk of a VM on this host, in either role. */
 export class GuestDisk {
   readonly #init: DiskInit
   readonly #openFolder: typeof DiskFolder.open
@@ -38,7 +38,7 @@ export class GuestDisk {
   #folder: DiskFolder | undefined
   #served: ServedDisk | undefined
   #server: NbdServer | undefined
-  /** Whether backups have all that was written; nothing: there are none. */
+  /** Returns whether the standbys have all writes, or undefined if output is not buffered. */
   #isReleased: () => boolean | undefined = () => undefined
   /** The write of the state that marks the disk as used. It never rejects. */
   #marking: Promise<void> | undefined
@@ -49,7 +49,7 @@ export class GuestDisk {
     this.#openFolder = openFolder
   }
 
-  /** Idempotent. Everything else comes after it. */
+  /** Opens the disk. Call it before anything else. Idempotent. */
   async open(): Promise<void> {
     await (this.#opening ??= this.#open())
   }
@@ -70,12 +70,12 @@ export class GuestDisk {
     return await this.#opened(this.#folder).isMissing()
   }
 
-  /** A request of the guest is not answered yet. */
+  /** True while a request of the guest is pending. */
   get isBusy(): boolean {
     return this.#served?.isBusy === true
   }
 
-  /** A guest that never ran has a new disk. */
+  /** Initialises the disk of a guest that has never run. Does nothing if the disk has content. */
   async make(): Promise<void> {
     const folder = this.#opened(this.#folder)
     const { imagePath } = this.#init
@@ -84,17 +84,17 @@ export class GuestDisk {
     await folder.endFilling(0n, 0)
   }
 
-  /** As the guest sees it. */
+  /** The volume as the guest sees it. */
   get volume(): BlockVolume {
     return this.#opened(this.#served)
   }
 
-  /** Answers a QEMU at the other end. */
+  /** Serves NBD to the QEMU at the other end of the socket. */
   serve(socket: Duplex): void {
     this.#opened(this.#server).accept(socket)
   }
 
-  /** The guest is being stopped: see {@link ServedDisk.stopping}. */
+  /** Reports that the guest is being paused: see {@link ServedDisk.stopping}. */
   stopping(stopped: Promise<unknown>): void {
     const served = this.#served
     served?.stopping()
@@ -102,12 +102,15 @@ export class GuestDisk {
     stopped.then(end, end)
   }
 
-  /** The guest was asked to shut down. Its backups are to get all that it flushes until then. */
+  /** Reports that the guest was asked to shut down. The standbys must get all that it flushes. */
   shuttingDown(): void {
     this.#opened(this.#served).isShuttingDown = true
   }
 
-  /** The guest is off. Tells, at once unless it was asked to, whether backups have all it wrote. */
+  /**
+   * Reports, after the guest has powered off, whether the standbys have all of its writes. It waits
+   * for them only if the shutdown was requested.
+   */
   async settle(clock: Clock, signal: AbortSignal, tell: (isHeld: boolean) => void): Promise<void> {
     if (this.#served?.isShuttingDown !== true) return tell(false)
     for (let tries = 0; tries < LAST_EPOCH.triesMax && this.#isReleased() === false; tries++) {
@@ -117,12 +120,12 @@ export class GuestDisk {
     tell(this.#isReleased() === true)
   }
 
-  /** The guest runs elsewhere, and its disk is kept here. */
+  /** Starts the standby role, in which this disk is a replica. */
   follow(isMemoryWhole: () => boolean): DiskReplica {
     return new DiskReplica(this.#opened(this.#folder), isMemoryWhole)
   }
 
-  /** The guest runs here from now on. What it writes waits until the disk is marked as used. */
+  /** Starts the active role. The guest's writes wait until the disk is marked as used. */
   use(
     fencing: FencingEpoch,
     commit: DiskCommit,
@@ -155,7 +158,7 @@ export class GuestDisk {
     return new DiskSource(served, past ? [past, current] : [current])
   }
 
-  /** When nobody serves or fills it any more. Idempotent. */
+  /** Closes the disk. Call it once neither QEMU nor replication uses it. Idempotent. */
   async close(): Promise<void> {
     await (this.#closing ??= this.#close())
   }
@@ -164,7 +167,7 @@ export class GuestDisk {
     await this.#opening?.catch(() => {})
     this.#served?.end(new DiskError('the disk is closed'))
     await this.#server?.stop()
-    // Once the folder is unlocked, its state may belong to another host process.
+    // Once the directory is unlocked, its state may belong to another host process.
     await this.#marking
     await this.#folder?.[Symbol.asyncDispose]()
   }

@@ -9,11 +9,13 @@ export interface JournalEntry {
   readonly writes: readonly DiskWrite[]
 }
 
-/** What was written to a disk since it was last made durable as a whole: after a crash each epoch
- * is there as a whole, or not at all. */
+/**
+ * A write-ahead log of the checkpoints applied since the disk was last flushed. After a crash each
+ * checkpoint is present completely or not at all.
+ */
 export class Journal {
   readonly #file: FileHandle
-  /** Where the next entry begins. */
+  /** The offset of the next entry. */
   #bytes = 0
 
   private constructor(file: FileHandle) {
@@ -31,8 +33,10 @@ export class Journal {
     return this.#bytes
   }
 
-  /** Entries that are whole, in order. What follows them was never acknowledged, and is removed.
-   * To be read to its end before anything is appended. */
+  /**
+   * Yields the complete entries in order, and truncates the rest, which was never acknowledged.
+   * Consume it fully before appending.
+   */
   async *recover(sizeBytes: number): AsyncGenerator<JournalEntry, void, undefined> {
     const { size } = await this.#file.stat()
     this.#bytes = 0
@@ -41,7 +45,7 @@ export class Journal {
       if (entry === undefined) break
       yield entry
     }
-    // What a guest wrote might look like an entry.
+    // Leftover guest data could later be mistaken for an entry.
     if (this.#bytes < size) await this.#truncate(this.#bytes)
   }
 
@@ -63,21 +67,21 @@ export class Journal {
     }
   }
 
-  /** Durable when it resolves. One at a time. */
+  /** Appends an entry durably. Calls must not overlap. */
   async append({ epoch, writes }: JournalEntry): Promise<void> {
     const bytes = encodeDiskMessage({ type: 'writes', epoch, writes })
     await writeAll(this.#file, bytes, this.#bytes)
     this.#bytes += bytes.length
   }
 
-  /** Everything is durable on the disk itself. */
+  /** Empties the journal. Call it only after the disk itself was flushed. */
   async clear(): Promise<void> {
     await this.#truncate(0)
   }
 
   async #truncate(bytes: number): Promise<void> {
     await this.#file.truncate(bytes)
-    // Entries that a crash brought back would be written over newer ones.
+    // Without the sync, a crash could bring back old entries that overwrite newer data.
     await this.#file.sync()
     this.#bytes = bytes
   }

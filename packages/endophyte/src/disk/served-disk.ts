@@ -2,9 +2,9 @@ import type { AbortOptions, BlockVolume, Bytes, FencingEpoch } from '@mycelium/i
 import { costOf, type DiskWrite } from '../core/disk-write.ts'
 
 /**
- * What a guest may write in one epoch before it has to wait for the next, which then comes soon.
- * More: fewer waits. Less: less memory, and epochs that arrive sooner. What it has asked for when
- * it is stopped comes on top: to stop, QEMU waits until that is done.
+ * How much a guest may write in one checkpoint before it must wait for the next, which is then
+ * taken early. Higher values mean fewer waits. Lower values save memory and deliver checkpoints
+ * sooner. Requests pending at the pause come on top, because QEMU drains them to stop.
  */
 export const EPOCH_BYTES_MAX: number = 32 * 2 ** 20
 
@@ -12,34 +12,34 @@ type WriteOptions = Parameters<BlockVolume['write']>[2]
 type ZeroOptions = Parameters<BlockVolume['writeZeroes']>[2]
 
 export interface DiskListener {
-  /** It reads back now. */
+  /** Called once the write is visible to reads. */
   written(offset: number, length: number): void
 }
 
-/** Whoever answers for the disk while a guest uses it. */
+/** The active host's policy for the disk while a guest uses it. */
 export interface DiskUser {
-  /** Asked before each write. @returns what it has to wait for, to ask again then */
+  /** Called before each write. If it returns a promise, the write waits and then asks again. */
   admit(offset: number, length: number): Promise<void> | undefined
-  /** The guest waits for an epoch, which should come soon. */
+  /** Called when the guest is blocked until the next checkpoint. */
   full(): void
-  /** What the guest says is held back until backups have what it wrote before. */
+  /** Returns true if output is buffered until the standbys have the preceding writes. */
   isCovered(): boolean
-  /** @returns whether the guest will go on elsewhere, and must not hear of this */
+  /** Called on an I/O error. Returns true if a standby takes over, so the error stays hidden. */
   failed(error: unknown): boolean
-  /** A flush has failed that the guest takes for done. The guest must not go on here. */
+  /** Called when a flush fails that was already acknowledged. The guest must then stop here. */
   broken(error: unknown): void
 }
 
-/** The disk as the guest's QEMU sees it: keeps what is written between two captures. */
+/** The disk that is served to QEMU. It records the writes between two captures. */
 export class ServedDisk implements BlockVolume {
   readonly id: string
   readonly sizeBytes: number
   readonly blockBytes: number
   readonly writer: FencingEpoch
   readonly listeners: Set<DiskListener> = new Set()
-  /** Captures need what is written. */
+  /** True while writes are recorded for captures. */
   isLogging = false
-  /** Once it is off nothing can be captured: so a flush waits until what was written is. */
+  /** True while a flush must wait for a capture, since none is possible after power-off. */
   isShuttingDown = false
   readonly #volume: BlockVolume
   readonly #underWay = new Set<Promise<void>>()
@@ -50,7 +50,7 @@ export class ServedDisk implements BlockVolume {
   #bytes = 0
   #room = Promise.withResolvers<void>()
   #isStopping = false
-  /** Requests that wait for the files. */
+  /** The number of requests that wait for the files. */
   #waiting = 0
   #stop = Promise.withResolvers<void>()
   /** See {@link unsettled}. */
@@ -66,7 +66,7 @@ export class ServedDisk implements BlockVolume {
     this.#ended.promise.catch(() => {})
   }
 
-  /** Until `user` resolves nobody may write, and who wants to waits. */
+  /** Sets the disk's policy. Writes wait until `user` resolves. */
   use(user: Promise<DiskUser>): void {
     this.#user.resolve(
       user.then((current) => {
@@ -77,22 +77,24 @@ export class ServedDisk implements BlockVolume {
     this.#addUnsettled(user)
   }
 
-  /** Called before QEMU is asked to stop the guest. It then waits for all that is under way, and
-   * flushes: nothing of that may wait for a capture. */
+  /**
+   * Call this before QEMU is asked to pause the guest. QEMU then drains pending requests and
+   * flushes, so none of these may wait for a capture.
+   */
   stopping(): void {
     this.#isStopping = true
     this.#stop.resolve()
     this.#room.resolve()
   }
 
-  /** QEMU has stopped the guest, or will not. */
+  /** Call this when QEMU has paused the guest, or has failed to. */
   stopped(): void {
     this.#isStopping = false
     this.#stop = Promise.withResolvers()
     this.#room = Promise.withResolvers()
   }
 
-  /** The guest stands still: everything since the last call, in order. */
+  /** Returns the writes since the last call, in order. The guest must be paused. */
   capture(): readonly DiskWrite[] {
     const writes = this.#writes
     this.#writes = []
@@ -102,26 +104,26 @@ export class ServedDisk implements BlockVolume {
     return writes
   }
 
-  /** Resolves when all writes that are under way now are done. */
+  /** Resolves when all writes that are now in flight have finished. */
   async idle(): Promise<void> {
     await Promise.allSettled(this.#underWay)
   }
 
   /**
-   * Present while the guest could not boot from this disk with all that it takes for durable: a
-   * flush was answered early, or the disk is not marked as used yet. Resolves when that is done.
-   * If that fails, it rejects and stays.
+   * Defined while the disk may lack data that the guest considers durable: a flush was acknowledged
+   * early, or the disk is not yet marked as used. Resolves when that work is done. If it fails, the
+   * promise rejects and stays in place.
    */
   get unsettled(): Promise<void> | undefined {
     return this.#flushing
   }
 
-  /** A request of the guest waits for the files. */
+  /** True while a request of the guest waits for the files. */
   get isBusy(): boolean {
     return this.#waiting > 0 || this.#flushing !== undefined
   }
 
-  /** QEMU is gone: what waits for its end fails. */
+  /** Fails the requests that were left waiting for QEMU to exit. */
   end(reason: Error): void {
     this.#user.reject(reason)
     this.#ended.reject(reason)
@@ -136,7 +138,7 @@ export class ServedDisk implements BlockVolume {
     source: Bytes,
     { signal, ...rest }: WriteOptions = {},
   ): Promise<void> {
-    // A copy: the array is the caller's again when this is done.
+    // Copy the data, because the caller may reuse its array afterwards.
     const bytes = source instanceof Uint8Array ? source.slice() : Buffer.concat([...source])
     await this.#change({ offset, length: bytes.length, bytes }, signal, () =>
       this.#volume.write(offset, bytes, rest),
@@ -153,7 +155,7 @@ export class ServedDisk implements BlockVolume {
     )
   }
 
-  /** To zeroes: what the guest reads afterwards must not depend on its host. */
+  /** Writes zeroes, because what the guest reads afterwards must not depend on its host. */
   async discard(offset: number, length: number, options?: AbortOptions): Promise<void> {
     await this.writeZeroes(offset, length, options)
   }
@@ -166,24 +168,24 @@ export class ServedDisk implements BlockVolume {
     }
     const flushed = this.#attempt(() => this.#volume.flush())
     if (!user.isCovered()) return await flushed
-    // Output of the guest waits for `unsettled`. So nobody notices that this flush is not done when
-    // the guest is stopped, and the pause is shorter.
+    // If the guest is being paused, acknowledge early to shorten the pause. No client can notice,
+    // because output waits for `unsettled`.
     const isDone = await Promise.race([
       flushed.then(() => true),
       this.#stop.promise.then(() => false),
     ])
-    // The last backup may have left meanwhile.
+    // The last standby may have left in the meantime.
     if (isDone || !user.isCovered()) return await flushed
     flushed.catch((error: unknown) => user.broken(error))
     this.#addUnsettled(flushed)
   }
 
-  /** What the guest writes next waits, so that this disk is always one as after a power failure. */
+  /** Blocks later writes until `work` is done, so that the disk stays crash-consistent. */
   #addUnsettled(work: Promise<unknown>): void {
     const flushing = Promise.all([this.#flushing, work]).then(() => {
       if (this.#flushing === flushing) this.#flushing = undefined
     })
-    flushing.catch(() => {}) // the user of the disk is told
+    flushing.catch(() => {}) // reported through the `DiskUser`
     this.#flushing = flushing
   }
 
@@ -195,10 +197,13 @@ export class ServedDisk implements BlockVolume {
     await Promise.reject(new RangeError('the disk of a VM keeps its size'))
   }
 
-  /** The volume is not its own. */
+  /** Does nothing, because the volume belongs to the caller. */
   async [Symbol.asyncDispose](): Promise<void> {}
 
-  /** The volume does what overlaps in the order of the calls, which is that of what is kept. */
+  /**
+   * Records and executes a write. The volume applies overlapping writes in call order, which is
+   * also the recorded order.
+   */
   async #change(
     write: DiskWrite,
     signal: AbortSignal | undefined,
@@ -211,7 +216,7 @@ export class ServedDisk implements BlockVolume {
       if (obstacle === undefined) break
       await this.#waitFor(obstacle)
     }
-    // What is kept is written: it cannot be called back from here on.
+    // A recorded write must be executed, so this is the last chance to abort.
     signal?.throwIfAborted()
     if (this.isLogging) {
       this.#writes.push(write)

@@ -2,25 +2,27 @@ import type { BulkChannel, BulkMessage } from '@mycelium/interface'
 import { DiskError } from '../errors.ts'
 import { isDiskMessage } from './wire.ts'
 
-/** Messages about memory that may come before the disk is filled: a backup greets its active. The
- * next one would be the refusal of somebody who has no disk. */
+/**
+ * How many memory messages may precede the disk resync. The first is the standby's greeting. A
+ * second would be the refusal of a standby that has no disk.
+ */
 const EARLY_MAX = 1
 
 /**
- * One channel for the memory and the disk of a VM, so that what belongs to one epoch arrives in the
- * order in which it was sent. Messages tell by themselves what they are about.
+ * Multiplexes a VM's memory and disk over one channel, so that the messages of a checkpoint arrive
+ * in order. Disk messages are recognised by their magic number.
  */
 export class SharedChannel {
-  /** What the replication of memory sees. */
+  /** The view of the channel for memory replication. */
   readonly memory: BulkChannel
   readonly #messages: AsyncGenerator<BulkMessage, void, undefined>
   readonly #early: BulkMessage[] = []
 
-  /** @param take - given each message about the disk; the next one is read when it has resolved */
+  /** @param take - handles each disk message. The next message is read once it resolves. */
   constructor(channel: BulkChannel, take: (bytes: Uint8Array) => Promise<void>) {
     this.#messages = channel.receive()
     const receive = (): ReturnType<BulkChannel['receive']> => this.#receive(take)
-    // Everything else works on the channel itself, whose fields are private.
+    // Other methods are bound to the real channel, whose fields are private.
     this.memory = new Proxy(channel, {
       get: (_, name) => {
         if (name === 'receive') return receive
@@ -30,7 +32,7 @@ export class SharedChannel {
     })
   }
 
-  /** The next message about the disk, before anybody reads those about memory. */
+  /** Reads the next disk message. Use it only before memory messages are being read. */
   async next(): Promise<Uint8Array> {
     for (;;) {
       const { value, done } = await this.#messages.next()

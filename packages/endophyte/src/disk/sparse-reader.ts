@@ -2,14 +2,14 @@ import type { BlockVolume } from '@mycelium/interface'
 import { CHUNK_BYTES, readChunks } from '@mycelium/storage'
 import type { DiskWrite } from '../core/disk-write.ts'
 
-/** How far one question looks ahead. */
+/** How far ahead one extent query looks. */
 const AHEAD_BYTES = 64 * 2 ** 20
 
 export type ChunkReader = (chunks: readonly number[]) => Promise<readonly DiskWrite[]>
 
 /**
- * As `readChunks`, for one ascending pass, with one question for a long run of empty chunks. It may
- * miss what is written during the pass.
+ * Returns a `readChunks` for one ascending pass, which needs only one extent query for a long run
+ * of empty chunks. It may miss writes made during the pass.
  */
 export function sparseReader(volume: BlockVolume): ChunkReader {
   let run = { end: 0, isEmpty: false }

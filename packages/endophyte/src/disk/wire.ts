@@ -1,14 +1,15 @@
 /**
- * Messages about the disk of a VM, between those about its memory and in the same order. A head of
- * 24 bytes, then a payload; integers are little-endian. The journal of a backup holds the same.
+ * The wire format of disk replication. These messages share a channel with those for memory, and a
+ * standby's journal stores them too. A 24-byte header precedes the payload. Integers are
+ * little-endian.
  *
- * | offset | bytes | head |
+ * | offset | bytes | header |
  * | --- | --- | --- |
  * | 0 | 4 | `MDSK` |
  * | 4 | 1 | version |
  * | 5 | 1 | type |
  * | 6 | 2 | 0 |
- * | 8 | 8 | bytes of the disk, number of sums sent before, or number of the epoch (0: a fill) |
+ * | 8 | 8 | bytes of the disk, number of sums sent before, or checkpoint number (0: resync) |
  * | 16 | 4 | bytes of the payload |
  * | 20 | 4 | CRC-32 of the payload and of bytes 0 to 19 |
  */
@@ -24,24 +25,28 @@ import { type DiskWrite, WRITE_HEAD_BYTES } from '../core/disk-write.ts'
 import { DiskError } from '../errors.ts'
 
 export type DiskMessage =
-  /** Active to backup, first: it will fill a disk of this size. The leases that it knows to have
-   * ended, and where, and its own at last. */
+  /**
+   * Active to standby, first: offers a resync. `ends` lists the known earlier leases with their
+   * last checkpoints, and finally the current lease.
+   */
   | { readonly type: 'offer'; readonly sizeBytes: number; readonly ends: readonly DiskEnd[] }
-  /** Backup to active: what its disk is; nothing if that is of no use. */
+  /** Standby to active: describes its copy. `origin` is absent if the copy is unusable. */
   | { readonly type: 'origin'; readonly origin?: DiskOrigin }
-  /** Active to backup: regions in which the disks may differ. */
+  /** Active to standby: the regions in which the disks may differ. */
   | { readonly type: 'compare'; readonly regions: DiskMap }
-  /** Backup to active: sums of the chunks of these regions, {@link SUM_BYTES} each, in order.
-   * `first`: so many were sent before. */
+  /**
+   * Standby to active: the checksums of those regions' chunks in order, {@link SUM_BYTES} each.
+   * `first` is the number of checksums sent before.
+   */
   | { readonly type: 'sums'; readonly first: number; readonly sums: Uint8Array }
-  /** Active to backup. `epoch` 0: of no epoch, it fills. */
+  /** Active to standby: the writes of a checkpoint, or resync data if `epoch` is 0. */
   | { readonly type: 'writes'; readonly epoch: number; readonly writes: readonly DiskWrite[] }
 
 export const HEAD_BYTES = 24
 const VERSION = 1
 const MAGIC = 0x4b53444d // 'MDSK'
 const TYPES = ['offer', 'origin', 'compare', 'sums', 'writes'] as const
-/** Lease and epoch. */
+/** The size of a `DiskEnd`: a fencing epoch and a checkpoint number. */
 const END_BYTES = 16
 /** Kinds of a write. */
 const ZEROES = 0
@@ -50,7 +55,7 @@ const DATA = 1
 const viewOf = (bytes: Uint8Array): DataView =>
   new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength)
 
-/** Whether it is about the disk; what it holds is not looked at. */
+/** Recognises a disk message by its magic number, without validating it. */
 export function isDiskMessage(bytes: Uint8Array): boolean {
   return bytes.length >= HEAD_BYTES && viewOf(bytes).getUint32(0, true) === MAGIC
 }
@@ -101,7 +106,7 @@ function encodeWrites(epoch: number, writes: readonly DiskWrite[]): Uint8Array {
   let at = HEAD_BYTES
   for (const write of writes) {
     view.setBigUint64(at, BigInt(write.offset), true)
-    // A length has 40 bits, so that a whole disk can be emptied at once.
+    // The length field is wide enough to zero a whole disk in one write.
     view.setBigUint64(at + 8, BigInt(write.length * 2 + (write.bytes ? DATA : ZEROES)), true)
     at += WRITE_HEAD_BYTES
     if (write.bytes === undefined) continue
@@ -130,15 +135,15 @@ function seal(bytes: Uint8Array): Uint8Array {
 const sumOf = (bytes: Uint8Array): number =>
   crc32(bytes.subarray(HEAD_BYTES), crc32(bytes.subarray(0, 20)))
 
-/** Bytes of the whole message that begins here, if one does. */
+/** Returns the total size of the message with this header, or undefined if it is no header. */
 export function messageBytes(head: Uint8Array): number | undefined {
   return isDiskMessage(head) ? HEAD_BYTES + viewOf(head).getUint32(16, true) : undefined
 }
 
 /**
- * Reads a message. Views into `bytes`, no copies.
+ * Decodes a message. The result holds views of `bytes`, not copies.
  *
- * @param sizeBytes - of the disk here: writes are checked against it
+ * @param sizeBytes - the size of the local disk, against which writes are checked
  * @throws {DiskError} `ERR_ENDOPHYTE_DISK`
  */
 export function decodeDiskMessage(bytes: Uint8Array, sizeBytes: number): DiskMessage {

@@ -2,12 +2,12 @@ import { open } from 'node:fs/promises'
 import type { AbortOptions, BlockVolume } from '@mycelium/interface'
 import { DiskError } from '../errors.ts'
 
-/** At a time; a volume gives back the room of so many zeroes. */
+/** The size of one copy step. A run of zeroes this long takes no space in a volume. */
 const COPY_BYTES = 2 ** 20
 
 /**
- * Copies a raw image to the beginning of a volume, where its zeroes take no room. Does not flush.
- * Rejects `ERR_ENDOPHYTE_DISK` if it is too large, and as the file and the volume do.
+ * Copies a raw image sparsely to the start of a volume, without flushing. Rejects with
+ * `ERR_ENDOPHYTE_DISK` if it is too large, and with the errors of the file and the volume.
  */
 export async function writeImage(
   path: string,
@@ -25,7 +25,7 @@ export async function writeImage(
     await image.read(buffer, 0, COPY_BYTES, offset)
     const end = Math.min(offset + COPY_BYTES, volume.sizeBytes)
     const isEmpty = buffer.equals(zeroes)
-    // A run of zeroes is one request.
+    // Consecutive zeroes are merged into one request.
     if (isEmpty && end < size) continue
     const data = isEmpty ? end : offset
     if (data > done) await volume.writeZeroes(done, data - done, options)

@@ -2,7 +2,7 @@ import { readdir, readFile } from 'node:fs/promises'
 import { HangDetector } from '../core/hang-detector.ts'
 import type { Qemu } from './qemu-types.ts'
 
-/** Asks a QEMU whether it lives: the I/O shell around {@link HangDetector}. */
+/** Checks whether a QEMU responds: the I/O shell around {@link HangDetector}. */
 export class HangCheck {
   readonly #qemu: Pick<Qemu, 'pid' | 'qmp'>
   readonly #detector = new HangDetector()
@@ -29,13 +29,13 @@ export class HangCheck {
     try {
       await this.#qemu.qmp.execute('query-status')
     } catch {
-      // QEMU is gone, which its exit tells.
+      // QEMU is gone, which its exit event reports.
     }
     this.#isAsked = false
   }
 }
 
-/** None if a thread ends meanwhile, or the process cannot be looked at. */
+/** Reads each thread's `stat`. Returns none if a thread ends meanwhile or /proc is unreadable. */
 async function readThreads(pid: number): Promise<readonly string[]> {
   const folder = `/proc/${pid}/task`
   try {

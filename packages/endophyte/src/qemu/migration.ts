@@ -6,7 +6,7 @@ import { MachineStateError } from '../errors.ts'
 import type { QmpClient } from '../qmp/client.ts'
 import { NamelessSocket } from './nameless-socket.ts'
 
-/** Where QEMU sends its migrations. */
+/** The socket on which QEMU's outgoing migrations are received. */
 export class MigrationSocket implements Disposable {
   readonly #socket: NamelessSocket
   #next: ((connection: Socket) => void) | undefined
@@ -24,7 +24,7 @@ export class MigrationSocket implements Disposable {
     return this.#socket.fd
   }
 
-  /** QEMU has it. */
+  /** Closes this process's descriptor once QEMU has inherited it. */
   handedOn(): void {
     this.#socket.handedOn()
   }
@@ -34,8 +34,8 @@ export class MigrationSocket implements Disposable {
   }
 
   /**
-   * Has QEMU migrate into this process, one migration at a time; QEMU needs the capabilities
-   * `events` and `x-ignore-shared`.
+   * Makes QEMU migrate into this process, and returns the stream. Calls must not overlap. QEMU
+   * needs the capabilities `events` and `x-ignore-shared`.
    *
    * Rejects with `ERR_ENDOPHYTE_MACHINE_STATE` if QEMU cannot migrate or sends more than
    * {@link HEAD_BYTES_MAX}.
@@ -75,8 +75,10 @@ export class MigrationSocket implements Disposable {
   }
 }
 
-/** How the migration that begins next ends: `completed`, `failed` or `cancelled`. Rejects with
- * `ERR_ENDOPHYTE_QMP_LOST` if QEMU ends before. */
+/**
+ * Resolves with the final status of the next migration: `completed`, `failed` or `cancelled`.
+ * Rejects with `ERR_ENDOPHYTE_QMP_LOST` if QEMU ends first.
+ */
 export function migrationEnd(qmp: QmpClient): Promise<string> {
   const finished = new AbortController()
   const status = new Promise<string>((resolve, reject) => {
@@ -91,7 +93,7 @@ export function migrationEnd(qmp: QmpClient): Promise<string> {
   }).finally(() => {
     finished.abort()
   })
-  status.catch(() => {}) // the caller may fail before it looks
+  status.catch(() => {}) // the caller may fail before awaiting it
   return status
 }
 

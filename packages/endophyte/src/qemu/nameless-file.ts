@@ -6,10 +6,10 @@ import { open, type FileHandle } from 'node:fs/promises'
 const O_TMPFILE = 0o20_000_000 | constants.O_DIRECTORY
 
 /**
- * A file in memory without a name, so that nothing is left of it whatever happens. Whoever inherits
- * its descriptor may open it anew through /proc/self/fd, also as another user; nobody else can.
+ * Opens an unnamed in-memory file, which no crash can leave behind. Only a process that inherits
+ * the descriptor can reopen it, through /proc/self/fd, even as another user.
  *
- * @param bytes - its size; zeroes that take no memory until they are written
+ * @param bytes - the size. The file holds zeroes, which take no memory until they are written.
  */
 export async function openNamelessFile(bytes = 0): Promise<FileHandle> {
   const file = await open('/dev/shm', constants.O_RDWR | O_TMPFILE, 0o600)

@@ -4,12 +4,12 @@ import { join } from 'node:path'
 
 /** open(2): a descriptor that only names the file. Equal on x86-64 and arm64; Node has no name. */
 const O_PATH = 0o10_000_000
-/** There as long as the machine runs, unlike folders for temporary files. */
+/** This directory exists as long as the machine runs, unlike those for temporary files. */
 const FOLDER = '/dev/shm'
 
 /**
- * A unix socket without a name, so that nothing is left of it whatever happens. Whoever inherits
- * its descriptor may connect to it through /proc/self/fd, also as another user; nobody else can.
+ * An unlinked Unix socket, which no crash can leave behind. Only a process that inherits the
+ * descriptor can connect to it, through /proc/self/fd, even as another user.
  */
 export class NamelessSocket implements Disposable {
   readonly #server: Server
@@ -17,16 +17,16 @@ export class NamelessSocket implements Disposable {
   #isHandedOn = false
 
   /**
-   * @param connected - given each connection; nothing is read from it yet
+   * @param connected - called with each connection, which is still paused
    * @throws the system's error
    */
   constructor(connected: (connection: Socket) => void) {
     const server = createServer({ pauseOnConnect: true }, connected)
-    server.on('error', () => {}) // there is no socket then, which the next step notices
+    server.on('error', () => {}) // the next step fails if there is no socket
     const folder = mkdtempSync(join(FOLDER, 'mycelium-'))
     const path = join(folder, 's')
     try {
-      // Bound at once.
+      // This binds synchronously.
       server.listen({ path, readableAll: true, writableAll: true }).unref()
       this.#fd = openSync(path, O_PATH)
       unlinkSync(path)
@@ -39,12 +39,12 @@ export class NamelessSocket implements Disposable {
     this.#server = server
   }
 
-  /** For the program that is to connect. */
+  /** The descriptor for the program that will connect. */
   get fd(): number {
     return this.#fd
   }
 
-  /** The program has its descriptor: closes ours. Idempotent. */
+  /** Closes this process's descriptor once the program has inherited it. Idempotent. */
   handedOn(): void {
     if (this.#isHandedOn) return
     this.#isHandedOn = true

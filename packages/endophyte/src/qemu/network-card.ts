@@ -4,29 +4,29 @@ import { FrameStream } from '../core/frame-stream.ts'
 import { answerTime, takeTimeQuestions } from '../core/host-time.ts'
 
 /**
- * What may wait for QEMU: a guest that is slower than its network loses frames, as any machine
- * does. The socket itself holds about 200 KB more.
+ * The limit on frames queued for QEMU. A guest that is slower than its network loses frames, like
+ * any machine. The socket itself holds about 200 KB more.
  */
 export const CARD_BYTES_MAX: number = 4 * 1024 * 1024
 
 /**
- * A guest hears the time when it has stood still for so long since it last did; it also asks by
- * itself. Longer: its clock is further off. Shorter: a process of it wakes more often, and under
- * emulation each change of process empties the TLB, which QEMU then makes smaller.
+ * A guest is sent the time once its pauses since the last update add up to this. It also requests
+ * the time itself. Longer lets its clock drift further. Shorter wakes a guest process more often,
+ * and under emulation each context switch flushes the TLB, which QEMU then shrinks.
  */
 const UNTOLD_MS_MAX = 25
 
 export interface NetworkCardEvents {
-  /** Whole frames, each behind its length; without those that ask for the time. */
+  /** Called with whole, length-prefixed frames, except for time requests. */
   readonly onFrames: (frames: Uint8Array) => void
-  /** Nothing goes through it any more. */
+  /** Called when the card stops working. */
   readonly onBroken: (error: Error) => void
 }
 
-/** Our end of the guest's network card. */
+/** The host's end of the guest's network card. */
 export class NetworkCard {
   readonly #socket: Duplex
-  /** By which the guest asked for the time. */
+  /** The guest's latest time request. */
   #question: Uint8Array | undefined
   #untoldMs = 0
 
@@ -49,13 +49,13 @@ export class NetworkCard {
     })
   }
 
-  /** For the guest. The array must not change any more. */
+  /** Delivers frames to the guest. The caller must not change the array afterwards. */
   deliver(frames: Uint8Array): void {
     if (this.#socket.writableLength + frames.length > CARD_BYTES_MAX) return
     if (this.#socket.writable) this.#socket.write(frames)
   }
 
-  /** To be called before the guest goes on. Nothing happens if it never asked. */
+  /** Reports a pause, before the guest resumes. Only a guest that has asked is sent the time. */
   stoodStill(ms: number): void {
     this.#untoldMs += ms
     if (this.#question && this.#untoldMs >= UNTOLD_MS_MAX) this.#tell(this.#question)
@@ -67,9 +67,9 @@ export class NetworkCard {
   }
 
   /**
-   * Resolves when everything was told that the guest had sent before the call. The event loop reads
-   * sockets between two turns, each until it is empty (libuv: up to 2 MB, ten times what a socket
-   * holds): in the first turn it may have been over with ours already.
+   * Resolves when all frames sent before the call have been emitted. Each turn of the event loop
+   * reads each socket until it is empty (libuv reads up to 2 MB, ten times a socket's capacity). It
+   * takes two turns, because the first may already have passed this socket.
    */
   async drained(): Promise<void> {
     await nextTurn()

@@ -1,3 +1,4 @@
+/** Finds the installed QEMU and checks its version and features. */
 import { execFile } from 'node:child_process'
 import { constants } from 'node:fs'
 import { access } from 'node:fs/promises'
@@ -26,27 +27,30 @@ import { createProbeSpawner, type QemuSpawner } from './spawner.ts'
 export interface QemuProbeInit extends AbortOptions {
   /** @default the architecture of this machine */
   readonly architecture?: QemuArchitecture
-  /** Folders, as in $PATH. @default $PATH */
+  /**
+   * The directories to search, in the format of $PATH.
+   * @default $PATH
+   */
   readonly searchPath?: string
 }
 
-/** An installed QEMU that can do what is needed. */
+/** An installed QEMU that meets the requirements. */
 export interface QemuProbe {
   readonly architecture: QemuArchitecture
-  /** Absolute path. */
+  /** The absolute path of the program. */
   readonly binary: string
   readonly version: QemuVersion
-  /** Of this version. */
+  /** The machine type of this QEMU version. */
   readonly machineType: string
-  /** Those of all supported versions that it has. */
+  /** All of its machine types that belong to supported versions. */
   readonly machineTypes: readonly string[]
 }
 
-/** Of a QEMU that is only asked, in milliseconds. Asking takes 0.1 s. */
+/** The time limit for querying a QEMU, which normally takes 0.1 s. */
 const ASK_LIMIT_MS = 10_000
 
 /**
- * Finds QEMU and asks it what it can do: about 0.1 s. The caller keeps the result.
+ * Finds QEMU and queries its features, in about 0.1 s. The caller should cache the result.
  *
  * Rejects with `ERR_ENDOPHYTE_NO_QEMU`, `ERR_ENDOPHYTE_QEMU_VERSION`, `ERR_ENDOPHYTE_QEMU_FEATURE`
  * or `ERR_ENDOPHYTE_QEMU_START`.
@@ -74,7 +78,7 @@ export async function probeQemu(init: QemuProbeInit = {}): Promise<QemuProbe> {
   return { architecture, binary, version, machineType, machineTypes }
 }
 
-/** @returns what `--version` prints */
+/** Returns the output of `--version`. */
 async function askVersion(binary: string, { signal }: AbortOptions): Promise<string> {
   try {
     const asked = await promisify(execFile)(binary, ['--version'], { ...(signal && { signal }) })
@@ -150,7 +154,7 @@ export async function converse<Answer>(
 
 async function findProgram(name: string, searchPath: string): Promise<string | undefined> {
   for (const folder of searchPath.split(delimiter)) {
-    if (!folder.startsWith('/')) continue // a relative folder would mean another program elsewhere
+    if (!folder.startsWith('/')) continue // a relative path depends on the working directory
     const path = join(folder, name)
     if (
       await access(path, constants.X_OK).then(

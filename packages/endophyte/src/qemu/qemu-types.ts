@@ -1,3 +1,4 @@
+/** The types of the QEMU process driver in `qemu.ts`. */
 import type { Duplex } from 'node:stream'
 import type { AbortOptions, TypedEvents } from '@mycelium/interface'
 import type { QemuMachine, QemuRole } from '../core/qemu-command.ts'
@@ -14,18 +15,20 @@ export interface QemuInit {
   readonly binary: string
   readonly machine: QemuMachine
   readonly role: QemuRole
-  /** Guest RAM: a memory file of exactly `machine.memoryBytes`. Stays the caller's. */
+  /** The guest's RAM, a memory file of exactly `machine.memoryBytes`. The caller owns it. */
   readonly memoryFd: number
   readonly kernelPath: string
   readonly initrdPath: string
-  /** Answers the NBD client of a machine with a disk, from the start of QEMU on. QEMU is killed if
-   * the connection ends. */
+  /**
+   * Serves NBD for a machine with a disk, from QEMU's start on. QEMU is killed if the connection
+   * ends.
+   */
   readonly serveDisk?: (socket: Duplex) => void
-  /** Names the socket for `machine.diskExport`. Stays the caller's. */
+  /** A descriptor that refers to the socket for `machine.diskExport`. The caller owns it. */
   readonly diskSocketFd?: number
   /**
-   * An unprivileged user for QEMU; needs root. It must be able to read kernel, initrd and the
-   * memory file by their own permissions; folders above them do not matter.
+   * An unprivileged user for QEMU, which requires root. The permissions of the kernel, initrd and
+   * memory file must let that user read them. Those of their directories do not matter.
    *
    * @default the user of this process
    */
@@ -35,31 +38,35 @@ export interface QemuInit {
 export interface QemuEvents {
   /** A line of the guest's serial console. */
   console: { readonly line: string }
-  /** Somebody else paused the guest: what they paused is not ours to continue. */
+  /** The guest was paused externally, so this driver must not resume it. */
   paused: object
-  /** Somebody else continued the guest. If we had paused it, what is being captured is torn. */
+  /** The guest was resumed externally. A capture in progress is then inconsistent. */
   resumed: object
-  /** The guest shut down, or somebody else ended the machine. If the guest did, QEMU lives on,
-   * paused, so that the end can be recorded before a backup sees QEMU die and takes over. */
+  /**
+   * The guest shut down, or the machine was ended externally. In the first case QEMU stays alive
+   * and paused, so that the shutdown can be recorded before a standby sees QEMU die and takes over.
+   */
   shutdown: QmpGuestCause
-  /** The guest, or somebody else, reset the machine; it runs on. One restart may cause several. */
+  /** The machine was reset and keeps running. One restart may emit this several times. */
   reset: QmpGuestCause
   panicked: { readonly action: string }
-  /** The guest's network card has sent these frames: whole ones, each behind its length. */
+  /** The guest's network card sent these whole, length-prefixed frames. */
   frames: { readonly frames: Uint8Array }
-  /** The guest's network card is of no use any more. */
+  /** The guest's network card no longer works. */
   unplugged: { readonly error: Error }
-  /** Once, when QEMU is gone, whatever the reason. */
+  /** QEMU has exited, for whatever reason. This is emitted once. */
   exited: QemuExit
 }
 
-/** What a pause gives: two moments of one pipeline. */
+/** The two stages of pausing a guest and saving its state. */
 export interface SavedState {
-  /** The guest stands still: RAM may be captured, beside the saving. */
+  /** Resolves when the guest is paused. RAM may then be captured while the state is saved. */
   readonly stopped: Promise<void>
-  /** The device state, for `joinStream`; a copy that belongs to the caller. Devices may write to
-   * RAM while they are saved: a tail scan comes after this. What the guest's network card had sent
-   * by the pause was told before it resolves. */
+  /**
+   * Resolves with a copy of the device state for `joinStream`, after all frames sent before the
+   * pause have been emitted. Devices may write to RAM while they are saved, so the final scan for
+   * dirty pages must come after this.
+   */
   readonly state: Promise<Uint8Array>
 }
 
@@ -71,57 +78,56 @@ export interface SavedState {
 export interface Qemu extends TypedEvents<QemuEvents>, AsyncDisposable {
   /** @throws {QemuClosedError} `ERR_ENDOPHYTE_CLOSED`: not started, or stopped */
   readonly pid: number
-  /** For everything else. Its `stop` and `cont` count as somebody else's. */
+  /** The QMP client for other commands. A `stop` or `cont` sent through it counts as external. */
   readonly qmp: QmpClient
   /** Thread ids of the vCPUs: for throttling, and to see whether the guest runs. */
   readonly vcpuThreads: readonly number[]
-  /** Somebody else paused the guest, or it has shut down. */
+  /** True if the guest was paused externally, or has shut down. */
   readonly pausedByOther: boolean
   /** Settles when QEMU is gone. Never rejects; never settles if it was never started. */
   readonly exited: Promise<QemuExit>
   /**
-   * Starts the process; the guest is paused, or waits. Once only.
+   * Starts the process, with the guest paused or waiting for a state. Call it once.
    *
-   * Rejects with `ERR_ENDOPHYTE_QEMU_START`, and with the system's error if a file cannot be
-   * opened.
+   * Rejects with `ERR_ENDOPHYTE_QEMU_START`, or with the system's error if a file cannot be opened.
    */
   start(options?: AbortOptions): Promise<void>
   /**
-   * Pauses the guest (if it runs) and saves the state of its devices, in one write to QEMU.
+   * Pauses the guest if it runs, and saves its device state, in one write to QEMU.
    *
-   * Both promises reject with `ERR_ENDOPHYTE_PAUSED` if somebody else paused it, or it has shut
-   * down.
+   * Both promises reject with `ERR_ENDOPHYTE_PAUSED` if it was paused externally or has shut down.
    */
   stopAndSaveState(): SavedState
   /**
-   * Continues the guest.
+   * Resumes the guest.
    *
-   * Rejects with `ERR_ENDOPHYTE_PAUSED` if somebody else paused it, or it has shut down.
+   * Rejects with `ERR_ENDOPHYTE_PAUSED` if it was paused externally or has shut down.
    */
   cont(): Promise<void>
   /**
-   * The head for `joinStream`: configuration and what lies outside of guest RAM. Pauses a running
-   * guest for about a millisecond. Take it again after hot-plug. It also makes QEMU check that the
-   * machine may be migrated at all.
+   * Saves the head for `joinStream`: the configuration, and memory outside guest RAM. This pauses a
+   * running guest for about a millisecond, and makes QEMU check that the machine can migrate.
+   * Repeat it after a hot-plug.
    *
-   * Rejects with `ERR_ENDOPHYTE_MACHINE_STATE` and `ERR_ENDOPHYTE_STREAM`.
+   * Rejects with `ERR_ENDOPHYTE_MACHINE_STATE` or `ERR_ENDOPHYTE_STREAM`.
    */
   saveHead(options?: AbortOptions): Promise<Uint8Array>
   /**
-   * Roles `wait` and `try`, once: loads a stream from `joinStream`. Guest RAM must be complete
-   * already. The guest is paused afterwards.
+   * Loads a stream from `joinStream`, once, in the roles `wait` and `try`. Guest RAM must already
+   * be complete. The guest is paused afterwards.
    *
-   * Rejects with `ERR_ENDOPHYTE_MACHINE_STATE`: the stream does not fit; QEMU is then of no use.
+   * Rejects with `ERR_ENDOPHYTE_MACHINE_STATE` if the stream does not fit. QEMU is then unusable.
    */
   load(stream: Uint8Array): Promise<void>
-  /** `load` and `cont`. */
+  /** Calls `load` and then `cont`. */
   loadAndContinue(stream: Uint8Array): Promise<void>
-  /** Gives frames to the guest's network card: whole ones, each behind its length. The array must
-   * not change any more. What the guest has no room for is dropped. */
+  /**
+   * Delivers whole, length-prefixed frames to the guest's network card, or drops them if the queue
+   * is full. The caller must not change the array afterwards.
+   */
   deliver(frames: Uint8Array): void
-  /** Types on the guest's console. False: the guest does not read, nothing more should be typed. */
+  /** Types on the guest's console. Returns false if the guest is not reading, so stop typing. */
   type(text: string): boolean
-  /** Kills QEMU at once; nothing of a guest is kept inside it. Idempotent; settles when it is
-   * gone. */
+  /** Kills QEMU at once, since it holds no lasting data. Resolves when it is gone. Idempotent. */
   stop(): Promise<void>
 }

@@ -1,3 +1,4 @@
+/** Drives one QEMU process: starts it, pauses and resumes its guest, and saves and loads state. */
 import { open, type FileHandle } from 'node:fs/promises'
 import { fstatSync, readSync } from 'node:fs'
 import type { Duplex } from 'node:stream'
@@ -27,9 +28,9 @@ import { NetworkCard } from './network-card.ts'
 import type { Qemu, QemuDeps, QemuEvents, QemuInit, SavedState } from './qemu-types.ts'
 import type { QemuDescriptor, QemuExit, QemuProcess } from './spawner.ts'
 
-/** What QEMU printed, from its end, for the error that says why it did not start. */
+/** How much of the end of QEMU's output is kept for error messages. */
 const OUTPUT_BYTES_MAX = 4_096
-/** 100 GB/s: the default of 128 MiB/s would stretch the saving of the head. */
+/** The migration bandwidth, 100 GB/s. The default of 128 MiB/s would slow down saving the head. */
 const BANDWIDTH_BYTES_PER_S = 100_000_000_000
 
 /** @throws {RangeError} `init.machine` is out of bounds */
@@ -51,13 +52,13 @@ class ProcessQemu extends TypedTarget<QemuEvents> implements Qemu {
   #card: NetworkCard | undefined
   #vcpuThreads: readonly number[] = []
   #output = ''
-  /** Whose the next STOP or RESUME is. */
+  /** Whether the next STOP or RESUME event results from this driver's own command. */
   #expects: { stop: boolean; resume: boolean } = { stop: false, resume: false }
   #paused: 'no' | 'by-us' | 'by-other' = 'by-us'
   #stoppedAt = -Infinity
   #loaded = false
   #outputEnded: Promise<unknown> = Promise.resolve()
-  /** Settles, never rejects, when a process is there or none will be. */
+  /** Resolves when spawning has succeeded or failed. Never rejects. */
   #spawned: Promise<void> = Promise.resolve()
 
   constructor(deps: QemuDeps, init: QemuInit) {
@@ -121,7 +122,7 @@ class ProcessQemu extends TypedTarget<QemuEvents> implements Qemu {
     const stopped = stop.then(() => {
       this.#expects.stop = false
     })
-    // Beside the saving: it costs no time.
+    // Draining overlaps with saving, so it adds no time.
     const drained = stop.then(() => this.#card?.drained())
     const state = Promise.all([save, drained]).then(() => this.#readState())
     // The caller may await one before the other fails.
@@ -135,11 +136,11 @@ class ProcessQemu extends TypedTarget<QemuEvents> implements Qemu {
     if (this.#paused === 'by-other') throw new QemuPausedError()
     this.#expects.resume = this.#paused !== 'no'
     try {
-      // Before any program can read a clock that has stood still.
+      // Send the time before any program in the guest can read a stale clock.
       this.#card?.stoodStill(performance.now() - this.#stoppedAt)
       await qmp.execute('cont')
     } catch (cause) {
-      // The guest shut down meanwhile; QEMU says so before it refuses.
+      // The guest may have shut down. QEMU reports that before it refuses the command.
       if (this.pausedByOther) throw new QemuPausedError({ cause })
       throw cause
     } finally {
@@ -178,11 +179,11 @@ class ProcessQemu extends TypedTarget<QemuEvents> implements Qemu {
         throw new MachineStateError({ doing: 'load', reason: `${status}, ${runState}` })
       }
     } catch (cause) {
-      // QEMU prints why, and mostly ends by itself.
+      // QEMU prints the reason, and usually exits by itself.
       await this.stop()
       await this.#outputEnded
       const output = this.#output.trim()
-      // It was killed: that says nothing of the stream.
+      // QEMU was killed, which says nothing about the stream.
       if (output === '' && cause instanceof QmpLostError) throw cause
       const reason = output || (cause instanceof Error ? cause.message : String(cause))
       throw new MachineStateError({ doing: 'load', reason }, { cause })
@@ -205,7 +206,7 @@ class ProcessQemu extends TypedTarget<QemuEvents> implements Qemu {
   }
 
   async stop(): Promise<void> {
-    // What is being spawned cannot be killed before it is there.
+    // A process cannot be killed until it has been spawned.
     await this.#spawned
     if (!this.#process) {
       this.#phase = 'gone'
@@ -247,7 +248,7 @@ class ProcessQemu extends TypedTarget<QemuEvents> implements Qemu {
     })
     this.#process = process
     outgoing.handedOn()
-    for (const socket of process.sockets) socket?.on('error', () => {}) // its end is `exited`
+    for (const socket of process.sockets) socket?.on('error', () => {}) // `exited` reports the end
     this.#outputEnded = Promise.all([1, 2].map((index) => this.#collect(process.sockets[index])))
     this.#listenToConsole(process.sockets[DESCRIPTOR.console])
     const cable = process.sockets[DESCRIPTOR.network]
@@ -259,7 +260,7 @@ class ProcessQemu extends TypedTarget<QemuEvents> implements Qemu {
 
   #plugInDisk(cable: Duplex, { kill }: QemuProcess): void {
     this.#init.serveDisk?.(cable)
-    // From then on every request would fail, and the guest would believe that its disk is broken.
+    // Without the connection every request would fail, and the guest would see a broken disk.
     cable.once('close', kill)
   }
 
@@ -293,7 +294,7 @@ class ProcessQemu extends TypedTarget<QemuEvents> implements Qemu {
       this.#stoppedAt = performance.now()
       this.#expects.stop = false
       const wasPaused = this.#paused === 'by-other'
-      // A guest that shut down right before we paused it cannot be continued.
+      // A guest that shut down just before this pause cannot be resumed.
       this.#paused = ours && !wasPaused ? 'by-us' : 'by-other'
       if (!ours && !wasPaused) this.emit('paused', {})
     })
@@ -304,7 +305,7 @@ class ProcessQemu extends TypedTarget<QemuEvents> implements Qemu {
       if (!ours) this.emit('resumed', {})
     })
     qmp.addEventListener('SHUTDOWN', ({ detail: { guest, reason } }) => {
-      this.#paused = 'by-other' // a STOP follows, which is not one more piece of news
+      this.#paused = 'by-other' // so the STOP that follows emits no event
       this.emit('shutdown', { guest, reason })
     })
     qmp.addEventListener('RESET', ({ detail: { guest, reason } }) => {
@@ -338,7 +339,7 @@ class ProcessQemu extends TypedTarget<QemuEvents> implements Qemu {
     })
   }
 
-  /** Synchronous: 33 KB from memory, 0.05 ms, less than a way through the thread pool. */
+  /** Reads synchronously: 33 KB from memory take 0.05 ms, less than the thread pool's overhead. */
   #readState(): Uint8Array {
     const fd = this.#state?.fd
     if (fd === undefined) throw this.#closed()
@@ -359,7 +360,7 @@ class ProcessQemu extends TypedTarget<QemuEvents> implements Qemu {
     await this.#qmp?.close()
     this.#outgoing?.[Symbol.dispose]()
     await this.#state?.close()
-    // What nobody reads would never see its end.
+    // A socket that is not read would never reach its end and close.
     for (const socket of this.#process?.sockets ?? []) socket?.resume().end()
     this.emit('exited', exit)
     this.#resolveExited(exit)

@@ -3,15 +3,14 @@ import { Duplex } from 'node:stream'
 import type { AbortOptions } from '@mycelium/interface'
 
 /**
- * One descriptor of a program, at the place in the list that is its number there:
+ * One descriptor of a program. Its index in the list is its number in the program.
  * - `ignore`: /dev/null
- * - `socket`: one end of a new pair of connected unix stream sockets; ours is in
- *   {@link QemuProcess.sockets}
- * - a number: that descriptor of ours, inherited; ours stays open and belongs to the caller
+ * - `socket`: one end of a new Unix socket pair, whose other end is in {@link QemuProcess.sockets}
+ * - a number: a descriptor of this process to inherit. It stays open, and the caller owns it.
  */
 export type QemuDescriptor = 'ignore' | 'socket' | number
 
-/** Who runs the program. Only root may name somebody else. */
+/** The user that runs the program. Only root may name another user. */
 export interface QemuUser {
   readonly uid: number
   readonly gid: number
@@ -24,7 +23,7 @@ export interface QemuSpawnOptions extends AbortOptions {
   readonly user?: QemuUser
 }
 
-/** How a program ended: by `code`, or by `signal` (`SIGKILL`). Both absent: nobody could tell. */
+/** How a program ended: with `code`, or by `signal` (`SIGKILL`). Both are absent if unknown. */
 export interface QemuExit {
   readonly code?: number
   readonly signal?: string
@@ -32,11 +31,11 @@ export interface QemuExit {
 
 export interface QemuProcess {
   readonly pid: number
-  /** Our ends, each at the number that the descriptor has in the program. */
+  /** This process's ends of the sockets, indexed by their descriptor numbers in the program. */
   readonly sockets: readonly (Duplex | undefined)[]
   /** Settles once the program is gone. Never rejects. */
   readonly exited: Promise<QemuExit>
-  /** SIGKILL. Does nothing once the program is gone. */
+  /** Sends SIGKILL. Does nothing once the program is gone. */
   kill(): void
 }
 
@@ -46,10 +45,10 @@ export interface QemuProcess {
  */
 export interface QemuSpawner {
   /**
-   * @param command - absolute path of the program; its name on the command line too
-   * @param args - without the program's name
-   * @param descriptors - of the program, from 0 on; all others are closed in it
    * Rejects with the system's error (`ENOENT`, `EACCES`) if the program cannot be started.
+   * @param command - the program's absolute path, which is also its name on the command line
+   * @param args - the arguments, without the program's name
+   * @param descriptors - the program's descriptors from 0 on. All others are closed.
    */
   spawn(
     command: string,
@@ -67,13 +66,13 @@ export function createDirectSpawner(): QemuSpawner {
   return { spawn: spawnDirectly }
 }
 
-/** Becomes the program that is named behind it, which then ends with its parent. */
+/** The arguments that make setpriv(1) execute a program which is killed when its parent dies. */
 const LEASH = ['--pdeathsig', 'KILL', '--']
 let hasLeash: boolean | undefined
 
 /**
- * A spawner for probes: the program ends with this process, however that ends. Only where there is
- * no setpriv(1) of util-linux it is left behind by SIGKILL.
+ * Creates a spawner for probes, whose program dies with this process. Without setpriv(1) of
+ * util-linux, a SIGKILL leaves the program behind.
  */
 export function createProbeSpawner(): QemuSpawner {
   hasLeash ??= spawnSync('setpriv', [...LEASH, 'true'], { stdio: 'ignore' }).status === 0

@@ -20,11 +20,12 @@ import type {
 } from './commands.ts'
 
 export interface QmpClientDeps {
-  /** A connected stream, nothing read from it yet. The client closes it. */
+  /** A connected stream from which nothing has been read. The client closes it. */
   readonly socket: Duplex
   /**
-   * Commands go without ids: QEMU reads them byte by byte, and a tenth of a guest's pause goes to
-   * that. For a QEMU that had no other client on this monitor before. @default false
+   * Whether to send commands without ids. QEMU parses commands byte by byte, which takes a tenth of
+   * a guest's pause. Use it only if this monitor has had no other client.
+   * @default false
    */
   readonly isTerse?: boolean
 }
@@ -49,8 +50,8 @@ export interface QmpClient extends TypedEvents<QmpEvents>, AsyncDisposable {
     ...rest: QmpExecuteArguments<Name>
   ): Promise<QmpCommands[Name]['returns']>
   /**
-   * Sends several commands in one write; QEMU carries them out in this order, and goes on after one
-   * that failed. Each promise stands for itself.
+   * Sends several commands in one write. QEMU executes them in order, and continues after a
+   * failure. Each promise settles independently.
    */
   pipeline<const Commands extends readonly QmpPipelineCommand[]>(
     commands: Commands,
@@ -182,7 +183,7 @@ class SocketQmpClient extends TypedTarget<QmpEvents> implements QmpClient {
     await this.close()
   }
 
-  /** Rejects what waits, and closes the socket. */
+  /** Rejects all pending commands, and closes the socket. */
   lose(reason: string, options?: ErrorOptions): void {
     if (this.#lost) return
     const lost = new QmpLostError(reason, options)
@@ -203,8 +204,8 @@ class SocketQmpClient extends TypedTarget<QmpEvents> implements QmpClient {
       const reply = new Promise<unknown>((resolve, reject) => {
         this.#waiting.set(effect.ids[index] ?? 0, { command, resolve, reject })
       })
-      // A caller of `pipeline` may look at the first promise only; the others must not end the
-      // process as unhandled.
+      // A caller of `pipeline` may await only the first promise. The others must not end the
+      // process as unhandled rejections.
       reply.catch(() => {})
       return reply
     })
@@ -250,7 +251,7 @@ class SocketQmpClient extends TypedTarget<QmpEvents> implements QmpClient {
     return waiting
   }
 
-  /** Events of other names are QEMU's business. The data's shape is QEMU's promise (qapi). */
+  /** Emits known events and ignores others. The data is trusted to match QEMU's QAPI schema. */
   #dispatch({ name, data, unixMs }: QmpEventRecord): void {
     if (!EVENTS.has(name)) return
     this.emit(name as keyof QmpEvents, { ...data, unixMs })

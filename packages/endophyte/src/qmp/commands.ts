@@ -1,3 +1,4 @@
+/** The types of the QMP commands and events that this package uses. */
 import type { QmpVersion } from '../core/qmp-session.ts'
 
 /** Run states of QEMU that matter here; others exist. */
@@ -20,7 +21,7 @@ export type QmpRunState =
   | 'colo'
 
 export interface QmpMigration {
-  /** Absent: there was none. */
+  /** Absent if there has been no migration. */
   readonly status?:
     | 'none'
     | 'setup'
@@ -34,20 +35,22 @@ export interface QmpMigration {
     | 'wait-unplug'
     | 'postcopy-active'
   readonly 'error-desc'?: string
-  /** Milliseconds that the guest stood still. */
+  /** How long the guest was paused, in milliseconds. */
   readonly downtime?: number
   readonly 'total-time'?: number
 }
 
 export interface QmpMigrationParameters {
-  /** Bytes per second; 0: no limit (QEMU 8.1 or newer says so; older ones take 2^63 - 1 at
-   * most). */
+  /**
+   * The limit in bytes per second. 0 means no limit since QEMU 8.1. Older versions accept at most
+   * 2^63 - 1.
+   */
   readonly 'max-bandwidth'?: number
-  /** Milliseconds. */
+  /** The downtime limit in milliseconds. */
   readonly 'downtime-limit'?: number
 }
 
-/** A command: what it takes and what it gives. */
+/** The argument and return types of a command. */
 export interface QmpCommand<Arguments extends object | undefined, Returns> {
   readonly arguments: Arguments
   readonly returns: Returns
@@ -84,12 +87,12 @@ export interface QmpCommands {
     undefined,
     { readonly enabled: boolean; readonly present: boolean }
   >
-  /** For a QEMU without a machine, too. Only what is used here of its answer. */
+  /** This also works without a machine. The type lists only the fields used here. */
   readonly 'query-cpu-model-expansion': QmpCommand<
     { readonly type: 'static' | 'full'; readonly model: { readonly name: string } },
     { readonly model: { readonly props?: Readonly<Record<string, unknown>> } }
   >
-  /** Only on arm64. `kernel`: KVM can give guests this version. */
+  /** This exists only on arm64. `kernel` is true if KVM can give guests this version. */
   readonly 'query-gic-capabilities': QmpCommand<
     undefined,
     readonly { readonly version: number; readonly kernel: boolean }[]
@@ -139,19 +142,19 @@ export type QmpCommandName = keyof QmpCommands & string
 
 /** Why QEMU stopped or reset the guest, in QEMU's words: `guest-shutdown`, `host-qmp-quit`, ... */
 export interface QmpGuestCause {
-  /** The guest itself asked for it. */
+  /** True if the guest itself asked for it. */
   readonly guest: boolean
   readonly reason: string
 }
 
-/** The events that this package uses. `unixMs`: by QEMU's wall clock, for people only. */
+/** The events that this package uses. `unixMs` is QEMU's wall clock, only for display. */
 export interface QmpEvents {
   STOP: { readonly unixMs: number }
   RESUME: { readonly unixMs: number }
   SHUTDOWN: { readonly unixMs: number } & QmpGuestCause
   RESET: { readonly unixMs: number } & QmpGuestCause
   POWERDOWN: { readonly unixMs: number }
-  /** Only with the migration capability `events`. */
+  /** This is sent only with the migration capability `events`. */
   MIGRATION: { readonly unixMs: number; readonly status: string }
   GUEST_PANICKED: { readonly unixMs: number; readonly action: string }
 }
