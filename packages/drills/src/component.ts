@@ -4,7 +4,7 @@ import { addDoctor } from './cli/doctor.ts'
 import { addDrill } from './cli/drill.ts'
 import { addInternal } from './cli/internal.ts'
 
-/** Commands that start processes of their own: no part of it runs in a daemon. */
+/** The `demo`, `drill` and `doctor` commands. No part of this component runs in a daemon. */
 export const drillsComponent: Component = defineComponent({
   name: 'drills',
   cli: (program, act) => {

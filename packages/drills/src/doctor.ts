@@ -1,3 +1,4 @@
+/** Gathers the facts about this machine for `mycelium doctor`. */
 import { constants } from 'node:fs'
 import { open, readFile } from 'node:fs/promises'
 import { arch, release } from 'node:os'
@@ -22,14 +23,14 @@ export interface DoctorOptions extends AbortOptions {
 
 /** CAP_SYS_PTRACE of linux/capability.h. */
 const CAP_SYS_PTRACE = 19n
-/** A file without a name, as QEMU's device state is kept in; Node has no name for it. */
+/** The flag for an unnamed file, as used for QEMU's device state. Node has no constant for it. */
 const O_TMPFILE = 0o20_000_000 | constants.O_DIRECTORY
-/** The kernel's names of what Node names otherwise. */
+/** Maps Node's architecture names to the kernel's. */
 const MACHINES: Readonly<Record<string, string>> = { x64: 'x86_64', arm64: 'aarch64' }
 
 /**
- * Examines this machine. Nothing is installed; the image of the demo guest is put into the cache,
- * as the demo would, because that alone proves that it can be made. Rejects only on abort.
+ * Examines this machine. It installs nothing, but it builds the demo guest's image into the cache,
+ * since only that proves that it can be built. Rejects only on abort.
  */
 export async function doctor(options: DoctorOptions = {}): Promise<DoctorReport> {
   options.signal?.throwIfAborted()
@@ -113,7 +114,7 @@ async function attempt<Value>(work: () => Promise<Value>): Promise<Finding<Value
   }
 }
 
-/** A message may end with what to do, for whoever sees nothing else; a check says it beside. */
+/** Strips the fix from the end of an error message, because a check shows it separately. */
 function withoutFix(message: string, fix: string): string {
   if (!message.endsWith(fix)) return message
   return message.slice(0, -fix.length).replace(/\. To [a-z ]+: $/, '')

@@ -1,4 +1,4 @@
-/** What drills ask of the nodes that they try. */
+/** A typed client for the commands that drills send to the nodes under test. */
 import {
   type Client,
   clientOf,
@@ -46,4 +46,5 @@ export type CommandOptions<Name extends CommandName> = OptionsOf<Commands[Name]>
 export type CommandResult<Name extends CommandName> = ResultOf<Commands[Name]>
 export type FullStatus = CommandResult<'status'>
 
+/** Executes a command on a node. */
 export const carryOut: Client<Commands> = clientOf(COMMANDS)

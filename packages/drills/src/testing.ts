@@ -1,4 +1,4 @@
-/** For tests of a whole node. These names may change at any time. */
+/** Exports for tests of a whole node. These names may change at any time. */
 export { hasPasst } from '@mycelium/gateway'
 export { renderReport } from './core/doctor.ts'
 export { STOP_MS_MAX } from './demo/child.ts'

@@ -3,7 +3,7 @@ import { type AddCommand, type CommandContext, integer } from '@mycelium/compone
 import type { Death } from '../drill/failover-options.ts'
 import { describeFailovers, reportOf } from '../drill/failover-report.ts'
 
-/** A crash of all that keeps the VM, then a power failure of the whole machine. */
+/** The demo's failures: a crash of all processes that run the VM, then a power failure. */
 const DEATHS: readonly Death[] = ['node', 'plug']
 
 /** The defaults of `drill memory`. */
@@ -31,7 +31,7 @@ export const addDemo: AddCommand = (program, act) => {
     .action(act(demo))
 }
 
-/** Where nobody can connect to a VM: what can be shown, and that it is not all. */
+/** Runs the memory drill instead where no test network is possible, and says what is missing. */
 async function showGuestAlone(
   options: DemoOptions,
   context: CommandContext,

@@ -32,6 +32,6 @@ async function statusOf(
   try {
     return await carryOut('status', {}, { paths: pathsOf(options), signal })
   } catch {
-    return undefined // the report says that no time was compared; `status` says why
+    return undefined // the report then says that no clock was compared
   }
 }

@@ -1,3 +1,4 @@
+/** The `mycelium drill` command and its subcommands. */
 import { resolve } from 'node:path'
 import { EXIT_FAILED, EXIT_OK, UsageError } from '@mycelium/component'
 import {
@@ -277,7 +278,7 @@ async function reboot(options: FailoverOptions, context: CommandContext): Promis
   return await contained('reboot', describeReboots)({ ...options, deaths }, context)
 }
 
-/** Machines that others use are not killed, and not slowed down. */
+/** Rejects options that would kill or slow down the machines of a network that is in use. */
 function checkRunning({ deaths, delay, qemu }: FailoverInit): void {
   const other = deaths.find((death) => !DEATHS_OF_RUNNING.includes(death))
   if (other !== undefined) {
@@ -297,7 +298,7 @@ function namesOf(known: object): string {
   return Object.keys(known).map(nameOf).join(', ')
 }
 
-/** Reads names of `known`, with commas between them. */
+/** Returns a parser for a comma-separated list of the keys of `known`. */
 function listOf(known: object): (text: string) => readonly string[] {
   return (text) => {
     const keys = new Map(Object.keys(known).map((key) => [nameOf(key), key]))
@@ -329,7 +330,7 @@ async function state(options: StateOptions, context: CommandContext): Promise<nu
   return report.ok ? EXIT_OK : EXIT_FAILED
 }
 
-/** With `-o json` the result is what the drill reports, with its schema. */
+/** Returns the action of a drill that runs in its own namespaces. */
 function contained<Drill extends Exclude<keyof ContainedDrills, 'failover'>>(
   drill: Drill,
   describe: (report: ContainedDrills[Drill]['report']) => readonly string[],

@@ -12,7 +12,7 @@ import type { StreamClientInit } from '../drill/stream-client.ts'
 import type { WebServiceInit } from '../drill/web-service.ts'
 import type { SwitchInit } from '../internal/delayed-switch.ts'
 
-/** Adds the roles of the child processes that drills start. */
+/** Adds the hidden subcommands for the child processes that drills start. */
 export const addInternal: AddCommand = (program, act) => {
   const internal = internalOf(program)
   internal
@@ -151,7 +151,7 @@ function addServiceRoles(internal: Command, act: Act): void {
     )
 }
 
-/** However the role ends: the channel to the parent would keep the process alive. */
+/** Closes the IPC channel when the action ends, because it would keep the process alive. */
 function asChild<Options>(action: Action<Options>): Action<Options> {
   return async (options, context) => {
     try {

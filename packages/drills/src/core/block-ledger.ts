@@ -1,15 +1,19 @@
-/** Judges what a disk returns by what it has answered. Each write of a block has a new version. */
+/**
+ * Checks a disk's reads against its acknowledged writes. Each write of a block has a new version.
+ */
 
 export const BLOCK_BYTES = 4096
 const WORD_BYTES = 4
 
 export interface BlockFinding {
-  /** Older than what was flushed; older than what was answered or read; never written so. */
+  /**
+   * `missing`: older than a flush. `stale`: older than a write or read. `damaged`: never written.
+   */
   readonly kind: 'missing' | 'stale' | 'damaged'
   readonly words: string
 }
 
-/** Version 0 is that of a new disk: zeroes. No two blocks or versions share a sector. */
+/** Returns a block's content. Version 0 is zeroes. All other sectors are unique. */
 export function contentOf(block: number, version: number): Uint8Array {
   const words = new Uint32Array(BLOCK_BYTES / WORD_BYTES)
   for (let at = 0; version > 0 && at < words.length; at += 2) {
@@ -19,12 +23,12 @@ export function contentOf(block: number, version: number): Uint8Array {
   return new Uint8Array(words.buffer)
 }
 
-/** For a user that has one request for a block under way at a time, and flushes between them. */
+/** The expected state of a disk. Allow one request per block at a time, and none during a flush. */
 export class BlockLedger {
-  /** Of each block, the version that it holds. */
+  /** The current version of each block. */
   readonly #known: Uint32Array
   readonly #flushed: Uint32Array
-  /** Writes without an answer: the next read tells whether one was done. */
+  /** The unacknowledged writes of each block. The next read shows whether one took effect. */
   readonly #open = new Map<number, number[]>()
   #lastVersion = 0
 
@@ -33,7 +37,7 @@ export class BlockLedger {
     this.#flushed = new Uint32Array(blocks)
   }
 
-  /** @returns the version to write */
+  /** Starts a write, and returns its version. */
   begin(block: number): number {
     this.#open.set(block, [...(this.#open.get(block) ?? []), ++this.#lastVersion])
     return this.#lastVersion
@@ -48,7 +52,7 @@ export class BlockLedger {
     this.#flushed.set(this.#known)
   }
 
-  /** @returns what is wrong with it */
+  /** Checks a read, and returns the violation if there is one. */
   read(block: number, bytes: Uint8Array): BlockFinding | undefined {
     const [known = 0, flushed = 0] = [this.#known[block], this.#flushed[block]]
     const version = versionIn(block, bytes)

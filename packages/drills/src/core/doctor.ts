@@ -1,47 +1,47 @@
-/** What `mycelium doctor` makes of what it found: pure, so that every machine can be tried. */
+/** Turns the facts about a machine into the checks of `mycelium doctor`. It is pure, for tests. */
 import { largestGuest } from '@mycelium/vms/core'
 
-/** The findings about one machine. A `Finding` that is an error says why, and what to do. */
+/** The facts about one machine. A failed `Finding` has the reason, and possibly a fix. */
 export interface DoctorFacts {
   /** `uname -r`. */
   readonly kernelRelease: string
   readonly architecture: string
   readonly pageBytes: number | undefined
-  /** Current clock source; undefined: the kernel does not tell. */
+  /** The current clock source, if the kernel reports it. */
   readonly clockSource: string | undefined
-  /** Ways to find dirty pages here, best first, each proven by its self-test. */
+  /** The methods of finding dirty pages that passed their self-test here, the best first. */
   readonly tiers: Finding<{
     readonly works: readonly string[]
     readonly rejected: readonly { readonly tier: string; readonly reason: string }[]
     readonly hashMsPerGibibyte?: number
   }>
-  /** /proc/sys/kernel/yama/ptrace_scope; undefined: the kernel has no Yama. */
+  /** The value of /proc/sys/kernel/yama/ptrace_scope. Undefined if the kernel has no Yama. */
   readonly ptraceScope: number | undefined
   /** This process has CAP_SYS_PTRACE. */
   readonly mayTraceAll: boolean
   readonly isRoot: boolean
-  /** Program and version. */
+  /** QEMU's path and version. */
   readonly qemu: Finding<string>
-  /** The kernel package of the guest image, which is complete. */
+  /** The kernel package of the guest image, if the image could be prepared. */
   readonly guestImage: Finding<string>
-  /** Undefined: cannot be tried without QEMU or guest. */
+  /** The result of the KVM probe. Undefined if QEMU or the guest image is missing. */
   readonly accelerator:
     | { readonly name: 'kvm' | 'tcg'; readonly reason: string; readonly fix?: string | undefined }
     | undefined
   readonly memoryAvailableBytes: number | undefined
-  /** The temporary folder, if a demo can work in it. */
+  /** The temporary directory, if a demo can use it. */
   readonly temporaryFolder: Finding<string>
-  /** Why no network of machines can be made here; empty: it can. */
+  /** Why no test network can be created here. Empty if one can. */
   readonly whyNoNetwork: string
-  /** passt is installed: projects reach the Internet by it, and without root it leads to VMs. */
+  /** True if passt is installed. It connects projects to the Internet, and VMs without root. */
   readonly hasPasst: boolean
-  /** A file without a name could be made in /dev/shm. */
+  /** Whether an unnamed file could be created in /dev/shm. */
   readonly memoryFile: Finding<true>
-  /** Absent: no node answers on this machine. */
+  /** The local node's status. Absent if no node responds. */
   readonly node?: NodeFacts | undefined
 }
 
-/** Of the status of a node. */
+/** The parts of a node's status that the checks use. */
 export interface NodeFacts {
   readonly members: readonly { readonly clockAheadMs?: number | undefined }[]
   readonly warnings?: readonly Readonly<Record<'name' | 'message' | 'fix', string>>[] | undefined
@@ -62,21 +62,24 @@ export interface DoctorCheck {
 }
 
 export interface DoctorReport {
-  /** The demo can run here. */
+  /** True if the demo can run here. */
   readonly ok: boolean
   readonly checks: readonly DoctorCheck[]
 }
 
-/** Guests of 256 MiB: the active, its backup and the next backup, each with 150 MiB for QEMU, host
- * process and page copies. */
+/**
+ * The memory for three guests of 256 MiB (active, standby and next standby), each with 150 MiB for
+ * QEMU, the host process and page copies.
+ */
 export const MEMORY_NEEDED_BYTES: number = 3 * (256 + 150) * 1_048_576
-/** Two guests fit: the demo's first kill works, with nothing to spare. */
+/** The memory for two guests, which is just enough for the demo's first failover. */
 export const MEMORY_LEAST_BYTES: number = 2 * (256 + 150) * 1_048_576
 
 const MEBIBYTE = 1_048_576
 /** Clock sources that cost a call into the hypervisor or a slow device each time. */
 const SLOW_CLOCKS: readonly string[] = ['hpet', 'acpi_pm', 'pit', 'jiffies', 'refined-jiffies']
 
+/** Runs all checks on the facts. */
 export function examine(facts: DoctorFacts): DoctorReport {
   const checks = [
     checkKernel(facts),
@@ -136,7 +139,7 @@ function checkTiers({ tiers }: DoctorFacts): DoctorCheck {
   const tested = works.length === 1 ? 'which passed its self-test' : 'each passed its self-test'
   const working = `found by --tier ${works.join(', ')}, ${tested}`
   const detail = [working, ...rejected.map((one) => `not by ${one.tier}: ${one.reason}`)].join('; ')
-  // The others are for comparison: that they do not work takes nothing away.
+  // The other tiers exist for comparison, so their failure is harmless.
   if (hasFastTier(works)) return { name, status: 'ok', detail }
   const cost =
     hashMsPerGibibyte === undefined
@@ -264,11 +267,11 @@ function checkPageSize({ pageBytes }: DoctorFacts): DoctorCheck {
   return { name, status: 'ok', detail: `${pageBytes} bytes` }
 }
 
-/** A clock that a node warns of is not called ok beside that. */
+/** Adds the node's warnings. A warning about the clock replaces a clock check that passed. */
 function checkClockAndNode(facts: DoctorFacts): DoctorCheck[] {
   const { accelerator, node } = facts
   const warned = (node?.warnings ?? [])
-    // The check of KVM has said that already, unless the node runs as another user.
+    // The KVM check already says this, unless the node runs as another user.
     .filter(({ message }) => !accelerator || !message.endsWith(accelerator.reason))
     .map(({ name, message: detail, fix }): DoctorCheck => ({ name, status: 'warn', detail, fix }))
   const clock = checkClock(facts)

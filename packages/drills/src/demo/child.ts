@@ -1,25 +1,28 @@
 import { type ChildProcess, spawn } from 'node:child_process'
 
-/** Bytes kept of what a child writes on standard error: the end says why it died. */
+/** How much of the end of a child's standard error is kept, to explain its exit. */
 const ERROR_BYTES_MAX = 4096
 
 /** How children are started: Node's own arguments, and the program's file. */
 export interface Program {
   readonly path: string
   readonly nodeArguments: readonly string[]
-  /** A program, with its arguments, that becomes Node or starts it. @default none */
+  /**
+   * A wrapper command with its arguments, which executes or starts Node.
+   * @default none
+   */
   readonly prefix?: readonly string[]
 }
 
-/** What this process is: the bundle, or the source where that is run. */
+/** Returns this process's own program: the bundle, or the source if that is being run. */
 export function ownProgram(): Program {
   return { path: process.argv[1] ?? '', nodeArguments: process.execArgv }
 }
 
-/** How long a child may take to end in order, in milliseconds; then it is killed. */
+/** How long a child may take to exit gracefully before it is killed. */
 export const STOP_MS_MAX = 5_000
 
-/** A child process of this program, in one of the internal roles, and all that it said so far. */
+/** A child process that runs a `mycelium internal` subcommand, with typed IPC. */
 export class Child<Command extends object, Event extends { readonly type: string }> {
   readonly #process: ChildProcess
   #errors = ''
@@ -33,7 +36,7 @@ export class Child<Command extends object, Event extends { readonly type: string
     this.#process = spawn(command, commandArgs, {
       stdio: ['ignore', 'ignore', 'pipe', 'ipc'],
       serialization: 'advanced',
-      // A group of its own: Ctrl-C reaches us, and we end the children in order.
+      // In its own process group the child misses Ctrl-C, so this process can stop it in order.
       detached: true,
     })
     this.#process.on('message', (event) => {
@@ -56,13 +59,13 @@ export class Child<Command extends object, Event extends { readonly type: string
     return this.#process.pid ?? 0
   }
 
-  /** The last thing that it complained of. */
+  /** The last line of its standard error. */
   get complaint(): string {
     return this.#errors.trim().split('\n').at(-1) ?? ''
   }
 
   tell(command: Command): void {
-    // One that is dying says so by `exited`.
+    // Send errors are ignored, since `exited` reports a dying child.
     if (this.#process.connected) this.#process.send(command, () => {})
   }
 
@@ -70,7 +73,7 @@ export class Child<Command extends object, Event extends { readonly type: string
     this.#process.kill(signal)
   }
 
-  /** Asks it to end by closing the channel, and waits; kills it if it does not. Idempotent. */
+  /** Closes the IPC channel and waits for the exit. Kills the child after a timeout. Idempotent. */
   async stop(): Promise<void> {
     if (this.#process.connected) this.#process.disconnect()
     const timer = setTimeout(() => {

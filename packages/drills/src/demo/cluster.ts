@@ -7,7 +7,7 @@ import { HostProcess } from './host-process.ts'
 export type ClusterInit = Omit<HostConfig, 'self' | 'role' | 'channelFolder' | 'leaseSocket'>
 
 export interface ClusterDeps {
-  /** Empty, 0700, removed by the caller. */
+  /** An empty directory with mode 0700, which the caller removes. */
   readonly folder: string
   /** @default this program */
   readonly program?: Program
@@ -35,7 +35,7 @@ export class Cluster {
     return this.#leaseServer
   }
 
-  /** Starts it, or another one on the folder of the one before, and waits until it grants. */
+  /** Starts or restarts the lease server on the same directory, and waits until it is ready. */
   async startLeaseServer(signal: AbortSignal): Promise<void> {
     const ready = Promise.withResolvers<string>()
     const args = ['lease-server', '--folder', `${this.#deps.folder}/leases`]
@@ -57,7 +57,10 @@ export class Cluster {
     this.#leaseSocket = await ready.promise
   }
 
-  /** @param changes - to what all hosts have in common; `self` is `node-1`, `node-2`, ... */
+  /**
+   * Starts a host named `node-1`, `node-2`, ...
+   * @param changes - overrides of the shared settings
+   */
   startHost(role: HostConfig['role'], changes: Partial<HostConfig> = {}): HostProcess {
     const host = new HostProcess(
       {
@@ -75,7 +78,7 @@ export class Cluster {
     return host
   }
 
-  /** Asks all to end and waits for them. Idempotent. */
+  /** Stops all processes and waits for them. Idempotent. */
   async stop(): Promise<void> {
     await Promise.all([...this.#children].map((child) => child.stop()))
   }

@@ -11,22 +11,22 @@ import type { DemoOptions } from './options.ts'
 import { type DemoReport, type EpochSample, type KillReport, makeReport } from './report.ts'
 import { describeKill, LiveView } from './view.ts'
 
-/** Time to live of the VM's lease. Renewed at a third of it; a host may stall for the rest. */
+/** The TTL of the VM's lease. It is renewed after a third, so a host may stall for the rest. */
 const LEASE_TTL_MS = 2_000
 
-/** Milliseconds between two counters of the guest. */
+/** The interval at which the guest prints its counter. */
 const TICK_MS = 20
 
-/** Epochs with page hashes that must be acknowledged before a kill may come. */
+/** How many checkpoints with page hashes must be acknowledged before a kill. */
 const HASHED_EPOCHS_MIN = 2
 
-/** How long anything may take that the demo waits for; a slow machine boots in a minute. */
+/** The timeout of each wait. A slow machine takes a minute to boot. */
 export const PATIENCE_MS = 120_000
 
-/** Milliseconds after the grant for which the dead copy is watched. */
+/** How long the killed guest is watched after its lease has gone to another host. */
 const WATCH_MS = 250
 
-/** A guest hangs if its counter stands for this long, while this many checkpoints are taken. */
+/** A guest counts as hung if its counter is unchanged for this long and this many checkpoints. */
 const HANG = { ms: 3_000, epochs: 5 } as const
 
 export interface DemoDeps {
@@ -35,11 +35,11 @@ export interface DemoDeps {
   readonly qemu: QemuProbe
   readonly accelerator: QemuAccelerator
   readonly guest: GuestFiles
-  /** Empty, 0700, removed by the caller. */
+  /** An empty directory with mode 0700, which the caller removes. */
   readonly folder: string
 }
 
-/** Three kinds of processes, and their deaths. */
+/** The memory drill: runs a lease server, an active host and a standby, and kills the active. */
 export class Demo implements AsyncDisposable {
   readonly #deps: DemoDeps
   readonly #options: DemoOptions
@@ -53,9 +53,9 @@ export class Demo implements AsyncDisposable {
   #secondCopies = 0
   /** The host that was killed last. */
   #killed: HostProcess | undefined
-  /** Of its guest, from the moment on at which the lease went to another. */
+  /** Watches the killed guest from the moment when another host gets the lease. */
   #afterlife: GuestLife | undefined
-  /** Aborts when there is nothing more to show. */
+  /** Aborts when the drill cannot continue. */
   readonly #broken = new AbortController()
   #protectedMs = 0
   #protectedEpochs = 0
@@ -91,7 +91,7 @@ export class Demo implements AsyncDisposable {
         memoryBytes: memory * 2 ** 20,
         vcpus: options.cpus,
         intervalMs: interval,
-        // Its guest always prints: epochs would come by that, and not as they were asked for.
+        // The guest prints constantly, which would otherwise override the requested interval.
         outputIntervalMs: interval,
         ttlMs: LEASE_TTL_MS,
         ...(tier && { tier }),
@@ -105,7 +105,7 @@ export class Demo implements AsyncDisposable {
     }
   }
 
-  /** Rejects when nothing can be shown: a process does not start, the guest does not boot. */
+  /** Runs the drill. Rejects if a process does not start or the guest does not boot. */
   async run(): Promise<DemoReport> {
     const { context } = this.#deps
     await this.#cluster.startLeaseServer(this.#patience())
@@ -127,7 +127,7 @@ export class Demo implements AsyncDisposable {
       backup = this.#cluster.startHost('backup')
       await this.#protect(active, backup)
     }
-    // Of a kill that was not survived nothing runs any more.
+    // After a failed takeover no guest is left.
     const isAlive = kills.length === this.#options.kills
     if (isAlive) {
       await this.#replicate(active, this.#options.seconds * 1000)
@@ -222,7 +222,7 @@ export class Demo implements AsyncDisposable {
     this.#view.note(`protected: ${backup.id} holds the memory of ${active.id}, after ${seconds} s`)
   }
 
-  /** Lets it run for a while, and waits for at least one epoch. */
+  /** Lets replication run for `ms`, and for at least one checkpoint. */
   async #replicate(active: HostProcess, ms: number): Promise<void> {
     const { clock } = this.#deps
     const startedAt = clock.now()
@@ -257,8 +257,8 @@ export class Demo implements AsyncDisposable {
     backup: HostProcess,
   ): Promise<KillReport | undefined> {
     const { clock } = this.#deps
-    // From here on every epoch carries the hashes of the whole memory, so that whichever the kill
-    // leaves as the last one is known to be right on the backup.
+    // From now on every checkpoint carries the hashes of all memory, so the standby has verified
+    // whichever turns out to be the last.
     active.tell({ type: 'hashing', isOn: true })
     let hashed = 0
     let counted: string | undefined
@@ -272,7 +272,7 @@ export class Demo implements AsyncDisposable {
       this.#patience(),
       'an epoch with page hashes',
     )
-    // Anywhere in an epoch: in its pause, on its way, between two.
+    // Kill at a random point: during a pause, during a transfer, or between checkpoints.
     await this.#wait(this.#draw(this.#options.interval * 2))
     const { qemuPid } = active
     this.#killed = active
@@ -317,7 +317,7 @@ export class Demo implements AsyncDisposable {
     }
   }
 
-  /** Pages that were wrong when the backup had applied the epoch, and after loading. */
+  /** Counts the pages that differed when the standby applied the checkpoint, and after loading. */
   #mismatches(
     active: HostProcess,
     backup: HostProcess,
@@ -329,19 +329,21 @@ export class Demo implements AsyncDisposable {
       return 0
     }
     if (afterLoad === undefined) this.#failures.push('the loaded memory was not compared')
-    // Those of the epoch were counted with its acknowledgement, if that was heard of.
+    // The checkpoint's mismatches are already counted if its acknowledgement was reported.
     const isCounted = active.lastEpoch?.name === epoch
     return (isCounted ? 0 : applied.mismatchPages) + (afterLoad ?? 0)
   }
 
-  /** The copy that was killed must not gain processor time after the lease has gone elsewhere. */
+  /** Checks that the killed guest uses no CPU time after its lease has gone to another host. */
   async #watch(): Promise<void> {
     await this.#wait(WATCH_MS)
     if (this.#afterlife === undefined) this.#failures.push('the dead copy was not watched')
     else if (this.#afterlife.hasRun) this.#secondCopies++
   }
 
-  /** Aborts when the program is to end, or after a bound on one wait of at least `ms`. */
+  /**
+   * Returns the signal for one wait, which aborts with the drill or `ms` after the usual timeout.
+   */
   #patience(ms = 0): AbortSignal {
     const { signal } = this.#deps.context
     return AbortSignal.any([signal, this.#broken.signal, AbortSignal.timeout(PATIENCE_MS + ms)])
@@ -365,7 +367,7 @@ export class Demo implements AsyncDisposable {
     })
   }
 
-  /** 0 to `bound`: a linear congruential step (Knuth, MMIX) is random enough for a moment. */
+  /** Returns a random number below `bound`, from a linear congruential generator (Knuth, MMIX). */
   #draw(bound: number): number {
     const next = BigInt(this.#random) * 6_364_136_223_846_793_005n + 1_442_695_040_888_963_407n
     this.#random = Number(BigInt.asUintN(64, next) >> 32n)
@@ -377,6 +379,6 @@ function killProcess(pid: number): void {
   try {
     process.kill(pid, 'SIGKILL')
   } catch {
-    // Gone already: its guard was faster.
+    // The guard has already killed it.
   }
 }

@@ -1,16 +1,16 @@
 import { createWriteStream, type WriteStream } from 'node:fs'
 import type { HostEvent } from '../internal/host-protocol.ts'
 
-/** Bytes that may wait for a slow disk; what comes on top is dropped and counted. */
+/** The limit on bytes queued for a slow disk. Further events are dropped and counted. */
 export const WAITING_BYTES_MAX = 4 * 1024 * 1024
 
-/** Everything that the hosts tell, a line of JSON each. The demo goes on without it. */
+/** Logs all host events as JSON lines. A write error does not stop the demo. */
 export class EventLog {
   readonly #stream: WriteStream
   #isBroken = false
   #dropped = 0
 
-  /** @param onFailure - called once with one line if the file cannot be written any more */
+  /** @param onFailure - called once with a message if the file can no longer be written */
   constructor(path: string, onFailure: (line: string) => void) {
     this.#stream = createWriteStream(path, { flags: 'w', mode: 0o600 })
     this.#stream.on('error', (error) => {

@@ -4,23 +4,23 @@ import { join, resolve } from 'node:path'
 import { makeOwnFolder, NotReadyError, sweepOwnFolders } from '@mycelium/component'
 
 const PREFIX = 'mycelium-demo-'
-/** The log of leases stays far below; a disk with less is full for whatever comes next. */
+/** The free space required. The lease log needs far less, but such a disk is nearly full. */
 const ROOM_BYTES = 1_048_576
 
-/** `sun_path` has 108 bytes with its end; below the temporary folder come our folder and this. */
+/** The longest socket path. `sun_path` has 108 bytes including the terminator. */
 const SOCKET_PATH_BYTES_MAX = 107
 const LONGEST_SOCKET = `${PREFIX}XXXXXX/channels/node-1002.sock`
 
 export interface DemoFolder extends AsyncDisposable {
-  /** Absolute; 0700. */
+  /** The absolute path. The directory has mode 0700. */
   readonly path: string
 }
 
 /**
- * Makes the folder of a demo, having proven that there is room. Disposing removes it.
+ * Creates a demo's directory and checks that it has space. Disposing removes it.
  *
- * @param parent - @default the temporary folder
- * @throws {NotReadyError} as a rejection, with what to do
+ * @param parent - where to create it, by default the temporary directory
+ * @throws {NotReadyError} as a rejection, with a fix
  */
 export async function createDemoFolder(parent: string = tmpdir()): Promise<DemoFolder> {
   const within = resolve(parent)
@@ -65,7 +65,7 @@ function notReady(folder: string, problem: string, fix: string, cause?: Error): 
   return new NotReadyError(`the temporary folder ${folder} ${problem}`, { fix, cause })
 }
 
-/** Removes folders that demos of this user left which were killed: see {@link sweepOwnFolders}. */
+/** Removes the directories left by this user's killed demos: see {@link sweepOwnFolders}. */
 export async function sweepDemoFolders(parent: string = tmpdir()): Promise<void> {
   await sweepOwnFolders(PREFIX, parent)
 }

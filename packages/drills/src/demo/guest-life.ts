@@ -1,14 +1,14 @@
 import { readFileSync } from 'node:fs'
 
-/** Flag of a thread that is being taken apart: it runs nothing of its program any more. */
+/** The flag of an exiting thread, which no longer runs its program. */
 const PF_EXITING = 4
 
-/** Whether a guest that must not run any more does: its vCPUs gain processor time. */
+/** Detects a guest that runs although it must not, from the CPU time of its vCPUs. */
 export class GuestLife {
   readonly #pid: number
   readonly #before: ReadonlyMap<number, bigint>
 
-  /** @param threads - the vCPUs of the QEMU `pid`; time that they use from now on counts */
+  /** @param threads - the vCPU threads of the QEMU `pid`. Their CPU time counts from now on. */
   constructor(pid: number, threads: readonly number[]) {
     this.#pid = pid
     this.#before = new Map(
@@ -19,7 +19,7 @@ export class GuestLife {
     )
   }
 
-  /** It has run since, and still could. */
+  /** True if a vCPU has run since construction and is still alive. */
   get hasRun(): boolean {
     return [...this.#before].some(([thread, before]) => {
       const now = runTime(this.#pid, thread)
@@ -28,12 +28,12 @@ export class GuestLife {
   }
 }
 
-/** Nanoseconds for which a thread has run. Nothing if it is gone or going, or was killed. */
+/** Returns a thread's CPU time in nanoseconds, or undefined if it is exiting or gone. */
 function runTime(pid: number, thread: number): bigint | undefined {
   const folder = `/proc/${pid}/task/${thread}`
   try {
     const stat = readFileSync(`${folder}/stat`, 'latin1')
-    // proc(5): the name in parentheses may hold anything; field 9 is counted from behind it.
+    // The flags are field 9 in proc(5). Count from the end of the name, which may hold anything.
     const flags = Number(stat.slice(stat.lastIndexOf(')') + 2).split(' ')[6])
     if ((flags & PF_EXITING) !== 0) return undefined
     const [time = ''] = readFileSync(`${folder}/schedstat`, 'latin1').split(' ')

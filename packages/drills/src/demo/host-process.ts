@@ -4,10 +4,10 @@ import type { MonotonicMs, NodeId } from '@mycelium/interface'
 import type { HostCommand, HostConfig, HostEvent } from '../internal/host-protocol.ts'
 import { Child, type Program } from './child.ts'
 
-/** Lines of status kept. */
+/** How many status lines are kept. */
 const STATUS_LINES_MAX = 100
 
-/** A host process of the demo: what it told, kept, and what somebody waits for. */
+/** A handle on a host process, which tracks its events and lets callers wait for a state. */
 export class HostProcess {
   readonly id: NodeId
   readonly #child: Child<HostCommand, HostEvent>
@@ -15,26 +15,26 @@ export class HostProcess {
   qemuPid = 0
   vcpuThreads: readonly number[] = []
   accelerator = ''
-  /** Of the last lease granted to it. */
+  /** The fencing epoch of its latest lease. */
   leaseEpoch = 0n
   tracker = ''
   isReady = false
-  /** Its backups, as committed. */
+  /** The committed in-sync set. */
   inSync: readonly NodeId[] = []
   takeover: EndophyteEvents['takeover'] | undefined
   ending: { readonly text: string; readonly at?: MonotonicMs } | undefined
   lastEpoch: EpochReport | undefined
   lastApplied: EndophyteEvents['applied'] | undefined
-  /** Counter of the guest, as this copy printed it. */
+  /** The first and the latest counter that the guest printed on this host. */
   firstTick: { readonly tick: number; readonly at: MonotonicMs } | undefined
   lastTick: { readonly tick: number; readonly at: MonotonicMs } | undefined
   guestErrors = 0
   /** What its guest printed last. */
   lastLine: string | undefined
   refusal: string | undefined
-  /** What it said of itself, in order; the last {@link STATUS_LINES_MAX}. */
+  /** Its last {@link STATUS_LINES_MAX} status lines, in order. */
   readonly status: string[] = []
-  /** Its backups that are attached, and how far they are. */
+  /** The replication phase of each of its standbys. */
   readonly backups: Map<NodeId, EndophyteEvents['backup']['phase']> = new Map()
 
   constructor(
@@ -80,8 +80,8 @@ export class HostProcess {
   }
 
   /**
-   * Waits until `find` finds something. Rejects if the host ends before, with what it said, and
-   * when `signal` aborts: with its reason, or, if that is time, with `what` did not come.
+   * Waits until `find` returns a value. Rejects if the host ends first, or if `signal` aborts.
+   * After a timeout the message says that `what` did not happen.
    */
   until<T>(
     find: () => T | undefined | false,

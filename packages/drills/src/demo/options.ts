@@ -1,25 +1,25 @@
 import type { Compression, TrackerTierName } from '@mycelium/ram'
 
-/** Options of `mycelium demo`. */
+/** The options of `mycelium drill memory`. */
 export interface DemoOptions {
-  /** MiB. */
+  /** The guest's memory in MiB. */
   readonly memory: number
-  /** Of the guest, which writes with all of them. */
+  /** The number of guest CPUs, all of which write. */
   readonly cpus: number
-  /** Milliseconds. */
+  /** The checkpoint interval in milliseconds. */
   readonly interval: number
   /** Pages of 4 KiB that the guest writes per interval. */
   readonly load: number
-  /** MiB over which the guest spreads them. */
+  /** The MiB over which the guest spreads its writes. */
   readonly workingSet: number
   readonly kills: number
   /** Seconds of replication before each kill. */
   readonly seconds: number
-  /** Of the guest's writes and of the moments of the kills. */
+  /** The random seed for the guest's writes and the timing of kills. */
   readonly seed: number
-  /** A file for everything that the hosts tell. */
+  /** A file for all host events. */
   readonly log?: string
-  /** Counter at which the guest damages a page of its own: a test of what finds such things. */
+  /** The counter at which the guest corrupts one of its pages, to test that the drill notices. */
   readonly corrupt?: number
   /** The counter after which the guest hangs, to test that the drill notices. */
   readonly hang?: number

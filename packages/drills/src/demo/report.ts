@@ -1,19 +1,17 @@
-/**
- * What the demo found, as one JSON object, and whether that is a success. Pure.
- */
+/** Builds and formats the report of the memory drill, without I/O. */
 import { median, quantile, round } from './statistics.ts'
 
 export interface KillReport {
-  /** From SIGKILL until the backup missed the active. */
+  /** The time from SIGKILL until the standby detected the failure. */
   readonly detectMs: number
-  /** From then until the lease was its own. */
+  /** The time from then until the standby had the lease. */
   readonly leaseMs: number
-  /** From then until the device state was loaded. */
+  /** The time from then until the device state was loaded. */
   readonly loadMs: number
-  /** From then until the guest printed again. */
+  /** The time from then until the guest printed again. */
   readonly firstOutputMs: number
   readonly totalMs: number
-  /** Last counter that the dead copy printed minus the first that the new one printed. */
+  /** The last counter of the killed guest minus the first counter after the takeover. */
   readonly ticksLost: number
 }
 
@@ -22,7 +20,7 @@ export interface EpochSample {
   readonly lagMs: number
   readonly bytes: number
   readonly dirtyPages: number
-  /** The whole memory was hashed in its pause: counts as an epoch, not as a pause. */
+  /** True if all memory was hashed. Such a pause is left out of the pause statistics. */
   readonly isHashed: boolean
 }
 
@@ -44,9 +42,9 @@ export interface DemoReport {
   readonly kills: readonly KillReport[]
   readonly guestErrors: number
   readonly ramMismatchPages: number
-  /** Times that the copy declared dead was seen running after the lease had gone to another. */
+  /** How often the killed guest was seen running after another host had the lease. */
   readonly secondCopies: number
-  /** Why it is not ok. */
+  /** The reasons why the drill failed. */
   readonly failures: readonly string[]
 }
 
@@ -56,7 +54,7 @@ export interface DemoFindings {
   readonly guestMemoryBytes: number
   readonly intervalMs: number
   readonly seed: number
-  /** Time of undisturbed replication, and the epochs acknowledged in it. */
+  /** The time of undisturbed replication, and the checkpoints acknowledged in it. */
   readonly protectedMs: number
   readonly protectedEpochs: number
   readonly epochs: readonly EpochSample[]
@@ -99,7 +97,7 @@ export function makeReport(findings: DemoFindings): DemoReport {
   }
 }
 
-/** The report for a person. */
+/** Formats the report for the terminal. */
 export function describeReport(report: DemoReport): readonly string[] {
   const { epochs, kills, pauseMsMedian, pauseMsP99, lagMsMedian } = report
   const totals = kills.map(({ totalMs }) => totalMs)

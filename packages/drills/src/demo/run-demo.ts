@@ -11,7 +11,9 @@ import { createDemoFolder, sweepDemoFolders } from './folder.ts'
 import type { DemoOptions } from './options.ts'
 import { describeReport } from './report.ts'
 
-/** Runs the demo. Resolves to the exit code: 0 if the guest outlived every kill unharmed. */
+/**
+ * Runs the memory drill. Resolves with the exit code, 0 if the guest survived every kill intact.
+ */
 export async function runDemo(options: DemoOptions, context: CommandContext): Promise<number> {
   const { signal, progress, result } = context
   signal.throwIfAborted()
@@ -35,10 +37,10 @@ export async function runDemo(options: DemoOptions, context: CommandContext): Pr
   return report.ok ? 0 : 1
 }
 
-/** Of the guest's memory: the guest, what was last sent of it, and the image of its backup. */
+/** The copies of guest memory: the guest's own, the last checkpoint, and the standby's image. */
 const COPIES = 3
 
-/** MiB that the guest's kernel and its file system need beside the load. */
+/** The MiB that the guest's kernel and file system need in addition to the load. */
 export const GUEST_OVERHEAD_MIB = 64
 
 const PAGES_PER_MIB = 256
@@ -72,7 +74,7 @@ function checkOptions({ memory, workingSet, load, interval }: DemoOptions): void
   }
 }
 
-/** Said before anything starts, because no host could go on. */
+/** Rejects a tier that does not work here, before any host is started. */
 async function checkTier(
   tier: TrackerTierName,
   { signal, ...guests }: { qemu: QemuProbe; guest: GuestImage; signal: AbortSignal },
@@ -85,13 +87,13 @@ async function checkTier(
   )
 }
 
-/** A log that can surely not be opened is a mistake in the command; a disk may fill up later. */
+/** Treats a log that certainly cannot be opened as a usage error. Later errors are tolerated. */
 function checkLog(path: string): void {
   try {
     accessSync(dirname(path), constants.W_OK | constants.X_OK)
     const status = statSync(path, { throwIfNoEntry: false })
     if (status?.isDirectory() === true) throw new UsageError(`--log ${path} is a folder`)
-    // Whoever reads it may be slow, or nobody: the end of the demo would wait for that.
+    // A slow or missing reader would block the end of the demo.
     if (status?.isFIFO() === true || status?.isSocket() === true) {
       throw new UsageError(`--log ${path} is a pipe; give a file`)
     }

@@ -1,4 +1,4 @@
-/** Middle of `values`, by the lower of two. NaN if there are none. */
+/** Returns the median, the lower one for an even count, or NaN for no values. */
 export function median(values: readonly number[]): number {
   return quantile(values, 0.5)
 }
@@ -9,7 +9,7 @@ export function quantile(values: readonly number[], share: number): number {
   return sorted[Math.max(0, Math.ceil(sorted.length * share) - 1)] ?? Number.NaN
 }
 
-/** To a thousandth: what is below has no meaning here. */
+/** Rounds to three decimal places. */
 export function round(value: number): number {
   return Math.round(value * 1000) / 1000
 }

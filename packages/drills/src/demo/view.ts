@@ -3,13 +3,13 @@ import type { EndophyteEvents, EpochReport } from '@mycelium/endophyte'
 import type { HostProcess } from './host-process.ts'
 import type { KillReport } from './report.ts'
 
-/** Between two lines of figures where no line can be redrawn. */
+/** The time between statistics lines when the output is not a terminal. */
 const PLAIN_LINE_MS = 2_000
 
-/** Between two redrawings: more than ten a second nobody reads. */
+/** The time between redraws on a terminal. */
 const REDRAW_MS = 100
 
-/** Lines of progress: one that is redrawn on a terminal, some of many elsewhere. */
+/** Shows progress as one redrawn line on a terminal, and as occasional lines elsewhere. */
 export class LiveView {
   readonly #context: Pick<CommandContext, 'isLive' | 'progress'>
   #drawnAt = -Infinity
@@ -19,7 +19,7 @@ export class LiveView {
   readonly #write: (text: string) => unknown
   readonly #columns: () => number
 
-  /** @param write - to the terminal, if `context` says that somebody is looking */
+  /** @param write - writes to the terminal. It is used only if `context.isLive`. */
   constructor(
     context: Pick<CommandContext, 'isLive' | 'progress'>,
     write: (text: string) => unknown = (text) => process.stdout.write(text),
@@ -30,7 +30,7 @@ export class LiveView {
     this.#columns = columns
   }
 
-  /** A line that stays. */
+  /** Prints a permanent line. */
   note(line: string): void {
     this.#clear()
     this.#context.progress(line)
@@ -52,7 +52,7 @@ export class LiveView {
     this.#draw(line)
   }
 
-  /** A line of figures in place of the one before; where none can be redrawn, some of many. */
+  /** Shows a statistics line, at a limited rate. On a terminal it replaces the previous one. */
   show(line: string): void {
     const now = performance.now()
     if (now - this.#drawnAt < this.#pauseMs) return
@@ -67,14 +67,14 @@ export class LiveView {
   #draw(line: string): void {
     if (this.#context.isLive) {
       this.#isOpen = true
-      // Never wider than the terminal: of a line that wraps only the last row could be redrawn.
+      // Truncate the line, because only the last row of a wrapped line could be redrawn.
       this.#write(`\r\x1b[2K${line.slice(0, this.#columns() - 1)}`)
     } else {
       this.#context.progress(line)
     }
   }
 
-  /** The line that is redrawn gives way. */
+  /** Clears the redrawn line. */
   end(): void {
     this.#clear()
   }
@@ -103,7 +103,7 @@ export function describeKill(
   ]
 }
 
-/** What the last checkpoint did not have is done again. */
+/** Describes the work since the last checkpoint, which the guest repeats. */
 function behind(lastTick: number | undefined, firstTick: number): string {
   const again = (lastTick ?? 0) - firstTick + 1
   if (again <= 0) return ''

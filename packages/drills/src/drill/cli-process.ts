@@ -1,30 +1,30 @@
 import { type ChildProcess, spawn } from 'node:child_process'
 import { text } from 'node:stream/consumers'
 
-/** Bytes kept of what a child writes on standard error: the end says why it died. */
+/** How much of the end of a child's standard error is kept, to explain its exit. */
 const ERROR_BYTES_MAX = 16_384
 
-/** How long a child may take to end in order, in milliseconds; then it is killed. */
+/** How long a child may take to exit gracefully before it is killed. */
 const STOP_MS_MAX = 5_000
 
 export interface CliProcessInit {
-  /** A program, with its arguments, that becomes the one whose command line follows. */
+  /** A wrapper command with its arguments, which executes the command line that follows. */
   readonly prefix: readonly string[]
-  /** Of `mycelium`. */
+  /** The arguments for `mycelium`. */
   readonly args: readonly string[]
-  /** What it reads; nothing by default. */
+  /** Its standard input. By default it is empty. */
   readonly input?: string
-  /** Of programs that it finds before all others. */
+  /** A directory to put first in its $PATH. */
   readonly programFolder?: string
 }
 
-/** This program again, as a person would start it: the same Node, the same bundle or source. */
+/** Runs `mycelium` as a user would, with the same Node and the same bundle or source. */
 export class CliProcess {
   readonly #process: ChildProcess
   #errors = ''
-  /** All of standard output, when it is closed. */
+  /** Resolves with all standard output once that is closed. */
   readonly #output: Promise<string>
-  /** Exit code or signal. */
+  /** Resolves with the exit code or the signal. */
   readonly exited: Promise<number | string>
 
   constructor({ prefix, args, input, programFolder }: CliProcessInit) {
@@ -33,11 +33,11 @@ export class CliProcess {
     this.#process = spawn(program, programArgs, {
       stdio: ['pipe', 'pipe', 'pipe'],
       env: environment(programFolder),
-      // A group of its own: Ctrl-C reaches us, and we end the children in order.
+      // In its own process group the child misses Ctrl-C, so this process can stop it in order.
       detached: true,
     })
     const { stdin, stdout, stderr } = this.#process
-    stdin?.on('error', () => {}) // it ended without reading: its exit code says so
+    stdin?.on('error', () => {}) // the exit code reports an early exit
     stdin?.end(input ?? '')
     stderr?.setEncoding('utf8').on('data', (part: string) => {
       this.#errors = `${this.#errors}${part}`.slice(-ERROR_BYTES_MAX)
@@ -58,12 +58,12 @@ export class CliProcess {
     return this.#process.pid
   }
 
-  /** The last thing that it complained of. */
+  /** The last line of its standard error. */
   get complaint(): string {
     return this.#errors.trim().split('\n').at(-1) ?? ''
   }
 
-  /** Waits for its end. Rejects unless the exit code is 0; a signal that aborts kills it. */
+  /** Resolves with its output. Rejects unless it exits with 0. An abort kills the process. */
   async result(signal: AbortSignal): Promise<string> {
     const onAbort = (): void => {
       this.kill()
@@ -85,7 +85,7 @@ export class CliProcess {
     this.#process.kill('SIGKILL')
   }
 
-  /** Stops it where it stands, or lets it go on. */
+  /** Pauses or resumes the process. */
   freeze(isFrozen: boolean): void {
     this.#process.kill(isFrozen ? 'SIGSTOP' : 'SIGCONT')
   }
@@ -101,7 +101,7 @@ export class CliProcess {
   }
 }
 
-/** What configures a node of this machine must not configure ours. */
+/** Returns the environment without the variables that configure this machine's own node. */
 function environment(programFolder: string | undefined): NodeJS.ProcessEnv {
   const variables = Object.entries(process.env).filter(([name]) => !name.startsWith('MYCELIUM_'))
   const { PATH = '', ...others } = Object.fromEntries(variables)

@@ -1,3 +1,4 @@
+/** Runs drills in their own PID namespace, so that no process can outlive them. */
 import { spawnSync } from 'node:child_process'
 import { NotReadyError } from '@mycelium/component'
 import { probeQemu } from '@mycelium/endophyte'
@@ -25,7 +26,7 @@ import { VM_IMAGES } from './vm-images.ts'
 import type { VolumeDrillInit } from './volume-options.ts'
 import type { VolumeReport } from './volume-report.ts'
 
-/** What each drill is told, and what it finds. */
+/** The options and the report of each drill. */
 export interface ContainedDrills {
   readonly failover: { readonly init: FailoverInit; readonly report: FailoverReport }
   readonly health: { readonly init: HealthDrillInit; readonly report: HealthReport }
@@ -53,16 +54,16 @@ export type ContainedEvent<Drill extends Name = Name> =
   | { readonly type: 'failed'; readonly code: string; readonly message: string }
 
 /**
- * Hosts of VMs outlive their daemons, and whatever started those. Within a PID namespace everything
- * ends with its first process, however that ends.
+ * VM host processes outlive their daemons. In a PID namespace, however, every process ends when the
+ * first one does.
  */
 const CONTAINER = ['unshare', '--pid', '--fork', '--kill-child', '--mount-proc']
-/** What users may do without root. */
+/** The variant that needs no root. */
 const CONTAINER_OF_USER = [...CONTAINER, '--user', '--map-root-user', '--net']
-/** The first process of the namespace: it waits for all that lose their parent. */
+/** The init process of the namespace, which reaps orphans. */
 const INIT = ['sh', '-c', '"$@"; exit "$?"', 'sh']
 
-/** A network interface for VMs is what not everybody may have. */
+/** A script that checks for what VM networking needs, which not every user has. */
 const TRIAL = `
   command -v ip >/dev/null || { echo 'ip is missing: sudo apt-get install iproute2' >&2; exit 1; }
   test -r /dev/net/tun && test -w /dev/net/tun && unshare -n ip link
@@ -72,7 +73,7 @@ function container(): readonly string[] {
   return process.geteuid?.() === 0 ? CONTAINER : CONTAINER_OF_USER
 }
 
-/** Why no network of machines can be made here; empty: it can. */
+/** Explains why no test network can be created here. Returns '' if one can. */
 export function whyNotContained(): string {
   const [program = '', ...args] = container()
   const line = [...args, 'sh', '-c', TRIAL]
@@ -83,9 +84,9 @@ export function whyNotContained(): string {
 }
 
 /**
- * Runs a drill in a folder of its own, and so that nothing of it outlives this process. What its VM
- * is made of is fetched before. Rejects as the drill and `makeImage` do, and with
- * `ERR_NODE_NOT_READY` where no network of machines can be made.
+ * Runs a drill in its own directory and namespaces, so that nothing outlives this process. Its VM's
+ * image is prepared first. Rejects like the drill and `makeImage`, and with `ERR_NODE_NOT_READY` if
+ * no test network can be created.
  */
 export async function drillContained<Drill extends Name>(
   drill: Drill,

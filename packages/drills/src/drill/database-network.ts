@@ -14,10 +14,10 @@ const GATEWAY_ADDRESS = '10.77.0.1/24'
 
 type Vm = CommandResult<'vm.show'>['vm']
 
-/** Machines for a VM that runs PostgreSQL: the first leads to it, the others may host it. */
+/** A test network for a PostgreSQL VM. The first machine is the gateway, the others are hosts. */
 export class DatabaseNetwork implements AsyncDisposable {
   readonly formation: Formation
-  /** Leads to the VM. */
+  /** The VM's gateway. */
   readonly gateway: DrillNode
   readonly #gatewayPrefix: readonly string[]
 
@@ -38,12 +38,12 @@ export class DatabaseNetwork implements AsyncDisposable {
     this.formation = new Formation({ signal, progress }, { nodes, slack })
   }
 
-  /** The VM ends too: it would outlive its daemon. */
+  /** Kills every process, since the VM would outlive its daemon. */
   async [Symbol.asyncDispose](): Promise<void> {
     await Promise.all(this.formation.nodes.map((node) => node.failMachine()))
   }
 
-  /** Until enough have said that they host VMs. */
+  /** Waits until enough nodes have announced that they host VMs. */
   async waitHosts(backups: number): Promise<void> {
     await this.formation.wait(async () => {
       const { hosts } = await this.gateway.command('vm.plan', {
@@ -55,13 +55,13 @@ export class DatabaseNetwork implements AsyncDisposable {
     }, 'finding hosts')
   }
 
-  /** @returns who runs it */
+  /** Waits until the VM has this many standbys, and returns its active host. */
   async waitProtected(backups: number): Promise<DrillNode> {
     const isProtected = ({ protectedBy }: Vm): boolean => protectedBy.length >= backups
     return await this.waitHost(isProtected, 'protection', PROTECTED_MS_MAX)
   }
 
-  /** @returns who runs it, once it is so */
+  /** Waits until the VM meets a condition, and returns its active host. */
   async waitHost(isSo: (vm: Vm) => boolean, what: string, timeoutMs: number): Promise<DrillNode> {
     let host: DrillNode | undefined
     const look = async (): Promise<string | undefined> => {
@@ -69,7 +69,7 @@ export class DatabaseNetwork implements AsyncDisposable {
       host = this.formation.nodes.find(({ id }) => id === vm.node)
       return host && isSo(vm) ? undefined : vm.message
     }
-    // Whoever led the network may have died with the VM's host.
+    // Errors are retried, because the Raft leader may have failed with the VM's host.
     await this.formation.wait(() => look().catch(String), what, timeoutMs)
     if (host === undefined) throw new BrokenPromiseError('nobody runs the VM')
     return host
@@ -84,11 +84,11 @@ export class DatabaseNetwork implements AsyncDisposable {
   }
 }
 
-/** A client in a process of its own, where the VM can be reached, and what it has told. */
+/** A handle on a database client that runs in its own process on the gateway's machine. */
 export class RowClient implements AsyncDisposable {
   readonly #child: Child<never, RowEvent>
   acknowledged: number
-  /** Known once the database answers. */
+  /** The number of lost rows, known once the database responds. */
   missing: number | undefined
   #hasEnded = false
 
@@ -106,7 +106,7 @@ export class RowClient implements AsyncDisposable {
     void this.#child.exited.then(() => (this.#hasEnded = true))
   }
 
-  /** What is missing, in words, unless `isDone`. Throws if it has ended: nothing more will come. */
+  /** Returns a reason to keep waiting, unless `isDone`. Throws if the client has exited. */
   lacks(isDone: boolean): string | undefined {
     if (isDone) return undefined
     if (!this.#hasEnded) return 'the database does not answer'

@@ -1,18 +1,17 @@
 import type { Segment } from '@mycelium/gateway'
 import type { Clock, MonotonicMs } from '@mycelium/interface'
 
-/** What a link between two machines is like. */
+/** The properties of a link between two machines. */
 export interface DelayedLine {
-  /** One way, in milliseconds. */
+  /** The one-way delay. */
   readonly delayMs: number
-  /** Of each machine: so much it can send, in Mbit/s. */
+  /** The rate at which each machine can send, in Mbit/s. */
   readonly megabits: number
 }
 
-/** So much may wait for its turn, in milliseconds of sending; what comes then is lost, as on any
- * link. */
+/** The queue limit, in milliseconds of sending. Further frames are dropped, as on any link. */
 const QUEUE_MS = 100
-/** Before each frame: its length. */
+/** The size of each frame's length prefix. */
 const LENGTH_BYTES = 4
 const ADDRESS_BYTES = 6
 const BITS_PER_BYTE = 8
@@ -30,12 +29,12 @@ interface Port {
   isConnected: boolean
 }
 
-/** An Ethernet switch in user space, with links that are long and narrow. */
+/** A user-space Ethernet switch whose links add latency and limit bandwidth. */
 export class DelayedSwitch {
   readonly #clock: Clock
   readonly #line: DelayedLine
   readonly #ports: readonly Port[]
-  /** By the address of a card. */
+  /** The port of each learnt MAC address. */
   readonly #places = new Map<string, Port>()
 
   constructor({ clock }: { readonly clock: Clock }, line: DelayedLine, all: readonly Segment[]) {
@@ -52,7 +51,7 @@ export class DelayedSwitch {
     }
   }
 
-  /** What is on its way is lost too. */
+  /** Connects or disconnects a port. Frames in flight to or from a disconnected port are lost. */
   setConnected(index: number, isConnected: boolean): void {
     const port = this.#ports[index]
     if (port) port.isConnected = isConnected

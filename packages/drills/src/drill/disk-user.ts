@@ -5,24 +5,24 @@ import { DiskError, type NbdDisk } from './nbd-disk.ts'
 import { BrokenPromiseError } from './until.ts'
 import type { DiskCounts } from './volume-report.ts'
 
-/** More than one region of marks, and quick to compare. */
+/** The disk spans more than one region of the dirty bitmap, and is still quick to compare. */
 const BLOCKS = 1_280
 export const DISK_BYTES: number = BLOCKS * BLOCK_BYTES
-/** Blocks that a round writes at once, and that one read of the whole disk takes. */
+/** How many blocks a round writes concurrently, and how many each read of a full scan covers. */
 const ROUND_BLOCKS = 16
 const READ_BLOCKS = 64
-/** One round of so many ends with a flush. */
+/** On average, one in this many rounds ends with a flush. */
 const FLUSH_ROUNDS = 4
-/** Between two rounds: the daemons share their processors with it. */
+/** The pause between rounds, which leaves CPU time for the daemons. */
 const REST_MS = 10
 
 interface DiskUserDeps {
   readonly random: Random
-  /** With what has ended its work. */
+  /** Called with the error that ended the workload. */
   readonly onFailed: (error: unknown) => void
 }
 
-/** Reads, writes and flushes all over a disk without end, and checks each block that it reads. */
+/** A workload that endlessly reads, writes and flushes random blocks, and checks every read. */
 export class DiskUser {
   readonly counts: DiskCounts = {
     writes: 0,
@@ -46,12 +46,12 @@ export class DiskUser {
     this.#deps = deps
   }
 
-  /** Its owner is about to die: until `use`, an error only makes it wait. */
+  /** Tolerates disk errors until the next `use`, because the owner is about to fail. */
   expectErrors(): void {
     this.#mayFail = true
   }
 
-  /** Gives up what is under way, and goes on with this disk, of which it first reads all. */
+  /** Abandons pending requests and continues on this disk, starting with a full scan. */
   async use(disk: NbdDisk): Promise<void> {
     await this.stop()
     this.#disk = disk
@@ -70,7 +70,7 @@ export class DiskUser {
     await this.#working
   }
 
-  /** Before its next round. */
+  /** Requests a full scan before the next round. */
   readAll(): void {
     this.#wantsAll = true
   }
@@ -93,7 +93,7 @@ export class DiskUser {
       const errors = results.flatMap((one) =>
         one.status === 'rejected' ? [one.reason as Error] : [],
       )
-      // An error of the disk may be excused, and must not hide a finding.
+      // A disk error may be tolerated, so it must not hide a violation.
       const error = errors.find((one) => !(one instanceof DiskError)) ?? errors[0]
       if (error) throw error
       if (random.below(FLUSH_ROUNDS) === 0) {
@@ -114,7 +114,7 @@ export class DiskUser {
     }
   }
 
-  /** It is read first, so that no write covers up a loss. */
+  /** Rewrites a block. It is read first, so that the write cannot hide a loss. */
   async #change(disk: NbdDisk, block: number): Promise<void> {
     this.#judge(block, await disk.read(block * BLOCK_BYTES, BLOCK_BYTES))
     const version = this.#ledger.begin(block)

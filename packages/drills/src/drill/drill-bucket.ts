@@ -5,10 +5,10 @@ import type { Formation } from './formation.ts'
 import { waitWhole } from './pair-trial.ts'
 import type { Place } from './wire.ts'
 
-/** A bucket on a machine of its own, for the third vote of two others. */
+/** An S3 bucket on its own machine, as the witness of two other machines. */
 export class DrillBucket {
   readonly #child: Child<BucketWeather, BucketEvent>
-  /** Once it listens. */
+  /** The bucket's URL, once it listens. */
   #url: string | undefined
 
   constructor({ address, prefix }: Place) {
@@ -19,7 +19,7 @@ export class DrillBucket {
     )
   }
 
-  /** Forms the network of the two. Resolves when either may die. */
+  /** Forms the network of the two machines, and waits until the failure of either is tolerated. */
   async form(formation: Formation): Promise<void> {
     await formation.gather()
     await formation.waitVoters()

@@ -12,19 +12,19 @@ import { CliProcess } from './cli-process.ts'
 import { BrokenPromiseError } from './until.ts'
 import type { Place } from './wire.ts'
 
-/** Entries of an audit log that are looked at. */
+/** How many audit log entries are read. */
 const AUDIT_ENTRIES = 1_000
 
 export interface DrillNodeInit {
-  /** For people. */
+  /** The name used in messages. */
   readonly name: string
   readonly place: Place
-  /** Where the drill keeps everything. */
+  /** The drill's directory. */
   readonly folder: string
   readonly signal: AbortSignal
-  /** Of its daemon, beside those that all have. */
+  /** Additional arguments for its daemon. */
   readonly args?: readonly string[]
-  /** Of programs that it finds before all others. */
+  /** A directory to put first in its $PATH. */
   readonly programFolder?: string | undefined
 }
 
@@ -34,9 +34,9 @@ export class DrillNode implements AsyncDisposable {
   readonly #init: DrillNodeInit
   readonly #dataFolder: string
   #daemon: CliProcess | undefined
-  /** Multiaddr: a machine that comes back has the address that it had. */
+  /** The multiaddr to listen on. It stays the same across restarts. */
   #listen: string
-  /** Known once it has an identity. */
+  /** The node id, once the node has an identity. */
   id = ''
 
   constructor(init: DrillNodeInit) {
@@ -46,12 +46,12 @@ export class DrillNode implements AsyncDisposable {
     this.#listen = init.place.listen
   }
 
-  /** Of its daemon. */
+  /** The path of the daemon's socket. */
   get socket(): string {
     return join(this.#dataFolder, 'mycelium.sock')
   }
 
-  /** Of its daemon, while that runs. */
+  /** The daemon's process id, while it runs. */
   get pid(): number | undefined {
     return this.#daemon?.pid
   }
@@ -68,7 +68,7 @@ export class DrillNode implements AsyncDisposable {
     this.#take(await this.type(['join', '--token-file', '-', '-o', 'json'], token))
   }
 
-  /** Comes with a token that must not let it in. Resolves when it was turned away. */
+  /** Tries to join with an invalid token, and resolves if that is refused. */
   async mustNotJoin(token: string): Promise<void> {
     try {
       await this.join(token)
@@ -80,7 +80,7 @@ export class DrillNode implements AsyncDisposable {
     throw new BrokenPromiseError(`${this.name} was let in`)
   }
 
-  /** Tells who it is, also where no daemon runs and no network took it in. */
+  /** Reads the node id, which needs neither a daemon nor a membership. */
   async identify(): Promise<void> {
     this.#take(await this.type(['identity', 'show', '-o', 'json']))
   }
@@ -98,25 +98,25 @@ export class DrillNode implements AsyncDisposable {
     this.#daemon = this.#start(args)
   }
 
-  /** Kills the daemon alone, which puts nothing in order. */
+  /** Kills only the daemon, without any cleanup. */
   async killDaemon(): Promise<void> {
     this.#daemon?.kill()
     await this.#daemon?.exited
     this.#daemon = undefined
   }
 
-  /** In good order. */
+  /** Stops the daemon gracefully. */
   async stopDaemon(): Promise<void> {
     await this.#daemon?.stop()
     this.#daemon = undefined
   }
 
-  /** Stops the daemon where it stands, or lets it go on: it knows nothing of the time between. */
+  /** Pauses or resumes the daemon. */
   freeze(isFrozen: boolean): void {
     this.#daemon?.freeze(isFrozen)
   }
 
-  /** Kills every process of the machine. Its kernel lives on, and ends their connections. */
+  /** Kills every process of the machine. The kernel survives, and closes their connections. */
   async failMachine(): Promise<void> {
     this.#signalAll('SIGKILL')
     await this.#daemon?.exited
@@ -125,8 +125,8 @@ export class DrillNode implements AsyncDisposable {
 
   /**
    * Simulates a power failure: no FIN, RST or lease release leaves the machine. Its processes are
-   * stopped first, because a witness directory needs no link, and one of them could write there
-   * when it sees another die.
+   * paused first. Otherwise one could see another die and write to a witness directory, which needs
+   * no link.
    */
   async pullPlug(): Promise<void> {
     this.freezeMachine(true)
@@ -143,7 +143,7 @@ export class DrillNode implements AsyncDisposable {
     this.up()
   }
 
-  /** Stops all that runs there where it stands, or lets it go on. */
+  /** Pauses or resumes every process of the machine. */
   freezeMachine(isFrozen: boolean): void {
     this.#signalAll(isFrozen ? 'SIGSTOP' : 'SIGCONT')
   }
@@ -154,17 +154,17 @@ export class DrillNode implements AsyncDisposable {
     place.signalAll(signal)
   }
 
-  /** Cuts the machine off from all others, without a word to anybody, or connects it again. */
+  /** Silently partitions the machine from all others, or reconnects it. */
   async setConnected(isConnected: boolean): Promise<void> {
     await this.#init.place.setConnected?.(isConnected)
   }
 
-  /** Keeps what it sends from all others, or lets it out again. */
+  /** Drops all of its outgoing packets, or lets them through again. */
   async setHeard(isHeard: boolean): Promise<void> {
     await this.#init.place.setHeard?.(isHeard)
   }
 
-  /** Keeps what it sends from one other, or lets it through again. */
+  /** Drops its packets to one other machine, or lets them through again. */
   async setReaching({ address }: Pick<DrillNode, 'address'>, isReaching: boolean): Promise<void> {
     await this.#init.place.setReaching?.(address, isReaching)
   }
@@ -174,7 +174,7 @@ export class DrillNode implements AsyncDisposable {
     await rm(primaryFolder(this.#dataFolder), { recursive: true })
   }
 
-  /** Removes its copies of volumes, as if their disk had been replaced. */
+  /** Removes its volume replicas, as if their disk had been replaced. */
   async loseCopies(): Promise<void> {
     await rm(join(this.#dataFolder, 'components', 'volumes', 'copies'), { recursive: true })
   }
@@ -197,7 +197,7 @@ export class DrillNode implements AsyncDisposable {
     }
   }
 
-  /** A command line, as a person types it there. @returns what it prints */
+  /** Runs a `mycelium` command line on this machine, and returns its output. */
   async type(args: readonly string[], input?: string): Promise<string> {
     const process = this.#start(args, input)
     try {
@@ -218,7 +218,7 @@ export class DrillNode implements AsyncDisposable {
     return (JSON.parse(output) as CommandResult<'audit.show'>).entries
   }
 
-  /** Undefined while the daemon does not answer. Rejects if it has ended. */
+  /** Returns the node's status, or undefined if it does not respond. Rejects if it has exited. */
   async look(): Promise<FullStatus | undefined> {
     const daemon = this.#daemon
     if (!daemon) return undefined
@@ -243,7 +243,7 @@ export class DrillNode implements AsyncDisposable {
 
   #start(args: readonly string[], input?: string): CliProcess {
     const { place, folder, programFolder } = this.#init
-    // Files of this machine's own node must not configure ours: that folder is never there.
+    // The config directory never exists, which keeps the real node's configuration out.
     const places = ['--data-dir', this.#dataFolder, '--config-dir', join(folder, 'no-config')]
     return new CliProcess({
       prefix: place.prefix,

@@ -14,7 +14,7 @@ interface DrilledVolumeDeps {
   readonly user: DiskUser
 }
 
-/** The volume of a drill, with a copy on each node. Its user follows it from owner to owner. */
+/** The volume under test, with a replica on each node. The workload follows its owner. */
 export class DrilledVolume {
   owner: DrillNode
   readonly #formation: Formation
@@ -37,7 +37,7 @@ export class DrilledVolume {
     await this.takeOver(this.owner)
   }
 
-  /** In good order. */
+  /** Moves the volume to another owner gracefully. */
   async handOver(node: DrillNode): Promise<void> {
     if (node === this.owner) return
     await this.#user.stop()
@@ -45,7 +45,7 @@ export class DrilledVolume {
     await this.takeOver(node)
   }
 
-  /** From now on the owner may fail its user. @returns one more connection to it */
+  /** Prepares for the owner's failure. Returns an extra connection to it, to test fencing. */
   async doomOwner(): Promise<NbdDisk> {
     const disk = this.#connect()
     await this.#bounded('a read', disk.read(0, BLOCK_BYTES))
@@ -53,7 +53,7 @@ export class DrilledVolume {
     return disk
   }
 
-  /** The user goes on there with all that it was answered, flushed or not. */
+  /** Attaches the volume on `node`, keeping all acknowledged writes, flushed or not. */
   async takeOver(node: DrillNode): Promise<void> {
     const what = `the takeover by ${node.name}`
     const resume = this.#attached && { resume: this.#attached.continuity }
@@ -71,7 +71,7 @@ export class DrilledVolume {
     await this.waitFlushes()
   }
 
-  /** An owner that has a successor neither reads nor writes. */
+  /** Checks that a replaced owner refuses both reads and writes. */
   async expectFenced(old: NbdDisk): Promise<void> {
     const asked = Promise.allSettled([
       old.read(0, BLOCK_BYTES),
@@ -85,7 +85,7 @@ export class DrilledVolume {
     throw new BrokenPromiseError('the old owner still answers')
   }
 
-  /** Until writes that begin after now are flushed. */
+  /** Waits until writes that start after this call have been flushed. */
   async waitFlushes(): Promise<void> {
     const { counts } = this.#user
     const wanted = counts.flushes + 2
@@ -102,7 +102,7 @@ export class DrilledVolume {
     await this.#formation.wait(() => look().catch(whyNotYet), 'catching up')
   }
 
-  /** All copies catch up and are equal, and the user finds every block as it should be. */
+  /** Checks that all replicas catch up and are equal, and that every block reads correctly. */
   async check(): Promise<void> {
     await this.waitInSync()
     const { repairedBytes, lostBytes } = await this.#bounded(
@@ -121,7 +121,7 @@ export class DrilledVolume {
     return new NbdDisk(this.#attached)
   }
 
-  /** A volume waits for ever where waiting may help; a drill does not. */
+  /** Adds a timeout, since a volume waits for as long as waiting may help. */
   async #bounded<Result>(what: string, work: Promise<Result>): Promise<Result> {
     let missing: string | undefined = 'no answer'
     const settled = work.finally(() => (missing = undefined))
@@ -130,7 +130,7 @@ export class DrilledVolume {
   }
 }
 
-/** A daemon that starts, or has no leader, is asked again. What the volume itself says is final. */
+/** Allows a retry if the daemon is starting or has no leader. Storage errors are final. */
 function whyNotYet(error: unknown): string {
   if (error instanceof BrokenPromiseError && !codeOf(error.cause).startsWith('ERR_STORAGE_'))
     return error.message

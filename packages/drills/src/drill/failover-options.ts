@@ -1,4 +1,4 @@
-/** How a machine can lose the VM that it runs, and what people read. */
+/** The kinds of failure that can hit a VM's machines, with their descriptions. */
 export const DEATHS = {
   host: 'SIGKILL to the host process and QEMU',
   node: 'SIGKILL to the daemon, the host process and QEMU',
@@ -17,18 +17,20 @@ export const DEATHS = {
 
 export type Death = keyof typeof DEATHS
 
-/** What one backup is enough for. */
+/** The failures that one standby is enough to tolerate. */
 export const DEATHS_OF_PAIR: readonly Death[] = (Object.keys(DEATHS) as Death[]).filter(
   (death) => death !== 'both',
 )
 
-/** What can be asked of a network that others use too. */
+/** The failures that may be injected into a network that is in use. */
 export const DEATHS_OF_RUNNING: readonly Death[] = ['failover', 'move']
 
-/** What takes a voter away. A machine that is only cut off still sees the drill's folder. */
+/**
+ * The failures that remove a voter. A partitioned machine would still see the witness directory.
+ */
 export const DEATHS_OF_TWO: readonly Death[] = ['plug', 'freeze', 'node', 'machine']
 
-/** What hits the machine that runs a VM whose disk survives. */
+/** The failures for the active host of a VM with `--survive disk`. */
 export const DEATHS_OF_DISK: readonly Death[] = [
   'plug',
   'cut',
@@ -42,33 +44,33 @@ export const DEATHS_OF_DISK: readonly Death[] = [
   'machine',
 ]
 
-/** The VM of a drill: Redis and its system need no more. */
+/** The memory of the drill's VM, which is enough for Redis and its system. */
 export const MEMORY_MIB = 256
 export const REDIS_PORT = 6_379
-/** Packages of the guest may have to be downloaded, and an emulated guest boots in a minute. */
+/** This allows for downloading the guest's packages, and for a boot under emulation. */
 export const PROTECTED_MS_MAX = 600_000
 export const BOOT_MS_MAX = 300_000
 export const TAKEOVER_MS_MAX = 60_000
 
 export interface FailoverInit {
-  /** How often the machine fails that runs the VM. */
+  /** The number of failures to inject. */
   readonly kills: number
-  /** One after the other, and from the beginning again. */
+  /** The kinds of failure, used in rotation. */
   readonly deaths: readonly Death[]
-  /** Of work before each. */
+  /** The seconds of load before each failure. */
   readonly seconds: number
-  /** Machines that hold a copy. */
+  /** The number of standbys. */
   readonly backups: number
-  /** Of the VM's lease, in milliseconds. Absent: the usual one. */
+  /** The TTL of the VM's lease in milliseconds. If absent, the default applies. */
   readonly ttl?: number
-  /** From one machine to another, one way, in milliseconds; 0: as fast as it goes. */
+  /** The one-way delay between machines in milliseconds, or 0 for none. */
   readonly delay: number
-  /** What each can send where there is a delay, in Mbit/s. */
+  /** Each machine's bandwidth in Mbit/s. It applies only with a delay. */
   readonly mbit: number
-  /** Of QEMUs beside the one on $PATH: machines that may host the VM take them in turn. */
+  /** The directories of other QEMUs. The hosts use these and the one on $PATH in rotation. */
   readonly qemu: readonly string[]
-  /** Two machines and a place vote, and either dies. The gateway keeps no state. */
+  /** Use two voters and a witness, and fail either voter. The gateway is a light node. */
   readonly two?: boolean
-  /** By which deadlines are stretched. */
+  /** The factor by which time limits are multiplied. */
   readonly slack: number
 }

@@ -1,29 +1,29 @@
 import { median } from '../demo/statistics.ts'
 import { type Death, MEMORY_MIB } from './failover-options.ts'
 
-/** One death that a VM survived, in milliseconds. */
+/** One failure that a VM survived. */
 export interface DeathReport {
   readonly how: Death
-  /** The machine led the network's shared state too: that needs another leader first. */
+  /** True if the machine also led the shared state, so that an election had to come first. */
   readonly ledPrimary: boolean
-  /** With `--two`. False: it held the copy, and the guest of the survivor had to run on. */
+  /** Set with `--two`. False if the standby failed, and the active guest had to keep running. */
   readonly ranVm?: boolean
   /**
-   * Until a backup missed it. Null, as the next two: the VM stayed where it was, or whoever took it
-   * over is no machine of the drill's own.
+   * The time until a standby detected the failure. This and the next two are null if the VM stayed
+   * where it was, or if the drill does not control the new host.
    */
   readonly detectMs: number | null
-  /** From then on until the lease was granted. */
+  /** The time from then until the lease was granted. */
   readonly leaseMs: number | null
-  /** Until the guest could go on. */
+  /** The time from then until the guest could resume. */
   readonly loadMs: number | null
-  /** From its stop on one host until it ran on the other. Null: it was not moved. */
+  /** The downtime of a migration. Null if the VM was not migrated. */
   readonly blackoutMs: number | null
-  /** Longest time between two answers that the client got. */
+  /** The longest time between two responses to the client. */
   readonly clientGapMs: number
 }
 
-/** The VM did not go to another machine, or that is no machine of the drill's own. */
+/** The timings if there was no takeover, or if the drill does not control the new host. */
 export const UNSEEN: Pick<DeathReport, 'detectMs' | 'leaseMs' | 'loadMs' | 'blackoutMs'> = {
   detectMs: null,
   leaseMs: null,
@@ -31,38 +31,38 @@ export const UNSEEN: Pick<DeathReport, 'detectMs' | 'leaseMs' | 'loadMs' | 'blac
   blackoutMs: null,
 }
 
-/** What a drill of failovers found. Figures that it did not come to are null. */
+/** The result of a failover drill. Figures that the drill did not reach are null. */
 export interface FailoverReport {
   readonly ok: boolean
   readonly accel: string
   readonly guestMemoryBytes: number
   readonly backups: number
-  /** Keys that the server said it has. */
+  /** The number of keys that the server acknowledged. */
   readonly acknowledged: number | null
-  /** Of them, those that it did not have at the end. */
+  /** How many of those were missing at the end. */
   readonly missing: number | null
-  /** Of them, those that were written more than once. */
+  /** How many of those were written more than once. */
   readonly duplicated: number | null
-  /** The one TCP connection of the client lived through all deaths. */
+  /** True if the client's single TCP connection survived all failures. */
   readonly connectionSurvived: boolean | null
-  /** Times that a copy was seen running after another had taken over; null: nobody looked. */
+  /** How often an old guest was seen running after a takeover. Null if that was not checked. */
   readonly secondCopies: number | null
-  /** Of each death. */
+  /** The client's longest wait in each failure. */
   readonly clientGapMs: readonly number[]
-  /** What the VM sent: seen outside, and undone by a failover before anybody saw it. */
+  /** The VM's packets that were released, and those that a failover discarded unseen. */
   readonly packetsReleased: number | null
   readonly packetsDropped: number | null
-  /** Of checkpoints, in milliseconds; the lag is that until backups have them. */
+  /** The median pause of a checkpoint, and the median time until the standbys had it. */
   readonly pauseMsMedian: number | null
   readonly lagMsMedian: number | null
-  /** Most that backups lacked at a time, as far as it was looked at. */
+  /** The largest replication backlog that was sampled. */
   readonly backlogBytesMax: number | null
   readonly kills: readonly DeathReport[]
-  /** Why it is not ok. */
+  /** The reasons why the drill failed. */
   readonly failures: readonly string[]
 }
 
-/** What the drill found, and null for all that it did not come to. */
+/** Builds a report, with null for everything that the drill did not reach. */
 export function reportOf(
   found: Partial<FailoverReport> & Pick<FailoverReport, 'accel' | 'backups' | 'kills' | 'failures'>,
 ): FailoverReport {
@@ -84,7 +84,7 @@ export function reportOf(
   }
 }
 
-/** The report for a person. */
+/** Formats the report for the terminal. */
 export function describeFailovers(report: FailoverReport): readonly string[] {
   const { ok, kills, clientGapMs, acknowledged, missing, duplicated, failures } = report
   const deaths = kills.length === 1 ? '1 death' : `${kills.length} deaths`
@@ -103,7 +103,7 @@ export function describeFailovers(report: FailoverReport): readonly string[] {
   ]
 }
 
-/** Who led the shared state is apart: another must lead before it grants the lease. */
+/** Lists the waits by kind of failure. Leader failures are separate, as they need an election. */
 function gapsByKind(kills: readonly DeathReport[]): readonly string[] {
   const nameOf = ({ how, ledPrimary, ranVm }: DeathReport): string =>
     how +

@@ -27,28 +27,28 @@ import { WriterProcess } from './writer-process.ts'
 
 const VM = 'redis'
 const GATEWAY_ADDRESS = '10.77.0.1/24'
-/** Between two lines of figures. */
+/** The time between statistics lines. */
 const POLL_INTERVAL_MS = 250
-/** Longer than its lease, so that another has the VM when it goes on. */
+/** How long a machine stays paused. It exceeds the lease, so another host has the VM by then. */
 const FREEZE_MS = 6_000
 
 type Shown = CommandResult<'vm.show'>
 
 export interface FailoverDeps {
-  /** Empty, 0700, removed by the caller. */
+  /** An empty directory with mode 0700, which the caller removes. */
   readonly folder: string
   readonly clock: Clock
   readonly signal: AbortSignal
-  /** A line that stays. */
+  /** Prints a permanent line. */
   readonly note: (line: string) => void
-  /** A line of figures, which the next replaces. */
+  /** Shows a statistics line, which the next one replaces. */
   readonly show: (line: string) => void
 }
 
 /**
- * Forms a network of daemons, protects a VM with an unmodified Redis in it, and lets machines die
- * under it while a client writes over one connection. A broken promise is in the report; rejects if
- * the drill itself cannot go on, or is ended.
+ * Forms a network, protects a VM with an unmodified Redis, and fails its machines while a client
+ * writes over one connection. A violated guarantee goes into the report. Rejects if the drill is
+ * aborted or cannot continue.
  */
 export async function drillFailover(
   init: FailoverInit,
@@ -58,7 +58,7 @@ export async function drillFailover(
   const line = delayMs > 0 ? { delayMs, megabits } : undefined
   const spares = deaths.slice(0, kills).includes('loss') ? 1 : 0
   const hosts = Math.max(backups + 1 + spares, init.qemu.length + 1)
-  // Beside them one leads to the VM, and survives.
+  // The extra machine is the gateway, which never fails.
   await using wire = await createWire(hosts + 1, deps.signal, line)
   await using drill = new FailoverDrill(deps, init, { folder: deps.folder, wire })
   return await drill.run()
@@ -142,7 +142,7 @@ class FailoverDrill implements AsyncDisposable {
     }
   }
 
-  /** The VM ends first: it would outlive its daemons. */
+  /** Kills every process, since the VM would outlive its daemons. */
   async [Symbol.asyncDispose](): Promise<void> {
     const { nodes } = this.#formation
     for (const node of nodes) node.freezeMachine(false)
@@ -151,7 +151,7 @@ class FailoverDrill implements AsyncDisposable {
 
   // ---- acts ------------------------------------------------------------------------------------
 
-  /** @returns who makes the VM */
+  /** Forms the network, and returns the node that should create the VM. */
   async #form(): Promise<DrillNode> {
     const { note, folder } = this.#deps
     const { name } = this.#gateway
@@ -223,7 +223,7 @@ class FailoverDrill implements AsyncDisposable {
     if (how === 'daemon') await this.#expectSameHost(victim, here)
   }
 
-  /** Until then the VM counts as protected, and a second death would be one too many. */
+  /** Waits until the standby is out of sync. Until then the VM wrongly counts as protected. */
   async #missBackup({ id, name }: DrillNode): Promise<void> {
     await this.#formation.wait(async () => {
       const { vm } = await this.#show(this.#gateway)
@@ -231,11 +231,11 @@ class FailoverDrill implements AsyncDisposable {
     }, `the end of ${name} as a backup`)
   }
 
-  /** Whatever started it is gone: the new daemon must find it. */
+  /** Checks that a restarted daemon adopts the host process that its predecessor started. */
   async #expectSameHost(node: DrillNode, before: Shown): Promise<void> {
     await this.#formation.wait(async () => {
       const now = await this.#show(node).catch((error: unknown) => {
-        if (error instanceof BrokenPromiseError) return undefined // it does not answer yet
+        if (error instanceof BrokenPromiseError) return undefined // still starting
         throw error
       })
       const pid = now?.here?.pid
@@ -244,7 +244,7 @@ class FailoverDrill implements AsyncDisposable {
     }, `the return of the VM's host on ${node.name}`)
   }
 
-  /** Waits until another has the VM, and tells how long each step took. */
+  /** Waits for the takeover, and reports how long each step took. */
   async #takeover(victim: DrillNode, diedAt: number): Promise<typeof UNSEEN> {
     let survivor = victim
     let takeover: Shown['takeover']
@@ -292,7 +292,7 @@ class FailoverDrill implements AsyncDisposable {
     this.#deps.note(`protected after ${seconds} s: ${active.name} runs it, ${names} can go on`)
   }
 
-  /** They are named, and hold no copy. */
+  /** Reports the nodes that cannot run the VM, and checks that none of them is one of its hosts. */
   #judgeUnable({ hosts, unable = [] }: Shown['vm']): void {
     for (const { node, why } of unable) {
       const { name } = this.#nodeOf(node)
@@ -303,7 +303,7 @@ class FailoverDrill implements AsyncDisposable {
     }
   }
 
-  /** Lets the client write, and shows how it is. */
+  /** Lets the client write for `ms`, and shows statistics. */
   async #work(writer: WriterProcess, ms: number): Promise<void> {
     const { clock, signal, show } = this.#deps
     const until = clock.now() + ms

@@ -1,8 +1,9 @@
 import type { Weather } from './pair-options.ts'
 
+/** The simulated condition of the bucket. */
 export interface BucketWeather {
   readonly weather: Weather
-  /** Address of the machine to which it is `empty`. */
+  /** The address of the machine to which the bucket appears `empty`. */
   readonly at?: string
 }
 
@@ -10,7 +11,7 @@ export interface BucketRequest {
   readonly from: string | undefined
   readonly method: string
   readonly path: string
-  /** Only if there is no such object. */
+  /** True for a conditional PUT, which succeeds only if the object does not exist. */
   readonly isCreation: boolean
   readonly body: Uint8Array
 }
@@ -20,18 +21,18 @@ interface BucketAnswer {
   readonly body?: Uint8Array | string
 }
 
-/** Of each request: a creation takes two. */
+/** The delay of each request while the bucket is `slow`. A creation takes two requests. */
 const SLOW_MS = 200
-/** By then its sender has asked again, and may have died. */
+/** The delay of a `late` write. By then its sender has retried, and may have failed. */
 const LATE_MS = 2_000
 
-/** As much of S3 as a place needs, in memory, with faults. */
+/** The subset of S3 that a witness needs, in memory, with injectable faults. */
 export class FaultyBucket {
   now: BucketWeather = { weather: 'well' }
   readonly #wait: (ms: number) => Promise<void>
   readonly #objects = new Map<string, Uint8Array>()
   readonly #mountPoint = new Map<string, Uint8Array>()
-  /** Paths whose first creation had no answer. */
+  /** The paths whose first creation has already timed out. */
   readonly #unanswered = new Set<string>()
 
   constructor(wait: (ms: number) => Promise<void>) {
@@ -47,7 +48,7 @@ export class FaultyBucket {
     if (weather !== 'late' || !request.isCreation || this.#unanswered.has(request.path)) {
       return perform(objects, request)
     }
-    // In turn: made although that is not told, and made long after.
+    // Time out, and alternate between creating the object now and creating it much later.
     this.#unanswered.add(request.path)
     if (this.#unanswered.size % 2 === 1) perform(objects, request)
     else void this.#wait(LATE_MS).then(() => perform(objects, request))

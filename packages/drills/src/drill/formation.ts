@@ -3,7 +3,7 @@ import type { CommandResult } from '../node-client.ts'
 import type { DrillNode } from './drill-node.ts'
 import { BrokenPromiseError, until } from './until.ts'
 
-/** Nothing is promised for these: enough that only a fault takes longer. */
+/** Timeouts for steps without a guaranteed time. Only a fault should exceed them. */
 const START_MS_MAX = 60_000
 const VOTERS_MS_MAX = 60_000
 
@@ -11,11 +11,11 @@ type Members = CommandResult<'members.list'>
 
 export interface FormationInit {
   readonly nodes: readonly DrillNode[]
-  /** By which deadlines are stretched. */
+  /** The factor by which time limits are multiplied. */
   readonly slack: number
 }
 
-/** Daemons of a drill that keep the shared state together. */
+/** The daemons of a drill, which replicate the shared state together. */
 export class Formation {
   readonly nodes: readonly DrillNode[]
   readonly #slack: number
@@ -30,14 +30,17 @@ export class Formation {
     this.#slack = slack
   }
 
-  /** Resolves when all keep the state. */
+  /** Forms the network, and waits until its voters are in place. */
   async form(): Promise<void> {
     await this.gather()
     const ms = await this.waitVoters()
     this.#context.progress(`formed: ${this.nodes.length} voters after ${ms} ms`)
   }
 
-  /** The first node founds a network, the others join it. @param stateless - who keeps none */
+  /**
+   * The first node creates a network, and the others join.
+   * @param stateless - the light nodes
+   */
   async gather(stateless: readonly DrillNode[] = []): Promise<void> {
     const [founder, ...others] = this.nodes
     if (!founder) return
@@ -65,7 +68,7 @@ export class Formation {
     return found
   }
 
-  /** Resolves to the milliseconds until as many as can vote, are heard, and lack nothing. */
+  /** Waits until as many nodes as possible are active voters. Returns the milliseconds taken. */
   async waitVoters(): Promise<number> {
     return await this.wait(
       async () => {
@@ -80,7 +83,7 @@ export class Formation {
     )
   }
 
-  /** Looks until nothing is missing; `timeoutMs` is stretched. Rejects as {@link until}. */
+  /** Like {@link until}, with `timeoutMs` multiplied by the slack. */
   async wait(
     look: () => Promise<string | undefined>,
     what: string,
@@ -94,10 +97,10 @@ export class Formation {
     const voters = members.filter(({ role, isActive }) => role !== 'learner' && isActive)
     const names = new Set(voters.map(({ node }) => node))
     const missing = this.nodes.filter(({ id }) => !names.has(id))
-    // Voters are an odd number: of an even one somebody only follows.
+    // The number of voters is odd, so with an even number of nodes one is a learner.
     const followers = (this.nodes.length + 1) % 2
     if (missing.length > followers) return `not ${missing.map(({ name }) => name).join(', ')}`
-    // The lost disk is a member until it was replaced.
+    // A replica that lost its disk remains a member until it is replaced.
     return members.length === this.nodes.length ? undefined : `${members.length} members`
   }
 

@@ -3,13 +3,13 @@ import { finished } from 'node:stream/promises'
 import { ExistsError } from '@mycelium/component'
 import type { ClientCall } from './state-clients.ts'
 
-/** What the clients of a drill saw. Disposing waits until all is in its file. */
+/** The calls that a drill's clients made. Disposing waits until all are written to the file. */
 export interface History extends AsyncDisposable {
   readonly counts: { readonly writes: number; readonly reads: number; readonly unknown: number }
   add(call: ClientCall): void
 }
 
-/** @param path - for lines of JSON; it must not exist. `undefined`: calls are only counted */
+/** @param path - a new file for JSON lines. Without one, calls are only counted. */
 export async function openHistory(path: string | undefined): Promise<History> {
   const file = path === undefined ? undefined : await createFile(path)
   const counts = { writes: 0, reads: 0, unknown: 0 }

@@ -7,13 +7,13 @@ type Shown = CommandResult<'vm.show'>
 
 export interface Target {
   readonly victim: DrillNode
-  /** What it says of the VM. */
+  /** The victim's `vm show` result. */
   readonly shown: Shown
-  /** Survives, and gives commands. */
+  /** A surviving node through which commands are sent. */
   readonly asker: DrillNode
 }
 
-/** @returns what brings the machine back */
+/** Injects a failure, and returns the function that undoes it. */
 export async function inflict(
   how: Death,
   { victim, shown, asker }: Target,
@@ -60,6 +60,6 @@ export async function inflict(
 }
 
 export function killHost({ here }: Shown): void {
-  // QEMU may be gone by then: its guard does not wait.
+  // The guard may already have killed QEMU.
   for (const pid of [here?.pid, here?.qemuPid]) if (pid) sendIfAlive(pid, 'SIGKILL')
 }

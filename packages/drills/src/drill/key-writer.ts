@@ -3,9 +3,9 @@ import { connect, type Socket } from 'node:net'
 import { createInterface } from 'node:readline'
 import { setTimeout } from 'node:timers/promises'
 
-/** Keys read back with one request. */
+/** How many keys are read back per request. */
 const PAGE_KEYS = 500
-/** Between two attempts to connect. */
+/** The delay between connection attempts. */
 const RETRY_MS = 200
 
 export interface WriterInit {
@@ -13,37 +13,37 @@ export interface WriterInit {
   readonly port: number
 }
 
-/** Asks for a report, or for the last one. */
+/** Requests a progress report, or the final check. */
 export interface WriterCommand {
   readonly type: 'report' | 'check'
 }
 
-/** What a client has seen. */
+/** What the client reports to its parent. */
 export type WriterEvent =
   | {
-      /** Comes with the next answer after it was asked for. */
+      /** Sent when the first response after a `report` command arrives. */
       readonly type: 'report'
       readonly acknowledged: number
-      /** Longest time between two answers since the report before, in ms. */
+      /** The longest time between two responses since the previous report. */
       readonly gapMs: number
-      /** Of the server process; it changes with every start of Redis. */
+      /** The server's run id, which changes whenever Redis starts. */
       readonly runId: string
-      /** Why the one connection goes on no more; absent: it does. */
+      /** Why the connection ended. Absent while it is open. */
       readonly problem?: string
     }
   | {
       readonly type: 'checked'
       readonly acknowledged: number
       readonly missing: number
-      /** Written more than once. */
+      /** The number of keys that were written more than once. */
       readonly duplicated: number
-      /** As a second connection tells it. */
+      /** The run id as seen over a second connection. */
       readonly runId: string
     }
 
 /**
- * A client of a Redis server: counts up one new key after the other, over one connection of the
- * kernel that it never opens again. A key that was counted twice, or not at all, shows.
+ * A Redis client that increments one new key after another, over one TCP connection that it never
+ * reopens. A lost or repeated write shows as a value other than 1.
  */
 export class KeyWriter {
   readonly #init: WriterInit
@@ -62,7 +62,7 @@ export class KeyWriter {
     this.#tell = tell
   }
 
-  /** Connects as soon as the server is there: its guest may still boot. */
+  /** Connects as soon as the server is up, since its guest may still be booting. */
   async start(signal: AbortSignal): Promise<void> {
     const redis = await this.#connect(signal)
     this.#redis = redis
@@ -72,7 +72,7 @@ export class KeyWriter {
     })
   }
 
-  /** Told once with the next answer; at once if none will come. */
+  /** Requests one report, sent at the next response, or at once if the connection has ended. */
   report(): void {
     this.#isAsked = true
     if (this.#problem !== undefined) this.#report()
@@ -81,7 +81,7 @@ export class KeyWriter {
   /** Ends the writing, and reads everything back. */
   async check(signal: AbortSignal): Promise<void> {
     this.#isChecking = true
-    // Its last question may never be answered, if the server has lost its memory.
+    // The last request may never be answered if the server has lost its memory.
     this.#redis?.destroy()
     await this.#written
     const redis = await Redis.connect(this.#init, signal)
@@ -98,7 +98,9 @@ export class KeyWriter {
     redis.destroy()
   }
 
-  /** Counts from its first answer on: passt connects before the guest listens. */
+  /**
+   * Retries until the first response, because passt accepts connections before the guest listens.
+   */
   async #connect(signal: AbortSignal): Promise<Redis> {
     for (;;) {
       try {
@@ -140,7 +142,7 @@ class Redis {
   private constructor(socket: Socket) {
     this.#socket = socket
     const lines = createInterface({ input: socket, crlfDelay: Infinity })
-    socket.on('error', () => {}) // its end follows, and says why
+    socket.on('error', () => {}) // 'close' follows
     socket.once('close', () => lines.close())
     this.#lines = lines[Symbol.asyncIterator]()
   }
@@ -152,7 +154,7 @@ class Redis {
     return redis
   }
 
-  /** An integer is the answer. */
+  /** Sends a request whose response is an integer. */
   async count(request: string): Promise<number> {
     this.#send(request)
     const line = await this.#line()
@@ -182,7 +184,7 @@ class Redis {
     this.#socket.write(`${request}\r\n`)
   }
 
-  /** With its length first, without line ends; nothing: there is none. */
+  /** Reads a bulk string. Returns undefined for a null. */
   async #text(): Promise<string | undefined> {
     const head = await this.#line()
     if (!head.startsWith('$')) throw new Error(`Redis says ${head}`)

@@ -1,7 +1,7 @@
 import { findViolation, type SequentialModel } from '@mycelium/simulator'
 import type { ClientCall } from './state-clients.ts'
 
-/** One copy of each key, on which calls happen one after the other. */
+/** The sequential specification: one register for each key. */
 const REGISTER: SequentialModel<string | null, ClientCall, string | boolean | null> = {
   initial: null,
   apply: (state, { kind, value = '', expected }) => {
@@ -14,15 +14,16 @@ const REGISTER: SequentialModel<string | null, ClientCall, string | boolean | nu
   partitionOf: ({ key }) => key,
 }
 
-/** A key whose calls no order explains; `undefined`: the history is linearizable. */
+/** Returns a key whose history is not linearizable, or undefined if there is none. */
 export function unexplainedKey(calls: readonly ClientCall[]): string | undefined {
   const operations = telling(calls).map((call) => ({ ...call, input: call }))
   return findViolation(REGISTER, operations)?.partition
 }
 
 /**
- * Without reads that had no answer, and writes without one that nobody has seen: each doubles the
- * search. Such a write may still have made a comparison fail, so those that it could have go too.
+ * Drops unanswered reads, and unanswered writes that nobody observed, since each doubles the
+ * search. Such a write may still have made a compare-and-swap fail, so those failures are dropped
+ * too.
  */
 function telling(calls: readonly ClientCall[]): readonly ClientCall[] {
   const seen = new Set<unknown>()

@@ -1,20 +1,20 @@
-/** What a drill without a majority found. What it did not come to is null. */
+/** The result of `drill majority`. Figures that the drill did not reach are null. */
 export interface MajorityReport {
   readonly ok: boolean
   readonly accel: string
-  /** Of the VM's lease, in milliseconds: so long its guest may run when nobody renews it. */
+  /** The TTL of the VM's lease, which is how long the guest may run without a renewal. */
   readonly ttlMs: number
-  /** From the death of the majority until the guest was stopped, in milliseconds. */
+  /** The time from the loss of the majority until the guest was stopped. */
   readonly stopMs: number | null
-  /** Rows that the database said are on its disk. */
+  /** The number of rows that the database acknowledged as durable. */
   readonly acknowledged: number | null
-  /** Of them, those that were not there when it had booted again. */
+  /** How many of those were missing after the reboot. */
   readonly missing: number | null
-  /** Why it is not ok. */
+  /** The reasons why the drill failed. */
   readonly failures: readonly string[]
 }
 
-/** The report for a person. */
+/** Formats the report for the terminal. */
 export function describeMajority(report: MajorityReport): readonly string[] {
   const { ok, ttlMs, stopMs, acknowledged, missing, failures } = report
   return [

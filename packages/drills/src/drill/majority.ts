@@ -8,22 +8,22 @@ import { BrokenPromiseError } from './until.ts'
 import { VM_IMAGES } from './vm-images.ts'
 import { createWire } from './wire.ts'
 
-/** Of the nodes that vote; all but one die. */
+/** The number of voters. All but one fail. */
 const NODES = 3
-/** Written before that. */
+/** The number of rows written before the failure. */
 const ROWS = 50
-/** The guest ends with its lease, after seconds: only a fault takes so long. */
+/** The timeout for stopping the guest, whose lease expires within seconds. */
 const STOP_MS_MAX = 30_000
 
 export interface MajorityInit {
-  /** By which deadlines are stretched. */
+  /** The factor by which time limits are multiplied. */
   readonly slack: number
 }
 
 /**
- * Lets most of a network die under a VM that runs a database, and brings them back: the guest must
- * not run on where nobody can say any more that it is the only one, and its disk must have all that
- * was acknowledged. A broken promise is in the report; rejects if the drill itself cannot go on.
+ * Fails a majority of the nodes under a database VM, and brings them back. The guest must stop once
+ * its lease cannot be renewed, and its disk must keep every acknowledged write. A violated
+ * guarantee goes into the report. Rejects if the drill is aborted or cannot continue.
  */
 export async function drillMajority(
   init: MajorityInit,
@@ -71,7 +71,7 @@ class MajorityDrill {
     }
   }
 
-  /** @returns how long the guest ran on, in milliseconds */
+  /** Cuts the power of the other nodes. Returns the milliseconds until the guest stopped. */
   async #loseMajority(host: DrillNode, others: readonly DrillNode[]): Promise<number> {
     const { here } = await host.command('vm.show', { name: VM })
     const { qemuPid } = here ?? {}
@@ -91,7 +91,7 @@ class MajorityDrill {
     this.#deps.note(`they are back, and agree with the others after ${ms} ms`)
   }
 
-  /** Boots the guest from its disk. @returns how many of the rows are missing there */
+  /** Boots the guest from its disk, and returns the number of missing rows. */
   async #readBack(address: string, acknowledged: number): Promise<number> {
     await this.#network.gateway.command('vm.stop', { name: VM })
     await this.#network.gateway.command('vm.start', { name: VM })

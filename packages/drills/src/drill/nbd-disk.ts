@@ -1,9 +1,9 @@
 import { connect, type Socket } from 'node:net'
 import { BrokenPromiseError } from './until.ts'
 
-/** Fixed newstyle without zeroes, then `NBD_OPT_EXPORT_NAME`; the name's length follows. */
+/** The client's handshake: fixed newstyle without zeroes, then `NBD_OPT_EXPORT_NAME`. */
 const CHOICE = '\0\0\0\x03IHAVEOPT\0\0\0\x01'
-/** The server's greeting, and its answer to the choice. */
+/** The size of the server's greeting and of its reply to the export name. */
 const HANDSHAKE_BYTES = 18 + 10
 const REQUEST_MAGIC = 0x25609513
 const REQUEST_BYTES = 28
@@ -19,7 +19,7 @@ interface Call extends PromiseWithResolvers<Buffer> {
   readonly replyBytes: number
 }
 
-/** As much of an NBD client as a drill needs. Unlike QEMU's it hides no error by a retry. */
+/** A minimal NBD client. Unlike QEMU's, it never hides an error by retrying. */
 export class NbdDisk {
   readonly #socket: Socket
   readonly #calls = new Map<bigint, Call>()

@@ -11,27 +11,27 @@ import { medianOf, type NetworkReport } from './report.ts'
 import { BrokenPromiseError, eachOf, until } from './until.ts'
 import { createWire, type Place } from './wire.ts'
 
-/** What is promised, in milliseconds: for a network of a few nodes, and for more. */
+/** The guaranteed times: to form a small or a large network, and to drop a revoked node. */
 const FORMATION_MS_MAX = 10_000
 const LARGE_FORMATION_MS_MAX = 30_000
 const SMALL_NODES = 5
 const REVOKED_MS_MAX = 5_000
 
-/** Nothing is promised for these: enough that only a fault takes longer. */
+/** Timeouts for steps without a guaranteed time. Only a fault should exceed them. */
 const START_MS_MAX = 60_000
 const REFUSED_MS_MAX = 30_000
 const HEALED_MS_MAX = 30_000
 
-/** Of a forged token: as long as real ones, and short enough to be one with these issuers. */
+/** The shape of a forged token, which matches a real one. More issuers would make it too long. */
 const TOKEN_ID_BYTES = 16
 const TOKEN_SECRET_BYTES = 32
 const TOKEN_ISSUERS = 4
 const TOKEN_SECONDS = 3_600
 
 /**
- * Forms a network of real daemons, and proves what is promised of it: that all know each other,
- * that strangers stay outside, that who is revoked is dropped, and that a kill heals. A broken
- * promise is in the report; rejects if the drill itself cannot go on, or is ended.
+ * Forms a network of real daemons, and checks that all members connect, outsiders are refused, a
+ * revoked node is dropped, and a killed node rejoins. A violated guarantee goes into the report.
+ * Rejects if the drill is aborted or cannot continue.
  */
 export async function drillNetwork(
   init: NetworkDrillInit,
@@ -40,7 +40,7 @@ export async function drillNetwork(
   const { signal, progress } = context
   await sweepDemoFolders()
   await using folder = await createDemoFolder()
-  // Two more for those who do not belong: one of another network, one of none.
+  // The two extra machines are outsiders: one from another network, and one from none.
   await using wire = await createWire(init.nodes + 2, signal)
   progress(`${init.nodes} nodes, ${wire.description}`)
   await using drill = new NetworkDrill(
@@ -61,7 +61,7 @@ class NetworkDrill implements AsyncDisposable {
   readonly #context: Pick<CommandContext, 'signal' | 'progress'>
   readonly #init: DrillInit
   readonly #all: DrillNode[] = []
-  /** In the network; the first has founded it. */
+  /** The members. The first one created the network. */
   readonly #members: DrillNode[]
   readonly #foreigner: DrillNode
   readonly #stranger: DrillNode
@@ -127,12 +127,12 @@ class NetworkDrill implements AsyncDisposable {
     this.#note(`formed in ${formationMs} ms: each sees all`, { formationMs })
   }
 
-  /** Those who do not belong try each member; each member refuses, and only it knows why. */
+  /** Checks that every member refuses the outsiders, without telling them why. */
   async #refuse(): Promise<void> {
     const addresses = await Promise.all(this.#members.map((node) => this.#addressOf(node)))
     await this.#foreigner.found('elsewhere')
     this.#foreigner.up(...addresses)
-    // It never is ready: nobody lets it in.
+    // It never becomes ready, because no member accepts it.
     await this.#waitStarted(this.#foreigner, () => true)
     await this.#stranger.identify()
     for (const token of await this.#forgedTokens()) await this.#stranger.mustNotJoin(token)
@@ -147,7 +147,7 @@ class NetworkDrill implements AsyncDisposable {
     this.#note(`strangers were refused by all: ${refused.join(', ')}`, { refused })
   }
 
-  /** Adds the reasons to `found`. Tells who has not refused it. */
+  /** Adds the reasons for refusals to `found`. Returns the members that have not refused yet. */
   async #unrefused(outsider: DrillNode, found: Set<string>): Promise<string | undefined> {
     const missing: string[] = []
     for (const member of this.#members) {
@@ -163,7 +163,7 @@ class NetworkDrill implements AsyncDisposable {
     return missing.length === 0 ? undefined : `not by ${missing.join(', ')}`
   }
 
-  /** All of a token can be found out by who looks on, but its secret. */
+  /** Forges tokens with all that an eavesdropper could learn, which excludes the secret. */
   async #forgedTokens(): Promise<readonly string[]> {
     const [founder] = this.#members
     if (!founder) return []
@@ -209,7 +209,7 @@ class NetworkDrill implements AsyncDisposable {
     this.#note(`${revoked.name} was revoked: dropped by all after ${revokedDroppedMs} ms`, {
       revokedDroppedMs,
     })
-    // It comes again, and it may know why it stays outside.
+    // The revoked node reconnects. Unlike an outsider, it is told the reason.
     await this.#wait(
       async () => {
         const told = (await revoked.audit()).find(
@@ -224,7 +224,7 @@ class NetworkDrill implements AsyncDisposable {
     this.#note(`${revoked.name} came again, and was told: revoked`, { refused })
   }
 
-  /** The founder too: nobody may be needed. */
+  /** Kills and restarts two members, including the founder, since no node may be essential. */
   async #heal(): Promise<void> {
     for (const node of this.#members.slice(0, 2)) {
       await node.killDaemon()
@@ -295,7 +295,7 @@ class NetworkDrill implements AsyncDisposable {
   }
 }
 
-/** Nobody told it more than `refused`, which it notes as its own guess. */
+/** Checks that the outsider learnt only `refused`, which it logs as its own guess. */
 async function mustKnowNothing(outsider: DrillNode): Promise<void> {
   const entries = await outsider.audit()
   const told = entries.filter(({ event }) => event === 'member:refused-by-peer')
@@ -304,7 +304,7 @@ async function mustKnowNothing(outsider: DrillNode): Promise<void> {
   if (told.length === 0) throw new BrokenPromiseError(`nobody refused the ${outsider.name}`)
 }
 
-/** Itself included. */
+/** Returns the members that a node is connected to, including itself. */
 function connectedOf({ members }: NodeStatus): ReadonlySet<string> {
   return new Set(members.filter(({ state }) => state !== 'away').map(({ node }) => node))
 }

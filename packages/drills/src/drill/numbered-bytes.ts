@@ -1,8 +1,8 @@
-/** Numbers of 32 bits, little-endian, from 0 on: every byte of a long download says where it is. */
+/** Test data of ascending 32-bit little-endian numbers, so that each word shows its position. */
 
 const NUMBER_BYTES = 4
 
-/** The bytes from `offset` on, both in whole numbers. */
+/** Returns `size` bytes from `offset` on. Both must be multiples of 4. */
 export function numberedBytes(offset: number, size: number): Buffer {
   const bytes = Buffer.allocUnsafe(size)
   const first = offset / NUMBER_BYTES
@@ -10,7 +10,7 @@ export function numberedBytes(offset: number, size: number): Buffer {
   return bytes
 }
 
-/** Whether these are the bytes from `offset` on, wherever they were cut. */
+/** Checks that these are the bytes from `offset` on, at any alignment. */
 export function areNumbered(bytes: Uint8Array, offset: number): boolean {
   return bytes.every((byte, index) => {
     const at = offset + index

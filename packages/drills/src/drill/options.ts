@@ -1,17 +1,17 @@
-/** One is revoked, one is killed, one sees it. */
+/** The drill revokes one node and kills another, and a third must observe that. */
 export const NODES_MIN = 3
 export const NODES_MAX = 50
 
 export interface NetworkDrillInit {
   readonly nodes: number
-  /** What is promised is stretched by this: on a machine that does other things too. */
+  /** The factor by which time limits are multiplied, for a busy machine. */
   readonly slack: number
 }
 
 export interface PrimaryDrillInit {
   readonly nodes: 3 | 5
-  /** What is promised is stretched by this. */
+  /** The factor by which time limits are multiplied. */
   readonly slack: number
-  /** File for what clients saw, as lines of JSON; it must not exist. */
+  /** A new file for the client history, as JSON lines. */
   readonly history?: string
 }

@@ -1,4 +1,4 @@
-/** What befalls one of two machines. */
+/** The faults that can hit one of two machines, with their descriptions. */
 export const PAIR_FAULTS = {
   kill: 'killed',
   freeze: 'frozen',
@@ -10,7 +10,7 @@ export const PAIR_FAULTS = {
 
 export type PairFault = keyof typeof PAIR_FAULTS
 
-/** How the place is meanwhile. */
+/** The conditions of the witness during a fault, with their descriptions. */
 export const WEATHERS = {
   well: 'well',
   slow: 'slow',
@@ -24,13 +24,13 @@ export type Weather = keyof typeof WEATHERS
 
 export interface PairDrillInit {
   readonly faults: number
-  /** One after the other; after each round leader and follower change places. */
+  /** The kinds of fault, used in rotation. After each round the leader and follower swap. */
   readonly kinds: readonly PairFault[]
-  /** One after the other. */
+  /** The conditions of the witness, used in rotation. */
   readonly place: readonly Weather[]
-  /** What is promised is stretched by this. */
+  /** The factor by which time limits are multiplied. */
   readonly slack: number
-  /** File for what clients saw, as lines of JSON; it must not exist. */
+  /** A new file for the client history, as JSON lines. */
   readonly history?: string
 }
 
@@ -40,7 +40,7 @@ export interface PairTrial {
   readonly place: Weather
 }
 
-/** Seven against six kinds and two roles: 84 faults have all that can come together. */
+/** Seven entries, so that 84 faults cover every combination with six kinds and two roles. */
 export const WEATHERS_IN_TURN: readonly Weather[] = [
   'well',
   'slow',

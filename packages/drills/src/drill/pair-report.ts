@@ -2,27 +2,27 @@ import { PAIR_FAULTS, type PairFault, type PairTrial, WEATHERS } from './pair-op
 import { describeCalls, medianOf, type PrimaryReport } from './report.ts'
 
 export interface PairOutcome extends PairTrial {
-  /** Until a write was acknowledged again; null: none was, and `status` said why. */
+  /** The time until the next acknowledged write. Null if there was none and `status` said why. */
   readonly writeAgainMs: number | null
-  /** What `status` said then, at the machine that was left. */
+  /** The status message of the remaining machine. */
   readonly status: string
 }
 
-/** Until the next write, after the deaths that `status` had allowed. */
+/** The times until the next write, after failures that `status` had said were tolerated. */
 interface DeathFigures {
   readonly count: number
   readonly medianMs: number | null
   readonly worstMs: number | null
 }
 
-/** What a drill of two machines and a place found. `lost` counts acknowledged keys. */
+/** The result of a drill of two machines and a witness. `lost` counts acknowledged keys. */
 export interface PairReport extends Omit<PrimaryReport, 'nodes' | 'faults' | 'skipped'> {
   readonly faults: readonly PairOutcome[]
   readonly leader: DeathFigures
   readonly follower: DeathFigures
 }
 
-/** The machine is gone without a word. */
+/** The faults in which a machine disappears silently. */
 const DEATHS: readonly PairFault[] = ['kill', 'freeze', 'unplug', 'turns']
 
 export function figuresOf(faults: readonly PairOutcome[], of: PairTrial['role']): DeathFigures {

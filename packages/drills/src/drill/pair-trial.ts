@@ -1,4 +1,4 @@
-/** One fault of one of two machines, held against what `status` said before. */
+/** Injects one fault into one of two machines, and compares the outcome with what `status` said. */
 import { setTimeout } from 'node:timers/promises'
 import type { FullStatus } from '../node-client.ts'
 import type { DrillNode } from './drill-node.ts'
@@ -8,11 +8,11 @@ import type { PairTrial, Weather } from './pair-options.ts'
 import type { PairOutcome } from './pair-report.ts'
 import { BrokenPromiseError } from './until.ts'
 
-/** The aim is 3 s, and is printed; only a fault takes this long. */
+/** The timeout for the next write. The target is 3 s, and the measured time is printed. */
 const WRITE_MS_MAX = 10_000
-/** A machine that must not go on would have by then. */
+/** How long to watch a machine that must not accept writes. */
 const WATCH_MS = 3_000
-/** A busy machine may be taken for dead just when the place begins to fail. */
+/** Setup is retried, since a busy machine may be suspected just as the witness starts to fail. */
 const SETUPS_MAX = 10
 
 const LIMITS: Partial<Record<Weather, string>> = {
@@ -25,14 +25,14 @@ export interface TrialDeps {
   readonly formation: Formation
   readonly signal: AbortSignal
   setWeather(weather: BucketWeather): void
-  /** When the first write was acknowledged that was sent to this node after `from`. */
+  /** Returns when this node first acknowledged a write that was sent after `from`. */
   wroteAt(node: DrillNode, from: number): number | undefined
 }
 
 interface Cast {
   readonly victim: DrillNode
   readonly other: DrillNode
-  /** When `status` was asked, since 1970. */
+  /** When `status` was queried, in milliseconds since 1970. */
   readonly askedAt: number
 }
 
@@ -42,7 +42,7 @@ async function ask(node: DrillNode): Promise<Said> {
   return (await node.look())?.primary
 }
 
-/** Until both say that either may die. */
+/** Waits until both machines report that the failure of either is tolerated. */
 export async function waitWhole(formation: Formation): Promise<void> {
   await formation.wait(async () => {
     const all = await Promise.all(formation.nodes.map(ask))
@@ -51,7 +51,7 @@ export async function waitWhole(formation: Formation): Promise<void> {
   }, 'bearing a loss')
 }
 
-/** Begins and ends with a whole pair. Rejects with {@link BrokenPromiseError}. */
+/** Runs one trial, from a healthy pair to a healthy pair. May throw {@link BrokenPromiseError}. */
 export async function runTrial(deps: TrialDeps, trial: PairTrial): Promise<PairOutcome> {
   const { mayDie, ...cast } = await setUp(deps, trial)
   const mend = await strike(cast, trial)
@@ -66,14 +66,14 @@ export async function runTrial(deps: TrialDeps, trial: PairTrial): Promise<PairO
   if (said?.pair?.limit === undefined || said.pair.mayDie.length > 0) {
     throw new BrokenPromiseError(`${cast.other.name} is alone and says: ${said?.message}`)
   }
-  // A place that is only slow or late stays so while the vote is given back.
+  // A witness that is only slow or late stays so while the vote is returned.
   if (trial.place in LIMITS) deps.setWeather({ weather: 'well' })
   await (trial.kind === 'turns' && writeAgainMs !== null ? takeTurns(deps, cast) : mend())
   await waitWhole(deps.formation)
   return { ...trial, writeAgainMs, status: said.message }
 }
 
-/** Sets the weather, which both must notice. */
+/** Sets the witness's condition, which both machines must notice. */
 async function setUp(
   deps: TrialDeps,
   { role, place }: PairTrial,
@@ -85,7 +85,7 @@ async function setUp(
     const follower = formation.nodes.find((node) => node !== leader) ?? leader
     const [victim, other] = role === 'leader' ? [leader, follower] : [follower, leader]
     deps.setWeather({ weather: place, at: victim.address })
-    // Each looks when it is asked, and tells the other.
+    // A status query makes each node check the witness and tell the other.
     await Promise.all([ask(victim), ask(other)])
     const askedAt = Date.now()
     const all = await Promise.all([ask(victim), ask(other)])
@@ -102,7 +102,7 @@ async function setUp(
   }
 }
 
-/** Resolves to what mends it. */
+/** Injects the fault, and returns the function that undoes it. */
 async function strike({ victim, other }: Cast, { kind }: PairTrial): Promise<() => unknown> {
   switch (kind) {
     case 'kill':
@@ -127,7 +127,7 @@ async function strike({ victim, other }: Cast, { kind }: PairTrial): Promise<() 
   }
 }
 
-/** In milliseconds from now. Null: the victim took the vote after `status` was asked. */
+/** Returns the ms until the next write, or null if the victim took the vote after the query. */
 async function nextWrite(deps: TrialDeps, cast: Cast, { kind }: PairTrial): Promise<number | null> {
   const from = performance.now()
   const { askedAt } = cast
@@ -157,7 +157,9 @@ async function expectSilence(
   if (writer) throw new BrokenPromiseError(`${writer.name} acknowledges writes, and must not`)
 }
 
-/** The one that wrote alone goes on after a restart. The one that was away must wait for it. */
+/**
+ * Checks that the node which wrote alone resumes after a restart, and the stale one waits for it.
+ */
 async function takeTurns(deps: TrialDeps, { victim, other }: Cast): Promise<void> {
   const { formation } = deps
   await other.failMachine()
@@ -175,7 +177,7 @@ async function takeTurns(deps: TrialDeps, { victim, other }: Cast): Promise<void
   other.up()
 }
 
-/** Until a write is acknowledged that is sent to this node from now on. */
+/** Waits until this node acknowledges a write that is sent after this call. */
 export async function waitWrite(deps: TrialDeps, node: DrillNode): Promise<void> {
   const from = performance.now()
   const look = (): Promise<string | undefined> =>

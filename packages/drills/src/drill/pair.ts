@@ -11,14 +11,14 @@ import { type ClientCall, StateClients } from './state-clients.ts'
 import { BrokenPromiseError } from './until.ts'
 import { createWire, type Wire } from './wire.ts'
 
-/** Of one transaction. */
+/** The most deletes in one transaction. */
 const DELETES_MAX = 128
 
 type PairDeps = Pick<FailoverDeps, 'folder' | 'signal' | 'note'>
 
 /**
- * Runs clients against two daemons and a place, through faults of all three. A broken promise is in
- * the report; rejects if the drill itself cannot go on, or is ended.
+ * Runs clients against two daemons and a witness, with faults in all three. A violated guarantee
+ * goes into the report. Rejects if the drill is aborted or cannot continue.
  */
 export async function drillPair(init: PairDrillInit, deps: PairDeps): Promise<PairReport> {
   await using history = await openHistory(init.history)
@@ -74,7 +74,9 @@ class PairDrill implements AsyncDisposable {
     await this.#bucket.stop()
   }
 
-  /** Each fault has keys of its own, so that its history is checked by itself. */
+  /**
+   * Runs one fault under load. Each has its own keys, so that its history is checked separately.
+   */
   async #underLoad(index: number): Promise<{ outcome: PairOutcome; calls: readonly ClientCall[] }> {
     const { history } = this.#deps
     const { nodes } = this.#formation
@@ -116,9 +118,9 @@ class PairDrill implements AsyncDisposable {
   }
 
   /**
-   * The keys of the fault before are looked for once more, and then make room.
+   * Checks a fault's history. The previous fault's keys are checked again, and then deleted.
    *
-   * @returns the keys that were acknowledged during this one
+   * @returns the keys that were acknowledged during this fault
    */
   async #check(
     calls: readonly ClientCall[],

@@ -9,13 +9,13 @@ import { StateClients } from './state-clients.ts'
 import { BrokenPromiseError, until } from './until.ts'
 import { createWire, type Wire } from './wire.ts'
 
-/** With a silent fault an election timeout comes first; then the transport's own. */
+/** The timeout for the next write. A silent fault costs an election and a transport timeout. */
 const WRITE_MS_MAX = 30_000
 
 /**
- * Runs clients against a network of real daemons while their leader is killed, frozen and cut off,
- * everything is restarted, and a disk is lost. A broken promise is in the report; rejects if the
- * drill itself cannot go on, or is ended.
+ * Runs clients against real daemons while their leader is killed, paused and partitioned, all are
+ * restarted, and a disk is lost. A violated guarantee goes into the report. Rejects if the drill is
+ * aborted or cannot continue.
  */
 export async function drillPrimary(
   init: PrimaryDrillInit,
@@ -111,7 +111,9 @@ class PrimaryDrill implements AsyncDisposable {
     return clients.acknowledged
   }
 
-  /** Breaks something of the leader; when writes go on, mends it, and waits until all vote. */
+  /**
+   * Injects a fault, waits for the next write, undoes the fault, and waits until all nodes vote.
+   */
   async #fault(
     what: string,
     clients: StateClients,
@@ -133,7 +135,7 @@ class PrimaryDrill implements AsyncDisposable {
     await this.#formation.waitVoters()
   }
 
-  /** Kills all daemons at once; then once more, and one of them has lost its disk. */
+  /** Kills and restarts all daemons twice. The second time, one of them loses its disk. */
   async #restartAll(acknowledged: readonly number[]): Promise<void> {
     await Promise.all(this.#nodes.map((node) => node.killDaemon()))
     for (const node of this.#nodes) node.up()
@@ -148,7 +150,7 @@ class PrimaryDrill implements AsyncDisposable {
     await this.#readBack(acknowledged)
   }
 
-  /** Each client's own key, at each node. */
+  /** Reads each client's own key on each node, and counts lost writes. */
   async #readBack(acknowledged: readonly number[]): Promise<void> {
     let lost = 0
     for (const [at, number] of acknowledged.entries()) {

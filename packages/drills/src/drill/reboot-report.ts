@@ -1,34 +1,34 @@
 import type { Death } from './failover-options.ts'
 
-/** Times in milliseconds; null where the guest ran on. */
+/** One failure. The times are null if the guest kept running. */
 export interface RebootDeath {
   readonly how: Death
-  /** From the death until the lease had ended, and another had it. */
+  /** The time from the failure until the next lease was granted. */
   readonly leaseMs: number | null
-  /** From then until QEMU ran there. */
+  /** The time from the grant until QEMU ran. */
   readonly qemuMs: number | null
-  /** From the lease too, until the first commit. */
+  /** The time from the grant until the first commit. */
   readonly commitMs: number | null
 }
 
-/** What a drill found whose VM boots again from its volume. What it did not come to is null. */
+/** The result of a drill whose VM reboots from its volume. Figures not reached are null. */
 export interface RebootReport {
   readonly ok: boolean
   readonly accel: string
-  /** From its first lease to its first commit, with nothing to recover, in milliseconds. */
+  /** The time from the first lease to the first commit, with nothing to recover. */
   readonly bootMs: number | null
   readonly kills: readonly RebootDeath[]
-  /** Rows that the database said are committed. */
+  /** The number of rows that the database acknowledged as committed. */
   readonly acknowledged: number
-  /** Of them, those that were not there after a boot. */
+  /** How many of those were missing after a boot. */
   readonly missing: number
-  /** How often a guest ran beside its successor. */
+  /** How often an old guest ran at the same time as its successor. */
   readonly secondCopies: number
-  /** Why it is not ok. */
+  /** The reasons why the drill failed. */
   readonly failures: readonly string[]
 }
 
-/** The report for a person. */
+/** Formats the report for the terminal. */
 export function describeReboots(report: RebootReport): readonly string[] {
   const { ok, accel, bootMs, kills, acknowledged, missing, failures } = report
   return [

@@ -20,11 +20,11 @@ import { createWire } from './wire.ts'
 export type RebootInit = Pick<FailoverInit, 'kills' | 'deaths' | 'seconds' | 'backups' | 'slack'>
 
 /**
- * Runs PostgreSQL on a volume, and lets the machines die that run it while a client commits rows.
- * A broken promise is in the report; rejects if the drill itself cannot go on, or is ended.
+ * Runs PostgreSQL on a volume, and fails its hosts while a client commits rows. A violated
+ * guarantee goes into the report. Rejects if the drill is aborted or cannot continue.
  */
 export async function drillReboot(init: RebootInit, deps: FailoverDeps): Promise<RebootReport> {
-  // Beside its hosts one leads to the VM, and survives.
+  // Besides the hosts there is a gateway, which never fails.
   await using wire = await createWire(init.backups + 2, deps.signal)
   await using network = new DatabaseNetwork(init, deps, wire)
   await using drill = new RebootDrill(init, deps, network)
@@ -107,13 +107,13 @@ class RebootDrill implements AsyncDisposable {
     return { how, leaseMs: Math.round(grantedAt - diedAt), qemuMs, commitMs }
   }
 
-  /** Who has the lease after this epoch of it. */
+  /** Waits for a lease after this fencing epoch, and returns its holder. */
   async #successor(epoch: string): Promise<DrillNode> {
     const isNext = (vm: Shown['vm']): boolean => vm.epoch !== epoch
     return await this.#network.waitHost(isNext, 'the next lease', BOOT_MS_MAX)
   }
 
-  /** Waits for the boot after this epoch, and has a new client look for all rows and write on. */
+  /** Waits for the boot after this fencing epoch. A new client then checks all rows and writes. */
   async #boot(epoch: string) {
     const host = await this.#successor(epoch)
     await this.#client?.[Symbol.asyncDispose]()
@@ -130,7 +130,7 @@ class RebootDrill implements AsyncDisposable {
     return { grantedAt, qemuMs: since(runningAt), commitMs: since(committedAt) }
   }
 
-  /** Until the client has committed one more row over the connection that it has. */
+  /** Waits until the client commits another row over its current connection. */
   async #commits(timeoutMs = TAKEOVER_MS_MAX): Promise<void> {
     const client = this.#client
     const before = client?.acknowledged ?? 0

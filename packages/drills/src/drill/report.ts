@@ -1,18 +1,18 @@
-/** What a drill of a network found. Figures that it did not come to are null. */
+/** The result of `drill network`. Figures that the drill did not reach are null. */
 export interface NetworkReport {
   readonly ok: boolean
   readonly nodes: number
-  /** From the start of the last daemon until all are connected with all. */
+  /** The time from the start of the last daemon until the mesh was complete. */
   readonly formationMs: number | null
-  /** Why strangers were refused, as it stands in the audit log of every member. */
+  /** The reasons why outsiders were refused, from the members' audit logs. */
   readonly refused: readonly string[]
-  /** From the command until every member has dropped the revoked one. */
+  /** The time from the command until every member had dropped the revoked node. */
   readonly revokedDroppedMs: number | null
-  /** From the start of a killed daemon until all are connected with all; the slowest. */
+  /** The longest time from restarting a killed daemon until the mesh was complete. */
   readonly healedMs: number | null
-  /** Resident memory of a daemon, at the end. */
+  /** The median resident memory of the daemons at the end. */
   readonly rssBytesMedian: number | null
-  /** The promise that was broken; absent if none was. */
+  /** The guarantee that was violated, if any. */
   readonly problem?: string
 }
 
@@ -31,21 +31,21 @@ export function renderNetworkReport(report: NetworkReport): readonly string[] {
   ]
 }
 
-/** What a drill of the shared state found. */
+/** The result of `drill state`. */
 export interface PrimaryReport {
   readonly ok: boolean
   readonly nodes: number
-  /** Answered calls of clients, and those whose outcome nobody knows. */
+  /** The numbers of answered writes and reads, and of calls with an unknown outcome. */
   readonly writes: number
   readonly reads: number
   readonly unknown: number
-  /** Clients that did not find what had been acknowledged to them. */
+  /** How often a client's acknowledged write was not found. */
   readonly lost: number
-  /** Of each fault, from its beginning until a write was acknowledged again. */
+  /** Each fault, with the time from its start until the next acknowledged write. */
   readonly faults: readonly { readonly what: string; readonly writeAgainMs: number }[]
-  /** What could not be done here; absent if all was. */
+  /** The step that was not possible here, if any. */
   readonly skipped?: string
-  /** The promise that was broken; absent if none was. */
+  /** The guarantee that was violated, if any. */
   readonly problem?: string
 }
 

@@ -2,29 +2,29 @@ import { once } from 'node:events'
 import { connect, type Socket } from 'node:net'
 import { setTimeout } from 'node:timers/promises'
 
-/** Between two attempts to connect. */
+/** The delay between connection attempts. */
 const RETRY_MS = 100
-/** The kernel would ask again only after seconds, which would count as time of the boot. */
+/** The connect timeout. The kernel retries only after seconds, which would count as boot time. */
 const CONNECT_MS_MAX = 200
-/** For the first answer: a guest that still boots may swallow a question. */
+/** The timeout for the first response. A guest that is still booting may drop the request. */
 const GREETING_MS_MAX = 5_000
 
 export interface RowWriterInit {
   readonly host: string
   readonly port: number
-  /** Rows that the server has acknowledged to a client before. */
+  /** The number of rows that the server acknowledged to earlier clients. */
   readonly acknowledged: number
 }
 
 export type RowEvent =
-  /** First: of the rows that were acknowledged before, those that are not there. */
+  /** The first event: how many previously acknowledged rows are missing. */
   | { readonly type: 'found'; readonly missing: number }
-  /** The server has said that all rows up to this number are on its disk. */
+  /** The server has committed all rows up to this number. */
   | { readonly type: 'acknowledged'; readonly row: number }
 
 /**
- * A client of a PostgreSQL server: looks for the rows that it must have, then writes one numbered
- * row after the other, each in a transaction of its own, over one connection.
+ * A PostgreSQL client that checks the acknowledged rows, and then inserts numbered rows over one
+ * connection, each in its own transaction.
  */
 export async function writeRows(
   { host, port, acknowledged }: RowWriterInit,
@@ -35,7 +35,7 @@ export async function writeRows(
   await postgres.query('create table if not exists rows (number int primary key)')
   const [found] = await postgres.query(`select count(*) from rows where number <= ${acknowledged}`)
   tell({ type: 'found', missing: acknowledged - Number(found) })
-  // One more may be there: nobody knows what became of the last that was asked for.
+  // There may be one more row, since the outcome of the last insert is unknown.
   const [last] = await postgres.query('select coalesce(max(number), 0) from rows')
   for (let row = Number(last) + 1; ; row++) {
     await postgres.query(`insert into rows values (${row})`)
@@ -45,7 +45,7 @@ export async function writeRows(
 
 type Address = Pick<RowWriterInit, 'host' | 'port'>
 
-/** Its guest may still boot. */
+/** Retries until it is connected, since the guest may still be booting. */
 async function untilThere(address: Address, signal: AbortSignal): Promise<Postgres> {
   for (;;) {
     try {
@@ -56,7 +56,7 @@ async function untilThere(address: Address, signal: AbortSignal): Promise<Postgr
   }
 }
 
-/** As much of PostgreSQL's protocol 3.0 as that takes: one connection, one query at a time. */
+/** A minimal client for PostgreSQL's protocol 3.0: one connection, one query at a time. */
 class Postgres {
   readonly #socket: Socket
   readonly #messages: AsyncIterator<Message>
@@ -85,13 +85,13 @@ class Postgres {
     }
   }
 
-  /** @returns the first column of all rows */
+  /** Runs a query, and returns the first column of each row. */
   async query(text: string): Promise<readonly string[]> {
     this.#send('Q', text)
     return await this.#answer()
   }
 
-  /** The first message has no type. */
+  /** Sends a message. The startup message has an empty type. */
   #send(type: string, ...texts: readonly string[]): void {
     const content = Buffer.from(texts.map((text) => `${text}\0`).join(''))
     const length = Buffer.alloc(4)
@@ -107,7 +107,7 @@ class Postgres {
       const { type, content } = message
       if (type === 'Z') return values
       if (type === 'E') throw new Error(content.toString().replaceAll('\0', ' '))
-      // How many columns, then the length of the first.
+      // A data row starts with the column count and the length of the first column.
       if (type === 'D') values.push(content.toString('utf8', 6, 6 + content.readInt32BE(2)))
     }
   }

@@ -5,7 +5,7 @@ import { drillContained } from './contained.ts'
 import type { FailoverInit } from './failover-options.ts'
 import type { FailoverReport } from './failover-report.ts'
 
-/** The drill in a network of its own, or in that of a node, with its lines on the terminal. */
+/** Runs the failover drill with live output, in a test network or, with `paths`, a node's own. */
 export async function runFailovers(
   init: FailoverInit,
   context: CommandContext,

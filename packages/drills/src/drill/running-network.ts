@@ -22,20 +22,20 @@ import type { FailoverDeps } from './failover.ts'
 import { BrokenPromiseError, until } from './until.ts'
 import { WriterProcess } from './writer-process.ts'
 
-/** For the VM of the drill to go, when the drill was ended. */
+/** The timeout for deleting the drill's VM at the end. */
 const CLEAN_MS_MAX = 120_000
 
 export interface RunningNetworkDeps extends Omit<FailoverDeps, 'folder' | 'clock'> {
-  /** Of the node that is asked: the packets of the client go from its machine to the VM. */
+  /** The paths of the local node. The client connects to the VM from this machine. */
   readonly paths: Paths
 }
 
 type Vm = CommandResult<'vm.show'>['vm']
 
 /**
- * The drill in a network that others use: makes a VM with Redis there, has its hosts die or give it
- * away while a client writes over one connection, and deletes it. A broken promise is in the
- * report; rejects as the commands do, and if it is ended.
+ * Runs the failover drill in a network that is in use. It creates a Redis VM, fails it over or
+ * migrates it while a client writes over one connection, and deletes it. A violated guarantee goes
+ * into the report. Rejects if a command fails or the drill is aborted.
  */
 export async function drillRunningNetwork(
   init: FailoverInit,
@@ -88,13 +88,13 @@ class RunningNetworkDrill implements AsyncDisposable {
     }
   }
 
-  /** Never rejects: what the drill came to counts. */
+  /** Deletes the VM. It never rejects, so that it cannot hide the drill's result. */
   async [Symbol.asyncDispose](): Promise<void> {
     const { paths, note } = this.#deps
     const name = this.#name
     const options = { paths, signal: AbortSignal.timeout(CLEAN_MS_MAX) }
     try {
-      // It may have been made although nobody heard so any more.
+      // The VM may exist even if the response to its creation was lost.
       const { vms } = await carryOut('vm.list', {}, options)
       if (!vms.some((vm) => vm.name === name)) return
       await carryOut('vm.stop', { name }, options)

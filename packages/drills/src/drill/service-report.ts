@@ -1,19 +1,19 @@
-/** What a drill of an endpoint found. What it did not come to is null. */
+/** The result of `drill service`. Figures that the drill did not reach are null. */
 export interface ServiceReport {
   readonly ok: boolean
-  /** Links between the endpoint and the instance before the fault, and after it. */
+  /** The number of links between the endpoint and the instance, before and after the fault. */
   readonly links: readonly [before: number, after: number] | null
-  /** Longest time in which nothing came of the download, in milliseconds. */
+  /** The longest stall of the download. */
   readonly downloadGapMs: number | null
-  /** The same of the answers in a WebSocket. */
+  /** The longest time between two WebSocket responses. */
   readonly sessionGapMs: number | null
-  /** Slowest of the first requests after the death of the instance's machine. */
+  /** The slowest of the first requests after the instance's machine failed. */
   readonly requestMs: number | null
-  /** Why it is not ok. */
+  /** The reasons why the drill failed. */
   readonly failures: readonly string[]
 }
 
-/** The report for a person. */
+/** Formats the report for the terminal. */
 export function describeService(report: ServiceReport): readonly string[] {
   const { ok, links, downloadGapMs, sessionGapMs, requestMs, failures } = report
   return [

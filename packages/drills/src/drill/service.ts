@@ -10,13 +10,13 @@ import { createWire, type Place, type Wire } from './wire.ts'
 
 const SERVICE = 'web'
 const PORT = 8_080
-/** The client's machine, one with the service, one that only leads on, another with the service. */
+/** The machines: the client's, the first instance's, a relay, and the second instance's. */
 const NODES = 4
-/** To the addresses of the instance, and through the machine that leads on. */
+/** The links: one to each of the instance's two addresses, and one through the relay. */
 const LINKS = 3
-/** Nothing is promised for these: enough that only a fault takes longer. */
+/** Timeouts for steps without a guaranteed time. Only a fault should exceed them. */
 const WAIT_MS_MAX = 60_000
-/** After the death of a machine: each instance has its turn. */
+/** The number of requests after a machine fails, enough to give each instance a turn. */
 const REQUESTS = 4
 
 type Deps = Omit<FailoverDeps, 'clock' | 'show'>
@@ -24,14 +24,14 @@ type Kind = StreamEvent['type']
 type Of<Type extends Kind> = Extract<StreamEvent, { readonly type: Type }>
 
 export interface ServiceDrillInit {
-  /** By which deadlines are stretched. */
+  /** The factor by which time limits are multiplied. */
   readonly slack: number
 }
 
 /**
- * Lets a download and a WebSocket session go through the endpoint of a service, kills the node that
- * leads on and cuts a network under them; then the machine of the service dies. A broken promise is
- * in the report; rejects if the drill itself cannot go on.
+ * Runs a download and a WebSocket session through a service's endpoint, while it kills the relay
+ * and cuts one network. Then it fails the service's machine. A violated guarantee goes into the
+ * report. Rejects if the drill is aborted or cannot continue.
  */
 export async function drillService(init: ServiceDrillInit, deps: Deps): Promise<ServiceReport> {
   await using wire = await createWire(NODES, deps.signal)
@@ -150,7 +150,7 @@ class ServiceDrill implements AsyncDisposable {
     return { links: [LINKS, 1], ...gaps }
   }
 
-  /** @returns milliseconds of the slowest request */
+  /** Fails the first instance's machine, and returns the milliseconds of the slowest request. */
   async #killInstance(streams: StreamClient): Promise<number> {
     const { note } = this.#deps
     await this.#first.pullPlug()
@@ -211,7 +211,9 @@ class StreamClient implements AsyncDisposable {
     return await this.next('answered', timeoutMs)
   }
 
-  /** Rejects with {@link BrokenPromiseError} when it ends, or nothing of this kind comes. */
+  /**
+   * Waits for an event. Rejects with {@link BrokenPromiseError} on a timeout or the client's exit.
+   */
   async next<Type extends Kind>(type: Type, timeoutMs: number): Promise<Of<Type>> {
     const { promise, resolve, reject } = Promise.withResolvers<Of<Type>>()
     this.#look = () => {

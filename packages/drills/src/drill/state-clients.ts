@@ -7,34 +7,37 @@ export interface ClientCall {
   readonly client: string
   readonly kind: 'put' | 'get' | 'cas'
   readonly key: string
-  /** That was written. */
+  /** The value that was written. */
   readonly value?: string
-  /** Of `cas`: the value that had to be there. */
+  /** For `cas`, the expected value. */
   readonly expected?: string
   /**
-   * Of `get` the value, null if there was none; of `put` true; of `cas` whether it was written.
-   * Absent: nobody knows whether it happened.
+   * The result: the value or null for `get`, true for `put`, and whether `cas` wrote. Absent if the
+   * outcome is unknown.
    */
   readonly output?: string | boolean | null
   readonly invokedAt: number
   readonly returnedAt: number
 }
 
-/** Keys that all clients share: few, so that they meet. */
+/** The number of keys that all clients share. It is small, to cause contention. */
 const SHARED_KEYS = 4
-/** Longer than any fault: an answer that has not come by then does not come. */
+/** The timeout of a call, which is longer than any fault lasts. */
 const CALL_MS_MAX = 20_000
-/** A daemon that does not answer is not asked again at once. */
+/** The delay after a failed call. */
 const PAUSE_MS = 100
 
 export interface StateClientsInit {
-  /** Sockets of daemons, one for each client. */
+  /** The daemons' sockets, one for each client. */
   readonly sockets: readonly string[]
   readonly signal: AbortSignal
   readonly seen: (call: ClientCall) => void
-  /** Of all keys. @default none */
+  /**
+   * A prefix for all keys.
+   * @default none
+   */
   readonly prefix?: string
-  /** Each number of a client gets a key, so that no later write hides a lost one. */
+  /** Whether each private write gets a new key, so that no later write hides a lost one. */
   readonly keepsAll?: boolean
 }
 
@@ -43,9 +46,9 @@ export class StateClients implements AsyncDisposable {
   readonly #init: StateClientsInit
   readonly #ended = new AbortController()
   readonly #running: Promise<unknown>
-  /** Of each client: the last number of its own that was acknowledged. */
+  /** The last acknowledged sequence number of each client. */
   readonly acknowledged: number[]
-  /** When a write was acknowledged last that was sent at or after the key. */
+  /** The pending {@link nextWrite}, which waits for a write sent at or after `from`. */
   #watch: { readonly from: number; readonly done: (ms: number) => void } | undefined
 
   constructor(init: StateClientsInit) {
@@ -54,12 +57,15 @@ export class StateClients implements AsyncDisposable {
     this.#running = Promise.all(init.sockets.map((_, at) => this.#run(at)))
   }
 
-  /** In its calls. @param at - of its socket */
+  /**
+   * Returns a client's name in the history.
+   * @param at - the index of its socket
+   */
   nameOf(at: number): string {
     return `client-${at + 1}`
   }
 
-  /** Resolves to the milliseconds until a write is acknowledged that is sent from now on. */
+  /** Resolves with the milliseconds until a write sent after this call is acknowledged. */
   nextWrite(): Promise<number> {
     const from = performance.now()
     return new Promise((done) => (this.#watch = { from, done }))
@@ -138,11 +144,11 @@ export class StateClients implements AsyncDisposable {
     } catch (error) {
       await setTimeout(PAUSE_MS)
       if (isSurelyNotDone(error)) return undefined
-      // A daemon that died or froze with the question: perhaps it happened, perhaps not.
+      // The daemon may have died or been paused during the call, so the outcome is unknown.
       output = undefined
     }
     const returnedAt = performance.now()
-    // Whatever was surely not done is no call: it would only make the history longer.
+    // Calls that certainly had no effect were left out above, to keep the history short.
     this.#init.seen({ ...what, ...(output !== undefined && { output }), invokedAt, returnedAt })
     const watch = this.#watch
     if (output === true && watch !== undefined && invokedAt >= watch.from) {
@@ -157,7 +163,7 @@ export class StateClients implements AsyncDisposable {
   }
 }
 
-/** Nobody took the question, or whoever did said that nothing came of it. */
+/** Returns true if no daemon received the request, or if it reported that nothing happened. */
 function isSurelyNotDone(error: unknown): boolean {
   const { code, cause } = error as { readonly code?: string; readonly cause?: unknown }
   if (code === 'ERR_KV_UNAVAILABLE' || code === 'ERR_NODE_NOT_READY') return true

@@ -6,9 +6,9 @@ import { WebSocket } from 'ws'
 import { areNumbered } from './numbered-bytes.ts'
 import { DOWNLOAD_BYTES } from './web-service.ts'
 
-/** Between an answer in the session and the next question. */
+/** The delay between a WebSocket response and the next request. */
 const QUESTION_MS = 10
-/** What must have come before the drill may break anything. */
+/** How much must be downloaded before the drill injects faults. */
 const FLOWING_BYTES: number = DOWNLOAD_BYTES / 4
 
 export interface StreamClientInit {
@@ -17,24 +17,24 @@ export interface StreamClientInit {
 }
 
 export interface StreamCommand {
-  /** A request of its own. */
+  /** Makes one separate HTTP request. */
   readonly type: 'request'
 }
 
 export type StreamEvent =
-  /** A part of the download has come, and the session answers. */
+  /** Part of the download has arrived, and the WebSocket responds. */
   | { readonly type: 'flowing' }
   | {
       readonly type: 'done'
-      /** Of the download, each in its place. */
+      /** The number of bytes downloaded and verified. */
       readonly bytes: number
-      /** Longest time without anything new. */
+      /** The longest stalls of the download and of the WebSocket. */
       readonly downloadGapMs: number
       readonly sessionGapMs: number
     }
   | { readonly type: 'answered'; readonly name: string; readonly ms: number }
 
-/** The longest time between two moments. */
+/** Tracks the longest time between two marks. */
 class Gap {
   #last = performance.now()
   ms = 0
@@ -47,8 +47,8 @@ class Gap {
 }
 
 /**
- * A client of a service that `serveWeb` runs: downloads, and keeps a WebSocket session beside it.
- * Rejects when one of them breaks, or a byte of the download is another one.
+ * Downloads from a `serveWeb` service while keeping a WebSocket session. Rejects if either breaks,
+ * or if a downloaded byte is wrong.
  */
 export async function useStreams(
   { host, port }: StreamClientInit,
@@ -90,7 +90,7 @@ export async function useStreams(
   tell({ type: 'done', bytes, downloadGapMs: download.ms, sessionGapMs: session.ms })
 }
 
-/** A request over a connection of its own: who answers, and after how long. */
+/** Makes a request over a new connection, and reports which instance responded and how fast. */
 export async function request(at: StreamClientInit): Promise<StreamEvent> {
   const startMs = performance.now()
   const answer = await ask(at, '/')

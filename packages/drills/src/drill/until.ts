@@ -1,9 +1,9 @@
 import { setTimeout } from 'node:timers/promises'
 
-/** Between two looks, in milliseconds: how exact a time is that was measured so. */
+/** The polling interval, which is also the resolution of the measured times. */
 const POLL_INTERVAL_MS = 50
 
-/** What a drill promises did not come true. */
+/** A guarantee that a drill checks was violated. */
 export class BrokenPromiseError extends Error {
   override get name(): string {
     return 'BrokenPromiseError'
@@ -13,13 +13,14 @@ export class BrokenPromiseError extends Error {
 export interface UntilInit {
   readonly signal: AbortSignal
   readonly timeoutMs: number
-  /** In words, for the error. */
+  /** What is being waited for, worded for the error message. */
   readonly what: string
 }
 
 /**
- * Looks until `look` finds nothing that is missing any more. Resolves to how long that took, in
- * milliseconds. Rejects with {@link BrokenPromiseError}, which says what was missing last.
+ * Polls until `check` returns undefined instead of a reason to keep waiting, and resolves with the
+ * milliseconds taken. On a timeout it rejects with {@link BrokenPromiseError}, which has the last
+ * reason.
  */
 export async function until(
   look: () => Promise<string | undefined>,
@@ -39,7 +40,7 @@ export async function until(
   }
 }
 
-/** Does `work` with all items, so many at a time. Rejects as the first that does. */
+/** Runs `work` on all items, `atOnce` at a time. Rejects with the first error. */
 export async function eachOf<T>(
   items: readonly T[],
   atOnce: number,

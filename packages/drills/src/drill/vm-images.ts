@@ -1,8 +1,8 @@
 import type { MadeImage } from '@mycelium/vms'
 
 /**
- * The image of the VM that each drill makes in a network of its own. No server is reached from
- * there: what the image is made of is fetched before there is a network.
+ * The VM image of each drill. A test network has no Internet access, so the image is prepared
+ * before the network is created.
  */
 export const VM_IMAGES = {
   failover: 'redis',

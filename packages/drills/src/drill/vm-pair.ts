@@ -2,7 +2,7 @@ import { mkdir } from 'node:fs/promises'
 import type { DrillNode } from './drill-node.ts'
 import type { Formation } from './formation.ts'
 
-/** What the machine that dies has done until then, in turn: the hardest come first. */
+/** The victim's roles in rotation, the hardest first: it leads Raft, it runs the VM. */
 export const PAIR_TURNS = [
   { leads: true, runs: true },
   { leads: true, runs: false },
@@ -10,7 +10,7 @@ export const PAIR_TURNS = [
   { leads: false, runs: false },
 ] as const
 
-/** Two machines that keep the state and host a VM, a folder, and a gateway that keeps nothing. */
+/** Two voters that host a VM, a witness directory, and a light node as the gateway. */
 export class VmPair {
   readonly #formation: Formation
   readonly #keepers: readonly [DrillNode, DrillNode]
@@ -24,12 +24,15 @@ export class VmPair {
     this.#gateway = gateway
   }
 
-  /** It may make and move VMs, as the gateway may not. */
+  /** A node that may create and migrate VMs, which the gateway may not. */
   get authority(): DrillNode {
     return this.#keepers[0]
   }
 
-  /** @param folder - of the place, which is made */
+  /**
+   * Forms the network.
+   * @param folder - the witness directory to create
+   */
   async form(folder: string): Promise<void> {
     await this.#formation.gather([this.#gateway])
     await this.#formation.wait(async () => {
@@ -42,7 +45,7 @@ export class VmPair {
     await this.waitWhole()
   }
 
-  /** When either may die: the one that is to, and the one on which the VM must run before. */
+  /** Waits for a healthy pair. Returns this turn's victim, and the node that must run the VM. */
   async turn(number: number): Promise<{ readonly victim: DrillNode; readonly host: DrillNode }> {
     const { leads, runs } = PAIR_TURNS[number % PAIR_TURNS.length] ?? PAIR_TURNS[0]
     await this.waitWhole()
@@ -56,7 +59,7 @@ export class VmPair {
     return node === one ? other : one
   }
 
-  /** Until both say that either may die. */
+  /** Waits until both machines report that the failure of either is tolerated. */
   async waitWhole(): Promise<void> {
     await this.#formation.wait(async () => {
       for (const node of this.#keepers) {

@@ -7,14 +7,14 @@ interface Scene {
   readonly volume: DrilledVolume
   readonly formation: Formation
   readonly owner: DrillNode
-  /** The copy that dies, or the successor of the owner. */
+  /** The replica that fails, or the owner's successor. */
   readonly other: DrillNode
 }
 
-/** Resolves to who has died, when all are started and connected again. */
+/** Injects and undoes a failure, and resolves with the nodes that failed. */
 type Strike = (scene: Scene) => Promise<readonly DrillNode[]>
 
-/** What befalls a machine, and what brings it back. */
+/** How to start and to end a fault on a machine. */
 type Harm = Record<'begin' | 'end', (node: DrillNode) => Promise<void> | void>
 
 const KILL: Harm = { begin: (node) => node.failMachine(), end: (node) => node.up() }
@@ -44,7 +44,7 @@ function ofOwner(harm: Harm): Strike {
     const old = await volume.doomOwner()
     await harm.begin(owner)
     await volume.takeOver(other)
-    // Asked first: one that was frozen finds the requests before it has looked at the time.
+    // Send the requests first, so that a paused owner sees them before it checks its clock.
     await Promise.all([volume.expectFenced(old), Promise.resolve().then(() => harm.end(owner))])
     return [owner]
   }
@@ -72,7 +72,7 @@ export const STRIKES: Readonly<Record<VolumeDeath, Strike>> = {
     const answers = async (): Promise<string | undefined> =>
       (await other.look()) ? undefined : 'no answer'
     await formation.wait(answers, `the start of ${other.name}`)
-    owner.up() // it may have the only copy in sync
+    owner.up() // it may have the only in-sync replica
     await volume.takeOver(other)
     return [owner, other]
   },

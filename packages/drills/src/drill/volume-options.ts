@@ -1,4 +1,4 @@
-/** What can befall the machines of a volume, and what people read. */
+/** The kinds of failure that can hit a volume's machines, with their descriptions. */
 export const VOLUME_DEATHS = {
   'owner-kill': 'the owner is killed',
   'copy-kill': 'a copy is killed',
@@ -19,14 +19,14 @@ export type VolumeDeath = keyof typeof VOLUME_DEATHS
 
 export interface VolumeDrillInit {
   readonly kills: number
-  /** One after the other, and from the beginning again. */
+  /** The kinds of failure, used in rotation. */
   readonly deaths: readonly VolumeDeath[]
-  /** Two machines and a place, instead of three machines. */
+  /** Use two machines and a witness instead of three machines. */
   readonly two?: boolean
-  /** Of the volume's lease, in milliseconds. */
+  /** The TTL of the volume's lease in milliseconds. */
   readonly ttl: number
-  /** Of the blocks that are written, the victims and the moments. */
+  /** The random seed for the blocks written, the victims and the timing. */
   readonly seed: number
-  /** By which deadlines are stretched. */
+  /** The factor by which time limits are multiplied. */
   readonly slack: number
 }

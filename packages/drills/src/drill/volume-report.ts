@@ -2,7 +2,7 @@ import type { BlockFinding } from '../core/block-ledger.ts'
 import { medianOf } from './report.ts'
 import type { VolumeDeath } from './volume-options.ts'
 
-/** Blocks, but for `flushes`, and for `errors` that the user saw while its owner lived. */
+/** Counts of blocks, except for `flushes`, and `errors` returned by a healthy owner. */
 export type DiskCounts = Record<
   'writes' | 'flushes' | 'reads' | 'errors' | BlockFinding['kind'],
   number
@@ -10,20 +10,20 @@ export type DiskCounts = Record<
 
 export interface VolumeKill {
   readonly how: VolumeDeath
-  /** A machine that died led the shared state too. */
+  /** True if a failed machine also led the shared state. */
   readonly ledPrimary: boolean
-  /** The longest that the user waited, until all copies were in sync again. */
+  /** The workload's longest wait, up to when all replicas were in sync again. */
   readonly waitMs: number
 }
 
-/** What a drill of a volume found. It ends at the first promise that is broken. */
+/** The result of `drill volume`, which stops at the first violated guarantee. */
 export interface VolumeReport extends Readonly<DiskCounts> {
   readonly ok: boolean
   readonly seed: number
   readonly ttlMs: number
   readonly slowMs: number
   readonly kills: readonly VolumeKill[]
-  /** The promise that was broken; absent if none was. */
+  /** The guarantee that was violated, if any. */
   readonly problem?: string
 }
 

@@ -14,16 +14,16 @@ import { VOLUME_DEATHS, type VolumeDeath, type VolumeDrillInit } from './volume-
 import type { VolumeKill, VolumeReport } from './volume-report.ts'
 import { createWire, type Wire } from './wire.ts'
 
-/** A fifth of the default, so that a hundred deaths take minutes. */
+/** The timeout for a silent replica: a fifth of the default, so that 100 failures take minutes. */
 const SLOW_MS = 1_000
-/** Before a death, so that it meets any moment of the user's work. */
+/** The longest random delay before a failure, so that it can hit any phase of the workload. */
 const DELAY_MS_MAX = 100
 
 type VolumeDeps = Pick<FailoverDeps, 'folder' | 'signal' | 'note'>
 
 /**
- * Lets the machines of a volume die, one death after the other, while its disk is in use. A broken
- * promise is in the report; rejects if the drill itself cannot go on, or is ended.
+ * Fails a volume's machines one after another while its disk is in use. A violated guarantee goes
+ * into the report. Rejects if the drill is aborted or cannot continue.
  */
 export async function drillVolume(init: VolumeDrillInit, deps: VolumeDeps): Promise<VolumeReport> {
   await using wire = await createWire(3, deps.signal)
@@ -34,7 +34,7 @@ export async function drillVolume(init: VolumeDrillInit, deps: VolumeDeps): Prom
 class VolumeDrill implements AsyncDisposable {
   readonly #init: VolumeDrillInit
   readonly #note: VolumeDeps['note']
-  /** By the user: whatever is waited for then is given up. */
+  /** Aborts every wait when the workload fails. */
   readonly #failed = new AbortController()
   readonly #random: Random
   readonly #formation: Formation
@@ -99,7 +99,7 @@ class VolumeDrill implements AsyncDisposable {
     const [formation, volume] = [this.#formation, this.#volume]
     const anyOf = (nodes: readonly DrillNode[]): DrillNode =>
       nodes[this.#random.below(nodes.length)] ?? volume.owner
-    // Else the last survivor would own and lead, and no copy that dies would ever be the leader.
+    // Otherwise the last survivor would both own and lead, and no failing replica would lead.
     const owner = anyOf(formation.nodes)
     await volume.handOver(owner)
     const other = anyOf(formation.nodes.filter((node) => node !== owner))

@@ -4,20 +4,20 @@ import { WebSocketServer } from 'ws'
 import { numberedBytes } from './numbered-bytes.ts'
 
 export const DOWNLOAD_BYTES: number = 64 * 2 ** 20
-/** So much at a time, so often: 16 MB in a second, for longer than a fault takes to heal. */
+/** The download is paced at 16 MB/s, so that it outlasts the recovery from a fault. */
 const CHUNK_BYTES = 65_536
 const CHUNK_MS = 4
 
 export interface WebServiceInit {
-  /** What it answers. */
+  /** The name with which it responds. */
   readonly name: string
-  /** On 127.0.0.1. */
+  /** The port on 127.0.0.1. */
   readonly port: number
 }
 
 /**
- * A service for a drill, until `signal` aborts: its name at `/`, a long download at `/download`,
- * and WebSockets that say what they hear. Rejects when the port cannot be listened on.
+ * Runs a test service until `signal` aborts. It serves its name at `/`, a long download at
+ * `/download`, and a WebSocket echo. Rejects if it cannot listen on the port.
  */
 export async function serveWeb(
   { name, port }: WebServiceInit,
@@ -37,7 +37,7 @@ export async function serveWeb(
   })
   const sockets = new WebSocketServer({ server })
   sockets.on('connection', (socket) => {
-    socket.on('error', () => {}) // whoever is at its other end sees it
+    socket.on('error', () => {}) // the client reports it
     socket.on('message', (data) => socket.send(data))
   })
   server.listen({ host: '127.0.0.1', port }, isReady)

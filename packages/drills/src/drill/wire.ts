@@ -1,3 +1,4 @@
+/** Builds the test network of a drill: one network namespace for each simulated machine. */
 import { type ChildProcess, spawn, spawnSync } from 'node:child_process'
 import { once } from 'node:events'
 import { readdirSync, readlinkSync } from 'node:fs'
@@ -6,56 +7,56 @@ import { Child, ownProgram } from '../demo/child.ts'
 import type { SwitchCommand, SwitchInit } from '../internal/delayed-switch.ts'
 import type { DelayedLine } from './delayed-switch.ts'
 
-/** Where one node of a drill runs. */
+/** A simulated machine. The optional members are absent where namespaces are not available. */
 export interface Place {
-  /** A program, with its arguments, that runs a command there. */
+  /** A wrapper command, with its arguments, that runs a program on this machine. */
   readonly prefix: readonly string[]
-  /** IPv4. */
+  /** Its IPv4 address. */
   readonly address: string
-  /** Multiaddr to listen on. */
+  /** The multiaddr to listen on. */
   readonly listen: string
-  /** Cuts it off from all others, silently, or connects it again. Absent: that is not possible. */
+  /** Silently partitions it from all others, or reconnects it. */
   setConnected?(isConnected: boolean): Promise<void>
-  /** Whether what it sends gets out; it hears the others all the same. Absent: not possible. */
+  /** Allows or drops its outgoing packets. It still receives. */
   setHeard?(isHeard: boolean): Promise<void>
-  /** Whether what it sends to this address gets out. Absent: not possible. */
+  /** Allows or drops its packets to this address. */
   setReaching?(address: string, isReaching: boolean): Promise<void>
-  /** Its address in a second network, beside the first. Absent: not possible. */
+  /** Its address in a second subnet. */
   readonly other?: {
     readonly listen: string
-    /** Whether what it sends there gets out. */
+    /** Allows or drops its outgoing packets in that subnet. */
     setHeard(isHeard: boolean): Promise<void>
   }
-  /** Sends all processes there a signal: with SIGKILL the machine fails. Absent: not possible. */
+  /** Sends a signal to all of its processes. SIGKILL simulates a crash. */
   signalAll?(signal: NodeJS.Signals): void
 }
 
-/** What the nodes of a drill are connected by. Disposing ends it; none must run there any more. */
+/** A test network of simulated machines. Stop their processes before disposing it. */
 export interface Wire extends AsyncDisposable {
-  /** In words. */
+  /** A description for the user. */
   readonly description: string
   readonly places: readonly Place[]
 }
 
-/** How long the programs of the operating system may take, in milliseconds. */
+/** The timeout for system tools such as `ip`. */
 const TOOL_MS_MAX = 10_000
 
 const PORT = 7_946
-/** Each machine has an address in both. */
+/** The two subnets. Each machine has an address in both. */
 const NETWORKS = ['10.203.0', '10.204.0'] as const
 
-/** Daemons live on when their parent dies: not these, also where nobody can end them in order. */
+/** A wrapper that kills a daemon when its parent dies, which it would otherwise outlive. */
 const LEASH = ['setpriv', '--pdeathsig', 'KILL', '--']
 
 /**
- * Makes `count` places with addresses of their own: each in a network namespace of its own, all on
- * one bridge in yet another, so that the machine's own network is not touched. Where that may not
- * be, on loopback addresses; the description says why.
+ * Creates `count` simulated machines. Each has its own network namespace, and a bridge in another
+ * namespace connects them, so the real network is not touched. If that is not permitted, they use
+ * loopback addresses, and the description says why.
  *
- * The namespaces have no names: they are gone when the last process in them is.
+ * The namespaces are unnamed, and disappear with their last process.
  *
- * @param count - at most 250: a /24 holds them all
- * @param line - what the links between them are like; absent: as fast as the kernel
+ * @param count - at most 250, to fit a /24
+ * @param line - the delay and bandwidth of the links. By default they are not limited.
  */
 export async function createWire(
   count: number,
@@ -64,7 +65,7 @@ export async function createWire(
 ): Promise<Wire> {
   const wire = await createBareWire(count, signal, line)
   const { status } = spawnSync(LEASH[0] ?? '', [...LEASH.slice(1), 'true'], { stdio: 'ignore' })
-  if (status !== 0) return wire // an old system: only SIGKILL for us leaves them behind
+  if (status !== 0) return wire // without it, only a SIGKILL leaves daemons behind
   const places = wire.places.map((place) => ({ ...place, prefix: [...place.prefix, ...LEASH] }))
   return { ...wire, places }
 }
@@ -97,7 +98,7 @@ function loopback(count: number, why: string): Wire {
   }
 }
 
-/** How machines are plugged together. */
+/** The bridge or switch that connects the machines. */
 interface Hub {
   /** Gives the machine an interface `eth0`. */
   plug(port: number, machine: Namespace): Promise<void>
@@ -121,7 +122,7 @@ async function createBridge(hub: Namespace, signal: AbortSignal): Promise<Hub> {
   }
 }
 
-/** Its interfaces stay its own, wherever they are. */
+/** Starts the user-space switch. It keeps its TAP devices when they move to other namespaces. */
 async function createDelayedSwitch(
   made: AsyncDisposableStack,
   hub: Namespace,
@@ -211,7 +212,7 @@ async function createNamespaces(
   }
 }
 
-/** A network namespace, which lives as long as a process that only waits for us to end. */
+/** A network namespace, kept alive by a process that waits for this one to end. */
 class Namespace implements AsyncDisposable {
   readonly #holder: ChildProcess
 
@@ -220,14 +221,14 @@ class Namespace implements AsyncDisposable {
   }
 
   static async create(signal: AbortSignal): Promise<Namespace> {
-    // Its input is closed with our death too, whatever that is.
+    // Its input closes, and so it exits, however this process dies.
     const holder = spawn('unshare', ['--net', '--', 'cat'], {
       stdio: ['pipe', 'pipe', 'pipe'],
-      detached: true, // Ctrl-C is for us
+      detached: true, // Ctrl-C must reach only this process
     })
     const namespace = new Namespace(holder)
-    holder.stdin?.on('error', () => {}) // its end says more
-    // `cat` answers: so it is there, and in its namespace.
+    holder.stdin?.on('error', () => {}) // its exit gives the reason
+    // An echo from `cat` shows that it is running in the new namespace.
     holder.stdin?.write('\n')
     const limit = AbortSignal.any([signal, AbortSignal.timeout(TOOL_MS_MAX)])
     try {
@@ -250,7 +251,7 @@ class Namespace implements AsyncDisposable {
     return ['nsenter', `--net=/proc/${this.pid}/ns/net`, '--']
   }
 
-  /** Carries out lines of ip-link(8), ip-address(8). Rejects if one of them fails. */
+  /** Runs ip(8) commands in the namespace. Rejects if one of them fails. */
   async ip(lines: readonly string[], signal: AbortSignal): Promise<void> {
     const [program = '', ...args] = [...this.prefix, 'ip', '-batch', '-']
     const tool = spawn(program, args, {
@@ -258,16 +259,16 @@ class Namespace implements AsyncDisposable {
       signal: AbortSignal.any([signal, AbortSignal.timeout(TOOL_MS_MAX)]),
       killSignal: 'SIGKILL',
     })
-    tool.stdin.on('error', () => {}) // its end says more
+    tool.stdin.on('error', () => {}) // its exit gives the reason
     tool.stdin.end(`${lines.join('\n')}\n`)
     await rejectsAtEnd(tool, 'ip (Debian: iproute2)')
   }
 
-  /** To all but the one that keeps it. */
+  /** Signals every process in the namespace, except the one that keeps it alive. */
   signalAll(signal: NodeJS.Signals): void {
     const own = readlinkSync(`/proc/${this.pid}/ns/net`)
     const sent = new Set([this.pid])
-    // Some may start others before the signal reaches them.
+    // Repeat, because a process may fork before the signal reaches it.
     for (let before = 0; sent.size > before;) {
       before = sent.size
       for (const name of readdirSync('/proc')) {
@@ -288,7 +289,7 @@ class Namespace implements AsyncDisposable {
   }
 }
 
-/** Nothing for a process that has just ended. */
+/** Returns a process's network namespace, or undefined if the process has ended. */
 function namespaceOf(pid: number): string | undefined {
   try {
     return readlinkSync(`/proc/${pid}/ns/net`)
@@ -305,7 +306,7 @@ export function sendIfAlive(pid: number, signal: NodeJS.Signals): void {
   }
 }
 
-/** Resolves when a program ends with exit code 0; rejects with what it complained of. */
+/** Resolves when a program exits with 0. Otherwise rejects with its first error line. */
 async function rejectsAtEnd(child: ChildProcess, what: string): Promise<void> {
   let errors = ''
   child.stderr?.setEncoding('utf8').on('data', (text: string) => (errors = `${errors}${text}`))

@@ -4,7 +4,7 @@ import type { FailoverReport } from './failover-report.ts'
 import type { WriterCommand, WriterEvent, WriterInit } from './key-writer.ts'
 import { BrokenPromiseError } from './until.ts'
 
-/** Of reading everything back. */
+/** The timeout for reading all keys back. */
 const CHECK_MS_MAX = 300_000
 
 type Verdict = Pick<
@@ -14,7 +14,7 @@ type Verdict = Pick<
 type Kind = WriterEvent['type']
 type Of<Type extends Kind> = Extract<WriterEvent, { readonly type: Type }>
 
-/** A client in a process of its own, where the VM can be reached. */
+/** A handle on a Redis client that runs in its own process, on a machine that reaches the VM. */
 export class WriterProcess implements AsyncDisposable {
   readonly #child: Child<WriterCommand, WriterEvent>
   readonly #signal: AbortSignal
@@ -27,21 +27,21 @@ export class WriterProcess implements AsyncDisposable {
     this.#child = new Child(args, (event) => this.#heard?.(event), program)
   }
 
-  /** What it has seen when the next answer comes. */
+  /** Returns the client's progress at its next response. */
   async report(timeoutMs: number): Promise<Of<'report'>> {
     return await this.#ask('report', 'report', timeoutMs)
   }
 
-  /** Reads everything back over a second connection: the last thing that it does. */
+  /** Stops writing, and reads all keys back over a second connection. */
   async readBack(slack: number): Promise<Of<'checked'>> {
     return await this.#ask('check', 'checked', CHECK_MS_MAX * slack)
   }
 
   /**
-   * Reads everything back, and judges a connection that had to survive.
+   * Reads all keys back, and checks that the connection survived.
    *
-   * @param firstRunId - of the Redis that answered at the beginning
-   * @param slack - by which deadlines are stretched
+   * @param firstRunId - the run id of Redis at the start
+   * @param slack - the factor by which time limits are multiplied
    */
   async conclude(firstRunId: string, slack: number): Promise<Verdict> {
     const { problem } = await this.report(TAKEOVER_MS_MAX * slack)

@@ -12,7 +12,7 @@ export interface BucketEvent {
   readonly port: number
 }
 
-/** The place of a drill. It lives as long as its parent, which sets the weather. */
+/** Runs a drill's witness bucket until the parent ends. The parent sets its condition. */
 export async function runBucket(
   { host }: { readonly host: string },
   signal: AbortSignal,
@@ -20,7 +20,7 @@ export async function runBucket(
   const ended = untilParentGone(signal)
   const bucket = new FaultyBucket((ms) => setTimeout(ms, undefined, { ref: false }))
   const server = createServer((request, response) => {
-    serve(bucket, request, response).catch(() => response.destroy()) // its machine has died
+    serve(bucket, request, response).catch(() => response.destroy()) // the client has failed
   })
   process.on('message', (weather: BucketWeather) => (bucket.now = weather))
   await once(server.listen(0, host), 'listening')

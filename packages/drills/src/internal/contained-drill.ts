@@ -11,7 +11,7 @@ import { drillService } from '../drill/service.ts'
 import { drillVolume } from '../drill/volume.ts'
 import { tellParent, untilParentGone } from './parent.ts'
 
-/** A drill in a container of its own, commanded by its parent outside. */
+/** Runs a drill inside its namespaces, as requested by the parent outside. */
 export async function runContainedDrill(signal: AbortSignal): Promise<number> {
   const ended = untilParentGone(signal)
   const tell = (event: ContainedEvent): void => tellParent(event)

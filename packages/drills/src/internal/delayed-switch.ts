@@ -3,18 +3,18 @@ import { createBoottimeClock } from '@mycelium/ram'
 import { type DelayedLine, DelayedSwitch } from '../drill/delayed-switch.ts'
 import { aborted, tellParent, untilParentGone } from './parent.ts'
 
-/** Connects a machine, or cuts it off. */
+/** Connects or disconnects a machine. */
 export interface SwitchCommand {
   readonly port: number
   readonly isConnected: boolean
 }
 
 export interface SwitchInit extends DelayedLine {
-  /** Of interfaces `port0`, `port1`, ..., which its parent gives to machines. */
+  /** The number of interfaces (`port0`, `port1`, ...), which the parent moves to the machines. */
   readonly ports: number
 }
 
-/** A switch that lives as long as its parent. Says `ready` at first, and after each command. */
+/** Runs a switch until the parent ends. It sends `ready` at the start and after each command. */
 export async function runDelayedSwitch(init: SwitchInit, signal: AbortSignal): Promise<number> {
   const ended = untilParentGone(signal)
   const taps = Array.from({ length: init.ports }, (_, port) => openTap({ name: `port${port}` }))

@@ -1,6 +1,6 @@
 /**
- * What a command and the host processes that it starts say to each other, over Node's channel to a
- * child (structured clones, so bigints travel).
+ * The IPC messages between the memory drill and its host processes. They are structured clones, so
+ * they can carry bigints.
  */
 import type { EndophyteEvents, GuestFiles, QemuAccelerator, QemuProbe } from '@mycelium/endophyte'
 import type { MonotonicMs, NodeId } from '@mycelium/interface'
@@ -10,7 +10,7 @@ export interface HostConfig {
   readonly vm: string
   readonly self: NodeId
   readonly role: 'active' | 'backup'
-  /** 0700; sockets of the channels between hosts. */
+  /** The directory (mode 0700) for the sockets of the channels between hosts. */
   readonly channelFolder: string
   readonly leaseSocket: string
   readonly qemu: QemuProbe
@@ -23,7 +23,7 @@ export interface HostConfig {
   readonly intervalMs: number
   readonly outputIntervalMs?: number
   readonly ttlMs: number
-  /** Further arguments of QEMU. */
+  /** Further arguments for QEMU. */
   readonly deviceArguments?: readonly string[]
   readonly tier?: TrackerTierName
   readonly compression?: Compression
@@ -44,9 +44,9 @@ export type HostEvent =
         readonly at: MonotonicMs
       }
     }[keyof EndophyteEvents]
-  /** The role is taken up: booted, or waiting. */
+  /** The host has started its role: the guest has booted, or the standby waits. */
   | { readonly type: 'ready' }
-  /** It failed, or the VM does not run or wait here any more. The process exits afterwards. */
+  /** The host failed, or the VM no longer runs or waits here. The process exits afterwards. */
   | { readonly type: 'ended'; readonly code?: string; readonly text?: string }
 
 /** The names of all events, so that every one is forwarded; the type keeps the list complete. */

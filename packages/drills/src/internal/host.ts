@@ -11,20 +11,20 @@ import {
 } from './host-protocol.ts'
 
 /**
- * A backup is given up after two silent seconds: output waits for it so long. A stall of the
- * machine for less than one is borne.
+ * A standby is dropped after two silent seconds, during which output waits. A stall of less than
+ * one second is tolerated.
  */
 const CHANNEL_TIMES = { keepAliveMs: 200, silenceMs: 1_000, graceMs: 1_000 } as const
 
 /**
- * A host process of one VM, commanded by its parent. Ends when it is told to, when its VM ends, or
- * when the parent is gone; a guest never outlives it (see the guard).
+ * Runs one VM host under its parent's control, until it is told to stop, the VM ends, or the parent
+ * is gone. The guard ensures that no guest outlives it.
  */
 export async function runHost(signal: AbortSignal): Promise<number> {
   if (process.send === undefined)
     throw new TypeError('internal host needs a parent that commands it')
   const tell = (event: HostEvent): void => {
-    // A parent that is gone is seen as `disconnect`; what it would have heard matters no more.
+    // Send errors are ignored, since `disconnect` reports a parent that is gone.
     if (process.connected) process.send?.(event, undefined, {}, () => {})
   }
   const ended = Promise.withResolvers<void>()
@@ -64,7 +64,7 @@ export async function runHost(signal: AbortSignal): Promise<number> {
     ended.resolve()
   })
   await ended.promise
-  // Each in its turn, whatever happens to the others: an open socket would keep this process alive.
+  // Stop every part even if one fails, since an open socket would keep this process alive.
   try {
     await parts?.host.stop()
   } finally {
@@ -79,7 +79,7 @@ interface HostParts {
   readonly channels: UnixChannels
 }
 
-/** Until the VM does not run or wait here any more. */
+/** Starts the role, and resolves when the VM no longer runs or waits here. */
 async function serve(
   { host, channels }: HostParts,
   { role }: HostConfig,

@@ -1,7 +1,7 @@
 import { KeyWriter, type WriterCommand, type WriterInit } from '../drill/key-writer.ts'
 import { aborted, tellParent, untilParentGone } from './parent.ts'
 
-/** A client of a VM, commanded by its parent. */
+/** Runs a Redis client under its parent's control. */
 export async function runKeyWriter(init: WriterInit, signal: AbortSignal): Promise<number> {
   const ended = untilParentGone(signal)
   const writer = new KeyWriter(init, tellParent)

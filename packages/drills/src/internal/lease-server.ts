@@ -2,7 +2,7 @@ import { createLeaseServer } from '@mycelium/lease'
 import { createBoottimeClock } from '@mycelium/ram'
 import { aborted, tellParent, untilParentGone } from './parent.ts'
 
-/** A lease server that lives as long as its parent. Says `ready` once it grants. */
+/** Runs a lease server until the parent ends. It sends `ready` once it can grant leases. */
 export async function runLeaseServer(folder: string, signal: AbortSignal): Promise<number> {
   const server = createLeaseServer({ clock: createBoottimeClock() }, { folder })
   const ended = untilParentGone(signal)

@@ -1,8 +1,7 @@
 /**
- * Aborts when the parent process has gone, or wants this one to end: when its channel is closed, or
- * with `signal`.
+ * Returns a signal that aborts with `signal`, or when the IPC channel to the parent closes.
  *
- * @throws {TypeError} nobody started this process with a channel
+ * @throws {TypeError} if this process has no IPC channel
  */
 export function untilParentGone(signal: AbortSignal): AbortSignal {
   if (process.send === undefined) throw new TypeError('this role needs a parent that commands it')
@@ -13,7 +12,7 @@ export function untilParentGone(signal: AbortSignal): AbortSignal {
   return AbortSignal.any([signal, gone.signal])
 }
 
-/** What a parent that is gone would have heard matters no more. */
+/** Sends an event to the parent, unless it is gone. */
 export function tellParent(event: object): void {
   if (process.connected) process.send?.(event, undefined, {}, () => {})
 }

@@ -1,7 +1,7 @@
 import { type RowWriterInit, writeRows } from '../drill/row-writer.ts'
 import { aborted, tellParent, untilParentGone } from './parent.ts'
 
-/** A client of a database in a VM, until its parent ends it. */
+/** Runs a PostgreSQL client until the parent ends it. */
 export async function runRowWriter(init: RowWriterInit, signal: AbortSignal): Promise<number> {
   const ended = untilParentGone(signal)
   await Promise.race([aborted(ended), writeRows(init, tellParent, ended)])

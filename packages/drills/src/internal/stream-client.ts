@@ -1,7 +1,7 @@
 import { request, type StreamClientInit, useStreams } from '../drill/stream-client.ts'
 import { aborted, tellParent, untilParentGone } from './parent.ts'
 
-/** A client of an endpoint: its streams, and then requests for which its parent asks. */
+/** Runs an endpoint's client: first its streams, then single requests when the parent asks. */
 export async function runStreamClient(
   init: StreamClientInit,
   signal: AbortSignal,

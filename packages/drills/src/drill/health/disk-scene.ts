@@ -10,19 +10,19 @@ import { LoopDisk } from './loop-disk.ts'
 import { type HealthFault, NAMED_MS_MAX, type Role } from './options.ts'
 import { castOf, type Injection, type Scene, type SceneDeps, writeKey } from './scene.ts'
 
-/** The volume's lease. It is shorter than the time for which a leader keeps its hung disk. */
+/** The TTL of the volume's lease. It is shorter than the time a leader tolerates a hung disk. */
 const TTL_MS = 3_500
 
 type Strike = Pick<Injection, 'names' | 'repair'> & {
-  /** The victim must not be ready, and must not lead. */
+  /** True if the victim must become unready and give up leadership. */
   readonly isOut?: true
 }
 
-/** Three voters, each on a disk of its own, and a volume that is in use all the time. */
+/** Three voters, each on its own disk, and a volume under constant load. */
 export class DiskScene implements Scene {
   readonly formation: Formation
   readonly #disks: ReadonlyMap<DrillNode, LoopDisk>
-  /** It aborts when the user of the volume sees an error. */
+  /** Aborts when the volume's workload sees an error. */
   readonly #failed = new AbortController()
   readonly #user: DiskUser
   readonly #volume: DrilledVolume
@@ -72,7 +72,7 @@ export class DiskScene implements Scene {
       ends.defer(() => node.failMachine())
       ends.defer(() => disk.setFrozen(false))
     }
-    // Its requests end with the daemons.
+    // This is not awaited, because its requests end only when the daemons do.
     void this.#user.stop()
   }
 
@@ -100,7 +100,7 @@ export class DiskScene implements Scene {
       return { names, isOut: true, repair: () => restart(victim, mend) }
     }
     if (fault === 'disk-emptied') {
-      // A service has its socket elsewhere, and can still be asked.
+      // Keep the socket. An installed service has it elsewhere, and so still responds.
       await disk.empty(basename(victim.socket))
       const repair = (): Promise<void> => restart(victim, () => replace(victim, { disk, other }))
       return { names: ['data-disk-emptied'], isOut: true, repair }

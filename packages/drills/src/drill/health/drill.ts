@@ -28,8 +28,8 @@ const SCENES: Readonly<Record<HealthFault, SceneClass>> = {
 }
 
 /**
- * Injects faults that end no process into real daemons, one after the other. A broken promise is in
- * the report; rejects if the drill itself cannot go on, or is ended.
+ * Injects silent faults, which end no process, into real daemons one at a time. A violated
+ * guarantee goes into the report. Rejects if the drill is aborted or cannot continue.
  */
 export async function drillHealth(
   init: HealthDrillInit,
@@ -61,7 +61,7 @@ export async function drillHealth(
     }
     return { ok: true, trials }
   } catch (caught) {
-    // Node's own waits wrap the reason for which a scene has aborted them.
+    // Node's own timers wrap the abort reason in an `AbortError`.
     const error = caught instanceof Error && caught.name === 'AbortError' ? caught.cause : caught
     if (!(error instanceof BrokenPromiseError)) throw error
     return { ok: false, trials, problem: `${doing}: ${error.message}` }

@@ -18,13 +18,13 @@ export class LoopDisk {
   readonly #image: string
   #isFrozen = false
 
-  /** @param folder - the mount point, which is made; the file lies beside it */
+  /** @param folder - the mount point to create. The image file is placed beside it. */
   constructor(folder: string) {
     this.#folder = folder
     this.#image = `${folder}.img`
   }
 
-  /** Rejects `ERR_NODE_NOT_READY` where that cannot be done. */
+  /** Creates and mounts the disk. Rejects with `ERR_NODE_NOT_READY` if that is not possible. */
   async create(): Promise<void> {
     try {
       await mkdir(this.#folder)
@@ -63,12 +63,12 @@ export class LoopDisk {
     await rm(join(this.#folder, FILLER))
   }
 
-  /** Does what ext4 does after an error: it takes no more writes, also to open files. */
+  /** Aborts the file system as ext4 does after an error. All writes fail, even to open files. */
   async abort(): Promise<void> {
     await run('mount', '-o', 'remount,abort', this.#folder)
   }
 
-  /** Mounts it anew, which replays its journal. No process may use it. */
+  /** Mounts the disk again, which replays its journal. No process may be using it. */
   async remount(): Promise<void> {
     await run('umount', this.#folder)
     await this.#mount()
@@ -77,7 +77,7 @@ export class LoopDisk {
   /** Deletes everything but the entries with these names. */
   async empty(...kept: readonly string[]): Promise<void> {
     const names = (await readdir(this.#folder)).filter((name) => !kept.includes(name))
-    // A daemon may make a file while its folder is being deleted.
+    // A daemon may create a file while its directory is being deleted.
     const options = { recursive: true, force: true, maxRetries: 10 }
     for (const name of names) await rm(join(this.#folder, name), options)
   }
@@ -87,7 +87,7 @@ export class LoopDisk {
   }
 }
 
-/** Waits until its input ends, and then thaws the disks in `$1` that are still in use. */
+/** A script that waits for the end of its input, then thaws the disks in `$1` still in use. */
 const THAW = `
   cat
   for image in "$1"/*.img; do
@@ -98,8 +98,9 @@ const THAW = `
 `
 
 /**
- * Thaws the disks in a folder when the result is disposed of, or when this process dies. A process
- * that waits for a frozen file system cannot be killed, so this must run outside the container.
+ * Thaws the disks in a directory when the result is disposed, or when this process dies. A process
+ * blocked on a frozen file system cannot be killed, so this must run outside the drill's
+ * namespaces.
  */
 export function thawAtEnd(folder: string): AsyncDisposable {
   const guard = spawn('unshare', ['--mount', 'sh', '-c', THAW, 'sh', folder], {

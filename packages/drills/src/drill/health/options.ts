@@ -1,7 +1,7 @@
 /**
- * The silent faults of `drill health`. They run in this order, and in that of {@link ROLES},
- * however they are listed. A node reports some faults for minutes after their repair, and in this
- * order no trial can pass on the report of an earlier one.
+ * The silent faults of `drill health`. They always run in this order, and in that of {@link ROLES}.
+ * A node reports some faults for minutes after their repair, and this order ensures that no trial
+ * passes because of an earlier one's warning.
  */
 export const HEALTH_FAULTS = {
   'replica-deleted': 'the replica of a volume is deleted',
@@ -16,7 +16,9 @@ export const HEALTH_FAULTS = {
 
 export type HealthFault = keyof typeof HEALTH_FAULTS
 
-/** Where a fault is injected. For a VM, its active host is the leader and its standby follows. */
+/**
+ * Where a fault is injected. For a VM, the leader is the active host and the follower its standby.
+ */
 export const ROLES = { follower: 'a follower', leader: 'the leader' } as const
 
 export type Role = keyof typeof ROLES
@@ -24,11 +26,11 @@ export type Role = keyof typeof ROLES
 export interface HealthDrillInit {
   readonly faults: readonly HealthFault[]
   readonly roles: readonly Role[]
-  /** By which deadlines are stretched. */
+  /** The factor by which time limits are multiplied. */
   readonly slack: number
 }
 
-/** Every node must name a fault within this time. */
+/** Every node must report a fault within this time. */
 export const NAMED_MS_MAX = 30_000
 
 /** Whether one of the faults needs a VM. */

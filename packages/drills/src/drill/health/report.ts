@@ -4,18 +4,18 @@ import type { HealthFault, Role } from './options.ts'
 export interface HealthTrial {
   readonly fault: HealthFault
   readonly role: Role
-  /** From the fault until `status` of every node named it. */
+  /** The time from the fault until `status` reported it on every node. */
   readonly namedMs: number
   /** What `status` said, without the id of the node. */
   readonly message: string
   readonly fix: string
 }
 
-/** What `drill health` found. It ends at the first promise that is broken. */
+/** The result of `drill health`, which stops at the first violated guarantee. */
 export interface HealthReport {
   readonly ok: boolean
   readonly trials: readonly HealthTrial[]
-  /** The promise that was broken; absent if none was. */
+  /** The guarantee that was violated, if any. */
   readonly problem?: string
 }
 

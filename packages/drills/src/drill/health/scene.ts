@@ -10,22 +10,22 @@ export type SceneDeps = Pick<FailoverDeps, 'folder' | 'signal' | 'note'> & {
 /** A fault that is in effect. */
 export interface Injection {
   readonly victim: DrillNode
-  /** `status` must show a warning of the victim with one of these names. */
+  /** `status` must show a warning about the victim with one of these names. */
   readonly names: readonly string[]
-  /** Resolves when all that does not depend on the faulty part is seen to work. */
+  /** Checks that everything which does not depend on the faulty part still works. */
   goOn(): Promise<void>
-  /** Does what the remedy says, and resolves when the network is whole again. */
+  /** Applies the suggested fix, and waits until the network is healthy again. */
   repair(): Promise<void>
 }
 
-/** A network of daemons for some kinds of faults. Disposing of it ends them all. */
+/** A test network for some kinds of faults. Disposing it ends all of its daemons. */
 export interface Scene extends AsyncDisposable {
   readonly formation: Formation
   form(): Promise<void>
   inject(fault: HealthFault, role: Role): Promise<Injection>
 }
 
-/** The leader of the shared state, or one of its followers, and another node. */
+/** Picks a victim with the given Raft role, and one other node. */
 export async function castOf(
   formation: Formation,
   role: Role,
@@ -37,7 +37,7 @@ export async function castOf(
     : { victim: follower, other: leader }
 }
 
-/** Resolves when the shared state has taken a write through this node. */
+/** Writes to the shared state through this node, retrying until that succeeds. */
 export async function writeKey(formation: Formation, node: DrillNode): Promise<void> {
   const put = async (): Promise<undefined> =>
     void (await node.type(['kv', 'put', 'drill', 'value']))

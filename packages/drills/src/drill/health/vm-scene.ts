@@ -8,7 +8,7 @@ import { sendIfAlive, type Wire } from '../wire.ts'
 import type { HealthFault, Role } from './options.ts'
 import type { Injection, Scene, SceneDeps } from './scene.ts'
 
-/** So many more rows show that the database goes on. */
+/** This many new rows show that the database still works. */
 const ROWS = 5
 
 /** A protected VM with PostgreSQL on its disk, and a client that commits rows on one connection. */

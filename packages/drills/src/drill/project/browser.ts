@@ -4,7 +4,7 @@ import type { House } from './lan.ts'
 import type { PageEvent } from './page-reader.ts'
 import { PAGE, WEB_PORT } from './shop.ts'
 
-/** A web client on the laptop of a house, in a process of its own. */
+/** A web client in its own process, on the LAN's laptop. */
 export class Browser implements AsyncDisposable {
   readonly #house: House
   readonly #child: Child<object, PageEvent>
@@ -19,7 +19,7 @@ export class Browser implements AsyncDisposable {
     )
   }
 
-  /** @returns the milliseconds until a new connection got the shop's page */
+  /** Fetches the shop's page over a new connection, and returns the milliseconds taken. */
   async open(timeoutMs: number): Promise<number> {
     this.#body = undefined
     this.#child.tell({})

@@ -18,7 +18,7 @@ import { DEATHS_OF_MACHINE, type ProjectDrillInit } from './options.ts'
 import { inSeconds, partOf, type ProjectReport } from './report.ts'
 import { SHOP } from './shop.ts'
 
-/** What the machine that dies has done until then, in turn: the hardest comes first. */
+/** The victim's roles in rotation, the hardest first: it runs the guest, holds the virtual IP. */
 const TURNS = [
   { runs: true, holds: true },
   { runs: false, holds: true },
@@ -31,9 +31,9 @@ interface Clients {
 }
 
 /**
- * Deploys a project on two machines, and lets them die under it while a laptop uses it. Then it
- * replaces a service, and cuts the power of both. A broken promise is in the report; rejects if the
- * drill itself cannot go on, or is ended.
+ * Deploys a project on two machines, and fails them while a laptop uses it. Then it replaces a
+ * service, and cuts the power of both. A violated guarantee goes into the report. Rejects if the
+ * drill is aborted or cannot continue.
  */
 export async function drillProject(
   init: ProjectDrillInit,
@@ -43,7 +43,7 @@ export async function drillProject(
   return await new ProjectDrill(house, init, deps).run()
 }
 
-/** It leaves the shop running. */
+/** The steps of the project drill on an existing LAN. It leaves the shop running. */
 export class ProjectDrill {
   readonly #house: House
   readonly #init: ProjectDrillInit
@@ -97,7 +97,7 @@ export class ProjectDrill {
     }
   }
 
-  /** @returns its address in the house */
+  /** Deploys the shop, and returns its virtual IP. */
   async #deploy(): Promise<string> {
     const house = this.#house
     this.#deps.note(`deploying ${SHOP}: Redis with a volume, and a web server with a folder`)
@@ -121,7 +121,7 @@ export class ProjectDrill {
     const mend = await inflict(how, { victim, shown, asker: survivor })
     this.#deps.note(`${victim.name}, which ${partOf(part)}: ${DEATHS[how]}`)
     const pageMs = await clients.browser.open(TAKEOVER_MS_MAX)
-    // Until then the dead may count as alive, and answers may be of the time before.
+    // Before this, the victim may still count as alive, and responses may predate the failure.
     await this.#waitMissed(how, victim)
     using copy = new CopyWatch(part.ranGuest && how !== 'daemon' ? shown.here : undefined)
     const clientGapMs = await this.#gapOf(clients.writer)
@@ -135,7 +135,7 @@ export class ProjectDrill {
     if (copy.hasRun) throw new BrokenPromiseError('two copies of the guest ran')
   }
 
-  /** Moves the guest to where this turn wants it. */
+  /** Picks the victim, and migrates the guest so that the victim has this turn's roles. */
   async #cast(how: Death, turn: (typeof TURNS)[number]): Promise<Parts & { victim: DrillNode }> {
     const house = this.#house
     const parts = await house.waitProtected(SHOP)
@@ -148,7 +148,7 @@ export class ProjectDrill {
     return { ...(await house.waitProtected(SHOP)), victim }
   }
 
-  /** Until the survivor runs the guest, and does not count on the victim. */
+  /** Waits until the survivor runs the guest and no longer relies on the victim. */
   async #waitMissed(how: Death, victim: DrillNode): Promise<void> {
     if (how === 'daemon') return
     const survivor = this.#house.otherThan(victim)
@@ -161,7 +161,7 @@ export class ProjectDrill {
     await this.#house.formation.wait(() => look().catch(String), 'the takeover', TAKEOVER_MS_MAX)
   }
 
-  /** From the other machine than the first deploy. */
+  /** Deploys a new web service, from the machine that did not make the first deployment. */
   async #update({ writer, browser }: Clients): Promise<void> {
     const house = this.#house
     await this.#gapOf(writer)

@@ -11,7 +11,7 @@ import { BrokenPromiseError } from '../until.ts'
 import { createWire, type Place, type Wire } from '../wire.ts'
 import { prepareShop, SHOP, writeShop } from './shop.ts'
 
-/** In the network of a wire, and above its machines. */
+/** The range of virtual IPs. It is in the test subnet, above the machines' addresses. */
 const RANGE = '10.203.0.240-249'
 
 export type HouseDeps = Pick<FailoverDeps, 'folder' | 'signal' | 'note'>
@@ -23,15 +23,15 @@ export interface Deployed {
   readonly project: ProjectView
 }
 
-/** Which machine does what for a project. */
+/** The roles of the machines in a project. */
 export interface Parts {
   readonly runner: DrillNode
   readonly holder: DrillNode
-  /** In the house. */
+  /** The project's virtual IP. */
   readonly address: string
 }
 
-/** Two machines as they come, a bucket with their third vote, and a laptop that has no route. */
+/** A test LAN: two default nodes, a bucket as their witness, and a laptop with no route to VMs. */
 export class House implements AsyncDisposable {
   readonly formation: Formation
   readonly nodes: readonly [DrillNode, DrillNode]
@@ -57,7 +57,10 @@ export class House implements AsyncDisposable {
     this.#bucket = new DrillBucket(bucket)
   }
 
-  /** Resolves when either machine may die. @param slack - by which deadlines are stretched */
+  /**
+   * Forms the LAN, and waits until either machine may fail.
+   * @param slack - multiplies time limits
+   */
   static async form(deps: HouseDeps, slack: number): Promise<House> {
     await using made = new AsyncDisposableStack()
     const house = made.use(new House(deps, await createWire(4, deps.signal), slack))
@@ -68,7 +71,10 @@ export class House implements AsyncDisposable {
     return house
   }
 
-  /** As a person does it. @param options - of `mycelium deploy` */
+  /**
+   * Deploys the shop through the CLI.
+   * @param options - further options for `mycelium deploy`
+   */
   async deployShop(
     at: DrillNode,
     edition: number,
@@ -87,7 +93,7 @@ export class House implements AsyncDisposable {
     return node === one ? other : one
   }
 
-  /** Until either machine may die, with all that it does for the project. */
+  /** Waits until both the project's VM and its virtual IP can fail over. */
   async waitProtected(name: string): Promise<Parts> {
     await waitWhole(this.formation)
     let parts: Parts | undefined
@@ -111,7 +117,7 @@ export class House implements AsyncDisposable {
     return parts
   }
 
-  /** Guests end too: they would outlive their daemons. */
+  /** Kills every process, since guests would outlive their daemons. */
   async [Symbol.asyncDispose](): Promise<void> {
     await Promise.all(this.nodes.map((node) => node.failMachine()))
     await this.#bucket.stop()

@@ -1,6 +1,6 @@
 import type { Death } from '../failover-options.ts'
 
-/** What hits a machine, whatever it does for the project. */
+/** The failures that hit a whole machine, whatever its role in the project. */
 export const DEATHS_OF_MACHINE: readonly Death[] = [
   'plug',
   'cut',
@@ -21,12 +21,12 @@ export const DEATHS_OF_PROJECT: readonly Death[] = [
 
 export interface ProjectDrillInit {
   readonly kills: number
-  /** One after the other, and from the beginning again. */
+  /** The kinds of failure, used in rotation. */
   readonly deaths: readonly Death[]
-  /** Of work before each. */
+  /** The seconds of load before each failure. */
   readonly seconds: number
-  /** At the end both machines lose power, and start again. */
+  /** Whether both machines lose power and restart at the end. */
   readonly powerCut: boolean
-  /** By which deadlines are stretched. */
+  /** The factor by which time limits are multiplied. */
   readonly slack: number
 }

@@ -6,9 +6,9 @@ import { text } from 'node:stream/consumers'
 import { setTimeout } from 'node:timers/promises'
 import type { WriterInit } from '../key-writer.ts'
 
-/** The kernel would ask again after ever longer pauses, which would count as the outage. */
+/** The connect timeout. The kernel's own backoff would otherwise count as part of the outage. */
 const CONNECT_MS_MAX = 1_000
-/** A connection may be made with a guest that dies right then. */
+/** The response timeout, since the guest may fail right after accepting the connection. */
 const ANSWER_MS_MAX = 15_000
 const RETRY_MS = 100
 
@@ -17,7 +17,7 @@ export interface PageEvent {
   readonly body: string
 }
 
-/** Tries until the server gives its first page. */
+/** Retries until the server returns a page. */
 export async function readPage(address: WriterInit, signal: AbortSignal): Promise<PageEvent> {
   for (;;) {
     const socket = connect({ ...address, signal: AbortSignal.timeout(ANSWER_MS_MAX) })

@@ -1,34 +1,34 @@
 import { median } from '../../demo/statistics.ts'
 import type { Death } from '../failover-options.ts'
 
-/** Times in milliseconds. */
+/** One failure that the project survived. */
 export interface ProjectDeath {
   readonly how: Death
-  /** Of the machine that died. */
+  /** The roles of the machine that failed. */
   readonly ranGuest: boolean
   readonly heldAddress: boolean
   readonly ledPrimary: boolean
-  /** Longest time between two answers on the one connection to the database. */
+  /** The longest time between two responses on the single database connection. */
   readonly clientGapMs: number
-  /** From the death until a new connection got the web page. */
+  /** The time from the failure until a new connection got the web page. */
   readonly pageMs: number
 }
 
-/** Times in milliseconds. What the drill did not come to is null. */
+/** The result of `drill project`. Figures that the drill did not reach are null. */
 export interface ProjectReport {
   readonly ok: boolean
-  /** From the command until all ran, and the other machine had it. */
+  /** The time from the deploy command until the project ran and was protected. */
   readonly deployMs: number | null
   readonly kills: readonly ProjectDeath[]
-  /** Longest wait of the database's client while the web service was replaced. */
+  /** The longest wait of the database's client while the web service was replaced. */
   readonly updateGapMs: number | null
-  /** From the start of both machines, after a power failure, until the page came. */
+  /** The time from restoring power to both machines until the page was served. */
   readonly rebootMs: number | null
-  /** Keys that the database said it has. */
+  /** The number of keys that the database acknowledged. */
   readonly acknowledged: number | null
-  /** Of them, those that it did not have after that. */
+  /** How many of those were missing at the end. */
   readonly missing: number | null
-  /** Why it is not ok. */
+  /** The reasons why the drill failed. */
   readonly failures: readonly string[]
 }
 
@@ -41,7 +41,7 @@ export function partOf({
   return `${ranGuest ? 'ran the guest' : 'held the copy'}${heldAddress ? ' and the address' : ''}`
 }
 
-/** The report for a person. */
+/** Formats the report for the terminal. */
 export function describeProject(report: ProjectReport): readonly string[] {
   const { ok, kills, acknowledged, missing, failures } = report
   const waits = (who: string, all: readonly number[]): string =>

@@ -1,4 +1,4 @@
-/** The project of drills and benchmarks: a database with a volume, a web service with a folder. */
+/** The Compose project for drills and benchmarks: Redis with a volume, and a static web server. */
 import { mkdir, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { prepareComposeGuest, prepareContainerArchive } from '@mycelium/images'
@@ -8,7 +8,7 @@ export const WEB_PORT = 80
 /** What its web service serves. */
 export const PAGE = 'open'
 
-/** A container costs an emulated guest seconds, and so does the start of a health check. */
+/** The project is minimal, since each container or health check costs an emulated guest seconds. */
 const compose = (edition: number): string => `name: ${SHOP}
 services:
   db:
@@ -37,7 +37,7 @@ volumes:
   data:
 `
 
-/** Fetches what it is made of, unless that is cached. @returns the archive of its image */
+/** Prepares the guest and the container image unless cached. Returns the image's archive. */
 export async function prepareShop(init: {
   readonly signal: AbortSignal
   readonly onProgress: (line: string) => void
@@ -46,7 +46,10 @@ export async function prepareShop(init: {
   return (await prepareContainerArchive('redis', init)).archivePath
 }
 
-/** @param edition - editions differ in the web service alone */
+/**
+ * Writes the project's files.
+ * @param edition - editions differ only in the web service
+ */
 export async function writeShop(folder: string, edition: number): Promise<void> {
   await mkdir(join(folder, 'site'), { recursive: true })
   await writeFile(join(folder, 'site', 'index.html'), PAGE)
