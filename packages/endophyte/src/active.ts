@@ -259,7 +259,7 @@ export class ActiveVm {
       'backup:lost',
       ({ detail: { id, reason } }) => {
         this.#deps.emit('backup', { id, phase: 'lost', reason: reason.message })
-        this.#lines.say(`${id} is no backup any more: ${reason.message}`, `backup ${id}`)
+        this.#lines.say(`${id} is no longer a standby: ${reason.message}`, `backup ${id}`)
         this.#commit.protect({ type: 'left', backup: id })
         this.#dialer.redial(id)
       },
@@ -282,7 +282,7 @@ export class ActiveVm {
     }
     const { remote } = channel
     if (this.#commit.mustStay(remote)) {
-      const text = `${remote} may take over as it is: until that ends, nothing is written there`
+      const text = `${remote} may still take over, so its disk cannot be resynced yet`
       throw new NotInSyncError(text)
     }
     const { signal } = this.#stopping
@@ -290,10 +290,10 @@ export class ActiveVm {
     signal.addEventListener('abort', end)
     try {
       const memory = await disk.join(channel)
-      if (!this.#dialer.isPeer(remote)) throw new NotInSyncError(`${remote} is no peer any more`)
+      if (!this.#dialer.isPeer(remote)) throw new NotInSyncError(`${remote} is no longer a peer`)
       this.#primary?.attach(memory)
     } catch (error) {
-      const text = `${remote} does not follow the disk of the guest: ${errorOf(error).message}`
+      const text = `${remote} could not resync the guest's disk: ${errorOf(error).message}`
       if (!signal.aborted) this.#lines.say(text, `backup ${remote}`)
       throw error
     } finally {

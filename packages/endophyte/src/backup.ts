@@ -90,7 +90,7 @@ export class BackupVm {
       createMachine: deps.createTrial,
       gaveUp: (error) => this.#outcome.resolve(error),
       failed: ({ message }) => {
-        this.#lines.say(`whether the guest could go on here is not known: ${message}`, 'trial')
+        this.#lines.say(`could not test whether the guest would resume here: ${message}`, 'trial')
       },
     })
   }
@@ -133,7 +133,7 @@ export class BackupVm {
     this.#replica.addEventListener(
       'refused',
       ({ detail }) => {
-        this.#lines.say(`refused an epoch: ${detail.text}`, 'refused')
+        this.#lines.say(`refused a checkpoint: ${detail.text}`, 'refused')
       },
       { signal: this.#stopping.signal },
     )
@@ -156,7 +156,7 @@ export class BackupVm {
 
   /** Kills the waiting QEMU, and releases a lease that was granted in the meantime. Idempotent. */
   async stop(): Promise<void> {
-    const reason = new GuestEndedError('the backup was stopped')
+    const reason = new GuestEndedError('the standby was stopped')
     this.#stopping.abort(reason)
     this.#contending?.abort(reason)
     this.#outcome.resolve(reason)
@@ -189,7 +189,7 @@ export class BackupVm {
       fencing === undefined ||
       fencing < replica.fencing
     ) {
-      channel.abort(new NotInSyncError(`this backup serves no ${channel.purpose}`))
+      channel.abort(new NotInSyncError(`this standby does not accept ${channel.purpose}`))
       return
     }
     channel.addEventListener('suspended', () => {
@@ -216,7 +216,7 @@ export class BackupVm {
         }
         break
       case 'none':
-        throw new StateError('an epoch of a VM came without device state')
+        throw new StateError('a checkpoint came without device state')
     }
     await this.#disk?.applied(version.name.counter)
     await this.#trials.applied(this.#state)
@@ -227,7 +227,7 @@ export class BackupVm {
     })
     if (!this.#isRefused) return
     this.#returned()
-    this.#missed('its last epoch has come since')
+    this.#missed('its last checkpoint has since arrived')
   }
 
   /**
@@ -267,7 +267,7 @@ export class BackupVm {
   #heard(view: LeaseView): void {
     this.#known = view
     const isFree = view.holder === undefined && view.epoch === this.#followed
-    if (isFree) this.#missed('its lease was given back')
+    if (isFree) this.#missed('its lease was released')
   }
 
   /**
@@ -295,7 +295,7 @@ export class BackupVm {
     if (this.#contending !== undefined) return
     this.#missedAt = this.#deps.clock.now()
     this.#lines.over('lease')
-    this.#lines.say(`the active is missed: ${why}`)
+    this.#lines.say(`lost contact with the active host: ${why}`)
     const contending = new AbortController()
     this.#contending = contending
     // An aborted attempt must end before the next one begins.
@@ -348,7 +348,7 @@ export class BackupVm {
       return new NotInSyncError(`${self} is not in the in-sync set of ${vm}: it does not take over`)
     }
     if (this.#replica?.applied === undefined || this.#state === undefined) {
-      return new NotInSyncError(`${self} holds no complete epoch of ${vm}: it does not take over`)
+      return new NotInSyncError(`${self} has no complete checkpoint of ${vm}: it does not take over`)
     }
     if (this.#disk?.isWhole === false) {
       return new NotInSyncError(`${self} lacks some of the disk of ${vm}: it does not take over`)
@@ -438,11 +438,11 @@ export class BackupVm {
 
   async #promote(): Promise<{ readonly name: { fencing: bigint; counter: number } }> {
     const replica = this.#replica
-    if (replica === undefined) throw new NotInSyncError('the backup is not started')
+    if (replica === undefined) throw new NotInSyncError('the standby is not started')
     const version = await replica.promote()
     await this.#disk?.promote()
     // The last checkpoint may still have been on its way to the disk while the lease was requested.
-    if (this.#disk?.isWhole === false) throw new NotInSyncError('its disk lacks the last epoch')
+    if (this.#disk?.isWhole === false) throw new NotInSyncError('its disk lacks the last checkpoint')
     this.#hashes = replica.hashes()
     return version
   }

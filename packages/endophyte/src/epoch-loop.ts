@@ -85,7 +85,7 @@ export class EpochLoop {
         if (!this.#isShutDown) this.pausedByOther()
       },
       torn: () => {
-        lines.say('somebody continued the guest during an epoch, which is given up')
+        lines.say('the guest was resumed externally during a checkpoint, which is discarded')
       },
     })
     this.#pacing = new GuestPacing(
@@ -138,7 +138,7 @@ export class EpochLoop {
   pausedByOther(): void {
     if (this.#isPausedByOther) return
     this.#isPausedByOther = true
-    this.#deps.lines.say('somebody paused the guest: no epochs until it is continued')
+    this.#deps.lines.say('the guest was paused externally: no checkpoints until it resumes')
     this.wake()
   }
 
@@ -148,7 +148,7 @@ export class EpochLoop {
     this.#pacing.continuedByOther()
     if (!this.#isPausedByOther) return
     this.#isPausedByOther = false
-    this.#deps.lines.say('the guest was continued')
+    this.#deps.lines.say('the guest was resumed')
     this.wake()
   }
 
@@ -167,7 +167,7 @@ export class EpochLoop {
    */
   async leave(to?: NodeId, stopped: Leaving['stopped'] = () => {}): Promise<LastEpoch> {
     const { clock } = this.#deps
-    if (this.#leaving !== undefined) throw new NotMovedError('the guest is leaving already')
+    if (this.#leaving !== undefined) throw new NotMovedError('the guest is already being moved or shut down')
     const leaving = { ...Promise.withResolvers<LastEpoch>(), to, stopped }
     this.#leaving = leaving
     const endsAt = to === undefined ? Infinity : this.#pacing.converge()
@@ -175,7 +175,7 @@ export class EpochLoop {
     const cancel = clock.schedule(endsAt, () => {
       // The final checkpoint is small, so either it arrives soon or the standby is lost.
       if (this.#isLast) return
-      this.stay(new NotMovedError(`the guest writes faster than ${to} takes it: it stays`))
+      this.stay(new NotMovedError(`the guest writes faster than ${to} can receive: it stays`))
     })
     try {
       return await leaving.promise
@@ -261,7 +261,7 @@ export class EpochLoop {
 
   /** Fails a pending {@link leave}, because no standby will get the final checkpoint. */
   #missing(): void {
-    this.stay(new NotInSyncError('nobody else holds all of the guest: it stays'))
+    this.stay(new NotInSyncError('no standby has the last checkpoint: it stays'))
   }
 
   /** Sends a checkpoint and waits for all in-sync standbys. Returns undefined if none has it. */

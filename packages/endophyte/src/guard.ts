@@ -316,7 +316,7 @@ class SpawnedProcess implements GuardedProcess {
   setWill(will: Uint8Array | undefined, heirs: readonly SocketPlace[]): void {
     const length = will?.length ?? 0
     if (length > WILL_BYTES_MAX || heirs.length > HEIRS_MAX) {
-      throw new RangeError(`a will has ${length} bytes for ${heirs.length} heirs: too much`)
+      throw new RangeError(`will is too large: ${length} bytes for ${heirs.length} recipients`)
     }
     const places = heirs.map(encodeHeir)
     if (this.#words.length === 0) return
@@ -342,7 +342,7 @@ function encodeAddress(host: string): readonly number[] {
   if (isIPv4(host))
     return [...new Array<number>(10).fill(0), 0xff, 0xff, ...host.split('.').map(Number)]
   // A zone, as in fe80::1%eth0, does not fit into 16 bytes.
-  if (!isIPv6(host) || host.includes('%')) throw new RangeError(`${host} is no IP address`)
+  if (!isIPv6(host) || host.includes('%')) throw new RangeError(`${host} is not an IP address`)
   // URL normalises the address, which removes any dotted IPv4 part.
   const [left = '', right] = new URL(`http://[${host}]`).hostname.slice(1, -1).split('::')
   const groups = (text: string): string[] => (text === '' ? [] : text.split(':'))

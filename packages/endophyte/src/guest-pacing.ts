@@ -29,9 +29,9 @@ const COMPRESSIONS = { off: 'none', adaptive: 'lz4', on: 'zstd' } as const
 /** The status text for each pacing state while the standbys lag behind. */
 const LINES: Readonly<Record<Pacing['state'], string>> = {
   normal: 'it is slowed down',
-  paused: 'it stands still until they do',
+  paused: 'it is paused until they do',
   degraded: 'its output waits for longer than usual',
-  'best-effort': 'its output is seen before they hold it, and a failover may undo it',
+  'best-effort': 'its output is released before they have it, and a failover may undo it',
 }
 
 export interface GuestPacingDeps {
@@ -187,7 +187,7 @@ export class GuestPacing {
     if (!this.#isBehind || this.#peak > 0) return
     this.#isBehind = false
     for (const state of Object.keys(LINES)) this.#deps.lines.over(`pacing ${state}`)
-    this.#deps.lines.say('the backups keep up with the guest again')
+    this.#deps.lines.say('the standbys keep up with the guest again')
   }
 
   /** Reports that the guest was resumed externally. */
@@ -225,7 +225,7 @@ export class GuestPacing {
     const { state, intensity, profile } = pacing
     if (state !== 'normal' || intensity > 0) {
       this.#isBehind = true
-      const text = `the backups do not keep up with the guest: ${LINES[state]}`
+      const text = `the standbys do not keep up with the guest: ${LINES[state]}`
       this.#deps.lines.say(text, `pacing ${state}`)
     }
     const told = this.#told

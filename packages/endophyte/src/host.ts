@@ -87,8 +87,8 @@ export class VmHost extends TypedTarget<EndophyteEvents> implements EndophyteHos
     // The standbys have the guest's memory, which a fresh boot would discard.
     if (last?.state === 'running' && !fromDisk) {
       throw new NotInSyncError(
-        `${vm} runs or has died under lease epoch ${view.epoch}: it is not ` +
-          'started from nothing a second time',
+        `${vm} is running or has failed under lease epoch ${view.epoch}: a fresh ` +
+          'boot would discard its memory',
       )
     }
     const machine = this.#makeMachine('run')
@@ -190,7 +190,7 @@ export class VmHost extends TypedTarget<EndophyteEvents> implements EndophyteHos
 
   async handOver(to: NodeId): Promise<void> {
     if (this.#active?.inSync.includes(to) !== true) {
-      throw new NotInSyncError(`${to} does not hold the guest of ${this.#config.vm}`)
+      throw new NotInSyncError(`${to} is not an in-sync standby of ${this.#config.vm}`)
     }
     const last = await this.#active.handOver(to)
     const followed = this.#follow(last, to)
@@ -226,7 +226,7 @@ export class VmHost extends TypedTarget<EndophyteEvents> implements EndophyteHos
         port?.activate({ fencing: lease.epoch, from }, { signal }),
       ])
     })
-    throw new NotMovedError(`${to} did not go on with the guest`)
+    throw new NotMovedError(`${to} did not resume the guest`)
   }
 
   async stop(): Promise<void> {

@@ -43,8 +43,8 @@ export interface OutputCommitDeps {
 }
 
 const UNPROTECTED_LINES: Readonly<Record<UnprotectedPolicy, string>> = {
-  continue: 'unprotected: nobody else holds the guest, which is lost if this host dies',
-  hold: 'unprotected: what the guest says waits until a backup holds it',
+  continue: 'unprotected: no standby is in sync, so the guest is lost if this host fails',
+  hold: 'unprotected: output waits until a standby is in sync',
 }
 
 /**
@@ -105,7 +105,7 @@ export class OutputCommit {
       })
     }
     if (this.#protection.hasDeparted && this.inSync.includes(to)) return
-    throw new NotMovedError(`the lease does not say in time that the guest moves to ${to}`)
+    throw new NotMovedError(`the move to ${to} was not recorded in the lease in time`)
   }
 
   /**
@@ -161,7 +161,7 @@ export class OutputCommit {
     const wasFull = this.#output.isFull
     this.#show(this.#output.print(lines))
     if (this.#output.isFull && !wasFull) {
-      this.#deps.lines.say('too much output waits for the backups: what comes now is dropped')
+      this.#deps.lines.say('too much output waits for the standbys: further lines are dropped')
     }
     if (this.isWaiting) this.#deps.waiting()
   }
@@ -266,7 +266,7 @@ export class OutputCommit {
     this.#deps.lines.say(
       isUnprotected
         ? UNPROTECTED_LINES[this.#deps.unprotected]
-        : `protected again: ${members.join(', ')} holds the guest`,
+        : `protected again: in sync with ${members.join(', ')}`,
     )
   }
 

@@ -44,7 +44,7 @@ export class VcpuQuota {
    */
   static open(pid: number, threads: readonly number[]): VcpuQuota {
     const place = findPlace()
-    if (place === undefined) throw new Error('no control group for processor time is mounted')
+    if (place === undefined) throw new Error('no cgroup with the CPU controller is mounted')
     const { version, folder: parent } = place
     const folder = join(parent, `${GROUP_PREFIX}${pid}`)
     mkdirSync(folder)

@@ -137,7 +137,7 @@ describe('a guest with a disk', () => {
     const backup = await world.backup('b')
     world.hasDisk = true
     const active = await world.active('a', ['b'])
-    const line = 'b does not follow the disk of the guest: the backup has no disk'
+    const line = "b could not resync the guest's disk: the standby has no disk"
     await active.until(line, () => active.status.includes(line))
     expect(active.inSync).toEqual([])
     expect(backup.told('applied')).toEqual([])

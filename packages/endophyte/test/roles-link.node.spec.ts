@@ -65,5 +65,5 @@ it('a backup does not wait for the link to break when the lease is given back', 
   active.machine.pauseByOther()
   connect(world.server.socketPath).end(active.machine.lastWord).resume()
   await backup.until('the takeover', () => backup.told('takeover').length > 0)
-  expect(backup.status).toContain('the active is missed: its lease was given back')
+  expect(backup.status).toContain('lost contact with the active host: its lease was released')
 })

@@ -55,7 +55,7 @@ describe('a guest that cannot be moved runs on', () => {
     await active.until('a near backup', () => active.host.stats()?.pacing.profile === 'low')
     await expect(active.host.handOver(b)).rejects.toMatchObject({
       ...NOT_MOVED,
-      message: 'the guest writes faster than b takes it: it stays',
+      message: 'the guest writes faster than b can receive: it stays',
     })
     await active.until('full speed', () => active.machine.intensity === 0)
     const moving = active.host.handOver(b)

@@ -6,7 +6,7 @@ import { type Blockade, makeRoleWorld, type RoleNode, type RoleWorld } from './r
 
 /** Half of what the guest writes: it is full soon, whatever the profile. */
 const SMALL = { bufferBytes: 32 * PAGE_BYTES, throttle: { threshold: 0, max: 0.5 } } as const
-const BEHIND = 'the backups do not keep up with the guest: '
+const BEHIND = 'the standbys do not keep up with the guest: '
 
 async function pairWith(
   config: Partial<VmConfig>,
@@ -70,10 +70,10 @@ describe('a guest that writes faster than its backup takes', () => {
     expect(active.machine.count).toBe(count)
     blocked.end()
     await becomes(active, 'normal')
-    const keepsUp = 'the backups keep up with the guest again'
+    const keepsUp = 'the standbys keep up with the guest again'
     await active.until('the last line', () => active.status.includes(keepsUp))
     await active.until('full speed', () => active.machine.intensity === 0)
-    expect(active.status).toContain(`${BEHIND}it stands still until they do`)
+    expect(active.status).toContain(`${BEHIND}it is paused until they do`)
     await active.shows(5)
     active.machine.die('SIGKILL')
     await world.takenOverBy(backup)
@@ -103,7 +103,7 @@ describe('a guest that writes faster than its backup takes', () => {
     await becomes(active, 'best-effort')
     await active.shows(10)
     expect(active.status).toContain(
-      `${BEHIND}its output is seen before they hold it, and a failover may undo it`,
+      `${BEHIND}its output is released before they have it, and a failover may undo it`,
     )
     blocked.end()
     // What comes now waits again.

@@ -49,9 +49,9 @@ describe('an active tells', () => {
     await active.protectedBy('c')
     await active.shows(5)
     expect(active.status).toEqual([
-      expect.stringMatching(/^b is no backup any more: .+/),
-      'unprotected: nobody else holds the guest, which is lost if this host dies',
-      'protected again: c holds the guest',
+      expect.stringMatching(/^b is no longer a standby: .+/),
+      'unprotected: no standby is in sync, so the guest is lost if this host fails',
+      'protected again: in sync with c',
     ])
   })
 
@@ -63,7 +63,7 @@ describe('an active tells', () => {
     await b.crash()
     await active.protectedBy('c')
     await active.shows(5)
-    expect(active.status).toEqual([expect.stringMatching(/^b is no backup any more: .+/)])
+    expect(active.status).toEqual([expect.stringMatching(/^b is no longer a standby: .+/)])
   })
 
   it('once that the record cannot be updated, and again after it could', async () => {
@@ -94,7 +94,7 @@ describe('a backup tells', () => {
     backup.isFailingReads = false
     await world.takenOverBy(backup)
     expect(count(backup, /^the lease server does not answer, trying again$/)).toBe(1)
-    expect(count(backup, /^the active is missed: /)).toBe(1)
+    expect(count(backup, /^lost contact with the active host: /)).toBe(1)
   })
 })
 

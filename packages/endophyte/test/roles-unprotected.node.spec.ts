@@ -3,7 +3,7 @@ import { connect } from 'node:net'
 import { describe, expect, it } from 'vitest'
 import { makeRoleWorld, type RoleNode, type RoleWorld } from './role-kit.ts'
 
-const WAITS = 'unprotected: what the guest says waits until a backup holds it'
+const WAITS = 'unprotected: output waits until a standby is in sync'
 
 async function makeHoldingWorld({ hasDisk = false } = {}): Promise<RoleWorld> {
   const world = await makeRoleWorld()

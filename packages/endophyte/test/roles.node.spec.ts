@@ -78,7 +78,7 @@ describe('no takeover', () => {
     await active.until('its return', () => active.told('backup').at(-1)?.phase === 'filling')
     await active.crash()
     const refusal = await again.until('its refusal', () => again.told('refused-takeover').at(0))
-    expect(refusal.text).toBe(`b holds no complete epoch of ${VM}: it does not take over`)
+    expect(refusal.text).toBe(`b has no complete checkpoint of ${VM}: it does not take over`)
     expect(again.told('takeover')).toEqual([])
     stuck.resolve()
   })
@@ -141,10 +141,10 @@ describe('an active', () => {
     active.host.setPeers(['b' as RoleNode['id']])
     await world.backup('c') // takes a while
     const resumedAt = world.clock.now()
-    expect(active.status).toEqual(['somebody paused the guest: no epochs until it is continued'])
+    expect(active.status).toEqual(['the guest was paused externally: no checkpoints until it resumes'])
     active.machine.resumeByOther()
     await active.until('more epochs', () => active.told('epoch').length > length + 2)
-    expect(active.status.slice(1)).toEqual(['the guest was continued'])
+    expect(active.status.slice(1)).toEqual(['the guest was resumed'])
     const times = active.told('epoch').map(({ startedAt }) => startedAt)
     expect(times.filter((at) => at >= pausedAt && at < resumedAt)).toEqual([])
     await active.crash()
@@ -173,7 +173,7 @@ describe('an active', () => {
       return undefined
     }
     await active.until('the line', () =>
-      active.status.includes('somebody continued the guest during an epoch, which is given up'),
+      active.status.includes('the guest was resumed externally during a checkpoint, which is discarded'),
     )
     await active.shows(5)
     await active.crash()
@@ -404,8 +404,8 @@ describe('a host', () => {
     await expect(other.host.startActive()).rejects.toMatchObject({
       code: 'ERR_ENDOPHYTE_NOT_IN_SYNC',
       message:
-        `${VM} runs or has died under lease epoch 1: it is not started from nothing a ` +
-        'second time',
+        `${VM} is running or has failed under lease epoch 1: a fresh boot would ` +
+        'discard its memory',
     })
     expect(other.hasMachine).toBe(false)
     await active.shows(1)

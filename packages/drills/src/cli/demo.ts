@@ -37,7 +37,7 @@ async function showGuestAlone(
   context: CommandContext,
   why: string,
 ): Promise<number> {
-  context.progress(`no network of machines can be made here (${why}): this shows a guest alone`)
+  context.progress(`cannot create a test network (${why}): running the memory drill instead`)
   const { runDemo } = await import('../demo/run-demo.ts')
   const code = await runDemo({ ...GUEST_ALONE, ...options }, { ...context, result: () => {} })
   const missing = `that connections survive cannot be shown here: ${why}`

@@ -250,11 +250,11 @@ async function failover(options: FailoverOptions, context: CommandContext): Prom
   const { running = false, two = false } = options
   const { deaths = two ? DEATHS_OF_TWO : running ? DEATHS_OF_RUNNING : DEATHS_OF_PAIR } = options
   if (two && deaths.some((death) => !DEATHS_OF_TWO.includes(death))) {
-    throw new UsageError(`--two has deaths ${DEATHS_OF_TWO.join(', ')}`)
+    throw new UsageError(`with --two, --deaths accepts only ${DEATHS_OF_TWO.join(', ')}`)
   }
   const init = { ...options, deaths }
   if (deaths.includes('both') && options.backups < 2) {
-    throw new UsageError('--deaths both needs --standbys 2: one more must live')
+    throw new UsageError('--deaths both needs --standbys 2: one standby must survive')
   }
   if (running) checkRunning(init)
   else if (options.dataDir ?? options.configDir) {
@@ -273,7 +273,7 @@ async function reboot(options: FailoverOptions, context: CommandContext): Promis
     throw new UsageError('--survive disk takes only --kills, --deaths, --seconds and --standbys')
   }
   if (deaths.some((death) => !DEATHS_OF_DISK.includes(death))) {
-    throw new UsageError(`--survive disk has deaths ${DEATHS_OF_DISK.join(', ')}`)
+    throw new UsageError(`with --survive disk, --deaths accepts only ${DEATHS_OF_DISK.join(', ')}`)
   }
   return await contained('reboot', describeReboots)({ ...options, deaths }, context)
 }
@@ -283,10 +283,10 @@ function checkRunning({ deaths, delay, qemu }: FailoverInit): void {
   const other = deaths.find((death) => !DEATHS_OF_RUNNING.includes(death))
   if (other !== undefined) {
     const possible = DEATHS_OF_RUNNING.join(' and ')
-    throw new UsageError(`--running has deaths ${possible}: ${other} needs machines of its own`)
+    throw new UsageError(`with --running, --deaths accepts only ${possible}, not ${other}`)
   }
-  if (qemu.length > 0) throw new UsageError('--qemu is for machines of its own, without --running')
-  if (delay > 0) throw new UsageError('--delay is for machines of its own, without --running')
+  if (qemu.length > 0) throw new UsageError('--qemu cannot be used with --running')
+  if (delay > 0) throw new UsageError('--delay cannot be used with --running')
 }
 
 /** The name that users type for a key. Reports keep the released key `backup`. */

@@ -57,7 +57,7 @@ export class BlockLedger {
     const [known = 0, flushed = 0] = [this.#known[block], this.#flushed[block]]
     const version = versionIn(block, bytes)
     if (version === undefined || version > this.#lastVersion) {
-      return { kind: 'damaged', words: `block ${block} holds what nobody wrote there` }
+      return { kind: 'damaged', words: `block ${block} holds data that was never written to it` }
     }
     if (version === known || this.#open.get(block)?.includes(version)) {
       this.written(block, version)

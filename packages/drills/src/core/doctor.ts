@@ -199,12 +199,12 @@ function checkAccelerator({ accelerator }: DoctorFacts): DoctorCheck {
 function checkMemory({ memoryAvailableBytes }: DoctorFacts): DoctorCheck {
   const name = 'memory'
   if (memoryAvailableBytes === undefined) {
-    return { name, status: 'warn', detail: 'the kernel does not tell how much is free' }
+    return { name, status: 'warn', detail: 'the kernel does not report free memory' }
   }
   const available = Math.floor(memoryAvailableBytes / MEBIBYTE)
   const detail =
     `${available} MiB available: runs a VM of up to ${largestGuest(available, 'active')} MiB, or ` +
-    `holds the copy of one of up to ${largestGuest(available, 'backup')} MiB`
+    `is the standby for one of up to ${largestGuest(available, 'backup')} MiB`
   if (memoryAvailableBytes >= MEMORY_NEEDED_BYTES) return { name, status: 'ok', detail }
   const isTooSmall = memoryAvailableBytes < MEMORY_LEAST_BYTES
   return {
@@ -220,36 +220,36 @@ function checkMemory({ memoryAvailableBytes }: DoctorFacts): DoctorCheck {
 function checkNetwork({ whyNoNetwork }: DoctorFacts): DoctorCheck {
   const name = 'network'
   if (whyNoNetwork === '') {
-    return { name, status: 'ok', detail: 'machines and VMs can be connected on this one' }
+    return { name, status: 'ok', detail: 'a test network can be created' }
   }
   return {
     name,
     status: 'warn',
-    detail: `no machines can be connected on this one: ${whyNoNetwork}`,
-    fix: 'run the demo as root; else it shows a guest alone',
+    detail: `cannot create a test network: ${whyNoNetwork}`,
+    fix: 'run the demo as root; otherwise it runs only the memory drill',
   }
 }
 
 function checkGateway({ isRoot, hasPasst }: DoctorFacts): DoctorCheck {
   const name = 'gateway'
   const way = isRoot ? 'a network interface' : 'ports of this machine'
-  if (hasPasst) return { name, status: 'ok', detail: `can lead to VMs, by ${way}` }
+  if (hasPasst) return { name, status: 'ok', detail: `can connect to VMs through ${way}` }
   const detail = isRoot
     ? 'passt is not installed, so projects reach no registry and no Internet'
-    : 'cannot lead to VMs without root'
+    : 'cannot connect to VMs without root'
   return { name, status: 'warn', detail, fix: 'sudo apt-get install passt' }
 }
 
 function checkMemoryFile({ memoryFile }: DoctorFacts): DoctorCheck {
   const name = '/dev/shm'
   if ('problem' in memoryFile) return failed(name, memoryFile)
-  return { name, status: 'ok', detail: 'takes files without a name' }
+  return { name, status: 'ok', detail: 'supports unnamed files' }
 }
 
 function checkTemporaryFolder({ temporaryFolder }: DoctorFacts): DoctorCheck {
   const name = 'TMPDIR'
   if ('problem' in temporaryFolder) return failed(name, temporaryFolder)
-  return { name, status: 'ok', detail: `${temporaryFolder.value} takes the demo's folder` }
+  return { name, status: 'ok', detail: `${temporaryFolder.value} has room for the demo` }
 }
 
 function checkUser({ isRoot }: DoctorFacts): DoctorCheck {
@@ -262,7 +262,7 @@ function checkUser({ isRoot }: DoctorFacts): DoctorCheck {
 function checkPageSize({ pageBytes }: DoctorFacts): DoctorCheck {
   const name = 'page size'
   if (pageBytes === undefined) {
-    return { name, status: 'warn', detail: 'the kernel does not tell it' }
+    return { name, status: 'warn', detail: 'the kernel does not report it' }
   }
   return { name, status: 'ok', detail: `${pageBytes} bytes` }
 }

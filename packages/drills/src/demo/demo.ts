@@ -113,7 +113,7 @@ export class Demo implements AsyncDisposable {
     let backup = this.#cluster.startHost('backup')
     context.progress(
       `${active.id} (pid ${active.pid}) boots a guest of ${this.#options.memory} MiB; ` +
-        `${backup.id} (pid ${backup.pid}) is to be its backup`,
+        `${backup.id} (pid ${backup.pid}) will be its standby`,
     )
     await active.until(() => active.firstTick, this.#patience(), 'the first output of the guest')
     await this.#protect(active, backup)
@@ -233,7 +233,7 @@ export class Demo implements AsyncDisposable {
         return clock.now() - startedAt >= ms && active.lastEpoch?.name !== before
       },
       this.#patience(ms),
-      'an epoch',
+      'a checkpoint',
     )
     this.#protectedMs += clock.now() - startedAt
     this.#protectedEpochs += this.#epochs.length - count
@@ -248,7 +248,7 @@ export class Demo implements AsyncDisposable {
       clock.now() - before.at >= HANG.ms && this.#epochs.length - before.epochs >= HANG.epochs
     const patience = this.#patience(HANG.epochs * this.#options.interval)
     await active.until(() => hasCounted() || isLate(), patience, 'output of the guest')
-    if (!hasCounted()) this.#failures.push(`the guest hangs: its counter stands at ${before.tick}`)
+    if (!hasCounted()) this.#failures.push(`the guest hangs: its counter is stuck at ${before.tick}`)
   }
 
   async #kill(
@@ -270,7 +270,7 @@ export class Demo implements AsyncDisposable {
         return ++hashed >= HASHED_EPOCHS_MIN
       },
       this.#patience(),
-      'an epoch with page hashes',
+      'a checkpoint with page hashes',
     )
     // Kill at a random point: during a pause, during a transfer, or between checkpoints.
     await this.#wait(this.#draw(this.#options.interval * 2))
@@ -325,7 +325,7 @@ export class Demo implements AsyncDisposable {
   ): number {
     const applied = backup.lastApplied
     if (applied?.name !== epoch || applied.mismatchPages === undefined) {
-      this.#failures.push(`epoch ${epoch} was not compared`)
+      this.#failures.push(`checkpoint ${epoch} was not compared`)
       return 0
     }
     if (afterLoad === undefined) this.#failures.push('the loaded memory was not compared')
@@ -337,7 +337,7 @@ export class Demo implements AsyncDisposable {
   /** Checks that the killed guest uses no CPU time after its lease has gone to another host. */
   async #watch(): Promise<void> {
     await this.#wait(WATCH_MS)
-    if (this.#afterlife === undefined) this.#failures.push('the dead copy was not watched')
+    if (this.#afterlife === undefined) this.#failures.push('the killed guest was not watched')
     else if (this.#afterlife.hasRun) this.#secondCopies++
   }
 

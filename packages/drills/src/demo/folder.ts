@@ -29,7 +29,7 @@ export async function createDemoFolder(parent: string = tmpdir()): Promise<DemoF
     throw notReady(
       within,
       `has a path that is ${bytes - SOCKET_PATH_BYTES_MAX} bytes too long for sockets in it`,
-      'set TMPDIR to a folder with a shorter path',
+      'set TMPDIR to a directory with a shorter path',
     )
   }
   let path: string | undefined
@@ -54,15 +54,15 @@ function explain(folder: string, cause: NodeJS.ErrnoException): NotReadyError {
     return notReady(folder, 'does not exist', `mkdir -p ${folder}, or set TMPDIR`, cause)
   }
   if (['ENOSPC', 'EDQUOT'].includes(code)) {
-    const fix = 'free some, or set TMPDIR to a folder with room'
+    const fix = 'free some, or set TMPDIR to a directory with room'
     return notReady(folder, `has no room for ${ROOM_BYTES / 1_048_576} MiB`, fix, cause)
   }
-  const fix = 'set TMPDIR to a folder that you may write'
+  const fix = 'set TMPDIR to a writable directory'
   return notReady(folder, `cannot be written (${code})`, fix, cause)
 }
 
 function notReady(folder: string, problem: string, fix: string, cause?: Error): NotReadyError {
-  return new NotReadyError(`the temporary folder ${folder} ${problem}`, { fix, cause })
+  return new NotReadyError(`the temporary directory ${folder} ${problem}`, { fix, cause })
 }
 
 /** Removes the directories left by this user's killed demos: see {@link sweepOwnFolders}. */

@@ -71,7 +71,7 @@ export function makeReport(findings: DemoFindings): DemoReport {
   const failures = [...findings.failures]
   if (kills.length < killsWanted) failures.push(`${kills.length} of ${killsWanted} kills survived`)
   if (guestErrors > 0) failures.push(`the guest found ${guestErrors} errors in its memory`)
-  if (ramMismatchPages > 0) failures.push(`${ramMismatchPages} pages differed on a backup`)
+  if (ramMismatchPages > 0) failures.push(`${ramMismatchPages} pages differed on a standby`)
   if (secondCopies > 0) failures.push('a second copy of the guest was running')
   const pauses = epochs.filter(({ isHashed }) => !isHashed).map(({ pauseMs }) => pauseMs)
   return {
@@ -101,11 +101,11 @@ export function makeReport(findings: DemoFindings): DemoReport {
 export function describeReport(report: DemoReport): readonly string[] {
   const { epochs, kills, pauseMsMedian, pauseMsP99, lagMsMedian } = report
   const totals = kills.map(({ totalMs }) => totalMs)
-  const deaths = kills.length === 1 ? '1 death' : `${kills.length} deaths`
+  const deaths = kills.length === 1 ? '1 failure' : `${kills.length} failures`
   return [
-    `${epochs} epochs acknowledged, ${report.epochsPerSecond} per second; ` +
+    `${epochs} checkpoints acknowledged, ${report.epochsPerSecond} per second; ` +
       `pause median ${pauseMsMedian} ms, 99 % below ${pauseMsP99} ms; ` +
-      `lag until backups hold it ${lagMsMedian} ms; ` +
+      `replication lag ${lagMsMedian} ms; ` +
       `${Math.round(report.bytesPerEpochMedian / 1024)} KiB each`,
     ...(kills.length > 0
       ? [

@@ -92,7 +92,7 @@ function checkLog(path: string): void {
   try {
     accessSync(dirname(path), constants.W_OK | constants.X_OK)
     const status = statSync(path, { throwIfNoEntry: false })
-    if (status?.isDirectory() === true) throw new UsageError(`--log ${path} is a folder`)
+    if (status?.isDirectory() === true) throw new UsageError(`--log ${path} is a directory`)
     // A slow or missing reader would block the end of the demo.
     if (status?.isFIFO() === true || status?.isSocket() === true) {
       throw new UsageError(`--log ${path} is a pipe; give a file`)

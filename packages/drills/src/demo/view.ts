@@ -45,7 +45,7 @@ export class LiveView {
     this.#drawnAt = now
     this.#epochs = 0
     const line =
-      `${host.id}  epoch ${epoch.name}  ${rate.toFixed(1)}/s  ` +
+      `${host.id}  checkpoint ${epoch.name}  ${rate.toFixed(1)}/s  ` +
       `pause ${epoch.pauseMs.toFixed(1)} ms  lag ${epoch.lagMs.toFixed(1)} ms  ` +
       `${epoch.dirtyPages} pages  ${Math.round(epoch.bytes / 1024)} KiB  ` +
       `counter ${host.lastTick?.tick ?? '-'}`
@@ -96,9 +96,9 @@ export function describeKill(
   const at = (ms: number): string => `${ms} ms`.padStart(9)
   return [
     `${at(0)}  killed, the last counter it printed was ${lastTick ?? 'none'}`,
-    `${at(detectMs)}  death detected`,
+    `${at(detectMs)}  failure detected`,
     `${at(detectMs + leaseMs)}  lease ${takeover.fencing} granted`,
-    `${at(detectMs + leaseMs + loadMs)}  epoch ${takeover.epoch} loaded`,
+    `${at(detectMs + leaseMs + loadMs)}  checkpoint ${takeover.epoch} loaded`,
     `${at(totalMs)}  first output of the guest: counter ${firstTick}${behind(lastTick, firstTick)}`,
   ]
 }
@@ -107,5 +107,5 @@ export function describeKill(
 function behind(lastTick: number | undefined, firstTick: number): string {
   const again = (lastTick ?? 0) - firstTick + 1
   if (again <= 0) return ''
-  return `; since the checkpoint the dead copy had counted ${again}, which is done again`
+  return `; since the checkpoint the killed guest had counted ${again}, which is repeated`
 }

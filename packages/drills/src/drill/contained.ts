@@ -101,8 +101,8 @@ export async function drillContained<Drill extends Name>(
   if (image !== undefined) await probeQemu({ signal })
   const why = whyNotContained()
   if (why !== '') {
-    throw new NotReadyError(`no network of machines can be made here: ${why}`, {
-      fix: 'run it as root, or see the memory of a guest alone: mycelium drill memory',
+    throw new NotReadyError(`cannot create a test network: ${why}`, {
+      fix: 'run it as root, or test only memory replication: mycelium drill memory',
     })
   }
   if (image === 'compose') await prepareShop({ signal, onProgress: note })

@@ -32,7 +32,7 @@ export class DatabaseNetwork implements AsyncDisposable {
       return new DrillNode({ name: `node-${at + 1}`, place, folder, signal, args })
     })
     const [gateway] = nodes
-    if (gateway === undefined) throw new TypeError('there are no places')
+    if (gateway === undefined) throw new TypeError('the test network has no machines')
     this.gateway = gateway
     this.#gatewayPrefix = places[0]?.prefix ?? []
     this.formation = new Formation({ signal, progress }, { nodes, slack })
@@ -71,7 +71,7 @@ export class DatabaseNetwork implements AsyncDisposable {
     }
     // Errors are retried, because the Raft leader may have failed with the VM's host.
     await this.formation.wait(() => look().catch(String), what, timeoutMs)
-    if (host === undefined) throw new BrokenPromiseError('nobody runs the VM')
+    if (host === undefined) throw new BrokenPromiseError('no node runs the VM')
     return host
   }
 

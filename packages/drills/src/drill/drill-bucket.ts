@@ -25,7 +25,7 @@ export class DrillBucket {
     await formation.waitVoters()
     const listens = (): Promise<string | undefined> =>
       Promise.resolve(this.#url === undefined ? this.#child.complaint : undefined)
-    await formation.wait(listens, 'the start of the place')
+    await formation.wait(listens, 'the start of the witness')
     await formation.nodes[0]?.command('place.add', { url: this.#url ?? '' })
     await waitWhole(formation)
   }

@@ -150,7 +150,7 @@ export class DrillNode implements AsyncDisposable {
 
   #signalAll(signal: NodeJS.Signals): void {
     const { place } = this.#init
-    if (!place.signalAll) throw new TypeError(`${this.name} is no machine of its own`)
+    if (!place.signalAll) throw new TypeError(`${this.name} has no network namespace of its own`)
     place.signalAll(signal)
   }
 

@@ -106,11 +106,11 @@ export class DrilledVolume {
   async check(): Promise<void> {
     await this.waitInSync()
     const { repairedBytes, lostBytes } = await this.#bounded(
-      'comparing the copies',
+      'comparing the replicas',
       this.owner.command('volume.scrub', { name }),
     )
     if (repairedBytes + lostBytes > 0) {
-      throw new BrokenPromiseError(`copies in sync differ in ${repairedBytes + lostBytes} bytes`)
+      throw new BrokenPromiseError(`in-sync replicas differ in ${repairedBytes + lostBytes} bytes`)
     }
     this.#user.readAll()
     await this.waitFlushes()

@@ -3,16 +3,16 @@ export const DEATHS = {
   host: 'SIGKILL to the host process and QEMU',
   node: 'SIGKILL to the daemon, the host process and QEMU',
   plug: 'it loses power: its links are cut, and everything on it is killed',
-  freeze: 'everything on it stands still for longer than its lease',
+  freeze: 'everything on it is paused for longer than its lease',
   daemon: 'SIGKILL to the daemon alone, without which the VM runs on',
-  move: 'it is asked to give the VM away, as before its maintenance',
+  move: 'the VM is migrated away, as before maintenance',
   failover: 'vm failover kills its host process',
-  cut: 'all its links are cut, and nobody is told',
-  mute: 'it hears all others, and nobody hears it',
+  cut: 'all its links are cut silently',
+  mute: 'it still receives, but all that it sends is dropped',
   machine: 'everything on it is killed, and its kernel ends the connections',
-  backup: 'SIGKILL to the host process and QEMU of a backup, in the middle of its work',
-  loss: 'the machine of a backup loses power, and stays off until another has replaced it',
-  both: 'SIGKILL to the host processes and QEMUs of the VM and of one of its backups',
+  backup: 'SIGKILL to the host process and QEMU of a standby, in the middle of its work',
+  loss: 'the machine of a standby loses power, and stays off until another has replaced it',
+  both: 'SIGKILL to the host processes and QEMUs of the VM and of one of its standbys',
 } as const
 
 export type Death = keyof typeof DEATHS

@@ -87,7 +87,7 @@ export function reportOf(
 /** Formats the report for the terminal. */
 export function describeFailovers(report: FailoverReport): readonly string[] {
   const { ok, kills, clientGapMs, acknowledged, missing, duplicated, failures } = report
-  const deaths = kills.length === 1 ? '1 death' : `${kills.length} deaths`
+  const deaths = kills.length === 1 ? '1 failure' : `${kills.length} failures`
   return [
     ...(acknowledged === null
       ? []
@@ -107,7 +107,7 @@ export function describeFailovers(report: FailoverReport): readonly string[] {
 function gapsByKind(kills: readonly DeathReport[]): readonly string[] {
   const nameOf = ({ how, ledPrimary, ranVm }: DeathReport): string =>
     how +
-    (ranVm === false ? ' of the backup' : '') +
+    (ranVm === false ? ' of the standby' : '') +
     (ledPrimary ? ', which led the shared state' : '')
   const names = [...new Set(kills.map(nameOf))]
   if (names.length < 2) return []

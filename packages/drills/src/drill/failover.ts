@@ -94,7 +94,7 @@ class FailoverDrill implements AsyncDisposable {
       return new DrillNode({ name: `node-${at + 1}`, place, folder, signal, args, programFolder })
     })
     const [gateway, place] = [nodes[last], wire.places[last]]
-    if (gateway === undefined || place === undefined) throw new TypeError('there are no places')
+    if (gateway === undefined || place === undefined) throw new TypeError('the test network has no machines')
     this.#gateway = gateway
     this.#gatewayPrefix = place.prefix
     this.#formation = new Formation({ signal, progress }, { nodes, slack: init.slack })
@@ -157,11 +157,11 @@ class FailoverDrill implements AsyncDisposable {
     const { name } = this.#gateway
     if (this.#pair === undefined) {
       await this.#formation.form()
-      note(`${name} makes a VM that runs Redis, and leads to it`)
+      note(`${name} creates a VM that runs Redis, and is its gateway`)
       return this.#gateway
     }
     await this.#pair.form(join(folder, 'place'))
-    note(`formed: 2 voters and a place; ${name} keeps no state, and leads to a VM that runs Redis`)
+    note(`formed: 2 voters and a witness; ${name} is a light node and the gateway of a Redis VM`)
     return this.#pair.authority
   }
 
@@ -183,7 +183,7 @@ class FailoverDrill implements AsyncDisposable {
     if (victim === host) return
     const { vm, here } = await this.#show(host)
     if (vm.epoch === before.vm.epoch && here?.qemuPid === before.here?.qemuPid) return
-    throw new BrokenPromiseError(`the guest of ${host.name} was stopped when the other died`)
+    throw new BrokenPromiseError(`the guest of ${host.name} was stopped when the standby failed`)
   }
 
   async #survive(
@@ -202,7 +202,7 @@ class FailoverDrill implements AsyncDisposable {
     const diedAt = clock.now()
     if (how === 'both') killHost(await this.#show(this.#nodeOf(backup)))
     const mend = await inflict(how, { victim, shown: here, asker: this.#gateway })
-    note(`${victim.name}, which ${hitsBackup ? 'waits for' : 'runs'} it: ${DEATHS[how]}`)
+    note(`${victim.name}, which ${hitsBackup ? 'is its standby' : 'runs it'}: ${DEATHS[how]}`)
     const hasStayed = how === 'daemon' || hitsBackup
     if (hitsBackup) await this.#missBackup(victim)
     const times = hasStayed ? UNSEEN : await this.#takeover(victim, diedAt)
@@ -227,8 +227,8 @@ class FailoverDrill implements AsyncDisposable {
   async #missBackup({ id, name }: DrillNode): Promise<void> {
     await this.#formation.wait(async () => {
       const { vm } = await this.#show(this.#gateway)
-      return vm.protectedBy.some((node) => node === id) ? 'it counts as one' : undefined
-    }, `the end of ${name} as a backup`)
+      return vm.protectedBy.some((node) => node === id) ? 'it is still in sync' : undefined
+    }, `the removal of ${name} as a standby`)
   }
 
   /** Checks that a restarted daemon adopts the host process that its predecessor started. */
@@ -267,9 +267,9 @@ class FailoverDrill implements AsyncDisposable {
       blackoutMs: blackoutMs === undefined ? null : Math.round(blackoutMs),
     }
     this.#deps.note(
-      `${survivor.name} goes on with it: missed after ${times.detectMs} ms, lease granted ` +
+      `${survivor.name} takes over: failure detected after ${times.detectMs} ms, lease granted ` +
         `${times.leaseMs} ms later, loaded in ${times.loadMs} ms` +
-        (times.blackoutMs === null ? '' : `; it stood still for ${times.blackoutMs} ms`),
+        (times.blackoutMs === null ? '' : `; it was paused for ${times.blackoutMs} ms`),
     )
     return times
   }
@@ -289,17 +289,17 @@ class FailoverDrill implements AsyncDisposable {
     const [active, backups] = [this.#nodeOf(vm.node), vm.protectedBy.map((id) => this.#nodeOf(id))]
     const names = backups.map(({ name }) => name).join(' and ')
     const seconds = (ms / 1_000).toFixed(1)
-    this.#deps.note(`protected after ${seconds} s: ${active.name} runs it, ${names} can go on`)
+    this.#deps.note(`protected after ${seconds} s: ${active.name} runs it, ${names} can take over`)
   }
 
   /** Reports the nodes that cannot run the VM, and checks that none of them is one of its hosts. */
   #judgeUnable({ hosts, unable = [] }: Shown['vm']): void {
     for (const { node, why } of unable) {
       const { name } = this.#nodeOf(node)
-      if (hosts.includes(node)) throw new BrokenPromiseError(`${name} holds a copy, though ${why}`)
+      if (hosts.includes(node)) throw new BrokenPromiseError(`${name} is one of its hosts, although ${why}`)
       if (this.#unable.has(node)) continue
       this.#unable.add(node)
-      this.#deps.note(`${name} holds no copy: ${why}`)
+      this.#deps.note(`${name} cannot be a standby: ${why}`)
     }
   }
 
@@ -354,7 +354,7 @@ class FailoverDrill implements AsyncDisposable {
 
   #nodeOf(id: string | undefined): DrillNode {
     const node = this.#formation.nodes.find((one) => one.id === id)
-    if (node === undefined) throw new BrokenPromiseError(`the VM is with ${id ?? 'nobody'}`)
+    if (node === undefined) throw new BrokenPromiseError(`the VM runs on ${id ?? 'no node'}`)
     return node
   }
 

@@ -62,9 +62,9 @@ export class Formation {
         const status = await node.look()
         if (status?.primary.isLeader) found = node
       }
-      return found === undefined ? 'nobody leads' : undefined
+      return found === undefined ? 'there is no leader' : undefined
     }, 'finding the leader')
-    if (found === undefined) throw new BrokenPromiseError('nobody leads')
+    if (found === undefined) throw new BrokenPromiseError('there is no leader')
     return found
   }
 
@@ -74,9 +74,9 @@ export class Formation {
       async () => {
         const looks = await Promise.all(this.nodes.map((node) => node.look()))
         const leader = this.nodes[looks.findIndex((status) => status?.primary.isLeader)]
-        if (leader === undefined) return 'nobody leads'
+        if (leader === undefined) return 'there is no leader'
         const members = await leader.command('members.list', {}).catch(() => undefined)
-        return members === undefined ? 'nobody answers' : this.#missingIn(members)
+        return members === undefined ? 'the leader does not respond' : this.#missingIn(members)
       },
       'all nodes voting',
       VOTERS_MS_MAX,

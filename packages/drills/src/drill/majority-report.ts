@@ -22,6 +22,6 @@ export function describeMajority(report: MajorityReport): readonly string[] {
       ? []
       : [`the guest was stopped after ${stopMs} ms; its lease was good for ${ttlMs} ms`]),
     ...(missing === null ? [] : [`${acknowledged} rows acknowledged, ${missing} missing`]),
-    ok ? 'ok: nobody ran it without a majority, and its disk has all' : failures.join('; '),
+    ok ? 'ok: the guest did not run without a majority, and no row was lost' : failures.join('; '),
   ]
 }

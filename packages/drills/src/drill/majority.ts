@@ -48,7 +48,7 @@ class MajorityDrill {
     const found = { ttlMs: VM_TTL_MS, stopMs: null, acknowledged: null, missing: null }
     const gateway = this.#network.gateway
     await this.#network.formation.form()
-    note(`${gateway.name} makes a VM that runs PostgreSQL, and leads to it`)
+    note(`${gateway.name} creates a VM that runs PostgreSQL, and is its gateway`)
     const wanted = { name: VM, image: VM_IMAGES.majority, backups: 1, ttlMs: VM_TTL_MS }
     const { accelerator: accel, address = '' } = (await gateway.command('vm.create', wanted)).vm
     try {
@@ -57,7 +57,7 @@ class MajorityDrill {
       await this.#network.until(hasWritten, `writing ${ROWS} rows`, BOOT_MS_MAX)
       note(`a client writes numbered rows to ${address}:${PORT}, which flushes each`)
       const host = await this.#network.waitProtected(1)
-      note(`${host.name} runs it, and another could go on with it`)
+      note(`${host.name} runs it, and a standby could take over`)
       const others = this.#network.formation.nodes.filter((node) => node !== host)
       const stopMs = await this.#loseMajority(host, others)
       await this.#regainMajority(others)
@@ -75,10 +75,10 @@ class MajorityDrill {
   async #loseMajority(host: DrillNode, others: readonly DrillNode[]): Promise<number> {
     const { here } = await host.command('vm.show', { name: VM })
     const { qemuPid } = here ?? {}
-    if (qemuPid === undefined) throw new BrokenPromiseError('nobody knows the process of the VM')
+    if (qemuPid === undefined) throw new BrokenPromiseError('the host reports no QEMU process')
     await Promise.all(others.map((node) => node.pullPlug()))
     const names = others.map(({ name }) => name).join(' and ')
-    this.#deps.note(`${names} die as by a power failure: nobody can renew the lease of the VM`)
+    this.#deps.note(`${names} lose power: the VM's lease cannot be renewed`)
     const hasEnded = (): string | undefined => (isAlive(qemuPid) ? 'it runs' : undefined)
     const stopMs = await this.#network.until(hasEnded, 'the end of the guest', STOP_MS_MAX)
     this.#deps.note(`${host.name} has stopped the guest after ${stopMs} ms`)

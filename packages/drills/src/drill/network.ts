@@ -80,7 +80,7 @@ class NetworkDrill implements AsyncDisposable {
     const make = (name: string): DrillNode => {
       const { folder } = init
       const place = places.shift()
-      if (!place) throw new Error('there is no place left')
+      if (!place) throw new Error('the test network has too few machines')
       const node = new DrillNode({ name, place, folder, signal: context.signal })
       this.#all.push(node)
       return node
@@ -124,7 +124,7 @@ class NetworkDrill implements AsyncDisposable {
     const isSmall = this.#members.length <= SMALL_NODES
     const timeoutMs = isSmall ? FORMATION_MS_MAX : LARGE_FORMATION_MS_MAX
     const formationMs = await this.#waitMesh('forming the network', timeoutMs * this.#init.slack)
-    this.#note(`formed in ${formationMs} ms: each sees all`, { formationMs })
+    this.#note(`formed in ${formationMs} ms: all nodes are connected`, { formationMs })
   }
 
   /** Checks that every member refuses the outsiders, without telling them why. */
@@ -144,7 +144,7 @@ class NetworkDrill implements AsyncDisposable {
     }
     await Promise.all([this.#foreigner, this.#stranger].map(mustKnowNothing))
     const refused = [...found].sort()
-    this.#note(`strangers were refused by all: ${refused.join(', ')}`, { refused })
+    this.#note(`outsiders were refused by all: ${refused.join(', ')}`, { refused })
   }
 
   /** Adds the reasons for refusals to `found`. Returns the members that have not refused yet. */
@@ -221,7 +221,7 @@ class NetworkDrill implements AsyncDisposable {
       REFUSED_MS_MAX * this.#init.slack,
     )
     const refused = [...this.#figures.refused, 'revoked'].sort()
-    this.#note(`${revoked.name} came again, and was told: revoked`, { refused })
+    this.#note(`${revoked.name} reconnected, and was told: revoked`, { refused })
   }
 
   /** Kills and restarts two members, including the founder, since no node may be essential. */
@@ -236,11 +236,11 @@ class NetworkDrill implements AsyncDisposable {
           const blind = looks.filter((status) => !status || connectedOf(status).has(node.id))
           return blind.length === 0 ? undefined : `${blind.length} have not noticed`
         },
-        `noticing the death of ${node.name}`,
+        `noticing the failure of ${node.name}`,
         timeoutMs,
       )
       node.up()
-      const elapsedMs = await this.#waitMesh(`healing after the death of ${node.name}`, timeoutMs)
+      const elapsedMs = await this.#waitMesh(`healing after the failure of ${node.name}`, timeoutMs)
       const healedMs = Math.max(elapsedMs, this.#figures.healedMs ?? 0)
       this.#note(`${node.name} was killed and started: healed after ${elapsedMs} ms`, { healedMs })
     }
@@ -255,7 +255,7 @@ class NetworkDrill implements AsyncDisposable {
   #waitStarted(node: DrillNode, isEnough: (status: NodeStatus) => boolean): Promise<number> {
     const look = async (): Promise<string | undefined> => {
       const status = await node.look()
-      if (!status) return 'nobody answers'
+      if (!status) return 'it does not respond'
       return isEnough(status) ? undefined : status.message
     }
     return this.#wait(look, `the start of ${node.name}`, START_MS_MAX * this.#init.slack)

@@ -4,17 +4,17 @@ export const PAIR_FAULTS = {
   freeze: 'frozen',
   unplug: 'cut off from everything',
   cut: 'cut off from the other',
-  restart: 'stopped in good order',
-  turns: 'killed, and back when the other is dead',
+  restart: 'stopped gracefully',
+  turns: 'killed, and restarted while the other is down',
 } as const
 
 export type PairFault = keyof typeof PAIR_FAULTS
 
 /** The conditions of the witness during a fault, with their descriptions. */
 export const WEATHERS = {
-  well: 'well',
+  well: 'healthy',
   slow: 'slow',
-  away: 'away',
+  away: 'unreachable',
   full: 'full',
   late: 'answering late',
   empty: 'not mounted at that machine',

@@ -34,14 +34,14 @@ export function figuresOf(faults: readonly PairOutcome[], of: PairTrial['role'])
 }
 
 export function describeTrial({ kind, role, place }: PairTrial): string {
-  return `${role} ${PAIR_FAULTS[kind]}, place ${WEATHERS[place]}`
+  return `${role} ${PAIR_FAULTS[kind]}, witness ${WEATHERS[place]}`
 }
 
 export function describePair(report: PairReport): readonly string[] {
   const { ok, faults, leader, follower, lost, problem = '' } = report
   const waited = faults.filter(({ writeAgainMs }) => writeAgainMs === null).length
   const words = ({ count, medianMs, worstMs }: DeathFigures): string =>
-    count === 0 ? '-' : `${count} deaths, writes after ${medianMs} ms (median), ${worstMs} at worst`
+    count === 0 ? '-' : `${count} failures, writes after ${medianMs} ms (median), ${worstMs} at worst`
   return [
     `faults     ${faults.length}; in ${waited} nothing was acknowledged, and status said why`,
     `calls      ${describeCalls(report)}${ok ? '; linearizable' : ''}`,

@@ -48,7 +48,7 @@ export async function waitWhole(formation: Formation): Promise<void> {
     const all = await Promise.all(formation.nodes.map(ask))
     const isWhole = all.every((said) => said?.pair?.mayDie.length === 2)
     return isWhole ? undefined : all.map((said) => said?.message ?? 'no answer').join('; ')
-  }, 'bearing a loss')
+  }, 'regaining fault tolerance')
 }
 
 /** Runs one trial, from a healthy pair to a healthy pair. May throw {@link BrokenPromiseError}. */
@@ -134,7 +134,7 @@ async function nextWrite(deps: TrialDeps, cast: Cast, { kind }: PairTrial): Prom
   const first = (): number | undefined =>
     deps.wroteAt(cast.other, from) ?? deps.wroteAt(cast.victim, from)
   const look = (): Promise<string | undefined> =>
-    Promise.resolve(first() === undefined ? 'status had said that it may happen' : undefined)
+    Promise.resolve(first() === undefined ? 'status had said that this failure is tolerated' : undefined)
   try {
     await deps.formation.wait(look, 'the next write', WRITE_MS_MAX)
   } catch (error) {

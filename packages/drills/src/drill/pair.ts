@@ -38,7 +38,7 @@ class PairDrill implements AsyncDisposable {
   constructor(init: PairDrillInit, deps: PairDeps & { readonly history: History }, wire: Wire) {
     const { folder, signal, note: progress } = deps
     const [store, ...machines] = wire.places
-    if (!store?.signalAll) throw new Error(`it needs machines, and is ${wire.description}`)
+    if (!store?.signalAll) throw new Error(`the drill needs network namespaces, but runs ${wire.description}`)
     const nodes = machines.map((place, at) => {
       return new DrillNode({ name: `node-${at + 1}`, place, folder, signal, args: ['--no-vms'] })
     })
@@ -52,7 +52,7 @@ class PairDrill implements AsyncDisposable {
     let doing = 'forming'
     try {
       await this.#bucket.form(this.#formation)
-      this.#deps.note('a bucket has the third vote: either machine may die')
+      this.#deps.note('a bucket is the witness: either machine may fail')
       let before: readonly string[] = []
       for (let index = 0; index < this.#init.faults; index++) {
         doing = `fault ${index + 1} (${describeTrial(trialOf(this.#init, index))})`

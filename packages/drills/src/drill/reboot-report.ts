@@ -35,7 +35,7 @@ export function describeReboots(report: RebootReport): readonly string[] {
     ...(bootMs === null ? [] : [`ordinary boot (${accel}): first commit after ${bootMs} ms`]),
     ...kills.map((death) => describeDeath(death, bootMs)),
     `${acknowledged} rows committed, ${missing} missing`,
-    ok ? 'ok: its disk has all, and no guest ran beside its successor' : failures.join('; '),
+    ok ? 'ok: no row was lost, and no guest ran beside its successor' : failures.join('; '),
   ]
 }
 

@@ -52,7 +52,7 @@ class RebootDrill implements AsyncDisposable {
     const { formation, gateway } = this.#network
     await formation.form()
     await this.#network.waitHosts(backups)
-    note(`${gateway.name} makes a VM that runs PostgreSQL on a volume, and leads to it`)
+    note(`${gateway.name} creates a VM that runs PostgreSQL on a volume, and is its gateway`)
     const wanted = { name: VM, image: VM_IMAGES.reboot, backups, survive: 'disk' } as const
     const { vm } = await gateway.command('vm.create', wanted)
     this.#address = vm.address ?? ''

@@ -23,7 +23,7 @@ export function describeService(report: ServiceReport): readonly string[] {
           `${links[0]} links, then ${links[1]}: longest gap of the download ${downloadGapMs} ms, ` +
             `of the WebSocket ${sessionGapMs} ms`,
         ]),
-    ...(requestMs === null ? [] : [`requests after the death of a machine: ${requestMs} ms`]),
+    ...(requestMs === null ? [] : [`requests after the failure of a machine: ${requestMs} ms`]),
     ok ? 'ok: no stream broke, and no request failed' : failures.join('; '),
   ]
 }

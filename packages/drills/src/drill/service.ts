@@ -55,7 +55,7 @@ class ServiceDrill implements AsyncDisposable {
     this.#places = places
     const create = (at: number, config: readonly string[] = []): DrillNode => {
       const place = places[at]
-      if (place?.other === undefined) throw new TypeError('there are no machines of their own')
+      if (place?.other === undefined) throw new TypeError('the drill needs network namespaces')
       const prefix = [...place.prefix, 'env', ...config]
       const args = ['--no-vms', '--listen', place.other.listen]
       return new DrillNode({
@@ -140,7 +140,7 @@ class ServiceDrill implements AsyncDisposable {
     note(`a download and a WebSocket go from ${this.#first.name} over ${LINKS} links`)
     await this.#relay.killDaemon()
     await this.#places[1]?.other?.setHeard(false)
-    note(`${this.#relay.name}, which leads one of them on, dies, and the network of another`)
+    note(`${this.#relay.name}, the relay of one link, is killed, and another link is cut`)
     const { downloadGapMs, sessionGapMs } = await streams.next('done', WAIT_MS_MAX)
     await this.#untilLinks(1)
     const gaps = {
@@ -154,7 +154,7 @@ class ServiceDrill implements AsyncDisposable {
   async #killInstance(streams: StreamClient): Promise<number> {
     const { note } = this.#deps
     await this.#first.pullPlug()
-    note(`the machine of ${this.#first.name} dies as by a power failure`)
+    note(`the machine of ${this.#first.name} loses power`)
     let slowestMs = 0
     for (let count = 0; count < REQUESTS; count++) {
       const { name, ms } = await streams.request(WAIT_MS_MAX)

@@ -67,6 +67,6 @@ export class VmPair {
         if (pair?.mayDie.length !== 2) return `${node.name}: ${message}`
       }
       return undefined
-    }, 'the third vote')
+    }, 'regaining fault tolerance')
   }
 }

@@ -1,17 +1,17 @@
 /** The kinds of failure that can hit a volume's machines, with their descriptions. */
 export const VOLUME_DEATHS = {
   'owner-kill': 'the owner is killed',
-  'copy-kill': 'a copy is killed',
-  'owner-freeze': 'the owner stands still beyond its lease',
-  'copy-freeze': 'a copy stands still',
+  'copy-kill': 'a replica is killed',
+  'owner-freeze': 'the owner is paused beyond its lease',
+  'copy-freeze': 'a replica is paused',
   'owner-cut': 'the owner is cut off',
-  'copy-cut': 'a copy is cut off',
-  'owner-mute': 'nobody hears the owner',
-  'copy-mute': 'nobody hears a copy',
-  'owner-stop': 'the owner is stopped in good order',
-  'copy-stop': 'a copy is stopped in good order',
-  'copy-wipe': 'a copy is killed, and returns without its files',
-  turns: 'a copy is killed, then the owner; the stale copy returns first and takes over',
+  'copy-cut': 'a replica is cut off',
+  'owner-mute': 'all that the owner sends is dropped',
+  'copy-mute': 'all that a replica sends is dropped',
+  'owner-stop': 'the owner is stopped gracefully',
+  'copy-stop': 'a replica is stopped gracefully',
+  'copy-wipe': 'a replica is killed, and returns without its files',
+  turns: 'a replica is killed, then the owner; the stale replica returns first and takes over',
   all: 'all machines are killed at once',
 } as const
 

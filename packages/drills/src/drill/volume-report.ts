@@ -36,12 +36,12 @@ export function describeVolume(report: VolumeReport): readonly string[] {
     return row(how, `${same.length}`, `${medianOf(waits)} ms`, `${Math.max(...waits)} ms`)
   })
   return [
-    row('death', 'times', 'median wait', 'longest wait'),
+    row('failure', 'times', 'median wait', 'longest wait'),
     ...kinds,
-    `the lease lasts ${report.ttlMs} ms; a silent copy is left behind after ${report.slowMs} ms`,
+    `the lease lasts ${report.ttlMs} ms; a silent replica is dropped after ${report.slowMs} ms`,
     `${writes} blocks written, ${flushes} flushes, ${reads} blocks read and checked`,
     ok
-      ? 'ok: nothing is missing, no stale copy was read, and no living owner answered with an error'
+      ? 'ok: nothing is missing, no stale replica was read, and no healthy owner returned an error'
       : `FAILED with --seed ${report.seed}: ${problem}`,
   ]
 }

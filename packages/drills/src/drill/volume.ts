@@ -46,7 +46,7 @@ class VolumeDrill implements AsyncDisposable {
   constructor(init: VolumeDrillInit, { folder, note, ...deps }: VolumeDeps, wire: Wire) {
     const signal = AbortSignal.any([deps.signal, this.#failed.signal])
     const [, , third] = wire.places
-    if (!third?.signalAll) throw new Error(`it needs machines, and is ${wire.description}`)
+    if (!third?.signalAll) throw new Error(`the drill needs network namespaces, but runs ${wire.description}`)
     const args = ['--no-vms']
     const settings = ['env', `MYCELIUM_VOLUME_SLOW_MS=${SLOW_MS}`]
     const nodes = wire.places
@@ -71,13 +71,13 @@ class VolumeDrill implements AsyncDisposable {
     try {
       await (this.#bucket?.form(this.#formation) ?? this.#formation.form())
       await this.#volume.create()
-      this.#note(`a volume has ${this.#formation.nodes.length} copies, and is in use over NBD`)
+      this.#note(`a volume has ${this.#formation.nodes.length} replicas, and is in use over NBD`)
       for (let index = 0; index < kills; index++) {
         const how = deaths[index % deaths.length] ?? 'all'
-        doing = `death ${index + 1} (${VOLUME_DEATHS[how]})`
+        doing = `failure ${index + 1} (${VOLUME_DEATHS[how]})`
         const kill = await this.#survive(how)
         this.#kills.push(kill)
-        this.#note(`${doing}: the user waited ${kill.waitMs} ms`)
+        this.#note(`${doing}: the workload waited ${kill.waitMs} ms`)
       }
       await this.#user.stop()
       this.#failed.signal.throwIfAborted()

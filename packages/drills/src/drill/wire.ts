@@ -205,7 +205,7 @@ async function createNamespaces(
   const ends = made.move()
   return {
     description: line
-      ? `${2 * line.delayMs} ms from each other and back, with ${line.megabits} Mbit/s each`
+      ? `${2 * line.delayMs} ms round trip between machines, with ${line.megabits} Mbit/s each`
       : 'each in a network namespace of its own, on one bridge',
     places,
     [Symbol.asyncDispose]: () => ends.disposeAsync(),

@@ -68,7 +68,7 @@ export class WriterProcess implements AsyncDisposable {
     const timeout = AbortSignal.timeout(timeoutMs)
     const signal = AbortSignal.any([this.#signal, timeout])
     signal.addEventListener('abort', () => {
-      const text = `the client of the VM heard nothing for ${Math.round(timeoutMs / 1_000)} s`
+      const text = `the client of the VM got no response for ${Math.round(timeoutMs / 1_000)} s`
       reject(timeout.aborted ? new BrokenPromiseError(text) : (signal.reason as Error))
     })
     void this.#child.exited.then(() => {

@@ -47,12 +47,12 @@ test('a good machine: all ok, nothing to do', () => {
     'ok    QEMU         /usr/bin/qemu-system-x86_64 7.2.22',
     'ok    guest image  linux-image-6.1.0-9-cloud-amd64, load program',
     'ok    KVM          a guest boots with it',
-    'ok    memory       8192 MiB available: runs a VM of up to 5973 MiB, or holds the copy of ' +
+    'ok    memory       8192 MiB available: runs a VM of up to 5973 MiB, or is the standby for ' +
       'one of up to 7168 MiB',
-    'ok    /dev/shm     takes files without a name',
-    'ok    network      machines and VMs can be connected on this one',
-    'ok    gateway      can lead to VMs, by ports of this machine',
-    "ok    TMPDIR       /tmp takes the demo's folder",
+    'ok    /dev/shm     supports unnamed files',
+    'ok    network      a test network can be created',
+    'ok    gateway      can connect to VMs through ports of this machine',
+    "ok    TMPDIR       /tmp has room for the demo",
     'ok    user         not root: QEMU runs as you, in a sandbox',
     'ok    page size    4096 bytes',
     'ok    clock        clock source tsc; the time was compared with no member',

@@ -77,12 +77,12 @@ describe('the folder of a demo', () => {
   it.each([
     [
       '/nowhere',
-      'the temporary folder /nowhere does not exist',
+      'the temporary directory /nowhere does not exist',
       'mkdir -p /nowhere, or set TMPDIR',
     ],
-    ['/dev/null', 'the temporary folder /dev/null does not exist', /./],
+    ['/dev/null', 'the temporary directory /dev/null does not exist', /./],
     // Not even root may write there.
-    ['/sys', /^the temporary folder \/sys cannot be written \(E\w+\)/, /may write$/],
+    ['/sys', /^the temporary directory \/sys cannot be written \(E\w+\)/, /writable directory$/],
     [`/tmp/${'long/'.repeat(20)}`, /has a path that is \d+ bytes too long/, /shorter path$/],
   ])('in %s: says what is wrong, and what to do', async (folder, problem, fix) => {
     await expect(createDemoFolder(folder)).rejects.toMatchObject({
@@ -104,8 +104,8 @@ describe('the folder of a demo', () => {
       encoding: 'utf8',
     })
     expect(stdout).toBe(
-      `the temporary folder ${parent} has no room for 1 MiB. ` +
-        'To do: free some, or set TMPDIR to a folder with room 0\n',
+      `the temporary directory ${parent} has no room for 1 MiB. ` +
+        'To do: free some, or set TMPDIR to a directory with room 0\n',
     )
   })
 })

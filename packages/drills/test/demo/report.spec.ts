@@ -67,7 +67,7 @@ describe('the report of the demo', () => {
 
   it.each([
     [{ guestErrors: 3 }, 'the guest found 3 errors in its memory'],
-    [{ ramMismatchPages: 2 }, '2 pages differed on a backup'],
+    [{ ramMismatchPages: 2 }, '2 pages differed on a standby'],
     [{ secondCopies: 1 }, 'a second copy of the guest was running'],
     [{ killsWanted: 2 }, '1 of 2 kills survived'],
     [{ failures: ['something else'] }, 'something else'],
@@ -80,9 +80,9 @@ describe('the report of the demo', () => {
 
   it('fits a person', () => {
     expect(describeReport(makeReport(FINDINGS))).toEqual([
-      '4 epochs acknowledged, 8 per second; pause median 2 ms, 99 % below 3 ms; ' +
-        'lag until backups hold it 4 ms; 2 KiB each',
-      '1 death survived, guest silent for 10 ms (median), longest 10 ms',
+      '4 checkpoints acknowledged, 8 per second; pause median 2 ms, 99 % below 3 ms; ' +
+        'replication lag 4 ms; 2 KiB each',
+      '1 failure survived, guest silent for 10 ms (median), longest 10 ms',
       'guest errors 0, pages that differed 0, second copies 0',
       'ok: the guest outlived its hosts',
     ])

@@ -37,8 +37,8 @@ describe('without a terminal', () => {
     made.end()
     const figures = 'pause 1.3 ms  lag 7.0 ms  2000 pages  10 KiB  counter 5'
     expect(lines).toEqual([
-      `node-1  epoch 1.5  0.0/s  ${figures}`,
-      `node-1  epoch 1.5  10.0/s  ${figures}`,
+      `node-1  checkpoint 1.5  0.0/s  ${figures}`,
+      `node-1  checkpoint 1.5  10.0/s  ${figures}`,
       'something happened',
     ])
     expect(written).toEqual([])
@@ -68,7 +68,7 @@ it('a line is never wider than the terminal', () => {
     () => 40,
   )
   made.epoch(HOST, epoch(0))
-  expect(written).toEqual([`${CLEAR}node-1  epoch 1.5  0.0/s  pause 1.3 ms `])
+  expect(written).toEqual([`${CLEAR}node-1  checkpoint 1.5  0.0/s  pause 1.`])
 })
 
 it('a kill is a timeline', () => {
@@ -90,11 +90,11 @@ it('a kill is a timeline', () => {
   }
   expect(describeKill(kill, takeover, 50, 45)).toEqual([
     '     0 ms  killed, the last counter it printed was 50',
-    '     1 ms  death detected',
+    '     1 ms  failure detected',
     '    21 ms  lease 2 granted',
-    '   321 ms  epoch 1.9 loaded',
-    '   325 ms  first output of the guest: counter 45; since the checkpoint the dead copy had ' +
-      'counted 6, which is done again',
+    '   321 ms  checkpoint 1.9 loaded',
+    '   325 ms  first output of the guest: counter 45; since the checkpoint the killed guest had ' +
+      'counted 6, which is repeated',
   ])
   expect(describeKill(kill, takeover, undefined, 45)[0]).toMatch(/was none$/)
 })

@@ -17,7 +17,7 @@ it('tells the waits of each kind of death, and of leaders apart', () => {
   const kills = [death('host', 10), death('host', 30), death('host', 90, true), death('cut', 50)]
   expect(describeFailovers(reportOf({ ...found, kills }))).toEqual([
     '9 keys acknowledged, 0 missing, 0 written twice',
-    '4 deaths survived; the client waited 30 ms (median), 90 ms at most',
+    '4 failures survived; the client waited 30 ms (median), 90 ms at most',
     '  host: 10 ms, 30 ms at most of 2',
     '  host, which led the shared state: 90 ms',
     '  cut: 50 ms',

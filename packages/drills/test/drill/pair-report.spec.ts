@@ -28,7 +28,7 @@ it('gives figures of deaths alone, leader and follower apart', () => {
   expect(describePair({ ok: true, ...counts, faults, leader, follower })).toEqual([
     'faults     5; in 1 nothing was acknowledged, and status said why',
     'calls      3 writes, 2 reads, 1 of unknown outcome; linearizable',
-    'leader     3 deaths, writes after 20 ms (median), 30 at worst',
+    'leader     3 failures, writes after 20 ms (median), 30 at worst',
     'follower   -',
     'lost       0',
     'ok',

@@ -84,7 +84,7 @@ export class BootingVmHost extends TypedTarget<EndophyteEvents> implements Booti
 
   async handOver(to: NodeId): Promise<void> {
     if (this.#lease === undefined || this.#farewell || !this.#standbys.includes(to)) {
-      throw new NotMovedError(`${to} does not wait to boot ${this.#config.vm}`)
+      throw new NotMovedError(`${to} is not a standby of ${this.#config.vm}`)
     }
     await this.#leave({ successor: to }, `the guest boots on ${to}`)
   }

@@ -62,8 +62,8 @@ export class DiskReplicaCore {
         this.#reset(input.fencing)
         return [{ type: 'open' }]
       case 'fill':
-        if (this.#fencing === undefined) throw new DiskError('the disk is filled without an offer')
-        if (this.#isWhole) throw new DiskError('the disk was filled, and is filled again')
+        if (this.#fencing === undefined) throw new DiskError('resync data arrived before an offer')
+        if (this.#isWhole) throw new DiskError('resync data arrived after the resync')
         return [{ type: 'write', writes: input.writes }]
       case 'epoch':
         return this.#epoch(input)
@@ -94,7 +94,7 @@ export class DiskReplicaCore {
     this.#waiting.push({ epoch, writes })
     this.#waitingBytes += writes.reduce((sum, write) => sum + costOf(write), 0)
     if (this.#waitingBytes > WAITING_BYTES_MAX) {
-      throw new DiskError(`${this.#waitingBytes} bytes of one epoch are too many`)
+      throw new DiskError(`${this.#waitingBytes} bytes are too many for one checkpoint`)
     }
     if (this.#isWhole && isMemoryWhole) return []
     // This standby cannot take over anyway, and checkpoints arrive in order, so write at once.
@@ -105,7 +105,7 @@ export class DiskReplicaCore {
 
   #applied(epoch: number): DiskReplicaEffect[] {
     const fencing = this.#fencing
-    if (fencing === undefined) throw new DiskError('this VM has a disk here, and not at its active')
+    if (fencing === undefined) throw new DiskError('this VM has a disk here, but not on its active host')
     const writes = this.#take(epoch)
     if (this.#isWhole) return [{ type: 'commit', epoch, writes }]
     this.#isWhole = true

@@ -166,15 +166,15 @@ export function whyUnfit(
   }
   if (!machineTypes.includes(machineType)) return `its QEMU has no ${machineType}`
   if (accelerator === 'tcg') return undefined
-  if (kvm === undefined) return 'it has no KVM, by which the VM runs'
+  if (kvm === undefined) return 'it has no KVM, which the VM needs'
   if (kvm.maker !== cpuMaker) {
     const [own, other] = [kvm.maker, cpuMaker].map((maker) => MAKERS[maker] ?? maker)
-    return `its processor is of ${own}, and the VM has one of ${other}`
+    return `its CPU is from ${own}, but the VM's is from ${other}`
   }
   if (gicVersion !== undefined && !kvm.arm?.gicVersions.includes(gicVersion)) {
     return kvm.arm
       ? `its KVM has no GICv${gicVersion}, the interrupt controller of the VM`
-      : 'it does not tell its GIC versions: update its mycelium'
+      : 'it does not report its GIC versions: update its mycelium'
   }
   const lacks = cpuFeatures.filter((one) => !kvm.features.includes(one))
   return lacks.length > 0 ? `its processor lacks ${lacks.join(', ')}` : undefined

@@ -308,7 +308,7 @@ function checkMachine(machine: QemuMachine): void {
   }
   const { mac } = machine.networkCard ?? {}
   if (mac !== undefined && !/^[\da-f][02468ace](?::[\da-f]{2}){5}$/i.test(mac)) {
-    throw new RangeError(`mac must be like 52:54:00:12:34:56, and of one card, got ${mac}`)
+    throw new RangeError(`mac must be like 52:54:00:12:34:56, and unicast, got ${mac}`)
   }
   const bytes = new TextEncoder().encode(kernelArguments).length
   if (bytes > KERNEL_ARGUMENTS_BYTES_MAX || /[\0\n]/.test(kernelArguments)) {

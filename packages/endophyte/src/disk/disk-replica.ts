@@ -83,7 +83,7 @@ export class DiskReplica {
       }
       case 'origin':
       case 'sums':
-        throw new DiskError(`an active sends no ${message.type}`)
+        throw new DiskError(`unexpected ${message.type} message from the active host`)
     }
   }
 
@@ -94,7 +94,7 @@ export class DiskReplica {
     const { volume } = this.#folder
     const last = ends.at(-1)
     if (sizeBytes !== volume.sizeBytes || last === undefined) {
-      const text = `the disk of the active has ${sizeBytes} bytes, not ${volume.sizeBytes}`
+      const text = `the active host's disk has ${sizeBytes} bytes, not ${volume.sizeBytes}`
       throw new DiskError(text)
     }
     this.#fencing = last.fencing

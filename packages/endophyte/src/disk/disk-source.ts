@@ -65,7 +65,7 @@ export class DiskSource {
   async join(channel: BulkChannel): Promise<BulkChannel> {
     const disk = this.#disk
     const shared = new SharedChannel(channel, () =>
-      Promise.reject(new DiskError('a backup whose disk is filled has nothing to say about it')),
+      Promise.reject(new DiskError('unexpected disk message from a standby after its resync')),
     )
     const lacking = new DiskMap(disk.sizeBytes, CHUNK_BYTES)
     const listener = {
@@ -142,7 +142,7 @@ export class DiskSource {
   #leave(follower: Follower): void {
     const { remote } = follower.channel
     // Memory replication must not continue without the disk.
-    follower.channel.abort(new DiskError(`the disk of ${remote} does not follow any more`))
+    follower.channel.abort(new DiskError(`the disk of ${remote} is no longer replicated`))
     if (this.#followers.get(remote) !== follower) return
     this.#followers.delete(remote)
     if (this.#followers.size > 0) return
@@ -166,7 +166,7 @@ export class DiskSource {
     }))
     await channel.send(encodeDiskMessage({ type: 'offer', sizeBytes, ends }))
     const message = decodeDiskMessage(await shared.next(), sizeBytes)
-    if (message.type !== 'origin') throw new DiskError('the backup did not say what its disk is')
+    if (message.type !== 'origin') throw new DiskError('the standby did not describe its disk')
     const regions =
       (message.origin && lackingAt(message.origin, this.#histories)) ??
       DiskMap.full(sizeBytes, REGION_BYTES)
@@ -183,7 +183,7 @@ export class DiskSource {
       const message = decodeDiskMessage(await shared.next(), sizeBytes)
       const isNext = message.type === 'sums' && message.first === first
       if (!isNext || message.sums.length !== chunks.length * SUM_BYTES) {
-        throw new DiskError('the backup sent other sums than of its next chunks')
+        throw new DiskError('the standby sent checksums for the wrong chunks')
       }
       await this.#sendChunks(follower, chunks, message.sums, read)
       first += chunks.length

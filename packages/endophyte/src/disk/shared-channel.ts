@@ -36,10 +36,10 @@ export class SharedChannel {
   async next(): Promise<Uint8Array> {
     for (;;) {
       const { value, done } = await this.#messages.next()
-      if (done === true) throw new DiskError('the channel was closed while the disk was filled')
+      if (done === true) throw new DiskError('the channel was closed during the disk resync')
       if (isDiskMessage(value.bytes)) return value.bytes
       this.#early.push(value)
-      if (this.#early.length > EARLY_MAX) throw new DiskError('the backup has no disk')
+      if (this.#early.length > EARLY_MAX) throw new DiskError('the standby has no disk')
     }
   }
 

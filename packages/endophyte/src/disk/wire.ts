@@ -162,7 +162,7 @@ export function decodeDiskMessage(bytes: Uint8Array, sizeBytes: number): DiskMes
       return { type, sizeBytes: value, ends: decodeEnds(payload) }
     case 'origin': {
       if (payload.length === 0) return { type }
-      if (payload.length < 8) throw new DiskError('a part of an origin')
+      if (payload.length < 8) throw new DiskError('truncated origin message')
       const later = DiskMap.decode(payload.subarray(8), sizeBytes, REGION_BYTES, DiskError)
       const fencing = viewOf(payload).getBigUint64(0, true)
       return { type, origin: { fencing, epoch: value, later } }
@@ -170,7 +170,7 @@ export function decodeDiskMessage(bytes: Uint8Array, sizeBytes: number): DiskMes
     case 'compare':
       return { type, regions: DiskMap.decode(payload, sizeBytes, REGION_BYTES, DiskError) }
     case 'sums':
-      if (payload.length % SUM_BYTES > 0) throw new DiskError('a part of a sum')
+      if (payload.length % SUM_BYTES > 0) throw new DiskError('truncated checksum')
       return { type, first: value, sums: payload }
     case 'writes':
       return { type, epoch: value, writes: decodeWrites(payload, sizeBytes) }
@@ -178,7 +178,7 @@ export function decodeDiskMessage(bytes: Uint8Array, sizeBytes: number): DiskMes
 }
 
 function decodeEnds(payload: Uint8Array): readonly DiskEnd[] {
-  if (payload.length % END_BYTES > 0) throw new DiskError('a part of the end of a lease')
+  if (payload.length % END_BYTES > 0) throw new DiskError('truncated offer message')
   const view = viewOf(payload)
   return Array.from({ length: payload.length / END_BYTES }, (_, index) => ({
     fencing: view.getBigUint64(index * END_BYTES, true),
@@ -190,20 +190,20 @@ function decodeWrites(payload: Uint8Array, sizeBytes: number): readonly DiskWrit
   const view = viewOf(payload)
   const writes: DiskWrite[] = []
   for (let at = 0; at < payload.length;) {
-    if (payload.length - at < WRITE_HEAD_BYTES) throw new DiskError('a part of a write')
+    if (payload.length - at < WRITE_HEAD_BYTES) throw new DiskError('truncated write')
     const offset = Number(view.getBigUint64(at, true))
     const word = Number(view.getBigUint64(at + 8, true))
     const [length, kind] = [Math.floor(word / 2), word % 2]
     at += WRITE_HEAD_BYTES
     if (length === 0 || offset + length > sizeBytes) {
-      throw new DiskError(`a write of ${length} bytes at ${offset}`)
+      throw new DiskError(`invalid write of ${length} bytes at ${offset}`)
     }
     if (kind === ZEROES) {
       writes.push({ offset, length })
       continue
     }
     const data = payload.subarray(at, at + length)
-    if (data.length !== length) throw new DiskError('a part of a write')
+    if (data.length !== length) throw new DiskError('truncated write')
     writes.push({ offset, length, bytes: data })
     at += length
   }

@@ -67,7 +67,7 @@ describe('a host cannot go on with a guest', () => {
       'on a processor of another maker',
       AMD,
       first([INTEL]),
-      'is of AMD, and the VM has one of Intel',
+      "is from AMD, but the VM's is from Intel",
     ],
     ['on a processor with more', OLD_INTEL, first([INTEL]), 'its processor lacks avx2'],
   ] as const)('%s', (_, host, platform, why) => {

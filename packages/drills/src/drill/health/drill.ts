@@ -50,7 +50,7 @@ export async function drillHealth(
         await injection.goOn()
         await injection.repair()
         trials.push({ fault, role, ...named })
-        deps.note(`${doing}: named by all after ${named.namedMs} ms, and repaired`)
+        deps.note(`${doing}: reported by all after ${named.namedMs} ms, and repaired`)
       }
     }
   }
@@ -90,5 +90,5 @@ async function waitNamed(
     const missing = [...silent].map(({ name }) => name).join(', ')
     return missing === '' ? undefined : `status says nothing of it on ${missing}`
   }
-  return { namedMs: await formation.wait(look, 'naming the fault', NAMED_MS_MAX), ...said }
+  return { namedMs: await formation.wait(look, 'reporting the fault', NAMED_MS_MAX), ...said }
 }

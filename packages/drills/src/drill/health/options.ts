@@ -5,10 +5,10 @@
  */
 export const HEALTH_FAULTS = {
   'replica-deleted': 'the replica of a volume is deleted',
-  'disk-hung': 'the disk of the data folder hangs',
-  'disk-full': 'the disk of the data folder is full',
-  'disk-read-only': 'the disk of the data folder turns read-only',
-  'disk-emptied': 'the files of the data folder are deleted',
+  'disk-hung': 'the disk of the data directory hangs',
+  'disk-full': 'the disk of the data directory is full',
+  'disk-read-only': 'the disk of the data directory turns read-only',
+  'disk-emptied': 'the files of the data directory are deleted',
   'witness-lost': 'the witness cannot be reached',
   'vm-disk-deleted': 'the disk of a VM is deleted',
   'qemu-hung': 'the QEMU of a VM hangs',

@@ -24,9 +24,9 @@ export function describeHealth({ ok, trials, problem = '' }: HealthReport): read
     return [fault, role, `${(namedMs / 1_000).toFixed(1)} s`, message]
   })
   return [
-    ...renderTable(['FAULT', 'ON', 'NAMED AFTER', 'STATUS SAYS'], rows),
+    ...renderTable(['FAULT', 'ON', 'REPORTED AFTER', 'STATUS SAYS'], rows),
     ok
-      ? 'ok: every node named each fault, with its machine and a remedy, and the others went on'
+      ? 'ok: every node reported each fault with its machine and a fix, and the rest kept working'
       : `FAILED: ${problem}`,
   ]
 }

@@ -14,7 +14,7 @@ export class WitnessScene implements Scene {
 
   constructor({ folder, signal, note: progress, slack }: SceneDeps, { places }: Wire) {
     const [witness, ...others] = places
-    if (witness === undefined) throw new TypeError('there are no places')
+    if (witness === undefined) throw new TypeError('the test network has no machines')
     const nodes = others.map((place, at) => {
       return new DrillNode({ name: `pair-${at + 1}`, place, folder, signal, args: ['--no-vms'] })
     })

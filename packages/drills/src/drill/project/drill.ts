@@ -100,7 +100,7 @@ export class ProjectDrill {
   /** Deploys the shop, and returns its virtual IP. */
   async #deploy(): Promise<string> {
     const house = this.#house
-    this.#deps.note(`deploying ${SHOP}: Redis with a volume, and a web server with a folder`)
+    this.#deps.note(`deploying ${SHOP}: Redis with a volume, and a web server with a directory`)
     const startedAt = performance.now()
     await house.deployShop(house.nodes[0], 1)
     const { runner, address } = await house.waitProtected(SHOP)

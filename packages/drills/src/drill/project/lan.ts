@@ -44,7 +44,7 @@ export class House implements AsyncDisposable {
     const { folder, signal, note: progress } = deps
     const [one, other, bucket, laptop] = wire.places
     if (!one || !other || !bucket || !laptop?.signalAll) {
-      throw new Error(`it needs machines, and is ${wire.description}`)
+      throw new Error(`the drill needs network namespaces, but runs ${wire.description}`)
     }
     this.nodes = [
       new DrillNode({ name: 'node-1', place: one, folder, signal }),
@@ -66,7 +66,7 @@ export class House implements AsyncDisposable {
     const house = made.use(new House(deps, await createWire(4, deps.signal), slack))
     await house.#bucket.form(house.formation)
     await house.nodes[0].command('house.range', { range: RANGE })
-    deps.note(`formed: 2 machines and a place; the house has set ${RANGE} aside`)
+    deps.note(`formed: 2 machines and a witness; the LAN reserves ${RANGE} for virtual IPs`)
     made.move()
     return house
   }
@@ -106,14 +106,14 @@ export class House implements AsyncDisposable {
         const [runner, holder] = [vm.node, 'holder' in published && published.holder].map((id) =>
           this.nodes.find((one) => one.id === id),
         )
-        if (!runner || !holder || !address) return 'nobody holds its address'
-        if (standbys.length === 0) return 'nobody can take its address over'
+        if (!runner || !holder || !address) return 'no node holds its virtual IP'
+        if (standbys.length === 0) return 'its virtual IP has no standby'
         parts = { runner, holder, address }
       }
       return undefined
     }
     await this.formation.wait(() => look().catch(String), 'protection', PROTECTED_MS_MAX)
-    if (parts === undefined) throw new BrokenPromiseError(`nobody runs ${name}`)
+    if (parts === undefined) throw new BrokenPromiseError(`no node runs ${name}`)
     return parts
   }
 

@@ -38,7 +38,7 @@ export function partOf({
   ranGuest,
   heldAddress,
 }: Pick<ProjectDeath, 'ranGuest' | 'heldAddress'>): string {
-  return `${ranGuest ? 'ran the guest' : 'held the copy'}${heldAddress ? ' and the address' : ''}`
+  return `${ranGuest ? 'ran the guest' : 'was the standby'}${heldAddress ? ' and held the virtual IP' : ''}`
 }
 
 /** Formats the report for the terminal. */
@@ -52,12 +52,12 @@ export function describeProject(report: ProjectReport): readonly string[] {
     ...(kills.length === 0
       ? []
       : [
-          `${kills.length} ${kills.length === 1 ? 'death' : 'deaths'} survived`,
+          `${kills.length} ${kills.length === 1 ? 'failure' : 'failures'} survived`,
           waits('  the open connection', gaps),
           waits('  a new connection', pages),
         ]),
     ok
-      ? 'ok: nothing was lost, and the connection outlived the death of either machine'
+      ? 'ok: nothing was lost, and the connection survived the failure of either machine'
       : `FAILED: ${failures.join('; ')}`,
   ]
 }
