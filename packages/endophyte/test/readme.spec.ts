@@ -34,7 +34,7 @@ it('the limits are the constants', () => {
       `${MEMORY_BYTES_MIN / mebibyte} MiB to ${MEMORY_BYTES_MAX / 2 ** 40} TiB, in whole MiB; ` +
         `1 to ${VCPUS_MAX} vCPUs`,
     ],
-    ['backups', `${BACKUPS_MAX}`],
+    ['standbys', `${BACKUPS_MAX}`],
     [
       '`intervalMs` and `outputIntervalMs`, `ttlMs`',
       `${INTERVAL_MS_MIN} to ${grouped(INTERVAL_MS_MAX)} and ` +
@@ -43,16 +43,16 @@ it('the limits are the constants', () => {
     ['device state', `${STATE_BYTES_MAX / mebibyte} MiB with its head`],
     ['disk of a guest', `whole blocks of 4 KiB, up to ${DISK_BYTES_MAX / 2 ** 40} TiB`],
     [
-      'what a guest writes to its disk in one epoch',
-      `${EPOCH_BYTES_MAX / mebibyte} MiB, and what it has asked for by then; ` +
-        'more waits for the next one, which comes soon',
+      'disk writes in one checkpoint',
+      `${EPOCH_BYTES_MAX / mebibyte} MiB, plus pending requests; ` +
+        'more waits for the next one, which is taken early',
     ],
     [
-      'output that waits for backups',
-      `${HELD_BYTES_MAX / mebibyte} MiB; what comes on top is dropped, and a line says so`,
+      'output that waits for standbys',
+      `${HELD_BYTES_MAX / mebibyte} MiB; the excess is dropped, and a status line says so`,
     ],
     ['record of a lease', `${LEASE_RECORD_BYTES_MAX / 1024} KiB`],
-    ['giving a lease back when a host stops', `${RELEASE_MS_MAX / 1000} s, then it runs out`],
+    ['releasing a lease when a host stops', `${RELEASE_MS_MAX / 1000} s, then it expires`],
   ])
 })
 
