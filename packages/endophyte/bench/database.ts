@@ -28,14 +28,14 @@ export async function bench(): Promise<readonly object[]> {
     const backup = kit.startHost(active.id === 'one' ? 'other' : 'one', 'backup')
     await backup.first('ready')
     await active.protectedBy(backup)
-    check(await client.goOn(TRANSFERS))
+    check(await client.resume(TRANSFERS))
     return backup
   }
   const waits: number[] = []
   for (let kill = 0; kill < KILLS; kill++) {
     const backup = await protect()
     await active.kill()
-    const report = await client.goOn(TRANSFERS)
+    const report = await client.resume(TRANSFERS)
     check(report)
     waits.push(report.gapMs)
     active = backup
@@ -44,12 +44,12 @@ export async function bench(): Promise<readonly object[]> {
   for (let boot = 0; boot < BOOTS; boot++) {
     const backup = await protect()
     await Promise.all([active.kill(), backup.kill()])
-    const { answered } = await client.goOn(0)
+    const { answered } = await client.resume(0)
     const startedAt = performance.now()
     active = kit.startHost(backup.id, 'survivor')
     await active.serves()
     client = kit.startClient(answered)
-    check(await client.goOn(1))
+    check(await client.resume(1))
     boots.push(performance.now() - startedAt)
   }
   check(await client.readAll())

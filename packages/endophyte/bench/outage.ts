@@ -27,7 +27,7 @@ const ANSWERS = 200
 type Kind = 'repeated' | 'forgotten' | 'moved' | 'bareWait' | 'bareStood'
 
 async function longestWait(client: NetworkClient): Promise<number> {
-  const { gapMs, problems } = await client.goOn(ANSWERS)
+  const { gapMs, problems } = await client.resume(ANSWERS)
   if (problems.length > 0) throw new Error(problems.join('; '))
   return gapMs
 }
@@ -68,7 +68,7 @@ async function measureBoot(): Promise<number> {
   await using kit = await makeNetworkKit(undefined)
   const startedAt = performance.now()
   await kit.startHost('host', 'active').serves()
-  await kit.startClient(1).goOn(1)
+  await kit.startClient(1).resume(1)
   return performance.now() - startedAt
 }
 

@@ -12,7 +12,7 @@ import { readBootId } from '@mycelium/storage'
 import { GUARD_LEAD_MS, PROTECTED_CHECKS_MIN, RELEASE_MS_MAX } from './constants.ts'
 import { decodeVmRecord, type VmDeparture } from './core/vm-record.ts'
 import type { DiskSource } from './disk/disk-source.ts'
-import { EpochLoop, type LastEpoch } from './epoch-loop.ts'
+import { CheckpointLoop, type FinalCheckpoint } from './checkpoint-loop.ts'
 import { errorOf } from './error-of.ts'
 import {
   DiskError,
@@ -26,7 +26,7 @@ import type { EndophyteEvents, EndophyteStats, MachineFault, VmConfig } from './
 import type { Machine } from './machine.ts'
 import { OutputCommit } from './output-commit.ts'
 import { PeerDialer } from './peer-dialer.ts'
-import { plugIn } from './plug-in.ts'
+import { forwardFrames } from './forward-frames.ts'
 import { StatusLines } from './status-lines.ts'
 import { describeTracker } from './tiers.ts'
 import { watchFaults } from './watch-faults.ts'
@@ -56,7 +56,7 @@ export class ActiveVm {
   readonly #dialer: PeerDialer
   /** The sending side of disk replication. It is set by `start` if the guest has a disk. */
   #disk: DiskSource | undefined
-  readonly #epochs: EpochLoop
+  readonly #epochs: CheckpointLoop
   #closing: Promise<unknown> = Promise.resolve()
   #hasLeft = false
   #isShuttingDown = false
@@ -92,7 +92,7 @@ export class ActiveVm {
       },
       record,
     )
-    this.#epochs = new EpochLoop(
+    this.#epochs = new CheckpointLoop(
       { machine, clock, commit: this.#commit, lines: this.#lines, signal, emit },
       config,
     )
@@ -130,7 +130,7 @@ export class ActiveVm {
     const { machine, lease, port, clock } = this.#deps
     const { signal } = this.#stopping
     const loseLease = (): void => this.#finish(this.#leaseLost())
-    plugIn({
+    forwardFrames({
       machine,
       port,
       commit: this.#commit,
@@ -146,7 +146,7 @@ export class ActiveVm {
     })
     watchFaults({ ...this.#deps, signal, found: (fault, reason) => this.#faulted(fault, reason) })
     await machine.cont()
-    this.#tellArrival(clock.now())
+    this.#emitMoved(clock.now())
     // The record is updated only once the guest runs. Until then other hosts may resume it.
     this.#commit.protect({ type: 'begin' })
     port?.receive((frames) => machine.deliver(frames))
@@ -163,7 +163,7 @@ export class ActiveVm {
     this.#dialer.start()
   }
 
-  #tellArrival(at: MonotonicMs): void {
+  #emitMoved(at: MonotonicMs): void {
     const { node, stoppedAt, bootId } = this.#departure ?? {}
     if (node === undefined || stoppedAt === undefined || node === this.#config.self) return
     const blackout = bootId === readBootId() ? { blackoutMs: at - stoppedAt } : {}
@@ -406,10 +406,10 @@ export class ActiveVm {
    * final checkpoint, from which the memory left here can be resumed. If this rejects, the guest
    * keeps running.
    */
-  async handOver(to: NodeId): Promise<LastEpoch> {
+  async handOver(to: NodeId): Promise<FinalCheckpoint> {
     const { self: node, holderOf = (id) => id } = this.#config
     const bootId = readBootId()
-    let last: LastEpoch
+    let last: FinalCheckpoint
     try {
       last = await this.#epochs.leave(to, (stoppedAt) => {
         // The record is updated while the checkpoint is in flight, which adds no downtime.

@@ -34,7 +34,7 @@ export const BUSY_PAUSES = 8
 export const POLL_INTERVAL_MS = 50
 
 /** The largest share of time spent measuring the backlog. A scan costs up to 42 ms per GiB. */
-export const LOOKS_PART_MAX: number = 1 / 8
+export const POLL_SHARE_MAX: number = 1 / 8
 
 /** The smallest change of throttle intensity that emits a `pacing` event. */
 export const INTENSITY_STEP = 0.05

@@ -122,7 +122,10 @@ export class QemuClosedError extends KnownError<typeof QemuClosedError> {
 export class QemuPausedError extends KnownError<typeof QemuPausedError> {
   static readonly kind = { name: 'QemuPausedError', code: 'ERR_ENDOPHYTE_PAUSED' } as const
   constructor(options?: ErrorOptions) {
-    super('the guest was paused externally, and stays paused until it is resumed the same way', options)
+    super(
+      'the guest was paused externally, and stays paused until it is resumed the same way',
+      options,
+    )
   }
 }
 

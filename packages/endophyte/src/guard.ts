@@ -13,7 +13,7 @@ import { getSystemErrorName } from 'node:util'
 import type { MonotonicMs } from '@mycelium/interface'
 import { createRegion, type Region } from '@mycelium/ram'
 import { GuardMissingError, GuardStartError } from './errors.ts'
-import { keepFound } from './kept-file.ts'
+import { pinOnFirstUse } from './pinned-file.ts'
 
 /** Memory shared with the guard. It starts as zeroes, and serves only one guard. */
 export interface DeadlinePage {
@@ -159,7 +159,7 @@ export function findGuard(root: string = fileURLToPath(new URL('..', import.meta
   return path
 }
 
-const keptGuard = keepFound(() => findGuard())
+const pinnedGuard = pinOnFirstUse(() => findGuard())
 
 /**
  * Starts a program under a guard, and resolves when it runs. Call it from the main thread, because
@@ -182,7 +182,7 @@ export async function spawnGuarded(init: GuardedInit): Promise<GuardedProcess> {
   for (const [fd, entry] of stdio.entries()) {
     if (fd > 2 && entry !== 'ignore') args.push('--keep-fd', `${fd}`)
   }
-  const guardPath = init.guardPath ?? keptGuard()
+  const guardPath = init.guardPath ?? pinnedGuard()
   const guard = spawn(guardPath, [...args, '--', init.command, ...init.args], {
     argv0: GUARD_NAME,
     stdio: [...stdio, init.page.fd, 'pipe'],

@@ -20,8 +20,8 @@ import {
   type GuardedProcess,
   spawnGuarded,
 } from './guard.ts'
-import { KeptFile } from './kept-file.ts'
-import type { Heirs, LoneMachine, Machine, MachineEvents, StoppedState } from './machine.ts'
+import { PinnedFile } from './pinned-file.ts'
+import type { Heirs, UnreplicatedMachine, Machine, MachineEvents, StoppedState } from './machine.ts'
 import { Preload } from './preload.ts'
 import { HangCheck } from './qemu/hang-check.ts'
 import type { QemuProbe } from './qemu/probe.ts'
@@ -95,7 +95,7 @@ export function createGuardedMachine(
  */
 export class GuardedMachines implements Disposable {
   readonly #init: GuardedMachineInit
-  readonly #files = new Map<string, KeptFile>()
+  readonly #files = new Map<string, PinnedFile>()
 
   constructor(init: GuardedMachineInit) {
     this.#init = init
@@ -106,21 +106,21 @@ export class GuardedMachines implements Disposable {
    * @throws the system's error if a file cannot be read
    */
   create(role: QemuRole, region?: Region): Machine {
-    return createGuardedMachine(this.keepFiles(), role, region)
+    return createGuardedMachine(this.pinFiles(), role, region)
   }
 
   /** Creates an unreplicated machine that boots from `disk`. Throws like `create`. */
-  createLone(disk: ExportedDisk): LoneMachine {
-    return new GuardedMachine({ ...this.keepFiles(), exported: disk }, 'run')
+  createUnreplicated(disk: ExportedDisk): UnreplicatedMachine {
+    return new GuardedMachine({ ...this.pinFiles(), exported: disk }, 'run')
   }
 
   /**
    * Opens the guest's files, and returns the description with stable paths. Throws like `create`.
    */
-  keepFiles(): GuardedMachineInit {
+  pinFiles(): GuardedMachineInit {
     const { guest, localDisks = [] } = this.#init
     const keep = (path: string): string => {
-      const file = this.#files.get(path) ?? new KeptFile(path)
+      const file = this.#files.get(path) ?? new PinnedFile(path)
       this.#files.set(path, file)
       return file.path
     }
@@ -137,7 +137,7 @@ export class GuardedMachines implements Disposable {
   }
 }
 
-class GuardedMachine extends TypedTarget<MachineEvents> implements LoneMachine {
+class GuardedMachine extends TypedTarget<MachineEvents> implements UnreplicatedMachine {
   readonly region: Region
   readonly accelerator: string
   readonly machineType: string

@@ -13,12 +13,12 @@ import {
   CONVERGE_MS,
   INTENSITY_STEP,
   POLL_INTERVAL_MS,
-  LOOKS_PART_MAX,
+  POLL_SHARE_MAX,
 } from './constants.ts'
 import { Convergence } from './core/convergence.ts'
-import { Quiet } from './core/quiet.ts'
+import { IdleBackoff } from './core/idle-backoff.ts'
 import type { EndophyteEvents, VmConfig } from './host-types.ts'
-import type { Brake } from './machine.ts'
+import type { Throttleable } from './machine.ts'
 import type { OutputCommit } from './output-commit.ts'
 import { sleep } from './sleep.ts'
 import type { StatusLines } from './status-lines.ts'
@@ -39,7 +39,7 @@ export interface GuestPacingDeps {
   readonly commit: OutputCommit
   readonly lines: StatusLines
   /** The parts of the guest to throttle, all with the same intensity. */
-  readonly brakes: readonly Brake[]
+  readonly throttleables: readonly Throttleable[]
   /** Pauses the guest. Returns false if it was already paused externally. */
   pause(): Promise<boolean>
   /** Resumes the guest. */
@@ -60,16 +60,16 @@ export class GuestPacing {
   /** The configured compression, which overrides the latency profile. */
   readonly #compression: Compression | undefined
   /** The backoff for idle guests. Undefined if an interval is configured. */
-  readonly #quiet: Quiet | undefined
+  readonly #idleBackoff: IdleBackoff | undefined
   /** True if the output interval is configured, and so does not adapt to the guest. */
   readonly #hasOutputInterval: boolean
-  #told: Pacing
+  #reported: Pacing
   /** The highest intensity since the last capture. */
   #peak = 0
-  #hasBrakes = true
+  #canThrottle = true
   /** True while this class keeps the guest paused outside a capture. */
-  #isStanding = false
-  #standsUntil: MonotonicMs = -Infinity
+  #isPaused = false
+  #pausedUntil: MonotonicMs = -Infinity
   #ranSince: MonotonicMs
   /** How long the last checkpoint paused the guest. */
   #pauseMs = 0
@@ -84,8 +84,8 @@ export class GuestPacing {
     const busy = this.#hasOutputInterval ? {} : { outputPausesMin: BUSY_PAUSES }
     this.#pacer = createPacer({ ...config, ...busy })
     this.#compression = config.compression
-    this.#quiet = config.intervalMs === undefined ? new Quiet() : undefined
-    this.#told = this.#pacer.pacing
+    this.#idleBackoff = config.intervalMs === undefined ? new IdleBackoff() : undefined
+    this.#reported = this.#pacer.pacing
     this.#ranSince = deps.clock.now()
   }
 
@@ -98,7 +98,7 @@ export class GuestPacing {
     const { isWaiting, isHeld } = this.#deps.commit
     const at = this.#pacer.checkpointAt(isWaiting)
     const isUrgent = isAwaited || isWaiting || !isHeld || this.#isBehind
-    return isUrgent ? at : Math.max(at, this.#quiet?.until ?? at)
+    return isUrgent ? at : Math.max(at, this.#idleBackoff?.until ?? at)
   }
 
   /** True if the next checkpoint should be taken as soon as the guest is idle, when it is free. */
@@ -126,11 +126,11 @@ export class GuestPacing {
   /** Reports a capture. Returns whether the guest may resume at once. */
   captured(startedAt: MonotonicMs): boolean {
     const ranMs = startedAt - this.#ranSince
-    const share = this.#hasBrakes ? 0 : this.#peak
+    const share = this.#canThrottle ? 0 : this.#peak
     this.#peak = this.pacing.intensity
-    if (share > 0) this.#standsUntil = this.#ranSince + ranMs / (1 - share)
-    this.#isStanding = this.#mustStand()
-    return !this.#isStanding
+    if (share > 0) this.#pausedUntil = this.#ranSince + ranMs / (1 - share)
+    this.#isPaused = this.#mustPause()
+    return !this.#isPaused
   }
 
   /** Records the pause of a checkpoint. The guest has resumed, unless it must stay paused. */
@@ -143,14 +143,14 @@ export class GuestPacing {
   /** Updates the profile and the compression for a checkpoint that is about to be encoded. */
   taken(startedAt: MonotonicMs, primary: RamPrimary): void {
     const now = this.#deps.clock.now()
-    this.#quiet?.taken(startedAt, primary.stats().waitingPages)
+    this.#idleBackoff?.taken(startedAt, primary.stats().waitingPages)
     const trips = primary
       .backups()
       .flatMap(({ phase, roundTripMs }) => (phase === 'in-sync' ? (roundTripMs ?? []) : []))
     if (trips.length === 0) return
     // Output waits for the most distant standby.
     const { profile } = this.#pacer.step({ type: 'round-trip', ms: Math.max(...trips) }, now)
-    const compression = this.#quiet?.isWorthPacking
+    const compression = this.#idleBackoff?.isWorthCompressing
       ? 'zstd'
       : COMPRESSIONS[LATENCY_PROFILES[profile].compression]
     if (this.#compression === undefined) primary.setCompression(compression)
@@ -164,14 +164,14 @@ export class GuestPacing {
     const { clock } = this.#deps
     // Where a scan reads all memory, it takes about as long as the last pause.
     const scanMs = comparesContent(primary.tracker.tier) ? this.#pauseMs : 0
-    let lookMs = Math.max(POLL_INTERVAL_MS, scanMs / LOOKS_PART_MAX)
+    let pollMs = Math.max(POLL_INTERVAL_MS, scanMs / POLL_SHARE_MAX)
     for (;;) {
-      const standsMs = this.#isStanding ? this.#standsUntil - clock.now() : Infinity
-      await sleep(clock, standsMs > 0 ? Math.min(lookMs, standsMs) : lookMs, signal)
+      const pausedMs = this.#isPaused ? this.#pausedUntil - clock.now() : Infinity
+      await sleep(clock, pausedMs > 0 ? Math.min(pollMs, pausedMs) : pollMs, signal)
       if (signal.aborted) return
-      const lookedAt = clock.now()
+      const polledAt = clock.now()
       await primary.stage()
-      lookMs = Math.max(POLL_INTERVAL_MS, (clock.now() - lookedAt) / LOOKS_PART_MAX)
+      pollMs = Math.max(POLL_INTERVAL_MS, (clock.now() - polledAt) / POLL_SHARE_MAX)
       await this.#follow(primary)
     }
   }
@@ -182,7 +182,7 @@ export class GuestPacing {
    */
   async arrived(primary: RamPrimary, pages = 0): Promise<void> {
     this.#convergence?.arrived((pages * PAGE_BYTES) / this.#pacer.bufferBytes)
-    this.#standsUntil = -Infinity
+    this.#pausedUntil = -Infinity
     await this.#follow(primary)
     if (!this.#isBehind || this.#peak > 0) return
     this.#isBehind = false
@@ -192,35 +192,37 @@ export class GuestPacing {
 
   /** Reports that the guest was resumed externally. */
   continuedByOther(): void {
-    this.#isStanding = false
+    this.#isPaused = false
   }
 
-  #mustStand(): boolean {
-    return this.pacing.state === 'paused' || this.#deps.clock.now() < this.#standsUntil
+  #mustPause(): boolean {
+    return this.pacing.state === 'paused' || this.#deps.clock.now() < this.#pausedUntil
   }
 
   async #follow(primary: RamPrimary): Promise<void> {
-    const { clock, brakes, commit } = this.#deps
+    const { clock, throttleables, commit } = this.#deps
     // The initial sync of a standby does not throttle the guest.
     const isAhead = primary.backups().some(({ phase }) => phase === 'in-sync')
     const bytes = isAhead ? primary.stats().waitingPages * PAGE_BYTES : 0
     const { intensity: needed, state } = this.#pacer.step({ type: 'backlog', bytes }, clock.now())
     const intensity = Math.max(needed, this.#convergence?.intensityAt(clock.now()) ?? 0)
     this.#peak = Math.max(this.#peak, intensity)
-    this.#hasBrakes = brakes.map((brake) => brake.throttle(intensity)).every((works) => works)
+    this.#canThrottle = throttleables
+      .map((throttleable) => throttleable.throttle(intensity))
+      .every((works) => works)
     commit.isBestEffort = state === 'best-effort'
-    this.#tell()
-    if (this.#mustStand() === this.#isStanding) return
-    if (this.#isStanding) {
-      this.#isStanding = false
+    this.#report()
+    if (this.#mustPause() === this.#isPaused) return
+    if (this.#isPaused) {
+      this.#isPaused = false
       this.#ranSince = clock.now()
       await this.#deps.continue()
     } else {
-      this.#isStanding = await this.#deps.pause()
+      this.#isPaused = await this.#deps.pause()
     }
   }
 
-  #tell(): void {
+  #report(): void {
     const { pacing } = this
     const { state, intensity, profile } = pacing
     if (state !== 'normal' || intensity > 0) {
@@ -228,14 +230,14 @@ export class GuestPacing {
       const text = `the standbys do not keep up with the guest: ${LINES[state]}`
       this.#deps.lines.say(text, `pacing ${state}`)
     }
-    const told = this.#told
+    const reported = this.#reported
     const isSame =
-      state === told.state &&
-      profile === told.profile &&
-      intensity > 0 === told.intensity > 0 &&
-      Math.abs(intensity - told.intensity) < INTENSITY_STEP
+      state === reported.state &&
+      profile === reported.profile &&
+      intensity > 0 === reported.intensity > 0 &&
+      Math.abs(intensity - reported.intensity) < INTENSITY_STEP
     if (isSame) return
-    this.#told = pacing
+    this.#reported = pacing
     this.#deps.emit('pacing', pacing)
   }
 }

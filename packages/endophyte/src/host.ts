@@ -2,11 +2,11 @@ import type { NodeId } from '@mycelium/interface'
 import { TypedTarget } from '@mycelium/interface/events'
 import type { Region } from '@mycelium/ram'
 import { ActiveVm } from './active.ts'
-import { BackupVm, type TakenOver } from './backup.ts'
+import { StandbyVm, type TakenOver } from './standby.ts'
 import { holdsAll, type LastLease } from './core/disk-state.ts'
 import type { QemuRole } from './core/qemu-command.ts'
 import { decodeVmRecord, encodeVmRecord } from './core/vm-record.ts'
-import type { LastEpoch } from './epoch-loop.ts'
+import type { FinalCheckpoint } from './checkpoint-loop.ts'
 import { errorOf } from './error-of.ts'
 import { GuestEndedError, NotInSyncError, NotMovedError } from './errors.ts'
 import { giveBack } from './give-back.ts'
@@ -40,7 +40,7 @@ export class VmHost extends TypedTarget<EndophyteEvents> implements EndophyteHos
   #continued: Promise<void> = Promise.resolve()
   #machine: Machine | undefined
   #active: ActiveVm | undefined
-  #backup: BackupVm | undefined
+  #backup: StandbyVm | undefined
   #peers: readonly NodeId[]
   #isHashing = false
   #heirs: Heirs | undefined
@@ -110,7 +110,7 @@ export class VmHost extends TypedTarget<EndophyteEvents> implements EndophyteHos
       signal.throwIfAborted()
       machine.bind(lease)
       await machine.start()
-      this.#tellMachine(machine)
+      this.#emitMachine(machine)
       await this.#deps.port?.activate({ fencing: lease.epoch }, { signal })
       await this.#activate({ lease, record })
     } catch (error) {
@@ -141,7 +141,7 @@ export class VmHost extends TypedTarget<EndophyteEvents> implements EndophyteHos
     }
   }
 
-  #tellMachine({ pid, accelerator, vcpuThreads }: Machine): void {
+  #emitMachine({ pid, accelerator, vcpuThreads }: Machine): void {
     this.emit('machine', { pid, accelerator, vcpuThreads })
   }
 
@@ -151,10 +151,10 @@ export class VmHost extends TypedTarget<EndophyteEvents> implements EndophyteHos
     const emit = this.emit.bind(this)
     const createTrial = (): Machine => this.#createMachine('try', machine.region)
     const deps = { machine, createTrial, leases, channels, clock, port, emit }
-    const backup = new BackupVm(deps, this.#config)
+    const backup = new StandbyVm(deps, this.#config)
     this.#backup = backup
     await backup.start()
-    this.#tellMachine(machine)
+    this.#emitMachine(machine)
     this.#continued = this.#continue(backup)
   }
 
@@ -202,7 +202,7 @@ export class VmHost extends TypedTarget<EndophyteEvents> implements EndophyteHos
   }
 
   /** Waits until the guest runs elsewhere. If it has to resume here instead, this rejects. */
-  async #follow({ name: from, state }: LastEpoch, to: NodeId): Promise<void> {
+  async #follow({ name: from, state }: FinalCheckpoint, to: NodeId): Promise<void> {
     const { clock, port } = this.#deps
     const { signal } = this.#stopping
     const before = this.#machine
@@ -215,11 +215,11 @@ export class VmHost extends TypedTarget<EndophyteEvents> implements EndophyteHos
     }
     const { lease } = regained
     this.emit('lease', { epoch: lease.epoch, at: clock.now() })
-    await this.#goOn(regained, async () => {
+    await this.#resume(regained, async () => {
       const machine = this.#makeMachine('wait', await before.leaveRegion())
       signal.throwIfAborted()
       await machine.start()
-      this.#tellMachine(machine)
+      this.#emitMachine(machine)
       machine.bind(lease)
       await Promise.all([
         machine.load(state.head, state.tail),
@@ -246,18 +246,18 @@ export class VmHost extends TypedTarget<EndophyteEvents> implements EndophyteHos
   }
 
   /** Waits for the standby's outcome, and becomes the active host after a takeover. */
-  async #continue(backup: BackupVm): Promise<void> {
+  async #continue(backup: StandbyVm): Promise<void> {
     const outcome = await backup.outcome
     if (outcome instanceof Error) {
       await backup.stop()
       this.#settle(outcome)
       return
     }
-    await this.#goOn(outcome)
+    await this.#resume(outcome)
   }
 
   /** Resumes the guest here. Never rejects: on failure this host ends. */
-  async #goOn(taken: TakenOver, prepare?: () => Promise<void>): Promise<void> {
+  async #resume(taken: TakenOver, prepare?: () => Promise<void>): Promise<void> {
     try {
       await prepare?.()
       await this.#activate(taken)

@@ -122,13 +122,14 @@ export {
   StateError,
   VmLeaseLostError,
 } from './errors.ts'
-export type { Heirs } from './machine.ts'
+export type { Heirs, Heirs as ReleaseRecipients } from './machine.ts'
 export type {
   EndophyteEvents,
   EndophyteHost,
   EndophyteHostDeps,
   EndophyteStats,
   EpochReport,
+  EpochReport as CheckpointReport,
   HeldLeases,
   MachineFault,
   StartOptions,

@@ -34,7 +34,7 @@ export interface StoppedState {
 }
 
 /** A part of a guest that can be throttled. Currently only the vCPUs are. */
-export interface Brake {
+export interface Throttleable {
   /**
    * Sets the throttling until the next call.
    * @param intensity - the share of time to stay idle, from 0 (no throttling) to 1
@@ -43,8 +43,8 @@ export interface Brake {
   throttle(intensity: number): boolean
 }
 
-/** One QEMU. As a {@link Brake} it throttles only the vCPUs, and not while pausing or resuming. */
-export interface Machine extends EventSource<MachineEvents>, Brake, AsyncDisposable {
+/** One QEMU. As a {@link Throttleable} it throttles only the vCPUs, and not while pausing or resuming. */
+export interface Machine extends EventSource<MachineEvents>, Throttleable, AsyncDisposable {
   /** Guest RAM. */
   readonly region: Region
   /** QEMU's process. */
@@ -98,7 +98,7 @@ export interface Machine extends EventSource<MachineEvents>, Brake, AsyncDisposa
 }
 
 /** A machine whose memory is not replicated, and whose disk another process serves. */
-export interface LoneMachine extends Machine {
+export interface UnreplicatedMachine extends Machine {
   /** Resumes a guest that a disk error has halted, which retries the same request. */
   retryDisk(): Promise<void>
 }

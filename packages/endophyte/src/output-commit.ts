@@ -250,7 +250,7 @@ export class OutputCommit {
         break
       case 'in-sync':
         this.#deps.emit('in-sync', { members: effect.members })
-        this.#tellProtection(effect.members)
+        this.#reportProtection(effect.members)
         break
       case 'stopped':
         this.#whenSettled(() => this.#deps.stopped())
@@ -259,7 +259,7 @@ export class OutputCommit {
   }
 
   /** Reports changes of protection. The first protection is expected, and is not reported. */
-  #tellProtection(members: readonly NodeId[]): void {
+  #reportProtection(members: readonly NodeId[]): void {
     const isUnprotected = members.length === 0
     if (isUnprotected === this.#isUnprotected) return
     this.#isUnprotected = isUnprotected

@@ -2,10 +2,10 @@ import { closeSync, constants, openSync } from 'node:fs'
 import type { Socket } from 'node:net'
 import { shimPath } from '@mycelium/ram'
 import type { QemuVersion } from './core/qemu-probe.ts'
-import { keepFound } from './kept-file.ts'
+import { pinOnFirstUse } from './pinned-file.ts'
 import { NamelessSocket } from './qemu/nameless-socket.ts'
 
-const keptShim = keepFound(shimPath)
+const pinnedShim = pinOnFirstUse(shimPath)
 
 /**
  * The newest major version of QEMU whose dirty log the shim is known to read correctly. Before you
@@ -39,7 +39,7 @@ export class Preload {
 
   private constructor({ major }: QemuVersion) {
     let userfault: ShimSocket | undefined
-    this.#library = openSync(keptShim(), constants.O_RDONLY)
+    this.#library = openSync(pinnedShim(), constants.O_RDONLY)
     try {
       this.#userfault = userfault = new ShimSocket()
       this.#log = major <= DIRTY_LOG_QEMU_MAJOR_MAX ? new ShimSocket() : undefined

@@ -20,7 +20,7 @@ import { createGuardedMachine } from './guarded-machine.ts'
 import type { Machine } from './machine.ts'
 import type { QemuAccelerator } from './core/qemu-command.ts'
 import { readArmProcessor, registersIn } from './probe-arm.ts'
-import { converse, type QemuProbe } from './qemu/probe.ts'
+import { queryQemu, type QemuProbe } from './qemu/probe.ts'
 import type { QemuSpawner } from './qemu/spawner.ts'
 
 /** The result of {@link probeAccelerator}. */
@@ -116,8 +116,8 @@ export async function accessFix(device: string, groupFile = '/etc/group'): Promi
 /** Queries the host's CPU. Rejects if it lacks a feature that all guests need. */
 async function findProcessor(init: AcceleratorProbeInit): Promise<HostProcessor> {
   const { architecture, binary } = init.qemu
-  if (architecture === 'aarch64') return await converse(binary, 'kvm', init, readArmProcessor)
-  const { model } = await converse(binary, 'kvm', init, async (qmp) => {
+  if (architecture === 'aarch64') return await queryQemu(binary, 'kvm', init, readArmProcessor)
+  const { model } = await queryQemu(binary, 'kvm', init, async (qmp) => {
     return await qmp.execute('query-cpu-model-expansion', { type: 'full', model: { name: 'host' } })
   })
   return readProcessor(model.props ?? {})

@@ -1,6 +1,6 @@
 import type { Clock } from '@mycelium/interface'
-import { TRANSIENT_REFUSALS } from './backup.ts'
-import type { TakenOver } from './backup.ts'
+import { TRANSIENT_REFUSALS } from './standby.ts'
+import type { TakenOver } from './standby.ts'
 import { RECONNECT_MS } from './constants.ts'
 import { decodeVmRecord } from './core/vm-record.ts'
 import type { HeldLeases, VmConfig } from './host-types.ts'

@@ -43,9 +43,9 @@ export class VcpuQuota {
    * @throws the system's error if cgroups are missing or not writable
    */
   static open(pid: number, threads: readonly number[]): VcpuQuota {
-    const place = findPlace()
-    if (place === undefined) throw new Error('no cgroup with the CPU controller is mounted')
-    const { version, folder: parent } = place
+    const location = findLocation()
+    if (location === undefined) throw new Error('no cgroup with the CPU controller is mounted')
+    const { version, folder: parent } = location
     const folder = join(parent, `${GROUP_PREFIX}${pid}`)
     mkdirSync(folder)
     try {
@@ -108,7 +108,7 @@ export class VcpuQuota {
 /** Removes the groups that killed host processes have left behind. */
 export function sweepVcpuQuotas(): void {
   try {
-    const folder = findPlace()?.folder
+    const folder = findLocation()?.folder
     if (folder === undefined) return
     for (const name of readdirSync(folder)) {
       const pid = name.startsWith(GROUP_PREFIX) && name.slice(GROUP_PREFIX.length)
@@ -120,7 +120,7 @@ export function sweepVcpuQuotas(): void {
   }
 }
 
-function findPlace(): ReturnType<typeof findCpuGroup> {
+function findLocation(): ReturnType<typeof findCpuGroup> {
   const read = (name: string): string => readFileSync(`/proc/self/${name}`, 'utf8')
   return findCpuGroup(read('cgroup'), read('mountinfo'))
 }

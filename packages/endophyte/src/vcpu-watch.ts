@@ -1,8 +1,8 @@
 import { closeSync, openSync, readSync } from 'node:fs'
 
 /** The first polls block briefly, because timers have 1 ms resolution and a guest idles sooner. */
-const NAP_MS = 0.1
-const NAPS_MAX = 6
+const FAST_POLL_MS = 0.1
+const FAST_POLLS_MAX = 6
 /** The state follows the id and a name of at most 16 bytes: see proc_pid_stat(5). */
 const STAT_BYTES = 48
 const NAME_END = 0x29
@@ -12,7 +12,7 @@ const RUNNING = 0x52
 export class VcpuWatch implements Disposable {
   readonly #fds: number[] = []
   readonly #stat = new Uint8Array(STAT_BYTES)
-  readonly #pillow = new Int32Array(new SharedArrayBuffer(Int32Array.BYTES_PER_ELEMENT))
+  readonly #sleepCell = new Int32Array(new SharedArrayBuffer(Int32Array.BYTES_PER_ELEMENT))
 
   /** If the threads cannot be inspected, the guest never counts as idle. */
   constructor(pid: number, threads: readonly number[]) {
@@ -27,20 +27,20 @@ export class VcpuWatch implements Disposable {
   /** Calls back once when no vCPU is runnable, possibly at once. Returns a cancel function. */
   whenIdle(callback: () => void): () => void {
     let cancel = (): void => {}
-    const look = (naps: number): void => {
+    const poll = (polls: number): void => {
       if (this.#isIdle()) return callback()
-      if (naps < NAPS_MAX) {
+      if (polls < FAST_POLLS_MAX) {
         const turn = setImmediate(() => {
-          Atomics.wait(this.#pillow, 0, 0, NAP_MS)
-          look(naps + 1)
+          Atomics.wait(this.#sleepCell, 0, 0, FAST_POLL_MS)
+          poll(polls + 1)
         })
         cancel = () => clearImmediate(turn)
       } else {
-        const timer = setTimeout(look, 1, naps)
+        const timer = setTimeout(poll, 1, polls)
         cancel = () => clearTimeout(timer)
       }
     }
-    look(0)
+    poll(0)
     return () => cancel()
   }
 

@@ -19,20 +19,20 @@ describe.skipIf(why !== '')(`the database of a guest${why && ` (not tried: ${why
         const backup = kit.startHost(id, 'backup')
         await backup.first('ready')
         await active.protectedBy(backup)
-        expect(await client.goOn(10)).toMatchObject({ problems: [] })
+        expect(await client.resume(10)).toMatchObject({ problems: [] })
         return backup
       }
       // From the third on they come back with a disk that lacks little.
       for (const id of ['second', 'first', 'second']) {
         const backup = await protect(id)
         await active.kill()
-        expect(await client.goOn(10)).toMatchObject({ problems: [] })
+        expect(await client.resume(10)).toMatchObject({ problems: [] })
         await backup.first('takeover')
         active = backup
       }
       const last = await protect('first')
       await Promise.all([active.kill(), last.kill()])
-      const { answered } = await client.goOn(0)
+      const { answered } = await client.resume(0)
       const survivor = kit.startHost('first', 'survivor')
       await survivor.serves()
       expect(await kit.startClient(answered).readAll()).toMatchObject({ problems: [] })

@@ -29,10 +29,10 @@ describe.skipIf(why !== '')(`a client of a guest${why && ` (not tried: ${why})`}
       const backup = kit.startHost(id, 'backup')
       await backup.first('ready')
       await active.protectedBy(backup)
-      expect(await client.goOn(40)).toMatchObject({ problems: [] })
+      expect(await client.resume(40)).toMatchObject({ problems: [] })
       await keepsTime()
       await active.kill()
-      expect(await client.goOn(40)).toMatchObject({ problems: [] })
+      expect(await client.resume(40)).toMatchObject({ problems: [] })
       await backup.first('takeover')
       active = backup
     }
@@ -51,13 +51,13 @@ describe.skipIf(why !== '')(`a client of a guest${why && ` (not tried: ${why})`}
     const standby = kit.startHost('second', 'backup')
     await standby.first('ready')
     await active.protectedBy(standby)
-    expect(await client.goOn(80)).toMatchObject({ problems: [] })
+    expect(await client.resume(80)).toMatchObject({ problems: [] })
     const compared = active.told.flatMap((one) =>
       one.type === 'compared' ? one.mismatchPages : [],
     )
     expect(new Set(compared)).toEqual(new Set([0]))
     await active.kill()
-    expect(await client.goOn(40)).toMatchObject({ problems: [] })
+    expect(await client.resume(40)).toMatchObject({ problems: [] })
     expect(await client.readAll()).toMatchObject({ problems: [] })
   })
 })

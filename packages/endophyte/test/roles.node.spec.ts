@@ -141,7 +141,9 @@ describe('an active', () => {
     active.host.setPeers(['b' as RoleNode['id']])
     await world.backup('c') // takes a while
     const resumedAt = world.clock.now()
-    expect(active.status).toEqual(['the guest was paused externally: no checkpoints until it resumes'])
+    expect(active.status).toEqual([
+      'the guest was paused externally: no checkpoints until it resumes',
+    ])
     active.machine.resumeByOther()
     await active.until('more epochs', () => active.told('epoch').length > length + 2)
     expect(active.status.slice(1)).toEqual(['the guest was resumed'])
@@ -173,7 +175,9 @@ describe('an active', () => {
       return undefined
     }
     await active.until('the line', () =>
-      active.status.includes('the guest was resumed externally during a checkpoint, which is discarded'),
+      active.status.includes(
+        'the guest was resumed externally during a checkpoint, which is discarded',
+      ),
     )
     await active.shows(5)
     await active.crash()

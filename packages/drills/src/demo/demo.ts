@@ -54,7 +54,7 @@ export class Demo implements AsyncDisposable {
   /** The host that was killed last. */
   #killed: HostProcess | undefined
   /** Watches the killed guest from the moment when another host gets the lease. */
-  #afterlife: GuestLife | undefined
+  #oldGuest: GuestLife | undefined
   /** Aborts when the drill cannot continue. */
   readonly #broken = new AbortController()
   #protectedMs = 0
@@ -108,14 +108,14 @@ export class Demo implements AsyncDisposable {
   /** Runs the drill. Rejects if a process does not start or the guest does not boot. */
   async run(): Promise<DemoReport> {
     const { context } = this.#deps
-    await this.#cluster.startLeaseServer(this.#patience())
+    await this.#cluster.startLeaseServer(this.#waitSignal())
     let active = this.#cluster.startHost('active')
     let backup = this.#cluster.startHost('backup')
     context.progress(
       `${active.id} (pid ${active.pid}) boots a guest of ${this.#options.memory} MiB; ` +
         `${backup.id} (pid ${backup.pid}) will be its standby`,
     )
-    await active.until(() => active.firstTick, this.#patience(), 'the first output of the guest')
+    await active.until(() => active.firstTick, this.#waitSignal(), 'the first output of the guest')
     await this.#protect(active, backup)
     const kills: KillReport[] = []
     for (let number = 1; number <= this.#options.kills; number++) {
@@ -188,7 +188,7 @@ export class Demo implements AsyncDisposable {
         break
       case 'lease':
         if (this.#killed !== undefined && host !== this.#killed) {
-          this.#afterlife ??= new GuestLife(this.#killed.qemuPid, this.#killed.vcpuThreads)
+          this.#oldGuest ??= new GuestLife(this.#killed.qemuPid, this.#killed.vcpuThreads)
         }
         break
       case 'applied':
@@ -211,11 +211,11 @@ export class Demo implements AsyncDisposable {
   async #protect(active: HostProcess, backup: HostProcess): Promise<void> {
     const { clock } = this.#deps
     const startedAt = clock.now()
-    await backup.until(() => backup.isReady, this.#patience(), 'its waiting QEMU')
+    await backup.until(() => backup.isReady, this.#waitSignal(), 'its waiting QEMU')
     active.tell({ type: 'peers', peers: [backup.id] })
     await active.until(
       () => active.inSync.includes(backup.id),
-      this.#patience(),
+      this.#waitSignal(),
       `protection by ${backup.id}`,
     )
     const seconds = ((clock.now() - startedAt) / 1000).toFixed(1)
@@ -232,7 +232,7 @@ export class Demo implements AsyncDisposable {
       () => {
         return clock.now() - startedAt >= ms && active.lastEpoch?.name !== before
       },
-      this.#patience(ms),
+      this.#waitSignal(ms),
       'a checkpoint',
     )
     this.#protectedMs += clock.now() - startedAt
@@ -246,9 +246,10 @@ export class Demo implements AsyncDisposable {
     const hasCounted = (): boolean => active.lastTick?.tick !== before.tick
     const isLate = (): boolean =>
       clock.now() - before.at >= HANG.ms && this.#epochs.length - before.epochs >= HANG.epochs
-    const patience = this.#patience(HANG.epochs * this.#options.interval)
-    await active.until(() => hasCounted() || isLate(), patience, 'output of the guest')
-    if (!hasCounted()) this.#failures.push(`the guest hangs: its counter is stuck at ${before.tick}`)
+    const waitSignal = this.#waitSignal(HANG.epochs * this.#options.interval)
+    await active.until(() => hasCounted() || isLate(), waitSignal, 'output of the guest')
+    if (!hasCounted())
+      this.#failures.push(`the guest hangs: its counter is stuck at ${before.tick}`)
   }
 
   async #kill(
@@ -269,14 +270,14 @@ export class Demo implements AsyncDisposable {
         counted = epoch.name
         return ++hashed >= HASHED_EPOCHS_MIN
       },
-      this.#patience(),
+      this.#waitSignal(),
       'a checkpoint with page hashes',
     )
     // Kill at a random point: during a pause, during a transfer, or between checkpoints.
     await this.#wait(this.#draw(this.#options.interval * 2))
     const { qemuPid } = active
     this.#killed = active
-    this.#afterlife = undefined
+    this.#oldGuest = undefined
     const killedAt = clock.now()
     active.kill('SIGKILL')
     killProcess(qemuPid)
@@ -286,12 +287,16 @@ export class Demo implements AsyncDisposable {
     )
     await active.exited
     try {
-      await backup.until(() => backup.takeover ?? backup.refusal, this.#patience(), 'the takeover')
+      await backup.until(
+        () => backup.takeover ?? backup.refusal,
+        this.#waitSignal(),
+        'the takeover',
+      )
       const { takeover, refusal } = backup
       if (takeover === undefined) throw new Error(refusal)
       const first = await backup.until(
         () => backup.firstTick,
-        this.#patience(),
+        this.#waitSignal(),
         'output of the guest',
       )
       await this.#watch()
@@ -337,14 +342,14 @@ export class Demo implements AsyncDisposable {
   /** Checks that the killed guest uses no CPU time after its lease has gone to another host. */
   async #watch(): Promise<void> {
     await this.#wait(WATCH_MS)
-    if (this.#afterlife === undefined) this.#failures.push('the killed guest was not watched')
-    else if (this.#afterlife.hasRun) this.#secondCopies++
+    if (this.#oldGuest === undefined) this.#failures.push('the killed guest was not watched')
+    else if (this.#oldGuest.hasRun) this.#secondCopies++
   }
 
   /**
    * Returns the signal for one wait, which aborts with the drill or `ms` after the usual timeout.
    */
-  #patience(ms = 0): AbortSignal {
+  #waitSignal(ms = 0): AbortSignal {
     const { signal } = this.#deps.context
     return AbortSignal.any([signal, this.#broken.signal, AbortSignal.timeout(PATIENCE_MS + ms)])
   }

@@ -5,7 +5,7 @@ import { PROTECTED_MS_MAX } from './failover-options.ts'
 import type { FailoverDeps } from './failover.ts'
 import { Formation } from './formation.ts'
 import type { RowEvent, RowWriterInit } from './row-writer.ts'
-import { BrokenPromiseError } from './until.ts'
+import { DrillFailedError } from './until.ts'
 import type { Wire } from './wire.ts'
 
 export const VM = 'database'
@@ -64,14 +64,14 @@ export class DatabaseNetwork implements AsyncDisposable {
   /** Waits until the VM meets a condition, and returns its active host. */
   async waitHost(isSo: (vm: Vm) => boolean, what: string, timeoutMs: number): Promise<DrillNode> {
     let host: DrillNode | undefined
-    const look = async (): Promise<string | undefined> => {
+    const check = async (): Promise<string | undefined> => {
       const { vm } = await this.gateway.command('vm.show', { name: VM })
       host = this.formation.nodes.find(({ id }) => id === vm.node)
       return host && isSo(vm) ? undefined : vm.message
     }
     // Errors are retried, because the Raft leader may have failed with the VM's host.
-    await this.formation.wait(() => look().catch(String), what, timeoutMs)
-    if (host === undefined) throw new BrokenPromiseError('no node runs the VM')
+    await this.formation.wait(() => check().catch(String), what, timeoutMs)
+    if (host === undefined) throw new DrillFailedError('no node runs the VM')
     return host
   }
 
@@ -79,8 +79,8 @@ export class DatabaseNetwork implements AsyncDisposable {
     return new RowClient({ host, port: PORT, acknowledged }, this.#gatewayPrefix)
   }
 
-  async until(look: () => string | undefined, what: string, timeoutMs: number): Promise<number> {
-    return await this.formation.wait(() => Promise.resolve(look()), what, timeoutMs)
+  async until(check: () => string | undefined, what: string, timeoutMs: number): Promise<number> {
+    return await this.formation.wait(() => Promise.resolve(check()), what, timeoutMs)
   }
 }
 
@@ -110,7 +110,7 @@ export class RowClient implements AsyncDisposable {
   lacks(isDone: boolean): string | undefined {
     if (isDone) return undefined
     if (!this.#hasEnded) return 'the database does not answer'
-    throw new BrokenPromiseError(`the client of the VM ended: ${this.#child.complaint}`)
+    throw new DrillFailedError(`the client of the VM ended: ${this.#child.complaint}`)
   }
 
   async [Symbol.asyncDispose](): Promise<void> {

@@ -1,13 +1,13 @@
 import { Child, ownProgram } from '../demo/child.ts'
 import type { BucketEvent } from '../internal/bucket.ts'
-import type { BucketWeather } from './faulty-bucket.ts'
+import type { BucketState } from './faulty-bucket.ts'
 import type { Formation } from './formation.ts'
-import { waitWhole } from './pair-trial.ts'
+import { waitHealthy } from './pair-trial.ts'
 import type { Place } from './wire.ts'
 
 /** An S3 bucket on its own machine, as the witness of two other machines. */
 export class DrillBucket {
-  readonly #child: Child<BucketWeather, BucketEvent>
+  readonly #child: Child<BucketState, BucketEvent>
   /** The bucket's URL, once it listens. */
   #url: string | undefined
 
@@ -27,11 +27,11 @@ export class DrillBucket {
       Promise.resolve(this.#url === undefined ? this.#child.complaint : undefined)
     await formation.wait(listens, 'the start of the witness')
     await formation.nodes[0]?.command('place.add', { url: this.#url ?? '' })
-    await waitWhole(formation)
+    await waitHealthy(formation)
   }
 
-  setWeather(weather: BucketWeather): void {
-    this.#child.tell(weather)
+  setCondition(condition: BucketState): void {
+    this.#child.tell(condition)
   }
 
   async stop(): Promise<void> {

@@ -9,7 +9,7 @@ import {
   type FullStatus,
 } from '../node-client.ts'
 import { CliProcess } from './cli-process.ts'
-import { BrokenPromiseError } from './until.ts'
+import { DrillFailedError } from './until.ts'
 import type { Place } from './wire.ts'
 
 /** How many audit log entries are read. */
@@ -74,10 +74,10 @@ export class DrillNode implements AsyncDisposable {
       await this.join(token)
     } catch (error) {
       this.#init.signal.throwIfAborted()
-      if (error instanceof BrokenPromiseError) return
+      if (error instanceof DrillFailedError) return
       throw error
     }
-    throw new BrokenPromiseError(`${this.name} was let in`)
+    throw new DrillFailedError(`${this.name} was let in`)
   }
 
   /** Reads the node id, which needs neither a daemon nor a membership. */
@@ -193,7 +193,7 @@ export class DrillNode implements AsyncDisposable {
       return await carryOut(name, input, { paths: { socket: this.socket }, signal })
     } catch (error) {
       signal.throwIfAborted()
-      throw new BrokenPromiseError(`${this.name}: ${(error as Error).message}`, { cause: error })
+      throw new DrillFailedError(`${this.name}: ${(error as Error).message}`, { cause: error })
     }
   }
 
@@ -205,7 +205,7 @@ export class DrillNode implements AsyncDisposable {
     } catch (error) {
       this.#init.signal.throwIfAborted()
       const [name] = args
-      throw new BrokenPromiseError(`${this.name}: ${name}: ${(error as Error).message}`, {
+      throw new DrillFailedError(`${this.name}: ${name}: ${(error as Error).message}`, {
         cause: error,
       })
     }
@@ -224,7 +224,7 @@ export class DrillNode implements AsyncDisposable {
     if (!daemon) return undefined
     const ended = await Promise.race([daemon.exited, Promise.resolve(undefined)])
     if (ended !== undefined) {
-      throw new BrokenPromiseError(`${this.name} ended with ${ended}: ${daemon.complaint}`)
+      throw new DrillFailedError(`${this.name} ended with ${ended}: ${daemon.complaint}`)
     }
     try {
       const status = await this.command('status', {})
@@ -232,7 +232,7 @@ export class DrillNode implements AsyncDisposable {
       if (address !== undefined) this.#listen = address.replace(/\/p2p\/.*$/, '')
       return status
     } catch (error) {
-      if (error instanceof BrokenPromiseError) return undefined
+      if (error instanceof DrillFailedError) return undefined
       throw error
     }
   }

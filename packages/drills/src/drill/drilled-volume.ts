@@ -1,24 +1,24 @@
 import { codeOf } from '@mycelium/component'
 import { BLOCK_BYTES } from '../core/block-ledger.ts'
 import type { CommandResult } from '../node-client.ts'
-import { DISK_BYTES, type DiskUser } from './disk-user.ts'
+import { DISK_BYTES, type DiskWorkload } from './disk-workload.ts'
 import type { DrillNode } from './drill-node.ts'
 import type { Formation } from './formation.ts'
 import { NbdDisk } from './nbd-disk.ts'
-import { BrokenPromiseError } from './until.ts'
+import { DrillFailedError } from './until.ts'
 
 const name = 'drill'
 
 interface DrilledVolumeDeps {
   readonly formation: Formation
-  readonly user: DiskUser
+  readonly user: DiskWorkload
 }
 
 /** The volume under test, with a replica on each node. The workload follows its owner. */
 export class DrilledVolume {
   owner: DrillNode
   readonly #formation: Formation
-  readonly #user: DiskUser
+  readonly #user: DiskWorkload
   readonly #ttlMs: number
   #attached: CommandResult<'volume.attach'> | undefined
 
@@ -46,7 +46,7 @@ export class DrilledVolume {
   }
 
   /** Prepares for the owner's failure. Returns an extra connection to it, to test fencing. */
-  async doomOwner(): Promise<NbdDisk> {
+  async expectOwnerFailure(): Promise<NbdDisk> {
     const disk = this.#connect()
     await this.#bounded('a read', disk.read(0, BLOCK_BYTES))
     this.#user.expectErrors()
@@ -82,24 +82,24 @@ export class DrilledVolume {
     )
     if (results.every(({ status }) => status === 'rejected')) return
     this.#user.counts.stale++
-    throw new BrokenPromiseError('the old owner still answers')
+    throw new DrillFailedError('the old owner still answers')
   }
 
   /** Waits until writes that start after this call have been flushed. */
   async waitFlushes(): Promise<void> {
     const { counts } = this.#user
     const wanted = counts.flushes + 2
-    const look = (): Promise<string | undefined> =>
+    const check = (): Promise<string | undefined> =>
       Promise.resolve(counts.flushes < wanted ? `${this.owner.name} does not answer` : undefined)
-    await this.#formation.wait(look, 'writing and flushing')
+    await this.#formation.wait(check, 'writing and flushing')
   }
 
   async waitInSync(): Promise<void> {
-    const look = async (): Promise<string | undefined> => {
+    const check = async (): Promise<string | undefined> => {
       const { state, message } = await this.owner.command('volume.show', { name })
       return state === 'healthy' ? undefined : message
     }
-    await this.#formation.wait(() => look().catch(whyNotYet), 'catching up')
+    await this.#formation.wait(() => check().catch(whyNotYet), 'catching up')
   }
 
   /** Checks that all replicas catch up and are equal, and that every block reads correctly. */
@@ -110,7 +110,7 @@ export class DrilledVolume {
       this.owner.command('volume.scrub', { name }),
     )
     if (repairedBytes + lostBytes > 0) {
-      throw new BrokenPromiseError(`in-sync replicas differ in ${repairedBytes + lostBytes} bytes`)
+      throw new DrillFailedError(`in-sync replicas differ in ${repairedBytes + lostBytes} bytes`)
     }
     this.#user.readAll()
     await this.waitFlushes()
@@ -132,7 +132,7 @@ export class DrilledVolume {
 
 /** Allows a retry if the daemon is starting or has no leader. Storage errors are final. */
 function whyNotYet(error: unknown): string {
-  if (error instanceof BrokenPromiseError && !codeOf(error.cause).startsWith('ERR_STORAGE_'))
+  if (error instanceof DrillFailedError && !codeOf(error.cause).startsWith('ERR_STORAGE_'))
     return error.message
   throw error
 }

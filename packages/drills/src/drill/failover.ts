@@ -4,7 +4,7 @@ import type { Clock } from '@mycelium/interface'
 import { PAGE_BYTES } from '@mycelium/ram'
 import { median, round } from '../demo/statistics.ts'
 import type { CommandResult } from '../node-client.ts'
-import { CopyWatch } from './copy-watch.ts'
+import { SplitBrainWatch } from './split-brain-watch.ts'
 import { DrillNode } from './drill-node.ts'
 import {
   BOOT_MS_MAX,
@@ -18,8 +18,8 @@ import {
 } from './failover-options.ts'
 import { type DeathReport, type FailoverReport, reportOf, UNSEEN } from './failover-report.ts'
 import { Formation } from './formation.ts'
-import { inflict, killHost } from './inflict.ts'
-import { BrokenPromiseError } from './until.ts'
+import { injectFailure, killHost } from './inject-failure.ts'
+import { DrillFailedError } from './until.ts'
 import { VM_IMAGES } from './vm-images.ts'
 import { PAIR_TURNS, VmPair } from './vm-pair.ts'
 import { createWire, type Wire } from './wire.ts'
@@ -94,7 +94,8 @@ class FailoverDrill implements AsyncDisposable {
       return new DrillNode({ name: `node-${at + 1}`, place, folder, signal, args, programFolder })
     })
     const [gateway, place] = [nodes[last], wire.places[last]]
-    if (gateway === undefined || place === undefined) throw new TypeError('the test network has no machines')
+    if (gateway === undefined || place === undefined)
+      throw new TypeError('the test network has no machines')
     this.#gateway = gateway
     this.#gatewayPrefix = place.prefix
     this.#formation = new Formation({ signal, progress }, { nodes, slack: init.slack })
@@ -137,7 +138,7 @@ class FailoverDrill implements AsyncDisposable {
       ]
       return this.#report({ ...verdict, ...traffic, failures })
     } catch (error) {
-      if (!(error instanceof BrokenPromiseError)) throw error
+      if (!(error instanceof DrillFailedError)) throw error
       return this.#report({ failures: [error.message] })
     }
   }
@@ -175,7 +176,7 @@ class FailoverDrill implements AsyncDisposable {
     if ((await this.#show(host)).vm.node !== host.id) {
       await pair.authority.command('vm.migrate', { name: VM })
       await this.#waitProtected()
-      await pair.waitWhole()
+      await pair.waitHealthy()
     }
     const before = await this.#show(host)
     const how = this.#deathOf(Math.floor(number / PAIR_TURNS.length))
@@ -183,7 +184,7 @@ class FailoverDrill implements AsyncDisposable {
     if (victim === host) return
     const { vm, here } = await this.#show(host)
     if (vm.epoch === before.vm.epoch && here?.qemuPid === before.here?.qemuPid) return
-    throw new BrokenPromiseError(`the guest of ${host.name} was stopped when the standby failed`)
+    throw new DrillFailedError(`the guest of ${host.name} was stopped when the standby failed`)
   }
 
   async #survive(
@@ -201,12 +202,12 @@ class FailoverDrill implements AsyncDisposable {
     await writer.report(this.#bound(TAKEOVER_MS_MAX))
     const diedAt = clock.now()
     if (how === 'both') killHost(await this.#show(this.#nodeOf(backup)))
-    const mend = await inflict(how, { victim, shown: here, asker: this.#gateway })
+    const recover = await injectFailure(how, { victim, shown: here, asker: this.#gateway })
     note(`${victim.name}, which ${hitsBackup ? 'is its standby' : 'runs it'}: ${DEATHS[how]}`)
     const hasStayed = how === 'daemon' || hitsBackup
     if (hitsBackup) await this.#missBackup(victim)
     const times = hasStayed ? UNSEEN : await this.#takeover(victim, diedAt)
-    using copy = new CopyWatch(hasStayed ? undefined : here.here)
+    using copy = new SplitBrainWatch(hasStayed ? undefined : here.here)
     const { gapMs, problem } = await writer.report(this.#bound(TAKEOVER_MS_MAX))
     const ran = this.#pair && { ranVm: !hitsBackup }
     this.#deaths.push({ how, ledPrimary, ...ran, ...times, clientGapMs: gapMs })
@@ -217,7 +218,7 @@ class FailoverDrill implements AsyncDisposable {
     )
     if (how === 'loss') await this.#waitProtected()
     if (how === 'freeze') await setTimeout(FREEZE_MS, undefined, { signal: this.#deps.signal })
-    await mend()
+    await recover()
     await this.#waitProtected()
     if (copy.hasRun) this.#secondCopies++
     if (how === 'daemon') await this.#expectSameHost(victim, here)
@@ -235,7 +236,7 @@ class FailoverDrill implements AsyncDisposable {
   async #expectSameHost(node: DrillNode, before: Shown): Promise<void> {
     await this.#formation.wait(async () => {
       const now = await this.#show(node).catch((error: unknown) => {
-        if (error instanceof BrokenPromiseError) return undefined // still starting
+        if (error instanceof DrillFailedError) return undefined // still starting
         throw error
       })
       const pid = now?.here?.pid
@@ -296,7 +297,8 @@ class FailoverDrill implements AsyncDisposable {
   #judgeUnable({ hosts, unable = [] }: Shown['vm']): void {
     for (const { node, why } of unable) {
       const { name } = this.#nodeOf(node)
-      if (hosts.includes(node)) throw new BrokenPromiseError(`${name} is one of its hosts, although ${why}`)
+      if (hosts.includes(node))
+        throw new DrillFailedError(`${name} is one of its hosts, although ${why}`)
       if (this.#unable.has(node)) continue
       this.#unable.add(node)
       this.#deps.note(`${name} cannot be a standby: ${why}`)
@@ -311,7 +313,7 @@ class FailoverDrill implements AsyncDisposable {
     while (clock.now() < until) {
       await setTimeout(POLL_INTERVAL_MS, undefined, { signal })
       const { acknowledged, problem } = await writer.report(this.#bound(TAKEOVER_MS_MAX))
-      if (problem !== undefined) throw new BrokenPromiseError(`the connection ended: ${problem}`)
+      if (problem !== undefined) throw new DrillFailedError(`the connection ended: ${problem}`)
       const { vm } = await this.#show(this.#gateway)
       if (vm.node === undefined) continue
       const active = this.#nodeOf(vm.node)
@@ -354,7 +356,7 @@ class FailoverDrill implements AsyncDisposable {
 
   #nodeOf(id: string | undefined): DrillNode {
     const node = this.#formation.nodes.find((one) => one.id === id)
-    if (node === undefined) throw new BrokenPromiseError(`the VM runs on ${id ?? 'no node'}`)
+    if (node === undefined) throw new DrillFailedError(`the VM runs on ${id ?? 'no node'}`)
     return node
   }
 

@@ -1,8 +1,8 @@
 import type { Weather } from './pair-options.ts'
 
 /** The simulated condition of the bucket. */
-export interface BucketWeather {
-  readonly weather: Weather
+export interface BucketState {
+  readonly condition: Weather
   /** The address of the machine to which the bucket appears `empty`. */
   readonly at?: string
 }
@@ -28,7 +28,7 @@ const LATE_MS = 2_000
 
 /** The subset of S3 that a witness needs, in memory, with injectable faults. */
 export class FaultyBucket {
-  now: BucketWeather = { weather: 'well' }
+  now: BucketState = { condition: 'well' }
   readonly #wait: (ms: number) => Promise<void>
   readonly #objects = new Map<string, Uint8Array>()
   readonly #mountPoint = new Map<string, Uint8Array>()
@@ -40,12 +40,12 @@ export class FaultyBucket {
   }
 
   async answer(request: BucketRequest): Promise<BucketAnswer> {
-    const { weather, at } = this.now
-    const objects = weather === 'empty' && request.from === at ? this.#mountPoint : this.#objects
-    if (weather === 'away') return { status: 503 }
-    if (weather === 'full' && request.method === 'PUT') return { status: 507 }
-    if (weather === 'slow') await this.#wait(SLOW_MS)
-    if (weather !== 'late' || !request.isCreation || this.#unanswered.has(request.path)) {
+    const { condition, at } = this.now
+    const objects = condition === 'empty' && request.from === at ? this.#mountPoint : this.#objects
+    if (condition === 'away') return { status: 503 }
+    if (condition === 'full' && request.method === 'PUT') return { status: 507 }
+    if (condition === 'slow') await this.#wait(SLOW_MS)
+    if (condition !== 'late' || !request.isCreation || this.#unanswered.has(request.path)) {
       return perform(objects, request)
     }
     // Time out, and alternate between creating the object now and creating it much later.

@@ -1,7 +1,7 @@
 import type { CommandContext } from '@mycelium/component/cli'
 import type { CommandResult } from '../node-client.ts'
 import type { DrillNode } from './drill-node.ts'
-import { BrokenPromiseError, until } from './until.ts'
+import { DrillFailedError, until } from './until.ts'
 
 /** Timeouts for steps without a guaranteed time. Only a fault should exceed them. */
 const START_MS_MAX = 60_000
@@ -64,7 +64,7 @@ export class Formation {
       }
       return found === undefined ? 'there is no leader' : undefined
     }, 'finding the leader')
-    if (found === undefined) throw new BrokenPromiseError('there is no leader')
+    if (found === undefined) throw new DrillFailedError('there is no leader')
     return found
   }
 
@@ -72,8 +72,8 @@ export class Formation {
   async waitVoters(): Promise<number> {
     return await this.wait(
       async () => {
-        const looks = await Promise.all(this.nodes.map((node) => node.look()))
-        const leader = this.nodes[looks.findIndex((status) => status?.primary.isLeader)]
+        const statuses = await Promise.all(this.nodes.map((node) => node.look()))
+        const leader = this.nodes[statuses.findIndex((status) => status?.primary.isLeader)]
         if (leader === undefined) return 'there is no leader'
         const members = await leader.command('members.list', {}).catch(() => undefined)
         return members === undefined ? 'the leader does not respond' : this.#missingIn(members)
@@ -106,9 +106,9 @@ export class Formation {
 
   async #waitReady(nodes: readonly DrillNode[]): Promise<void> {
     await this.wait(async () => {
-      const looks = await Promise.all(nodes.map((node) => node.look()))
-      const missing = looks.find((status) => !status?.isReady)
-      return looks.every((status) => status?.isReady)
+      const statuses = await Promise.all(nodes.map((node) => node.look()))
+      const missing = statuses.find((status) => !status?.isReady)
+      return statuses.every((status) => status?.isReady)
         ? undefined
         : (missing?.message ?? 'no answer')
     }, 'the start of a node')

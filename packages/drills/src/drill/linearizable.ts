@@ -16,7 +16,7 @@ const REGISTER: SequentialModel<string | null, ClientCall, string | boolean | nu
 
 /** Returns a key whose history is not linearizable, or undefined if there is none. */
 export function unexplainedKey(calls: readonly ClientCall[]): string | undefined {
-  const operations = telling(calls).map((call) => ({ ...call, input: call }))
+  const operations = relevantCalls(calls).map((call) => ({ ...call, input: call }))
   return findViolation(REGISTER, operations)?.partition
 }
 
@@ -25,7 +25,7 @@ export function unexplainedKey(calls: readonly ClientCall[]): string | undefined
  * search. Such a write may still have made a compare-and-swap fail, so those failures are dropped
  * too.
  */
-function telling(calls: readonly ClientCall[]): readonly ClientCall[] {
+function relevantCalls(calls: readonly ClientCall[]): readonly ClientCall[] {
   const seen = new Set<unknown>()
   for (const { kind, output, expected } of calls) {
     if (kind === 'get') seen.add(output)

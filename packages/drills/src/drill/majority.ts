@@ -4,7 +4,7 @@ import type { DrillNode } from './drill-node.ts'
 import { BOOT_MS_MAX } from './failover-options.ts'
 import type { FailoverDeps } from './failover.ts'
 import type { MajorityReport } from './majority-report.ts'
-import { BrokenPromiseError } from './until.ts'
+import { DrillFailedError } from './until.ts'
 import { VM_IMAGES } from './vm-images.ts'
 import { createWire } from './wire.ts'
 
@@ -66,7 +66,7 @@ class MajorityDrill {
       const failures = missing === 0 ? [] : [`${missing} acknowledged rows are missing`]
       return { ...found, ok: missing === 0, accel, stopMs, acknowledged, missing, failures }
     } catch (error) {
-      if (!(error instanceof BrokenPromiseError)) throw error
+      if (!(error instanceof DrillFailedError)) throw error
       return { ...found, ok: false, accel, failures: [error.message] }
     }
   }
@@ -75,7 +75,7 @@ class MajorityDrill {
   async #loseMajority(host: DrillNode, others: readonly DrillNode[]): Promise<number> {
     const { here } = await host.command('vm.show', { name: VM })
     const { qemuPid } = here ?? {}
-    if (qemuPid === undefined) throw new BrokenPromiseError('the host reports no QEMU process')
+    if (qemuPid === undefined) throw new DrillFailedError('the host reports no QEMU process')
     await Promise.all(others.map((node) => node.pullPlug()))
     const names = others.map(({ name }) => name).join(' and ')
     this.#deps.note(`${names} lose power: the VM's lease cannot be renewed`)

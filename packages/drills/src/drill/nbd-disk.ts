@@ -1,5 +1,5 @@
 import { connect, type Socket } from 'node:net'
-import { BrokenPromiseError } from './until.ts'
+import { DrillFailedError } from './until.ts'
 
 /** The client's handshake: fixed newstyle without zeroes, then `NBD_OPT_EXPORT_NAME`. */
 const CHOICE = '\0\0\0\x03IHAVEOPT\0\0\0\x01'
@@ -12,7 +12,7 @@ const REPLY_BYTES = 16
 const COMMANDS = { read: 0, write: 1, flush: 3 } as const
 
 /** A request was refused, or its connection has ended. */
-export class DiskError extends BrokenPromiseError {}
+export class DiskError extends DrillFailedError {}
 
 interface Call extends PromiseWithResolvers<Buffer> {
   readonly what: string

@@ -8,7 +8,7 @@ import { createDemoFolder, sweepDemoFolders } from '../demo/folder.ts'
 import { DrillNode } from './drill-node.ts'
 import type { NetworkDrillInit } from './options.ts'
 import { medianOf, type NetworkReport } from './report.ts'
-import { BrokenPromiseError, eachOf, until } from './until.ts'
+import { DrillFailedError, eachOf, until } from './until.ts'
 import { createWire, type Place } from './wire.ts'
 
 /** The guaranteed times: to form a small or a large network, and to drop a revoked node. */
@@ -97,9 +97,9 @@ class NetworkDrill implements AsyncDisposable {
       await this.#refuse()
       await this.#revoke()
       await this.#heal()
-      await this.#weigh()
+      await this.#measureMemory()
     } catch (error) {
-      if (!(error instanceof BrokenPromiseError)) throw error
+      if (!(error instanceof DrillFailedError)) throw error
       return { ok: false, nodes, ...this.#figures, problem: error.message }
     }
     return { ok: true, nodes, ...this.#figures }
@@ -138,9 +138,9 @@ class NetworkDrill implements AsyncDisposable {
     for (const token of await this.#forgedTokens()) await this.#stranger.mustNotJoin(token)
     const found = new Set<string>()
     for (const outsider of [this.#foreigner, this.#stranger]) {
-      const look = (): Promise<string | undefined> => this.#unrefused(outsider, found)
+      const check = (): Promise<string | undefined> => this.#unrefused(outsider, found)
       const timeoutMs = REFUSED_MS_MAX * this.#init.slack
-      await this.#wait(look, `refusing the ${outsider.name}`, timeoutMs)
+      await this.#wait(check, `refusing the ${outsider.name}`, timeoutMs)
     }
     await Promise.all([this.#foreigner, this.#stranger].map(mustKnowNothing))
     const refused = [...found].sort()
@@ -153,7 +153,7 @@ class NetworkDrill implements AsyncDisposable {
     for (const member of this.#members) {
       const own = (await member.audit()).filter(({ node }) => node === outsider.id)
       const proven = own.find(({ event }) => event === 'member:proven')
-      if (proven) throw new BrokenPromiseError(`${member.name} let the ${outsider.name} in`)
+      if (proven) throw new DrillFailedError(`${member.name} let the ${outsider.name} in`)
       const reasons = own.flatMap(({ event, reason }) =>
         event === 'member:refused' && reason !== undefined ? [reason] : [],
       )
@@ -193,7 +193,7 @@ class NetworkDrill implements AsyncDisposable {
     const revoked = this.#members.pop()
     if (!founder || !revoked) return
     const asked = founder.command('revoke', { node: revoked.id, reason: 'removed' })
-    const look = async (): Promise<string | undefined> => {
+    const check = async (): Promise<string | undefined> => {
       const missing: string[] = []
       for (const member of this.#members) {
         const status = await member.look()
@@ -203,7 +203,7 @@ class NetworkDrill implements AsyncDisposable {
     }
     const timeoutMs = REVOKED_MS_MAX * this.#init.slack
     const [revokedDroppedMs] = await Promise.all([
-      this.#wait(look, 'dropping the revoked node', timeoutMs),
+      this.#wait(check, 'dropping the revoked node', timeoutMs),
       asked,
     ])
     this.#note(`${revoked.name} was revoked: dropped by all after ${revokedDroppedMs} ms`, {
@@ -232,8 +232,8 @@ class NetworkDrill implements AsyncDisposable {
       const timeoutMs = HEALED_MS_MAX * this.#init.slack
       await this.#wait(
         async () => {
-          const looks = await Promise.all(others.map((other) => other.look()))
-          const blind = looks.filter((status) => !status || connectedOf(status).has(node.id))
+          const statuses = await Promise.all(others.map((other) => other.look()))
+          const blind = statuses.filter((status) => !status || connectedOf(status).has(node.id))
           return blind.length === 0 ? undefined : `${blind.length} have not noticed`
         },
         `noticing the failure of ${node.name}`,
@@ -246,27 +246,27 @@ class NetworkDrill implements AsyncDisposable {
     }
   }
 
-  async #weigh(): Promise<void> {
-    const looks = await Promise.all(this.#members.map((node) => node.look()))
-    const rssBytesMedian = medianOf(looks.flatMap((status) => status?.rssBytes ?? []))
+  async #measureMemory(): Promise<void> {
+    const statuses = await Promise.all(this.#members.map((node) => node.look()))
+    const rssBytesMedian = medianOf(statuses.flatMap((status) => status?.rssBytes ?? []))
     this.#figures = { ...this.#figures, rssBytesMedian }
   }
 
   #waitStarted(node: DrillNode, isEnough: (status: NodeStatus) => boolean): Promise<number> {
-    const look = async (): Promise<string | undefined> => {
+    const check = async (): Promise<string | undefined> => {
       const status = await node.look()
       if (!status) return 'it does not respond'
       return isEnough(status) ? undefined : status.message
     }
-    return this.#wait(look, `the start of ${node.name}`, START_MS_MAX * this.#init.slack)
+    return this.#wait(check, `the start of ${node.name}`, START_MS_MAX * this.#init.slack)
   }
 
   /** Waits until each member is connected with all others. */
   #waitMesh(what: string, timeoutMs: number): Promise<number> {
     const ids = this.#members.map(({ id }) => id)
-    const look = async (): Promise<string | undefined> => {
-      const looks = await Promise.all(this.#members.map((member) => member.look()))
-      const missing = looks.flatMap((status, index) => {
+    const check = async (): Promise<string | undefined> => {
+      const statuses = await Promise.all(this.#members.map((member) => member.look()))
+      const missing = statuses.flatMap((status, index) => {
         const { name = '' } = this.#members[index] ?? {}
         if (!status) return [`${name} does not answer`]
         const seen = connectedOf(status)
@@ -275,17 +275,17 @@ class NetworkDrill implements AsyncDisposable {
       })
       return missing.length === 0 ? undefined : missing.join(', ')
     }
-    return this.#wait(look, what, timeoutMs)
+    return this.#wait(check, what, timeoutMs)
   }
 
-  #wait(look: () => Promise<string | undefined>, what: string, timeoutMs: number) {
-    return until(look, { signal: this.#context.signal, timeoutMs, what })
+  #wait(check: () => Promise<string | undefined>, what: string, timeoutMs: number) {
+    return until(check, { signal: this.#context.signal, timeoutMs, what })
   }
 
   async #addressOf(node: DrillNode): Promise<string> {
     const status = await node.look()
     const [address] = status?.listening ?? []
-    if (address === undefined) throw new BrokenPromiseError(`${node.name} listens nowhere`)
+    if (address === undefined) throw new DrillFailedError(`${node.name} listens nowhere`)
     return address
   }
 
@@ -300,8 +300,8 @@ async function mustKnowNothing(outsider: DrillNode): Promise<void> {
   const entries = await outsider.audit()
   const told = entries.filter(({ event }) => event === 'member:refused-by-peer')
   const leak = told.find(({ reason }) => reason !== 'wrong-network')
-  if (leak) throw new BrokenPromiseError(`the ${outsider.name} was told '${leak.reason ?? ''}'`)
-  if (told.length === 0) throw new BrokenPromiseError(`nobody refused the ${outsider.name}`)
+  if (leak) throw new DrillFailedError(`the ${outsider.name} was told '${leak.reason ?? ''}'`)
+  if (told.length === 0) throw new DrillFailedError(`nobody refused the ${outsider.name}`)
 }
 
 /** Returns the members that a node is connected to, including itself. */

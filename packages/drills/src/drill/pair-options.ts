@@ -10,7 +10,7 @@ export const PAIR_FAULTS = {
 
 export type PairFault = keyof typeof PAIR_FAULTS
 
-/** The conditions of the witness during a fault, with their descriptions. */
+/** The conditions ("weathers") of the witness during a fault, with their descriptions. */
 export const WEATHERS = {
   well: 'healthy',
   slow: 'slow',

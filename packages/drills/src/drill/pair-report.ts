@@ -41,7 +41,9 @@ export function describePair(report: PairReport): readonly string[] {
   const { ok, faults, leader, follower, lost, problem = '' } = report
   const waited = faults.filter(({ writeAgainMs }) => writeAgainMs === null).length
   const words = ({ count, medianMs, worstMs }: DeathFigures): string =>
-    count === 0 ? '-' : `${count} failures, writes after ${medianMs} ms (median), ${worstMs} at worst`
+    count === 0
+      ? '-'
+      : `${count} failures, writes after ${medianMs} ms (median), ${worstMs} at worst`
   return [
     `faults     ${faults.length}; in ${waited} nothing was acknowledged, and status said why`,
     `calls      ${describeCalls(report)}${ok ? '; linearizable' : ''}`,

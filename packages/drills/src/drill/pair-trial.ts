@@ -2,11 +2,11 @@
 import { setTimeout } from 'node:timers/promises'
 import type { FullStatus } from '../node-client.ts'
 import type { DrillNode } from './drill-node.ts'
-import type { BucketWeather } from './faulty-bucket.ts'
+import type { BucketState } from './faulty-bucket.ts'
 import type { Formation } from './formation.ts'
 import type { PairTrial, Weather } from './pair-options.ts'
 import type { PairOutcome } from './pair-report.ts'
-import { BrokenPromiseError } from './until.ts'
+import { DrillFailedError } from './until.ts'
 
 /** The timeout for the next write. The target is 3 s, and the measured time is printed. */
 const WRITE_MS_MAX = 10_000
@@ -24,12 +24,12 @@ const LIMITS: Partial<Record<Weather, string>> = {
 export interface TrialDeps {
   readonly formation: Formation
   readonly signal: AbortSignal
-  setWeather(weather: BucketWeather): void
+  setCondition(condition: BucketState): void
   /** Returns when this node first acknowledged a write that was sent after `from`. */
   wroteAt(node: DrillNode, from: number): number | undefined
 }
 
-interface Cast {
+interface Participants {
   readonly victim: DrillNode
   readonly other: DrillNode
   /** When `status` was queried, in milliseconds since 1970. */
@@ -43,7 +43,7 @@ async function ask(node: DrillNode): Promise<Said> {
 }
 
 /** Waits until both machines report that the failure of either is tolerated. */
-export async function waitWhole(formation: Formation): Promise<void> {
+export async function waitHealthy(formation: Formation): Promise<void> {
   await formation.wait(async () => {
     const all = await Promise.all(formation.nodes.map(ask))
     const isWhole = all.every((said) => said?.pair?.mayDie.length === 2)
@@ -51,25 +51,30 @@ export async function waitWhole(formation: Formation): Promise<void> {
   }, 'regaining fault tolerance')
 }
 
-/** Runs one trial, from a healthy pair to a healthy pair. May throw {@link BrokenPromiseError}. */
+/** Runs one trial, from a healthy pair to a healthy pair. May throw {@link DrillFailedError}. */
 export async function runTrial(deps: TrialDeps, trial: PairTrial): Promise<PairOutcome> {
-  const { mayDie, ...cast } = await setUp(deps, trial)
-  const mend = await strike(cast, trial)
+  const { mayDie, ...participants } = await setUp(deps, trial)
+  const recover = await injectFault(participants, trial)
   const from = performance.now()
-  const writeAgainMs = mayDie ? await nextWrite(deps, cast, trial) : null
+  const writeAgainMs = mayDie ? await nextWrite(deps, participants, trial) : null
   if (writeAgainMs === null) await expectSilence(deps, deps.formation.nodes, from)
   else if (trial.kind === 'cut' || trial.kind === 'unplug') {
-    const loser = deps.wroteAt(cast.other, from) === undefined ? cast.other : cast.victim
+    const loser =
+      deps.wroteAt(participants.other, from) === undefined
+        ? participants.other
+        : participants.victim
     await expectSilence(deps, [loser], from)
   }
-  const said = await ask(cast.other)
+  const said = await ask(participants.other)
   if (said?.pair?.limit === undefined || said.pair.mayDie.length > 0) {
-    throw new BrokenPromiseError(`${cast.other.name} is alone and says: ${said?.message}`)
+    throw new DrillFailedError(`${participants.other.name} is alone and says: ${said?.message}`)
   }
   // A witness that is only slow or late stays so while the vote is returned.
-  if (trial.place in LIMITS) deps.setWeather({ weather: 'well' })
-  await (trial.kind === 'turns' && writeAgainMs !== null ? takeTurns(deps, cast) : mend())
-  await waitWhole(deps.formation)
+  if (trial.place in LIMITS) deps.setCondition({ condition: 'well' })
+  await (trial.kind === 'turns' && writeAgainMs !== null
+    ? takeTurns(deps, participants)
+    : recover())
+  await waitHealthy(deps.formation)
   return { ...trial, writeAgainMs, status: said.message }
 }
 
@@ -77,14 +82,14 @@ export async function runTrial(deps: TrialDeps, trial: PairTrial): Promise<PairO
 async function setUp(
   deps: TrialDeps,
   { role, place }: PairTrial,
-): Promise<Cast & { readonly mayDie: boolean }> {
+): Promise<Participants & { readonly mayDie: boolean }> {
   const { formation } = deps
   const mayDie = place !== 'away' && place !== 'full'
   for (let tries = 1; ; tries++) {
     const leader = await formation.leader()
     const follower = formation.nodes.find((node) => node !== leader) ?? leader
     const [victim, other] = role === 'leader' ? [leader, follower] : [follower, leader]
-    deps.setWeather({ weather: place, at: victim.address })
+    deps.setCondition({ condition: place, at: victim.address })
     // A status query makes each node check the witness and tell the other.
     await Promise.all([ask(victim), ask(other)])
     const askedAt = Date.now()
@@ -95,15 +100,18 @@ async function setUp(
       said.pair.mayDie.includes(other.id) !== place in LIMITS
     if (all.every(isTrue)) return { victim, other, askedAt, mayDie }
     if (tries === SETUPS_MAX) {
-      throw new BrokenPromiseError(`status says: ${all.map((said) => said?.message).join('; ')}`)
+      throw new DrillFailedError(`status says: ${all.map((said) => said?.message).join('; ')}`)
     }
-    deps.setWeather({ weather: 'well' })
-    await waitWhole(formation)
+    deps.setCondition({ condition: 'well' })
+    await waitHealthy(formation)
   }
 }
 
 /** Injects the fault, and returns the function that undoes it. */
-async function strike({ victim, other }: Cast, { kind }: PairTrial): Promise<() => unknown> {
+async function injectFault(
+  { victim, other }: Participants,
+  { kind }: PairTrial,
+): Promise<() => unknown> {
   switch (kind) {
     case 'kill':
     case 'turns':
@@ -128,17 +136,23 @@ async function strike({ victim, other }: Cast, { kind }: PairTrial): Promise<() 
 }
 
 /** Returns the ms until the next write, or null if the victim took the vote after the query. */
-async function nextWrite(deps: TrialDeps, cast: Cast, { kind }: PairTrial): Promise<number | null> {
+async function nextWrite(
+  deps: TrialDeps,
+  participants: Participants,
+  { kind }: PairTrial,
+): Promise<number | null> {
   const from = performance.now()
-  const { askedAt } = cast
+  const { askedAt } = participants
   const first = (): number | undefined =>
-    deps.wroteAt(cast.other, from) ?? deps.wroteAt(cast.victim, from)
-  const look = (): Promise<string | undefined> =>
-    Promise.resolve(first() === undefined ? 'status had said that this failure is tolerated' : undefined)
+    deps.wroteAt(participants.other, from) ?? deps.wroteAt(participants.victim, from)
+  const check = (): Promise<string | undefined> =>
+    Promise.resolve(
+      first() === undefined ? 'status had said that this failure is tolerated' : undefined,
+    )
   try {
-    await deps.formation.wait(look, 'the next write', WRITE_MS_MAX)
+    await deps.formation.wait(check, 'the next write', WRITE_MS_MAX)
   } catch (error) {
-    const { why, since = 0 } = (await ask(cast.other))?.pair?.limit ?? {}
+    const { why, since = 0 } = (await ask(participants.other))?.pair?.limit ?? {}
     if (why === 'waiting' && since >= askedAt && kind !== 'cut') return null
     throw error
   }
@@ -154,13 +168,13 @@ async function expectSilence(
     signal: deps.signal,
   })
   const writer = nodes.find((node) => deps.wroteAt(node, from) !== undefined)
-  if (writer) throw new BrokenPromiseError(`${writer.name} acknowledges writes, and must not`)
+  if (writer) throw new DrillFailedError(`${writer.name} acknowledges writes, and must not`)
 }
 
 /**
  * Checks that the node which wrote alone resumes after a restart, and the stale one waits for it.
  */
-async function takeTurns(deps: TrialDeps, { victim, other }: Cast): Promise<void> {
+async function takeTurns(deps: TrialDeps, { victim, other }: Participants): Promise<void> {
   const { formation } = deps
   await other.failMachine()
   other.up()
@@ -180,7 +194,7 @@ async function takeTurns(deps: TrialDeps, { victim, other }: Cast): Promise<void
 /** Waits until this node acknowledges a write that is sent after this call. */
 export async function waitWrite(deps: TrialDeps, node: DrillNode): Promise<void> {
   const from = performance.now()
-  const look = (): Promise<string | undefined> =>
+  const check = (): Promise<string | undefined> =>
     Promise.resolve(deps.wroteAt(node, from) === undefined ? 'none is acknowledged' : undefined)
-  await deps.formation.wait(look, `a write at ${node.name}`)
+  await deps.formation.wait(check, `a write at ${node.name}`)
 }

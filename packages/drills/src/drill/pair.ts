@@ -8,7 +8,7 @@ import { type PairDrillInit, trialOf } from './pair-options.ts'
 import { describeTrial, figuresOf, type PairOutcome, type PairReport } from './pair-report.ts'
 import { runTrial, type TrialDeps, waitWrite } from './pair-trial.ts'
 import { type ClientCall, StateClients } from './state-clients.ts'
-import { BrokenPromiseError } from './until.ts'
+import { DrillFailedError } from './until.ts'
 import { createWire, type Wire } from './wire.ts'
 
 /** The most deletes in one transaction. */
@@ -38,7 +38,8 @@ class PairDrill implements AsyncDisposable {
   constructor(init: PairDrillInit, deps: PairDeps & { readonly history: History }, wire: Wire) {
     const { folder, signal, note: progress } = deps
     const [store, ...machines] = wire.places
-    if (!store?.signalAll) throw new Error(`the drill needs network namespaces, but runs ${wire.description}`)
+    if (!store?.signalAll)
+      throw new Error(`the drill needs network namespaces, but runs ${wire.description}`)
     const nodes = machines.map((place, at) => {
       return new DrillNode({ name: `node-${at + 1}`, place, folder, signal, args: ['--no-vms'] })
     })
@@ -63,7 +64,7 @@ class PairDrill implements AsyncDisposable {
         before = await this.#check(calls, before)
       }
     } catch (error) {
-      if (!(error instanceof BrokenPromiseError)) throw error
+      if (!(error instanceof DrillFailedError)) throw error
       return { ...this.#report(), ok: false, problem: `${doing}: ${error.message}` }
     }
     return this.#report()
@@ -98,7 +99,7 @@ class PairDrill implements AsyncDisposable {
     const deps: TrialDeps = {
       formation: this.#formation,
       signal,
-      setWeather: (weather) => this.#bucket.setWeather(weather),
+      setCondition: (condition) => this.#bucket.setCondition(condition),
       wroteAt: (node, from) => {
         const name = clients.nameOf(nodes.indexOf(node))
         const isMeant = ({ client, output, invokedAt }: ClientCall): boolean =>
@@ -133,10 +134,10 @@ class PairDrill implements AsyncDisposable {
     for (const node of nodes) {
       const found = await keysAt(node)
       this.#lost = [...before, ...written].filter((key) => !found.has(key)).length
-      if (this.#lost > 0) throw new BrokenPromiseError(`${node.name} lacks acknowledged writes`)
+      if (this.#lost > 0) throw new DrillFailedError(`${node.name} lacks acknowledged writes`)
     }
     const key = unexplainedKey(calls)
-    if (key !== undefined) throw new BrokenPromiseError(`the calls of ${key} are not linearizable`)
+    if (key !== undefined) throw new DrillFailedError(`the calls of ${key} are not linearizable`)
     for (let at = 0; at < before.length; at += DELETES_MAX) {
       const some = before.slice(at, at + DELETES_MAX)
       await nodes[0]?.command('kv.txn', {

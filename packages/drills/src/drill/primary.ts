@@ -6,7 +6,7 @@ import { type History, openHistory } from './history.ts'
 import type { PrimaryDrillInit } from './options.ts'
 import type { PrimaryReport } from './report.ts'
 import { StateClients } from './state-clients.ts'
-import { BrokenPromiseError, until } from './until.ts'
+import { DrillFailedError, until } from './until.ts'
 import { createWire, type Wire } from './wire.ts'
 
 /** The timeout for the next write. A silent fault costs an election and a transport timeout. */
@@ -70,7 +70,7 @@ class PrimaryDrill implements AsyncDisposable {
       const acknowledged = await this.#underLoad()
       await this.#restartAll(acknowledged)
     } catch (error) {
-      if (!(error instanceof BrokenPromiseError)) throw error
+      if (!(error instanceof DrillFailedError)) throw error
       return { ok: false, ...report(), problem: error.message }
     }
     if (this.#lost === 0) return { ok: true, ...report() }
@@ -121,17 +121,17 @@ class PrimaryDrill implements AsyncDisposable {
   ): Promise<void> {
     const leader = await this.#formation.leader()
     const again = clients.nextWrite()
-    const mend = await fail(leader)
+    const recover = await fail(leader)
     const timeoutMs = WRITE_MS_MAX * this.#init.slack
     const { signal } = this.#context
     let writeAgainMs: number | undefined
     void again.then((ms) => (writeAgainMs = ms))
-    const look = (): Promise<string | undefined> =>
+    const check = (): Promise<string | undefined> =>
       Promise.resolve(writeAgainMs === undefined ? 'no write is acknowledged' : undefined)
-    await until(look, { signal, timeoutMs, what })
+    await until(check, { signal, timeoutMs, what })
     this.#faults.push({ what, writeAgainMs: writeAgainMs ?? 0 })
     this.#context.progress(`${what} (${leader.name}): writes again after ${writeAgainMs ?? 0} ms`)
-    await mend()
+    await recover()
     await this.#formation.waitVoters()
   }
 

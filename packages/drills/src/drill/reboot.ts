@@ -1,6 +1,6 @@
 import { setTimeout } from 'node:timers/promises'
 import type { CommandResult } from '../node-client.ts'
-import { CopyWatch } from './copy-watch.ts'
+import { SplitBrainWatch } from './split-brain-watch.ts'
 import { DatabaseNetwork, type RowClient, VM } from './database-network.ts'
 import type { DrillNode } from './drill-node.ts'
 import {
@@ -11,9 +11,9 @@ import {
   TAKEOVER_MS_MAX,
 } from './failover-options.ts'
 import type { FailoverDeps } from './failover.ts'
-import { inflict } from './inflict.ts'
+import { injectFailure } from './inject-failure.ts'
 import { describeDeath, type RebootDeath, type RebootReport } from './reboot-report.ts'
-import { BrokenPromiseError } from './until.ts'
+import { DrillFailedError } from './until.ts'
 import { VM_IMAGES } from './vm-images.ts'
 import { createWire } from './wire.ts'
 
@@ -67,7 +67,7 @@ class RebootDrill implements AsyncDisposable {
         note(describeDeath(death, bootMs))
       }
     } catch (error) {
-      if (!(error instanceof BrokenPromiseError)) throw error
+      if (!(error instanceof DrillFailedError)) throw error
       failures.push(error.message)
     }
     const [missing, secondCopies] = [this.#missing, this.#secondCopies]
@@ -90,17 +90,17 @@ class RebootDrill implements AsyncDisposable {
     const shown = await show(victim)
     note(`${victim.name}, which runs it: ${DEATHS[how]}`)
     const diedAt = clock.now()
-    const mend = await inflict(how, { victim, shown, asker: gateway })
+    const recover = await injectFailure(how, { victim, shown, asker: gateway })
     if (how === 'daemon') {
-      await mend()
+      await recover()
       await this.#network.formation.waitVoters()
       await this.#commits()
       return { how, leaseMs: null, qemuMs: null, commitMs: null }
     }
     await this.#successor(shown.vm.epoch)
-    using copy = new CopyWatch(shown.here)
+    using copy = new SplitBrainWatch(shown.here)
     const { grantedAt, qemuMs, commitMs } = await this.#boot(shown.vm.epoch)
-    await mend()
+    await recover()
     await this.#network.waitProtected(this.#init.backups)
     await this.#commits()
     if (copy.hasRun) this.#secondCopies++
@@ -124,7 +124,7 @@ class RebootDrill implements AsyncDisposable {
     this.#missing = Math.max(this.#missing, client.missing ?? 0)
     const { grantedAt, runningAt } = (await show(host)).here?.boot ?? {}
     if (grantedAt === undefined || runningAt === undefined) {
-      throw new BrokenPromiseError(`${host.name} had the lease, and did not boot the guest`)
+      throw new DrillFailedError(`${host.name} had the lease, and did not boot the guest`)
     }
     const since = (at: number): number => Math.round(at - grantedAt)
     return { grantedAt, qemuMs: since(runningAt), commitMs: since(committedAt) }

@@ -12,15 +12,15 @@ export async function runFailovers(
   paths?: Paths,
 ): Promise<FailoverReport> {
   const view = new LiveView(context)
-  const telling = {
+  const reporting = {
     signal: context.signal,
     note: (line: string) => view.note(line),
     show: (line: string) => view.show(line),
   }
   try {
-    if (paths === undefined) return await drillContained('failover', init, telling)
+    if (paths === undefined) return await drillContained('failover', init, reporting)
     const { drillRunningNetwork } = await import('./running-network.ts')
-    return await drillRunningNetwork(init, { ...telling, paths })
+    return await drillRunningNetwork(init, { ...reporting, paths })
   } finally {
     view.end()
   }

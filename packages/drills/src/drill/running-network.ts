@@ -19,7 +19,7 @@ import {
 } from './failover-options.ts'
 import { type DeathReport, type FailoverReport, reportOf, UNSEEN } from './failover-report.ts'
 import type { FailoverDeps } from './failover.ts'
-import { BrokenPromiseError, until } from './until.ts'
+import { DrillFailedError, until } from './until.ts'
 import { WriterProcess } from './writer-process.ts'
 
 /** The timeout for deleting the drill's VM at the end. */
@@ -83,7 +83,7 @@ class RunningNetworkDrill implements AsyncDisposable {
       const { traffic } = await this.#ask('vm.show', { name: this.#name })
       return report({ ...verdict, ...traffic })
     } catch (error) {
-      if (!(error instanceof BrokenPromiseError)) throw error
+      if (!(error instanceof DrillFailedError)) throw error
       return report({ failures: [error.message] })
     }
   }
@@ -119,7 +119,7 @@ class RunningNetworkDrill implements AsyncDisposable {
     note(`${before ?? 'nobody'}, which runs it: ${DEATHS[how]}; ${vm.node} runs it after ${ms} ms`)
     const { gapMs, problem } = await writer.report(timeoutMs)
     this.#deaths.push({ how, ledPrimary, ...UNSEEN, clientGapMs: gapMs })
-    if (problem !== undefined) throw new BrokenPromiseError(`the connection ended: ${problem}`)
+    if (problem !== undefined) throw new DrillFailedError(`the connection ended: ${problem}`)
     note(`the client's connection goes on; it waited ${gapMs} ms for one answer`)
     await this.#waitProtected()
   }

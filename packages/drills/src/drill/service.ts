@@ -5,7 +5,7 @@ import type { FailoverDeps } from './failover.ts'
 import { Formation } from './formation.ts'
 import type { ServiceReport } from './service-report.ts'
 import type { StreamCommand, StreamEvent } from './stream-client.ts'
-import { BrokenPromiseError } from './until.ts'
+import { DrillFailedError } from './until.ts'
 import { createWire, type Place, type Wire } from './wire.ts'
 
 const SERVICE = 'web'
@@ -95,7 +95,7 @@ class ServiceDrill implements AsyncDisposable {
       await this.#untilInstances(2)
       return { ...report, ok: true, requestMs: await this.#killInstance(streams) }
     } catch (error) {
-      if (!(error instanceof BrokenPromiseError)) throw error
+      if (!(error instanceof DrillFailedError)) throw error
       return { ...report, failures: [error.message] }
     }
   }
@@ -158,7 +158,7 @@ class ServiceDrill implements AsyncDisposable {
     let slowestMs = 0
     for (let count = 0; count < REQUESTS; count++) {
       const { name, ms } = await streams.request(WAIT_MS_MAX)
-      if (name !== this.#second.name) throw new BrokenPromiseError(`${name} answers`)
+      if (name !== this.#second.name) throw new DrillFailedError(`${name} answers`)
       slowestMs = Math.max(slowestMs, ms)
     }
     return Math.round(slowestMs)
@@ -179,8 +179,8 @@ class ServiceDrill implements AsyncDisposable {
     }, 'links to the service')
   }
 
-  async #until(look: () => Promise<string | undefined>, what: string): Promise<void> {
-    await this.#formation.wait(look, what, WAIT_MS_MAX)
+  async #until(check: () => Promise<string | undefined>, what: string): Promise<void> {
+    await this.#formation.wait(check, what, WAIT_MS_MAX)
   }
 }
 
@@ -189,7 +189,7 @@ class StreamClient implements AsyncDisposable {
   readonly #child: Child<StreamCommand, StreamEvent>
   readonly #signal: AbortSignal
   readonly #heard = new Map<Kind, StreamEvent>()
-  #look = (): void => {}
+  #onEvent = (): void => {}
 
   constructor(address: string, prefix: readonly string[], signal: AbortSignal) {
     const [host = '', port = ''] = address.split(':')
@@ -199,7 +199,7 @@ class StreamClient implements AsyncDisposable {
       args,
       (event) => {
         this.#heard.set(event.type, event)
-        this.#look()
+        this.#onEvent()
       },
       { ...ownProgram(), prefix },
     )
@@ -212,23 +212,23 @@ class StreamClient implements AsyncDisposable {
   }
 
   /**
-   * Waits for an event. Rejects with {@link BrokenPromiseError} on a timeout or the client's exit.
+   * Waits for an event. Rejects with {@link DrillFailedError} on a timeout or the client's exit.
    */
   async next<Type extends Kind>(type: Type, timeoutMs: number): Promise<Of<Type>> {
     const { promise, resolve, reject } = Promise.withResolvers<Of<Type>>()
-    this.#look = () => {
+    this.#onEvent = () => {
       const event = this.#heard.get(type)
       if (event !== undefined) resolve(event as Of<Type>)
     }
-    this.#look()
+    this.#onEvent()
     const timeout = AbortSignal.timeout(timeoutMs)
     const signal = AbortSignal.any([this.#signal, timeout])
     signal.addEventListener('abort', () => {
       const text = `nothing came through the endpoint for ${timeoutMs / 1_000} s`
-      reject(timeout.aborted ? new BrokenPromiseError(text) : (signal.reason as Error))
+      reject(timeout.aborted ? new DrillFailedError(text) : (signal.reason as Error))
     })
     void this.#child.exited.then(() => {
-      reject(new BrokenPromiseError(`a stream broke: ${this.#child.complaint}`))
+      reject(new DrillFailedError(`a stream broke: ${this.#child.complaint}`))
     })
     return await promise
   }

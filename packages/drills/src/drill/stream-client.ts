@@ -7,7 +7,7 @@ import { areNumbered } from './numbered-bytes.ts'
 import { DOWNLOAD_BYTES } from './web-service.ts'
 
 /** The delay between a WebSocket response and the next request. */
-const QUESTION_MS = 10
+const REQUEST_PAUSE_MS = 10
 /** How much must be downloaded before the drill injects faults. */
 const FLOWING_BYTES: number = DOWNLOAD_BYTES / 4
 
@@ -69,7 +69,7 @@ export async function useStreams(
       const [data] = (await once(socket, 'message')) as [Buffer]
       if (data.toString() !== `${answers}`) throw new Error('the session answers something else')
       session.mark()
-      await setTimeout(QUESTION_MS)
+      await setTimeout(REQUEST_PAUSE_MS)
     }
   }
   const load = async (): Promise<void> => {

@@ -4,9 +4,9 @@ import { setTimeout } from 'node:timers/promises'
 const POLL_INTERVAL_MS = 50
 
 /** A guarantee that a drill checks was violated. */
-export class BrokenPromiseError extends Error {
+export class DrillFailedError extends Error {
   override get name(): string {
-    return 'BrokenPromiseError'
+    return 'DrillFailedError'
   }
 }
 
@@ -19,22 +19,22 @@ export interface UntilInit {
 
 /**
  * Polls until `check` returns undefined instead of a reason to keep waiting, and resolves with the
- * milliseconds taken. On a timeout it rejects with {@link BrokenPromiseError}, which has the last
+ * milliseconds taken. On a timeout it rejects with {@link DrillFailedError}, which has the last
  * reason.
  */
 export async function until(
-  look: () => Promise<string | undefined>,
+  check: () => Promise<string | undefined>,
   { signal, timeoutMs, what }: UntilInit,
 ): Promise<number> {
   const startedAt = performance.now()
   for (;;) {
-    const missing = await look()
+    const missing = await check()
     const elapsedMs = performance.now() - startedAt
     if (missing === undefined) return Math.round(elapsedMs)
     signal.throwIfAborted()
     if (elapsedMs >= timeoutMs) {
       const seconds = (timeoutMs / 1_000).toFixed(0)
-      throw new BrokenPromiseError(`${what} took more than ${seconds} s: ${missing}`)
+      throw new DrillFailedError(`${what} took more than ${seconds} s: ${missing}`)
     }
     await setTimeout(POLL_INTERVAL_MS, undefined, { signal })
   }

@@ -13,20 +13,20 @@ export const PAIR_TURNS = [
 /** Two voters that host a VM, a witness directory, and a light node as the gateway. */
 export class VmPair {
   readonly #formation: Formation
-  readonly #keepers: readonly [DrillNode, DrillNode]
+  readonly #voters: readonly [DrillNode, DrillNode]
   readonly #gateway: DrillNode
 
   constructor(formation: Formation) {
     const [one, other, gateway] = formation.nodes
     if (!one || !other || !gateway) throw new TypeError('formation must have three nodes')
     this.#formation = formation
-    this.#keepers = [one, other]
+    this.#voters = [one, other]
     this.#gateway = gateway
   }
 
   /** A node that may create and migrate VMs, which the gateway may not. */
   get authority(): DrillNode {
-    return this.#keepers[0]
+    return this.#voters[0]
   }
 
   /**
@@ -36,33 +36,34 @@ export class VmPair {
   async form(folder: string): Promise<void> {
     await this.#formation.gather([this.#gateway])
     await this.#formation.wait(async () => {
-      const looks = await Promise.all(this.#formation.nodes.map((node) => node.look()))
-      const areThere = looks.every((status) => status?.isReady) && looks[0]?.primary.learners === 1
-      return areThere ? undefined : looks.map((status) => status?.message).join('; ')
+      const statuses = await Promise.all(this.#formation.nodes.map((node) => node.look()))
+      const areThere =
+        statuses.every((status) => status?.isReady) && statuses[0]?.primary.learners === 1
+      return areThere ? undefined : statuses.map((status) => status?.message).join('; ')
     }, 'the start of the nodes')
     await mkdir(folder)
     await this.authority.command('place.add', { url: folder })
-    await this.waitWhole()
+    await this.waitHealthy()
   }
 
   /** Waits for a healthy pair. Returns this turn's victim, and the node that must run the VM. */
   async turn(number: number): Promise<{ readonly victim: DrillNode; readonly host: DrillNode }> {
     const { leads, runs } = PAIR_TURNS[number % PAIR_TURNS.length] ?? PAIR_TURNS[0]
-    await this.waitWhole()
+    await this.waitHealthy()
     const leader = await this.#formation.leader()
     const victim = leads ? leader : this.#otherThan(leader)
     return { victim, host: runs ? victim : this.#otherThan(victim) }
   }
 
   #otherThan(node: DrillNode): DrillNode {
-    const [one, other] = this.#keepers
+    const [one, other] = this.#voters
     return node === one ? other : one
   }
 
   /** Waits until both machines report that the failure of either is tolerated. */
-  async waitWhole(): Promise<void> {
+  async waitHealthy(): Promise<void> {
     await this.#formation.wait(async () => {
-      for (const node of this.#keepers) {
+      for (const node of this.#voters) {
         const { pair, message = 'no answer' } = (await node.look())?.primary ?? {}
         if (pair?.mayDie.length !== 2) return `${node.name}: ${message}`
       }

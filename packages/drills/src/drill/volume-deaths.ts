@@ -3,7 +3,7 @@ import type { DrilledVolume } from './drilled-volume.ts'
 import type { Formation } from './formation.ts'
 import type { VolumeDeath } from './volume-options.ts'
 
-interface Scene {
+interface Scenario {
   readonly volume: DrilledVolume
   readonly formation: Formation
   readonly owner: DrillNode
@@ -12,45 +12,45 @@ interface Scene {
 }
 
 /** Injects and undoes a failure, and resolves with the nodes that failed. */
-type Strike = (scene: Scene) => Promise<readonly DrillNode[]>
+type Failure = (scenario: Scenario) => Promise<readonly DrillNode[]>
 
 /** How to start and to end a fault on a machine. */
-type Harm = Record<'begin' | 'end', (node: DrillNode) => Promise<void> | void>
+type Fault = Record<'begin' | 'end', (node: DrillNode) => Promise<void> | void>
 
-const KILL: Harm = { begin: (node) => node.failMachine(), end: (node) => node.up() }
-const STOP: Harm = { ...KILL, begin: (node) => node.stopDaemon() }
-const WIPE: Harm = { ...KILL, end: (node) => node.loseCopies().then(() => node.up()) }
-const FREEZE: Harm = {
+const KILL: Fault = { begin: (node) => node.failMachine(), end: (node) => node.up() }
+const STOP: Fault = { ...KILL, begin: (node) => node.stopDaemon() }
+const WIPE: Fault = { ...KILL, end: (node) => node.loseCopies().then(() => node.up()) }
+const FREEZE: Fault = {
   begin: (node) => node.freezeMachine(true),
   end: (node) => node.freezeMachine(false),
 }
-const CUT: Harm = {
+const CUT: Fault = {
   begin: (node) => node.setConnected(false),
   end: (node) => node.setConnected(true),
 }
-const MUTE: Harm = { begin: (node) => node.setHeard(false), end: (node) => node.setHeard(true) }
+const MUTE: Fault = { begin: (node) => node.setHeard(false), end: (node) => node.setHeard(true) }
 
-function ofCopy(harm: Harm): Strike {
+function ofCopy(fault: Fault): Failure {
   return async ({ volume, other }) => {
-    await harm.begin(other)
+    await fault.begin(other)
     await volume.waitFlushes()
-    await harm.end(other)
+    await fault.end(other)
     return [other]
   }
 }
 
-function ofOwner(harm: Harm): Strike {
+function ofOwner(fault: Fault): Failure {
   return async ({ volume, owner, other }) => {
-    const old = await volume.doomOwner()
-    await harm.begin(owner)
+    const old = await volume.expectOwnerFailure()
+    await fault.begin(owner)
     await volume.takeOver(other)
     // Send the requests first, so that a paused owner sees them before it checks its clock.
-    await Promise.all([volume.expectFenced(old), Promise.resolve().then(() => harm.end(owner))])
+    await Promise.all([volume.expectFenced(old), Promise.resolve().then(() => fault.end(owner))])
     return [owner]
   }
 }
 
-export const STRIKES: Readonly<Record<VolumeDeath, Strike>> = {
+export const FAILURES: Readonly<Record<VolumeDeath, Failure>> = {
   'owner-kill': ofOwner(KILL),
   'copy-kill': ofCopy(KILL),
   'owner-freeze': ofOwner(FREEZE),
@@ -66,7 +66,7 @@ export const STRIKES: Readonly<Record<VolumeDeath, Strike>> = {
   async turns({ volume, formation, owner, other }) {
     await other.failMachine()
     await volume.waitFlushes()
-    await volume.doomOwner()
+    await volume.expectOwnerFailure()
     await owner.failMachine()
     other.up()
     const answers = async (): Promise<string | undefined> =>
@@ -78,7 +78,7 @@ export const STRIKES: Readonly<Record<VolumeDeath, Strike>> = {
   },
 
   async all({ volume, formation: { nodes }, other }) {
-    await volume.doomOwner()
+    await volume.expectOwnerFailure()
     await Promise.all(nodes.map((node) => node.failMachine()))
     for (const node of nodes) node.up()
     await volume.takeOver(other)

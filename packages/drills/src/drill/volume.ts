@@ -1,15 +1,15 @@
 import { setTimeout } from 'node:timers/promises'
 import type { Random } from '@mycelium/interface'
 import { createSeededRandom } from '@mycelium/simulator'
-import { DiskUser } from './disk-user.ts'
+import { DiskWorkload } from './disk-workload.ts'
 import { DrillBucket } from './drill-bucket.ts'
 import { DrillNode } from './drill-node.ts'
 import { DrilledVolume } from './drilled-volume.ts'
 import type { FailoverDeps } from './failover.ts'
 import { Formation } from './formation.ts'
-import { waitWhole } from './pair-trial.ts'
-import { BrokenPromiseError } from './until.ts'
-import { STRIKES } from './volume-deaths.ts'
+import { waitHealthy } from './pair-trial.ts'
+import { DrillFailedError } from './until.ts'
+import { FAILURES } from './volume-deaths.ts'
 import { VOLUME_DEATHS, type VolumeDeath, type VolumeDrillInit } from './volume-options.ts'
 import type { VolumeKill, VolumeReport } from './volume-report.ts'
 import { createWire, type Wire } from './wire.ts'
@@ -39,14 +39,15 @@ class VolumeDrill implements AsyncDisposable {
   readonly #random: Random
   readonly #formation: Formation
   readonly #bucket: DrillBucket | undefined
-  readonly #user: DiskUser
+  readonly #user: DiskWorkload
   readonly #volume: DrilledVolume
   readonly #kills: VolumeKill[] = []
 
   constructor(init: VolumeDrillInit, { folder, note, ...deps }: VolumeDeps, wire: Wire) {
     const signal = AbortSignal.any([deps.signal, this.#failed.signal])
     const [, , third] = wire.places
-    if (!third?.signalAll) throw new Error(`the drill needs network namespaces, but runs ${wire.description}`)
+    if (!third?.signalAll)
+      throw new Error(`the drill needs network namespaces, but runs ${wire.description}`)
     const args = ['--no-vms']
     const settings = ['env', `MYCELIUM_VOLUME_SLOW_MS=${SLOW_MS}`]
     const nodes = wire.places
@@ -58,7 +59,7 @@ class VolumeDrill implements AsyncDisposable {
     this.#random = createSeededRandom(init.seed)
     this.#formation = new Formation({ signal, progress: note }, { nodes, slack: init.slack })
     this.#bucket = init.two ? new DrillBucket(third) : undefined
-    this.#user = new DiskUser({
+    this.#user = new DiskWorkload({
       random: this.#random.fork('user'),
       onFailed: (error) => this.#failed.abort(error),
     })
@@ -84,7 +85,7 @@ class VolumeDrill implements AsyncDisposable {
       return this.#report()
     } catch (caught) {
       const error: unknown = this.#failed.signal.reason ?? caught
-      if (!(error instanceof BrokenPromiseError)) throw error
+      if (!(error instanceof DrillFailedError)) throw error
       return { ...this.#report(), ok: false, problem: `${doing}: ${error.message}` }
     }
   }
@@ -107,8 +108,8 @@ class VolumeDrill implements AsyncDisposable {
     await setTimeout(this.#random.below(DELAY_MS_MAX))
     await volume.waitInSync()
     this.#user.takeWaitMs()
-    const victims = await STRIKES[how]({ volume, formation, owner, other })
-    await (this.#bucket ? waitWhole(formation) : formation.waitVoters())
+    const victims = await FAILURES[how]({ volume, formation, owner, other })
+    await (this.#bucket ? waitHealthy(formation) : formation.waitVoters())
     await volume.check()
     return { how, ledPrimary: victims.includes(leader), waitMs: this.#user.takeWaitMs() }
   }

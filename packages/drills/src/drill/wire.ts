@@ -46,7 +46,7 @@ const PORT = 7_946
 const NETWORKS = ['10.203.0', '10.204.0'] as const
 
 /** A wrapper that kills a daemon when its parent dies, which it would otherwise outlive. */
-const LEASH = ['setpriv', '--pdeathsig', 'KILL', '--']
+const DIE_WITH_PARENT = ['setpriv', '--pdeathsig', 'KILL', '--']
 
 /**
  * Creates `count` simulated machines. Each has its own network namespace, and a bridge in another
@@ -64,9 +64,14 @@ export async function createWire(
   line?: DelayedLine,
 ): Promise<Wire> {
   const wire = await createBareWire(count, signal, line)
-  const { status } = spawnSync(LEASH[0] ?? '', [...LEASH.slice(1), 'true'], { stdio: 'ignore' })
+  const { status } = spawnSync(DIE_WITH_PARENT[0] ?? '', [...DIE_WITH_PARENT.slice(1), 'true'], {
+    stdio: 'ignore',
+  })
   if (status !== 0) return wire // without it, only a SIGKILL leaves daemons behind
-  const places = wire.places.map((place) => ({ ...place, prefix: [...place.prefix, ...LEASH] }))
+  const places = wire.places.map((place) => ({
+    ...place,
+    prefix: [...place.prefix, ...DIE_WITH_PARENT],
+  }))
   return { ...wire, places }
 }
 

@@ -2,7 +2,7 @@ import { Child, ownProgram } from '../demo/child.ts'
 import { TAKEOVER_MS_MAX } from './failover-options.ts'
 import type { FailoverReport } from './failover-report.ts'
 import type { WriterCommand, WriterEvent, WriterInit } from './key-writer.ts'
-import { BrokenPromiseError } from './until.ts'
+import { DrillFailedError } from './until.ts'
 
 /** The timeout for reading all keys back. */
 const CHECK_MS_MAX = 300_000
@@ -69,10 +69,10 @@ export class WriterProcess implements AsyncDisposable {
     const signal = AbortSignal.any([this.#signal, timeout])
     signal.addEventListener('abort', () => {
       const text = `the client of the VM got no response for ${Math.round(timeoutMs / 1_000)} s`
-      reject(timeout.aborted ? new BrokenPromiseError(text) : (signal.reason as Error))
+      reject(timeout.aborted ? new DrillFailedError(text) : (signal.reason as Error))
     })
     void this.#child.exited.then(() => {
-      reject(new BrokenPromiseError(`the client of the VM ended: ${this.#child.complaint}`))
+      reject(new DrillFailedError(`the client of the VM ended: ${this.#child.complaint}`))
     })
     this.#heard = (event) => {
       if (event.type === answer) resolve(event as Of<Type>)

@@ -4,7 +4,7 @@ import type { AddressInfo } from 'node:net'
 import { buffer } from 'node:stream/consumers'
 import { setTimeout } from 'node:timers/promises'
 import { PLACE_FILE_BYTES_MAX } from '@mycelium/interface'
-import { type BucketWeather, FaultyBucket } from '../drill/faulty-bucket.ts'
+import { type BucketState, FaultyBucket } from '../drill/faulty-bucket.ts'
 import { aborted, tellParent, untilParentGone } from './parent.ts'
 
 export interface BucketEvent {
@@ -22,7 +22,7 @@ export async function runBucket(
   const server = createServer((request, response) => {
     serve(bucket, request, response).catch(() => response.destroy()) // the client has failed
   })
-  process.on('message', (weather: BucketWeather) => (bucket.now = weather))
+  process.on('message', (condition: BucketState) => (bucket.now = condition))
   await once(server.listen(0, host), 'listening')
   const { port } = server.address() as AddressInfo
   tellParent({ type: 'listening', port } satisfies BucketEvent)

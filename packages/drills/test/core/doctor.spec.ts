@@ -52,7 +52,7 @@ test('a good machine: all ok, nothing to do', () => {
     'ok    /dev/shm     supports unnamed files',
     'ok    network      a test network can be created',
     'ok    gateway      can connect to VMs through ports of this machine',
-    "ok    TMPDIR       /tmp has room for the demo",
+    'ok    TMPDIR       /tmp has room for the demo',
     'ok    user         not root: QEMU runs as you, in a sandbox',
     'ok    page size    4096 bytes',
     'ok    clock        clock source tsc; the time was compared with no member',

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import { BrokenPromiseError, eachOf, until } from '../../src/drill/until.ts'
+import { DrillFailedError, eachOf, until } from '../../src/drill/until.ts'
 
 const never = new AbortController().signal
 
@@ -21,7 +21,7 @@ describe('until', () => {
       timeoutMs: 0,
       what: 'seeing all',
     })
-    await expect(waiting).rejects.toThrow(BrokenPromiseError)
+    await expect(waiting).rejects.toThrow(DrillFailedError)
     await expect(waiting).rejects.toThrow('seeing all took more than 0 s: a node')
   })
 

@@ -16,13 +16,13 @@ import { DiskError, GuestEndedError, NotMovedError, VmLeaseLostError } from '../
 import { giveBack } from '../give-back.ts'
 import type { GuardedMachines } from '../guarded-machine.ts'
 import type { EndophyteEvents } from '../host-types.ts'
-import type { Heirs, LoneMachine } from '../machine.ts'
-import { plugIn } from '../plug-in.ts'
+import type { Heirs, UnreplicatedMachine } from '../machine.ts'
+import { forwardFrames } from '../forward-frames.ts'
 import { sleep } from '../sleep.ts'
 import { StatusLines } from '../status-lines.ts'
 import { watchFaults } from '../watch-faults.ts'
 import { awaitTurn, type Turn } from './await-turn.ts'
-import { DiskCable } from './disk-cable.ts'
+import { DiskProxy } from './disk-proxy.ts'
 import type { AttachedDisk, BootingConfig, BootingHost, BootingHostDeps } from './types.ts'
 
 /** The delay before a guest that a disk error has halted retries the request. */
@@ -40,12 +40,12 @@ export class BootingVmHost extends TypedTarget<EndophyteEvents> implements Booti
   /** Resolves when `run` has ended and released everything. Never rejects. */
   #ran: Promise<unknown> | undefined
   #lease: HeldLease | undefined
-  #machine: LoneMachine | undefined
+  #machine: UnreplicatedMachine | undefined
   #heirs: Heirs | undefined
   #standbys: readonly NodeId[] = []
   #lastLines: readonly string[] = []
   /** The final fields of the lease record, set on an orderly shutdown or handover. */
-  #farewell: Partial<VmRecord> | undefined
+  #finalRecord: Partial<VmRecord> | undefined
   #recorded: Promise<void> = Promise.resolve()
 
   constructor(deps: BootingHostDeps, config: BootingConfig, machines: GuardedMachines) {
@@ -83,7 +83,7 @@ export class BootingVmHost extends TypedTarget<EndophyteEvents> implements Booti
   }
 
   async handOver(to: NodeId): Promise<void> {
-    if (this.#lease === undefined || this.#farewell || !this.#standbys.includes(to)) {
+    if (this.#lease === undefined || this.#finalRecord || !this.#standbys.includes(to)) {
       throw new NotMovedError(`${to} is not a standby of ${this.#config.vm}`)
     }
     await this.#leave({ successor: to }, `the guest boots on ${to}`)
@@ -103,7 +103,7 @@ export class BootingVmHost extends TypedTarget<EndophyteEvents> implements Booti
     await using parts = new AsyncDisposableStack()
     parts.use(this.#machines)
     try {
-      this.#machines.keepFiles()
+      this.#machines.pinFiles()
       const turn = await awaitTurn(this.#deps, this.#config, signal)
       if (turn === undefined) return new GuestEndedError('the guest has shut down')
       parts.defer(() => giveBack(turn.lease, this.#deps.clock))
@@ -126,15 +126,15 @@ export class BootingVmHost extends TypedTarget<EndophyteEvents> implements Booti
     lease.lost.addEventListener('abort', () => this.#loseLease(), { signal })
     this.emit('lease', { epoch: fencing, at: clock.now() })
     this.#lines.say('waits for its disk')
-    const cable = parts.use(new DiskCable())
+    const proxy = parts.use(new DiskProxy())
     const activated = port?.activate({ fencing }, { signal })
     activated?.catch(() => {}) // awaited below
     const disk = await attachDisk({ signal, ...(away && { away }) })
-    const kept = this.#keep(disk, cable)
+    const kept = this.#keepAttached(disk, proxy)
     parts.defer(() => kept)
     signal.throwIfAborted()
     const { exportName } = disk
-    const machine = parts.use(this.#machines.createLone({ socketFd: cable.fd, exportName }))
+    const machine = parts.use(this.#machines.createUnreplicated({ socketFd: proxy.fd, exportName }))
     this.#machine = machine
     if (this.#heirs) machine.setHeirs(this.#heirs)
     machine.bind(lease)
@@ -154,13 +154,13 @@ export class BootingVmHost extends TypedTarget<EndophyteEvents> implements Booti
    * Keeps the disk attached until the host ends. After a reconnect the guest continues only if the
    * disk still has every acknowledged write.
    */
-  async #keep(first: AttachedDisk, cable: DiskCable): Promise<void> {
+  async #keepAttached(first: AttachedDisk, proxy: DiskProxy): Promise<void> {
     const { signal } = this.#ending
     try {
       for (let disk = first; ;) {
-        cable.plugIn(disk.socketPath)
+        proxy.plugIn(disk.socketPath)
         await Promise.race([disk.lost, this.#end.promise])
-        cable.unplug()
+        proxy.unplug()
         await disk[Symbol.asyncDispose]()
         if (signal.aborted) return
         this.#lines.say('runs it, and waits for its disk')
@@ -172,11 +172,18 @@ export class BootingVmHost extends TypedTarget<EndophyteEvents> implements Booti
     }
   }
 
-  #listenTo(machine: LoneMachine, lease: HeldLease): void {
+  #listenTo(machine: UnreplicatedMachine, lease: HeldLease): void {
     const { port, clock } = this.#deps
     const { signal } = this.#ending
     const commit = { send: (frames: Uint8Array) => port?.send(frames) }
-    plugIn({ machine, port, commit, lines: this.#lines, signal, fenced: () => this.#loseLease() })
+    forwardFrames({
+      machine,
+      port,
+      commit,
+      lines: this.#lines,
+      signal,
+      fenced: () => this.#loseLease(),
+    })
     const emit = this.emit.bind(this)
     watchFaults({ machine, clock, signal, emit, found: (_, reason) => this.#finish(reason) })
     machine.addEventListener('console', ({ detail: { lines } }) => {
@@ -192,7 +199,7 @@ export class BootingVmHost extends TypedTarget<EndophyteEvents> implements Booti
     })
   }
 
-  async #retryDisk(machine: LoneMachine): Promise<void> {
+  async #retryDisk(machine: UnreplicatedMachine): Promise<void> {
     this.#lines.say('the guest is halted until its disk answers without an error')
     await sleep(this.#deps.clock, RETRY_MS, this.#ending.signal)
     if (this.#ending.signal.aborted) return
@@ -208,8 +215,8 @@ export class BootingVmHost extends TypedTarget<EndophyteEvents> implements Booti
   }
 
   /** Updates the record and then stops. The guard releases the lease as soon as QEMU is dead. */
-  async #leave(farewell: Partial<VmRecord>, why: string): Promise<void> {
-    this.#farewell = { ...this.#farewell, ...farewell }
+  async #leave(finalRecord: Partial<VmRecord>, why: string): Promise<void> {
+    this.#finalRecord = { ...this.#finalRecord, ...finalRecord }
     this.#record()
     await this.#recorded
     this.#finish(new GuestEndedError(why))
@@ -222,7 +229,7 @@ export class BootingVmHost extends TypedTarget<EndophyteEvents> implements Booti
     this.#recorded = this.#recorded.then(async () => {
       while (lease && !signal.aborted) {
         const [inSync, runner] = [this.#standbys, this.#config.self]
-        const record = encodeVmRecord({ state: 'running', inSync, runner, ...this.#farewell })
+        const record = encodeVmRecord({ state: 'running', inSync, runner, ...this.#finalRecord })
         try {
           await lease.update(record, { signal })
           return this.emit('in-sync', { members: inSync })

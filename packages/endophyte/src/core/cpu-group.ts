@@ -3,7 +3,7 @@
  * cgroups(7) and Documentation/admin-guide/cgroup-v2.
  */
 
-export interface CpuGroupPlace {
+export interface CpuGroupLocation {
   readonly version: 1 | 2
   /** The directory of this process's cgroup, in which new groups are created. */
   readonly folder: string
@@ -23,7 +23,7 @@ const QUOTA_US_MIN = 1_000
  * @param mounts - the content of /proc/self/mountinfo
  * @returns undefined if no suitable hierarchy is mounted
  */
-export function findCpuGroup(groups: string, mounts: string): CpuGroupPlace | undefined {
+export function findCpuGroup(groups: string, mounts: string): CpuGroupLocation | undefined {
   // ID:CONTROLLERS:PATH; version 2 has the ID 0 and no controllers here.
   const lines = groups.split('\n').map((line) => /^(\d+):([^:]*):(.*)$/.exec(line))
   const first = lines.find((line) => line?.[2]?.split(',').includes('cpu'))
@@ -38,10 +38,10 @@ export function findCpuGroup(groups: string, mounts: string): CpuGroupPlace | un
     const isIt = first
       ? type === 'cgroup' && options.split(',').includes('cpu')
       : type === 'cgroup2'
-    const [root, place] = before.split(' ').slice(3, 5)
-    if (!isIt || root === undefined || place === undefined) continue
+    const [root, mountPoint] = before.split(' ').slice(3, 5)
+    if (!isIt || root === undefined || mountPoint === undefined) continue
     const below = within(path, root)
-    if (below !== undefined) return { version, folder: place + below }
+    if (below !== undefined) return { version, folder: mountPoint + below }
   }
   return undefined
 }

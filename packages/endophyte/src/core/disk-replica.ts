@@ -105,7 +105,8 @@ export class DiskReplicaCore {
 
   #applied(epoch: number): DiskReplicaEffect[] {
     const fencing = this.#fencing
-    if (fencing === undefined) throw new DiskError('this VM has a disk here, but not on its active host')
+    if (fencing === undefined)
+      throw new DiskError('this VM has a disk here, but not on its active host')
     const writes = this.#take(epoch)
     if (this.#isWhole) return [{ type: 'commit', epoch, writes }]
     this.#isWhole = true

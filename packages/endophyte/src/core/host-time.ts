@@ -12,7 +12,7 @@ const MARK = 0x74696d65
 const MARK_AT = 14
 /** The offset of the time, in nanoseconds since 1970. The time is 0 in a request. */
 const TIME_AT = 18
-const QUESTION_BYTES_MIN = 26
+const REQUEST_BYTES_MIN = 26
 const LENGTH_BYTES = 4
 const NS_PER_MS = 1_000_000n
 
@@ -27,14 +27,14 @@ export interface SortedFrames {
  * Separates time requests from other frames.
  * @param frames - whole, length-prefixed frames
  */
-export function takeTimeQuestions(frames: Uint8Array): SortedFrames {
+export function takeTimeRequests(frames: Uint8Array): SortedFrames {
   const view = new DataView(frames.buffer, frames.byteOffset, frames.byteLength)
   const others: Uint8Array[] = []
   let question: Uint8Array | undefined
   let start = 0
   for (let at = 0; at < frames.length;) {
     const end = at + LENGTH_BYTES + view.getUint32(at)
-    if (isQuestion(view, at + LENGTH_BYTES, end)) {
+    if (isTimeRequest(view, at + LENGTH_BYTES, end)) {
       if (start < at) others.push(frames.subarray(start, at))
       start = end
       // `slice` would not copy a Buffer.
@@ -54,9 +54,9 @@ export function answerTime(question: Uint8Array, unixMs: number): Uint8Array {
   return answer
 }
 
-function isQuestion(view: DataView, start: number, end: number): boolean {
+function isTimeRequest(view: DataView, start: number, end: number): boolean {
   return (
-    end - start >= QUESTION_BYTES_MIN &&
+    end - start >= REQUEST_BYTES_MIN &&
     view.getUint16(start + TYPE_AT) === TYPE_TIME &&
     view.getUint32(start + MARK_AT) === MARK
   )

@@ -207,7 +207,7 @@ export class ServedDisk implements BlockVolume {
   async #change(
     write: DiskWrite,
     signal: AbortSignal | undefined,
-    carryOut: () => Promise<void>,
+    execute: () => Promise<void>,
   ): Promise<void> {
     const user = await this.#user.promise
     for (;;) {
@@ -222,7 +222,7 @@ export class ServedDisk implements BlockVolume {
       this.#writes.push(write)
       this.#bytes += costOf(write)
     }
-    const done = this.#attempt(carryOut)
+    const done = this.#attempt(execute)
     this.#underWay.add(done)
     try {
       await done

@@ -1,7 +1,7 @@
 import type { Duplex } from 'node:stream'
 import { setImmediate as nextTurn } from 'node:timers/promises'
 import { FrameStream } from '../core/frame-stream.ts'
-import { answerTime, takeTimeQuestions } from '../core/host-time.ts'
+import { answerTime, takeTimeRequests } from '../core/host-time.ts'
 
 /**
  * The limit on frames queued for QEMU. A guest that is slower than its network loses frames, like
@@ -14,7 +14,7 @@ export const CARD_BYTES_MAX: number = 4 * 1024 * 1024
  * the time itself. Longer lets its clock drift further. Shorter wakes a guest process more often,
  * and under emulation each context switch flushes the TLB, which QEMU then shrinks.
  */
-const UNTOLD_MS_MAX = 25
+const CLOCK_DRIFT_MS_MAX = 25
 
 export interface NetworkCardEvents {
   /** Called with whole, length-prefixed frames, except for time requests. */
@@ -28,7 +28,7 @@ export class NetworkCard {
   readonly #socket: Duplex
   /** The guest's latest time request. */
   #question: Uint8Array | undefined
-  #untoldMs = 0
+  #driftMs = 0
 
   constructor(socket: Duplex, { onFrames, onBroken }: NetworkCardEvents) {
     this.#socket = socket
@@ -37,7 +37,7 @@ export class NetworkCard {
       try {
         const frames = stream.push(bytes)
         if (!frames) return
-        const { question, others } = takeTimeQuestions(frames)
+        const { question, others } = takeTimeRequests(frames)
         for (const other of others) onFrames(other)
         if (!question) return
         this.#question = question
@@ -56,13 +56,13 @@ export class NetworkCard {
   }
 
   /** Reports a pause, before the guest resumes. Only a guest that has asked is sent the time. */
-  stoodStill(ms: number): void {
-    this.#untoldMs += ms
-    if (this.#question && this.#untoldMs >= UNTOLD_MS_MAX) this.#tell(this.#question)
+  wasPaused(ms: number): void {
+    this.#driftMs += ms
+    if (this.#question && this.#driftMs >= CLOCK_DRIFT_MS_MAX) this.#tell(this.#question)
   }
 
   #tell(question: Uint8Array): void {
-    this.#untoldMs = 0
+    this.#driftMs = 0
     this.deliver(answerTime(question, Date.now()))
   }
 

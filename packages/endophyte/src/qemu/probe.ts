@@ -91,7 +91,7 @@ async function askVersion(binary: string, { signal }: AbortOptions): Promise<str
 }
 
 async function ask(binary: string, options: AbortOptions): Promise<QemuAnswers> {
-  return await converse(binary, 'tcg', options, async (qmp) => {
+  return await queryQemu(binary, 'tcg', options, async (qmp) => {
     const [commands, capabilities, machines] = await Promise.all(
       qmp.pipeline([
         { execute: 'query-commands' },
@@ -108,7 +108,7 @@ async function ask(binary: string, options: AbortOptions): Promise<QemuAnswers> 
 }
 
 /** Sends QMP commands to a QEMU that has no machine, and ends it afterwards. */
-export async function converse<Answer>(
+export async function queryQemu<Answer>(
   binary: string,
   accelerator: QemuAccelerator,
   options: AbortOptions & { readonly spawner?: QemuSpawner },

@@ -137,7 +137,7 @@ class ProcessQemu extends TypedTarget<QemuEvents> implements Qemu {
     this.#expects.resume = this.#paused !== 'no'
     try {
       // Send the time before any program in the guest can read a stale clock.
-      this.#card?.stoodStill(performance.now() - this.#stoppedAt)
+      this.#card?.wasPaused(performance.now() - this.#stoppedAt)
       await qmp.execute('cont')
     } catch (cause) {
       // The guest may have shut down. QEMU reports that before it refuses the command.
@@ -251,17 +251,17 @@ class ProcessQemu extends TypedTarget<QemuEvents> implements Qemu {
     for (const socket of process.sockets) socket?.on('error', () => {}) // `exited` reports the end
     this.#outputEnded = Promise.all([1, 2].map((index) => this.#collect(process.sockets[index])))
     this.#listenToConsole(process.sockets[DESCRIPTOR.console])
-    const cable = process.sockets[DESCRIPTOR.network]
-    if (cable) this.#plugIn(cable)
+    const socket = process.sockets[DESCRIPTOR.network]
+    if (socket) this.#plugIn(socket)
     const disk = process.sockets[DESCRIPTOR.disk]
     if (disk) this.#plugInDisk(disk, process)
     void process.exited.then((exit) => this.#gone(exit))
   }
 
-  #plugInDisk(cable: Duplex, { kill }: QemuProcess): void {
-    this.#init.serveDisk?.(cable)
+  #plugInDisk(socket: Duplex, { kill }: QemuProcess): void {
+    this.#init.serveDisk?.(socket)
     // Without the connection every request would fail, and the guest would see a broken disk.
-    cable.once('close', kill)
+    socket.once('close', kill)
   }
 
   async #prepare(options: AbortOptions): Promise<void> {
@@ -323,8 +323,8 @@ class ProcessQemu extends TypedTarget<QemuEvents> implements Qemu {
     })
   }
 
-  #plugIn(cable: Duplex): void {
-    this.#card = new NetworkCard(cable, {
+  #plugIn(socket: Duplex): void {
+    this.#card = new NetworkCard(socket, {
       onFrames: (frames) => this.emit('frames', { frames }),
       onBroken: (error) => this.emit('unplugged', { error }),
     })

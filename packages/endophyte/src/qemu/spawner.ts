@@ -67,19 +67,20 @@ export function createDirectSpawner(): QemuSpawner {
 }
 
 /** The arguments that make setpriv(1) execute a program which is killed when its parent dies. */
-const LEASH = ['--pdeathsig', 'KILL', '--']
-let hasLeash: boolean | undefined
+const DIE_WITH_PARENT = ['--pdeathsig', 'KILL', '--']
+let hasSetpriv: boolean | undefined
 
 /**
  * Creates a spawner for probes, whose program dies with this process. Without setpriv(1) of
  * util-linux, a SIGKILL leaves the program behind.
  */
 export function createProbeSpawner(): QemuSpawner {
-  hasLeash ??= spawnSync('setpriv', [...LEASH, 'true'], { stdio: 'ignore' }).status === 0
-  if (!hasLeash) return createDirectSpawner()
+  hasSetpriv ??=
+    spawnSync('setpriv', [...DIE_WITH_PARENT, 'true'], { stdio: 'ignore' }).status === 0
+  if (!hasSetpriv) return createDirectSpawner()
   return {
     spawn: async (command, args, descriptors, options) =>
-      await spawnDirectly('setpriv', [...LEASH, command, ...args], descriptors, options),
+      await spawnDirectly('setpriv', [...DIE_WITH_PARENT, command, ...args], descriptors, options),
   }
 }
 

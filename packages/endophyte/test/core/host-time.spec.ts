@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { answerTime, takeTimeQuestions } from '../../src/core/host-time.ts'
+import { answerTime, takeTimeRequests } from '../../src/core/host-time.ts'
 
 /** A frame of this type, behind its length. */
 function frame(type: number, bytes: number, content = ''): Buffer {
@@ -19,15 +19,15 @@ test('takes questions for the time out of what a guest sends, and nothing else',
   ]
   const [first = question, ...rest] = others
   const sent = Buffer.concat([question, first, question, question, ...rest])
-  const sorted = takeTimeQuestions(sent)
+  const sorted = takeTimeRequests(sent)
   expect(Buffer.concat(sorted.others)).toEqual(Buffer.concat(others))
   expect(sorted.question).toEqual(new Uint8Array(question))
-  expect(takeTimeQuestions(first)).toEqual({ others: [first] })
+  expect(takeTimeRequests(first)).toEqual({ others: [first] })
 })
 
 test('answers with the time in nanoseconds, also when the memory of the question is reused', () => {
   const sent = Buffer.from(question)
-  const { question: kept = sent } = takeTimeQuestions(sent)
+  const { question: kept = sent } = takeTimeRequests(sent)
   sent.fill(0)
   const answers = [1_798_012_702_221, 1_798_012_702_321].map((ms) => answerTime(kept, ms))
   expect(answers.map((answer) => Buffer.from(answer).readBigUInt64BE(22))).toEqual([

@@ -113,7 +113,7 @@ export class NetworkHost extends Child<NetworkHostEvent> {
 
 export class NetworkClient extends Child<ClientReport> {
   /** What it has seen since the last report, when `count` more keys are acknowledged. */
-  async goOn(count: number): Promise<ClientReport> {
+  async resume(count: number): Promise<ClientReport> {
     return await this.ask({ type: 'go on', count } satisfies ClientCommand)
   }
 

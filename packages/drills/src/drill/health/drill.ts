@@ -1,30 +1,30 @@
 import type { Formation } from '../formation.ts'
-import { BrokenPromiseError } from '../until.ts'
+import { DrillFailedError } from '../until.ts'
 import { createWire, type Wire } from '../wire.ts'
-import { DiskScene } from './disk-scene.ts'
+import { DiskScenario } from './disk-scenario.ts'
 import {
   HEALTH_FAULTS,
   type HealthDrillInit,
   type HealthFault,
-  NAMED_MS_MAX,
+  REPORTED_MS_MAX,
   ROLES,
 } from './options.ts'
 import type { HealthReport, HealthTrial } from './report.ts'
-import type { Injection, Scene, SceneDeps } from './scene.ts'
-import { VmScene } from './vm-scene.ts'
-import { WitnessScene } from './witness-scene.ts'
+import type { Injection, Scenario, ScenarioDeps } from './scenario.ts'
+import { VmScenario } from './vm-scenario.ts'
+import { WitnessScenario } from './witness-scenario.ts'
 
-type SceneClass = new (deps: SceneDeps, wire: Wire) => Scene
+type ScenarioClass = new (deps: ScenarioDeps, wire: Wire) => Scenario
 
-const SCENES: Readonly<Record<HealthFault, SceneClass>> = {
-  'disk-hung': DiskScene,
-  'disk-full': DiskScene,
-  'disk-read-only': DiskScene,
-  'disk-emptied': DiskScene,
-  'replica-deleted': DiskScene,
-  'witness-lost': WitnessScene,
-  'vm-disk-deleted': VmScene,
-  'qemu-hung': VmScene,
+const SCENARIOS: Readonly<Record<HealthFault, ScenarioClass>> = {
+  'disk-hung': DiskScenario,
+  'disk-full': DiskScenario,
+  'disk-read-only': DiskScenario,
+  'disk-emptied': DiskScenario,
+  'replica-deleted': DiskScenario,
+  'witness-lost': WitnessScenario,
+  'vm-disk-deleted': VmScenario,
+  'qemu-hung': VmScenario,
 }
 
 /**
@@ -33,21 +33,24 @@ const SCENES: Readonly<Record<HealthFault, SceneClass>> = {
  */
 export async function drillHealth(
   init: HealthDrillInit,
-  deps: Omit<SceneDeps, 'slack'>,
+  deps: Omit<ScenarioDeps, 'slack'>,
 ): Promise<HealthReport> {
   const trials: HealthTrial[] = []
   let doing = ''
-  const runScene = async (Class: SceneClass, faults: readonly HealthFault[]): Promise<void> => {
+  const runScenario = async (
+    Class: ScenarioClass,
+    faults: readonly HealthFault[],
+  ): Promise<void> => {
     doing = 'forming'
     await using wire = await createWire(3, deps.signal)
-    await using scene = new Class({ ...deps, slack: init.slack }, wire)
-    await scene.form()
+    await using scenario = new Class({ ...deps, slack: init.slack }, wire)
+    await scenario.form()
     for (const fault of faults) {
       for (const role of inOrderOf(ROLES, init.roles)) {
         doing = `on ${ROLES[role]}, ${HEALTH_FAULTS[fault]}`
-        const injection = await scene.inject(fault, role)
-        const named = await waitNamed(scene.formation, injection)
-        await injection.goOn()
+        const injection = await scenario.inject(fault, role)
+        const named = await waitReported(scenario.formation, injection)
+        await injection.expectWorking()
         await injection.repair()
         trials.push({ fault, role, ...named })
         deps.note(`${doing}: reported by all after ${named.namedMs} ms, and repaired`)
@@ -56,14 +59,14 @@ export async function drillHealth(
   }
   try {
     const wanted = inOrderOf(HEALTH_FAULTS, init.faults)
-    for (const [Class, faults] of Map.groupBy(wanted, (fault) => SCENES[fault])) {
-      await runScene(Class, faults)
+    for (const [Class, faults] of Map.groupBy(wanted, (fault) => SCENARIOS[fault])) {
+      await runScenario(Class, faults)
     }
     return { ok: true, trials }
   } catch (caught) {
     // Node's own timers wrap the abort reason in an `AbortError`.
     const error = caught instanceof Error && caught.name === 'AbortError' ? caught.cause : caught
-    if (!(error instanceof BrokenPromiseError)) throw error
+    if (!(error instanceof DrillFailedError)) throw error
     return { ok: false, trials, problem: `${doing}: ${error.message}` }
   }
 }
@@ -73,13 +76,13 @@ function inOrderOf<Name extends string>(table: object, names: readonly Name[]): 
 }
 
 /** Waits until `status` of every node has named the victim, the cause and a remedy. */
-async function waitNamed(
+async function waitReported(
   formation: Formation,
   { victim, names }: Injection,
 ): Promise<Pick<HealthTrial, 'namedMs' | 'message' | 'fix'>> {
   const silent = new Set(formation.nodes)
   let said = { message: '', fix: '' }
-  const look = async (): Promise<string | undefined> => {
+  const check = async (): Promise<string | undefined> => {
     for (const asked of silent) {
       const { warnings = [] } = (await asked.look()) ?? {}
       const found = warnings.find(({ node, name }) => node === victim.id && names.includes(name))
@@ -90,5 +93,5 @@ async function waitNamed(
     const missing = [...silent].map(({ name }) => name).join(', ')
     return missing === '' ? undefined : `status says nothing of it on ${missing}`
   }
-  return { namedMs: await formation.wait(look, 'reporting the fault', NAMED_MS_MAX), ...said }
+  return { namedMs: await formation.wait(check, 'reporting the fault', REPORTED_MS_MAX), ...said }
 }

@@ -31,7 +31,7 @@ export interface HealthDrillInit {
 }
 
 /** Every node must report a fault within this time. */
-export const NAMED_MS_MAX = 30_000
+export const REPORTED_MS_MAX = 30_000
 
 /** Whether one of the faults needs a VM. */
 export function needsVm({ faults }: Pick<HealthDrillInit, 'faults'>): boolean {

@@ -1,5 +1,5 @@
 import { Child, ownProgram } from '../../demo/child.ts'
-import { BrokenPromiseError } from '../until.ts'
+import { DrillFailedError } from '../until.ts'
 import type { House } from './lan.ts'
 import type { PageEvent } from './page-reader.ts'
 import { PAGE, WEB_PORT } from './shop.ts'
@@ -23,10 +23,10 @@ export class Browser implements AsyncDisposable {
   async open(timeoutMs: number): Promise<number> {
     this.#body = undefined
     this.#child.tell({})
-    const look = (): Promise<string | undefined> =>
+    const check = (): Promise<string | undefined> =>
       Promise.resolve(this.#body === undefined ? this.#child.complaint || 'no answer' : undefined)
-    const ms = await this.#house.formation.wait(look, 'a new connection', timeoutMs)
-    if (this.#body !== PAGE) throw new BrokenPromiseError(`the page says ${String(this.#body)}`)
+    const ms = await this.#house.formation.wait(check, 'a new connection', timeoutMs)
+    if (this.#body !== PAGE) throw new DrillFailedError(`the page says ${String(this.#body)}`)
     return ms
   }
 

@@ -1,5 +1,5 @@
 import { setTimeout } from 'node:timers/promises'
-import { CopyWatch } from '../copy-watch.ts'
+import { SplitBrainWatch } from '../split-brain-watch.ts'
 import type { DrillNode } from '../drill-node.ts'
 import {
   BOOT_MS_MAX,
@@ -9,8 +9,8 @@ import {
   REDIS_PORT,
   TAKEOVER_MS_MAX,
 } from '../failover-options.ts'
-import { inflict } from '../inflict.ts'
-import { BrokenPromiseError } from '../until.ts'
+import { injectFailure } from '../inject-failure.ts'
+import { DrillFailedError } from '../until.ts'
 import { WriterProcess } from '../writer-process.ts'
 import { Browser } from './browser.ts'
 import { House, type HouseDeps, type Parts } from './lan.ts'
@@ -68,7 +68,7 @@ export class ProjectDrill {
       await this.#drill()
       return { ok: true, ...this.#found, failures: [] }
     } catch (error) {
-      if (!(error instanceof BrokenPromiseError)) throw error
+      if (!(error instanceof DrillFailedError)) throw error
       return { ok: false, ...this.#found, failures: [error.message] }
     }
   }
@@ -93,7 +93,7 @@ export class ProjectDrill {
     const { acknowledged, missing, duplicated } = await writer.readBack(slack)
     this.#found = { ...this.#found, acknowledged, missing }
     if (missing + duplicated > 0) {
-      throw new BrokenPromiseError(`${missing} keys are missing, ${duplicated} were written twice`)
+      throw new DrillFailedError(`${missing} keys are missing, ${duplicated} were written twice`)
     }
   }
 
@@ -111,32 +111,35 @@ export class ProjectDrill {
 
   async #survive(how: Death, turn: (typeof TURNS)[number], clients: Clients): Promise<void> {
     const house = this.#house
-    const { victim, runner, holder } = await this.#cast(how, turn)
+    const { victim, runner, holder } = await this.#chooseVictim(how, turn)
     const ledPrimary = (await house.formation.leader()) === victim
     const part = { ranGuest: victim === runner, heldAddress: victim === holder }
     await setTimeout(this.#init.seconds * 1_000, undefined, { signal: this.#deps.signal })
     const shown = await victim.command('vm.show', { name: SHOP })
     await this.#gapOf(clients.writer)
     const survivor = house.otherThan(victim)
-    const mend = await inflict(how, { victim, shown, asker: survivor })
+    const recover = await injectFailure(how, { victim, shown, asker: survivor })
     this.#deps.note(`${victim.name}, which ${partOf(part)}: ${DEATHS[how]}`)
     const pageMs = await clients.browser.open(TAKEOVER_MS_MAX)
     // Before this, the victim may still count as alive, and responses may predate the failure.
     await this.#waitMissed(how, victim)
-    using copy = new CopyWatch(part.ranGuest && how !== 'daemon' ? shown.here : undefined)
+    using copy = new SplitBrainWatch(part.ranGuest && how !== 'daemon' ? shown.here : undefined)
     const clientGapMs = await this.#gapOf(clients.writer)
     this.#note(
       `the connection goes on after ${inSeconds(clientGapMs)}, ` +
         `a new one works after ${inSeconds(pageMs)}`,
       { kills: [...this.#found.kills, { how, ...part, ledPrimary, clientGapMs, pageMs }] },
     )
-    await mend()
+    await recover()
     await house.waitProtected(SHOP)
-    if (copy.hasRun) throw new BrokenPromiseError('two copies of the guest ran')
+    if (copy.hasRun) throw new DrillFailedError('two copies of the guest ran')
   }
 
   /** Picks the victim, and migrates the guest so that the victim has this turn's roles. */
-  async #cast(how: Death, turn: (typeof TURNS)[number]): Promise<Parts & { victim: DrillNode }> {
+  async #chooseVictim(
+    how: Death,
+    turn: (typeof TURNS)[number],
+  ): Promise<Parts & { victim: DrillNode }> {
     const house = this.#house
     const parts = await house.waitProtected(SHOP)
     if (!DEATHS_OF_MACHINE.includes(how)) {
@@ -153,12 +156,12 @@ export class ProjectDrill {
     if (how === 'daemon') return
     const survivor = this.#house.otherThan(victim)
     const isBackSoon = !DEATHS_OF_MACHINE.includes(how) && how !== 'backup'
-    const look = async (): Promise<string | undefined> => {
+    const check = async (): Promise<string | undefined> => {
       const { vm } = await survivor.command('vm.show', { name: SHOP })
       const isMissed = vm.node === survivor.id && (isBackSoon || vm.protectedBy.length === 0)
       return isMissed ? undefined : vm.message
     }
-    await this.#house.formation.wait(() => look().catch(String), 'the takeover', TAKEOVER_MS_MAX)
+    await this.#house.formation.wait(() => check().catch(String), 'the takeover', TAKEOVER_MS_MAX)
   }
 
   /** Deploys a new web service, from the machine that did not make the first deployment. */
@@ -167,7 +170,7 @@ export class ProjectDrill {
     await this.#gapOf(writer)
     const { changes } = await house.deployShop(house.nodes[1], 2)
     if (changes.join() !== 'service web: replaced') {
-      throw new BrokenPromiseError(`a new web service changed: ${changes.join(', ') || 'nothing'}`)
+      throw new DrillFailedError(`a new web service changed: ${changes.join(', ') || 'nothing'}`)
     }
     await browser.open(TAKEOVER_MS_MAX)
     const updateGapMs = await this.#gapOf(writer)
@@ -184,17 +187,17 @@ export class ProjectDrill {
     await Promise.all(nodes.map((node) => node.restorePower()))
     const rebootMs = await browser.open(PROTECTED_MS_MAX)
     this.#note(`without a command, the page is back after ${inSeconds(rebootMs)}`, { rebootMs })
-    const look = async (): Promise<string | undefined> => {
+    const check = async (): Promise<string | undefined> => {
       const { projects } = await nodes[0].command('project.list', { name: SHOP })
       return projects[0]?.state === 'running' ? undefined : `it is ${projects[0]?.state}`
     }
-    await formation.wait(() => look().catch(String), 'the health of all services', BOOT_MS_MAX)
+    await formation.wait(() => check().catch(String), 'the health of all services', BOOT_MS_MAX)
   }
 
   /** The longest wait since the last call. Rejects if the connection has ended. */
   async #gapOf(writer: WriterProcess): Promise<number> {
     const { gapMs, problem } = await writer.report(TAKEOVER_MS_MAX * this.#init.slack)
-    if (problem !== undefined) throw new BrokenPromiseError(`the connection ended: ${problem}`)
+    if (problem !== undefined) throw new DrillFailedError(`the connection ended: ${problem}`)
     return gapMs
   }
 

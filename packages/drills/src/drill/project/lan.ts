@@ -6,8 +6,8 @@ import { DrillNode } from '../drill-node.ts'
 import { PROTECTED_MS_MAX } from '../failover-options.ts'
 import type { FailoverDeps } from '../failover.ts'
 import { Formation } from '../formation.ts'
-import { waitWhole } from '../pair-trial.ts'
-import { BrokenPromiseError } from '../until.ts'
+import { waitHealthy } from '../pair-trial.ts'
+import { DrillFailedError } from '../until.ts'
 import { createWire, type Place, type Wire } from '../wire.ts'
 import { prepareShop, SHOP, writeShop } from './shop.ts'
 
@@ -95,9 +95,9 @@ export class House implements AsyncDisposable {
 
   /** Waits until both the project's VM and its virtual IP can fail over. */
   async waitProtected(name: string): Promise<Parts> {
-    await waitWhole(this.formation)
+    await waitHealthy(this.formation)
     let parts: Parts | undefined
-    const look = async (): Promise<string | undefined> => {
+    const check = async (): Promise<string | undefined> => {
       for (const node of this.nodes) {
         const { vm } = await node.command('vm.show', { name })
         if (!vm.isProtected) return vm.message
@@ -112,8 +112,8 @@ export class House implements AsyncDisposable {
       }
       return undefined
     }
-    await this.formation.wait(() => look().catch(String), 'protection', PROTECTED_MS_MAX)
-    if (parts === undefined) throw new BrokenPromiseError(`no node runs ${name}`)
+    await this.formation.wait(() => check().catch(String), 'protection', PROTECTED_MS_MAX)
+    if (parts === undefined) throw new DrillFailedError(`no node runs ${name}`)
     return parts
   }
 

@@ -17,7 +17,7 @@ const PAUSE_GAP_MS_MAX = 20
 
 const NOTHING = new Uint8Array()
 
-export interface EpochTakerDeps {
+export interface CheckpointTakerDeps {
   readonly machine: Machine
   readonly clock: Clock
   /** Returns whether a checkpoint may be taken. It is checked again just before the pause. */
@@ -25,7 +25,7 @@ export interface EpochTakerDeps {
   /**
    * Called while the guest is paused, once the checkpoint is captured.
    *
-   * @returns whether to resume the guest now. Otherwise {@link EpochTaker.continue} resumes it.
+   * @returns whether to resume the guest now. Otherwise {@link CheckpointTaker.continue} resumes it.
    */
   captured(startedAt: MonotonicMs): boolean
   /** Called if the guest was not resumed, because it was paused externally or has shut down. */
@@ -35,13 +35,16 @@ export interface EpochTakerDeps {
 }
 
 /** The measurements taken while a checkpoint is captured. */
-export type EpochMeasures = Pick<EpochReport, 'startedAt' | 'pauseMs' | 'tailPages' | 'isHashed'>
+export type CheckpointMeasures = Pick<
+  EpochReport,
+  'startedAt' | 'pauseMs' | 'tailPages' | 'isHashed'
+>
 
 /** A checkpoint that is captured but not yet sent. */
-export interface TakenEpoch {
+export interface TakenCheckpoint {
   readonly startedAt: MonotonicMs
   /** Resolves once the guest is resumed, if it is. Sending need not wait for this. */
-  readonly measures: Promise<EpochMeasures>
+  readonly measures: Promise<CheckpointMeasures>
   /** When the guest was paused. */
   readonly stoppedAt: MonotonicMs
   /** Sends the checkpoint. Call it once, before the next one is taken. */
@@ -49,8 +52,8 @@ export interface TakenEpoch {
 }
 
 /** Captures a machine's checkpoints (pause, capture, resume). It also pauses for throttling. */
-export class EpochTaker {
-  readonly #deps: EpochTakerDeps
+export class CheckpointTaker {
+  readonly #deps: CheckpointTakerDeps
   #head: Uint8Array | undefined
   #lastState: Uint8Array | undefined
   /** The number of pages in the last checkpoint. */
@@ -61,7 +64,7 @@ export class EpochTaker {
   /** Whether each checkpoint includes page hashes. */
   isHashing = false
 
-  constructor(deps: EpochTakerDeps) {
+  constructor(deps: CheckpointTakerDeps) {
     this.#deps = deps
   }
 
@@ -77,7 +80,7 @@ export class EpochTaker {
   }
 
   /** Captures one checkpoint. Returns undefined if that was not possible. */
-  async take(primary: RamPrimary): Promise<TakenEpoch | undefined> {
+  async take(primary: RamPrimary): Promise<TakenCheckpoint | undefined> {
     const { machine, clock } = this.#deps
     if (!this.#deps.mayTake()) return undefined
     try {

@@ -2,22 +2,22 @@ import { DatabaseNetwork, type RowClient, VM } from '../database-network.ts'
 import type { DrillNode } from '../drill-node.ts'
 import { BOOT_MS_MAX } from '../failover-options.ts'
 import type { Formation } from '../formation.ts'
-import { BrokenPromiseError } from '../until.ts'
+import { DrillFailedError } from '../until.ts'
 import { VM_IMAGES } from '../vm-images.ts'
 import { sendIfAlive, type Wire } from '../wire.ts'
 import type { HealthFault, Role } from './options.ts'
-import type { Injection, Scene, SceneDeps } from './scene.ts'
+import type { Injection, Scenario, ScenarioDeps } from './scenario.ts'
 
 /** This many new rows show that the database still works. */
 const ROWS = 5
 
 /** A protected VM with PostgreSQL on its disk, and a client that commits rows on one connection. */
-export class VmScene implements Scene {
+export class VmScenario implements Scenario {
   readonly formation: Formation
   readonly #network: DatabaseNetwork
   #client: RowClient | undefined
 
-  constructor(deps: SceneDeps, wire: Wire) {
+  constructor(deps: ScenarioDeps, wire: Wire) {
     this.#network = new DatabaseNetwork(deps, deps, wire)
     this.formation = this.#network.formation
   }
@@ -41,7 +41,7 @@ export class VmScene implements Scene {
     return {
       victim,
       names: [fault === 'qemu-hung' ? 'qemu-hung' : 'vm-disk-missing'],
-      goOn: () => this.#waitRows(),
+      expectWorking: () => this.#waitRows(),
       repair: async () => void (await this.#network.waitProtected(1)),
     }
   }
@@ -55,13 +55,13 @@ export class VmScene implements Scene {
     const client = this.#client
     if (client === undefined) throw new TypeError('the scene must be formed')
     const wanted = client.acknowledged + ROWS
-    const look = (): string | undefined => client.lacks(client.acknowledged >= wanted)
-    await this.#network.until(look, 'committing rows', BOOT_MS_MAX)
+    const check = (): string | undefined => client.lacks(client.acknowledged >= wanted)
+    await this.#network.until(check, 'committing rows', BOOT_MS_MAX)
   }
 }
 
 async function stopQemu(host: DrillNode): Promise<void> {
   const { here } = await host.command('vm.show', { name: VM })
-  if (here?.qemuPid === undefined) throw new BrokenPromiseError(`${host.name} shows no QEMU`)
+  if (here?.qemuPid === undefined) throw new DrillFailedError(`${host.name} shows no QEMU`)
   sendIfAlive(here.qemuPid, 'SIGSTOP')
 }

@@ -3,7 +3,7 @@ import type { FailoverDeps } from '../failover.ts'
 import type { Formation } from '../formation.ts'
 import type { HealthFault, Role } from './options.ts'
 
-export type SceneDeps = Pick<FailoverDeps, 'folder' | 'signal' | 'note'> & {
+export type ScenarioDeps = Pick<FailoverDeps, 'folder' | 'signal' | 'note'> & {
   readonly slack: number
 }
 
@@ -13,20 +13,20 @@ export interface Injection {
   /** `status` must show a warning about the victim with one of these names. */
   readonly names: readonly string[]
   /** Checks that everything which does not depend on the faulty part still works. */
-  goOn(): Promise<void>
+  expectWorking(): Promise<void>
   /** Applies the suggested fix, and waits until the network is healthy again. */
   repair(): Promise<void>
 }
 
 /** A test network for some kinds of faults. Disposing it ends all of its daemons. */
-export interface Scene extends AsyncDisposable {
+export interface Scenario extends AsyncDisposable {
   readonly formation: Formation
   form(): Promise<void>
   inject(fault: HealthFault, role: Role): Promise<Injection>
 }
 
 /** Picks a victim with the given Raft role, and one other node. */
-export async function castOf(
+export async function chooseVictim(
   formation: Formation,
   role: Role,
 ): Promise<{ readonly victim: DrillNode; readonly other: DrillNode }> {

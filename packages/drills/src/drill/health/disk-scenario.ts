@@ -1,33 +1,39 @@
 import { basename, join } from 'node:path'
 import { AsyncDisposableStack } from '@mycelium/interface/disposal'
 import { createSeededRandom } from '@mycelium/simulator'
-import { DiskUser } from '../disk-user.ts'
+import { DiskWorkload } from '../disk-workload.ts'
 import { DrillNode } from '../drill-node.ts'
 import { DrilledVolume } from '../drilled-volume.ts'
 import { Formation } from '../formation.ts'
 import type { Wire } from '../wire.ts'
 import { LoopDisk } from './loop-disk.ts'
-import { type HealthFault, NAMED_MS_MAX, type Role } from './options.ts'
-import { castOf, type Injection, type Scene, type SceneDeps, writeKey } from './scene.ts'
+import { type HealthFault, REPORTED_MS_MAX, type Role } from './options.ts'
+import {
+  chooseVictim,
+  type Injection,
+  type Scenario,
+  type ScenarioDeps,
+  writeKey,
+} from './scenario.ts'
 
 /** The TTL of the volume's lease. It is shorter than the time a leader tolerates a hung disk. */
 const TTL_MS = 3_500
 
-type Strike = Pick<Injection, 'names' | 'repair'> & {
+type InjectedFault = Pick<Injection, 'names' | 'repair'> & {
   /** True if the victim must become unready and give up leadership. */
   readonly isOut?: true
 }
 
 /** Three voters, each on its own disk, and a volume under constant load. */
-export class DiskScene implements Scene {
+export class DiskScenario implements Scenario {
   readonly formation: Formation
   readonly #disks: ReadonlyMap<DrillNode, LoopDisk>
   /** Aborts when the volume's workload sees an error. */
   readonly #failed = new AbortController()
-  readonly #user: DiskUser
+  readonly #user: DiskWorkload
   readonly #volume: DrilledVolume
 
-  constructor({ folder, note: progress, slack, ...deps }: SceneDeps, { places }: Wire) {
+  constructor({ folder, note: progress, slack, ...deps }: ScenarioDeps, { places }: Wire) {
     const signal = AbortSignal.any([deps.signal, this.#failed.signal])
     const nodes = places.map((place, at) => {
       return new DrillNode({ name: `disk-${at + 1}`, place, folder, signal, args: ['--no-vms'] })
@@ -35,7 +41,7 @@ export class DiskScene implements Scene {
     this.formation = new Formation({ signal, progress }, { nodes, slack })
     this.#disks = new Map(nodes.map((node) => [node, new LoopDisk(join(folder, node.name))]))
     const onFailed = (error: unknown): void => this.#failed.abort(error)
-    this.#user = new DiskUser({ random: createSeededRandom(1), onFailed })
+    this.#user = new DiskWorkload({ random: createSeededRandom(1), onFailed })
     const ttlMs = Math.min(Math.round(TTL_MS * Math.max(1, slack)), 30_000)
     this.#volume = new DrilledVolume({ formation: this.formation, user: this.#user }, ttlMs)
   }
@@ -47,10 +53,10 @@ export class DiskScene implements Scene {
   }
 
   async inject(fault: HealthFault, role: Role): Promise<Injection> {
-    const { victim, other } = await castOf(this.formation, role)
+    const { victim, other } = await chooseVictim(this.formation, role)
     await this.#volume.handOver(other)
-    const { names, isOut, repair } = await this.#strike(fault, victim, other)
-    const goOn = async (): Promise<void> => {
+    const { names, isOut, repair } = await this.#injectFault(fault, victim, other)
+    const expectWorking = async (): Promise<void> => {
       await writeKey(this.formation, other)
       if (isOut) await this.#waitOut(victim)
       await this.#volume.waitFlushes()
@@ -58,10 +64,10 @@ export class DiskScene implements Scene {
     return {
       victim,
       names,
-      goOn,
+      expectWorking,
       repair: async () => {
         await repair()
-        await this.#waitWhole()
+        await this.#waitHealthy()
       },
     }
   }
@@ -76,7 +82,11 @@ export class DiskScene implements Scene {
     void this.#user.stop()
   }
 
-  async #strike(fault: HealthFault, victim: DrillNode, other: DrillNode): Promise<Strike> {
+  async #injectFault(
+    fault: HealthFault,
+    victim: DrillNode,
+    other: DrillNode,
+  ): Promise<InjectedFault> {
     const disk = this.#disks.get(victim)
     if (disk === undefined) throw new TypeError(`${victim.name} has no disk`)
     if (fault === 'disk-hung') {
@@ -93,11 +103,11 @@ export class DiskScene implements Scene {
       // Some kernels answer with EIO after an abort, and others with EROFS.
       const names = ['data-disk-read-only', 'data-disk-broken']
       // A replica whose flush has failed stays out until a reboot, unless it is replaced.
-      const mend = async (): Promise<void> => {
+      const recover = async (): Promise<void> => {
         await disk.remount()
         await victim.loseCopies()
       }
-      return { names, isOut: true, repair: () => restart(victim, mend) }
+      return { names, isOut: true, repair: () => restart(victim, recover) }
     }
     if (fault === 'disk-emptied') {
       // Keep the socket. An installed service has it elsewhere, and so still responds.
@@ -110,15 +120,15 @@ export class DiskScene implements Scene {
   }
 
   async #waitOut(victim: DrillNode): Promise<void> {
-    const look = async (): Promise<string | undefined> => {
+    const check = async (): Promise<string | undefined> => {
       const status = await victim.look()
       if (status?.isReady !== false) return `${victim.name} says: ${status?.message}`
       return status.primary.isLeader ? `${victim.name} still leads` : undefined
     }
-    await this.formation.wait(look, 'stepping down', NAMED_MS_MAX)
+    await this.formation.wait(check, 'stepping down', REPORTED_MS_MAX)
   }
 
-  async #waitWhole(): Promise<void> {
+  async #waitHealthy(): Promise<void> {
     await this.formation.waitVoters()
     await this.formation.wait(async () => {
       for (const node of this.formation.nodes) {

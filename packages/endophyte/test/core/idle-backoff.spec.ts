@@ -1,11 +1,11 @@
 import { expect, it } from 'vitest'
-import { Quiet, QUIET_MS_MAX, QUIET_PAGES_MAX } from '../../src/core/quiet.ts'
+import { IdleBackoff, QUIET_MS_MAX, QUIET_PAGES_MAX } from '../../src/core/idle-backoff.ts'
 
-function after(gapMs: number, pages: number): [restMs: number, isWorthPacking: boolean] {
-  const quiet = new Quiet()
+function after(gapMs: number, pages: number): [restMs: number, isWorthCompressing: boolean] {
+  const quiet = new IdleBackoff()
   quiet.taken(-gapMs, 0)
   quiet.taken(0, pages)
-  return [quiet.until, quiet.isWorthPacking]
+  return [quiet.until, quiet.isWorthCompressing]
 }
 
 it('doubles the time between small epochs up to its bound, and packs those that are seldom', () => {

@@ -11,7 +11,11 @@ import { PRECOPY_ROUNDS_MAX } from './constants.ts'
 import type { CapturedLines } from './core/output-gate.ts'
 import type { DeviceState } from './core/state-difference.ts'
 import type { DiskEpoch, DiskSource } from './disk/disk-source.ts'
-import { type EpochMeasures, EpochTaker, type TakenEpoch } from './epoch-taker.ts'
+import {
+  type CheckpointMeasures,
+  CheckpointTaker,
+  type TakenCheckpoint,
+} from './checkpoint-taker.ts'
 import { NotInSyncError, NotMovedError } from './errors.ts'
 import { GuestPacing } from './guest-pacing.ts'
 import type { EndophyteEvents, EndophyteStats, EpochReport, VmConfig } from './host-types.ts'
@@ -19,7 +23,7 @@ import type { Machine } from './machine.ts'
 import type { OutputCommit } from './output-commit.ts'
 import type { StatusLines } from './status-lines.ts'
 
-export interface EpochLoopDeps {
+export interface CheckpointLoopDeps {
   readonly machine: Machine
   readonly clock: Clock
   readonly commit: OutputCommit
@@ -30,15 +34,15 @@ export interface EpochLoopDeps {
 }
 
 /** The final checkpoint of a paused guest, which both this host and the standbys have. */
-export interface LastEpoch {
+export interface FinalCheckpoint {
   readonly name: EpochName
   /** The device state needed to resume from the local memory. */
   readonly state: DeviceState
 }
 
-type EpochArrival = Pick<Checkpoint, 'name' | 'dirtyPages'> & Pick<Acknowledgement, 'by'>
+type CheckpointArrival = Pick<Checkpoint, 'name' | 'dirtyPages'> & Pick<Acknowledgement, 'by'>
 
-interface Leaving extends PromiseWithResolvers<LastEpoch> {
+interface Leaving extends PromiseWithResolvers<FinalCheckpoint> {
   /** The standby that must have the final checkpoint. Undefined if any will do. */
   readonly to: NodeId | undefined
   readonly stopped: (at: MonotonicMs) => void
@@ -48,9 +52,9 @@ interface Leaving extends PromiseWithResolvers<LastEpoch> {
 const ARRIVED = 'the epoch has arrived'
 
 /** Takes and sends the checkpoints of a running guest, one at a time, and reports them. */
-export class EpochLoop {
-  readonly #deps: EpochLoopDeps
-  readonly #taker: EpochTaker
+export class CheckpointLoop {
+  readonly #deps: CheckpointLoopDeps
+  readonly #taker: CheckpointTaker
   readonly #pacing: GuestPacing
   /** The console lines of the checkpoint being taken. */
   #captured: CapturedLines | undefined
@@ -67,10 +71,10 @@ export class EpochLoop {
   #isLast = false
   #wake: () => void = () => {}
 
-  constructor(deps: EpochLoopDeps, config: VmConfig) {
+  constructor(deps: CheckpointLoopDeps, config: VmConfig) {
     this.#deps = deps
     const { machine, clock, commit, lines, signal, emit } = deps
-    this.#taker = new EpochTaker({
+    this.#taker = new CheckpointTaker({
       machine,
       clock,
       mayTake: () => !signal.aborted && !this.#isShutDown && !this.#isPausedByOther,
@@ -94,7 +98,7 @@ export class EpochLoop {
         commit,
         lines,
         emit,
-        brakes: [machine],
+        throttleables: [machine],
         pause: () => this.#taker.pause(),
         continue: async () => {
           if (!this.#isLast) await this.#taker.continue()
@@ -165,10 +169,11 @@ export class EpochLoop {
    * send. If that takes too long, this rejects with `ERR_ENDOPHYTE_NOT_MOVED`.
    * @param stopped - called when the guest is paused and the final checkpoint is in flight
    */
-  async leave(to?: NodeId, stopped: Leaving['stopped'] = () => {}): Promise<LastEpoch> {
+  async leave(to?: NodeId, stopped: Leaving['stopped'] = () => {}): Promise<FinalCheckpoint> {
     const { clock } = this.#deps
-    if (this.#leaving !== undefined) throw new NotMovedError('the guest is already being moved or shut down')
-    const leaving = { ...Promise.withResolvers<LastEpoch>(), to, stopped }
+    if (this.#leaving !== undefined)
+      throw new NotMovedError('the guest is already being moved or shut down')
+    const leaving = { ...Promise.withResolvers<FinalCheckpoint>(), to, stopped }
     this.#leaving = leaving
     const endsAt = to === undefined ? Infinity : this.#pacing.converge()
     this.wake()
@@ -250,7 +255,7 @@ export class EpochLoop {
   }
 
   /** Completes a {@link leave}, and waits until the guest has moved or must resume here. */
-  async #leave(arrived: EpochArrival | undefined): Promise<void> {
+  async #leave(arrived: CheckpointArrival | undefined): Promise<void> {
     const { to, resolve } = this.#leaving ?? {}
     const { state } = this.#taker
     const isHeld = to === undefined ? arrived !== undefined : arrived?.by.includes(to)
@@ -266,10 +271,10 @@ export class EpochLoop {
 
   /** Sends a checkpoint and waits for all in-sync standbys. Returns undefined if none has it. */
   async #send(
-    { measures, seal }: TakenEpoch,
+    { measures, seal }: TakenCheckpoint,
     lines: CapturedLines | undefined,
     primary: RamPrimary,
-  ): Promise<EpochArrival | undefined> {
+  ): Promise<CheckpointArrival | undefined> {
     // The disk goes first, so that a checkpoint is complete as soon as its memory is.
     if (this.#capturedDisk) await this.#disk?.send(this.#capturedDisk)
     const checkpoint = await seal().finally(() => this.#disk?.sealed())
@@ -279,9 +284,9 @@ export class EpochLoop {
 
   async #report(
     { name, dirtyPages, acknowledged }: Checkpoint,
-    measured: EpochMeasures,
+    measured: CheckpointMeasures,
     primary: RamPrimary,
-  ): Promise<EpochArrival | undefined> {
+  ): Promise<CheckpointArrival | undefined> {
     let acknowledgement: Acknowledgement
     try {
       acknowledgement = await acknowledged

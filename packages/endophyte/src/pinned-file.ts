@@ -4,7 +4,7 @@ import { closeSync, openSync } from 'node:fs'
  * Keeps a file open, so that it stays usable even if its path is replaced or removed. A host
  * process keeps running while updates replace programs and images are removed.
  */
-export class KeptFile implements Disposable {
+export class PinnedFile implements Disposable {
   readonly #fd: number
 
   /** @throws the system's error */
@@ -26,7 +26,7 @@ export class KeptFile implements Disposable {
  * Returns a function that finds a bundled file on first use and pins it for the life of the
  * process. That function returns the file's stable path.
  */
-export function keepFound(find: () => string): () => string {
-  let kept: KeptFile | undefined
-  return () => (kept ??= new KeptFile(find())).path
+export function pinOnFirstUse(find: () => string): () => string {
+  let kept: PinnedFile | undefined
+  return () => (kept ??= new PinnedFile(find())).path
 }

@@ -1,18 +1,24 @@
 import { DrillBucket } from '../drill-bucket.ts'
 import { DrillNode } from '../drill-node.ts'
 import { Formation } from '../formation.ts'
-import { waitWhole } from '../pair-trial.ts'
+import { waitHealthy } from '../pair-trial.ts'
 import type { Wire } from '../wire.ts'
 import type { HealthFault, Role } from './options.ts'
-import { castOf, type Injection, type Scene, type SceneDeps, writeKey } from './scene.ts'
+import {
+  chooseVictim,
+  type Injection,
+  type Scenario,
+  type ScenarioDeps,
+  writeKey,
+} from './scenario.ts'
 
 /** Two voters, and a bucket on the third machine as their witness. */
-export class WitnessScene implements Scene {
+export class WitnessScenario implements Scenario {
   readonly formation: Formation
   readonly #bucket: DrillBucket
   readonly #witness: { readonly address: string }
 
-  constructor({ folder, signal, note: progress, slack }: SceneDeps, { places }: Wire) {
+  constructor({ folder, signal, note: progress, slack }: ScenarioDeps, { places }: Wire) {
     const [witness, ...others] = places
     if (witness === undefined) throw new TypeError('the test network has no machines')
     const nodes = others.map((place, at) => {
@@ -28,15 +34,15 @@ export class WitnessScene implements Scene {
   }
 
   async inject(_: HealthFault, role: Role): Promise<Injection> {
-    const { victim } = await castOf(this.formation, role)
+    const { victim } = await chooseVictim(this.formation, role)
     await victim.setReaching(this.#witness, false)
     return {
       victim,
       names: ['witness-lost'],
-      goOn: () => writeKey(this.formation, victim),
+      expectWorking: () => writeKey(this.formation, victim),
       repair: async () => {
         await victim.setReaching(this.#witness, true)
-        await waitWhole(this.formation)
+        await waitHealthy(this.formation)
       },
     }
   }

@@ -6,7 +6,7 @@ const POLL_INTERVAL_MS = 20
 type Here = NonNullable<CommandResult<'vm.show'>['here']>
 
 /** Watches for split brain: whether the old guest runs after another machine has taken over. */
-export class CopyWatch implements Disposable {
+export class SplitBrainWatch implements Disposable {
   readonly #life: GuestLife
   readonly #timer: NodeJS.Timeout
   #hasRun = false

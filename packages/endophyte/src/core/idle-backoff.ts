@@ -12,10 +12,10 @@ export const QUIET_PAGES_MAX = 4_096
 /** Checkpoints at least this far apart are worth the milliseconds that compression takes. */
 const SELDOM_MS = 200
 
-export class Quiet {
+export class IdleBackoff {
   #startedAt: MonotonicMs | undefined
   #until: MonotonicMs = -Infinity
-  #isWorthPacking = false
+  #isWorthCompressing = false
 
   /** The time before which no checkpoint is needed, unless something waits for one. */
   get until(): MonotonicMs {
@@ -23,8 +23,8 @@ export class Quiet {
   }
 
   /** True if the last checkpoint is worth compressing. */
-  get isWorthPacking(): boolean {
-    return this.#isWorthPacking
+  get isWorthCompressing(): boolean {
+    return this.#isWorthCompressing
   }
 
   /** Records a checkpoint. The interval at most doubles, so it stays short after much output. */
@@ -32,6 +32,6 @@ export class Quiet {
     const gapMs = startedAt - (this.#startedAt ?? startedAt)
     this.#startedAt = startedAt
     this.#until = startedAt + Math.min(QUIET_MS_MAX, gapMs * Math.min(2, QUIET_PAGES_MAX / pages))
-    this.#isWorthPacking = gapMs >= SELDOM_MS && pages <= QUIET_PAGES_MAX
+    this.#isWorthCompressing = gapMs >= SELDOM_MS && pages <= QUIET_PAGES_MAX
   }
 }

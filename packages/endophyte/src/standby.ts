@@ -34,7 +34,7 @@ import { StateTrials } from './state-trials.ts'
 import { StatusLines } from './status-lines.ts'
 import { watchFaults } from './watch-faults.ts'
 
-export interface BackupDeps {
+export interface StandbyDeps {
   readonly machine: Machine
   /** Creates a machine over the same memory that only tests whether a device state loads. */
   readonly createTrial: () => Machine
@@ -57,8 +57,8 @@ export interface TakenOver {
  * The standby role: keeps a VM's checkpoints beside a waiting QEMU, and takes over when the active
  * host fails.
  */
-export class BackupVm {
-  readonly #deps: BackupDeps
+export class StandbyVm {
+  readonly #deps: StandbyDeps
   readonly #config: VmConfig
   readonly #lines: StatusLines
   readonly #stopping = new AbortController()
@@ -81,7 +81,7 @@ export class BackupVm {
   /** The fencing epoch of the active host whose channel was attached last. */
   #followed: bigint | undefined
 
-  constructor(deps: BackupDeps, config: VmConfig) {
+  constructor(deps: StandbyDeps, config: VmConfig) {
     this.#deps = deps
     this.#config = config
     this.#lines = new StatusLines((text) => deps.emit('status', { text }))
@@ -126,7 +126,7 @@ export class BackupVm {
     this.#replica.addEventListener(
       'detached',
       ({ detail }) => {
-        this.#missed(detail.reason?.message ?? 'the active closed the channel')
+        this.#onContactLost(detail.reason?.message ?? 'the active closed the channel')
       },
       { signal: this.#stopping.signal },
     )
@@ -193,12 +193,12 @@ export class BackupVm {
       return
     }
     channel.addEventListener('suspended', () => {
-      this.#missed('the link is down')
+      this.#onContactLost('the link is down')
     })
     channel.addEventListener('resumed', () => {
-      this.#returned()
+      this.#onContactRestored()
     })
-    this.#returned()
+    this.#onContactRestored()
     this.#followed = fencing
     await replica.attach(this.#disk?.attach(channel) ?? channel)
   }
@@ -226,8 +226,8 @@ export class BackupVm {
       ...(mismatchPages !== undefined && { mismatchPages }),
     })
     if (!this.#isRefused) return
-    this.#returned()
-    this.#missed('its last checkpoint has since arrived')
+    this.#onContactRestored()
+    this.#onContactLost('its last checkpoint has since arrived')
   }
 
   /**
@@ -252,7 +252,7 @@ export class BackupVm {
     const { signal } = this.#stopping
     while (!signal.aborted) {
       try {
-        for await (const view of leases.watch(this.#config.vm, { signal })) this.#heard(view)
+        for await (const view of leases.watch(this.#config.vm, { signal })) this.#onLeaseView(view)
       } catch {
         // The lease server is unavailable. A takeover reads the lease again.
       }
@@ -264,10 +264,10 @@ export class BackupVm {
    * Treats a released lease as the loss of the active host. This is the earlier sign: a dying
    * process closes its sockets long after its guard has released the lease.
    */
-  #heard(view: LeaseView): void {
+  #onLeaseView(view: LeaseView): void {
     this.#known = view
     const isFree = view.holder === undefined && view.epoch === this.#followed
-    if (isFree) this.#missed('its lease was released')
+    if (isFree) this.#onContactLost('its lease was released')
   }
 
   /**
@@ -282,7 +282,7 @@ export class BackupVm {
     return await this.#deps.leases.read(this.#config.vm, { signal })
   }
 
-  #returned(): void {
+  #onContactRestored(): void {
     this.#missedAt = undefined
     this.#isRefused = false
     this.#contending?.abort()
@@ -290,7 +290,7 @@ export class BackupVm {
   }
 
   /** Starts competing for the lease after contact is lost. The lease decides who runs the guest. */
-  #missed(why: string): void {
+  #onContactLost(why: string): void {
     if (this.#stopping.signal.aborted || this.#isTakingOver) return
     if (this.#contending !== undefined) return
     this.#missedAt = this.#deps.clock.now()
@@ -348,7 +348,9 @@ export class BackupVm {
       return new NotInSyncError(`${self} is not in the in-sync set of ${vm}: it does not take over`)
     }
     if (this.#replica?.applied === undefined || this.#state === undefined) {
-      return new NotInSyncError(`${self} has no complete checkpoint of ${vm}: it does not take over`)
+      return new NotInSyncError(
+        `${self} has no complete checkpoint of ${vm}: it does not take over`,
+      )
     }
     if (this.#disk?.isWhole === false) {
       return new NotInSyncError(`${self} lacks some of the disk of ${vm}: it does not take over`)
@@ -442,7 +444,8 @@ export class BackupVm {
     const version = await replica.promote()
     await this.#disk?.promote()
     // The last checkpoint may still have been on its way to the disk while the lease was requested.
-    if (this.#disk?.isWhole === false) throw new NotInSyncError('its disk lacks the last checkpoint')
+    if (this.#disk?.isWhole === false)
+      throw new NotInSyncError('its disk lacks the last checkpoint')
     this.#hashes = replica.hashes()
     return version
   }

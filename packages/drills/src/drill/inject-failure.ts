@@ -14,7 +14,7 @@ export interface Target {
 }
 
 /** Injects a failure, and returns the function that undoes it. */
-export async function inflict(
+export async function injectFailure(
   how: Death,
   { victim, shown, asker }: Target,
 ): Promise<() => Promise<void>> {

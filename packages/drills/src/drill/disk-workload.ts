@@ -2,7 +2,7 @@ import { setTimeout } from 'node:timers/promises'
 import type { Random } from '@mycelium/interface'
 import { BLOCK_BYTES, BlockLedger, contentOf } from '../core/block-ledger.ts'
 import { DiskError, type NbdDisk } from './nbd-disk.ts'
-import { BrokenPromiseError } from './until.ts'
+import { DrillFailedError } from './until.ts'
 import type { DiskCounts } from './volume-report.ts'
 
 /** The disk spans more than one region of the dirty bitmap, and is still quick to compare. */
@@ -16,14 +16,14 @@ const FLUSH_ROUNDS = 4
 /** The pause between rounds, which leaves CPU time for the daemons. */
 const REST_MS = 10
 
-interface DiskUserDeps {
+interface DiskWorkloadDeps {
   readonly random: Random
   /** Called with the error that ended the workload. */
   readonly onFailed: (error: unknown) => void
 }
 
 /** A workload that endlessly reads, writes and flushes random blocks, and checks every read. */
-export class DiskUser {
+export class DiskWorkload {
   readonly counts: DiskCounts = {
     writes: 0,
     flushes: 0,
@@ -33,7 +33,7 @@ export class DiskUser {
     damaged: 0,
     errors: 0,
   }
-  readonly #deps: DiskUserDeps
+  readonly #deps: DiskWorkloadDeps
   readonly #ledger = new BlockLedger(BLOCKS)
   #disk: NbdDisk | undefined
   #working: Promise<void> | undefined
@@ -42,7 +42,7 @@ export class DiskUser {
   #roundAt = performance.now()
   #waitMs = 0
 
-  constructor(deps: DiskUserDeps) {
+  constructor(deps: DiskWorkloadDeps) {
     this.#deps = deps
   }
 
@@ -132,7 +132,7 @@ export class DiskUser {
       )
       if (finding === undefined) continue
       this.counts[finding.kind]++
-      throw new BrokenPromiseError(finding.words)
+      throw new DrillFailedError(finding.words)
     }
   }
 

@@ -3,7 +3,7 @@ import type { Machine } from './machine.ts'
 import type { OutputCommit } from './output-commit.ts'
 import type { StatusLines } from './status-lines.ts'
 
-export interface PlugInDeps {
+export interface ForwardFramesDeps {
   readonly machine: Machine
   /** The port, already activated for this host. */
   readonly port: VmPort | undefined
@@ -15,7 +15,14 @@ export interface PlugInDeps {
 }
 
 /** Forwards the frames of the guest's network card to its port, until `signal` aborts. */
-export function plugIn({ machine, port, commit, lines, signal, fenced }: PlugInDeps): void {
+export function forwardFrames({
+  machine,
+  port,
+  commit,
+  lines,
+  signal,
+  fenced,
+}: ForwardFramesDeps): void {
   machine.addEventListener('frames', ({ detail }) => commit.send(detail.frames), { signal })
   machine.addEventListener(
     'unplugged',

@@ -6,7 +6,7 @@ import { NamelessSocket } from '../qemu/nameless-socket.ts'
  * paths of the node. The proxy also holds the connection until the next server is there, whereas
  * QEMU's own retry could be up to 16 s late.
  */
-export class DiskCable implements Disposable {
+export class DiskProxy implements Disposable {
   readonly #socket = new NamelessSocket((client) => this.#take(client))
   #path: string | undefined
   /** QEMU's connection. It has only one at a time. */
