@@ -1,8 +1,8 @@
 /**
- * A PostgreSQL with its files on the disk of its guest, and one client that moves money: how long
- * that waits when a host is killed with its QEMU, beside the same guest when only its disk is left,
- * which boots and recovers. Each host comes back after its death. It ends with an error if
- * anything that was acknowledged is missing, or a file is damaged.
+ * Measures how long a client of PostgreSQL waits when the guest's host is killed with its QEMU. The
+ * baseline is the same guest booting and recovering from its disk alone. The client transfers
+ * money, and each killed host comes back. The run fails if an acknowledged transfer is missing or a
+ * file is damaged.
  */
 import { median, spread } from '@mycelium/test-support/statistics'
 import { makeNetworkKit, type NetworkHost, whyNoDatabase } from '../test/network/network-kit.ts'

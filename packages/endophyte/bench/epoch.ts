@@ -1,8 +1,8 @@
 /**
- * How long a guest stands still for an epoch, beside the floor: stop, save the devices, continue,
- * without our capture. The same guest with the same load, in blocks that alternate, so that what
- * else the machine does meets both; the first of each block does not count. Epochs go to a backup
- * in another process over a unix socket, and each is acknowledged before the next begins.
+ * Measures a guest's pause for a checkpoint. The baseline is stop, save the devices and continue,
+ * without a capture. Both run on the same guest and load, in alternating blocks so that other work
+ * on the machine affects both. The first sample of each block is ignored. Checkpoints go over a
+ * Unix socket to a standby in another process, and each is acknowledged before the next starts.
  */
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'

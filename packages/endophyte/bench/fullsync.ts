@@ -1,13 +1,13 @@
 /**
- * Full synchronisation of a guest's memory beside QEMU's own live migration of the same guest: in
- * one run, alternating, over unix sockets, from process to process, each time to a QEMU that waits.
- * The guest stands still, so that what both copy is the same; each result is checked by the hashes
- * of all pages. Speed is that of content: pages that are not zero.
+ * Compares a full sync of a guest's memory with QEMU's own live migration. The two alternate in one
+ * run, between processes over Unix sockets, each time to a waiting QEMU. The guest is paused so
+ * that both copy the same data, and each result is checked by page hashes. Speeds count only
+ * non-zero pages.
  *
- * Ours counts two ways: `join`, a backup that comes to an active that replicates already (after
- * each failover, and whenever a backup returns), and `start`, which adds what an active does once:
- * to open its tracker and to hash the memory. QEMU keeps nothing between two migrations. The floor
- * is `channel`: as many bytes over the channel into the backup's memory, not encoded or checked.
+ * The full sync is measured in two ways. `join` is a standby joining an active host that already
+ * replicates, as after a failover. `start` adds the active host's one-time work: opening its
+ * tracker and hashing the memory. QEMU keeps nothing between migrations. The lower bound is
+ * `channel`: the same number of bytes sent into the standby's memory without encoding or checks.
  */
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'

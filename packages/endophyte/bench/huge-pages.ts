@@ -1,6 +1,6 @@
 /**
- * A guest that writes pages all over 512 MiB, in QEMU's own memory with transparent huge pages (as
- * with `--survive disk`), beside the same guest in shared memory. Blocks alternate between the two.
+ * Compares a guest that writes all over 512 MiB in QEMU's own memory with transparent huge pages
+ * (as with `--survive disk`) against the same guest in shared memory, in alternating blocks.
  */
 import { median, spread } from '@mycelium/test-support/statistics'
 import { boot, type Guest, prepareGuestHost, startGuest, ticksOf } from './kit/guest.ts'

@@ -1,7 +1,7 @@
 /**
- * What a protected guest notices of another one on the same machines: a lone client asks its Redis,
- * while many clients write to the neighbour, which has a backup and, a moment before or after,
- * none. The neighbour computes either way, so that what differs is its replication.
+ * Measures how a neighbour's replication affects a protected guest on the same machines. One client
+ * queries the guest's Redis while many write to the neighbour, which alternately has a standby and
+ * has none. The neighbour is equally busy in both cases, so only its replication differs.
  */
 import { median, spread } from '@mycelium/test-support/statistics'
 import type { Child } from '../test/network/child.ts'

@@ -1,12 +1,12 @@
 /**
- * How long a client waits for an answer when the host of its server is killed with its QEMU, beside
- * two alternatives. In the same run every second takeover gives the guest nothing again of what it
- * may have missed, as plain output commit does: the client's TCP has to send it again. And the same
- * guest is booted elsewhere at once, and the client connects anew, to a server that has forgotten
- * everything. One request at a time, over connections of the kernel.
+ * Measures how long a client waits when its server's host is killed with its QEMU. There are two
+ * baselines. In the first, every second takeover replays no input to the guest, as in plain output
+ * commit, so the client's TCP must retransmit. In the second, the guest is booted elsewhere at
+ * once, and the client reconnects to an empty server. Requests go one at a time over real TCP
+ * connections.
  *
- * The floor of that wait, and of a planned move, is QEMU alone: the guest goes on in another one
- * that has its memory already, and no translated code.
+ * The lower bound for a failover or a migration is QEMU alone: the guest resumes in another QEMU
+ * that already has its memory, but no translated code.
  */
 import { median, spread } from '@mycelium/test-support/statistics'
 import {

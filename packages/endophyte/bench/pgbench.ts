@@ -1,9 +1,8 @@
 /**
- * The distribution's pgbench, unmodified, against a PostgreSQL in a protected guest: four clients
- * that keep their connections while its host is killed with its QEMU three times, and the longest
- * of their transactions; beside it the same load when nobody dies. It ends with an error if a
- * connection breaks, a transaction fails, is missing or written twice, the sums of the balances
- * differ, or `pg_amcheck` finds a damaged page.
+ * Runs the distribution's unmodified pgbench against PostgreSQL in a protected guest. Four clients
+ * keep their connections while the host is killed three times, and their longest transaction is
+ * compared with a run without failures. The run fails if a connection breaks, a transaction fails
+ * or is lost or duplicated, the balances do not add up, or `pg_amcheck` finds a damaged page.
  */
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'

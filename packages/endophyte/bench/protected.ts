@@ -1,10 +1,9 @@
 /**
- * What protection costs a guest: its Redis under load, and a loop that only computes, with all of
- * the guest on one or three backups, beside the same guest a moment before or after without any.
- * Epochs come at a fixed pace, or as soon as output waits. Everything is on one machine, so that a
- * backup takes processor time from the guest, which it would not do on a machine of its own.
+ * Measures the cost of protection for Redis under load and for a CPU-bound loop, with one or three
+ * standbys against none. Checkpoints are taken at a fixed interval, or as soon as output waits.
+ * Everything runs on one machine, so standbys take CPU time from the guest, unlike in production.
  *
- * The floor of an answer is what QEMU alone adds to it: the time to stop and to save its devices.
+ * The lower bound for a response is what QEMU alone adds: the time to pause and save its devices.
  */
 import { setTimeout as delay } from 'node:timers/promises'
 import { median, spread } from '@mycelium/test-support/statistics'

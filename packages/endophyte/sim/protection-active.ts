@@ -1,4 +1,4 @@
-/** The active of the simulation of output commit: a shell around {@link ProtectionCore}. */
+/** The active host in the simulation of output commit: a shell around {@link ProtectionCore}. */
 import assert from 'node:assert/strict'
 import type { NodeId } from '@mycelium/interface'
 import type { World } from '@mycelium/simulator'

@@ -1,4 +1,4 @@
-/** What the simulation of output commit is about: outputs, images, nodes, the grantor's record. */
+/** The model for simulating output commit: outputs, images, nodes and the lease record. */
 import assert from 'node:assert/strict'
 import type { NodeId } from '@mycelium/interface'
 import type { World } from '@mycelium/simulator'

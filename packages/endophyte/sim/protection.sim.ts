@@ -1,11 +1,11 @@
 /**
- * Output commit under faults: updates of the record are late, fail, or happen although they failed;
- * backups join, go, return with their image or without; the active dies at any moment and somebody
- * takes over; guests shut down.
+ * Simulates output commit under faults. Record updates are late, fail, or take effect despite
+ * failing. Standbys join, leave, and return with or without their image. The active host fails at
+ * any moment and another takes over. Guests shut down.
  *
- * After every step whoever the record at the grantor names holds whatever was seen outside. Once
- * the faults are over, all who stay are in the record, and output flows. Without backups it goes on
- * to flow, or, where it is to be held, stops, and flows again when they return.
+ * After every step, each node that the stored record names must have all released output. Once the
+ * faults end, all remaining standbys must be in the record, and output must flow. Without standbys
+ * it keeps flowing, or under `hold` stops until they return.
  */
 import assert from 'node:assert/strict'
 import type { NodeId } from '@mycelium/interface'

@@ -1,4 +1,4 @@
-/** A real QEMU on a disk that is served from outside, refuses, goes away and comes back. */
+/** A real QEMU on an external disk that returns errors, disconnects and comes back. */
 import { mkdtemp, readFile, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'

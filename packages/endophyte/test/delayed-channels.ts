@@ -1,4 +1,4 @@
-/** Channels whose messages leave when a test lets them; they themselves are alive meanwhile. */
+/** Channels that stay connected, but deliver messages only when a test allows it. */
 import type { BulkChannel, BulkChannelProvider, NodeId } from '@mycelium/interface'
 
 /** @param delay - awaited before each message of a channel that was opened here */

@@ -1,4 +1,4 @@
-/** What a guest has written to its disk and acknowledged outlives its hosts. */
+/** A guest's acknowledged disk writes survive the failure of its hosts. */
 import { describe, expect, test } from 'vitest'
 import { makeNetworkKit, type NetworkHost, whyNoDatabase } from './network/network-kit.ts'
 

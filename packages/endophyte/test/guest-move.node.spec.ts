@@ -1,4 +1,4 @@
-/** A real guest that is moved: what it finds in its memory, wherever it goes on. */
+/** A real guest's memory stays intact across migrations. */
 import { expect, it } from 'vitest'
 import { makeGuestHosts, tickOf } from './guest-hosts.ts'
 import { until } from './process-kit.ts'

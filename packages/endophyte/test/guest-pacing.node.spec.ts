@@ -1,4 +1,4 @@
-/** A real guest whose backup is slow: what the kernel says of its vCPUs, not what clocks say. */
+/** Throttles a real guest with a slow standby, judged by the kernel's vCPU data, not by clocks. */
 import { existsSync, readFileSync } from 'node:fs'
 import { expect, it } from 'vitest'
 import type { EndophyteEvents } from '../src/index.ts'

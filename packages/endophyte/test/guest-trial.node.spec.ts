@@ -1,4 +1,4 @@
-/** Real machines that differ: which of them becomes a backup. */
+/** Which of several differing real machines can become a standby. */
 import { expect, it } from 'vitest'
 import { makeGuestHosts } from './guest-hosts.ts'
 import { until } from './process-kit.ts'

@@ -1,4 +1,4 @@
-/** A wire between two nodes that a test can cut, in the middle of what goes over it. */
+/** A link between two nodes that a test can cut in the middle of a transfer. */
 import { once } from 'node:events'
 import { connect, createServer, type Socket } from 'node:net'
 

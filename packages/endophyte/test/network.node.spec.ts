@@ -1,4 +1,4 @@
-/** A client's connection to a guest outlives the hosts of the guest. */
+/** A client's connection to a guest survives the failure of the guest's hosts. */
 import { describe, expect, test } from 'vitest'
 import type { ClockReport } from './programs/clock-client.ts'
 import { makeNetworkKit, whyNoTap } from './network/network-kit.ts'

@@ -1,4 +1,4 @@
-/** Hosts live on when the daemon that has started them is replaced, with all that it had. */
+/** Host processes keep working after the daemon that started them and its files are replaced. */
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { chmodSync, mkdtempSync, rmSync } from 'node:fs'

@@ -1,4 +1,4 @@
-/** Hosts whose pages are not those of this machine. */
+/** Hosts with a different page size than this machine's. */
 import { execFileSync } from 'node:child_process'
 import { chmodSync, mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'

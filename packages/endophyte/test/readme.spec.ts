@@ -1,4 +1,4 @@
-/** The README's table of limits says what the code does. */
+/** The README's table of limits matches the code. */
 import { readFileSync } from 'node:fs'
 import type { NodeId } from '@mycelium/interface'
 import { LEASE_RECORD_BYTES_MAX, LEASE_TTL_MS_MAX, LEASE_TTL_MS_MIN } from '@mycelium/lease/core'

@@ -1,4 +1,4 @@
-/** The disk of a VM in both roles, without QEMU: what its guest finds there when it goes on. */
+/** A VM's disk in both roles, without QEMU: what the guest finds on it after a takeover. */
 import { spawnSync } from 'node:child_process'
 import { mkdir, open } from 'node:fs/promises'
 import { describe, expect, onTestFinished, test } from 'vitest'

@@ -1,4 +1,4 @@
-/** A link that is cut in the middle of an epoch, or outlives its active. */
+/** A link that is cut during a checkpoint, or that outlives its active host. */
 import { connect } from 'node:net'
 import { PAGE_BYTES } from '@mycelium/ram'
 import { describe, expect, it } from 'vitest'

@@ -1,4 +1,4 @@
-/** A guest that is moved on purpose, and all that may go wrong with it. */
+/** Planned migrations, and the ways in which they can fail. */
 import { PAGE_BYTES } from '@mycelium/ram'
 import { describe, expect, it } from 'vitest'
 import { PAGES } from './memory-machine.ts'

@@ -1,4 +1,4 @@
-/** After a power failure the guest may boot from the disk of its active: output waits for that. */
+/** Output waits for the active host's own disk, from which a guest may boot after a power cut. */
 import { expect, onTestFinished, test } from 'vitest'
 import { decodeVmRecord } from '../src/core/vm-record.ts'
 import { makeRoleWorld, type RoleNode, type RoleWorld, VM } from './role-kit.ts'

@@ -1,4 +1,4 @@
-/** How an active paces its guest: by output that waits, and by what its backup can take. */
+/** How the active host paces its guest, by waiting output and by its standby's speed. */
 import { PAGE_BYTES } from '@mycelium/ram'
 import { describe, expect, it } from 'vitest'
 import type { VmConfig } from '../src/index.ts'

@@ -1,4 +1,4 @@
-/** What both roles say: what was acknowledged, and lines for people. */
+/** The statistics and status lines that both roles report. */
 import { setImmediate as nextTurn } from 'node:timers/promises'
 import { describe, expect, it } from 'vitest'
 import { encodeVmRecord } from '../src/core/vm-record.ts'

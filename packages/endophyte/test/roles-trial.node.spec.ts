@@ -1,4 +1,4 @@
-/** A backup counts when its QEMU could go on with the guest, and no sooner. */
+/** A standby counts as in sync only once its QEMU has proved that it can load the guest. */
 import { expect, test } from 'vitest'
 import { MachineStateError } from '../src/errors.ts'
 import { makeRoleWorld } from './role-kit.ts'

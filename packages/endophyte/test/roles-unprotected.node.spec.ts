@@ -1,4 +1,4 @@
-/** A VM whose output waits while nobody else holds its guest: `unprotected: 'hold'`. */
+/** A VM whose output waits while no standby is in sync: `unprotected: 'hold'`. */
 import { connect } from 'node:net'
 import { describe, expect, it } from 'vitest'
 import { makeRoleWorld, type RoleNode, type RoleWorld } from './role-kit.ts'

@@ -1,4 +1,4 @@
-/** How the memory of a QEMU is tracked by a host that may do less and less. */
+/** How a QEMU's memory is tracked as the host's permissions shrink. */
 import { spawnSync } from 'node:child_process'
 import { readdirSync } from 'node:fs'
 import { fileURLToPath } from 'node:url'

@@ -1,4 +1,4 @@
-/** What the kernel tells of the control group of a guest's vCPUs. */
+/** Reads the kernel's data about the cgroup of a guest's vCPUs. */
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { findCpuGroup } from '../src/core/cpu-group.ts'

@@ -1,4 +1,4 @@
-/** What the kernel does with the limits that are set on threads. */
+/** How the kernel enforces the CPU limits set on threads. */
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { existsSync } from 'node:fs'

@@ -1,6 +1,6 @@
 /**
- * The backup of a benchmark, in a process of its own as on a real host: an image beside a QEMU that
- * waits. Started by {@link startBackup}; ends when the channel to its parent closes.
+ * A benchmark's standby, in its own process as on a real host: an image beside a waiting QEMU.
+ * {@link startBackup} starts it, and it ends when the channel to its parent closes.
  */
 import { fork } from 'node:child_process'
 import { createHash } from 'node:crypto'

@@ -1,7 +1,6 @@
 /**
- * Redis in a QEMU whose card is wired to a TAP interface, in the network namespace in which this
- * was started. No page is tracked or copied, no lease is asked for, and no output waits: what is
- * left is what QEMU takes.
+ * Runs Redis in a QEMU whose card is connected to a TAP interface in the current network namespace.
+ * There is no tracking, replication, lease or output commit, so this measures QEMU alone.
  *
  * usage: bare-guest.ts GUEST_ADDRESS MAC READY_LINE
  */

@@ -1,5 +1,5 @@
 /**
- * Loads the guest's Redis as it is told, one load after the other, over connections of the kernel.
+ * Runs the requested loads against the guest's Redis, one at a time, over real TCP connections.
  *
  * usage: redis-load.ts ADDRESS PORT
  */

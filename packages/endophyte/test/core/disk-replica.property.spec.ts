@@ -1,4 +1,4 @@
-/** A backup's disk beside the disk that it follows, while either memory or disk is filled anew. */
+/** Compares a standby's disk with the active host's, while memory or disk is resynced. */
 import assert from 'node:assert/strict'
 import fc from 'fast-check'
 import { expect, test } from 'vitest'

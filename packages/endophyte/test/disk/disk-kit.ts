@@ -1,4 +1,4 @@
-/** Disks of one VM on two hosts, with a channel between them, and no memory to go with them. */
+/** The disks of one VM on two hosts, with a channel between them and no memory replication. */
 import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'

@@ -1,4 +1,4 @@
-/** What a test and the host processes that it starts say to each other. */
+/** The messages between a test and the host processes that it starts. */
 import type { TrackerTierName } from '@mycelium/ram'
 import type { GuardedMachineInit } from '../../src/index.ts'
 

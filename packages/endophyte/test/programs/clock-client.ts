@@ -1,5 +1,5 @@
 /**
- * Reads the clock of the guest's Redis again and again: it must lie between question and answer.
+ * Repeatedly reads the clock of the guest's Redis, which must lie between request and response.
  *
  * usage: clock-client.ts ADDRESS PORT
  */

@@ -1,7 +1,7 @@
 /**
- * A client of the guest's PostgreSQL, on one connection of the kernel: moves money from account to
- * account, one numbered transfer after the other, and at the end lets the server check its files,
- * and compares the accounts with all transfers. What is missing gives itself away.
+ * A client of the guest's PostgreSQL on one TCP connection. It makes numbered transfers between
+ * accounts. At the end it has the server check its files, and compares the balances with the
+ * transfers, which reveals any loss.
  *
  * usage: database-client.ts ADDRESS PORT TRANSFERS_BEFORE
  */

@@ -1,7 +1,6 @@
 /**
- * A client of the guest's Redis, on one connection of the kernel: appends one value after the other
- * to a list, whose answer is the new length, and reads all of them at the end. A copy of the guest
- * that is older, or another one, would give itself away.
+ * A client of the guest's Redis on one TCP connection. It appends values to a list, checks the
+ * returned length, and reads the list at the end. This reveals a stale or different guest.
  *
  * usage: network-client.ts ADDRESS PORT REQUESTS_UNDER_WAY
  */

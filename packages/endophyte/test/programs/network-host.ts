@@ -1,4 +1,4 @@
-/** One host of a VM with a network card, as a process that a test kills. Tells its events. */
+/** One host of a VM with a network card, as a process that reports its events and can be killed. */
 import { createSystemRandom } from '@mycelium/identity'
 import { createVmPort } from '@mycelium/gateway'
 import type { NodeId } from '@mycelium/interface'

@@ -1,7 +1,7 @@
 /**
- * What a host does long after it has begun, when nothing is left of what it was started from: to be
- * run in a mount namespace of its own, with a TMPDIR that is removed by then. It says when
- * it has begun, and goes on when it is told to.
+ * A host process that keeps working after the files it was started from are gone. Run it in its own
+ * mount namespace, with a TMPDIR that is then removed. It reports that it has started, and
+ * continues on request.
  */
 import { execFileSync } from 'node:child_process'
 import { once } from 'node:events'

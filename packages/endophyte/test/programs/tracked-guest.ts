@@ -1,4 +1,4 @@
-/** Starts a guest and its replication, says how its memory is tracked, and ends. */
+/** Starts a guest and its replication, prints how its memory is tracked, and exits. */
 import { openSync } from 'node:fs'
 import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
