@@ -25,7 +25,7 @@ export interface CheckpointTakerDeps {
   /**
    * Called while the guest is paused, once the checkpoint is captured.
    *
-   * @returns whether to resume the guest now. Otherwise {@link CheckpointTaker.continue} resumes it.
+   * @returns whether to resume the guest now. If not, {@link CheckpointTaker.continue} does.
    */
   captured(startedAt: MonotonicMs): boolean
   /** Called if the guest was not resumed, because it was paused externally or has shut down. */

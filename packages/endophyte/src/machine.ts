@@ -43,7 +43,7 @@ export interface Throttleable {
   throttle(intensity: number): boolean
 }
 
-/** One QEMU. As a {@link Throttleable} it throttles only the vCPUs, and not while pausing or resuming. */
+/** One QEMU. Throttling affects only its vCPUs, and is lifted while pausing or resuming. */
 export interface Machine extends EventSource<MachineEvents>, Throttleable, AsyncDisposable {
   /** Guest RAM. */
   readonly region: Region

@@ -101,7 +101,7 @@ describe('no takeover', () => {
     const world = await makeRoleWorld()
     const { active, backup } = await world.pair()
     await active.channels.stop()
-    await backup.until('it is missed', () => backup.status.some((text) => /missed/.test(text)))
+    await backup.until('lost contact', () => backup.status.some((text) => /^lost/.test(text)))
     await active.shows(5)
     expect(backup.told('takeover')).toEqual([])
     expect(await world.holder()).toBe('a')

@@ -38,7 +38,8 @@ export function partOf({
   ranGuest,
   heldAddress,
 }: Pick<ProjectDeath, 'ranGuest' | 'heldAddress'>): string {
-  return `${ranGuest ? 'ran the guest' : 'was the standby'}${heldAddress ? ' and held the virtual IP' : ''}`
+  const role = ranGuest ? 'ran the guest' : 'was the standby'
+  return heldAddress ? `${role} and held the virtual IP` : role
 }
 
 /** Formats the report for the terminal. */
