@@ -1,8 +1,8 @@
 /**
- * A PostgreSQL with its files on the disk of its guest, and one client that moves money: how long
- * that waits when a host is killed with its QEMU, beside the same guest when only its disk is left,
- * which boots and recovers. Each host comes back after its death. It ends with an error if
- * anything that was acknowledged is missing, or a file is damaged.
+ * Measures how long a client of PostgreSQL waits when the guest's host is killed with its QEMU. The
+ * baseline is the same guest booting and recovering from its disk alone. The client transfers
+ * money, and each killed host comes back. The run fails if an acknowledged transfer is missing or a
+ * file is damaged.
  */
 import { median, spread } from '@mycelium/test-support/statistics'
 import { makeNetworkKit, type NetworkHost, whyNoDatabase } from '../test/network/network-kit.ts'
@@ -28,14 +28,14 @@ export async function bench(): Promise<readonly object[]> {
     const backup = kit.startHost(active.id === 'one' ? 'other' : 'one', 'backup')
     await backup.first('ready')
     await active.protectedBy(backup)
-    check(await client.goOn(TRANSFERS))
+    check(await client.resume(TRANSFERS))
     return backup
   }
   const waits: number[] = []
   for (let kill = 0; kill < KILLS; kill++) {
     const backup = await protect()
     await active.kill()
-    const report = await client.goOn(TRANSFERS)
+    const report = await client.resume(TRANSFERS)
     check(report)
     waits.push(report.gapMs)
     active = backup
@@ -44,12 +44,12 @@ export async function bench(): Promise<readonly object[]> {
   for (let boot = 0; boot < BOOTS; boot++) {
     const backup = await protect()
     await Promise.all([active.kill(), backup.kill()])
-    const { answered } = await client.goOn(0)
+    const { answered } = await client.resume(0)
     const startedAt = performance.now()
     active = kit.startHost(backup.id, 'survivor')
     await active.serves()
     client = kit.startClient(answered)
-    check(await client.goOn(1))
+    check(await client.resume(1))
     boots.push(performance.now() - startedAt)
   }
   check(await client.readAll())

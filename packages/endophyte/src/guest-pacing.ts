@@ -13,12 +13,12 @@ import {
   CONVERGE_MS,
   INTENSITY_STEP,
   POLL_INTERVAL_MS,
-  LOOKS_PART_MAX,
+  POLL_SHARE_MAX,
 } from './constants.ts'
 import { Convergence } from './core/convergence.ts'
-import { Quiet } from './core/quiet.ts'
+import { IdleBackoff } from './core/idle-backoff.ts'
 import type { EndophyteEvents, VmConfig } from './host-types.ts'
-import type { Brake } from './machine.ts'
+import type { Throttleable } from './machine.ts'
 import type { OutputCommit } from './output-commit.ts'
 import { sleep } from './sleep.ts'
 import type { StatusLines } from './status-lines.ts'
@@ -26,56 +26,56 @@ import { comparesContent } from './tiers.ts'
 
 const COMPRESSIONS = { off: 'none', adaptive: 'lz4', on: 'zstd' } as const
 
-/** What people are told while backups do not keep up. */
+/** The status text for each pacing state while the standbys lag behind. */
 const LINES: Readonly<Record<Pacing['state'], string>> = {
   normal: 'it is slowed down',
-  paused: 'it stands still until they do',
+  paused: 'it is paused until they do',
   degraded: 'its output waits for longer than usual',
-  'best-effort': 'its output is seen before they hold it, and a failover may undo it',
+  'best-effort': 'its output is released before they have it, and a failover may undo it',
 }
 
 export interface GuestPacingDeps {
   readonly clock: Clock
   readonly commit: OutputCommit
   readonly lines: StatusLines
-  /** All are slowed down alike. */
-  readonly brakes: readonly Brake[]
-  /** Has the guest stand still. False: somebody else has paused it. */
+  /** The parts of the guest to throttle, all with the same intensity. */
+  readonly throttleables: readonly Throttleable[]
+  /** Pauses the guest. Returns false if it was already paused externally. */
   pause(): Promise<boolean>
-  /** Lets it go on. */
+  /** Resumes the guest. */
   continue(): Promise<void>
   emit<Name extends keyof EndophyteEvents>(name: Name, detail: EndophyteEvents[Name]): void
 }
 
 /**
- * Slows a guest down while its backups do not keep up, and says when its next epoch is due: the I/O
+ * Throttles a guest while its standbys lag behind, and schedules its checkpoints. This is the I/O
  * shell around {@link Pacer}.
  *
- * Where a brake does not work the guest is not continued at once after its capture, but stands
- * still for as long as the intensity asks for, or until the epoch has arrived.
+ * If the vCPUs cannot be throttled, the guest instead stays paused after each capture, for as long
+ * as the intensity requires or until the checkpoint has arrived.
  */
 export class GuestPacing {
   readonly #deps: GuestPacingDeps
   readonly #pacer: Pacer
-  /** Given: it does not follow the profile. */
+  /** The configured compression, which overrides the latency profile. */
   readonly #compression: Compression | undefined
-  /** None where an interval is given. */
-  readonly #quiet: Quiet | undefined
-  /** Given: it does not follow the guest. */
+  /** The backoff for idle guests. Undefined if an interval is configured. */
+  readonly #idleBackoff: IdleBackoff | undefined
+  /** True if the output interval is configured, and so does not adapt to the guest. */
   readonly #hasOutputInterval: boolean
-  #told: Pacing
-  /** Greatest intensity since the last capture. */
+  #reported: Pacing
+  /** The highest intensity since the last capture. */
   #peak = 0
-  #hasBrakes = true
-  /** The guest stands still because of us, outside of captures. */
-  #isStanding = false
-  #standsUntil: MonotonicMs = -Infinity
+  #canThrottle = true
+  /** True while this class keeps the guest paused outside a capture. */
+  #isPaused = false
+  #pausedUntil: MonotonicMs = -Infinity
   #ranSince: MonotonicMs
   /** How long the last checkpoint paused the guest. */
   #pauseMs = 0
-  /** People were told that backups do not keep up. */
+  /** True once a status line has reported that the standbys lag behind. */
   #isBehind = false
-  /** Before the guest is moved. */
+  /** The throttling for a pending migration. */
   #convergence: Convergence | undefined
 
   constructor(deps: GuestPacingDeps, config: VmConfig) {
@@ -84,8 +84,8 @@ export class GuestPacing {
     const busy = this.#hasOutputInterval ? {} : { outputPausesMin: BUSY_PAUSES }
     this.#pacer = createPacer({ ...config, ...busy })
     this.#compression = config.compression
-    this.#quiet = config.intervalMs === undefined ? new Quiet() : undefined
-    this.#told = this.#pacer.pacing
+    this.#idleBackoff = config.intervalMs === undefined ? new IdleBackoff() : undefined
+    this.#reported = this.#pacer.pacing
     this.#ranSince = deps.clock.now()
   }
 
@@ -93,143 +93,151 @@ export class GuestPacing {
     return this.#pacer.pacing
   }
 
-  /** @param isAwaited - by a backup that joins, for a move, or to compare memory */
+  /** @param isAwaited - whether a joining standby, a migration or a hash comparison needs one */
   nextEpochAt(isAwaited: boolean): MonotonicMs {
     const { isWaiting, isHeld } = this.#deps.commit
     const at = this.#pacer.checkpointAt(isWaiting)
     const isUrgent = isAwaited || isWaiting || !isHeld || this.#isBehind
-    return isUrgent ? at : Math.max(at, this.#quiet?.until ?? at)
+    return isUrgent ? at : Math.max(at, this.#idleBackoff?.until ?? at)
   }
 
-  /** The next epoch is due sooner than that if the guest has nothing to do: it loses nothing. */
+  /** True if the next checkpoint should be taken as soon as the guest is idle, when it is free. */
   get isDueWhenIdle(): boolean {
     return !this.#hasOutputInterval && this.#deps.commit.isAwaited
   }
 
-  /** Slows the guest down more and more, to move it. @returns when that has taken too long */
+  /** Starts throttling the guest progressively for a migration. Returns the deadline. */
   converge(): MonotonicMs {
     const { profile } = this.pacing
     this.#convergence = new Convergence(this.#deps.clock.now(), CONVERGE_MS[profile])
     return this.#convergence.endsAt
   }
 
-  /** It stays. */
+  /** Ends the throttling for a migration. */
   relax(): void {
     this.#convergence = undefined
   }
 
-  /** If the guest is to be moved: it can stand still for what is left to send. */
+  /** True if little enough is left to send for the final pause, or if no migration is pending. */
   get isConverged(): boolean {
     return this.#convergence?.isReached ?? true
   }
 
-  /** The guest is captured. @returns whether it goes on at once */
+  /** Reports a capture. Returns whether the guest may resume at once. */
   captured(startedAt: MonotonicMs): boolean {
     const ranMs = startedAt - this.#ranSince
-    const share = this.#hasBrakes ? 0 : this.#peak
+    const share = this.#canThrottle ? 0 : this.#peak
     this.#peak = this.pacing.intensity
-    if (share > 0) this.#standsUntil = this.#ranSince + ranMs / (1 - share)
-    this.#isStanding = this.#mustStand()
-    return !this.#isStanding
+    if (share > 0) this.#pausedUntil = this.#ranSince + ranMs / (1 - share)
+    this.#isPaused = this.#mustPause()
+    return !this.#isPaused
   }
 
-  /** After an epoch the guest goes on, unless it was told to stand. */
+  /** Records the pause of a checkpoint. The guest has resumed, unless it must stay paused. */
   resumed(startedAt: MonotonicMs, pauseMs: number): void {
     this.#ranSince = this.#deps.clock.now()
     this.#pauseMs = pauseMs
     this.#pacer.step({ type: 'checkpoint', startedAt, pauseMs }, this.#ranSince)
   }
 
-  /** An epoch was taken, and is about to be encoded. */
+  /** Updates the profile and the compression for a checkpoint that is about to be encoded. */
   taken(startedAt: MonotonicMs, primary: RamPrimary): void {
     const now = this.#deps.clock.now()
-    this.#quiet?.taken(startedAt, primary.stats().waitingPages)
+    this.#idleBackoff?.taken(startedAt, primary.stats().waitingPages)
     const trips = primary
       .backups()
       .flatMap(({ phase, roundTripMs }) => (phase === 'in-sync' ? (roundTripMs ?? []) : []))
     if (trips.length === 0) return
-    // Output waits for the one that is farthest away.
+    // Output waits for the most distant standby.
     const { profile } = this.#pacer.step({ type: 'round-trip', ms: Math.max(...trips) }, now)
-    const compression = this.#quiet?.isWorthPacking
+    const compression = this.#idleBackoff?.isWorthCompressing
       ? 'zstd'
       : COMPRESSIONS[LATENCY_PROFILES[profile].compression]
     if (this.#compression === undefined) primary.setCompression(compression)
   }
 
-  /** Watches how much waits, while an epoch is on its way: until `signal` aborts. */
+  /**
+   * Polls the backlog and adjusts throttling while a checkpoint is in flight, until `signal`
+   * aborts.
+   */
   async watch(primary: RamPrimary, signal: AbortSignal): Promise<void> {
     const { clock } = this.#deps
     // Where a scan reads all memory, it takes about as long as the last pause.
     const scanMs = comparesContent(primary.tracker.tier) ? this.#pauseMs : 0
-    let lookMs = Math.max(POLL_INTERVAL_MS, scanMs / LOOKS_PART_MAX)
+    let pollMs = Math.max(POLL_INTERVAL_MS, scanMs / POLL_SHARE_MAX)
     for (;;) {
-      const standsMs = this.#isStanding ? this.#standsUntil - clock.now() : Infinity
-      await sleep(clock, standsMs > 0 ? Math.min(lookMs, standsMs) : lookMs, signal)
+      const pausedMs = this.#isPaused ? this.#pausedUntil - clock.now() : Infinity
+      await sleep(clock, pausedMs > 0 ? Math.min(pollMs, pausedMs) : pollMs, signal)
       if (signal.aborted) return
-      const lookedAt = clock.now()
+      const polledAt = clock.now()
       await primary.stage()
-      lookMs = Math.max(POLL_INTERVAL_MS, (clock.now() - lookedAt) / LOOKS_PART_MAX)
+      pollMs = Math.max(POLL_INTERVAL_MS, (clock.now() - polledAt) / POLL_SHARE_MAX)
       await this.#follow(primary)
     }
   }
 
-  /** The epoch has arrived, or nobody needs one. @param pages - that it brought */
+  /**
+   * Reports that the checkpoint has arrived, or that none is needed.
+   * @param pages - its size
+   */
   async arrived(primary: RamPrimary, pages = 0): Promise<void> {
     this.#convergence?.arrived((pages * PAGE_BYTES) / this.#pacer.bufferBytes)
-    this.#standsUntil = -Infinity
+    this.#pausedUntil = -Infinity
     await this.#follow(primary)
     if (!this.#isBehind || this.#peak > 0) return
     this.#isBehind = false
     for (const state of Object.keys(LINES)) this.#deps.lines.over(`pacing ${state}`)
-    this.#deps.lines.say('the backups keep up with the guest again')
+    this.#deps.lines.say('the standbys keep up with the guest again')
   }
 
-  /** Somebody else continued the guest. */
+  /** Reports that the guest was resumed externally. */
   continuedByOther(): void {
-    this.#isStanding = false
+    this.#isPaused = false
   }
 
-  #mustStand(): boolean {
-    return this.pacing.state === 'paused' || this.#deps.clock.now() < this.#standsUntil
+  #mustPause(): boolean {
+    return this.pacing.state === 'paused' || this.#deps.clock.now() < this.#pausedUntil
   }
 
   async #follow(primary: RamPrimary): Promise<void> {
-    const { clock, brakes, commit } = this.#deps
-    // A backup that joins is filled while the guest runs as it likes.
+    const { clock, throttleables, commit } = this.#deps
+    // The initial sync of a standby does not throttle the guest.
     const isAhead = primary.backups().some(({ phase }) => phase === 'in-sync')
     const bytes = isAhead ? primary.stats().waitingPages * PAGE_BYTES : 0
     const { intensity: needed, state } = this.#pacer.step({ type: 'backlog', bytes }, clock.now())
     const intensity = Math.max(needed, this.#convergence?.intensityAt(clock.now()) ?? 0)
     this.#peak = Math.max(this.#peak, intensity)
-    this.#hasBrakes = brakes.map((brake) => brake.throttle(intensity)).every((works) => works)
+    this.#canThrottle = throttleables
+      .map((throttleable) => throttleable.throttle(intensity))
+      .every((works) => works)
     commit.isBestEffort = state === 'best-effort'
-    this.#tell()
-    if (this.#mustStand() === this.#isStanding) return
-    if (this.#isStanding) {
-      this.#isStanding = false
+    this.#report()
+    if (this.#mustPause() === this.#isPaused) return
+    if (this.#isPaused) {
+      this.#isPaused = false
       this.#ranSince = clock.now()
       await this.#deps.continue()
     } else {
-      this.#isStanding = await this.#deps.pause()
+      this.#isPaused = await this.#deps.pause()
     }
   }
 
-  #tell(): void {
+  #report(): void {
     const { pacing } = this
     const { state, intensity, profile } = pacing
     if (state !== 'normal' || intensity > 0) {
       this.#isBehind = true
-      const text = `the backups do not keep up with the guest: ${LINES[state]}`
+      const text = `the standbys do not keep up with the guest: ${LINES[state]}`
       this.#deps.lines.say(text, `pacing ${state}`)
     }
-    const told = this.#told
+    const reported = this.#reported
     const isSame =
-      state === told.state &&
-      profile === told.profile &&
-      intensity > 0 === told.intensity > 0 &&
-      Math.abs(intensity - told.intensity) < INTENSITY_STEP
+      state === reported.state &&
+      profile === reported.profile &&
+      intensity > 0 === reported.intensity > 0 &&
+      Math.abs(intensity - reported.intensity) < INTENSITY_STEP
     if (isSame) return
-    this.#told = pacing
+    this.#reported = pacing
     this.#deps.emit('pacing', pacing)
   }
 }

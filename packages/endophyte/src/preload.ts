@@ -2,10 +2,10 @@ import { closeSync, constants, openSync } from 'node:fs'
 import type { Socket } from 'node:net'
 import { shimPath } from '@mycelium/ram'
 import type { QemuVersion } from './core/qemu-probe.ts'
-import { keepFound } from './kept-file.ts'
+import { pinOnFirstUse } from './pinned-file.ts'
 import { NamelessSocket } from './qemu/nameless-socket.ts'
 
-const keptShim = keepFound(shimPath)
+const pinnedShim = pinOnFirstUse(shimPath)
 
 /**
  * The newest major version of QEMU whose dirty log the shim is known to read correctly. Before you
@@ -39,7 +39,7 @@ export class Preload {
 
   private constructor({ major }: QemuVersion) {
     let userfault: ShimSocket | undefined
-    this.#library = openSync(keptShim(), constants.O_RDONLY)
+    this.#library = openSync(pinnedShim(), constants.O_RDONLY)
     try {
       this.#userfault = userfault = new ShimSocket()
       this.#log = major <= DIRTY_LOG_QEMU_MAJOR_MAX ? new ShimSocket() : undefined
@@ -102,13 +102,13 @@ class ShimSocket {
   #connection: Socket | undefined
   readonly listener = new NamelessSocket((connection) => {
     if (this.#connection) return connection.destroy()
-    connection.on('error', () => {}) // QEMU is gone, which others notice
+    connection.on('error', () => {}) // QEMU's exit is handled elsewhere
     connection.unref()
     this.#connection = connection
   })
 
   get connectionFd(): number | undefined {
-    // Node has no public way to it.
+    // Node has no public API for a socket's descriptor.
     const handle = (this.#connection as { readonly _handle?: { readonly fd: number } } | undefined)
       ?._handle
     return handle?.fd
@@ -125,6 +125,6 @@ function openUserfaultDevice(): number | undefined {
   try {
     return openSync('/dev/userfaultfd', constants.O_RDWR)
   } catch {
-    return undefined // it is root's alone, and new in Linux 6.1
+    return undefined // it needs root and Linux 6.1
   }
 }

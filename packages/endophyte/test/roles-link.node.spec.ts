@@ -1,4 +1,4 @@
-/** A link that is cut in the middle of an epoch, or outlives its active. */
+/** A link that is cut during a checkpoint, or that outlives its active host. */
 import { connect } from 'node:net'
 import { PAGE_BYTES } from '@mycelium/ram'
 import { describe, expect, it } from 'vitest'
@@ -65,5 +65,5 @@ it('a backup does not wait for the link to break when the lease is given back', 
   active.machine.pauseByOther()
   connect(world.server.socketPath).end(active.machine.lastWord).resume()
   await backup.until('the takeover', () => backup.told('takeover').length > 0)
-  expect(backup.status).toContain('the active is missed: its lease was given back')
+  expect(backup.status).toContain('lost contact with the active host: its lease was released')
 })

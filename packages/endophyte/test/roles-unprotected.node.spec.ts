@@ -1,9 +1,9 @@
-/** A VM whose output waits while nobody else holds its guest: `unprotected: 'hold'`. */
+/** A VM whose output waits while no standby is in sync: `unprotected: 'hold'`. */
 import { connect } from 'node:net'
 import { describe, expect, it } from 'vitest'
 import { makeRoleWorld, type RoleNode, type RoleWorld } from './role-kit.ts'
 
-const WAITS = 'unprotected: what the guest says waits until a backup holds it'
+const WAITS = 'unprotected: output waits until a standby is in sync'
 
 async function makeHoldingWorld({ hasDisk = false } = {}): Promise<RoleWorld> {
   const world = await makeRoleWorld()

@@ -48,7 +48,7 @@ test('a temporary folder that serves no demo: doctor and demo say the same', asy
   const before = process.env['TMPDIR']
   process.env['TMPDIR'] = '/nowhere/at-all'
   try {
-    const problem = 'the temporary folder /nowhere/at-all does not exist'
+    const problem = 'the temporary directory /nowhere/at-all does not exist'
     const fix = 'mkdir -p /nowhere/at-all, or set TMPDIR'
     const { ok, checks } = await doctor()
     expect(ok).toBe(false)

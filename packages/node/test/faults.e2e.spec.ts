@@ -214,7 +214,7 @@ describe('somebody else', () => {
       socket.destroy()
     })
     const qmp = await connectQmp({ socket })
-    const isTold = (): boolean => active.status.some((text) => text.startsWith('somebody'))
+    const isTold = (): boolean => active.status.some((text) => text.includes('externally'))
     while (!isTold()) {
       // While an epoch has the guest stand still, nobody can see that others want that too.
       const { tick = 0 } = active.lastTick ?? {}

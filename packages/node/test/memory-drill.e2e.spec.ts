@@ -222,7 +222,7 @@ describe('mycelium drill memory -o json', () => {
   it('fails when the guest hangs at the end, though its checkpoints go on', async () => {
     const run = demo(...SMALL, '--kills', '0', '--hang', '5')
     expect(await run.end()).toBe(1)
-    const failures = ['the guest hangs: its counter stands at 5']
+    const failures = ['the guest hangs: its counter is stuck at 5']
     expect(JSON.parse(await run.stdout)).toMatchObject({ ok: false, failures })
   })
 

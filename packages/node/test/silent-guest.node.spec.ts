@@ -32,7 +32,7 @@ it('a drill fails if its guest hangs with an open connection', async ({ signal }
   isHanging = true
   await hasHung.promise
   await expect(writer.conclude(runId, SLACK)).rejects.toMatchObject({
-    name: 'BrokenPromiseError',
-    message: 'the client of the VM heard nothing for 1 s',
+    name: 'DrillFailedError',
+    message: 'the client of the VM got no response for 1 s',
   })
 })

@@ -31,7 +31,7 @@ describe.skipIf(why !== '')(name, { timeout: DRILL_MS_MAX, concurrent: true }, (
       signal,
       'a copy joins as it is',
     )
-    expect(report.problem).toMatch(/copies in sync differ/)
+    expect(report.problem).toMatch(/in-sync replicas differ/)
     expect(report.exitCode).toBe(1)
   })
 })

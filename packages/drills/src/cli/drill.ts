@@ -1,3 +1,4 @@
+/** The `mycelium drill` command and its subcommands. */
 import { resolve } from 'node:path'
 import { EXIT_FAILED, EXIT_OK, UsageError } from '@mycelium/component'
 import {
@@ -249,11 +250,11 @@ async function failover(options: FailoverOptions, context: CommandContext): Prom
   const { running = false, two = false } = options
   const { deaths = two ? DEATHS_OF_TWO : running ? DEATHS_OF_RUNNING : DEATHS_OF_PAIR } = options
   if (two && deaths.some((death) => !DEATHS_OF_TWO.includes(death))) {
-    throw new UsageError(`--two has deaths ${DEATHS_OF_TWO.join(', ')}`)
+    throw new UsageError(`with --two, --deaths accepts only ${DEATHS_OF_TWO.join(', ')}`)
   }
   const init = { ...options, deaths }
   if (deaths.includes('both') && options.backups < 2) {
-    throw new UsageError('--deaths both needs --standbys 2: one more must live')
+    throw new UsageError('--deaths both needs --standbys 2: one standby must survive')
   }
   if (running) checkRunning(init)
   else if (options.dataDir ?? options.configDir) {
@@ -272,20 +273,20 @@ async function reboot(options: FailoverOptions, context: CommandContext): Promis
     throw new UsageError('--survive disk takes only --kills, --deaths, --seconds and --standbys')
   }
   if (deaths.some((death) => !DEATHS_OF_DISK.includes(death))) {
-    throw new UsageError(`--survive disk has deaths ${DEATHS_OF_DISK.join(', ')}`)
+    throw new UsageError(`with --survive disk, --deaths accepts only ${DEATHS_OF_DISK.join(', ')}`)
   }
   return await contained('reboot', describeReboots)({ ...options, deaths }, context)
 }
 
-/** Machines that others use are not killed, and not slowed down. */
+/** Rejects options that would kill or slow down the machines of a network that is in use. */
 function checkRunning({ deaths, delay, qemu }: FailoverInit): void {
   const other = deaths.find((death) => !DEATHS_OF_RUNNING.includes(death))
   if (other !== undefined) {
     const possible = DEATHS_OF_RUNNING.join(' and ')
-    throw new UsageError(`--running has deaths ${possible}: ${other} needs machines of its own`)
+    throw new UsageError(`with --running, --deaths accepts only ${possible}, not ${other}`)
   }
-  if (qemu.length > 0) throw new UsageError('--qemu is for machines of its own, without --running')
-  if (delay > 0) throw new UsageError('--delay is for machines of its own, without --running')
+  if (qemu.length > 0) throw new UsageError('--qemu cannot be used with --running')
+  if (delay > 0) throw new UsageError('--delay cannot be used with --running')
 }
 
 /** The name that users type for a key. Reports keep the released key `backup`. */
@@ -297,7 +298,7 @@ function namesOf(known: object): string {
   return Object.keys(known).map(nameOf).join(', ')
 }
 
-/** Reads names of `known`, with commas between them. */
+/** Returns a parser for a comma-separated list of the keys of `known`. */
 function listOf(known: object): (text: string) => readonly string[] {
   return (text) => {
     const keys = new Map(Object.keys(known).map((key) => [nameOf(key), key]))
@@ -329,7 +330,7 @@ async function state(options: StateOptions, context: CommandContext): Promise<nu
   return report.ok ? EXIT_OK : EXIT_FAILED
 }
 
-/** With `-o json` the result is what the drill reports, with its schema. */
+/** Returns the action of a drill that runs in its own namespaces. */
 function contained<Drill extends Exclude<keyof ContainedDrills, 'failover'>>(
   drill: Drill,
   describe: (report: ContainedDrills[Drill]['report']) => readonly string[],

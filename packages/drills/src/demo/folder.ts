@@ -4,23 +4,23 @@ import { join, resolve } from 'node:path'
 import { makeOwnFolder, NotReadyError, sweepOwnFolders } from '@mycelium/component'
 
 const PREFIX = 'mycelium-demo-'
-/** The log of leases stays far below; a disk with less is full for whatever comes next. */
+/** The free space required. The lease log needs far less, but such a disk is nearly full. */
 const ROOM_BYTES = 1_048_576
 
-/** `sun_path` has 108 bytes with its end; below the temporary folder come our folder and this. */
+/** The longest socket path. `sun_path` has 108 bytes including the terminator. */
 const SOCKET_PATH_BYTES_MAX = 107
 const LONGEST_SOCKET = `${PREFIX}XXXXXX/channels/node-1002.sock`
 
 export interface DemoFolder extends AsyncDisposable {
-  /** Absolute; 0700. */
+  /** The absolute path. The directory has mode 0700. */
   readonly path: string
 }
 
 /**
- * Makes the folder of a demo, having proven that there is room. Disposing removes it.
+ * Creates a demo's directory and checks that it has space. Disposing removes it.
  *
- * @param parent - @default the temporary folder
- * @throws {NotReadyError} as a rejection, with what to do
+ * @param parent - where to create it, by default the temporary directory
+ * @throws {NotReadyError} as a rejection, with a fix
  */
 export async function createDemoFolder(parent: string = tmpdir()): Promise<DemoFolder> {
   const within = resolve(parent)
@@ -29,7 +29,7 @@ export async function createDemoFolder(parent: string = tmpdir()): Promise<DemoF
     throw notReady(
       within,
       `has a path that is ${bytes - SOCKET_PATH_BYTES_MAX} bytes too long for sockets in it`,
-      'set TMPDIR to a folder with a shorter path',
+      'set TMPDIR to a directory with a shorter path',
     )
   }
   let path: string | undefined
@@ -54,18 +54,18 @@ function explain(folder: string, cause: NodeJS.ErrnoException): NotReadyError {
     return notReady(folder, 'does not exist', `mkdir -p ${folder}, or set TMPDIR`, cause)
   }
   if (['ENOSPC', 'EDQUOT'].includes(code)) {
-    const fix = 'free some, or set TMPDIR to a folder with room'
+    const fix = 'free some, or set TMPDIR to a directory with room'
     return notReady(folder, `has no room for ${ROOM_BYTES / 1_048_576} MiB`, fix, cause)
   }
-  const fix = 'set TMPDIR to a folder that you may write'
+  const fix = 'set TMPDIR to a writable directory'
   return notReady(folder, `cannot be written (${code})`, fix, cause)
 }
 
 function notReady(folder: string, problem: string, fix: string, cause?: Error): NotReadyError {
-  return new NotReadyError(`the temporary folder ${folder} ${problem}`, { fix, cause })
+  return new NotReadyError(`the temporary directory ${folder} ${problem}`, { fix, cause })
 }
 
-/** Removes folders that demos of this user left which were killed: see {@link sweepOwnFolders}. */
+/** Removes the directories left by this user's killed demos: see {@link sweepOwnFolders}. */
 export async function sweepDemoFolders(parent: string = tmpdir()): Promise<void> {
   await sweepOwnFolders(PREFIX, parent)
 }

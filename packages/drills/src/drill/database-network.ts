@@ -5,7 +5,7 @@ import { PROTECTED_MS_MAX } from './failover-options.ts'
 import type { FailoverDeps } from './failover.ts'
 import { Formation } from './formation.ts'
 import type { RowEvent, RowWriterInit } from './row-writer.ts'
-import { BrokenPromiseError } from './until.ts'
+import { DrillFailedError } from './until.ts'
 import type { Wire } from './wire.ts'
 
 export const VM = 'database'
@@ -14,10 +14,10 @@ const GATEWAY_ADDRESS = '10.77.0.1/24'
 
 type Vm = CommandResult<'vm.show'>['vm']
 
-/** Machines for a VM that runs PostgreSQL: the first leads to it, the others may host it. */
+/** A test network for a PostgreSQL VM. The first machine is the gateway, the others are hosts. */
 export class DatabaseNetwork implements AsyncDisposable {
   readonly formation: Formation
-  /** Leads to the VM. */
+  /** The VM's gateway. */
   readonly gateway: DrillNode
   readonly #gatewayPrefix: readonly string[]
 
@@ -32,18 +32,18 @@ export class DatabaseNetwork implements AsyncDisposable {
       return new DrillNode({ name: `node-${at + 1}`, place, folder, signal, args })
     })
     const [gateway] = nodes
-    if (gateway === undefined) throw new TypeError('there are no places')
+    if (gateway === undefined) throw new TypeError('the test network has no machines')
     this.gateway = gateway
     this.#gatewayPrefix = places[0]?.prefix ?? []
     this.formation = new Formation({ signal, progress }, { nodes, slack })
   }
 
-  /** The VM ends too: it would outlive its daemon. */
+  /** Kills every process, since the VM would outlive its daemon. */
   async [Symbol.asyncDispose](): Promise<void> {
     await Promise.all(this.formation.nodes.map((node) => node.failMachine()))
   }
 
-  /** Until enough have said that they host VMs. */
+  /** Waits until enough nodes have announced that they host VMs. */
   async waitHosts(backups: number): Promise<void> {
     await this.formation.wait(async () => {
       const { hosts } = await this.gateway.command('vm.plan', {
@@ -55,23 +55,23 @@ export class DatabaseNetwork implements AsyncDisposable {
     }, 'finding hosts')
   }
 
-  /** @returns who runs it */
+  /** Waits until the VM has this many standbys, and returns its active host. */
   async waitProtected(backups: number): Promise<DrillNode> {
     const isProtected = ({ protectedBy }: Vm): boolean => protectedBy.length >= backups
     return await this.waitHost(isProtected, 'protection', PROTECTED_MS_MAX)
   }
 
-  /** @returns who runs it, once it is so */
+  /** Waits until the VM meets a condition, and returns its active host. */
   async waitHost(isSo: (vm: Vm) => boolean, what: string, timeoutMs: number): Promise<DrillNode> {
     let host: DrillNode | undefined
-    const look = async (): Promise<string | undefined> => {
+    const check = async (): Promise<string | undefined> => {
       const { vm } = await this.gateway.command('vm.show', { name: VM })
       host = this.formation.nodes.find(({ id }) => id === vm.node)
       return host && isSo(vm) ? undefined : vm.message
     }
-    // Whoever led the network may have died with the VM's host.
-    await this.formation.wait(() => look().catch(String), what, timeoutMs)
-    if (host === undefined) throw new BrokenPromiseError('nobody runs the VM')
+    // Errors are retried, because the Raft leader may have failed with the VM's host.
+    await this.formation.wait(() => check().catch(String), what, timeoutMs)
+    if (host === undefined) throw new DrillFailedError('no node runs the VM')
     return host
   }
 
@@ -79,16 +79,16 @@ export class DatabaseNetwork implements AsyncDisposable {
     return new RowClient({ host, port: PORT, acknowledged }, this.#gatewayPrefix)
   }
 
-  async until(look: () => string | undefined, what: string, timeoutMs: number): Promise<number> {
-    return await this.formation.wait(() => Promise.resolve(look()), what, timeoutMs)
+  async until(check: () => string | undefined, what: string, timeoutMs: number): Promise<number> {
+    return await this.formation.wait(() => Promise.resolve(check()), what, timeoutMs)
   }
 }
 
-/** A client in a process of its own, where the VM can be reached, and what it has told. */
+/** A handle on a database client that runs in its own process on the gateway's machine. */
 export class RowClient implements AsyncDisposable {
   readonly #child: Child<never, RowEvent>
   acknowledged: number
-  /** Known once the database answers. */
+  /** The number of lost rows, known once the database responds. */
   missing: number | undefined
   #hasEnded = false
 
@@ -106,11 +106,11 @@ export class RowClient implements AsyncDisposable {
     void this.#child.exited.then(() => (this.#hasEnded = true))
   }
 
-  /** What is missing, in words, unless `isDone`. Throws if it has ended: nothing more will come. */
+  /** Returns a reason to keep waiting, unless `isDone`. Throws if the client has exited. */
   lacks(isDone: boolean): string | undefined {
     if (isDone) return undefined
     if (!this.#hasEnded) return 'the database does not answer'
-    throw new BrokenPromiseError(`the client of the VM ended: ${this.#child.complaint}`)
+    throw new DrillFailedError(`the client of the VM ended: ${this.#child.complaint}`)
   }
 
   async [Symbol.asyncDispose](): Promise<void> {

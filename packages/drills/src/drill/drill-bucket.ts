@@ -1,14 +1,14 @@
 import { Child, ownProgram } from '../demo/child.ts'
 import type { BucketEvent } from '../internal/bucket.ts'
-import type { BucketWeather } from './faulty-bucket.ts'
+import type { BucketState } from './faulty-bucket.ts'
 import type { Formation } from './formation.ts'
-import { waitWhole } from './pair-trial.ts'
+import { waitHealthy } from './pair-trial.ts'
 import type { Place } from './wire.ts'
 
-/** A bucket on a machine of its own, for the third vote of two others. */
+/** An S3 bucket on its own machine, as the witness of two other machines. */
 export class DrillBucket {
-  readonly #child: Child<BucketWeather, BucketEvent>
-  /** Once it listens. */
+  readonly #child: Child<BucketState, BucketEvent>
+  /** The bucket's URL, once it listens. */
   #url: string | undefined
 
   constructor({ address, prefix }: Place) {
@@ -19,19 +19,19 @@ export class DrillBucket {
     )
   }
 
-  /** Forms the network of the two. Resolves when either may die. */
+  /** Forms the network of the two machines, and waits until the failure of either is tolerated. */
   async form(formation: Formation): Promise<void> {
     await formation.gather()
     await formation.waitVoters()
     const listens = (): Promise<string | undefined> =>
       Promise.resolve(this.#url === undefined ? this.#child.complaint : undefined)
-    await formation.wait(listens, 'the start of the place')
+    await formation.wait(listens, 'the start of the witness')
     await formation.nodes[0]?.command('place.add', { url: this.#url ?? '' })
-    await waitWhole(formation)
+    await waitHealthy(formation)
   }
 
-  setWeather(weather: BucketWeather): void {
-    this.#child.tell(weather)
+  setCondition(condition: BucketState): void {
+    this.#child.tell(condition)
   }
 
   async stop(): Promise<void> {

@@ -1,24 +1,24 @@
 import { codeOf } from '@mycelium/component'
 import { BLOCK_BYTES } from '../core/block-ledger.ts'
 import type { CommandResult } from '../node-client.ts'
-import { DISK_BYTES, type DiskUser } from './disk-user.ts'
+import { DISK_BYTES, type DiskWorkload } from './disk-workload.ts'
 import type { DrillNode } from './drill-node.ts'
 import type { Formation } from './formation.ts'
 import { NbdDisk } from './nbd-disk.ts'
-import { BrokenPromiseError } from './until.ts'
+import { DrillFailedError } from './until.ts'
 
 const name = 'drill'
 
 interface DrilledVolumeDeps {
   readonly formation: Formation
-  readonly user: DiskUser
+  readonly user: DiskWorkload
 }
 
-/** The volume of a drill, with a copy on each node. Its user follows it from owner to owner. */
+/** The volume under test, with a replica on each node. The workload follows its owner. */
 export class DrilledVolume {
   owner: DrillNode
   readonly #formation: Formation
-  readonly #user: DiskUser
+  readonly #user: DiskWorkload
   readonly #ttlMs: number
   #attached: CommandResult<'volume.attach'> | undefined
 
@@ -37,7 +37,7 @@ export class DrilledVolume {
     await this.takeOver(this.owner)
   }
 
-  /** In good order. */
+  /** Moves the volume to another owner gracefully. */
   async handOver(node: DrillNode): Promise<void> {
     if (node === this.owner) return
     await this.#user.stop()
@@ -45,15 +45,15 @@ export class DrilledVolume {
     await this.takeOver(node)
   }
 
-  /** From now on the owner may fail its user. @returns one more connection to it */
-  async doomOwner(): Promise<NbdDisk> {
+  /** Prepares for the owner's failure. Returns an extra connection to it, to test fencing. */
+  async expectOwnerFailure(): Promise<NbdDisk> {
     const disk = this.#connect()
     await this.#bounded('a read', disk.read(0, BLOCK_BYTES))
     this.#user.expectErrors()
     return disk
   }
 
-  /** The user goes on there with all that it was answered, flushed or not. */
+  /** Attaches the volume on `node`, keeping all acknowledged writes, flushed or not. */
   async takeOver(node: DrillNode): Promise<void> {
     const what = `the takeover by ${node.name}`
     const resume = this.#attached && { resume: this.#attached.continuity }
@@ -71,7 +71,7 @@ export class DrilledVolume {
     await this.waitFlushes()
   }
 
-  /** An owner that has a successor neither reads nor writes. */
+  /** Checks that a replaced owner refuses both reads and writes. */
   async expectFenced(old: NbdDisk): Promise<void> {
     const asked = Promise.allSettled([
       old.read(0, BLOCK_BYTES),
@@ -82,35 +82,35 @@ export class DrilledVolume {
     )
     if (results.every(({ status }) => status === 'rejected')) return
     this.#user.counts.stale++
-    throw new BrokenPromiseError('the old owner still answers')
+    throw new DrillFailedError('the old owner still answers')
   }
 
-  /** Until writes that begin after now are flushed. */
+  /** Waits until writes that start after this call have been flushed. */
   async waitFlushes(): Promise<void> {
     const { counts } = this.#user
     const wanted = counts.flushes + 2
-    const look = (): Promise<string | undefined> =>
+    const check = (): Promise<string | undefined> =>
       Promise.resolve(counts.flushes < wanted ? `${this.owner.name} does not answer` : undefined)
-    await this.#formation.wait(look, 'writing and flushing')
+    await this.#formation.wait(check, 'writing and flushing')
   }
 
   async waitInSync(): Promise<void> {
-    const look = async (): Promise<string | undefined> => {
+    const check = async (): Promise<string | undefined> => {
       const { state, message } = await this.owner.command('volume.show', { name })
       return state === 'healthy' ? undefined : message
     }
-    await this.#formation.wait(() => look().catch(whyNotYet), 'catching up')
+    await this.#formation.wait(() => check().catch(whyNotYet), 'catching up')
   }
 
-  /** All copies catch up and are equal, and the user finds every block as it should be. */
+  /** Checks that all replicas catch up and are equal, and that every block reads correctly. */
   async check(): Promise<void> {
     await this.waitInSync()
     const { repairedBytes, lostBytes } = await this.#bounded(
-      'comparing the copies',
+      'comparing the replicas',
       this.owner.command('volume.scrub', { name }),
     )
     if (repairedBytes + lostBytes > 0) {
-      throw new BrokenPromiseError(`copies in sync differ in ${repairedBytes + lostBytes} bytes`)
+      throw new DrillFailedError(`in-sync replicas differ in ${repairedBytes + lostBytes} bytes`)
     }
     this.#user.readAll()
     await this.waitFlushes()
@@ -121,7 +121,7 @@ export class DrilledVolume {
     return new NbdDisk(this.#attached)
   }
 
-  /** A volume waits for ever where waiting may help; a drill does not. */
+  /** Adds a timeout, since a volume waits for as long as waiting may help. */
   async #bounded<Result>(what: string, work: Promise<Result>): Promise<Result> {
     let missing: string | undefined = 'no answer'
     const settled = work.finally(() => (missing = undefined))
@@ -130,9 +130,9 @@ export class DrilledVolume {
   }
 }
 
-/** A daemon that starts, or has no leader, is asked again. What the volume itself says is final. */
+/** Allows a retry if the daemon is starting or has no leader. Storage errors are final. */
 function whyNotYet(error: unknown): string {
-  if (error instanceof BrokenPromiseError && !codeOf(error.cause).startsWith('ERR_STORAGE_'))
+  if (error instanceof DrillFailedError && !codeOf(error.cause).startsWith('ERR_STORAGE_'))
     return error.message
   throw error
 }

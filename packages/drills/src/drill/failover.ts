@@ -4,7 +4,7 @@ import type { Clock } from '@mycelium/interface'
 import { PAGE_BYTES } from '@mycelium/ram'
 import { median, round } from '../demo/statistics.ts'
 import type { CommandResult } from '../node-client.ts'
-import { CopyWatch } from './copy-watch.ts'
+import { SplitBrainWatch } from './split-brain-watch.ts'
 import { DrillNode } from './drill-node.ts'
 import {
   BOOT_MS_MAX,
@@ -18,8 +18,8 @@ import {
 } from './failover-options.ts'
 import { type DeathReport, type FailoverReport, reportOf, UNSEEN } from './failover-report.ts'
 import { Formation } from './formation.ts'
-import { inflict, killHost } from './inflict.ts'
-import { BrokenPromiseError } from './until.ts'
+import { injectFailure, killHost } from './inject-failure.ts'
+import { DrillFailedError } from './until.ts'
 import { VM_IMAGES } from './vm-images.ts'
 import { PAIR_TURNS, VmPair } from './vm-pair.ts'
 import { createWire, type Wire } from './wire.ts'
@@ -27,28 +27,28 @@ import { WriterProcess } from './writer-process.ts'
 
 const VM = 'redis'
 const GATEWAY_ADDRESS = '10.77.0.1/24'
-/** Between two lines of figures. */
+/** The time between statistics lines. */
 const POLL_INTERVAL_MS = 250
-/** Longer than its lease, so that another has the VM when it goes on. */
+/** How long a machine stays paused. It exceeds the lease, so another host has the VM by then. */
 const FREEZE_MS = 6_000
 
 type Shown = CommandResult<'vm.show'>
 
 export interface FailoverDeps {
-  /** Empty, 0700, removed by the caller. */
+  /** An empty directory with mode 0700, which the caller removes. */
   readonly folder: string
   readonly clock: Clock
   readonly signal: AbortSignal
-  /** A line that stays. */
+  /** Prints a permanent line. */
   readonly note: (line: string) => void
-  /** A line of figures, which the next replaces. */
+  /** Shows a statistics line, which the next one replaces. */
   readonly show: (line: string) => void
 }
 
 /**
- * Forms a network of daemons, protects a VM with an unmodified Redis in it, and lets machines die
- * under it while a client writes over one connection. A broken promise is in the report; rejects if
- * the drill itself cannot go on, or is ended.
+ * Forms a network, protects a VM with an unmodified Redis, and fails its machines while a client
+ * writes over one connection. A violated guarantee goes into the report. Rejects if the drill is
+ * aborted or cannot continue.
  */
 export async function drillFailover(
   init: FailoverInit,
@@ -58,7 +58,7 @@ export async function drillFailover(
   const line = delayMs > 0 ? { delayMs, megabits } : undefined
   const spares = deaths.slice(0, kills).includes('loss') ? 1 : 0
   const hosts = Math.max(backups + 1 + spares, init.qemu.length + 1)
-  // Beside them one leads to the VM, and survives.
+  // The extra machine is the gateway, which never fails.
   await using wire = await createWire(hosts + 1, deps.signal, line)
   await using drill = new FailoverDrill(deps, init, { folder: deps.folder, wire })
   return await drill.run()
@@ -94,7 +94,8 @@ class FailoverDrill implements AsyncDisposable {
       return new DrillNode({ name: `node-${at + 1}`, place, folder, signal, args, programFolder })
     })
     const [gateway, place] = [nodes[last], wire.places[last]]
-    if (gateway === undefined || place === undefined) throw new TypeError('there are no places')
+    if (gateway === undefined || place === undefined)
+      throw new TypeError('the test network has no machines')
     this.#gateway = gateway
     this.#gatewayPrefix = place.prefix
     this.#formation = new Formation({ signal, progress }, { nodes, slack: init.slack })
@@ -137,12 +138,12 @@ class FailoverDrill implements AsyncDisposable {
       ]
       return this.#report({ ...verdict, ...traffic, failures })
     } catch (error) {
-      if (!(error instanceof BrokenPromiseError)) throw error
+      if (!(error instanceof DrillFailedError)) throw error
       return this.#report({ failures: [error.message] })
     }
   }
 
-  /** The VM ends first: it would outlive its daemons. */
+  /** Kills every process, since the VM would outlive its daemons. */
   async [Symbol.asyncDispose](): Promise<void> {
     const { nodes } = this.#formation
     for (const node of nodes) node.freezeMachine(false)
@@ -151,17 +152,17 @@ class FailoverDrill implements AsyncDisposable {
 
   // ---- acts ------------------------------------------------------------------------------------
 
-  /** @returns who makes the VM */
+  /** Forms the network, and returns the node that should create the VM. */
   async #form(): Promise<DrillNode> {
     const { note, folder } = this.#deps
     const { name } = this.#gateway
     if (this.#pair === undefined) {
       await this.#formation.form()
-      note(`${name} makes a VM that runs Redis, and leads to it`)
+      note(`${name} creates a VM that runs Redis, and is its gateway`)
       return this.#gateway
     }
     await this.#pair.form(join(folder, 'place'))
-    note(`formed: 2 voters and a place; ${name} keeps no state, and leads to a VM that runs Redis`)
+    note(`formed: 2 voters and a witness; ${name} is a light node and the gateway of a Redis VM`)
     return this.#pair.authority
   }
 
@@ -175,7 +176,7 @@ class FailoverDrill implements AsyncDisposable {
     if ((await this.#show(host)).vm.node !== host.id) {
       await pair.authority.command('vm.migrate', { name: VM })
       await this.#waitProtected()
-      await pair.waitWhole()
+      await pair.waitHealthy()
     }
     const before = await this.#show(host)
     const how = this.#deathOf(Math.floor(number / PAIR_TURNS.length))
@@ -183,7 +184,7 @@ class FailoverDrill implements AsyncDisposable {
     if (victim === host) return
     const { vm, here } = await this.#show(host)
     if (vm.epoch === before.vm.epoch && here?.qemuPid === before.here?.qemuPid) return
-    throw new BrokenPromiseError(`the guest of ${host.name} was stopped when the other died`)
+    throw new DrillFailedError(`the guest of ${host.name} was stopped when the standby failed`)
   }
 
   async #survive(
@@ -201,12 +202,12 @@ class FailoverDrill implements AsyncDisposable {
     await writer.report(this.#bound(TAKEOVER_MS_MAX))
     const diedAt = clock.now()
     if (how === 'both') killHost(await this.#show(this.#nodeOf(backup)))
-    const mend = await inflict(how, { victim, shown: here, asker: this.#gateway })
-    note(`${victim.name}, which ${hitsBackup ? 'waits for' : 'runs'} it: ${DEATHS[how]}`)
+    const recover = await injectFailure(how, { victim, shown: here, asker: this.#gateway })
+    note(`${victim.name}, which ${hitsBackup ? 'is its standby' : 'runs it'}: ${DEATHS[how]}`)
     const hasStayed = how === 'daemon' || hitsBackup
     if (hitsBackup) await this.#missBackup(victim)
     const times = hasStayed ? UNSEEN : await this.#takeover(victim, diedAt)
-    using copy = new CopyWatch(hasStayed ? undefined : here.here)
+    using copy = new SplitBrainWatch(hasStayed ? undefined : here.here)
     const { gapMs, problem } = await writer.report(this.#bound(TAKEOVER_MS_MAX))
     const ran = this.#pair && { ranVm: !hitsBackup }
     this.#deaths.push({ how, ledPrimary, ...ran, ...times, clientGapMs: gapMs })
@@ -217,25 +218,25 @@ class FailoverDrill implements AsyncDisposable {
     )
     if (how === 'loss') await this.#waitProtected()
     if (how === 'freeze') await setTimeout(FREEZE_MS, undefined, { signal: this.#deps.signal })
-    await mend()
+    await recover()
     await this.#waitProtected()
     if (copy.hasRun) this.#secondCopies++
     if (how === 'daemon') await this.#expectSameHost(victim, here)
   }
 
-  /** Until then the VM counts as protected, and a second death would be one too many. */
+  /** Waits until the standby is out of sync. Until then the VM wrongly counts as protected. */
   async #missBackup({ id, name }: DrillNode): Promise<void> {
     await this.#formation.wait(async () => {
       const { vm } = await this.#show(this.#gateway)
-      return vm.protectedBy.some((node) => node === id) ? 'it counts as one' : undefined
-    }, `the end of ${name} as a backup`)
+      return vm.protectedBy.some((node) => node === id) ? 'it is still in sync' : undefined
+    }, `the removal of ${name} as a standby`)
   }
 
-  /** Whatever started it is gone: the new daemon must find it. */
+  /** Checks that a restarted daemon adopts the host process that its predecessor started. */
   async #expectSameHost(node: DrillNode, before: Shown): Promise<void> {
     await this.#formation.wait(async () => {
       const now = await this.#show(node).catch((error: unknown) => {
-        if (error instanceof BrokenPromiseError) return undefined // it does not answer yet
+        if (error instanceof DrillFailedError) return undefined // still starting
         throw error
       })
       const pid = now?.here?.pid
@@ -244,7 +245,7 @@ class FailoverDrill implements AsyncDisposable {
     }, `the return of the VM's host on ${node.name}`)
   }
 
-  /** Waits until another has the VM, and tells how long each step took. */
+  /** Waits for the takeover, and reports how long each step took. */
   async #takeover(victim: DrillNode, diedAt: number): Promise<typeof UNSEEN> {
     let survivor = victim
     let takeover: Shown['takeover']
@@ -267,9 +268,9 @@ class FailoverDrill implements AsyncDisposable {
       blackoutMs: blackoutMs === undefined ? null : Math.round(blackoutMs),
     }
     this.#deps.note(
-      `${survivor.name} goes on with it: missed after ${times.detectMs} ms, lease granted ` +
+      `${survivor.name} takes over: failure detected after ${times.detectMs} ms, lease granted ` +
         `${times.leaseMs} ms later, loaded in ${times.loadMs} ms` +
-        (times.blackoutMs === null ? '' : `; it stood still for ${times.blackoutMs} ms`),
+        (times.blackoutMs === null ? '' : `; it was paused for ${times.blackoutMs} ms`),
     )
     return times
   }
@@ -289,21 +290,22 @@ class FailoverDrill implements AsyncDisposable {
     const [active, backups] = [this.#nodeOf(vm.node), vm.protectedBy.map((id) => this.#nodeOf(id))]
     const names = backups.map(({ name }) => name).join(' and ')
     const seconds = (ms / 1_000).toFixed(1)
-    this.#deps.note(`protected after ${seconds} s: ${active.name} runs it, ${names} can go on`)
+    this.#deps.note(`protected after ${seconds} s: ${active.name} runs it, ${names} can take over`)
   }
 
-  /** They are named, and hold no copy. */
+  /** Reports the nodes that cannot run the VM, and checks that none of them is one of its hosts. */
   #judgeUnable({ hosts, unable = [] }: Shown['vm']): void {
     for (const { node, why } of unable) {
       const { name } = this.#nodeOf(node)
-      if (hosts.includes(node)) throw new BrokenPromiseError(`${name} holds a copy, though ${why}`)
+      if (hosts.includes(node))
+        throw new DrillFailedError(`${name} is one of its hosts, although ${why}`)
       if (this.#unable.has(node)) continue
       this.#unable.add(node)
-      this.#deps.note(`${name} holds no copy: ${why}`)
+      this.#deps.note(`${name} cannot be a standby: ${why}`)
     }
   }
 
-  /** Lets the client write, and shows how it is. */
+  /** Lets the client write for `ms`, and shows statistics. */
   async #work(writer: WriterProcess, ms: number): Promise<void> {
     const { clock, signal, show } = this.#deps
     const until = clock.now() + ms
@@ -311,7 +313,7 @@ class FailoverDrill implements AsyncDisposable {
     while (clock.now() < until) {
       await setTimeout(POLL_INTERVAL_MS, undefined, { signal })
       const { acknowledged, problem } = await writer.report(this.#bound(TAKEOVER_MS_MAX))
-      if (problem !== undefined) throw new BrokenPromiseError(`the connection ended: ${problem}`)
+      if (problem !== undefined) throw new DrillFailedError(`the connection ended: ${problem}`)
       const { vm } = await this.#show(this.#gateway)
       if (vm.node === undefined) continue
       const active = this.#nodeOf(vm.node)
@@ -354,7 +356,7 @@ class FailoverDrill implements AsyncDisposable {
 
   #nodeOf(id: string | undefined): DrillNode {
     const node = this.#formation.nodes.find((one) => one.id === id)
-    if (node === undefined) throw new BrokenPromiseError(`the VM is with ${id ?? 'nobody'}`)
+    if (node === undefined) throw new DrillFailedError(`the VM runs on ${id ?? 'no node'}`)
     return node
   }
 

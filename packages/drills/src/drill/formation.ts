@@ -1,9 +1,9 @@
 import type { CommandContext } from '@mycelium/component/cli'
 import type { CommandResult } from '../node-client.ts'
 import type { DrillNode } from './drill-node.ts'
-import { BrokenPromiseError, until } from './until.ts'
+import { DrillFailedError, until } from './until.ts'
 
-/** Nothing is promised for these: enough that only a fault takes longer. */
+/** Timeouts for steps without a guaranteed time. Only a fault should exceed them. */
 const START_MS_MAX = 60_000
 const VOTERS_MS_MAX = 60_000
 
@@ -11,11 +11,11 @@ type Members = CommandResult<'members.list'>
 
 export interface FormationInit {
   readonly nodes: readonly DrillNode[]
-  /** By which deadlines are stretched. */
+  /** The factor by which time limits are multiplied. */
   readonly slack: number
 }
 
-/** Daemons of a drill that keep the shared state together. */
+/** The daemons of a drill, which replicate the shared state together. */
 export class Formation {
   readonly nodes: readonly DrillNode[]
   readonly #slack: number
@@ -30,14 +30,17 @@ export class Formation {
     this.#slack = slack
   }
 
-  /** Resolves when all keep the state. */
+  /** Forms the network, and waits until its voters are in place. */
   async form(): Promise<void> {
     await this.gather()
     const ms = await this.waitVoters()
     this.#context.progress(`formed: ${this.nodes.length} voters after ${ms} ms`)
   }
 
-  /** The first node founds a network, the others join it. @param stateless - who keeps none */
+  /**
+   * The first node creates a network, and the others join.
+   * @param stateless - the light nodes
+   */
   async gather(stateless: readonly DrillNode[] = []): Promise<void> {
     const [founder, ...others] = this.nodes
     if (!founder) return
@@ -59,28 +62,28 @@ export class Formation {
         const status = await node.look()
         if (status?.primary.isLeader) found = node
       }
-      return found === undefined ? 'nobody leads' : undefined
+      return found === undefined ? 'there is no leader' : undefined
     }, 'finding the leader')
-    if (found === undefined) throw new BrokenPromiseError('nobody leads')
+    if (found === undefined) throw new DrillFailedError('there is no leader')
     return found
   }
 
-  /** Resolves to the milliseconds until as many as can vote, are heard, and lack nothing. */
+  /** Waits until as many nodes as possible are active voters. Returns the milliseconds taken. */
   async waitVoters(): Promise<number> {
     return await this.wait(
       async () => {
-        const looks = await Promise.all(this.nodes.map((node) => node.look()))
-        const leader = this.nodes[looks.findIndex((status) => status?.primary.isLeader)]
-        if (leader === undefined) return 'nobody leads'
+        const statuses = await Promise.all(this.nodes.map((node) => node.look()))
+        const leader = this.nodes[statuses.findIndex((status) => status?.primary.isLeader)]
+        if (leader === undefined) return 'there is no leader'
         const members = await leader.command('members.list', {}).catch(() => undefined)
-        return members === undefined ? 'nobody answers' : this.#missingIn(members)
+        return members === undefined ? 'the leader does not respond' : this.#missingIn(members)
       },
       'all nodes voting',
       VOTERS_MS_MAX,
     )
   }
 
-  /** Looks until nothing is missing; `timeoutMs` is stretched. Rejects as {@link until}. */
+  /** Like {@link until}, with `timeoutMs` multiplied by the slack. */
   async wait(
     look: () => Promise<string | undefined>,
     what: string,
@@ -94,18 +97,18 @@ export class Formation {
     const voters = members.filter(({ role, isActive }) => role !== 'learner' && isActive)
     const names = new Set(voters.map(({ node }) => node))
     const missing = this.nodes.filter(({ id }) => !names.has(id))
-    // Voters are an odd number: of an even one somebody only follows.
+    // The number of voters is odd, so with an even number of nodes one is a learner.
     const followers = (this.nodes.length + 1) % 2
     if (missing.length > followers) return `not ${missing.map(({ name }) => name).join(', ')}`
-    // The lost disk is a member until it was replaced.
+    // A replica that lost its disk remains a member until it is replaced.
     return members.length === this.nodes.length ? undefined : `${members.length} members`
   }
 
   async #waitReady(nodes: readonly DrillNode[]): Promise<void> {
     await this.wait(async () => {
-      const looks = await Promise.all(nodes.map((node) => node.look()))
-      const missing = looks.find((status) => !status?.isReady)
-      return looks.every((status) => status?.isReady)
+      const statuses = await Promise.all(nodes.map((node) => node.look()))
+      const missing = statuses.find((status) => !status?.isReady)
+      return statuses.every((status) => status?.isReady)
         ? undefined
         : (missing?.message ?? 'no answer')
     }, 'the start of a node')

@@ -4,26 +4,26 @@ import type { DrillNode } from './drill-node.ts'
 import { BOOT_MS_MAX } from './failover-options.ts'
 import type { FailoverDeps } from './failover.ts'
 import type { MajorityReport } from './majority-report.ts'
-import { BrokenPromiseError } from './until.ts'
+import { DrillFailedError } from './until.ts'
 import { VM_IMAGES } from './vm-images.ts'
 import { createWire } from './wire.ts'
 
-/** Of the nodes that vote; all but one die. */
+/** The number of voters. All but one fail. */
 const NODES = 3
-/** Written before that. */
+/** The number of rows written before the failure. */
 const ROWS = 50
-/** The guest ends with its lease, after seconds: only a fault takes so long. */
+/** The timeout for stopping the guest, whose lease expires within seconds. */
 const STOP_MS_MAX = 30_000
 
 export interface MajorityInit {
-  /** By which deadlines are stretched. */
+  /** The factor by which time limits are multiplied. */
   readonly slack: number
 }
 
 /**
- * Lets most of a network die under a VM that runs a database, and brings them back: the guest must
- * not run on where nobody can say any more that it is the only one, and its disk must have all that
- * was acknowledged. A broken promise is in the report; rejects if the drill itself cannot go on.
+ * Fails a majority of the nodes under a database VM, and brings them back. The guest must stop once
+ * its lease cannot be renewed, and its disk must keep every acknowledged write. A violated
+ * guarantee goes into the report. Rejects if the drill is aborted or cannot continue.
  */
 export async function drillMajority(
   init: MajorityInit,
@@ -48,7 +48,7 @@ class MajorityDrill {
     const found = { ttlMs: VM_TTL_MS, stopMs: null, acknowledged: null, missing: null }
     const gateway = this.#network.gateway
     await this.#network.formation.form()
-    note(`${gateway.name} makes a VM that runs PostgreSQL, and leads to it`)
+    note(`${gateway.name} creates a VM that runs PostgreSQL, and is its gateway`)
     const wanted = { name: VM, image: VM_IMAGES.majority, backups: 1, ttlMs: VM_TTL_MS }
     const { accelerator: accel, address = '' } = (await gateway.command('vm.create', wanted)).vm
     try {
@@ -57,7 +57,7 @@ class MajorityDrill {
       await this.#network.until(hasWritten, `writing ${ROWS} rows`, BOOT_MS_MAX)
       note(`a client writes numbered rows to ${address}:${PORT}, which flushes each`)
       const host = await this.#network.waitProtected(1)
-      note(`${host.name} runs it, and another could go on with it`)
+      note(`${host.name} runs it, and a standby could take over`)
       const others = this.#network.formation.nodes.filter((node) => node !== host)
       const stopMs = await this.#loseMajority(host, others)
       await this.#regainMajority(others)
@@ -66,19 +66,19 @@ class MajorityDrill {
       const failures = missing === 0 ? [] : [`${missing} acknowledged rows are missing`]
       return { ...found, ok: missing === 0, accel, stopMs, acknowledged, missing, failures }
     } catch (error) {
-      if (!(error instanceof BrokenPromiseError)) throw error
+      if (!(error instanceof DrillFailedError)) throw error
       return { ...found, ok: false, accel, failures: [error.message] }
     }
   }
 
-  /** @returns how long the guest ran on, in milliseconds */
+  /** Cuts the power of the other nodes. Returns the milliseconds until the guest stopped. */
   async #loseMajority(host: DrillNode, others: readonly DrillNode[]): Promise<number> {
     const { here } = await host.command('vm.show', { name: VM })
     const { qemuPid } = here ?? {}
-    if (qemuPid === undefined) throw new BrokenPromiseError('nobody knows the process of the VM')
+    if (qemuPid === undefined) throw new DrillFailedError('the host reports no QEMU process')
     await Promise.all(others.map((node) => node.pullPlug()))
     const names = others.map(({ name }) => name).join(' and ')
-    this.#deps.note(`${names} die as by a power failure: nobody can renew the lease of the VM`)
+    this.#deps.note(`${names} lose power: the VM's lease cannot be renewed`)
     const hasEnded = (): string | undefined => (isAlive(qemuPid) ? 'it runs' : undefined)
     const stopMs = await this.#network.until(hasEnded, 'the end of the guest', STOP_MS_MAX)
     this.#deps.note(`${host.name} has stopped the guest after ${stopMs} ms`)
@@ -91,7 +91,7 @@ class MajorityDrill {
     this.#deps.note(`they are back, and agree with the others after ${ms} ms`)
   }
 
-  /** Boots the guest from its disk. @returns how many of the rows are missing there */
+  /** Boots the guest from its disk, and returns the number of missing rows. */
   async #readBack(address: string, acknowledged: number): Promise<number> {
     await this.#network.gateway.command('vm.stop', { name: VM })
     await this.#network.gateway.command('vm.start', { name: VM })

@@ -8,30 +8,30 @@ import { createDemoFolder, sweepDemoFolders } from '../demo/folder.ts'
 import { DrillNode } from './drill-node.ts'
 import type { NetworkDrillInit } from './options.ts'
 import { medianOf, type NetworkReport } from './report.ts'
-import { BrokenPromiseError, eachOf, until } from './until.ts'
+import { DrillFailedError, eachOf, until } from './until.ts'
 import { createWire, type Place } from './wire.ts'
 
-/** What is promised, in milliseconds: for a network of a few nodes, and for more. */
+/** The guaranteed times: to form a small or a large network, and to drop a revoked node. */
 const FORMATION_MS_MAX = 10_000
 const LARGE_FORMATION_MS_MAX = 30_000
 const SMALL_NODES = 5
 const REVOKED_MS_MAX = 5_000
 
-/** Nothing is promised for these: enough that only a fault takes longer. */
+/** Timeouts for steps without a guaranteed time. Only a fault should exceed them. */
 const START_MS_MAX = 60_000
 const REFUSED_MS_MAX = 30_000
 const HEALED_MS_MAX = 30_000
 
-/** Of a forged token: as long as real ones, and short enough to be one with these issuers. */
+/** The shape of a forged token, which matches a real one. More issuers would make it too long. */
 const TOKEN_ID_BYTES = 16
 const TOKEN_SECRET_BYTES = 32
 const TOKEN_ISSUERS = 4
 const TOKEN_SECONDS = 3_600
 
 /**
- * Forms a network of real daemons, and proves what is promised of it: that all know each other,
- * that strangers stay outside, that who is revoked is dropped, and that a kill heals. A broken
- * promise is in the report; rejects if the drill itself cannot go on, or is ended.
+ * Forms a network of real daemons, and checks that all members connect, outsiders are refused, a
+ * revoked node is dropped, and a killed node rejoins. A violated guarantee goes into the report.
+ * Rejects if the drill is aborted or cannot continue.
  */
 export async function drillNetwork(
   init: NetworkDrillInit,
@@ -40,7 +40,7 @@ export async function drillNetwork(
   const { signal, progress } = context
   await sweepDemoFolders()
   await using folder = await createDemoFolder()
-  // Two more for those who do not belong: one of another network, one of none.
+  // The two extra machines are outsiders: one from another network, and one from none.
   await using wire = await createWire(init.nodes + 2, signal)
   progress(`${init.nodes} nodes, ${wire.description}`)
   await using drill = new NetworkDrill(
@@ -61,7 +61,7 @@ class NetworkDrill implements AsyncDisposable {
   readonly #context: Pick<CommandContext, 'signal' | 'progress'>
   readonly #init: DrillInit
   readonly #all: DrillNode[] = []
-  /** In the network; the first has founded it. */
+  /** The members. The first one created the network. */
   readonly #members: DrillNode[]
   readonly #foreigner: DrillNode
   readonly #stranger: DrillNode
@@ -80,7 +80,7 @@ class NetworkDrill implements AsyncDisposable {
     const make = (name: string): DrillNode => {
       const { folder } = init
       const place = places.shift()
-      if (!place) throw new Error('there is no place left')
+      if (!place) throw new Error('the test network has too few machines')
       const node = new DrillNode({ name, place, folder, signal: context.signal })
       this.#all.push(node)
       return node
@@ -97,9 +97,9 @@ class NetworkDrill implements AsyncDisposable {
       await this.#refuse()
       await this.#revoke()
       await this.#heal()
-      await this.#weigh()
+      await this.#measureMemory()
     } catch (error) {
-      if (!(error instanceof BrokenPromiseError)) throw error
+      if (!(error instanceof DrillFailedError)) throw error
       return { ok: false, nodes, ...this.#figures, problem: error.message }
     }
     return { ok: true, nodes, ...this.#figures }
@@ -124,36 +124,36 @@ class NetworkDrill implements AsyncDisposable {
     const isSmall = this.#members.length <= SMALL_NODES
     const timeoutMs = isSmall ? FORMATION_MS_MAX : LARGE_FORMATION_MS_MAX
     const formationMs = await this.#waitMesh('forming the network', timeoutMs * this.#init.slack)
-    this.#note(`formed in ${formationMs} ms: each sees all`, { formationMs })
+    this.#note(`formed in ${formationMs} ms: all nodes are connected`, { formationMs })
   }
 
-  /** Those who do not belong try each member; each member refuses, and only it knows why. */
+  /** Checks that every member refuses the outsiders, without telling them why. */
   async #refuse(): Promise<void> {
     const addresses = await Promise.all(this.#members.map((node) => this.#addressOf(node)))
     await this.#foreigner.found('elsewhere')
     this.#foreigner.up(...addresses)
-    // It never is ready: nobody lets it in.
+    // It never becomes ready, because no member accepts it.
     await this.#waitStarted(this.#foreigner, () => true)
     await this.#stranger.identify()
     for (const token of await this.#forgedTokens()) await this.#stranger.mustNotJoin(token)
     const found = new Set<string>()
     for (const outsider of [this.#foreigner, this.#stranger]) {
-      const look = (): Promise<string | undefined> => this.#unrefused(outsider, found)
+      const check = (): Promise<string | undefined> => this.#unrefused(outsider, found)
       const timeoutMs = REFUSED_MS_MAX * this.#init.slack
-      await this.#wait(look, `refusing the ${outsider.name}`, timeoutMs)
+      await this.#wait(check, `refusing the ${outsider.name}`, timeoutMs)
     }
     await Promise.all([this.#foreigner, this.#stranger].map(mustKnowNothing))
     const refused = [...found].sort()
-    this.#note(`strangers were refused by all: ${refused.join(', ')}`, { refused })
+    this.#note(`outsiders were refused by all: ${refused.join(', ')}`, { refused })
   }
 
-  /** Adds the reasons to `found`. Tells who has not refused it. */
+  /** Adds the reasons for refusals to `found`. Returns the members that have not refused yet. */
   async #unrefused(outsider: DrillNode, found: Set<string>): Promise<string | undefined> {
     const missing: string[] = []
     for (const member of this.#members) {
       const own = (await member.audit()).filter(({ node }) => node === outsider.id)
       const proven = own.find(({ event }) => event === 'member:proven')
-      if (proven) throw new BrokenPromiseError(`${member.name} let the ${outsider.name} in`)
+      if (proven) throw new DrillFailedError(`${member.name} let the ${outsider.name} in`)
       const reasons = own.flatMap(({ event, reason }) =>
         event === 'member:refused' && reason !== undefined ? [reason] : [],
       )
@@ -163,7 +163,7 @@ class NetworkDrill implements AsyncDisposable {
     return missing.length === 0 ? undefined : `not by ${missing.join(', ')}`
   }
 
-  /** All of a token can be found out by who looks on, but its secret. */
+  /** Forges tokens with all that an eavesdropper could learn, which excludes the secret. */
   async #forgedTokens(): Promise<readonly string[]> {
     const [founder] = this.#members
     if (!founder) return []
@@ -193,7 +193,7 @@ class NetworkDrill implements AsyncDisposable {
     const revoked = this.#members.pop()
     if (!founder || !revoked) return
     const asked = founder.command('revoke', { node: revoked.id, reason: 'removed' })
-    const look = async (): Promise<string | undefined> => {
+    const check = async (): Promise<string | undefined> => {
       const missing: string[] = []
       for (const member of this.#members) {
         const status = await member.look()
@@ -203,13 +203,13 @@ class NetworkDrill implements AsyncDisposable {
     }
     const timeoutMs = REVOKED_MS_MAX * this.#init.slack
     const [revokedDroppedMs] = await Promise.all([
-      this.#wait(look, 'dropping the revoked node', timeoutMs),
+      this.#wait(check, 'dropping the revoked node', timeoutMs),
       asked,
     ])
     this.#note(`${revoked.name} was revoked: dropped by all after ${revokedDroppedMs} ms`, {
       revokedDroppedMs,
     })
-    // It comes again, and it may know why it stays outside.
+    // The revoked node reconnects. Unlike an outsider, it is told the reason.
     await this.#wait(
       async () => {
         const told = (await revoked.audit()).find(
@@ -221,10 +221,10 @@ class NetworkDrill implements AsyncDisposable {
       REFUSED_MS_MAX * this.#init.slack,
     )
     const refused = [...this.#figures.refused, 'revoked'].sort()
-    this.#note(`${revoked.name} came again, and was told: revoked`, { refused })
+    this.#note(`${revoked.name} reconnected, and was told: revoked`, { refused })
   }
 
-  /** The founder too: nobody may be needed. */
+  /** Kills and restarts two members, including the founder, since no node may be essential. */
   async #heal(): Promise<void> {
     for (const node of this.#members.slice(0, 2)) {
       await node.killDaemon()
@@ -232,41 +232,41 @@ class NetworkDrill implements AsyncDisposable {
       const timeoutMs = HEALED_MS_MAX * this.#init.slack
       await this.#wait(
         async () => {
-          const looks = await Promise.all(others.map((other) => other.look()))
-          const blind = looks.filter((status) => !status || connectedOf(status).has(node.id))
+          const statuses = await Promise.all(others.map((other) => other.look()))
+          const blind = statuses.filter((status) => !status || connectedOf(status).has(node.id))
           return blind.length === 0 ? undefined : `${blind.length} have not noticed`
         },
-        `noticing the death of ${node.name}`,
+        `noticing the failure of ${node.name}`,
         timeoutMs,
       )
       node.up()
-      const elapsedMs = await this.#waitMesh(`healing after the death of ${node.name}`, timeoutMs)
+      const elapsedMs = await this.#waitMesh(`healing after the failure of ${node.name}`, timeoutMs)
       const healedMs = Math.max(elapsedMs, this.#figures.healedMs ?? 0)
       this.#note(`${node.name} was killed and started: healed after ${elapsedMs} ms`, { healedMs })
     }
   }
 
-  async #weigh(): Promise<void> {
-    const looks = await Promise.all(this.#members.map((node) => node.look()))
-    const rssBytesMedian = medianOf(looks.flatMap((status) => status?.rssBytes ?? []))
+  async #measureMemory(): Promise<void> {
+    const statuses = await Promise.all(this.#members.map((node) => node.look()))
+    const rssBytesMedian = medianOf(statuses.flatMap((status) => status?.rssBytes ?? []))
     this.#figures = { ...this.#figures, rssBytesMedian }
   }
 
   #waitStarted(node: DrillNode, isEnough: (status: NodeStatus) => boolean): Promise<number> {
-    const look = async (): Promise<string | undefined> => {
+    const check = async (): Promise<string | undefined> => {
       const status = await node.look()
-      if (!status) return 'nobody answers'
+      if (!status) return 'it does not respond'
       return isEnough(status) ? undefined : status.message
     }
-    return this.#wait(look, `the start of ${node.name}`, START_MS_MAX * this.#init.slack)
+    return this.#wait(check, `the start of ${node.name}`, START_MS_MAX * this.#init.slack)
   }
 
   /** Waits until each member is connected with all others. */
   #waitMesh(what: string, timeoutMs: number): Promise<number> {
     const ids = this.#members.map(({ id }) => id)
-    const look = async (): Promise<string | undefined> => {
-      const looks = await Promise.all(this.#members.map((member) => member.look()))
-      const missing = looks.flatMap((status, index) => {
+    const check = async (): Promise<string | undefined> => {
+      const statuses = await Promise.all(this.#members.map((member) => member.look()))
+      const missing = statuses.flatMap((status, index) => {
         const { name = '' } = this.#members[index] ?? {}
         if (!status) return [`${name} does not answer`]
         const seen = connectedOf(status)
@@ -275,17 +275,17 @@ class NetworkDrill implements AsyncDisposable {
       })
       return missing.length === 0 ? undefined : missing.join(', ')
     }
-    return this.#wait(look, what, timeoutMs)
+    return this.#wait(check, what, timeoutMs)
   }
 
-  #wait(look: () => Promise<string | undefined>, what: string, timeoutMs: number) {
-    return until(look, { signal: this.#context.signal, timeoutMs, what })
+  #wait(check: () => Promise<string | undefined>, what: string, timeoutMs: number) {
+    return until(check, { signal: this.#context.signal, timeoutMs, what })
   }
 
   async #addressOf(node: DrillNode): Promise<string> {
     const status = await node.look()
     const [address] = status?.listening ?? []
-    if (address === undefined) throw new BrokenPromiseError(`${node.name} listens nowhere`)
+    if (address === undefined) throw new DrillFailedError(`${node.name} listens nowhere`)
     return address
   }
 
@@ -295,16 +295,16 @@ class NetworkDrill implements AsyncDisposable {
   }
 }
 
-/** Nobody told it more than `refused`, which it notes as its own guess. */
+/** Checks that the outsider learnt only `refused`, which it logs as its own guess. */
 async function mustKnowNothing(outsider: DrillNode): Promise<void> {
   const entries = await outsider.audit()
   const told = entries.filter(({ event }) => event === 'member:refused-by-peer')
   const leak = told.find(({ reason }) => reason !== 'wrong-network')
-  if (leak) throw new BrokenPromiseError(`the ${outsider.name} was told '${leak.reason ?? ''}'`)
-  if (told.length === 0) throw new BrokenPromiseError(`nobody refused the ${outsider.name}`)
+  if (leak) throw new DrillFailedError(`the ${outsider.name} was told '${leak.reason ?? ''}'`)
+  if (told.length === 0) throw new DrillFailedError(`nobody refused the ${outsider.name}`)
 }
 
-/** Itself included. */
+/** Returns the members that a node is connected to, including itself. */
 function connectedOf({ members }: NodeStatus): ReadonlySet<string> {
   return new Set(members.filter(({ state }) => state !== 'away').map(({ node }) => node))
 }

@@ -8,17 +8,17 @@ import { type PairDrillInit, trialOf } from './pair-options.ts'
 import { describeTrial, figuresOf, type PairOutcome, type PairReport } from './pair-report.ts'
 import { runTrial, type TrialDeps, waitWrite } from './pair-trial.ts'
 import { type ClientCall, StateClients } from './state-clients.ts'
-import { BrokenPromiseError } from './until.ts'
+import { DrillFailedError } from './until.ts'
 import { createWire, type Wire } from './wire.ts'
 
-/** Of one transaction. */
+/** The most deletes in one transaction. */
 const DELETES_MAX = 128
 
 type PairDeps = Pick<FailoverDeps, 'folder' | 'signal' | 'note'>
 
 /**
- * Runs clients against two daemons and a place, through faults of all three. A broken promise is in
- * the report; rejects if the drill itself cannot go on, or is ended.
+ * Runs clients against two daemons and a witness, with faults in all three. A violated guarantee
+ * goes into the report. Rejects if the drill is aborted or cannot continue.
  */
 export async function drillPair(init: PairDrillInit, deps: PairDeps): Promise<PairReport> {
   await using history = await openHistory(init.history)
@@ -38,7 +38,8 @@ class PairDrill implements AsyncDisposable {
   constructor(init: PairDrillInit, deps: PairDeps & { readonly history: History }, wire: Wire) {
     const { folder, signal, note: progress } = deps
     const [store, ...machines] = wire.places
-    if (!store?.signalAll) throw new Error(`it needs machines, and is ${wire.description}`)
+    if (!store?.signalAll)
+      throw new Error(`the drill needs network namespaces, but runs ${wire.description}`)
     const nodes = machines.map((place, at) => {
       return new DrillNode({ name: `node-${at + 1}`, place, folder, signal, args: ['--no-vms'] })
     })
@@ -52,7 +53,7 @@ class PairDrill implements AsyncDisposable {
     let doing = 'forming'
     try {
       await this.#bucket.form(this.#formation)
-      this.#deps.note('a bucket has the third vote: either machine may die')
+      this.#deps.note('a bucket is the witness: either machine may fail')
       let before: readonly string[] = []
       for (let index = 0; index < this.#init.faults; index++) {
         doing = `fault ${index + 1} (${describeTrial(trialOf(this.#init, index))})`
@@ -63,7 +64,7 @@ class PairDrill implements AsyncDisposable {
         before = await this.#check(calls, before)
       }
     } catch (error) {
-      if (!(error instanceof BrokenPromiseError)) throw error
+      if (!(error instanceof DrillFailedError)) throw error
       return { ...this.#report(), ok: false, problem: `${doing}: ${error.message}` }
     }
     return this.#report()
@@ -74,7 +75,9 @@ class PairDrill implements AsyncDisposable {
     await this.#bucket.stop()
   }
 
-  /** Each fault has keys of its own, so that its history is checked by itself. */
+  /**
+   * Runs one fault under load. Each has its own keys, so that its history is checked separately.
+   */
   async #underLoad(index: number): Promise<{ outcome: PairOutcome; calls: readonly ClientCall[] }> {
     const { history } = this.#deps
     const { nodes } = this.#formation
@@ -96,7 +99,7 @@ class PairDrill implements AsyncDisposable {
     const deps: TrialDeps = {
       formation: this.#formation,
       signal,
-      setWeather: (weather) => this.#bucket.setWeather(weather),
+      setCondition: (condition) => this.#bucket.setCondition(condition),
       wroteAt: (node, from) => {
         const name = clients.nameOf(nodes.indexOf(node))
         const isMeant = ({ client, output, invokedAt }: ClientCall): boolean =>
@@ -116,9 +119,9 @@ class PairDrill implements AsyncDisposable {
   }
 
   /**
-   * The keys of the fault before are looked for once more, and then make room.
+   * Checks a fault's history. The previous fault's keys are checked again, and then deleted.
    *
-   * @returns the keys that were acknowledged during this one
+   * @returns the keys that were acknowledged during this fault
    */
   async #check(
     calls: readonly ClientCall[],
@@ -131,10 +134,10 @@ class PairDrill implements AsyncDisposable {
     for (const node of nodes) {
       const found = await keysAt(node)
       this.#lost = [...before, ...written].filter((key) => !found.has(key)).length
-      if (this.#lost > 0) throw new BrokenPromiseError(`${node.name} lacks acknowledged writes`)
+      if (this.#lost > 0) throw new DrillFailedError(`${node.name} lacks acknowledged writes`)
     }
     const key = unexplainedKey(calls)
-    if (key !== undefined) throw new BrokenPromiseError(`the calls of ${key} are not linearizable`)
+    if (key !== undefined) throw new DrillFailedError(`the calls of ${key} are not linearizable`)
     for (let at = 0; at < before.length; at += DELETES_MAX) {
       const some = before.slice(at, at + DELETES_MAX)
       await nodes[0]?.command('kv.txn', {

@@ -6,16 +6,16 @@ import { type History, openHistory } from './history.ts'
 import type { PrimaryDrillInit } from './options.ts'
 import type { PrimaryReport } from './report.ts'
 import { StateClients } from './state-clients.ts'
-import { BrokenPromiseError, until } from './until.ts'
+import { DrillFailedError, until } from './until.ts'
 import { createWire, type Wire } from './wire.ts'
 
-/** With a silent fault an election timeout comes first; then the transport's own. */
+/** The timeout for the next write. A silent fault costs an election and a transport timeout. */
 const WRITE_MS_MAX = 30_000
 
 /**
- * Runs clients against a network of real daemons while their leader is killed, frozen and cut off,
- * everything is restarted, and a disk is lost. A broken promise is in the report; rejects if the
- * drill itself cannot go on, or is ended.
+ * Runs clients against real daemons while their leader is killed, paused and partitioned, all are
+ * restarted, and a disk is lost. A violated guarantee goes into the report. Rejects if the drill is
+ * aborted or cannot continue.
  */
 export async function drillPrimary(
   init: PrimaryDrillInit,
@@ -70,7 +70,7 @@ class PrimaryDrill implements AsyncDisposable {
       const acknowledged = await this.#underLoad()
       await this.#restartAll(acknowledged)
     } catch (error) {
-      if (!(error instanceof BrokenPromiseError)) throw error
+      if (!(error instanceof DrillFailedError)) throw error
       return { ok: false, ...report(), problem: error.message }
     }
     if (this.#lost === 0) return { ok: true, ...report() }
@@ -111,7 +111,9 @@ class PrimaryDrill implements AsyncDisposable {
     return clients.acknowledged
   }
 
-  /** Breaks something of the leader; when writes go on, mends it, and waits until all vote. */
+  /**
+   * Injects a fault, waits for the next write, undoes the fault, and waits until all nodes vote.
+   */
   async #fault(
     what: string,
     clients: StateClients,
@@ -119,21 +121,21 @@ class PrimaryDrill implements AsyncDisposable {
   ): Promise<void> {
     const leader = await this.#formation.leader()
     const again = clients.nextWrite()
-    const mend = await fail(leader)
+    const recover = await fail(leader)
     const timeoutMs = WRITE_MS_MAX * this.#init.slack
     const { signal } = this.#context
     let writeAgainMs: number | undefined
     void again.then((ms) => (writeAgainMs = ms))
-    const look = (): Promise<string | undefined> =>
+    const check = (): Promise<string | undefined> =>
       Promise.resolve(writeAgainMs === undefined ? 'no write is acknowledged' : undefined)
-    await until(look, { signal, timeoutMs, what })
+    await until(check, { signal, timeoutMs, what })
     this.#faults.push({ what, writeAgainMs: writeAgainMs ?? 0 })
     this.#context.progress(`${what} (${leader.name}): writes again after ${writeAgainMs ?? 0} ms`)
-    await mend()
+    await recover()
     await this.#formation.waitVoters()
   }
 
-  /** Kills all daemons at once; then once more, and one of them has lost its disk. */
+  /** Kills and restarts all daemons twice. The second time, one of them loses its disk. */
   async #restartAll(acknowledged: readonly number[]): Promise<void> {
     await Promise.all(this.#nodes.map((node) => node.killDaemon()))
     for (const node of this.#nodes) node.up()
@@ -148,7 +150,7 @@ class PrimaryDrill implements AsyncDisposable {
     await this.#readBack(acknowledged)
   }
 
-  /** Each client's own key, at each node. */
+  /** Reads each client's own key on each node, and counts lost writes. */
   async #readBack(acknowledged: readonly number[]): Promise<void> {
     let lost = 0
     for (const [at, number] of acknowledged.entries()) {

@@ -1,6 +1,6 @@
 import { setTimeout } from 'node:timers/promises'
 import type { CommandResult } from '../node-client.ts'
-import { CopyWatch } from './copy-watch.ts'
+import { SplitBrainWatch } from './split-brain-watch.ts'
 import { DatabaseNetwork, type RowClient, VM } from './database-network.ts'
 import type { DrillNode } from './drill-node.ts'
 import {
@@ -11,20 +11,20 @@ import {
   TAKEOVER_MS_MAX,
 } from './failover-options.ts'
 import type { FailoverDeps } from './failover.ts'
-import { inflict } from './inflict.ts'
+import { injectFailure } from './inject-failure.ts'
 import { describeDeath, type RebootDeath, type RebootReport } from './reboot-report.ts'
-import { BrokenPromiseError } from './until.ts'
+import { DrillFailedError } from './until.ts'
 import { VM_IMAGES } from './vm-images.ts'
 import { createWire } from './wire.ts'
 
 export type RebootInit = Pick<FailoverInit, 'kills' | 'deaths' | 'seconds' | 'backups' | 'slack'>
 
 /**
- * Runs PostgreSQL on a volume, and lets the machines die that run it while a client commits rows.
- * A broken promise is in the report; rejects if the drill itself cannot go on, or is ended.
+ * Runs PostgreSQL on a volume, and fails its hosts while a client commits rows. A violated
+ * guarantee goes into the report. Rejects if the drill is aborted or cannot continue.
  */
 export async function drillReboot(init: RebootInit, deps: FailoverDeps): Promise<RebootReport> {
-  // Beside its hosts one leads to the VM, and survives.
+  // Besides the hosts there is a gateway, which never fails.
   await using wire = await createWire(init.backups + 2, deps.signal)
   await using network = new DatabaseNetwork(init, deps, wire)
   await using drill = new RebootDrill(init, deps, network)
@@ -52,7 +52,7 @@ class RebootDrill implements AsyncDisposable {
     const { formation, gateway } = this.#network
     await formation.form()
     await this.#network.waitHosts(backups)
-    note(`${gateway.name} makes a VM that runs PostgreSQL on a volume, and leads to it`)
+    note(`${gateway.name} creates a VM that runs PostgreSQL on a volume, and is its gateway`)
     const wanted = { name: VM, image: VM_IMAGES.reboot, backups, survive: 'disk' } as const
     const { vm } = await gateway.command('vm.create', wanted)
     this.#address = vm.address ?? ''
@@ -67,7 +67,7 @@ class RebootDrill implements AsyncDisposable {
         note(describeDeath(death, bootMs))
       }
     } catch (error) {
-      if (!(error instanceof BrokenPromiseError)) throw error
+      if (!(error instanceof DrillFailedError)) throw error
       failures.push(error.message)
     }
     const [missing, secondCopies] = [this.#missing, this.#secondCopies]
@@ -90,30 +90,30 @@ class RebootDrill implements AsyncDisposable {
     const shown = await show(victim)
     note(`${victim.name}, which runs it: ${DEATHS[how]}`)
     const diedAt = clock.now()
-    const mend = await inflict(how, { victim, shown, asker: gateway })
+    const recover = await injectFailure(how, { victim, shown, asker: gateway })
     if (how === 'daemon') {
-      await mend()
+      await recover()
       await this.#network.formation.waitVoters()
       await this.#commits()
       return { how, leaseMs: null, qemuMs: null, commitMs: null }
     }
     await this.#successor(shown.vm.epoch)
-    using copy = new CopyWatch(shown.here)
+    using copy = new SplitBrainWatch(shown.here)
     const { grantedAt, qemuMs, commitMs } = await this.#boot(shown.vm.epoch)
-    await mend()
+    await recover()
     await this.#network.waitProtected(this.#init.backups)
     await this.#commits()
     if (copy.hasRun) this.#secondCopies++
     return { how, leaseMs: Math.round(grantedAt - diedAt), qemuMs, commitMs }
   }
 
-  /** Who has the lease after this epoch of it. */
+  /** Waits for a lease after this fencing epoch, and returns its holder. */
   async #successor(epoch: string): Promise<DrillNode> {
     const isNext = (vm: Shown['vm']): boolean => vm.epoch !== epoch
     return await this.#network.waitHost(isNext, 'the next lease', BOOT_MS_MAX)
   }
 
-  /** Waits for the boot after this epoch, and has a new client look for all rows and write on. */
+  /** Waits for the boot after this fencing epoch. A new client then checks all rows and writes. */
   async #boot(epoch: string) {
     const host = await this.#successor(epoch)
     await this.#client?.[Symbol.asyncDispose]()
@@ -124,13 +124,13 @@ class RebootDrill implements AsyncDisposable {
     this.#missing = Math.max(this.#missing, client.missing ?? 0)
     const { grantedAt, runningAt } = (await show(host)).here?.boot ?? {}
     if (grantedAt === undefined || runningAt === undefined) {
-      throw new BrokenPromiseError(`${host.name} had the lease, and did not boot the guest`)
+      throw new DrillFailedError(`${host.name} had the lease, and did not boot the guest`)
     }
     const since = (at: number): number => Math.round(at - grantedAt)
     return { grantedAt, qemuMs: since(runningAt), commitMs: since(committedAt) }
   }
 
-  /** Until the client has committed one more row over the connection that it has. */
+  /** Waits until the client commits another row over its current connection. */
   async #commits(timeoutMs = TAKEOVER_MS_MAX): Promise<void> {
     const client = this.#client
     const before = client?.acknowledged ?? 0

@@ -5,22 +5,22 @@ import { drillContained } from './contained.ts'
 import type { FailoverInit } from './failover-options.ts'
 import type { FailoverReport } from './failover-report.ts'
 
-/** The drill in a network of its own, or in that of a node, with its lines on the terminal. */
+/** Runs the failover drill with live output, in a test network or, with `paths`, a node's own. */
 export async function runFailovers(
   init: FailoverInit,
   context: CommandContext,
   paths?: Paths,
 ): Promise<FailoverReport> {
   const view = new LiveView(context)
-  const telling = {
+  const reporting = {
     signal: context.signal,
     note: (line: string) => view.note(line),
     show: (line: string) => view.show(line),
   }
   try {
-    if (paths === undefined) return await drillContained('failover', init, telling)
+    if (paths === undefined) return await drillContained('failover', init, reporting)
     const { drillRunningNetwork } = await import('./running-network.ts')
-    return await drillRunningNetwork(init, { ...telling, paths })
+    return await drillRunningNetwork(init, { ...reporting, paths })
   } finally {
     view.end()
   }

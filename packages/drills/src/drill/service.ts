@@ -5,18 +5,18 @@ import type { FailoverDeps } from './failover.ts'
 import { Formation } from './formation.ts'
 import type { ServiceReport } from './service-report.ts'
 import type { StreamCommand, StreamEvent } from './stream-client.ts'
-import { BrokenPromiseError } from './until.ts'
+import { DrillFailedError } from './until.ts'
 import { createWire, type Place, type Wire } from './wire.ts'
 
 const SERVICE = 'web'
 const PORT = 8_080
-/** The client's machine, one with the service, one that only leads on, another with the service. */
+/** The machines: the client's, the first instance's, a relay, and the second instance's. */
 const NODES = 4
-/** To the addresses of the instance, and through the machine that leads on. */
+/** The links: one to each of the instance's two addresses, and one through the relay. */
 const LINKS = 3
-/** Nothing is promised for these: enough that only a fault takes longer. */
+/** Timeouts for steps without a guaranteed time. Only a fault should exceed them. */
 const WAIT_MS_MAX = 60_000
-/** After the death of a machine: each instance has its turn. */
+/** The number of requests after a machine fails, enough to give each instance a turn. */
 const REQUESTS = 4
 
 type Deps = Omit<FailoverDeps, 'clock' | 'show'>
@@ -24,14 +24,14 @@ type Kind = StreamEvent['type']
 type Of<Type extends Kind> = Extract<StreamEvent, { readonly type: Type }>
 
 export interface ServiceDrillInit {
-  /** By which deadlines are stretched. */
+  /** The factor by which time limits are multiplied. */
   readonly slack: number
 }
 
 /**
- * Lets a download and a WebSocket session go through the endpoint of a service, kills the node that
- * leads on and cuts a network under them; then the machine of the service dies. A broken promise is
- * in the report; rejects if the drill itself cannot go on.
+ * Runs a download and a WebSocket session through a service's endpoint, while it kills the relay
+ * and cuts one network. Then it fails the service's machine. A violated guarantee goes into the
+ * report. Rejects if the drill is aborted or cannot continue.
  */
 export async function drillService(init: ServiceDrillInit, deps: Deps): Promise<ServiceReport> {
   await using wire = await createWire(NODES, deps.signal)
@@ -55,7 +55,7 @@ class ServiceDrill implements AsyncDisposable {
     this.#places = places
     const create = (at: number, config: readonly string[] = []): DrillNode => {
       const place = places[at]
-      if (place?.other === undefined) throw new TypeError('there are no machines of their own')
+      if (place?.other === undefined) throw new TypeError('the drill needs network namespaces')
       const prefix = [...place.prefix, 'env', ...config]
       const args = ['--no-vms', '--listen', place.other.listen]
       return new DrillNode({
@@ -95,7 +95,7 @@ class ServiceDrill implements AsyncDisposable {
       await this.#untilInstances(2)
       return { ...report, ok: true, requestMs: await this.#killInstance(streams) }
     } catch (error) {
-      if (!(error instanceof BrokenPromiseError)) throw error
+      if (!(error instanceof DrillFailedError)) throw error
       return { ...report, failures: [error.message] }
     }
   }
@@ -140,7 +140,7 @@ class ServiceDrill implements AsyncDisposable {
     note(`a download and a WebSocket go from ${this.#first.name} over ${LINKS} links`)
     await this.#relay.killDaemon()
     await this.#places[1]?.other?.setHeard(false)
-    note(`${this.#relay.name}, which leads one of them on, dies, and the network of another`)
+    note(`${this.#relay.name}, the relay of one link, is killed, and another link is cut`)
     const { downloadGapMs, sessionGapMs } = await streams.next('done', WAIT_MS_MAX)
     await this.#untilLinks(1)
     const gaps = {
@@ -150,15 +150,15 @@ class ServiceDrill implements AsyncDisposable {
     return { links: [LINKS, 1], ...gaps }
   }
 
-  /** @returns milliseconds of the slowest request */
+  /** Fails the first instance's machine, and returns the milliseconds of the slowest request. */
   async #killInstance(streams: StreamClient): Promise<number> {
     const { note } = this.#deps
     await this.#first.pullPlug()
-    note(`the machine of ${this.#first.name} dies as by a power failure`)
+    note(`the machine of ${this.#first.name} loses power`)
     let slowestMs = 0
     for (let count = 0; count < REQUESTS; count++) {
       const { name, ms } = await streams.request(WAIT_MS_MAX)
-      if (name !== this.#second.name) throw new BrokenPromiseError(`${name} answers`)
+      if (name !== this.#second.name) throw new DrillFailedError(`${name} answers`)
       slowestMs = Math.max(slowestMs, ms)
     }
     return Math.round(slowestMs)
@@ -179,8 +179,8 @@ class ServiceDrill implements AsyncDisposable {
     }, 'links to the service')
   }
 
-  async #until(look: () => Promise<string | undefined>, what: string): Promise<void> {
-    await this.#formation.wait(look, what, WAIT_MS_MAX)
+  async #until(check: () => Promise<string | undefined>, what: string): Promise<void> {
+    await this.#formation.wait(check, what, WAIT_MS_MAX)
   }
 }
 
@@ -189,7 +189,7 @@ class StreamClient implements AsyncDisposable {
   readonly #child: Child<StreamCommand, StreamEvent>
   readonly #signal: AbortSignal
   readonly #heard = new Map<Kind, StreamEvent>()
-  #look = (): void => {}
+  #onEvent = (): void => {}
 
   constructor(address: string, prefix: readonly string[], signal: AbortSignal) {
     const [host = '', port = ''] = address.split(':')
@@ -199,7 +199,7 @@ class StreamClient implements AsyncDisposable {
       args,
       (event) => {
         this.#heard.set(event.type, event)
-        this.#look()
+        this.#onEvent()
       },
       { ...ownProgram(), prefix },
     )
@@ -211,22 +211,24 @@ class StreamClient implements AsyncDisposable {
     return await this.next('answered', timeoutMs)
   }
 
-  /** Rejects with {@link BrokenPromiseError} when it ends, or nothing of this kind comes. */
+  /**
+   * Waits for an event. Rejects with {@link DrillFailedError} on a timeout or the client's exit.
+   */
   async next<Type extends Kind>(type: Type, timeoutMs: number): Promise<Of<Type>> {
     const { promise, resolve, reject } = Promise.withResolvers<Of<Type>>()
-    this.#look = () => {
+    this.#onEvent = () => {
       const event = this.#heard.get(type)
       if (event !== undefined) resolve(event as Of<Type>)
     }
-    this.#look()
+    this.#onEvent()
     const timeout = AbortSignal.timeout(timeoutMs)
     const signal = AbortSignal.any([this.#signal, timeout])
     signal.addEventListener('abort', () => {
       const text = `nothing came through the endpoint for ${timeoutMs / 1_000} s`
-      reject(timeout.aborted ? new BrokenPromiseError(text) : (signal.reason as Error))
+      reject(timeout.aborted ? new DrillFailedError(text) : (signal.reason as Error))
     })
     void this.#child.exited.then(() => {
-      reject(new BrokenPromiseError(`a stream broke: ${this.#child.complaint}`))
+      reject(new DrillFailedError(`a stream broke: ${this.#child.complaint}`))
     })
     return await promise
   }

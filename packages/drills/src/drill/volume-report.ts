@@ -2,7 +2,7 @@ import type { BlockFinding } from '../core/block-ledger.ts'
 import { medianOf } from './report.ts'
 import type { VolumeDeath } from './volume-options.ts'
 
-/** Blocks, but for `flushes`, and for `errors` that the user saw while its owner lived. */
+/** Counts of blocks, except for `flushes`, and `errors` returned by a healthy owner. */
 export type DiskCounts = Record<
   'writes' | 'flushes' | 'reads' | 'errors' | BlockFinding['kind'],
   number
@@ -10,20 +10,20 @@ export type DiskCounts = Record<
 
 export interface VolumeKill {
   readonly how: VolumeDeath
-  /** A machine that died led the shared state too. */
+  /** True if a failed machine also led the shared state. */
   readonly ledPrimary: boolean
-  /** The longest that the user waited, until all copies were in sync again. */
+  /** The workload's longest wait, up to when all replicas were in sync again. */
   readonly waitMs: number
 }
 
-/** What a drill of a volume found. It ends at the first promise that is broken. */
+/** The result of `drill volume`, which stops at the first violated guarantee. */
 export interface VolumeReport extends Readonly<DiskCounts> {
   readonly ok: boolean
   readonly seed: number
   readonly ttlMs: number
   readonly slowMs: number
   readonly kills: readonly VolumeKill[]
-  /** The promise that was broken; absent if none was. */
+  /** The guarantee that was violated, if any. */
   readonly problem?: string
 }
 
@@ -36,12 +36,12 @@ export function describeVolume(report: VolumeReport): readonly string[] {
     return row(how, `${same.length}`, `${medianOf(waits)} ms`, `${Math.max(...waits)} ms`)
   })
   return [
-    row('death', 'times', 'median wait', 'longest wait'),
+    row('failure', 'times', 'median wait', 'longest wait'),
     ...kinds,
-    `the lease lasts ${report.ttlMs} ms; a silent copy is left behind after ${report.slowMs} ms`,
+    `the lease lasts ${report.ttlMs} ms; a silent replica is dropped after ${report.slowMs} ms`,
     `${writes} blocks written, ${flushes} flushes, ${reads} blocks read and checked`,
     ok
-      ? 'ok: nothing is missing, no stale copy was read, and no living owner answered with an error'
+      ? 'ok: nothing is missing, no stale replica was read, and no healthy owner returned an error'
       : `FAILED with --seed ${report.seed}: ${problem}`,
   ]
 }

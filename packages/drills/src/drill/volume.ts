@@ -1,29 +1,29 @@
 import { setTimeout } from 'node:timers/promises'
 import type { Random } from '@mycelium/interface'
 import { createSeededRandom } from '@mycelium/simulator'
-import { DiskUser } from './disk-user.ts'
+import { DiskWorkload } from './disk-workload.ts'
 import { DrillBucket } from './drill-bucket.ts'
 import { DrillNode } from './drill-node.ts'
 import { DrilledVolume } from './drilled-volume.ts'
 import type { FailoverDeps } from './failover.ts'
 import { Formation } from './formation.ts'
-import { waitWhole } from './pair-trial.ts'
-import { BrokenPromiseError } from './until.ts'
-import { STRIKES } from './volume-deaths.ts'
+import { waitHealthy } from './pair-trial.ts'
+import { DrillFailedError } from './until.ts'
+import { FAILURES } from './volume-deaths.ts'
 import { VOLUME_DEATHS, type VolumeDeath, type VolumeDrillInit } from './volume-options.ts'
 import type { VolumeKill, VolumeReport } from './volume-report.ts'
 import { createWire, type Wire } from './wire.ts'
 
-/** A fifth of the default, so that a hundred deaths take minutes. */
+/** The timeout for a silent replica: a fifth of the default, so that 100 failures take minutes. */
 const SLOW_MS = 1_000
-/** Before a death, so that it meets any moment of the user's work. */
+/** The longest random delay before a failure, so that it can hit any phase of the workload. */
 const DELAY_MS_MAX = 100
 
 type VolumeDeps = Pick<FailoverDeps, 'folder' | 'signal' | 'note'>
 
 /**
- * Lets the machines of a volume die, one death after the other, while its disk is in use. A broken
- * promise is in the report; rejects if the drill itself cannot go on, or is ended.
+ * Fails a volume's machines one after another while its disk is in use. A violated guarantee goes
+ * into the report. Rejects if the drill is aborted or cannot continue.
  */
 export async function drillVolume(init: VolumeDrillInit, deps: VolumeDeps): Promise<VolumeReport> {
   await using wire = await createWire(3, deps.signal)
@@ -34,19 +34,20 @@ export async function drillVolume(init: VolumeDrillInit, deps: VolumeDeps): Prom
 class VolumeDrill implements AsyncDisposable {
   readonly #init: VolumeDrillInit
   readonly #note: VolumeDeps['note']
-  /** By the user: whatever is waited for then is given up. */
+  /** Aborts every wait when the workload fails. */
   readonly #failed = new AbortController()
   readonly #random: Random
   readonly #formation: Formation
   readonly #bucket: DrillBucket | undefined
-  readonly #user: DiskUser
+  readonly #user: DiskWorkload
   readonly #volume: DrilledVolume
   readonly #kills: VolumeKill[] = []
 
   constructor(init: VolumeDrillInit, { folder, note, ...deps }: VolumeDeps, wire: Wire) {
     const signal = AbortSignal.any([deps.signal, this.#failed.signal])
     const [, , third] = wire.places
-    if (!third?.signalAll) throw new Error(`it needs machines, and is ${wire.description}`)
+    if (!third?.signalAll)
+      throw new Error(`the drill needs network namespaces, but runs ${wire.description}`)
     const args = ['--no-vms']
     const settings = ['env', `MYCELIUM_VOLUME_SLOW_MS=${SLOW_MS}`]
     const nodes = wire.places
@@ -58,7 +59,7 @@ class VolumeDrill implements AsyncDisposable {
     this.#random = createSeededRandom(init.seed)
     this.#formation = new Formation({ signal, progress: note }, { nodes, slack: init.slack })
     this.#bucket = init.two ? new DrillBucket(third) : undefined
-    this.#user = new DiskUser({
+    this.#user = new DiskWorkload({
       random: this.#random.fork('user'),
       onFailed: (error) => this.#failed.abort(error),
     })
@@ -71,20 +72,20 @@ class VolumeDrill implements AsyncDisposable {
     try {
       await (this.#bucket?.form(this.#formation) ?? this.#formation.form())
       await this.#volume.create()
-      this.#note(`a volume has ${this.#formation.nodes.length} copies, and is in use over NBD`)
+      this.#note(`a volume has ${this.#formation.nodes.length} replicas, and is in use over NBD`)
       for (let index = 0; index < kills; index++) {
         const how = deaths[index % deaths.length] ?? 'all'
-        doing = `death ${index + 1} (${VOLUME_DEATHS[how]})`
+        doing = `failure ${index + 1} (${VOLUME_DEATHS[how]})`
         const kill = await this.#survive(how)
         this.#kills.push(kill)
-        this.#note(`${doing}: the user waited ${kill.waitMs} ms`)
+        this.#note(`${doing}: the workload waited ${kill.waitMs} ms`)
       }
       await this.#user.stop()
       this.#failed.signal.throwIfAborted()
       return this.#report()
     } catch (caught) {
       const error: unknown = this.#failed.signal.reason ?? caught
-      if (!(error instanceof BrokenPromiseError)) throw error
+      if (!(error instanceof DrillFailedError)) throw error
       return { ...this.#report(), ok: false, problem: `${doing}: ${error.message}` }
     }
   }
@@ -99,7 +100,7 @@ class VolumeDrill implements AsyncDisposable {
     const [formation, volume] = [this.#formation, this.#volume]
     const anyOf = (nodes: readonly DrillNode[]): DrillNode =>
       nodes[this.#random.below(nodes.length)] ?? volume.owner
-    // Else the last survivor would own and lead, and no copy that dies would ever be the leader.
+    // Otherwise the last survivor would both own and lead, and no failing replica would lead.
     const owner = anyOf(formation.nodes)
     await volume.handOver(owner)
     const other = anyOf(formation.nodes.filter((node) => node !== owner))
@@ -107,8 +108,8 @@ class VolumeDrill implements AsyncDisposable {
     await setTimeout(this.#random.below(DELAY_MS_MAX))
     await volume.waitInSync()
     this.#user.takeWaitMs()
-    const victims = await STRIKES[how]({ volume, formation, owner, other })
-    await (this.#bucket ? waitWhole(formation) : formation.waitVoters())
+    const victims = await FAILURES[how]({ volume, formation, owner, other })
+    await (this.#bucket ? waitHealthy(formation) : formation.waitVoters())
     await volume.check()
     return { how, ledPrimary: victims.includes(leader), waitMs: this.#user.takeWaitMs() }
   }

@@ -4,7 +4,7 @@ import type { AddressInfo } from 'node:net'
 import { buffer } from 'node:stream/consumers'
 import { setTimeout } from 'node:timers/promises'
 import { PLACE_FILE_BYTES_MAX } from '@mycelium/interface'
-import { type BucketWeather, FaultyBucket } from '../drill/faulty-bucket.ts'
+import { type BucketState, FaultyBucket } from '../drill/faulty-bucket.ts'
 import { aborted, tellParent, untilParentGone } from './parent.ts'
 
 export interface BucketEvent {
@@ -12,7 +12,7 @@ export interface BucketEvent {
   readonly port: number
 }
 
-/** The place of a drill. It lives as long as its parent, which sets the weather. */
+/** Runs a drill's witness bucket until the parent ends. The parent sets its condition. */
 export async function runBucket(
   { host }: { readonly host: string },
   signal: AbortSignal,
@@ -20,9 +20,9 @@ export async function runBucket(
   const ended = untilParentGone(signal)
   const bucket = new FaultyBucket((ms) => setTimeout(ms, undefined, { ref: false }))
   const server = createServer((request, response) => {
-    serve(bucket, request, response).catch(() => response.destroy()) // its machine has died
+    serve(bucket, request, response).catch(() => response.destroy()) // the client has failed
   })
-  process.on('message', (weather: BucketWeather) => (bucket.now = weather))
+  process.on('message', (condition: BucketState) => (bucket.now = condition))
   await once(server.listen(0, host), 'listening')
   const { port } = server.address() as AddressInfo
   tellParent({ type: 'listening', port } satisfies BucketEvent)

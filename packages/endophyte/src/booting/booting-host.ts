@@ -16,19 +16,20 @@ import { DiskError, GuestEndedError, NotMovedError, VmLeaseLostError } from '../
 import { giveBack } from '../give-back.ts'
 import type { GuardedMachines } from '../guarded-machine.ts'
 import type { EndophyteEvents } from '../host-types.ts'
-import type { Heirs, LoneMachine } from '../machine.ts'
-import { plugIn } from '../plug-in.ts'
+import type { Heirs, UnreplicatedMachine } from '../machine.ts'
+import { forwardFrames } from '../forward-frames.ts'
 import { sleep } from '../sleep.ts'
 import { StatusLines } from '../status-lines.ts'
 import { watchFaults } from '../watch-faults.ts'
 import { awaitTurn, type Turn } from './await-turn.ts'
-import { DiskCable } from './disk-cable.ts'
+import { DiskProxy } from './disk-proxy.ts'
 import type { AttachedDisk, BootingConfig, BootingHost, BootingHostDeps } from './types.ts'
 
-/** A guest that its disk has halted repeats the request after so long. */
+/** The delay before a guest that a disk error has halted retries the request. */
 const RETRY_MS = 1_000
 const RUNS = 'runs it'
 
+/** Implements {@link BootingHost}: failover by rebooting the guest from a shared disk. */
 export class BootingVmHost extends TypedTarget<EndophyteEvents> implements BootingHost {
   readonly #deps: BootingHostDeps
   readonly #config: BootingConfig
@@ -36,15 +37,15 @@ export class BootingVmHost extends TypedTarget<EndophyteEvents> implements Booti
   readonly #ending = new AbortController()
   readonly #end = Promise.withResolvers<Error | undefined>()
   readonly #lines = new StatusLines((text) => this.emit('status', { text }))
-  /** Settles, never rejects, when nothing is left. */
+  /** Resolves when `run` has ended and released everything. Never rejects. */
   #ran: Promise<unknown> | undefined
   #lease: HeldLease | undefined
-  #machine: LoneMachine | undefined
+  #machine: UnreplicatedMachine | undefined
   #heirs: Heirs | undefined
   #standbys: readonly NodeId[] = []
   #lastLines: readonly string[] = []
-  /** What the record is to say when the guest leaves in order. */
-  #farewell: Partial<VmRecord> | undefined
+  /** The final fields of the lease record, set on an orderly shutdown or handover. */
+  #finalRecord: Partial<VmRecord> | undefined
   #recorded: Promise<void> = Promise.resolve()
 
   constructor(deps: BootingHostDeps, config: BootingConfig, machines: GuardedMachines) {
@@ -73,7 +74,7 @@ export class BootingVmHost extends TypedTarget<EndophyteEvents> implements Booti
   }
 
   pressPowerButton(): void {
-    this.#machine?.pressPowerButton().catch(() => {}) // it does not run yet, or has ended
+    this.#machine?.pressPowerButton().catch(() => {}) // not running yet, or ended
   }
 
   async shutDown(): Promise<void> {
@@ -82,8 +83,8 @@ export class BootingVmHost extends TypedTarget<EndophyteEvents> implements Booti
   }
 
   async handOver(to: NodeId): Promise<void> {
-    if (this.#lease === undefined || this.#farewell || !this.#standbys.includes(to)) {
-      throw new NotMovedError(`${to} does not wait to boot ${this.#config.vm}`)
+    if (this.#lease === undefined || this.#finalRecord || !this.#standbys.includes(to)) {
+      throw new NotMovedError(`${to} is not a standby of ${this.#config.vm}`)
     }
     await this.#leave({ successor: to }, `the guest boots on ${to}`)
   }
@@ -102,7 +103,7 @@ export class BootingVmHost extends TypedTarget<EndophyteEvents> implements Booti
     await using parts = new AsyncDisposableStack()
     parts.use(this.#machines)
     try {
-      this.#machines.keepFiles()
+      this.#machines.pinFiles()
       const turn = await awaitTurn(this.#deps, this.#config, signal)
       if (turn === undefined) return new GuestEndedError('the guest has shut down')
       parts.defer(() => giveBack(turn.lease, this.#deps.clock))
@@ -125,15 +126,15 @@ export class BootingVmHost extends TypedTarget<EndophyteEvents> implements Booti
     lease.lost.addEventListener('abort', () => this.#loseLease(), { signal })
     this.emit('lease', { epoch: fencing, at: clock.now() })
     this.#lines.say('waits for its disk')
-    const cable = parts.use(new DiskCable())
+    const proxy = parts.use(new DiskProxy())
     const activated = port?.activate({ fencing }, { signal })
     activated?.catch(() => {}) // awaited below
     const disk = await attachDisk({ signal, ...(away && { away }) })
-    const kept = this.#keep(disk, cable)
+    const kept = this.#keepAttached(disk, proxy)
     parts.defer(() => kept)
     signal.throwIfAborted()
     const { exportName } = disk
-    const machine = parts.use(this.#machines.createLone({ socketFd: cable.fd, exportName }))
+    const machine = parts.use(this.#machines.createUnreplicated({ socketFd: proxy.fd, exportName }))
     this.#machine = machine
     if (this.#heirs) machine.setHeirs(this.#heirs)
     machine.bind(lease)
@@ -149,14 +150,17 @@ export class BootingVmHost extends TypedTarget<EndophyteEvents> implements Booti
     this.#record()
   }
 
-  /** Until the end. The guest goes on only with a disk that has all it was told is written. */
-  async #keep(first: AttachedDisk, cable: DiskCable): Promise<void> {
+  /**
+   * Keeps the disk attached until the host ends. After a reconnect the guest continues only if the
+   * disk still has every acknowledged write.
+   */
+  async #keepAttached(first: AttachedDisk, proxy: DiskProxy): Promise<void> {
     const { signal } = this.#ending
     try {
       for (let disk = first; ;) {
-        cable.plugIn(disk.socketPath)
+        proxy.plugIn(disk.socketPath)
         await Promise.race([disk.lost, this.#end.promise])
-        cable.unplug()
+        proxy.unplug()
         await disk[Symbol.asyncDispose]()
         if (signal.aborted) return
         this.#lines.say('runs it, and waits for its disk')
@@ -168,11 +172,18 @@ export class BootingVmHost extends TypedTarget<EndophyteEvents> implements Booti
     }
   }
 
-  #listenTo(machine: LoneMachine, lease: HeldLease): void {
+  #listenTo(machine: UnreplicatedMachine, lease: HeldLease): void {
     const { port, clock } = this.#deps
     const { signal } = this.#ending
     const commit = { send: (frames: Uint8Array) => port?.send(frames) }
-    plugIn({ machine, port, commit, lines: this.#lines, signal, fenced: () => this.#loseLease() })
+    forwardFrames({
+      machine,
+      port,
+      commit,
+      lines: this.#lines,
+      signal,
+      fenced: () => this.#loseLease(),
+    })
     const emit = this.emit.bind(this)
     watchFaults({ machine, clock, signal, emit, found: (_, reason) => this.#finish(reason) })
     machine.addEventListener('console', ({ detail: { lines } }) => {
@@ -188,7 +199,7 @@ export class BootingVmHost extends TypedTarget<EndophyteEvents> implements Booti
     })
   }
 
-  async #retryDisk(machine: LoneMachine): Promise<void> {
+  async #retryDisk(machine: UnreplicatedMachine): Promise<void> {
     this.#lines.say('the guest is halted until its disk answers without an error')
     await sleep(this.#deps.clock, RETRY_MS, this.#ending.signal)
     if (this.#ending.signal.aborted) return
@@ -197,15 +208,15 @@ export class BootingVmHost extends TypedTarget<EndophyteEvents> implements Booti
   }
 
   async #poweredOff(): Promise<void> {
-    // The end is heard on another socket than the console: by then all of that is read.
+    // The shutdown event and the console use different sockets. Two turns drain the console.
     for (let turn = 0; turn < 2; turn++) await nextTurn()
     const lastLines = lastLinesOf(this.#lastLines)
     await this.#leave({ state: 'stopped', lastLines }, 'the guest has shut down')
   }
 
-  /** The record first: the guard gives the lease back as soon as QEMU is dead. */
-  async #leave(farewell: Partial<VmRecord>, why: string): Promise<void> {
-    this.#farewell = { ...this.#farewell, ...farewell }
+  /** Updates the record and then stops. The guard releases the lease as soon as QEMU is dead. */
+  async #leave(finalRecord: Partial<VmRecord>, why: string): Promise<void> {
+    this.#finalRecord = { ...this.#finalRecord, ...finalRecord }
     this.#record()
     await this.#recorded
     this.#finish(new GuestEndedError(why))
@@ -218,12 +229,12 @@ export class BootingVmHost extends TypedTarget<EndophyteEvents> implements Booti
     this.#recorded = this.#recorded.then(async () => {
       while (lease && !signal.aborted) {
         const [inSync, runner] = [this.#standbys, this.#config.self]
-        const record = encodeVmRecord({ state: 'running', inSync, runner, ...this.#farewell })
+        const record = encodeVmRecord({ state: 'running', inSync, runner, ...this.#finalRecord })
         try {
           await lease.update(record, { signal })
           return this.emit('in-sync', { members: inSync })
         } catch {
-          // Nobody grants leases now. If that lasts, this one is lost.
+          // The lease server is unavailable. If that lasts, the lease expires.
           await sleep(this.#deps.clock, UPDATE_RETRY_MS, signal)
         }
       }
@@ -235,10 +246,10 @@ export class BootingVmHost extends TypedTarget<EndophyteEvents> implements Booti
     this.#finish(new VmLeaseLostError(text, { cause: this.#lease?.lost.reason }))
   }
 
-  /** The first reason counts. */
+  /** Ends this host. Only the first reason is kept. */
   #finish(reason: Error | undefined): void {
     this.#ending.abort(reason)
     this.#end.resolve(reason)
-    void this.#machine?.stop() // also one that still starts
+    void this.#machine?.stop() // also a machine that is still starting
   }
 }

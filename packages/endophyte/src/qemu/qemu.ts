@@ -1,3 +1,4 @@
+/** Drives one QEMU process: starts it, pauses and resumes its guest, and saves and loads state. */
 import { open, type FileHandle } from 'node:fs/promises'
 import { fstatSync, readSync } from 'node:fs'
 import type { Duplex } from 'node:stream'
@@ -28,9 +29,9 @@ import { NetworkCard } from './network-card.ts'
 import type { Qemu, QemuDeps, QemuEvents, QemuInit, SavedState } from './qemu-types.ts'
 import type { QemuDescriptor, QemuExit, QemuProcess } from './spawner.ts'
 
-/** What QEMU printed, from its end, for the error that says why it did not start. */
+/** How much of the end of QEMU's output is kept for error messages. */
 const OUTPUT_BYTES_MAX = 4_096
-/** 100 GB/s: the default of 128 MiB/s would stretch the saving of the head. */
+/** The migration bandwidth, 100 GB/s. The default of 128 MiB/s would slow down saving the head. */
 const BANDWIDTH_BYTES_PER_S = 100_000_000_000
 
 /** @throws {RangeError} `init.machine` is out of bounds */
@@ -52,13 +53,13 @@ class ProcessQemu extends TypedTarget<QemuEvents> implements Qemu {
   #card: NetworkCard | undefined
   #vcpuThreads: readonly number[] = []
   #output = ''
-  /** Whose the next STOP or RESUME is. */
+  /** Whether the next STOP or RESUME event results from this driver's own command. */
   #expects: { stop: boolean; resume: boolean } = { stop: false, resume: false }
   #paused: 'no' | 'by-us' | 'by-other' = 'by-us'
   #stoppedAt = -Infinity
   #loaded = false
   #outputEnded: Promise<unknown> = Promise.resolve()
-  /** Settles, never rejects, when a process is there or none will be. */
+  /** Resolves when spawning has succeeded or failed. Never rejects. */
   #spawned: Promise<void> = Promise.resolve()
 
   constructor(deps: QemuDeps, init: QemuInit) {
@@ -122,7 +123,7 @@ class ProcessQemu extends TypedTarget<QemuEvents> implements Qemu {
     const stopped = stop.then(() => {
       this.#expects.stop = false
     })
-    // Beside the saving: it costs no time.
+    // Draining overlaps with saving, so it adds no time.
     const drained = stop.then(() => this.#card?.drained())
     const state = Promise.all([save, drained]).then(() => this.#readState())
     // The caller may await one before the other fails.
@@ -136,11 +137,11 @@ class ProcessQemu extends TypedTarget<QemuEvents> implements Qemu {
     if (this.#paused === 'by-other') throw new QemuPausedError()
     this.#expects.resume = this.#paused !== 'no'
     try {
-      // Before any program can read a clock that has stood still.
-      this.#card?.stoodStill(performance.now() - this.#stoppedAt)
+      // Send the time before any program in the guest can read a stale clock.
+      this.#card?.wasPaused(performance.now() - this.#stoppedAt)
       await qmp.execute('cont')
     } catch (cause) {
-      // The guest shut down meanwhile; QEMU says so before it refuses.
+      // The guest may have shut down. QEMU reports that before it refuses the command.
       if (this.pausedByOther) throw new QemuPausedError({ cause })
       throw cause
     } finally {
@@ -179,11 +180,11 @@ class ProcessQemu extends TypedTarget<QemuEvents> implements Qemu {
         throw new MachineStateError({ doing: 'load', reason: `${status}, ${runState}` })
       }
     } catch (cause) {
-      // QEMU prints why, and mostly ends by itself.
+      // QEMU prints the reason, and usually exits by itself.
       await this.stop()
       await this.#outputEnded
       const output = this.#output.trim()
-      // It was killed: that says nothing of the stream.
+      // QEMU was killed, which says nothing about the stream.
       if (output === '' && cause instanceof QmpLostError) throw cause
       const reason = output || messageOf(cause)
       throw new MachineStateError({ doing: 'load', reason }, { cause })
@@ -206,7 +207,7 @@ class ProcessQemu extends TypedTarget<QemuEvents> implements Qemu {
   }
 
   async stop(): Promise<void> {
-    // What is being spawned cannot be killed before it is there.
+    // A process cannot be killed until it has been spawned.
     await this.#spawned
     if (!this.#process) {
       this.#phase = 'gone'
@@ -248,20 +249,20 @@ class ProcessQemu extends TypedTarget<QemuEvents> implements Qemu {
     })
     this.#process = process
     outgoing.handedOn()
-    for (const socket of process.sockets) socket?.on('error', () => {}) // its end is `exited`
+    for (const socket of process.sockets) socket?.on('error', () => {}) // `exited` reports the end
     this.#outputEnded = Promise.all([1, 2].map((index) => this.#collect(process.sockets[index])))
     this.#listenToConsole(process.sockets[DESCRIPTOR.console])
-    const cable = process.sockets[DESCRIPTOR.network]
-    if (cable) this.#plugIn(cable)
+    const socket = process.sockets[DESCRIPTOR.network]
+    if (socket) this.#plugIn(socket)
     const disk = process.sockets[DESCRIPTOR.disk]
     if (disk) this.#plugInDisk(disk, process)
     void process.exited.then((exit) => this.#gone(exit))
   }
 
-  #plugInDisk(cable: Duplex, { kill }: QemuProcess): void {
-    this.#init.serveDisk?.(cable)
-    // From then on every request would fail, and the guest would believe that its disk is broken.
-    cable.once('close', kill)
+  #plugInDisk(socket: Duplex, { kill }: QemuProcess): void {
+    this.#init.serveDisk?.(socket)
+    // Without the connection every request would fail, and the guest would see a broken disk.
+    socket.once('close', kill)
   }
 
   async #prepare(options: AbortOptions): Promise<void> {
@@ -294,7 +295,7 @@ class ProcessQemu extends TypedTarget<QemuEvents> implements Qemu {
       this.#stoppedAt = performance.now()
       this.#expects.stop = false
       const wasPaused = this.#paused === 'by-other'
-      // A guest that shut down right before we paused it cannot be continued.
+      // A guest that shut down just before this pause cannot be resumed.
       this.#paused = ours && !wasPaused ? 'by-us' : 'by-other'
       if (!ours && !wasPaused) this.emit('paused', {})
     })
@@ -305,7 +306,7 @@ class ProcessQemu extends TypedTarget<QemuEvents> implements Qemu {
       if (!ours) this.emit('resumed', {})
     })
     qmp.addEventListener('SHUTDOWN', ({ detail: { guest, reason } }) => {
-      this.#paused = 'by-other' // a STOP follows, which is not one more piece of news
+      this.#paused = 'by-other' // so the STOP that follows emits no event
       this.emit('shutdown', { guest, reason })
     })
     qmp.addEventListener('RESET', ({ detail: { guest, reason } }) => {
@@ -323,8 +324,8 @@ class ProcessQemu extends TypedTarget<QemuEvents> implements Qemu {
     })
   }
 
-  #plugIn(cable: Duplex): void {
-    this.#card = new NetworkCard(cable, {
+  #plugIn(socket: Duplex): void {
+    this.#card = new NetworkCard(socket, {
       onFrames: (frames) => this.emit('frames', { frames }),
       onBroken: (error) => this.emit('unplugged', { error }),
     })
@@ -339,7 +340,7 @@ class ProcessQemu extends TypedTarget<QemuEvents> implements Qemu {
     })
   }
 
-  /** Synchronous: 33 KB from memory, 0.05 ms, less than a way through the thread pool. */
+  /** Reads synchronously: 33 KB from memory take 0.05 ms, less than the thread pool's overhead. */
   #readState(): Uint8Array {
     const fd = this.#state?.fd
     if (fd === undefined) throw this.#closed()
@@ -360,7 +361,7 @@ class ProcessQemu extends TypedTarget<QemuEvents> implements Qemu {
     await this.#qmp?.close()
     this.#outgoing?.[Symbol.dispose]()
     await this.#state?.close()
-    // What nobody reads would never see its end.
+    // A socket that is not read would never reach its end and close.
     for (const socket of this.#process?.sockets ?? []) socket?.resume().end()
     this.emit('exited', exit)
     this.#resolveExited(exit)

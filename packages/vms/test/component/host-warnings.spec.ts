@@ -36,7 +36,7 @@ it('a fallback to emulation names the hosts without KVM, with reason and remedy'
 
 it('hosts that all have KVM and cannot share a guest are named too', () => {
   expect(warningsOn({ a: INTEL, b: AMD })).toEqual([
-    expect.stringMatching(/With KVM b could not take it over: its processor is of AMD.* To do: /),
+    expect.stringMatching(/With KVM b could not take it over: its CPU is from AMD.* To do: /),
   ])
 })
 

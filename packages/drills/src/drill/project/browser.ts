@@ -1,10 +1,10 @@
 import { Child, ownProgram } from '../../demo/child.ts'
-import { BrokenPromiseError } from '../until.ts'
+import { DrillFailedError } from '../until.ts'
 import type { House } from './lan.ts'
 import type { PageEvent } from './page-reader.ts'
 import { PAGE, WEB_PORT } from './shop.ts'
 
-/** A web client on the laptop of a house, in a process of its own. */
+/** A web client in its own process, on the LAN's laptop. */
 export class Browser implements AsyncDisposable {
   readonly #house: House
   readonly #child: Child<object, PageEvent>
@@ -19,14 +19,14 @@ export class Browser implements AsyncDisposable {
     )
   }
 
-  /** @returns the milliseconds until a new connection got the shop's page */
+  /** Fetches the shop's page over a new connection, and returns the milliseconds taken. */
   async open(timeoutMs: number): Promise<number> {
     this.#body = undefined
     this.#child.tell({})
-    const look = (): Promise<string | undefined> =>
+    const check = (): Promise<string | undefined> =>
       Promise.resolve(this.#body === undefined ? this.#child.complaint || 'no answer' : undefined)
-    const ms = await this.#house.formation.wait(look, 'a new connection', timeoutMs)
-    if (this.#body !== PAGE) throw new BrokenPromiseError(`the page says ${String(this.#body)}`)
+    const ms = await this.#house.formation.wait(check, 'a new connection', timeoutMs)
+    if (this.#body !== PAGE) throw new DrillFailedError(`the page says ${String(this.#body)}`)
     return ms
   }
 

@@ -6,12 +6,12 @@ import { DrillNode } from '../drill-node.ts'
 import { PROTECTED_MS_MAX } from '../failover-options.ts'
 import type { FailoverDeps } from '../failover.ts'
 import { Formation } from '../formation.ts'
-import { waitWhole } from '../pair-trial.ts'
-import { BrokenPromiseError } from '../until.ts'
+import { waitHealthy } from '../pair-trial.ts'
+import { DrillFailedError } from '../until.ts'
 import { createWire, type Place, type Wire } from '../wire.ts'
 import { prepareShop, SHOP, writeShop } from './shop.ts'
 
-/** In the network of a wire, and above its machines. */
+/** The range of virtual IPs. It is in the test subnet, above the machines' addresses. */
 const RANGE = '10.203.0.240-249'
 
 export type HouseDeps = Pick<FailoverDeps, 'folder' | 'signal' | 'note'>
@@ -23,15 +23,15 @@ export interface Deployed {
   readonly project: ProjectView
 }
 
-/** Which machine does what for a project. */
+/** The roles of the machines in a project. */
 export interface Parts {
   readonly runner: DrillNode
   readonly holder: DrillNode
-  /** In the house. */
+  /** The project's virtual IP. */
   readonly address: string
 }
 
-/** Two machines as they come, a bucket with their third vote, and a laptop that has no route. */
+/** A test LAN: two default nodes, a bucket as their witness, and a laptop with no route to VMs. */
 export class House implements AsyncDisposable {
   readonly formation: Formation
   readonly nodes: readonly [DrillNode, DrillNode]
@@ -44,7 +44,7 @@ export class House implements AsyncDisposable {
     const { folder, signal, note: progress } = deps
     const [one, other, bucket, laptop] = wire.places
     if (!one || !other || !bucket || !laptop?.signalAll) {
-      throw new Error(`it needs machines, and is ${wire.description}`)
+      throw new Error(`the drill needs network namespaces, but runs ${wire.description}`)
     }
     this.nodes = [
       new DrillNode({ name: 'node-1', place: one, folder, signal }),
@@ -57,18 +57,24 @@ export class House implements AsyncDisposable {
     this.#bucket = new DrillBucket(bucket)
   }
 
-  /** Resolves when either machine may die. @param slack - by which deadlines are stretched */
+  /**
+   * Forms the LAN, and waits until either machine may fail.
+   * @param slack - multiplies time limits
+   */
   static async form(deps: HouseDeps, slack: number): Promise<House> {
     await using made = new AsyncDisposableStack()
     const house = made.use(new House(deps, await createWire(4, deps.signal), slack))
     await house.#bucket.form(house.formation)
     await house.nodes[0].command('house.range', { range: RANGE })
-    deps.note(`formed: 2 machines and a place; the house has set ${RANGE} aside`)
+    deps.note(`formed: 2 machines and a witness; the LAN reserves ${RANGE} for virtual IPs`)
     made.move()
     return house
   }
 
-  /** As a person does it. @param options - of `mycelium deploy` */
+  /**
+   * Deploys the shop through the CLI.
+   * @param options - further options for `mycelium deploy`
+   */
   async deployShop(
     at: DrillNode,
     edition: number,
@@ -87,11 +93,11 @@ export class House implements AsyncDisposable {
     return node === one ? other : one
   }
 
-  /** Until either machine may die, with all that it does for the project. */
+  /** Waits until both the project's VM and its virtual IP can fail over. */
   async waitProtected(name: string): Promise<Parts> {
-    await waitWhole(this.formation)
+    await waitHealthy(this.formation)
     let parts: Parts | undefined
-    const look = async (): Promise<string | undefined> => {
+    const check = async (): Promise<string | undefined> => {
       for (const node of this.nodes) {
         const { vm } = await node.command('vm.show', { name })
         if (!vm.isProtected) return vm.message
@@ -100,18 +106,18 @@ export class House implements AsyncDisposable {
         const [runner, holder] = [vm.node, 'holder' in published && published.holder].map((id) =>
           this.nodes.find((one) => one.id === id),
         )
-        if (!runner || !holder || !address) return 'nobody holds its address'
-        if (standbys.length === 0) return 'nobody can take its address over'
+        if (!runner || !holder || !address) return 'no node holds its virtual IP'
+        if (standbys.length === 0) return 'its virtual IP has no standby'
         parts = { runner, holder, address }
       }
       return undefined
     }
-    await this.formation.wait(() => look().catch(String), 'protection', PROTECTED_MS_MAX)
-    if (parts === undefined) throw new BrokenPromiseError(`nobody runs ${name}`)
+    await this.formation.wait(() => check().catch(String), 'protection', PROTECTED_MS_MAX)
+    if (parts === undefined) throw new DrillFailedError(`no node runs ${name}`)
     return parts
   }
 
-  /** Guests end too: they would outlive their daemons. */
+  /** Kills every process, since guests would outlive their daemons. */
   async [Symbol.asyncDispose](): Promise<void> {
     await Promise.all(this.nodes.map((node) => node.failMachine()))
     await this.#bucket.stop()

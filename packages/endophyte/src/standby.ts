@@ -34,28 +34,31 @@ import { StateTrials } from './state-trials.ts'
 import { StatusLines } from './status-lines.ts'
 import { watchFaults } from './watch-faults.ts'
 
-export interface BackupDeps {
+export interface StandbyDeps {
   readonly machine: Machine
-  /** One with the same memory, that only tries whether the guest could go on here. */
+  /** Creates a machine over the same memory that only tests whether a device state loads. */
   readonly createTrial: () => Machine
   readonly leases: HeldLeases
   readonly channels: BulkChannelProvider
   readonly clock: Clock
-  /** Where the guest's network card is plugged in. */
+  /** The port for the guest's network card. */
   readonly port?: VmPort | undefined
   emit<Name extends keyof EndophyteEvents>(name: Name, detail: EndophyteEvents[Name]): void
 }
 
-/** What a backup that has taken over hands on. The guest is loaded, paused, and unique. */
+/** The result of a takeover. The guest is loaded and paused, and runs nowhere else. */
 export interface TakenOver {
   readonly lease: HeldLease
-  /** As committed with the grant. */
+  /** The lease record as committed with the grant. */
   readonly record: Uint8Array
 }
 
-/** Holds the image of a VM beside a waiting QEMU, and takes over when the active is gone. */
-export class BackupVm {
-  readonly #deps: BackupDeps
+/**
+ * The standby role: keeps a VM's checkpoints beside a waiting QEMU, and takes over when the active
+ * host fails.
+ */
+export class StandbyVm {
+  readonly #deps: StandbyDeps
   readonly #config: VmConfig
   readonly #lines: StatusLines
   readonly #stopping = new AbortController()
@@ -63,22 +66,22 @@ export class BackupVm {
   #replica: RamBackup | undefined
   #state: DeviceState | undefined
   readonly #trials: StateTrials
-  /** If the VM has a disk. */
+  /** The receiving side of disk replication, if the VM has a disk. */
   #disk: DiskReplica | undefined
   #contending: AbortController | undefined
-  /** Settles, never rejects, when the last attempt to take over has ended. */
+  /** Resolves when the latest takeover attempt has ended. Never rejects. */
   #contention: Promise<void> = Promise.resolve()
-  /** When the active was first missed. */
+  /** When contact with the active host was lost. */
   #missedAt: MonotonicMs | undefined
   #isTakingOver = false
-  /** It has missed the active, and found that it may not take over. */
+  /** True if this standby has lost the active host and found that it may not take over. */
   #isRefused = false
-  /** The newest that was heard of the lease. */
+  /** The latest known state of the lease. */
   #known: LeaseView | undefined
-  /** The lease of the active whose channel was attached last. */
+  /** The fencing epoch of the active host whose channel was attached last. */
   #followed: bigint | undefined
 
-  constructor(deps: BackupDeps, config: VmConfig) {
+  constructor(deps: StandbyDeps, config: VmConfig) {
     this.#deps = deps
     this.#config = config
     this.#lines = new StatusLines((text) => deps.emit('status', { text }))
@@ -87,12 +90,12 @@ export class BackupVm {
       createMachine: deps.createTrial,
       gaveUp: (error) => this.#outcome.resolve(error),
       failed: ({ message }) => {
-        this.#lines.say(`whether the guest could go on here is not known: ${message}`, 'trial')
+        this.#lines.say(`could not test whether the guest would resume here: ${message}`, 'trial')
       },
     })
   }
 
-  /** Settles with the VM taken over, or with why it never will be (an error after `stop`, too). */
+  /** Resolves after a takeover, or with the reason why there will be none (also after `stop`). */
   get outcome(): Promise<TakenOver | Error> {
     return this.#outcome.promise
   }
@@ -110,7 +113,7 @@ export class BackupVm {
     this.#stopping.signal.throwIfAborted()
     this.#disk = machine.disk?.follow(() => this.#replica?.applied !== undefined)
     void this.#disk?.refusal.then(this.#outcome.resolve)
-    // After QEMU's start: whatever it wrote into the RAM by then is part of the image.
+    // Replication starts after QEMU, so what QEMU wrote to RAM at start is part of the image.
     this.#replica = createBackup(
       { region: machine.region },
       {
@@ -123,14 +126,14 @@ export class BackupVm {
     this.#replica.addEventListener(
       'detached',
       ({ detail }) => {
-        this.#missed(detail.reason?.message ?? 'the active closed the channel')
+        this.#onContactLost(detail.reason?.message ?? 'the active closed the channel')
       },
       { signal: this.#stopping.signal },
     )
     this.#replica.addEventListener(
       'refused',
       ({ detail }) => {
-        this.#lines.say(`refused an epoch: ${detail.text}`, 'refused')
+        this.#lines.say(`refused a checkpoint: ${detail.text}`, 'refused')
       },
       { signal: this.#stopping.signal },
     )
@@ -142,16 +145,18 @@ export class BackupVm {
     watchFaults({ ...this.#deps, signal, found: (fault, reason) => this.#faulted(fault, reason) })
   }
 
-  /** It ends, so that it does not count any more. Its next host is filled anew. */
+  /**
+   * Ends this standby, so that it no longer counts as in sync. Its replacement gets a full sync.
+   */
   #faulted(fault: MachineFault, reason: Error): void {
-    // Without the active, the files that are open here may be the last copy of the disk.
+    // With the active host gone, the files that are open here may be the last copy of the disk.
     const mayTakeOver = this.#contending !== undefined && !this.#isRefused
     if (fault === 'qemu-hung' || !mayTakeOver) this.#outcome.resolve(reason)
   }
 
-  /** Kills the waiting QEMU. A lease that was granted meanwhile is given back. Idempotent. */
+  /** Kills the waiting QEMU, and releases a lease that was granted in the meantime. Idempotent. */
   async stop(): Promise<void> {
-    const reason = new GuestEndedError('the backup was stopped')
+    const reason = new GuestEndedError('the standby was stopped')
     this.#stopping.abort(reason)
     this.#contending?.abort(reason)
     this.#outcome.resolve(reason)
@@ -184,16 +189,16 @@ export class BackupVm {
       fencing === undefined ||
       fencing < replica.fencing
     ) {
-      channel.abort(new NotInSyncError(`this backup serves no ${channel.purpose}`))
+      channel.abort(new NotInSyncError(`this standby does not accept ${channel.purpose}`))
       return
     }
     channel.addEventListener('suspended', () => {
-      this.#missed('the link is down')
+      this.#onContactLost('the link is down')
     })
     channel.addEventListener('resumed', () => {
-      this.#returned()
+      this.#onContactRestored()
     })
-    this.#returned()
+    this.#onContactRestored()
     this.#followed = fencing
     await replica.attach(this.#disk?.attach(channel) ?? channel)
   }
@@ -211,7 +216,7 @@ export class BackupVm {
         }
         break
       case 'none':
-        throw new StateError('an epoch of a VM came without device state')
+        throw new StateError('a checkpoint came without device state')
     }
     await this.#disk?.applied(version.name.counter)
     await this.#trials.applied(this.#state)
@@ -221,11 +226,14 @@ export class BackupVm {
       ...(mismatchPages !== undefined && { mismatchPages }),
     })
     if (!this.#isRefused) return
-    this.#returned()
-    this.#missed('its last epoch has come since')
+    this.#onContactRestored()
+    this.#onContactLost('its last checkpoint has since arrived')
   }
 
-  /** Never acknowledged, a guest that cannot go on here has no backup in this one. */
+  /**
+   * Throws if the state is for another machine type. The checkpoint is then never acknowledged, so
+   * this standby never counts as in sync.
+   */
   #checkMachine(state: DeviceState): DeviceState {
     const { machineType: own } = this.#deps.machine
     if (own === undefined) return state
@@ -238,28 +246,34 @@ export class BackupVm {
 
   // ---- taking over -----------------------------------------------------------------------------
 
-  /** Keeps a way to whoever grants the lease, and its record, for the moment of a takeover. */
+  /** Watches the lease, so that a takeover already has a connection and the current record. */
   async #follow(): Promise<void> {
     const { leases, clock } = this.#deps
     const { signal } = this.#stopping
     while (!signal.aborted) {
       try {
-        for await (const view of leases.watch(this.#config.vm, { signal })) this.#heard(view)
+        for await (const view of leases.watch(this.#config.vm, { signal })) this.#onLeaseView(view)
       } catch {
-        // Nobody grants leases now: whoever takes over asks again.
+        // The lease server is unavailable. A takeover reads the lease again.
       }
       await sleep(clock, RECONNECT_MS, signal)
     }
   }
 
-  /** A process that dies closes its sockets last, long after its guard has spoken. */
-  #heard(view: LeaseView): void {
+  /**
+   * Treats a released lease as the loss of the active host. This is the earlier sign: a dying
+   * process closes its sockets long after its guard has released the lease.
+   */
+  #onLeaseView(view: LeaseView): void {
     this.#known = view
     const isFree = view.holder === undefined && view.epoch === this.#followed
-    if (isFree) this.#missed('its lease was given back')
+    if (isFree) this.#onContactLost('its lease was released')
   }
 
-  /** What is known already, if it lets this backup take over; the lease refuses what is old. */
+  /**
+   * Returns the cached lease if it allows a takeover, and otherwise reads it. A stale cache is
+   * safe, because `acquire` checks the version.
+   */
   async #readRecord(known: LeaseView | undefined, signal: AbortSignal): Promise<LeaseView> {
     if (known !== undefined && known.record.length > 0) {
       const record = decodeVmRecord(known.record)
@@ -268,23 +282,23 @@ export class BackupVm {
     return await this.#deps.leases.read(this.#config.vm, { signal })
   }
 
-  #returned(): void {
+  #onContactRestored(): void {
     this.#missedAt = undefined
     this.#isRefused = false
     this.#contending?.abort()
     this.#contending = undefined
   }
 
-  /** The active is silent. Who is right, it or we, is the lease's to say. */
-  #missed(why: string): void {
+  /** Starts competing for the lease after contact is lost. The lease decides who runs the guest. */
+  #onContactLost(why: string): void {
     if (this.#stopping.signal.aborted || this.#isTakingOver) return
     if (this.#contending !== undefined) return
     this.#missedAt = this.#deps.clock.now()
     this.#lines.over('lease')
-    this.#lines.say(`the active is missed: ${why}`)
+    this.#lines.say(`lost contact with the active host: ${why}`)
     const contending = new AbortController()
     this.#contending = contending
-    // An attempt that was given up must have ended before the next begins.
+    // An aborted attempt must end before the next one begins.
     this.#contention = this.#contention
       .then(() => this.#contend(contending.signal))
       .catch((error: unknown) => {
@@ -327,14 +341,16 @@ export class BackupVm {
     }
   }
 
-  /** Why this backup may not take over, if it may not. */
+  /** Returns the reason why this standby may not take over, or undefined if it may. */
   #whyNot(record: VmRecord): NotInSyncError | undefined {
     const { self, vm } = this.#config
     if (!record.inSync.includes(self)) {
       return new NotInSyncError(`${self} is not in the in-sync set of ${vm}: it does not take over`)
     }
     if (this.#replica?.applied === undefined || this.#state === undefined) {
-      return new NotInSyncError(`${self} holds no complete epoch of ${vm}: it does not take over`)
+      return new NotInSyncError(
+        `${self} has no complete checkpoint of ${vm}: it does not take over`,
+      )
     }
     if (this.#disk?.isWhole === false) {
       return new NotInSyncError(`${self} lacks some of the disk of ${vm}: it does not take over`)
@@ -343,8 +359,8 @@ export class BackupVm {
   }
 
   /**
-   * Whether the record changes after `view`, within the time that an update of a dead active may
-   * take: the one that makes this node a member may be on its way.
+   * Waits up to one lease TTL for the record to change after `view`. The failed active host may
+   * have an update in flight that adds this node to the in-sync set.
    */
   async #changes({ version }: LeaseView, signal: AbortSignal): Promise<boolean> {
     const { leases, clock } = this.#deps
@@ -357,9 +373,9 @@ export class BackupVm {
     try {
       for await (const view of leases.watch(vm, { signal: either })) {
         if (view.version > version) return true
-        if (view.holder === undefined) return false // nobody can change it any more
+        if (view.holder === undefined) return false // without a holder it cannot change
       }
-      return true // the leases were stopped, and say so to whoever asks
+      return true // the lease client was stopped, which the next read reports
     } catch (error) {
       if (!either.aborted) throw error
     } finally {
@@ -371,8 +387,8 @@ export class BackupVm {
   async #takeOver(view: LeaseView, record: VmRecord, signal: AbortSignal): Promise<void> {
     const { leases, machine, clock } = this.#deps
     const { vm, ttlMs } = this.#config
-    // All whom it names hold everything that was seen outside, until this side releases more. It
-    // still names this node, which may have to ask again if nobody knows whether it was granted.
+    // The record stays as it is: its members have all released output until this host releases
+    // more. It must still name this node, which has to retry if the outcome is unknown.
     const granted = encodeVmRecord(record)
     const missedAt = this.#missedAt ?? clock.now()
     const lease = await leases.acquire(
@@ -409,14 +425,14 @@ export class BackupVm {
         ...verified,
       })
     } catch (error) {
-      // The guest never ran here: another backup may have its turn at once.
+      // The guest never ran here, so another standby may take over at once.
       await machine.stop()
       await giveBack(lease, clock)
       throw error
     }
     const taken = { lease, record: granted }
     this.#outcome.resolve(taken)
-    // Its QEMU may have ended in the last moment: nobody would ever give the lease back.
+    // If QEMU ended at the last moment, nobody else would release the lease.
     if ((await this.outcome) !== taken) await giveBack(lease, clock)
   }
 
@@ -424,16 +440,19 @@ export class BackupVm {
 
   async #promote(): Promise<{ readonly name: { fencing: bigint; counter: number } }> {
     const replica = this.#replica
-    if (replica === undefined) throw new NotInSyncError('the backup is not started')
+    if (replica === undefined) throw new NotInSyncError('the standby is not started')
     const version = await replica.promote()
     await this.#disk?.promote()
-    // The last epoch may have been on its way to the disk while the lease was asked for.
-    if (this.#disk?.isWhole === false) throw new NotInSyncError('its disk lacks the last epoch')
+    // The last checkpoint may still have been on its way to the disk while the lease was requested.
+    if (this.#disk?.isWhole === false)
+      throw new NotInSyncError('its disk lacks the last checkpoint')
     this.#hashes = replica.hashes()
     return version
   }
 
-  /** To be called before `state` is loaded. The result counts the pages that loading changed. */
+  /**
+   * Call this before loading `state`. The returned function counts the pages that loading changed.
+   */
   #prepareComparison(state: Uint8Array): () => Promise<number> {
     const { region, accelerator } = this.#deps.machine
     const hashes = this.#hashes
@@ -444,13 +463,13 @@ export class BackupVm {
   }
 }
 
-/** Refusals of the lease after which it is asked for again, and how people are told. */
+/** The lease error codes that are worth a retry, each with its status message. */
 export const TRANSIENT_REFUSALS: ReadonlyMap<string | undefined, string> = new Map([
   ['ERR_LEASE_UNAVAILABLE', 'the lease server does not answer'],
   ['ERR_LEASE_OUTCOME_UNKNOWN', 'the lease server does not know whether it granted the lease'],
 ])
 
-/** `vm/<vm>/ram/<fencing epoch>` */
+/** Parses the fencing epoch from a channel purpose, `vm/<vm>/ram/<fencing epoch>`. */
 function fencingOf(purpose: string): bigint | undefined {
   const digits = /\/(\d{1,19})$/.exec(purpose)?.[1]
   return digits === undefined ? undefined : BigInt(digits)

@@ -11,7 +11,11 @@ import { PRECOPY_ROUNDS_MAX } from './constants.ts'
 import type { CapturedLines } from './core/output-gate.ts'
 import type { DeviceState } from './core/state-difference.ts'
 import type { DiskEpoch, DiskSource } from './disk/disk-source.ts'
-import { type EpochMeasures, EpochTaker, type TakenEpoch } from './epoch-taker.ts'
+import {
+  type CheckpointMeasures,
+  CheckpointTaker,
+  type TakenCheckpoint,
+} from './checkpoint-taker.ts'
 import { NotInSyncError, NotMovedError } from './errors.ts'
 import { GuestPacing } from './guest-pacing.ts'
 import type { EndophyteEvents, EndophyteStats, EpochReport, VmConfig } from './host-types.ts'
@@ -19,58 +23,58 @@ import type { Machine } from './machine.ts'
 import type { OutputCommit } from './output-commit.ts'
 import type { StatusLines } from './status-lines.ts'
 
-export interface EpochLoopDeps {
+export interface CheckpointLoopDeps {
   readonly machine: Machine
   readonly clock: Clock
   readonly commit: OutputCommit
   readonly lines: StatusLines
-  /** No epoch begins after its abort. */
+  /** No checkpoint starts after this signal aborts. */
   readonly signal: AbortSignal
   emit<Name extends keyof EndophyteEvents>(name: Name, detail: EndophyteEvents[Name]): void
 }
 
-/** A guest that stands still, as others hold it and as it is here. */
-export interface LastEpoch {
+/** The final checkpoint of a paused guest, which both this host and the standbys have. */
+export interface FinalCheckpoint {
   readonly name: EpochName
-  /** What its memory here needs to go on. */
+  /** The device state needed to resume from the local memory. */
   readonly state: DeviceState
 }
 
-type EpochArrival = Pick<Checkpoint, 'name' | 'dirtyPages'> & Pick<Acknowledgement, 'by'>
+type CheckpointArrival = Pick<Checkpoint, 'name' | 'dirtyPages'> & Pick<Acknowledgement, 'by'>
 
-interface Leaving extends PromiseWithResolvers<LastEpoch> {
-  /** Who must hold the last epoch; none: anybody. */
+interface Leaving extends PromiseWithResolvers<FinalCheckpoint> {
+  /** The standby that must have the final checkpoint. Undefined if any will do. */
   readonly to: NodeId | undefined
   readonly stopped: (at: MonotonicMs) => void
 }
 
-/** Without a reason each abort makes an error, with its stack. */
+/** An abort reason. Without one, each abort would create an error with a stack trace. */
 const ARRIVED = 'the epoch has arrived'
 
-/** Takes epochs of a running guest, one after the other, and tells of them. */
-export class EpochLoop {
-  readonly #deps: EpochLoopDeps
-  readonly #taker: EpochTaker
+/** Takes and sends the checkpoints of a running guest, one at a time, and reports them. */
+export class CheckpointLoop {
+  readonly #deps: CheckpointLoopDeps
+  readonly #taker: CheckpointTaker
   readonly #pacing: GuestPacing
-  /** Of the epoch that is being taken. */
+  /** The console lines of the checkpoint being taken. */
   #captured: CapturedLines | undefined
   #capturedDisk: DiskEpoch | undefined
   #disk: DiskSource | undefined
   #last: EpochReport | undefined
-  /** Between the starts of the last two epochs. */
+  /** The time between the starts of the last two checkpoints. */
   #epochMs: number | undefined
   #isPausedByOther = false
   #isShutDown = false
-  /** Somebody waits for the last epoch, after which the guest does not go on here. */
+  /** The pending request for a final checkpoint, after which the guest stays paused. */
   #leaving: Leaving | undefined
-  /** After the epoch that was captured last the guest was not continued, because of that. */
+  /** True if the latest capture is the final one, so the guest was not resumed. */
   #isLast = false
   #wake: () => void = () => {}
 
-  constructor(deps: EpochLoopDeps, config: VmConfig) {
+  constructor(deps: CheckpointLoopDeps, config: VmConfig) {
     this.#deps = deps
     const { machine, clock, commit, lines, signal, emit } = deps
-    this.#taker = new EpochTaker({
+    this.#taker = new CheckpointTaker({
       machine,
       clock,
       mayTake: () => !signal.aborted && !this.#isShutDown && !this.#isPausedByOther,
@@ -85,7 +89,7 @@ export class EpochLoop {
         if (!this.#isShutDown) this.pausedByOther()
       },
       torn: () => {
-        lines.say('somebody continued the guest during an epoch, which is given up')
+        lines.say('the guest was resumed externally during a checkpoint, which is discarded')
       },
     })
     this.#pacing = new GuestPacing(
@@ -94,7 +98,7 @@ export class EpochLoop {
         commit,
         lines,
         emit,
-        brakes: [machine],
+        throttleables: [machine],
         pause: () => this.#taker.pause(),
         continue: async () => {
           if (!this.#isLast) await this.#taker.continue()
@@ -105,13 +109,13 @@ export class EpochLoop {
     signal.addEventListener('abort', () => this.wake())
   }
 
-  /** Page hashes with each epoch, which every backup compares: slow. */
+  /** Sends page hashes with each checkpoint for the standbys to compare. This is slow. */
   set isHashing(isOn: boolean) {
     this.#taker.isHashing = isOn
     this.wake()
   }
 
-  /** Pacing, and the last epoch that a backup holds. */
+  /** Returns the pacing state and the measurements of the last acknowledged checkpoint. */
   stats(): Pick<
     EndophyteStats,
     'pacing' | 'epochMs' | 'pauseMs' | 'lagMs' | 'dirtyPages' | 'lastAcknowledged'
@@ -129,53 +133,54 @@ export class EpochLoop {
     }
   }
 
-  /** Something has changed that epochs may wait for. */
+  /** Makes the loop reconsider when the next checkpoint is due. */
   wake(): void {
     this.#wake()
   }
 
-  /** Somebody else paused the guest. */
+  /** Reports that something other than this loop paused the guest. */
   pausedByOther(): void {
     if (this.#isPausedByOther) return
     this.#isPausedByOther = true
-    this.#deps.lines.say('somebody paused the guest: no epochs until it is continued')
+    this.#deps.lines.say('the guest was paused externally: no checkpoints until it resumes')
     this.wake()
   }
 
-  /** Somebody else continued it. */
+  /** Reports that something other than this loop resumed the guest. */
   continuedByOther(): void {
     this.#taker.resumed()
     this.#pacing.continuedByOther()
     if (!this.#isPausedByOther) return
     this.#isPausedByOther = false
-    this.#deps.lines.say('the guest was continued')
+    this.#deps.lines.say('the guest was resumed')
     this.wake()
   }
 
-  /** The guest has shut down: there is nothing more to capture. */
+  /** Reports that the guest has shut down, so there is nothing more to capture. */
   shutDown(): void {
     this.#isShutDown = true
   }
 
   /**
-   * Takes one more epoch, after which the guest stands still until {@link stay}. Resolves when
-   * everybody in sync holds it; when nobody does, rejects, and the guest goes on.
+   * Takes a final checkpoint, after which the guest stays paused until {@link stay}. Resolves when
+   * all in-sync standbys have it. If none has it, this rejects and the guest resumes.
    *
-   * @param to - must hold it. The guest is slowed down first, until it can stand still for what is
-   * left; if that takes too long, it rejects `ERR_ENDOPHYTE_NOT_MOVED`
-   * @param stopped - called when the guest stands still, and the last epoch is on its way
+   * @param to - the standby that must have it. The guest is first throttled until little is left to
+   * send. If that takes too long, this rejects with `ERR_ENDOPHYTE_NOT_MOVED`.
+   * @param stopped - called when the guest is paused and the final checkpoint is in flight
    */
-  async leave(to?: NodeId, stopped: Leaving['stopped'] = () => {}): Promise<LastEpoch> {
+  async leave(to?: NodeId, stopped: Leaving['stopped'] = () => {}): Promise<FinalCheckpoint> {
     const { clock } = this.#deps
-    if (this.#leaving !== undefined) throw new NotMovedError('the guest is leaving already')
-    const leaving = { ...Promise.withResolvers<LastEpoch>(), to, stopped }
+    if (this.#leaving !== undefined)
+      throw new NotMovedError('the guest is already being moved or shut down')
+    const leaving = { ...Promise.withResolvers<FinalCheckpoint>(), to, stopped }
     this.#leaving = leaving
     const endsAt = to === undefined ? Infinity : this.#pacing.converge()
     this.wake()
     const cancel = clock.schedule(endsAt, () => {
-      // What it stands still for is so little that it will arrive, or nobody is there any more.
+      // The final checkpoint is small, so either it arrives soon or the standby is lost.
       if (this.#isLast) return
-      this.stay(new NotMovedError(`the guest writes faster than ${to} takes it: it stays`))
+      this.stay(new NotMovedError(`the guest writes faster than ${to} can receive: it stays`))
     })
     try {
       return await leaving.promise
@@ -184,7 +189,7 @@ export class EpochLoop {
     }
   }
 
-  /** The guest goes on here, if it was to leave. */
+  /** Cancels a pending {@link leave}, and lets the guest continue here. */
   stay(reason: Error): void {
     if (this.#leaving === undefined) return
     this.#leaving.reject(reason)
@@ -193,7 +198,7 @@ export class EpochLoop {
     this.wake()
   }
 
-  /** Until the signal aborts. Rejects when QEMU or the memory fails. */
+  /** Runs until the signal aborts. Rejects if QEMU or memory tracking fails. */
   async run(primary: RamPrimary, disk?: DiskSource): Promise<void> {
     this.#disk = disk
     try {
@@ -220,7 +225,7 @@ export class EpochLoop {
     }
   }
 
-  /** While nobody is in sync dirty pages are first copied with the guest running. */
+  /** Copies dirty pages while the guest runs, for standbys that are not yet in sync. */
   async #precopy(primary: RamPrimary): Promise<void> {
     for (let round = 0; round < PRECOPY_ROUNDS_MAX; round++) {
       if (this.#deps.signal.aborted) return
@@ -249,8 +254,8 @@ export class EpochLoop {
     await this.#pacing.arrived(primary, arrived?.dirtyPages)
   }
 
-  /** Until the guest has left, or is to go on here. */
-  async #leave(arrived: EpochArrival | undefined): Promise<void> {
+  /** Completes a {@link leave}, and waits until the guest has moved or must resume here. */
+  async #leave(arrived: CheckpointArrival | undefined): Promise<void> {
     const { to, resolve } = this.#leaving ?? {}
     const { state } = this.#taker
     const isHeld = to === undefined ? arrived !== undefined : arrived?.by.includes(to)
@@ -259,18 +264,18 @@ export class EpochLoop {
     while (this.#leaving !== undefined && !this.#deps.signal.aborted) await this.#woken()
   }
 
-  /** Who waits for the last epoch waits in vain. */
+  /** Fails a pending {@link leave}, because no standby will get the final checkpoint. */
   #missing(): void {
-    this.stay(new NotInSyncError('nobody else holds all of the guest: it stays'))
+    this.stay(new NotInSyncError('no standby has the last checkpoint: it stays'))
   }
 
-  /** Until everybody in sync holds it; nothing if nobody does. */
+  /** Sends a checkpoint and waits for all in-sync standbys. Returns undefined if none has it. */
   async #send(
-    { measures, seal }: TakenEpoch,
+    { measures, seal }: TakenCheckpoint,
     lines: CapturedLines | undefined,
     primary: RamPrimary,
-  ): Promise<EpochArrival | undefined> {
-    // Before the memory, so that all of the epoch is there when its memory is whole.
+  ): Promise<CheckpointArrival | undefined> {
+    // The disk goes first, so that a checkpoint is complete as soon as its memory is.
     if (this.#capturedDisk) await this.#disk?.send(this.#capturedDisk)
     const checkpoint = await seal().finally(() => this.#disk?.sealed())
     if (lines) this.#deps.commit.sealed(lines, checkpoint.name.counter)
@@ -279,17 +284,17 @@ export class EpochLoop {
 
   async #report(
     { name, dirtyPages, acknowledged }: Checkpoint,
-    measured: EpochMeasures,
+    measured: CheckpointMeasures,
     primary: RamPrimary,
-  ): Promise<EpochArrival | undefined> {
+  ): Promise<CheckpointArrival | undefined> {
     let acknowledgement: Acknowledgement
     try {
       acknowledgement = await acknowledged
     } catch {
-      return undefined // stopped meanwhile
+      return undefined // replication was stopped
     }
     const { by, mismatchPages } = acknowledgement
-    if (by.length === 0) return undefined // a backup is filled, or the last one was lost
+    if (by.length === 0) return undefined // a standby is still syncing, or the last was lost
     const report: EpochReport = {
       ...measured,
       name: formatName(name),
@@ -305,7 +310,7 @@ export class EpochLoop {
     return { name, dirtyPages, by }
   }
 
-  /** Until it is time for an epoch, or until the VM ends here. */
+  /** Waits until a checkpoint is due, or until the VM ends here. */
   async #untilDue(primary: RamPrimary): Promise<void> {
     const { clock, machine, signal } = this.#deps
     let isIdle = false
